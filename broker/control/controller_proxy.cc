@@ -112,6 +112,10 @@ void ControllerProxy::create_partitions(metadata::CreatePartitions command,
 void ControllerProxy::alter_configs(metadata::AlterConfigs command, Done<metadata::AlterConfigsReply> done) {
   here(&Controller::alter_configs, std::move(command), std::move(done));
 }
+void ControllerProxy::alter_client_quotas(metadata::AlterClientQuotas command,
+                                          Done<metadata::AlterClientQuotasReply> done) {
+  here(&Controller::alter_client_quotas, std::move(command), std::move(done));
+}
 void ControllerProxy::register_broker(metadata::RegisterBroker command, Done<metadata::RegisterBrokerReply> done) {
   here(&Controller::register_broker, std::move(command), std::move(done));
 }

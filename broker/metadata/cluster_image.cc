@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "broker/metadata/client_quotas.h"
+
 namespace millrace::metadata {
 
 const ListenerEndpoint* BrokerImage::endpoint(std::string_view listener) const {
@@ -31,6 +33,12 @@ const PartitionImage* ClusterImage::find_partition(std::string_view topic, Parti
 const BrokerImage* ClusterImage::find_broker(BrokerId id) const {
   const auto found = brokers.find(id);
   return found == brokers.end() ? nullptr : &found->second;
+}
+
+const ConfigValues& ClusterImage::group_config(std::string_view group) const {
+  static const ConfigValues kNone;
+  const ConfigValues* const found = group_configs ? group_configs->find(group) : nullptr;
+  return found == nullptr ? kNone : *found;
 }
 
 bool PartitionImage::seeks_longest_log() const {
@@ -63,10 +71,16 @@ bool operator==(const ClusterImage& a, const ClusterImage& b) {
   const auto same_topic = [](const auto& one, const auto& other) {
     return one.first == other.first && (one.second == other.second || *one.second == *other.second);
   };
-  return a.applied == b.applied && a.cluster_id == b.cluster_id && a.controller == b.controller &&
-         a.features == b.features && a.brokers == b.brokers && a.cluster_config == b.cluster_config &&
-         a.broker_config == b.broker_config && a.permits == b.permits && a.voters == b.voters &&
-         a.next_producer_id == b.next_producer_id &&
+  const auto same = [](const auto& one, const auto& other) {
+    return std::equal(one.begin(), one.end(), other.begin(), other.end());
+  };
+  const bool same_quotas = a.quotas && b.quotas ? same(a.quotas->entities, b.quotas->entities) : a.quotas == b.quotas;
+  const bool same_groups = a.group_configs && b.group_configs ? same(*a.group_configs, *b.group_configs)
+                                                              : a.group_configs == b.group_configs;
+  return same_quotas && same_groups && a.applied == b.applied && a.cluster_id == b.cluster_id &&
+         a.controller == b.controller && a.features == b.features && a.brokers == b.brokers &&
+         a.cluster_config == b.cluster_config && a.broker_config == b.broker_config && a.permits == b.permits &&
+         a.voters == b.voters && a.next_producer_id == b.next_producer_id &&
          std::equal(a.topics_->begin(), a.topics_->end(), b.topics_->begin(), b.topics_->end(), same_topic) &&
          std::equal(a.topics_by_id_->begin(), a.topics_by_id_->end(), b.topics_by_id_->begin(), b.topics_by_id_->end(),
                     same_topic);

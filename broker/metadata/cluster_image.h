@@ -117,6 +117,8 @@ struct VoterImage {
   friend bool operator==(const VoterImage&, const VoterImage&) = default;
 };
 
+struct ClientQuotas;                                        // client_quotas.h
+using GroupConfigs = SharedMap<std::string, ConfigValues>;  // by group id; each has at least one value
 using Topics = SharedMap<std::string, std::shared_ptr<const TopicImage>>;
 
 // The cluster's state at one offset of the metadata log. Immutable once published and shared by pointer, so readers
@@ -133,6 +135,9 @@ class ClusterImage {
   std::map<BrokerId, StopPermit> permits;          // by the node that may stop
   std::vector<VoterImage> voters;                  // members of the metadata quorum, last reported by its leader
   int64_t next_producer_id = 0;
+  // Null while there are none. Successive images have the same pointers until the contents change.
+  std::shared_ptr<const ClientQuotas> quotas;
+  std::shared_ptr<const GroupConfigs> group_configs;
 
   // Sorted by name, as DescribeTopicPartitions requires.
   const Topics& topics() const { return *topics_; }
@@ -140,8 +145,9 @@ class ClusterImage {
   const TopicImage* find_topic(const Uuid& id) const;
   const PartitionImage* find_partition(std::string_view topic, PartitionIndex index) const;
   const BrokerImage* find_broker(BrokerId id) const;
-  std::vector<BrokerId> alive_brokers() const;  // not fenced, ascending
-  size_t placeable_brokers() const;             // brokers that new replicas may be placed on
+  const ConfigValues& group_config(std::string_view group) const;  // the values that are set on it
+  std::vector<BrokerId> alive_brokers() const;                     // not fenced, ascending
+  size_t placeable_brokers() const;                                // brokers that new replicas may be placed on
 
   // Compares contents, not pointers.
   friend bool operator==(const ClusterImage& a, const ClusterImage& b);

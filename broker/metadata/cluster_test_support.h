@@ -6,6 +6,7 @@
 
 #include "broker/metadata/controller_state.h"
 #include "broker/metadata/decisions.h"
+#include "broker/metadata/features.h"
 #include "broker/metadata/image_builder.h"
 #include "broker/metadata/metadata_config.h"
 #include "broker/metadata/partition_rules.h"
@@ -105,6 +106,17 @@ class TestCluster {
       beat.log_ends.push_back({topic, index, seeking.leader_epoch, last_epoch, end});
     }
     ENSURE((*this)(beat).has_value());
+  }
+  void set_level(int16_t level) {
+    state.apply(image().applied.next(), FeatureRecord{std::string(kVersionFeature), level});
+  }
+  // The image that a snapshot restores.
+  ImagePointer restored() const {
+    ImageBuilder fresh;
+    for (const MetadataRecord& record : snapshot_of(image())) {
+      ENSURE(fresh.apply_encoded(image().applied, encode(record).view()).has_value());
+    }
+    return fresh.image();
   }
   int64_t epoch(int id) const { return image().find_broker(BrokerId{id})->epoch; }
   // Creates a topic with these replicas, including placements that no command would create.

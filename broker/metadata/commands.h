@@ -74,10 +74,10 @@ struct CreatePartitionsReply {
 };
 
 // ---- configuration
-enum class ConfigResourceType : int8_t { topic = 2, broker = 4 };
+enum class ConfigResourceType : int8_t { topic = 2, broker = 4, group = 32 };
 struct ConfigResource {
   int8_t type = 0;   // wire value; values outside ConfigResourceType are refused
-  std::string name;  // topic, broker id, or "" for the defaults of all brokers
+  std::string name;  // topic, group id, broker id, or "" for the defaults of all brokers
   friend auto operator<=>(const ConfigResource&, const ConfigResource&) = default;
 };
 enum class ConfigOperation : int8_t { set = 0, remove = 1, append = 2, subtract = 3 };
@@ -97,6 +97,19 @@ struct AlterConfigs {
 };
 struct AlterConfigsReply {
   std::vector<std::pair<ConfigResource, Status>> resources;  // in request order
+};
+
+// ---- client quotas
+struct AlterClientQuotas {
+  struct Item {
+    std::map<std::string, std::optional<std::string>> entity;  // names by entity type; null: the default entity
+    std::vector<std::pair<std::string, std::optional<double>>> changes;  // null removes the limit
+  };
+  std::vector<Item> entities;
+  bool validate_only = false;
+};
+struct AlterClientQuotasReply {
+  std::vector<Status> entities;  // one for each requested item, in order
 };
 
 // ---- producer ids

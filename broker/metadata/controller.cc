@@ -62,6 +62,9 @@ class MachineController final : public LocalController {
   void alter_configs(AlterConfigs command, Done<AlterConfigsReply> done) override {
     submit(std::move(command), std::move(done));
   }
+  void alter_client_quotas(AlterClientQuotas command, Done<AlterClientQuotasReply> done) override {
+    submit(std::move(command), std::move(done));
+  }
   void register_broker(RegisterBroker command, Done<RegisterBrokerReply> done) override {
     submit(std::move(command), std::move(done));
   }

@@ -4,6 +4,9 @@
 
 #include "broker/metadata/accepted_loss.h"
 #include "broker/metadata/decisions.h"
+#include "broker/metadata/features.h"
+#include "broker/metadata/group_config.h"
+#include "broker/metadata/level_in_use.h"
 #include "broker/metadata/listener.h"
 #include "broker/metadata/metadata_config.h"
 #include "broker/metadata/min_insync.h"
@@ -13,28 +16,41 @@ namespace {
 
 // The current configuration of one resource, and the check for its values.
 struct Subject {
+  ConfigResourceType type;
+  const ClusterImage& image;
+  const BrokerConfigView& broker;  // the controller's
   const ConfigValues* current = nullptr;
-  const BrokerConfigView* broker = nullptr;  // null: a topic
-  const BrokerImage* one_broker = nullptr;   // null: a topic, or the defaults of all brokers
+  const BrokerImage* one_broker = nullptr;  // null unless the resource is a single broker
 };
 
 const ConfigValues kNothing;
 
 // Controllers write these entries, and clients do not change them.
-bool is_hidden(std::string_view name) { return name == kMinInsyncOfController || name == kAcceptedLoss; }
+bool is_hidden(std::string_view name) {
+  return name == kMinInsyncOfController || name == kAcceptedLoss || name == kLevelInUse;
+}
 
 Result<Subject> find_subject(const ClusterImage& image, const ConfigResource& resource,
                              const DecisionContext& context) {
-  if (resource.type == static_cast<int8_t>(ConfigResourceType::topic)) {
+  const auto type = static_cast<ConfigResourceType>(resource.type);
+  if (type == ConfigResourceType::topic) {
     const TopicImage* topic = image.find_topic(resource.name);
     if (topic == nullptr) return Error{Errc::unknown_topic_or_partition, "topic " + resource.name};
-    return Subject{&topic->config, nullptr};
+    return Subject{type, image, context.config, &topic->config};
   }
-  if (resource.type != static_cast<int8_t>(ConfigResourceType::broker)) {
+  if (type == ConfigResourceType::group) {
+    TRY(require_level(image, kConsumerGroupsLevel, "configurations of groups"));
+    if (resource.name.empty() || resource.name.size() > kGroupConfigTextBytesMax) {
+      return Error{Errc::invalid_argument,
+                   "the group id must have 1 to " + std::to_string(kGroupConfigTextBytesMax) + " bytes"};
+    }
+    return Subject{type, image, context.config, &image.group_config(resource.name)};
+  }
+  if (type != ConfigResourceType::broker) {
     return Error{Errc::invalid_argument,
                  "configurations of resource type " + std::to_string(resource.type) + " cannot be changed"};
   }
-  if (resource.name.empty()) return Subject{&image.cluster_config, &context.config};
+  if (resource.name.empty()) return Subject{type, image, context.config, &image.cluster_config};
   int32_t id = -1;
   const char* last = resource.name.data() + resource.name.size();
   const auto [end, error] = std::from_chars(resource.name.data(), last, id);
@@ -45,12 +61,16 @@ Result<Subject> find_subject(const ClusterImage& image, const ConfigResource& re
   const BrokerImage* const broker = image.find_broker(BrokerId{id});
   if (broker == nullptr) return Error{Errc::broker_not_registered, "broker " + resource.name};
   const auto found = image.broker_config.find(BrokerId{id});
-  return Subject{found == image.broker_config.end() ? &kNothing : &found->second, &context.config, broker};
+  return Subject{type, image, context.config, found == image.broker_config.end() ? &kNothing : &found->second, broker};
 }
 
 const ConfigKey* find_key(const Subject& subject, std::string_view name) {
-  if (subject.broker != nullptr) {
-    const ConfigKey* key = find_config_key(subject.broker->keys, name);
+  if (subject.type == ConfigResourceType::group) {
+    const GroupConfigKey* key = find_group_config(name);
+    return key == nullptr ? nullptr : &key->key;
+  }
+  if (subject.type == ConfigResourceType::broker) {
+    const ConfigKey* key = find_config_key(subject.broker.keys, name);
     return key != nullptr ? key : find_config_key(idle_config(), name);
   }
   const TopicConfigKey* key = find_topic_config(name);
@@ -58,11 +78,14 @@ const ConfigKey* find_key(const Subject& subject, std::string_view name) {
 }
 
 Result<std::string> normalize(const Subject& subject, const std::string& name, const std::string& value) {
-  if (subject.broker == nullptr) return normalize_topic_config(name, value);
+  if (subject.type == ConfigResourceType::group) {
+    return normalize_group_config(subject.image, name, value, subject.broker);
+  }
+  if (subject.type == ConfigResourceType::topic) return normalize_topic_config(name, value);
   const ConfigKey* key = find_key(subject, name);
   if (key == nullptr) {
     std::string words = "unknown broker configuration " + name;
-    const std::string_view near = nearest_config_name(subject.broker->keys, name);
+    const std::string_view near = nearest_config_name(subject.broker.keys, name);
     if (!near.empty()) words += "; did you mean " + std::string(near) + "?";
     return Error{Errc::invalid_config, std::move(words)};
   }
@@ -143,9 +166,7 @@ Status check_advertised(const BrokerImage& broker, const ConfigValues& after) {
 }
 
 // Returns the resource's whole configuration after the changes. If one change is invalid, none is applied.
-Result<ConfigValues> plan(const ClusterImage& image, const AlterConfigs::Item& item, bool replace,
-                          const DecisionContext& context) {
-  TRY_ASSIGN(const Subject subject, find_subject(image, item.resource, context));
+Result<ConfigValues> plan(const Subject& subject, const AlterConfigs::Item& item, bool replace) {
   ConfigValues after = *subject.current;
   if (replace) std::erase_if(after, [](const auto& one) { return !is_hidden(one.first); });
   std::set<std::string_view> seen;
@@ -162,9 +183,21 @@ Result<ConfigValues> plan(const ClusterImage& image, const AlterConfigs::Item& i
       after.erase(change.name);
     }
   }
-  if (subject.broker == nullptr) TRY(check_topic_config(after));
+  if (subject.type == ConfigResourceType::group) TRY(check_group_config(subject.image, after, subject.broker));
+  if (subject.type == ConfigResourceType::topic) TRY(check_topic_config(after));
   if (subject.one_broker != nullptr) TRY(check_advertised(*subject.one_broker, after));
   return after;
+}
+
+// Updates the number of groups that have a configuration, unless it would exceed the limit.
+Status count_group(size_t& groups, const ConfigValues& before, const ConfigValues& after) {
+  if (before.empty() && groups >= kConfiguredGroupsMax) {
+    return Error{Errc::policy_violation,
+                 "at most " + std::to_string(kConfiguredGroupsMax) + " groups can have a configuration"};
+  }
+  if (before.empty()) ++groups;
+  if (after.empty()) --groups;
+  return ok();
 }
 
 void add_difference(std::vector<machine::Record>& records, const ConfigResource& resource, const ConfigValues& before,
@@ -214,23 +247,28 @@ Decision<AlterConfigsReply> decide(const ClusterImage& image, const AlterConfigs
   Decision<AlterConfigsReply> decision;
   std::map<ConfigResource, int> mentions;
   for (const AlterConfigs::Item& item : command.resources) ++mentions[item.resource];
-  for (const AlterConfigs::Item& item : command.resources) {
+  size_t groups = image.group_configs ? image.group_configs->size() : 0;
+  bool changes_groups = false;
+  const auto alter = [&](const AlterConfigs::Item& item) -> Status {
     if (mentions[item.resource] > 1) {
-      decision.reply.resources.emplace_back(
-          item.resource, Error{Errc::invalid_argument, "the resource appears more than once in the request"});
-      continue;
+      return Error{Errc::invalid_argument, "the resource appears more than once in the request"};
     }
-    Result<ConfigValues> after = plan(image, item, command.replace, context);
-    if (!after) {
-      decision.reply.resources.emplace_back(item.resource, std::move(after).error());
-      continue;
-    }
-    decision.reply.resources.emplace_back(item.resource, ok());
-    if (command.validate_only) continue;
-    const ConfigValues& before = *find_subject(image, item.resource, context)->current;
-    add_difference(decision.records, item.resource, before, *after);
-    add_min_insync_change(decision.records, image, item.resource, before, *after);
+    TRY_ASSIGN(const Subject subject, find_subject(image, item.resource, context));
+    TRY_ASSIGN(const ConfigValues after, plan(subject, item, command.replace));
+    const ConfigValues& before = *subject.current;
+    if (after == before) return ok();
+    const bool is_group = subject.type == ConfigResourceType::group;
+    if (is_group) TRY(count_group(groups, before, after));
+    if (command.validate_only) return ok();
+    changes_groups = changes_groups || is_group;
+    add_difference(decision.records, item.resource, before, after);
+    add_min_insync_change(decision.records, image, item.resource, before, after);
+    return ok();
+  };
+  for (const AlterConfigs::Item& item : command.resources) {
+    decision.reply.resources.emplace_back(item.resource, alter(item));
   }
+  if (changes_groups) add_level_in_use(decision.records, image, kConsumerGroupsLevel);
   return decision;
 }
 

@@ -2,9 +2,31 @@
 
 #include "broker/metadata/decisions.h"
 #include "broker/metadata/features.h"
+#include "broker/metadata/level_in_use.h"
 
 namespace millrace::metadata {
 namespace {
+
+int64_t level_in_use(const ClusterImage& image) {
+  return config_int(image.cluster_config, {.name = kLevelInUse, .type = ConfigType::int32, .fallback = "0"});
+}
+
+// Returns the reason why brokers of a lower level of millrace.version could not read the cluster's data, or "".
+std::string why_no_downgrade(const ClusterImage& image, const UpdateFeatures::Item& item) {
+  if (item.level < kTransactionsLevel && image.find_topic(kTransactionsTopic)) {
+    return "clients have used transactions, whose records need level " + std::to_string(kTransactionsLevel);
+  }
+  if (const int64_t used = level_in_use(image); item.level < used) {
+    return "clients have set quotas or configurations of groups, whose records need level " + std::to_string(used);
+  }
+  // The controller does not know which records the coordinators have written.
+  if (item.level < kConsumerGroupsLevel && has_consumer_groups(image) && image.find_topic(kOffsetsTopic) &&
+      item.kind != UpdateFeatures::Kind::unsafe_downgrade) {
+    return "groups with group.protocol=consumer need level " + std::to_string(kConsumerGroupsLevel) +
+           "; request an unsafe downgrade if no client has used that protocol";
+  }
+  return {};
+}
 
 Status check_level(const ClusterImage& image, const UpdateFeatures::Item& item) {
   const auto found = image.features.find(item.name);
@@ -18,9 +40,9 @@ Status check_level(const ClusterImage& image, const UpdateFeatures::Item& item) 
   if (item.level > current && item.kind != UpdateFeatures::Kind::upgrade) {
     return Error{Errc::invalid_update_version, words + " would be an upgrade from " + std::to_string(current)};
   }
-  if (item.name == kVersionFeature && item.level < kTransactionsLevel && image.find_topic(kTransactionsTopic)) {
-    return Error{Errc::invalid_update_version, words + ": clients have used transactions, whose records need level " +
-                                                   std::to_string(kTransactionsLevel)};
+  if (item.name == kVersionFeature) {
+    const std::string why = why_no_downgrade(image, item);
+    if (!why.empty()) return Error{Errc::invalid_update_version, words + ": " + why};
   }
   if (item.level == 0) return ok();
   if (image.brokers.empty()) return Error{Errc::invalid_update_version, words + ": no broker is registered"};
@@ -40,6 +62,18 @@ Status check_level(const ClusterImage& image, const UpdateFeatures::Item& item) 
 }
 
 }  // namespace
+
+void add_level_in_use(std::vector<machine::Record>& records, const ClusterImage& image, int16_t level) {
+  if (level_in_use(image) >= level) return;
+  add(records, ConfigRecord{static_cast<int8_t>(ConfigResourceType::broker), "", std::string(kLevelInUse),
+                            std::to_string(level)});
+}
+
+Status require_level(const ClusterImage& image, int16_t level, std::string_view subjects) {
+  if (version_level(image) >= level) return ok();
+  return Error{Errc::unsupported_version,
+               std::string(subjects) + " need " + std::string(kVersionFeature) + " at level " + std::to_string(level)};
+}
 
 Decision<UpdateFeaturesReply> decide(const ClusterImage& image, const UpdateFeatures& command) {
   Decision<UpdateFeaturesReply> decision;

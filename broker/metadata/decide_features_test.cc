@@ -74,6 +74,45 @@ TEST_F(FeaturesTest, a_cluster_keeps_its_transactions_once_clients_have_used_the
   EXPECT_FALSE(set(0, Kind::unsafe_downgrade));
 }
 
+struct DowngradeTest : testing::Test {
+  TestCluster cluster;
+  DowngradeTest() {
+    RegisterBroker registration = cluster.registration(0);
+    registration.features = own_features();
+    ENSURE(cluster(registration).has_value());
+    cluster.beat(0);
+    cluster.set_level(3);
+  }
+  Status to_level_2(UpdateFeatures::Kind kind) {
+    return cluster(UpdateFeatures{{{std::string(kVersionFeature), 2, kind}}}).features.front().second;
+  }
+};
+
+TEST_F(DowngradeTest, a_cluster_that_used_nothing_of_level_3_returns_to_level_2) {
+  EXPECT_TRUE(to_level_2(UpdateFeatures::Kind::safe_downgrade));
+}
+
+TEST_F(DowngradeTest, a_quota_forbids_it_even_after_its_removal) {
+  for (const std::optional<double> limit : {std::optional(1.0), std::optional<double>()}) {
+    const AlterClientQuotas::Item item{.entity = {{"user", "u"}}, .changes = {{"producer_byte_rate", limit}}};
+    ASSERT_TRUE(cluster(AlterClientQuotas{.entities = {item}}).entities.front());
+  }
+  ASSERT_TRUE(cluster(AlterConfigs{.resources = {{{4, ""}, {}}}, .replace = true}).resources.front().second);
+  EXPECT_FALSE(to_level_2(UpdateFeatures::Kind::unsafe_downgrade));
+}
+
+TEST_F(DowngradeTest, the_configuration_of_a_group_forbids_it) {
+  const AlterConfigs command{.resources = {{{32, "g"}, {{"consumer.session.timeout.ms", 0, "50000"}}}}};
+  ASSERT_TRUE(cluster(command).resources.front().second);
+  EXPECT_FALSE(to_level_2(UpdateFeatures::Kind::unsafe_downgrade));
+}
+
+TEST_F(DowngradeTest, it_is_unsafe_once_clients_have_used_groups) {
+  ASSERT_TRUE(cluster.run(decide_offsets_topic(cluster.image(), cluster.context())));
+  EXPECT_FALSE(to_level_2(UpdateFeatures::Kind::safe_downgrade));
+  EXPECT_TRUE(to_level_2(UpdateFeatures::Kind::unsafe_downgrade));
+}
+
 TEST_F(FeaturesTest, a_request_happens_whole_or_not_at_all) {
   const auto reply = cluster(UpdateFeatures{{{"f", 2}, {"g", 9}}});
   EXPECT_EQ(TestCluster::code(reply.features[0].second), Errc::feature_update_failed);

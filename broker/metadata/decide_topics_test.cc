@@ -261,11 +261,6 @@ TEST(OffsetsTopic, is_made_as_configured_on_as_many_brokers_as_there_are_and_is_
 }
 
 struct TransactionsTopicTest : testing::Test {
-  static void set_level(TestCluster& cluster, int16_t level) {
-    std::vector<machine::Record> records;
-    add(records, FeatureRecord{std::string(kVersionFeature), level});
-    (void)cluster.run(Decision<Unit>{.records = std::move(records), .reply = {}, .also = {}});
-  }
   static Result<int32_t> ensure(TestCluster& cluster) {
     return cluster.run(decide_transactions_topic(cluster.image(), cluster.context()));
   }
@@ -279,9 +274,9 @@ struct TransactionsTopicTest : testing::Test {
 TEST_F(TransactionsTopicTest, exists_only_in_clusters_whose_level_has_transactions) {
   TestCluster cluster(1);
   EXPECT_EQ(TestCluster::code(ensure(cluster)), Errc::invalid_topic);
-  set_level(cluster, 1);
+  cluster.set_level(1);
   EXPECT_EQ(TestCluster::code(ensure(cluster)), Errc::invalid_topic);
-  set_level(cluster, kTransactionsLevel);
+  cluster.set_level(kTransactionsLevel);
   EXPECT_EQ(*ensure(cluster), 50);
   EXPECT_EQ(*ensure(cluster), 50);
   EXPECT_EQ(cluster.records_made, 0u) << "it exists";
@@ -291,7 +286,7 @@ TEST_F(TransactionsTopicTest, is_compacted_and_needs_as_many_replicas_in_sync_as
   TestCluster cluster(4);
   cluster.static_config = {{"transaction.state.log.num.partitions", "5"},
                            {"transaction.state.log.segment.bytes", "2000000"}};
-  set_level(cluster, kTransactionsLevel);
+  cluster.set_level(kTransactionsLevel);
   EXPECT_EQ(*ensure(cluster), 5);
   EXPECT_EQ(cluster.partition(std::string(kTransactionsTopic)).replicas.size(), 3u);
   EXPECT_EQ(value(cluster, topic_config::kMinInsyncReplicas), "2");
@@ -302,7 +297,7 @@ TEST_F(TransactionsTopicTest, is_compacted_and_needs_as_many_replicas_in_sync_as
 
 TEST_F(TransactionsTopicTest, on_fewer_brokers_than_configured_one_may_still_fail) {
   TestCluster cluster(2);
-  set_level(cluster, kTransactionsLevel);
+  cluster.set_level(kTransactionsLevel);
   ASSERT_TRUE(ensure(cluster));
   EXPECT_EQ(cluster.partition(std::string(kTransactionsTopic)).replicas.size(), 2u);
   EXPECT_EQ(value(cluster, topic_config::kMinInsyncReplicas), "1");

@@ -12,15 +12,26 @@ namespace millrace::metadata {
 // level is finalized, and UpdateFeatures refuses a level that some broker does not support. A new cluster starts at the
 // newest level of its first controller. A broker that does not support the cluster's level is refused.
 inline constexpr std::string_view kVersionFeature = "millrace.version";
-inline constexpr FeatureRange kVersionRange{.min = 1, .max = 2};
+inline constexpr FeatureRange kVersionRange{.min = 1, .max = 3};
+
+// The cluster's finalized level; 0 if it has none.
+inline int16_t version_level(const ClusterImage& image) {
+  static const std::string kName(kVersionFeature);
+  const auto found = image.features.find(kName);
+  return found == image.features.end() ? int16_t{0} : found->second;
+}
 
 // From this level on, the cluster has transactions. Brokers of lower levels can read neither the records of
 // transactions nor each other's requests for them.
 inline constexpr int16_t kTransactionsLevel = 2;
-inline bool has_transactions(const ClusterImage& image) {
-  const auto found = image.features.find(std::string(kVersionFeature));
-  return found != image.features.end() && found->second >= kTransactionsLevel;
-}
+inline bool has_transactions(const ClusterImage& image) { return version_level(image) >= kTransactionsLevel; }
+
+// From this level on, the cluster has consumer groups of KIP-848 and configurations of groups.
+inline constexpr int16_t kConsumerGroupsLevel = 3;
+inline bool has_consumer_groups(const ClusterImage& image) { return version_level(image) >= kConsumerGroupsLevel; }
+
+// From this level on, the cluster has client quotas.
+inline constexpr int16_t kQuotasLevel = 3;
 
 // The feature levels that this build supports.
 inline FeatureRanges own_features() { return {{std::string(kVersionFeature), kVersionRange}}; }

@@ -4,11 +4,16 @@
 #include <charconv>
 #include <utility>
 
+#include "broker/metadata/commands.h"
 #include "broker/metadata/listener.h"
 #include "broker/metadata/metadata_config.h"
 
 namespace millrace::metadata {
 namespace {
+
+constexpr auto kTopicResource = static_cast<int8_t>(ConfigResourceType::topic);
+constexpr auto kBrokerResource = static_cast<int8_t>(ConfigResourceType::broker);
+constexpr auto kGroupResource = static_cast<int8_t>(ConfigResourceType::group);
 
 Error does_not_fit(std::string what) { return Error{Errc::corrupt, "metadata record: " + std::move(what)}; }
 
@@ -25,6 +30,13 @@ void set_or_remove(ConfigValues& values, const ConfigRecord& record) {
   } else {
     values.erase(record.name);
   }
+}
+
+// Returns the builder's own copy of a part of the image, which it makes at the first call.
+template <class Part>
+Part& own_copy(std::shared_ptr<Part>& own, const std::shared_ptr<const Part>& published) {
+  if (!own) own = published ? std::make_shared<Part>(*published) : std::make_shared<Part>();
+  return *own;
 }
 
 }  // namespace
@@ -54,6 +66,8 @@ ImagePointer ImageBuilder::image() {
   shared_ = true;
   maps_shared_ = true;
   own_topics_.clear();
+  own_quotas_.reset();
+  own_group_configs_.reset();
   return image_;
 }
 
@@ -195,14 +209,30 @@ void ImageBuilder::tell(BrokerImage& broker, std::string_view name, const std::s
   }
 }
 
+void ImageBuilder::change_group(const ConfigRecord& record) {
+  ConfigValues values = image_->group_config(record.resource);
+  set_or_remove(values, record);
+  GroupConfigs& groups = own_copy(own_group_configs_, image_->group_configs);
+  if (values.empty()) {
+    groups.erase(record.resource);
+  } else {
+    groups.put(record.resource, std::move(values));
+  }
+  image_->group_configs = groups.empty() ? nullptr : own_group_configs_;
+}
+
 Status ImageBuilder::change(const ConfigRecord& record) {
-  if (record.resource_type == 2) {
+  if (record.resource_type == kGroupResource) {
+    change_group(record);
+    return ok();
+  }
+  if (record.resource_type == kTopicResource) {
     const TopicImage* const found = image_->find_topic(record.resource);
     if (found == nullptr) return does_not_fit("configuration of an unknown topic");
     set_or_remove(own_topic(found->id)->config, record);
     return ok();
   }
-  if (record.resource_type != 4) return does_not_fit("configuration of an unknown kind of resource");
+  if (record.resource_type != kBrokerResource) return does_not_fit("configuration of an unknown kind of resource");
   if (record.resource.empty()) {
     set_or_remove(image_->cluster_config, record);
     return ok();
@@ -260,6 +290,17 @@ Status ImageBuilder::change(const MinInsyncChangedRecord& record) {
   return ok();
 }
 
+Status ImageBuilder::change(const ClientQuotaRecord& record) {
+  auto& entities = own_copy(own_quotas_, image_->quotas).entities;
+  if (record.limits.empty()) {
+    entities.erase(record.entity);
+  } else {
+    entities.put(record.entity, record.limits);
+  }
+  image_->quotas = entities.empty() ? nullptr : own_quotas_;
+  return ok();
+}
+
 std::vector<MetadataRecord> snapshot_of(const ClusterImage& image) {
   std::vector<MetadataRecord> records;
   records.emplace_back(ClusterRecord{image.cluster_id});
@@ -287,14 +328,20 @@ std::vector<MetadataRecord> snapshot_of(const ClusterImage& image) {
   const auto add_config = [&](int8_t type, const std::string& resource, const ConfigValues& values) {
     for (const auto& [name, value] : values) records.emplace_back(ConfigRecord{type, resource, name, value});
   };
-  add_config(4, "", image.cluster_config);
-  for (const auto& [id, values] : image.broker_config) add_config(4, std::to_string(id.value()), values);
+  add_config(kBrokerResource, "", image.cluster_config);
+  for (const auto& [id, values] : image.broker_config) add_config(kBrokerResource, std::to_string(id.value()), values);
   for (const auto& [name, topic] : image.topics()) {
     records.emplace_back(TopicRecord{topic->id, name});
     for (size_t i = 0; i < topic->partitions.size(); ++i) {
       records.emplace_back(PartitionRecord{topic->id, PartitionIndex{static_cast<int32_t>(i)}, topic->partitions[i]});
     }
-    add_config(2, name, topic->config);
+    add_config(kTopicResource, name, topic->config);
+  }
+  if (image.group_configs) {
+    for (const auto& [group, values] : *image.group_configs) add_config(kGroupResource, group, values);
+  }
+  if (image.quotas) {
+    for (const auto& [entity, limits] : image.quotas->entities) records.emplace_back(ClientQuotaRecord{entity, limits});
   }
   records.emplace_back(ProducerIdsRecord{kNoBroker, image.next_producer_id});
   return records;

@@ -56,6 +56,8 @@ class ImageBuilder {
   Status change(const VotersRecord& record);
   Status change(const DecommissionRecord& record);
   Status change(const MinInsyncChangedRecord& record);
+  Status change(const ClientQuotaRecord& record);
+  void change_group(const ConfigRecord& record);
   ClusterImage& own_image();
   void own_maps();
   TopicImage* own_topic(Uuid id);  // null if unknown
@@ -64,6 +66,8 @@ class ImageBuilder {
   bool shared_ = false;                                     // image_ has been published
   bool maps_shared_ = false;                                // the maps of image_ have been published
   std::map<Uuid, std::shared_ptr<TopicImage>> own_topics_;  // created or copied since
+  std::shared_ptr<ClientQuotas> own_quotas_;                // likewise, or null
+  std::shared_ptr<GroupConfigs> own_group_configs_;         // likewise, or null
 };
 
 // Returns a snapshot: records that build `image` from an empty one, in a valid order.

@@ -9,8 +9,8 @@ namespace millrace::metadata {
 
 // The broker keys that this folder reads: defaults of new topics, and defaults of topic configurations, such as log.*.
 std::span<const ConfigKey> metadata_config();
-// Kafka's keys for threads and buffers, which tools change at run time. Millrace accepts and describes them, but they
-// have no effect.
+// Broker keys that Kafka changes at run time and that have no effect here. Brokers accept and describe them. The `doc`
+// of each is the reason.
 std::span<const ConfigKey> idle_config();
 
 inline constexpr ConfigKey kNumPartitions{

@@ -71,6 +71,7 @@ class FieldReader {
     return items;
   }
   bool ok() const { return ok_; }
+  void fail() { ok_ = false; }  // for an impossible value
   bool at_end() const { return rest_.empty(); }
 
  private:

@@ -1,5 +1,8 @@
 #include "broker/metadata/records.h"
 
+#include <bit>
+#include <cmath>
+
 #include "broker/metadata/record_fields.h"
 
 namespace millrace::metadata {
@@ -119,6 +122,17 @@ void write(FieldWriter& out, const DecommissionRecord& record) {
   out.number(record.moves_max);
 }
 void write(FieldWriter& out, const MinInsyncChangedRecord& record) { out.uuid(record.topic); }
+void write(FieldWriter& out, const ClientQuotaRecord& record) {
+  for (const QuotaEntity::Part* part : {&record.entity.user, &record.entity.client_id, &record.entity.ip}) {
+    out.flag(part->has_value());
+    if (*part) out.text(**part);
+  }
+  out.number(static_cast<uint32_t>(record.limits.size()));
+  for (const auto& [key, limit] : record.limits) {
+    out.number(static_cast<uint8_t>(key));
+    out.number(std::bit_cast<uint64_t>(limit));
+  }
+}
 
 // ---- reading
 void read(FieldReader& in, std::vector<BrokerId>& brokers) {
@@ -243,6 +257,18 @@ void read(FieldReader& in, DecommissionRecord& record) {
   record.moves_max = in.number<int32_t>();
 }
 void read(FieldReader& in, MinInsyncChangedRecord& record) { record.topic = in.uuid(); }
+void read(FieldReader& in, ClientQuotaRecord& record) {
+  for (QuotaEntity::Part* part : {&record.entity.user, &record.entity.client_id, &record.entity.ip}) {
+    if (in.flag()) *part = in.text();
+  }
+  const uint32_t count = in.count(sizeof(uint8_t) + sizeof(double));
+  for (uint32_t i = 0; i < count; ++i) {
+    const auto key = in.number<uint8_t>();
+    const auto limit = std::bit_cast<double>(in.number<uint64_t>());
+    if (key >= kQuotaKeyCount || !std::isfinite(limit) || limit <= 0) return in.fail();
+    record.limits[static_cast<QuotaKey>(key)] = limit;
+  }
+}
 
 // Reads the record type whose kType is `type`.
 template <size_t index = 0>

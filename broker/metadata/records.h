@@ -11,6 +11,7 @@
 #include "broker/base/result.h"
 #include "broker/base/strong_id.h"
 #include "broker/base/uuid.h"
+#include "broker/metadata/client_quotas.h"
 #include "broker/metadata/cluster_image.h"
 
 namespace millrace::metadata {
@@ -94,8 +95,8 @@ struct RemoveTopicRecord {  // also removes the topic's partitions and configura
 };
 struct ConfigRecord {
   static constexpr int16_t kType = 10;
-  int8_t resource_type = 0;  // 2 topic, 4 broker
-  std::string resource;      // topic name, broker id, "" for all brokers
+  int8_t resource_type = 0;  // 2 topic, 4 broker; from kConsumerGroupsLevel on also 32 group
+  std::string resource;      // topic name, group id, broker id, "" for all brokers
   std::string name;
   std::optional<std::string> value;  // null removes the entry
   friend bool operator==(const ConfigRecord&, const ConfigRecord&) = default;
@@ -138,11 +139,18 @@ struct MinInsyncChangedRecord {
   Uuid topic;  // zero: all topics
   friend bool operator==(const MinInsyncChangedRecord&, const MinInsyncChangedRecord&) = default;
 };
+struct ClientQuotaRecord {  // from kQuotasLevel on
+  static constexpr int16_t kType = 17;
+  QuotaEntity entity;
+  QuotaLimits limits;  // replaces all limits of the entity
+  friend bool operator==(const ClientQuotaRecord&, const ClientQuotaRecord&) = default;
+};
 
-using MetadataRecord = std::variant<ClusterRecord, FeatureRecord, RegisterBrokerRecord, UnregisterBrokerRecord,
-                                    FenceBrokerRecord, TopicRecord, PartitionRecord, PartitionChangeRecord,
-                                    RemoveTopicRecord, ConfigRecord, ProducerIdsRecord, StopPermitRecord,
-                                    StopPermitEndRecord, VotersRecord, DecommissionRecord, MinInsyncChangedRecord>;
+using MetadataRecord =
+    std::variant<ClusterRecord, FeatureRecord, RegisterBrokerRecord, UnregisterBrokerRecord, FenceBrokerRecord,
+                 TopicRecord, PartitionRecord, PartitionChangeRecord, RemoveTopicRecord, ConfigRecord,
+                 ProducerIdsRecord, StopPermitRecord, StopPermitEndRecord, VotersRecord, DecommissionRecord,
+                 MinInsyncChangedRecord, ClientQuotaRecord>;
 
 Bytes encode(const MetadataRecord& record);
 

@@ -46,7 +46,10 @@ std::vector<MetadataRecord> one_of_each() {
           StopPermitEndRecord{BrokerId{3}},
           VotersRecord{{{BrokerId{0}, id(5), {"host0", 9091}}, {BrokerId{1}, id(6), {}}}},
           DecommissionRecord{BrokerId{3}, 30, 5},
-          MinInsyncChangedRecord{id(3)}};
+          MinInsyncChangedRecord{id(3)},
+          ClientQuotaRecord{{.user = "u", .client_id = ""},
+                            {{QuotaKey::producer_byte_rate, 1024}, {QuotaKey::request_percentage, 0.5}}},
+          ClientQuotaRecord{{.ip = "::1"}, {}}};
 }
 
 // Returns the record as a build before version 1 of its type wrote it: without the bytes that version 1 appended.

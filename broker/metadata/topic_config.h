@@ -26,8 +26,10 @@ inline constexpr std::string_view kFlushMessages = "flush.messages";
 inline constexpr std::string_view kFlushMs = "flush.ms";
 inline constexpr std::string_view kFollowerThrottledReplicas = "follower.replication.throttled.replicas";
 inline constexpr std::string_view kIndexIntervalBytes = "index.interval.bytes";
+inline constexpr std::string_view kInternalSegmentBytes = "internal.segment.bytes";
 inline constexpr std::string_view kLeaderThrottledReplicas = "leader.replication.throttled.replicas";
 inline constexpr std::string_view kMaxCompactionLagMs = "max.compaction.lag.ms";
+inline constexpr std::string_view kMaxDecompressedBytes = "max.decompressed.message.bytes";
 inline constexpr std::string_view kMaxMessageBytes = "max.message.bytes";
 inline constexpr std::string_view kTimestampAfterMaxMs = "message.timestamp.after.max.ms";
 inline constexpr std::string_view kTimestampBeforeMaxMs = "message.timestamp.before.max.ms";
@@ -39,6 +41,7 @@ inline constexpr std::string_view kRetentionBytes = "retention.bytes";
 inline constexpr std::string_view kRetentionMs = "retention.ms";
 inline constexpr std::string_view kSegmentBytes = "segment.bytes";
 inline constexpr std::string_view kSegmentIndexBytes = "segment.index.bytes";
+inline constexpr std::string_view kSegmentJitterMs = "segment.jitter.ms";
 inline constexpr std::string_view kSegmentMs = "segment.ms";
 inline constexpr std::string_view kUncleanElection = "unclean.leader.election.enable";
 }  // namespace topic_config
@@ -56,7 +59,9 @@ struct TopicConfigKey {
   // The reason why only the default is accepted: the feature that the key needs and that is not supported. Empty: every
   // valid value is accepted.
   std::string_view missing{};
-  bool is_old = false;  // removed in Kafka 4; described only if it is set
+  bool is_old = false;       // removed in Kafka 4; described only if it is set
+  bool is_internal = false;  // Kafka does not document it; described only if it is set
+  std::string_view idle{};   // the reason why the key has no effect; empty: it has one
 };
 
 // All topic configurations of Kafka.
@@ -87,6 +92,7 @@ enum class ConfigSource : int8_t {
   default_broker = 3,  // dynamic, all brokers
   static_broker = 4,   // file or command line
   fallback = 5,        // built in
+  group = 8,
 };
 
 struct ConfigSynonymValue {
@@ -102,6 +108,7 @@ struct EffectiveConfig {
   ConfigType type = ConfigType::string;
   bool read_only = false;
   std::string_view doc;
+  std::string_view idle{};  // the reason why the key has no effect; empty: it has one
   // Values that determine the result or would if others were removed, highest precedence first.
   std::vector<ConfigSynonymValue> synonyms;
 };

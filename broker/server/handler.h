@@ -33,9 +33,9 @@ struct Handler {
   // The controller recognizes a repeated request, so brokers forward it again after a lost answer. Implies
   // on_controller.
   bool knows_repeats = false;
-  // ApiVersions announces it only in clusters that have transactions (metadata/features.h). Clients that know of no
+  // ApiVersions announces it only from this level of millrace.version on (metadata/features.h). Clients that know of no
   // such API tell their users that the brokers are too old.
-  bool for_transactions = false;
+  int16_t level_min = 0;
 };
 
 // Closes the connection because a request's body does not decode. Counts that, and logs it at a limited rate.

@@ -14,14 +14,16 @@ enum class TimestampType : uint8_t { create_time = 0, log_append_time = 1 };
 // A topic's configuration as the log of a partition uses it: Kafka's topic properties of the same names, with their
 // defaults. Replaced as a whole when the topic's configuration changes. -1 is Kafka's "no limit" where noted.
 struct LogConfig {
-  int32_t segment_bytes_max = 1 << 30;    // segment.bytes
-  int64_t segment_ms_max = 604'800'000;   // segment.ms
-  int64_t retention_ms = 604'800'000;     // retention.ms, -1: no limit
-  int64_t retention_bytes = -1;           // retention.bytes, -1: no limit
-  int64_t file_delete_delay_ms = 60'000;  // file.delete.delay.ms
-  int32_t index_interval_bytes = 4096;    // index.interval.bytes
-  int32_t index_bytes_max = 10 << 20;     // segment.index.bytes
-  int32_t batch_bytes_max = 1'048'588;    // max.message.bytes
+  int32_t segment_bytes_max = 1 << 30;       // segment.bytes
+  int64_t segment_ms_max = 604'800'000;      // segment.ms
+  int64_t segment_jitter_ms = 0;             // segment.jitter.ms
+  int64_t retention_ms = 604'800'000;        // retention.ms, -1: no limit
+  int64_t retention_bytes = -1;              // retention.bytes, -1: no limit
+  int64_t file_delete_delay_ms = 60'000;     // file.delete.delay.ms
+  int32_t index_interval_bytes = 4096;       // index.interval.bytes
+  int32_t index_bytes_max = 10 << 20;        // segment.index.bytes
+  int32_t batch_bytes_max = 1'048'588;       // max.message.bytes
+  int32_t record_bytes_max = 2'147'483'639;  // max.decompressed.message.bytes: of one record in a compressed batch
   int64_t flush_messages =
       INT64_MAX;                 // flush.messages: flush when this many records are not flushed; 1: before each ack
   int64_t flush_ms = INT64_MAX;  // flush.ms

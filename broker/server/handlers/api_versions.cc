@@ -58,9 +58,10 @@ void handle_api_versions(Services& services, RequestContext context, ApiVersions
                          Reply<ApiVersionsResponse> reply) {
   ApiVersionsResponse response;
   const metadata::ImagePointer image = services.images->load();
+  const int16_t level = metadata::version_level(*image);
   const bool has_transactions = metadata::has_transactions(*image);
   for (const Handler& handler : services.handlers) {
-    if (has_transactions || !handler.for_transactions) response.api_keys.push_back(range_of(handler));
+    if (level >= handler.level_min) response.api_keys.push_back(range_of(handler));
   }
   for (const auto& [name, range] : metadata::own_features()) {
     response.supported_features.push_back({.name = name, .min_version = range.min, .max_version = range.max});
@@ -73,8 +74,9 @@ void handle_api_versions(Services& services, RequestContext context, ApiVersions
   if (has_transactions) response.finalized_features.push_back({transactions, kTransactionLevel, kTransactionLevel});
   // Java clients ignore features that come with the unknown epoch, -1.
   response.finalized_features_epoch = std::max<int64_t>(image->applied.value(), 0);
-  for (const auto& [name, level] : image->features) {
-    response.finalized_features.push_back({.name = name, .max_version_level = level, .min_version_level = level});
+  for (const auto& [name, finalized] : image->features) {
+    response.finalized_features.push_back(
+        {.name = name, .max_version_level = finalized, .min_version_level = finalized});
   }
   const bool named = context.version >= 3;
   if (named && !(is_software_name(request.client_software_name) && is_software_name(request.client_software_version))) {

@@ -72,7 +72,7 @@ class ApiVersionsTest : public ::testing::Test {
 };
 
 TEST_F(ApiVersionsTest, every_version_lists_exactly_the_table) {
-  set_level(2);
+  set_level(3);
   for (int16_t version = 0; version <= 5; ++version) {
     const ApiVersionsResponse response = *ask(version, body(version), version);
     EXPECT_EQ(response.error_code, 0);
@@ -186,7 +186,7 @@ TEST_F(ApiVersionsTest, features_of_this_build_are_named_and_the_clusters_levels
   ASSERT_EQ(response.supported_features.size(), 3u);
   EXPECT_EQ(response.supported_features[0].name, "millrace.version");
   EXPECT_EQ(response.supported_features[0].min_version, 1);
-  EXPECT_EQ(response.supported_features[0].max_version, 2);
+  EXPECT_EQ(response.supported_features[0].max_version, 3);
   EXPECT_EQ(response.supported_features[2].name, "transaction.version");
   EXPECT_EQ(response.supported_features[2].max_version, 2);
   ASSERT_EQ(response.finalized_features.size(), 3u);
@@ -199,7 +199,7 @@ TEST_F(ApiVersionsTest, features_of_this_build_are_named_and_the_clusters_levels
 }
 
 TEST_F(ApiVersionsTest, a_cluster_at_the_first_level_announces_no_transactions) {
-  const std::array rows{Handler{.api = protocol::ApiKey::end_txn, .version_max = 5, .for_transactions = true}};
+  const std::array rows{Handler{.api = protocol::ApiKey::end_txn, .version_max = 5, .level_min = 2}};
   handlers_ = rows;
   set_level(1);
   const ApiVersionsResponse without = *ask(4, body(4), 4);

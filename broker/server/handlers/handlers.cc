@@ -2,6 +2,7 @@
 
 #include <array>
 
+#include "broker/metadata/features.h"
 #include "broker/protocol/api_key.h"
 
 namespace millrace::server::handlers {
@@ -26,10 +27,13 @@ Handler on_controller_again(ApiKey api, int16_t version_min, int16_t version_max
   return row;
 }
 
-Handler transactional(ApiKey api, int16_t version_min, int16_t version_max, void (*run)(RawRequest)) {
-  Handler row = serve(api, version_min, version_max, run);
-  row.for_transactions = true;
+Handler from_level(int16_t level, Handler row) {
+  row.level_min = level;
   return row;
+}
+
+Handler transactional(ApiKey api, int16_t version_min, int16_t version_max, void (*run)(RawRequest)) {
+  return from_level(metadata::kTransactionsLevel, serve(api, version_min, version_max, run));
 }
 
 }  // namespace

@@ -1,0 +1,21 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "broker/base/result.h"
+
+namespace millrace::metadata {
+
+inline constexpr std::string_view kConnectionOverridesName = "max.connections.per.ip.overrides";
+
+// The maximum number of connections by IP address. The addresses are as canonical_ip() returns them.
+using ConnectionOverrides = std::map<std::string, int32_t, std::less<>>;
+
+// Parses "ADDRESS:COUNT,...". Fails with invalid_config for other text, including host names.
+Result<ConnectionOverrides> parse_connection_overrides(std::string_view text);
+
+}  // namespace millrace::metadata
