@@ -1,4 +1,4 @@
 operator_library(desired
   SRCS config_map.cc external.cc live_properties.cc made.cc metadata.cc network_policy.cc objects.cc pod_disruption_budget.cc pod_monitor.cc quorum.cc service_account.cc service_template.cc services.cc stateful_set.cc
-  TESTS desired_test.cc external_test.cc made_test.cc
+  TESTS desired_test.cc external_test.cc made_test.cc live_properties_test.cc
   DEPS api broker/properties)

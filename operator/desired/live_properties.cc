@@ -3,28 +3,48 @@
 #include <algorithm>
 #include <array>
 
-#include "broker/properties/properties.h"
-#include "operator/desired/desired.h"
-
 namespace millrace::desired {
 namespace {
 
-// These stay in the configuration files. An operator may run brokers older than itself, and old brokers read these
-// properties only from their files.
-constexpr std::array<std::string_view, 7> kInFiles{"log.cleaner.backoff.ms",
-                                                   "log.cleaner.dedupe.buffer.size",
-                                                   "log.cleaner.io.max.bytes.per.second",
-                                                   "log.index.size.max.bytes",
-                                                   "max.connections",
-                                                   "max.connections.per.ip",
-                                                   "producer.id.expiration.ms"};
+// Do not extend this list. Brokers change more properties while they run, but those stay in the configuration files.
+// An operator may run older brokers, which read them only there. A property that left the files would also change the
+// pods, so an upgrade of the operator would restart the brokers.
+constexpr auto kLiveProperties = std::to_array<std::string_view>({
+    "compression.gzip.level",
+    "compression.lz4.level",
+    "compression.type",
+    "compression.zstd.level",
+    "follower.replication.throttled.rate",
+    "leader.replication.throttled.rate",
+    "log.cleaner.delete.retention.ms",
+    "log.cleaner.max.compaction.lag.ms",
+    "log.cleaner.min.cleanable.ratio",
+    "log.cleaner.min.compaction.lag.ms",
+    "log.cleanup.policy",
+    "log.flush.interval.messages",
+    "log.flush.interval.ms",
+    "log.index.interval.bytes",
+    "log.message.timestamp.after.max.ms",
+    "log.message.timestamp.before.max.ms",
+    "log.message.timestamp.type",
+    "log.retention.bytes",
+    "log.retention.hours",
+    "log.retention.minutes",
+    "log.retention.ms",
+    "log.roll.hours",
+    "log.roll.ms",
+    "log.segment.bytes",
+    "log.segment.delete.delay.ms",
+    "message.max.bytes",
+    "millrace.replication.catch.up.max.bytes.per.second",
+    "min.insync.replicas",
+    "unclean.leader.election.enable",
+});
 
 }  // namespace
 
 bool is_live_property(std::string_view name) {
-  const ConfigKey* const key = find_config_key(properties::all_keys(), name);
-  return key != nullptr && key->dynamic && !is_reserved_property(name) &&
-         std::find(kInFiles.begin(), kInFiles.end(), name) == kInFiles.end();
+  return std::find(kLiveProperties.begin(), kLiveProperties.end(), name) != kLiveProperties.end();
 }
 
 api::Config live_config(const api::KafkaCluster& cluster) {
