@@ -79,6 +79,11 @@ class JavaTools(BrokerTest):
         described = self.tool("kafka-configs", "--describe", "--entity-type", "topics", "--entity-name", topic)
         self.assertNotIn("retention.ms", described)
 
+    def test_kafka_configs_alters_and_lists_quotas_of_users_and_configurations_of_groups(self):
+        for kind, setting in (("users", "producer_byte_rate=1024"), ("groups", "consumer.session.timeout.ms=50000")):
+            self.tool("kafka-configs", "--alter", "--entity-type", kind, "--entity-name", self.name(), "--add-config", setting)
+            self.assertRegex(self.tool("kafka-configs", "--describe", "--entity-type", kind), rf"{self.name()}'? are:?\s+{setting}")
+
     def test_kafka_producer_perf_test_has_every_record_acknowledged_and_readable(self):
         topic, records = self.create(), 100000
         report = self.tool("kafka-producer-perf-test", "--topic", topic, "--num-records", records, "--record-size", 100, "--throughput", -1)

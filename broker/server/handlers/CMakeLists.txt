@@ -54,6 +54,10 @@ broker_library(server/handlers
     unregister_broker.cc
     update_features.cc
     write_txn_markers.cc
+    alter_client_quotas.cc
+    alter_replica_log_dirs.cc
+    describe_client_quotas.cc
+    describe_user_scram_credentials.cc
   TESTS
     admin_test.cc
     api_versions_test.cc

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/metadata/group_config.h"
 #include "broker/metadata/image_store.h"
 #include "broker/metadata/metadata_config.h"
 #include "broker/metadata/topic_config.h"
@@ -20,7 +21,7 @@ using metadata::EffectiveConfig;
 using protocol::DescribeConfigsRequest;
 using protocol::DescribeConfigsResponse;
 
-constexpr int8_t kTopicResource = 2, kBrokerResource = 4;
+constexpr int8_t kTopicResource = 2, kBrokerResource = 4, kGroupResource = 32;
 
 int8_t wire_type(ConfigType type) {
   switch (type) {
@@ -79,7 +80,17 @@ Result<std::vector<EffectiveConfig>> describe(const ClusterImage& image, int8_t 
                                               const BrokerConfigView& broker) {
   if (type == kTopicResource) return describe_topic(image, name, broker);
   if (type == kBrokerResource) return describe_broker(image, name, broker);
+  if (type == kGroupResource) {
+    if (name.empty()) return Error{Errc::invalid_argument, "the group id is empty"};
+    return metadata::describe_group_config(image, image.group_config(name), broker);
+  }
   return Error{Errc::invalid_argument, "resource type " + std::to_string(type) + " has no configuration"};
+}
+
+std::string documentation_of(const EffectiveConfig& config) {
+  std::string text(config.doc);
+  if (config.idle.empty()) return text;
+  return text.append(text.empty() ? "" : " ").append("The property has no effect: ").append(config.idle).append(".");
 }
 
 void add_config(auto& result, const EffectiveConfig& config, const DescribeConfigsRequest& request) {
@@ -90,7 +101,7 @@ void add_config(auto& result, const EffectiveConfig& config, const DescribeConfi
   out.config_source = static_cast<int8_t>(config.source);
   out.is_default = config.source == metadata::ConfigSource::fallback;  // version 0 has only this flag
   out.config_type = wire_type(config.type);
-  out.documentation = request.include_documentation ? std::optional<std::string>(config.doc) : std::nullopt;
+  out.documentation = request.include_documentation ? std::optional(documentation_of(config)) : std::nullopt;
   if (!request.include_synonyms) return;
   for (const metadata::ConfigSynonymValue& synonym : config.synonyms) {
     auto& each = out.synonyms.emplace_back();

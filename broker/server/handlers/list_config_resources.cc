@@ -18,7 +18,7 @@ using protocol::ListConfigResourcesResponse;
 constexpr int8_t kTopic = 2, kBroker = 4, kBrokerLogger = 8, kClientMetrics = 16, kGroup = 32;
 constexpr std::array kKnown{kTopic, kBroker, kBrokerLogger, kClientMetrics, kGroup};
 
-// Version 0 lists resources of client metrics only. There are none, and groups have no configuration either.
+// Version 0 lists resources of client metrics only. There are none.
 void handle_list_config_resources(Services& services, RequestContext context, ListConfigResourcesRequest request,
                                   Reply<ListConfigResourcesResponse> reply) {
   ListConfigResourcesResponse response;
@@ -42,6 +42,9 @@ void handle_list_config_resources(Services& services, RequestContext context, Li
   }
   if (is_wanted(kBroker)) {
     for (const auto& [id, broker] : image->brokers) add(std::to_string(id.value()), kBroker);
+  }
+  if (is_wanted(kGroup) && image->group_configs) {
+    for (const auto& [group, values] : *image->group_configs) add(group, kGroup);
   }
   reply.send(response);
 }
