@@ -109,6 +109,10 @@ Status take(const Setting& setting, NodeConfig& config, Ignored& ignored) {
   } else {
     std::string& names = ignored[setting.source.substr(0, setting.source.rfind(':'))];
     names += (names.empty() ? "" : ", ") + setting.name;
+    // DescribeConfigs lists some of them, and then shows this value.
+    if (const ConfigKey* const idle = find_config_key(metadata::idle_config(), setting.name)) {
+      if (auto value = normalize_config(*idle, setting.value)) config.values[setting.name] = std::move(*value);
+    }
   }
   return ok();
 }

@@ -5,6 +5,7 @@
 #include "broker/app/logger.h"
 #include "broker/app/node_state.h"
 #include "broker/metadata/features.h"
+#include "broker/metadata/idle_notices.h"
 #include "broker/metadata/metadata_config.h"
 #include "broker/properties/process_config.h"
 #include "broker/replication/replication_config.h"
@@ -39,6 +40,14 @@ Result<std::optional<raft::Recovery>> recovery_of(const ConfigValues& values) {
     recovery.lost.emplace_back(lost);
   }
   return std::optional(std::move(recovery));
+}
+
+metadata::ImageStore::Subscriber warns_of_idle_properties(BrokerId self) {
+  return [notices = metadata::IdleNotices(self)](const auto& before, const auto& now) mutable {
+    for (const metadata::IdleNotices::Notice& notice : notices.find_new(*before, *now)) {
+      kLog.warn("a property is set that has no effect", {{"property", notice.property}, {"why", notice.why}});
+    }
+  };
 }
 
 }  // namespace
@@ -145,6 +154,7 @@ Status Node::State::open_rpc() {
     stay_with_voters(*before, *now);
     on_image(now);
   });
+  images.subscribe(warns_of_idle_properties(config.id));
   TRY_ASSIGN(quorum, control::MetadataQuorum::open({.node = std::move(node),
                                                     .images = &images,
                                                     .config = view,
@@ -339,6 +349,8 @@ void Node::State::on_image(const metadata::ImagePointer& now) {
   partitions->apply(now);
   isr_keeper->apply(now);
   replicator->apply(now);
+  transactions->set_verifies(metadata::effective_broker_config(*now, transactions::kVerifiesPartitions, view) ==
+                             "true");
   transactions->apply(now);  // loads quickly; groups may have much to read
   groups->apply(now);
   const auto number = [&](const ConfigKey& key) {

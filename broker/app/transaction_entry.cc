@@ -77,7 +77,7 @@ TransactionEntry::TransactionEntry(TransactionEntryOptions options)
       pauses_(*options.loop, *options.clock, [this](Waiting waiting) { find_coordinator(std::move(waiting)); }) {}
 
 void TransactionEntry::enter(Entry entry, Done done) {
-  if (!entry.joins && !options_.verifies) return done(std::vector(entry.partitions.size(), ErrorCode::none));
+  if (!entry.joins && !verifies_) return done(std::vector(entry.partitions.size(), ErrorCode::none));
   Waiting waiting{std::make_shared<const Entry>(std::move(entry)), std::make_shared<const Done>(std::move(done)),
                   options_.clock->now() + kPatience};
   const bool is_full = entries_.fetch_add(1, std::memory_order_relaxed) >= kEntriesMax;

@@ -19,7 +19,7 @@ struct TransactionEntryOptions {
   io::EventLoop* loop = nullptr;  // does all the work
   const metadata::ImageStore* images = nullptr;
   server::PeerRequests* peers = nullptr;
-  bool verifies = true;  // transaction.partition.verification.enable
+  bool verifies = true;  // transaction.partition.verification.enable, until set_verifies()
 };
 
 // Asks the coordinators of transactions with AddPartitionsToTxn. One request may have several transactions. Asks again
@@ -38,6 +38,7 @@ class TransactionEntry final : public server::TransactionGate {
   // Codes for partitions of __consumer_offsets are meant for TxnOffsetCommit, all others for Produce. Answers within
   // kPatience and kRequestTimeout.
   void enter(Entry entry, Done done) override;
+  void set_verifies(bool verifies) { verifies_ = verifies; }  // any thread
 
  private:
   struct Waiting {
@@ -55,6 +56,7 @@ class TransactionEntry final : public server::TransactionGate {
   void settle_all(Waiting waiting, protocol::ErrorCode code);
 
   const TransactionEntryOptions options_;
+  std::atomic<bool> verifies_{options_.verifies};
   std::atomic<int> entries_{0};
   PeerBatches<Waiting> batches_;
   PeerPauses<Waiting> pauses_;

@@ -33,6 +33,7 @@ class TransactionHost {
 
   transactions::TransactionCoordinator& coordinator();
   server::TransactionGate& gate() { return gate_; }
+  void set_verifies(bool verifies) { gate_.set_verifies(verifies); }
   void apply(const metadata::ImagePointer& image);  // see PartitionHost::apply()
   void progress(const replication::Partition& partition) { host_.progress(partition); }
   void stop() { host_.stop(); }

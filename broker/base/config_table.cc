@@ -29,7 +29,8 @@ bool is_allowed(const ConfigKey& key, std::string_view value) {
 
 Result<std::string> normalize_int(const ConfigKey& key, std::string_view text) {
   int64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  const size_t sign = text.starts_with('+') && !text.starts_with("+-") ? 1 : 0;  // Java accepts it
+  const auto [end, error] = std::from_chars(text.data() + sign, text.data() + text.size(), number);
   if (error != std::errc{} || end != text.data() + text.size()) return bad_value(key, text, "is not a whole number");
   int64_t low = key.min;
   int64_t high = key.max;

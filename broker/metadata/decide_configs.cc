@@ -3,6 +3,7 @@
 #include <set>
 
 #include "broker/metadata/accepted_loss.h"
+#include "broker/metadata/connection_overrides.h"
 #include "broker/metadata/decisions.h"
 #include "broker/metadata/features.h"
 #include "broker/metadata/group_config.h"
@@ -10,6 +11,7 @@
 #include "broker/metadata/listener.h"
 #include "broker/metadata/metadata_config.h"
 #include "broker/metadata/min_insync.h"
+#include "broker/metadata/topic_name.h"
 
 namespace millrace::metadata {
 namespace {
@@ -34,6 +36,8 @@ Result<Subject> find_subject(const ClusterImage& image, const ConfigResource& re
                              const DecisionContext& context) {
   const auto type = static_cast<ConfigResourceType>(resource.type);
   if (type == ConfigResourceType::topic) {
+    if (resource.name.empty()) return Error{Errc::invalid_argument, "the topic name is empty"};
+    TRY(check_topic_name(resource.name));
     const TopicImage* topic = image.find_topic(resource.name);
     if (topic == nullptr) return Error{Errc::unknown_topic_or_partition, "topic " + resource.name};
     return Subject{type, image, context.config, &topic->config};
@@ -99,7 +103,13 @@ Result<std::string> normalize(const Subject& subject, const std::string& name, c
     return Error{Errc::invalid_config,
                  name + " can be set for all brokers together only, because leader elections depend on it"};
   }
-  return normalize_config(*key, value);
+  if (name == kConnectionOverridesName) TRY(parse_connection_overrides(value));
+  TRY_ASSIGN(std::string normalized, normalize_config(*key, value));
+  for (const GroupConfigKey& of_groups : group_config_table()) {  // a default of groups has the limits of their values
+    if (of_groups.synonym == name)
+      TRY(normalize_group_config(subject.image, of_groups.key.name, value, subject.broker));
+  }
+  return normalized;
 }
 
 std::string joined(const std::vector<std::string>& items) {

@@ -12,8 +12,8 @@ constexpr int8_t kSet = 0, kDelete = 1, kAppend = 2, kSubtract = 3;
 // Returns whether no broker key gives the topic key a default.
 bool is_of_topics_alone(std::string_view name) {
   const TopicConfigKey* key = find_topic_config(name);
-  return name == topic_config::kLeaderThrottledReplicas || name == topic_config::kFollowerThrottledReplicas ||
-         !key->missing.empty() || key->is_old;
+  return name.ends_with(".throttled.replicas") || name.starts_with("remote.log.") || name.starts_with("errors.") ||
+         !key->missing.empty() || key->is_old || key->is_internal;
 }
 
 struct ConfigsTest : testing::Test {
@@ -48,7 +48,9 @@ TEST_F(ConfigsTest, lists_are_appended_to_and_subtracted_from_as_what_results_is
   EXPECT_EQ(topic_values().at("cleanup.policy"), "delete,compact");
   EXPECT_TRUE(topic({{"cleanup.policy", kSubtract, "delete"}}));
   EXPECT_EQ(topic_values().at("cleanup.policy"), "compact");
-  EXPECT_EQ(TestCluster::code(topic({{"cleanup.policy", kSubtract, "compact"}})), Errc::invalid_config);
+  EXPECT_TRUE(topic({{"cleanup.policy", kSubtract, "compact"}}));
+  EXPECT_EQ(topic_values().at("cleanup.policy"), "");
+  EXPECT_EQ(TestCluster::code(topic({{"cleanup.policy", kAppend, "other"}})), Errc::invalid_config);
   EXPECT_TRUE(topic({{"min.compaction.lag.ms", kSet, "100"}}));
   EXPECT_EQ(TestCluster::code(topic({{"max.compaction.lag.ms", kSet, "99"}})), Errc::invalid_config);
   EXPECT_EQ(TestCluster::code(topic({{"flush.ms", kAppend, "1"}})), Errc::invalid_config) << "not a list";
@@ -200,11 +202,11 @@ TEST(TopicConfigTable, names_are_sorted_defaults_are_values_and_synonyms_are_bro
   for (const TopicConfigKey& each : topic_config_table()) {
     EXPECT_LT(last, each.key.name);
     last = each.key.name;
-    EXPECT_TRUE(normalize_topic_config(each.key.name, each.key.fallback)) << each.key.name;
+    EXPECT_TRUE(each.key.nullable || normalize_topic_config(each.key.name, each.key.fallback)) << each.key.name;
     EXPECT_EQ(each.synonyms[0].name.empty(), is_of_topics_alone(each.key.name)) << each.key.name;
     for (const BrokerSynonym& synonym : each.synonyms) {
       if (synonym.name.empty()) break;
-      const ConfigKey* broker = find_config_key(metadata_config(), synonym.name);
+      const ConfigKey* broker = find_config_key(each.idle.empty() ? metadata_config() : idle_config(), synonym.name);
       ASSERT_NE(broker, nullptr) << synonym.name;
       EXPECT_TRUE(broker->dynamic) << synonym.name;
     }
@@ -222,7 +224,7 @@ TEST_F(ConfigsTest, replicas_are_throttled_by_partition_and_broker_or_all_at_onc
   }
 }
 
-TEST_F(ConfigsTest, a_throttle_that_never_was_can_be_taken_back_and_not_set) {
+TEST_F(ConfigsTest, tools_can_set_and_remove_the_throttle_of_moves_between_directories) {
   const auto change = [&](ConfigOperation operation) {
     AlterConfigs command;
     command.resources.push_back(
@@ -232,7 +234,7 @@ TEST_F(ConfigsTest, a_throttle_that_never_was_can_be_taken_back_and_not_set) {
     return cluster(command).resources.front().second;
   };
   EXPECT_TRUE(change(ConfigOperation::remove));
-  EXPECT_EQ(TestCluster::code(change(ConfigOperation::set)), Errc::invalid_config);
+  EXPECT_TRUE(change(ConfigOperation::set));
 }
 
 }  // namespace

@@ -99,7 +99,7 @@ TEST(CreateTopics, what_cannot_be_is_refused_with_its_own_error) {
       {"unknown key", {.name = "t", .config = {{"retention.mss", "1"}}}, Errc::invalid_config},
       {"key twice", {.name = "t", .config = {{"flush.ms", "1"}, {"flush.ms", "1"}}}, Errc::invalid_config},
       {"a policy that is none", {.name = "t", .config = {{"cleanup.policy", "compress"}}}, Errc::invalid_config},
-      {"no policy", {.name = "t", .config = {{"cleanup.policy", ""}}}, Errc::invalid_config},
+      {"unknown policy", {.name = "t", .config = {{"cleanup.policy", "keep"}}}, Errc::invalid_config},
       {"lags that contradict each other",
        {.name = "t", .config = {{"min.compaction.lag.ms", "10"}, {"max.compaction.lag.ms", "9"}}},
        Errc::invalid_config},

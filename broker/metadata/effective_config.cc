@@ -1,5 +1,7 @@
 #include <charconv>
+#include <utility>
 
+#include "broker/metadata/metadata_config.h"
 #include "broker/metadata/min_insync.h"
 #include "broker/metadata/topic_config.h"
 
@@ -61,6 +63,7 @@ const ConfigKey* fallback_key(const TopicConfigKey& key, const BrokerConfigView&
   for (const BrokerSynonym& synonym : key.synonyms) {
     if (synonym.name.empty()) break;
     const ConfigKey* known = find_config_key(broker.keys, synonym.name);
+    if (known == nullptr) known = find_config_key(idle_config(), synonym.name);
     if (known != nullptr && !known->fallback.empty()) last = known;
   }
   return last;
@@ -134,6 +137,7 @@ std::vector<EffectiveConfig> describe_topic_config(const ClusterImage& image, co
                            .type = key.key.type,
                            .read_only = false,
                            .doc = key.key.doc,
+                           .idle = key.idle,
                            .synonyms = {}};
     walk(key, overrides, scopes,
          [&](std::string_view name, const std::string& text, int64_t factor, ConfigSource source) {
@@ -144,7 +148,7 @@ std::vector<EffectiveConfig> describe_topic_config(const ClusterImage& image, co
            config.synonyms.push_back({std::string(name), text, source});
            return true;
          });
-    if (key.is_old && config.synonyms.empty()) continue;
+    if ((key.is_old || key.is_internal) && config.synonyms.empty()) continue;
     if (const ConfigKey* last = fallback_key(key, broker)) {
       config.synonyms.push_back({std::string(last->name), std::string(last->fallback), ConfigSource::fallback});
     }
@@ -162,6 +166,7 @@ EffectiveConfig describe_broker_config(const ClusterImage& image, const ConfigKe
                          .read_only = !key.dynamic,
                          .doc = key.doc,
                          .synonyms = {}};
+  if (find_config_key(idle_config(), key.name) != nullptr) config.idle = std::exchange(config.doc, {});
   for (const Scope& scope : scopes_of(image, broker)) {
     if (const std::string* value = scope.find(key.name)) {
       config.synonyms.push_back({config.name, *value, scope.source});

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <set>
 
 namespace millrace::metadata {
 namespace {
@@ -65,6 +66,12 @@ Status check_form(std::string_view name, std::string_view value) {
       !(value.starts_with(kByDuration) && is_duration(value.substr(kByDuration.size())))) {
     return Error{Errc::invalid_config, std::string(name) + " must be latest, earliest or by_duration:PnDTnHnMn.nS"};
   }
+  if (name == "streams.rack.aware.assignment.tags") {
+    const std::vector<std::string> tags = split_list(value);
+    if (std::set(tags.begin(), tags.end()).size() < tags.size()) {
+      return Error{Errc::invalid_config, std::string(name) + " has a tag more than once"};
+    }
+  }
   if (name == "errors.deadletterqueue.topic.name" && value.starts_with("__")) {
     return Error{Errc::invalid_config, std::string(name) + " must not begin with __"};
   }
@@ -73,10 +80,8 @@ Status check_form(std::string_view name, std::string_view value) {
 
 EffectiveConfig describe_group_key(const ClusterImage& image, const GroupConfigKey& key, const ConfigValues& overrides,
                                    const BrokerConfigView& broker) {
-  EffectiveConfig config{.value = std::string(key.key.fallback)};
-  if (!key.synonym.empty()) {
-    config = describe_broker_config(image, broker_key(broker, key.synonym, key.key.fallback, key.key), broker);
-  }
+  const ConfigKey defaults = key.synonym.empty() ? key.key : broker_key(broker, key.synonym, key.key.fallback, key.key);
+  EffectiveConfig config = describe_broker_config(image, defaults, broker);
   config.name = key.key.name;
   config.type = key.key.type;
   config.read_only = false;

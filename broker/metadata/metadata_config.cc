@@ -73,6 +73,12 @@ constexpr std::array kTable{
     broker_default("log.roll.hours", int32, "168", 1,
                    "Maximum age of the active log segment, in hours. The broker then starts a new segment. log.roll.ms "
                    "overrides this property."),
+    broker_default("log.roll.jitter.ms", int64, "", 0,
+                   "Maximum random time in milliseconds by which the broker starts a new segment early. If the "
+                   "property is not set, log.roll.jitter.hours applies."),
+    broker_default("log.roll.jitter.hours", int32, "0", 0,
+                   "Maximum random time in hours by which the broker starts a new segment early. log.roll.jitter.ms "
+                   "overrides this property."),
     broker_default("log.retention.ms", int64, "", -1,
                    "Time in milliseconds after which the broker deletes old log segments. -1 means no limit. If the "
                    "property is not set, log.retention.minutes applies."),
@@ -82,9 +88,9 @@ constexpr std::array kTable{
     broker_default("log.retention.hours", int32, "168", -1,
                    "Time in hours after which the broker deletes old log segments. -1 means no limit. log.retention.ms "
                    "and log.retention.minutes override this property."),
-    broker_default("log.retention.bytes", int64, "-1", -1,
+    broker_default("log.retention.bytes", int64, "-1", INT64_MIN,
                    "Maximum size of a partition's log, in bytes. The broker deletes the oldest log segments of a "
-                   "larger log. -1 means no limit."),
+                   "larger log. A negative value means no limit."),
     broker_default("log.segment.delete.delay.ms", int64, "60000", 0,
                    "Time in milliseconds between the removal of a segment from its log and the deletion of its files."),
     broker_default("log.index.interval.bytes", int32, "4096", 0, "Number of log bytes between two index entries."),
@@ -92,6 +98,14 @@ constexpr std::array kTable{
                    "Maximum size of a segment's offset index, in bytes. The broker then starts a new segment."),
     broker_default("message.max.bytes", int32, "1048588", 0,
                    "Maximum size of a record batch, in bytes, after compression."),
+    ConfigKey{.name = "max.decompressed.message.bytes",
+              .type = int32,
+              .fallback = "2147483639",
+              .min = 1,
+              .max = 2'147'483'639,
+              .dynamic = true,
+              .doc = "Maximum size of one record in a compressed batch, in bytes, after decompression. The broker "
+                     "refuses batches with larger records."},
     broker_default("log.flush.interval.messages", int64, kUnlimited, 1,
                    "Number of unflushed records in a partition at which the broker flushes them to disk before it "
                    "acknowledges them."),
@@ -118,25 +132,8 @@ constexpr std::array kTable{
                      "Records that this replica lacks are lost."},
 };
 
-constexpr ConfigKey idle(std::string_view name, ConfigType type, std::string_view fallback, int64_t min) {
-  return broker_default(name, type, fallback, min,
-                        "Has no effect. The broker accepts the property because Apache Kafka's tools set it.");
-}
-
-constexpr std::array kIdle{
-    idle("background.threads", int32, "10", 1),
-    idle("log.cleaner.io.buffer.load.factor", float64, "0.9", 0),
-    idle("log.cleaner.io.buffer.size", int32, "524288", 0),
-    idle("log.cleaner.threads", int32, "1", 0),
-    idle("num.io.threads", int32, "8", 1),
-    idle("num.recovery.threads.per.data.dir", int32, "2", 1),
-    idle("num.replica.fetchers", int32, "1", 1),
-};
-
 }  // namespace
 
 std::span<const ConfigKey> metadata_config() { return kTable; }
-
-std::span<const ConfigKey> idle_config() { return kIdle; }
 
 }  // namespace millrace::metadata

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "broker/metadata/idle_reasons.h"
 #include "broker/metadata/metadata_config.h"
 
 namespace millrace::metadata {
@@ -24,20 +25,25 @@ constexpr ConfigKey one_of(std::string_view name, ConfigType type, std::string_v
   return ConfigKey{.name = name, .type = type, .fallback = fallback, .valid = valid, .dynamic = true, .doc = doc};
 }
 
-// For features that are not available. Only the default is accepted, because a setting that is ignored misleads users.
-constexpr TopicConfigKey without_effect(const ConfigKey& key, std::string_view missing) {
+// Every valid value is accepted, as in a Kafka cluster that has the feature turned off.
+constexpr TopicConfigKey without_effect(const ConfigKey& key, std::string_view why, std::string_view synonym = {}) {
+  return {.key = key, .synonyms = {{{synonym}}}, .idle = why};
+}
+// Only the default is accepted, because users would rely on another value.
+constexpr TopicConfigKey default_only(const ConfigKey& key, std::string_view missing) {
   return {.key = key, .missing = missing};
 }
-constexpr TopicConfigKey of_older_kafka(const ConfigKey& key, std::string_view missing = {}) {
-  return {.key = key, .missing = missing, .is_old = true};
+constexpr TopicConfigKey of_older_kafka(TopicConfigKey key) {
+  key.is_old = true;
+  return key;
 }
-constexpr std::string_view kTiering = "tiered storage is not supported";
+constexpr std::string_view kOneFormat = "the broker stores and sends only the latest record format";
 
 // Sorted by name, the order in which DescribeConfigs returns them.
 constexpr std::array kTable{
     TopicConfigKey{.key = one_of(kCleanupPolicy, list, "delete", "compact,delete",
                                  "What the broker does with old log segments: delete them (delete), keep the latest "
-                                 "record of each key (compact), or both."),
+                                 "record of each key (compact), or both. With an empty list it keeps all records."),
                    .synonyms = {{{"log.cleanup.policy"}}}},
     TopicConfigKey{.key = kGzipLevelKey, .synonyms = {{{kGzipLevelKey.name}}}},
     TopicConfigKey{.key = kLz4LevelKey, .synonyms = {{{kLz4LevelKey.name}}}},
@@ -49,7 +55,7 @@ constexpr std::array kTable{
                    .synonyms = {{{"log.cleaner.delete.retention.ms"}}}},
     without_effect(one_of("errors.deadletterqueue.group.enable", boolean, "false", "",
                           "Whether share groups can use this topic as a dead-letter queue."),
-                   "dead-letter queues are not supported"),
+                   idle::kNoShareGroups),
     TopicConfigKey{
         .key =
             number(kFileDeleteDelayMs, int64, "60000", 0,
@@ -68,6 +74,14 @@ constexpr std::array kTable{
     TopicConfigKey{
         .key = number(kIndexIntervalBytes, int32, "4096", 0, "Number of log bytes between two index entries."),
         .synonyms = {{{"log.index.interval.bytes"}}}},
+    TopicConfigKey{.key = ConfigKey{.name = kInternalSegmentBytes,
+                                    .type = int32,
+                                    .fallback = "",
+                                    .dynamic = true,
+                                    .nullable = true,
+                                    .doc = "Replaces segment.bytes in tests that need segments below its minimum. A "
+                                           "value below 1024 counts as 1024."},
+                   .is_internal = true},
     TopicConfigKey{
         .key = one_of(kLeaderThrottledReplicas, list, "", "",
                       "Leaders to which leader.replication.throttled.rate applies when they send records to replicas "
@@ -75,27 +89,34 @@ constexpr std::array kTable{
     without_effect(
         number("local.retention.bytes", int64, "-2", -2,
                "Maximum size of a partition's local log, in bytes, when tiered storage has a copy of the records."),
-        kTiering),
+        idle::kNoTiering, "log.local.retention.bytes"),
     without_effect(
         number("local.retention.ms", int64, "-2", -2,
                "Time in milliseconds for which the broker keeps local log segments that tiered storage has a copy of."),
-        kTiering),
+        idle::kNoTiering, "log.local.retention.ms"),
     TopicConfigKey{
         .key = number(kMaxCompactionLagMs, int64, kUnlimited, 1,
                       "Maximum time in milliseconds after which a record of a compacted topic is due for compaction."),
         .synonyms = {{{"log.cleaner.max.compaction.lag.ms"}}}},
-    without_effect(number("max.decompressed.message.bytes", int32, "2147483639", 1,
-                          "Maximum size of a record batch after decompression, in bytes."),
-                   "a limit on decompressed sizes per topic is not supported"),
+    TopicConfigKey{.key = ConfigKey{.name = kMaxDecompressedBytes,
+                                    .type = int32,
+                                    .fallback = "2147483639",
+                                    .min = 1,
+                                    .max = 2'147'483'639,
+                                    .dynamic = true,
+                                    .doc = "Maximum size of one record in a compressed batch, in bytes, after "
+                                           "decompression. The broker refuses batches with larger records."},
+                   .synonyms = {{{kMaxDecompressedBytes}}}},
     TopicConfigKey{.key = number(kMaxMessageBytes, int32, "1048588", 0,
                                  "Maximum size of a record batch, in bytes, after compression."),
                    .synonyms = {{{"message.max.bytes"}}}},
-    of_older_kafka(one_of("message.downconversion.enable", boolean, "true", "",
-                          "Whether the broker converts records to older formats for old clients. Apache Kafka 4 has "
-                          "removed this property. It has no effect.")),
-    of_older_kafka(one_of("message.format.version", string, "3.0-IV1", "",
-                          "Format version of stored records. Apache Kafka 4 has removed this property. It has no "
-                          "effect: the broker always uses the latest format.")),
+    of_older_kafka(without_effect(one_of("message.downconversion.enable", boolean, "true", "",
+                                         "Whether the broker converts records to older formats for old clients. Apache "
+                                         "Kafka 4 has removed this property."),
+                                  kOneFormat)),
+    of_older_kafka(without_effect(one_of("message.format.version", string, "3.0-IV1", "",
+                                         "Format version of stored records. Apache Kafka 4 has removed this property."),
+                                  kOneFormat)),
     TopicConfigKey{.key = number(kTimestampAfterMaxMs, int64, "3600000", 0,
                                  "Maximum time in milliseconds by which a record's timestamp may be later than the "
                                  "broker's clock. The broker refuses records with later timestamps."),
@@ -104,10 +125,11 @@ constexpr std::array kTable{
                                  "Maximum time in milliseconds by which a record's timestamp may be earlier than the "
                                  "broker's clock. The broker refuses records with earlier timestamps."),
                    .synonyms = {{{"log.message.timestamp.before.max.ms"}}}},
-    of_older_kafka(number("message.timestamp.difference.max.ms", int64, kUnlimited, 0,
-                          "Maximum difference in milliseconds between a record's timestamp and the broker's clock. "
-                          "Apache Kafka 4 has removed this property."),
-                   "message.timestamp.before.max.ms and message.timestamp.after.max.ms replace it"),
+    of_older_kafka(
+        default_only(number("message.timestamp.difference.max.ms", int64, kUnlimited, 0,
+                            "Maximum difference in milliseconds between a record's timestamp and the broker's clock. "
+                            "Apache Kafka 4 has removed this property."),
+                     "message.timestamp.before.max.ms and message.timestamp.after.max.ms replace it")),
     TopicConfigKey{.key = one_of(kTimestampType, string, "CreateTime", "CreateTime,LogAppendTime",
                                  "Timestamp of stored records: the time that the producer set (CreateTime), or the "
                                  "time at which the broker appended the record (LogAppendTime)."),
@@ -131,26 +153,26 @@ constexpr std::array kTable{
                    .synonyms = {{{"min.insync.replicas"}}}},
     without_effect(one_of("preallocate", boolean, "false", "",
                           "Whether the broker allocates the full size of a new segment's file at once."),
-                   "preallocation of segment files is not supported"),
+                   idle::kNoPreallocation, "log.preallocate"),
     without_effect(number("remote.copy.lag.bytes", int64, "-1", -1,
                           "Size of log segments, in bytes, at which the broker copies them to tiered storage."),
-                   kTiering),
+                   idle::kNoTiering, "log.remote.copy.lag.bytes"),
     without_effect(number("remote.copy.lag.ms", int64, "0", -1,
                           "Age of log segments, in milliseconds, at which the broker copies them to tiered storage."),
-                   kTiering),
+                   idle::kNoTiering, "log.remote.copy.lag.ms"),
     without_effect(one_of("remote.log.copy.disable", boolean, "false", "",
                           "Whether the broker stops copying log segments to tiered storage."),
-                   kTiering),
+                   idle::kNoTiering),
     without_effect(one_of("remote.log.delete.on.disable", boolean, "false", "",
                           "Whether the broker deletes the topic's data in tiered storage when tiered storage is "
                           "disabled for the topic."),
-                   kTiering),
-    without_effect(
+                   idle::kNoTiering),
+    default_only(
         one_of("remote.storage.enable", boolean, "false", "", "Whether tiered storage is enabled for the topic."),
-        kTiering),
-    TopicConfigKey{.key = number(kRetentionBytes, int64, "-1", -1,
+        idle::kNoTiering),
+    TopicConfigKey{.key = number(kRetentionBytes, int64, "-1", INT64_MIN,
                                  "Maximum size of a partition's log, in bytes. The broker deletes the oldest log "
-                                 "segments of a larger log. -1 means no limit."),
+                                 "segments of a larger log. A negative value means no limit."),
                    .synonyms = {{{"log.retention.bytes"}}}},
     TopicConfigKey{
         .key = number(kRetentionMs, int64, "604800000", -1,
@@ -165,10 +187,11 @@ constexpr std::array kTable{
         .key = number(kSegmentIndexBytes, int32, "10485760", 4,
                       "Maximum size of a segment's offset index, in bytes. The broker then starts a new segment."),
         .synonyms = {{{"log.index.size.max.bytes"}}}},
-    without_effect(
-        number("segment.jitter.ms", int64, "0", 0,
-               "Maximum random time in milliseconds by which the broker starts a new segment earlier than segment.ms."),
-        "random variation of segment.ms is not supported"),
+    TopicConfigKey{
+        .key = number(
+            kSegmentJitterMs, int64, "0", 0,
+            "Maximum random time in milliseconds by which the broker starts a new segment earlier than segment.ms."),
+        .synonyms = {{{"log.roll.jitter.ms"}, {"log.roll.jitter.hours", kMsPerHour}}}},
     TopicConfigKey{
         .key = number(kSegmentMs, int64, "604800000", 1,
                       "Maximum age of the active log segment, in milliseconds. The broker then starts a new segment."),
@@ -231,10 +254,6 @@ Result<std::string> normalize_topic_config(std::string_view name, std::string_vi
     if (value == kAllReplicas) return value;
     for (const std::string& replica : split_list(value)) TRY(parse_throttled_replica(replica));
     return value;
-  }
-  if (key->key.type == list && value.empty()) {
-    return Error{Errc::invalid_config,
-                 std::string(name) + " must contain at least one of '" + std::string(key->key.valid) + "'"};
   }
   return value;
 }

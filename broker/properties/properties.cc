@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "broker/coordinator/coordinator_config.h"
+#include "broker/metadata/connection_overrides.h"
 #include "broker/metadata/metadata_config.h"
 #include "broker/properties/kafka_properties.h"
 #include "broker/properties/process_config.h"
@@ -57,6 +58,7 @@ bool is_known(std::string_view name) { return find_config_key(all_keys(), newer_
 Result<Checked> check(std::string_view name, std::string_view value) {
   if (const ConfigKey* const key = find_config_key(all_keys(), newer_name(name)); key != nullptr) {
     TRY_ASSIGN(std::string canonical, normalize_config(*key, value));
+    if (name == metadata::kConnectionOverridesName) TRY(metadata::parse_connection_overrides(canonical));
     return Checked{key, std::move(canonical)};
   }
   if (const std::string_view why = unmet_demand(name, value); !why.empty()) {

@@ -7,6 +7,8 @@
 namespace millrace::replication {
 namespace {
 
+constexpr int32_t kInternalSegmentBytesMin = 1024;  // leaves room for the markers of transactions
+
 std::shared_ptr<const ThrottledReplicas> throttled(const std::string& list) {
   if (list.empty()) return nullptr;
   auto replicas = std::make_shared<ThrottledReplicas>();
@@ -56,7 +58,10 @@ PartitionConfig partition_config(const metadata::ClusterImage& image, const meta
   config.min_insync_replicas = int32(keys::kMinInsyncReplicas);
   config.throttled_leaders = throttled(metadata::topic_config_text(values, keys::kLeaderThrottledReplicas));
   config.throttled_followers = throttled(metadata::topic_config_text(values, keys::kFollowerThrottledReplicas));
-  config.log.segment_bytes_max = int32(keys::kSegmentBytes);
+  config.log.segment_bytes_max = topic.config.contains(keys::kInternalSegmentBytes)
+                                     ? std::max(int32(keys::kInternalSegmentBytes), kInternalSegmentBytesMin)
+                                     : int32(keys::kSegmentBytes);
+  config.log.segment_jitter_ms = int64(keys::kSegmentJitterMs);
   config.log.segment_ms_max = int64(keys::kSegmentMs);
   config.log.retention_ms = int64(keys::kRetentionMs);
   config.log.retention_bytes = int64(keys::kRetentionBytes);
@@ -64,6 +69,7 @@ PartitionConfig partition_config(const metadata::ClusterImage& image, const meta
   config.log.index_interval_bytes = int32(keys::kIndexIntervalBytes);
   config.log.index_bytes_max = int32(keys::kSegmentIndexBytes);
   config.log.batch_bytes_max = int32(keys::kMaxMessageBytes);
+  config.log.record_bytes_max = int32(keys::kMaxDecompressedBytes);
   config.log.flush_messages = int64(keys::kFlushMessages);
   config.log.flush_ms = int64(keys::kFlushMs);
   config.log.timestamp_type = metadata::topic_config_text(values, keys::kTimestampType) == "LogAppendTime"

@@ -151,6 +151,10 @@ Result<CheckedBatch> check_client_batch(Bytes batch, const LogConfig& config, Ti
   TRY_ASSIGN(const RecordFacts facts, changes_codec
                                           ? walk_records(records.view(), header.record_count, header.base_timestamp)
                                           : walk_batch(header, batch.view()));
+  if (facts.bytes_max > config.record_bytes_max && header.codec() != static_cast<int>(protocol::Codec::none)) {
+    return refused("a record of " + std::to_string(facts.bytes_max) + " bytes, max.decompressed.message.bytes is " +
+                   std::to_string(config.record_bytes_max));
+  }
   if (Status checked = check_records(facts, config, now_ms); !checked) {
     if (bad != nullptr) *bad = blame(header, batch.view(), config, now_ms, checked.error());
     return std::move(checked).error();

@@ -12,6 +12,20 @@ void Log::State::assign_epoch(LeaderEpoch epoch, Offset start) {
   if (epochs.assign(epoch, start)) ++epochs_changes;
 }
 
+int64_t Log::State::roll_ms() {
+  const int64_t age = options.config.roll_ms();
+  const int64_t jitter_max = std::min(options.config.segment_jitter_ms, age);
+  if (jitter_max <= 0) return age;
+  // A hash of the segment's identity serves as the random number, so a restart does not change it.
+  constexpr uint64_t kGoldenRatio = 0x9E3779B97F4A7C15;
+  uint64_t hash = crc32c(as_bytes(options.topic));
+  for (const int64_t part : {int64_t{options.partition.value()}, active().base().value()}) {
+    hash = (hash + static_cast<uint64_t>(part)) * kGoldenRatio;
+    hash ^= hash >> 32;
+  }
+  return age - static_cast<int64_t>(hash % static_cast<uint64_t>(jitter_max));
+}
+
 Status Log::State::roll_if_due(size_t bytes, Offset last_offset, Timestamp max_timestamp) {
   Segment& segment = active();
   const int64_t relative = last_offset.value() - segment.base().value();
@@ -24,7 +38,7 @@ Status Log::State::roll_if_due(size_t bytes, Offset last_offset, Timestamp max_t
                             ? max_timestamp - segment.first_timestamp()
                             : options.clock->wall_ms() - segment.created_ms();
   TRY_ASSIGN(const bool index_full, segment.indexes_full(config.index_bytes_max));
-  if (!full && !offsets_run_out && !index_full && age <= config.roll_ms()) return ok();
+  if (!full && !offsets_run_out && !index_full && age <= roll_ms()) return ok();
   return roll();
 }
 

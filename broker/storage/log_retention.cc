@@ -79,7 +79,7 @@ Result<Log::RetentionWork> Log::enforce_retention(Offset below, Ages ages) {
     const Status rolled = with_space(state.options.reserve, DiskReserve::Part::half, 0, [&] { return state.roll(); });
     TRY(unless_short(rolled));
     if (!rolled) --remove;
-  } else if (!state.active().is_empty() && now - state.active().created_ms() > config.roll_ms()) {
+  } else if (!state.active().is_empty() && now - state.active().created_ms() > state.roll_ms()) {
     // Uses the segment's age: records may have any time, even in 1970, and then each next segment would be due at once.
     TRY(unless_short(state.roll()));
   }

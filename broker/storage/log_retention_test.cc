@@ -1,3 +1,5 @@
+#include <set>
+
 #include "broker/storage/log_test_support.h"
 
 namespace millrace::storage {
@@ -42,6 +44,29 @@ TEST_F(LogRetention, segments_roll_by_the_time_of_their_records) {
   enforce();
   EXPECT_EQ(segment_files(), 3u);
   EXPECT_TRUE(exists("00000000000000000003.log"));
+}
+
+TEST_F(LogRetention, jitter_rolls_segments_early_by_different_times_within_its_limit) {
+  config_.segment_bytes_max = 1 << 20;
+  config_.segment_ms_max = 10'000;
+  config_.segment_jitter_ms = 5000;
+  std::set<int> ages;
+  for (size_t segments = 1; segments <= 20; ++segments) {
+    fill(1);
+    int age = 0;
+    for (; segment_files() == segments && age < 20'000; age += 500) {
+      clock_.advance(milliseconds(500));
+      if (segments % 2 == 0) {
+        fill(1);
+      } else {
+        enforce();
+      }
+    }
+    ages.insert(age);
+  }
+  EXPECT_GT(*ages.begin(), 5000);
+  EXPECT_LE(*ages.rbegin(), 10'500);
+  EXPECT_GE(ages.size(), 5u);
 }
 
 TEST_F(LogRetention, records_with_old_times_begin_no_more_segments_than_others) {

@@ -127,6 +127,7 @@ struct Log::State {
   Result<std::vector<std::shared_ptr<io::File>>> unflushed_snapshots();
 
   // log_append.cc
+  int64_t roll_ms();  // the age at which the active segment is sealed
   Status roll_if_due(size_t bytes, Offset last_offset, Timestamp max_timestamp);
   Status roll();
   Status write_snapshot(Offset at);

@@ -83,6 +83,7 @@ struct Record {
   Timestamp timestamp_delta = 0;
   int64_t offset_delta = 0;
   bool has_key = false;
+  int64_t bytes = 0;
 };
 
 // Reads one record and moves behind it. The cursor becomes bad if the record's lengths contradict each other.
@@ -90,7 +91,7 @@ Record read_record(Cursor& cursor) {
   const int64_t size = cursor.zigzag32();
   const int64_t start = cursor.position();
   cursor.skip(1);  // attributes
-  Record record{cursor.zigzag64(), cursor.zigzag32(), false};
+  Record record{cursor.zigzag64(), cursor.zigzag32(), false, size};
   record.has_key = cursor.skip_nullable();
   cursor.skip_nullable();  // value
   const int64_t headers = cursor.zigzag32();
@@ -117,6 +118,7 @@ Result<RecordFacts> walk(Cursor& cursor, int32_t count, Timestamp base_timestamp
       return Error{Errc::invalid_record, "record " + std::to_string(i) + " of the batch has offset delta " +
                                              std::to_string(record.offset_delta)};
     }
+    facts.bytes_max = std::max(facts.bytes_max, record.bytes);
     facts.keyless += !record.has_key;
     Timestamp timestamp;
     if (__builtin_add_overflow(base_timestamp, record.timestamp_delta, &timestamp)) return broken(i);

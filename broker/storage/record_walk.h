@@ -17,7 +17,8 @@ struct RecordFacts {
   int32_t count = 0;
   Timestamp timestamp_min = kNoTimestamp;
   Timestamp timestamp_max = kNoTimestamp;
-  int32_t keyless = 0;  // records without a key
+  int32_t keyless = 0;    // records without a key
+  int64_t bytes_max = 0;  // of the largest record, without its length field
 };
 
 // Parses uncompressed records and checks them: lengths match the bytes, offset deltas count from 0, and there are

@@ -21,7 +21,7 @@ TransactionConfig TransactionConfig::from(const ConfigValues& values) {
       std::chrono::milliseconds(config_int(values, key("transaction.abort.timed.out.transaction.cleanup.interval.ms")));
   config.expiry_check_interval =
       std::chrono::milliseconds(config_int(values, key("transaction.remove.expired.transaction.cleanup.interval.ms")));
-  config.verifies_partitions = config_bool(values, key("transaction.partition.verification.enable"));
+  config.verifies_partitions = config_bool(values, kVerifiesPartitions);
   return config;
 }
 

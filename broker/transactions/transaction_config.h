@@ -8,6 +8,16 @@
 
 namespace millrace::transactions {
 
+inline constexpr ConfigKey kVerifiesPartitions{
+    .name = "transaction.partition.verification.enable",
+    .type = ConfigType::boolean,
+    .fallback = "true",
+    .dynamic = true,
+    .doc =
+        "Whether the leader of a partition asks the transaction's coordinator before it accepts the first "
+        "write of a transaction. This prevents transactions that never end. Only older clients are "
+        "affected; writes of newer clients are always checked."};
+
 inline constexpr std::array kTransactionConfig{
     ConfigKey{.name = "transaction.max.timeout.ms",
               .type = ConfigType::int32,
@@ -35,12 +45,7 @@ inline constexpr std::array kTransactionConfig{
               .min = 1,
               .max = INT32_MAX,
               .doc = "Time in milliseconds between two checks for expired transactional ids."},
-    ConfigKey{.name = "transaction.partition.verification.enable",
-              .type = ConfigType::boolean,
-              .fallback = "true",
-              .doc = "Whether the leader of a partition asks the transaction's coordinator before it accepts the first "
-                     "write of a transaction. This prevents transactions that never end. Only older clients are "
-                     "affected; writes of newer clients are always checked."},
+    kVerifiesPartitions,
 };
 
 // The values of these keys as typed fields.

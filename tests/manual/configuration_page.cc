@@ -6,6 +6,7 @@
 #include "tests/manual/markdown.h"
 #include "tests/manual/pages.h"
 
+#include "broker/metadata/group_config.h"
 #include "broker/metadata/metadata_config.h"
 #include "broker/metadata/topic_config.h"
 #include "broker/properties/kafka_properties.h"
@@ -54,6 +55,20 @@ broker property in the last column.
 constexpr std::string_view kDefaultsOnlyHead = R"(### Topic configurations without support
 
 The broker accepts these with their default only.
+
+)";
+
+constexpr std::string_view kGroupHead = R"(## Group configurations
+
+Set these with `kafka-configs --alter --entity-type groups --entity-name GROUP`. They apply to groups with
+`group.protocol=consumer`. The group need not exist, and its configuration stays when the group is deleted.
+
+)";
+
+constexpr std::string_view kIdleHead = R"(## Properties without effect
+
+Clients can set these properties of Apache Kafka while the brokers run. The brokers check, store and describe their
+values. Each broker logs one warning for a property that is set to another value than its default.
 
 )";
 
@@ -142,6 +157,7 @@ std::string topic_configurations() {
   Rows supported, defaults_only;
   for (const TopicConfigKey& topic : metadata::topic_config_table()) {
     const ConfigKey& key = topic.key;
+    if (!topic.idle.empty()) continue;
     if (!topic.missing.empty()) {
       defaults_only.push_back({code(key.name), default_of(key), prose(key.doc), prose(topic.missing)});
       continue;
@@ -156,6 +172,31 @@ std::string topic_configurations() {
          table({"Configuration", "Type", "Default", "Valid values", "Description", "Broker property"}, supported) +
          std::string(kDefaultsOnlyHead) +
          table({"Configuration", "Accepted value", "Meaning", "Reason"}, defaults_only);
+}
+
+std::string group_configurations() {
+  Rows rows;
+  for (const metadata::GroupConfigKey& group : metadata::group_config_table()) {
+    if (!group.idle.empty()) continue;
+    rows.push_back({code(group.key.name), code(group.synonym), code(group.min.name) + " to " + code(group.max.name),
+                    prose(group.key.doc)});
+  }
+  return std::string(kGroupHead) + table({"Configuration", "Default", "Valid values", "Description"}, rows);
+}
+
+std::string idle_properties() {
+  std::map<std::pair<std::string, std::string_view>, std::string> names;  // by resource and reason
+  const auto add = [&](const char* resource, const ConfigKey& key, std::string_view why) {
+    if (why.empty()) return;
+    std::string& text = names[{resource, why}];
+    text += (text.empty() ? "" : ", ") + code(key.name);
+  };
+  for (const ConfigKey& key : metadata::idle_config()) add("broker", key, key.doc);
+  for (const TopicConfigKey& topic : metadata::topic_config_table()) add("topic", topic.key, topic.idle);
+  for (const metadata::GroupConfigKey& group : metadata::group_config_table()) add("group", group.key, group.idle);
+  Rows rows;
+  for (const auto& [of, text] : names) rows.push_back({of.first, text, prose(of.second)});
+  return std::string(kIdleHead) + table({"Resource", "Properties", "Reason"}, rows);
 }
 
 std::string refused_properties() {
@@ -203,17 +244,16 @@ std::string ignored_properties() {
   }
   rows.push_back({"others", listed(others)});
   rows.push_back({"removed from Apache Kafka 4", listed(former)});
-  std::vector<std::string_view> idle;
-  for (const ConfigKey& key : metadata::idle_config()) idle.push_back(key.name);
-  return std::string(kIgnoredHead) + table({"Group", "Properties"}, rows) +
-         "`kafka-configs` can change these of them while the broker runs, also without effect: " + listed(idle) + ".\n";
+  std::string text = std::string(kIgnoredHead) + table({"Group", "Properties"}, rows);
+  text.pop_back();  // the page does not end with an empty line
+  return text;
 }
 
 }  // namespace
 
 std::string configuration_page() {
-  return std::string(kHead) + broker_properties() + topic_configurations() + refused_properties() +
-         ignored_properties();
+  return std::string(kHead) + broker_properties() + topic_configurations() + group_configurations() +
+         idle_properties() + refused_properties() + ignored_properties();
 }
 
 }  // namespace millrace::manual

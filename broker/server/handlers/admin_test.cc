@@ -238,8 +238,9 @@ TEST_F(ConfigsTest, a_topic_is_described_with_types_sources_words_and_synonyms) 
     }
   }
   const auto table = metadata::topic_config_table();
-  const auto old = std::count_if(table.begin(), table.end(), [](const auto& key) { return key.is_old; });
-  EXPECT_EQ(describe(2, "t").results[0].configs.size(), table.size() - static_cast<size_t>(old)) << "null: all";
+  const auto hidden =
+      std::count_if(table.begin(), table.end(), [](const auto& key) { return key.is_old || key.is_internal; });
+  EXPECT_EQ(describe(2, "t").results[0].configs.size(), table.size() - static_cast<size_t>(hidden)) << "null: all";
 }
 
 TEST_F(ConfigsTest, a_broker_describes_itself_and_the_default_of_all) {

@@ -1,0 +1,243 @@
+"""Configurations of topics, groups and brokers, and the administration of quotas."""
+
+import csv
+import gzip
+import pathlib
+import re
+import struct
+import unittest
+
+import wire
+from admin_wire import BROKER, DELETE, GROUP, TOPIC, Admin, text
+from harness import TOP, BrokerTest, Cluster, until
+
+TABLES = TOP.parent / "shared/protocol"
+UNKNOWN_TOPIC_OR_PARTITION, REPLICA_NOT_AVAILABLE, INVALID_TOPIC, UNSUPPORTED_VERSION = 3, 9, 17, 35
+INVALID_CONFIG, INVALID_REQUEST, INVALID_PRODUCER_ID_MAPPING, LOG_DIR_NOT_FOUND, INVALID_RECORD = 40, 42, 49, 57, 87
+OF_TOPIC, OF_BROKER, OF_ALL_BROKERS, STATIC, DEFAULT, OF_GROUP = 1, 2, 3, 4, 5, 8
+NAMED, DEFAULT_ENTITY, ANY = range(3)
+
+
+def table(kind):
+    """Apache Kafka's own definitions of properties, by name."""
+    with open(TABLES / f"{kind}-configs.tsv") as file:
+        return {row["name"]: row for row in csv.DictReader(file, delimiter="\t", quoting=csv.QUOTE_NONE)}
+
+
+def examples(row):
+    """The valid and the invalid values at the edges of a definition."""
+    if row["type"] == "BOOLEAN":
+        return ["true", "false"], ["yes", ""]
+    if row["type"] in ("STRING", "LIST"):
+        if choices := re.fullmatch(r"\[([\w, ]+)\]", row["valid"]):
+            return choices[1].split(", "), ["other"]
+        return [row["default"].replace("null", "sticky")], ["other"] if row["valid"] else []
+    largest = 2**31 - 1 if row["type"] == "INT" else 2**63 - 1
+    if edges := re.match(r"\[(-?\d+),\.\.\.,?(\d*)\]", row["valid"]):
+        low, high = int(edges[1]), int(edges[2] or largest)
+        return [str(low), str(high)], [str(low - 1), str(high + 1), "many", ""]
+    return [str(largest)], ["many", ""]
+
+
+def rewritten(batch, attributes, producer=(-1, -1, -1), encode=bytes):
+    """The batch with other attributes, another producer id, epoch and sequence, and encoded records."""
+    covered = struct.pack(">h", attributes) + batch[23:43] + struct.pack(">qhi", *producer) + batch[57:61] + encode(batch[61:])
+    return struct.pack(">qiibI", 0, len(covered) + 9, -1, 2, wire.crc32c(covered)) + covered
+
+
+class AdminTest(BrokerTest):
+    def setUp(self):
+        self.admin = Admin(self.bootstrap)
+        self.addCleanup(self.admin.socket.close)
+
+    def topic(self, **values):
+        self.admin.call(wire.CREATE_TOPICS, 0, wire.create_topics([self.name()]))
+        self.set(TOPIC, self.name(), {name.replace("_", "."): value for name, value in values.items()})
+        return self.name()
+
+    def set(self, kind, resource, values):
+        self.assertEqual(self.admin.alter(kind, resource, values), (0, None))
+
+    def remove(self, kind, resource, name):
+        self.assertEqual(self.admin.alter(kind, resource, {name: None}, DELETE), (0, None))
+
+    def described(self, kind, resource):
+        outcome, configs = self.admin.describe(kind, resource)
+        self.assertEqual(outcome.code, 0, outcome)
+        return configs
+
+
+@unittest.skipUnless(TABLES.exists(), f"{TABLES} is missing: it has Apache Kafka's definitions of properties")
+class Definitions(AdminTest):
+    def check_values(self, kind, resource, source, name, valid, invalid):
+        for value in invalid:
+            self.assertEqual(self.admin.alter(kind, resource, {name: value}).code, INVALID_CONFIG, value)
+        for value in valid:
+            self.set(kind, resource, {name: value})
+            config = self.described(kind, resource)[name]
+            self.remove(kind, resource, name)
+            self.assertEqual((config.value, config.source, config.read_only), (value, source, False))
+            self.assertEqual(config.synonyms[0], (name, value, source))
+            self.assertTrue(config.documentation)
+
+    def test_topics_and_groups_have_kafkas_properties_with_their_types_and_defaults(self):
+        for kind, resource, rows in ((TOPIC, self.topic(), table("topic")), (GROUP, "g", table("group"))):
+            # Kafka, too, describes the broker's first assignor in place of the only null.
+            expected = {name: (row["type"], row["default"].replace("null", "sticky"), DEFAULT)
+                        for name, row in rows.items() if row["internal"] == "false"}
+            found = {name: (one.type, one.value, one.source) for name, one in self.described(kind, resource).items()}
+            self.assertEqual(found, expected)
+
+    def test_topics_accept_and_refuse_the_values_that_kafka_does(self):
+        topic = self.topic()
+        special = {"remote.storage.enable": (["false"], ["true"]),  # as in Kafka without tiered storage
+                   "retention.bytes": (["-3", "0"], ["many"]),
+                   "cleanup.policy": (["", "compact", "delete", "compact,delete"], ["Delete"])}
+        for name, row in table("topic").items():
+            with self.subTest(name):
+                self.check_values(TOPIC, topic, OF_TOPIC, name, *special.get(name, examples(row)))
+
+    def test_groups_accept_values_within_the_limits_of_brokers(self):
+        brokers = table("broker")
+        for name, row in table("group").items():
+            kind, rest = name.replace(".num.", ".").split(".", 1)
+            valid, invalid = examples(row)
+            for at, (edge, beyond) in enumerate((("min", -1), ("max", 1))):
+                if limit := brokers.get(f"group.{kind}.{edge}.{rest}"):
+                    valid[at], invalid[at] = limit["default"], int(limit["default"]) + beyond
+            with self.subTest(name):
+                self.check_values(GROUP, "g", OF_GROUP, name, valid, invalid)
+
+    def test_properties_of_brokers_are_the_defaults_of_topics(self):
+        topic = self.topic()
+        for name, row in table("topic").items():
+            if synonym := row["serverDefault"]:
+                value = next(value for value in examples(row)[0] if value != row["default"])
+                self.set(BROKER, "", {synonym: value})
+                config = self.described(TOPIC, topic)[name]
+                self.remove(BROKER, "", synonym)
+                self.assertEqual((config.value, config.synonyms[0]), (value, (synonym, value, OF_ALL_BROKERS)))
+
+
+class Effects(AdminTest):
+    properties = {"num_io_threads": 16, "transaction_state_log_num_partitions": 1}
+
+    def produce(self, batch, transaction=None):
+        return wire.produced(self.admin.call(wire.PRODUCE, 8, text(transaction) + wire.produce(self.name(), batch, acks=-1)[2:]))[0]
+
+    def segments(self):
+        return len(list(pathlib.Path(self.broker.directory, "data", f"{self.name()}-0").glob("*.log")))
+
+    def test_the_limit_after_decompression_counts_single_records_of_compressed_batches(self):
+        topic = self.topic(max_decompressed_message_bytes=56)  # a record has 6 bytes beside its value
+        for codec in ("producer", "lz4"):
+            self.set(TOPIC, topic, {"compression.type": codec})
+            self.assertEqual(self.produce(rewritten(wire.batch([bytes(50)] * 3), 1, encode=gzip.compress)), 0)
+            self.assertEqual(self.produce(rewritten(wire.batch([bytes(51), b""]), 1, encode=gzip.compress)), INVALID_RECORD)
+            self.assertEqual(self.produce(wire.batch([bytes(51)])), 0)
+
+    def test_the_internal_segment_size_replaces_the_public_one(self):
+        self.topic(internal_segment_bytes="+2000", retention_ms=-1)
+        for _ in range(6):
+            self.assertEqual(self.produce(wire.batch([bytes(800)])), 0)
+        self.assertEqual(self.segments(), 3)
+
+    def test_jitter_starts_segments_before_their_time(self):
+        self.topic(segment_ms=100_000, segment_jitter_ms=100_000, retention_ms=-1)
+        for second in range(0, 101, 10):
+            self.assertEqual(self.produce(wire.batch([b"x"], timestamp=1000 * second)), 0)
+        self.assertGreater(self.segments(), 1)
+
+    def test_the_verification_of_transactions_can_be_turned_off(self):
+        self.topic()
+        self.admin.call(wire.FIND_COORDINATOR, 1, text("unknown") + b"\1")
+        batch = rewritten(wire.batch([b"x"]), 0x10, producer=(7, 0, 0))
+        until(lambda: self.produce(batch, "unknown") == INVALID_PRODUCER_ID_MAPPING, "the coordinator refuses the producer")
+        self.set(BROKER, "", {"transaction.partition.verification.enable": "false"})
+        self.assertEqual(self.produce(batch, "unknown"), 0)
+
+    def test_a_property_without_effect_is_named_once_and_described_as_such(self):
+        topic = self.topic(preallocate="false")
+        for kind, resource, name in ((TOPIC, topic, "local.retention.ms"), (GROUP, "g", "share.delivery.count.limit"),
+                                     (BROKER, "", "background.threads"), (BROKER, "0", "num.replica.fetchers")):
+            for value in (7, 8):
+                self.set(kind, resource, {name: value})
+            self.assertIn("The property has no effect: ", self.described(kind, resource)[name].documentation)
+            self.assertEqual(until(lambda: self.broker.log().count(name), f"the log names {name}"), 1)
+        self.assertNotIn("preallocate", self.broker.log())
+
+    def test_a_property_without_effect_is_described_with_the_value_of_the_start(self):
+        self.assertEqual(self.described(BROKER, "0")["num.io.threads"].synonyms, [("num.io.threads", "16", STATIC), ("num.io.threads", "8", DEFAULT)])
+
+    def test_impossible_names_differ_from_unknown_ones(self):
+        codes = [self.admin.alter(TOPIC, name, {"retention.ms": 1}).code for name in ("", "a b", "unknown")]
+        self.assertEqual(codes, [INVALID_REQUEST, INVALID_TOPIC, UNKNOWN_TOPIC_OR_PARTITION])
+        self.assertEqual(self.admin.describe(GROUP, "")[0].code, INVALID_REQUEST)
+
+
+class Quotas(AdminTest):
+    def test_filters_select_entities_by_name_default_and_type(self):
+        entities = [{"user": "u"}, {"user": None}, {"user": "u", "client-id": "c"}, {"client-id": "c"}, {"ip": "127.0.0.2"}]
+        for entity in entities:
+            key = "connection_creation_rate" if "ip" in entity else "producer_byte_rate"
+            self.assertEqual(self.admin.alter_quotas(entity, {key: 1000}).code, 0)
+
+        def selected(*components, strict=False):
+            outcome, found = self.admin.quotas(*components, strict=strict)
+            self.assertEqual(outcome.code, 0)
+            return sorted(entities.index(entity) for entity, _ in found)
+
+        until(lambda: selected() == [0, 1, 2, 3, 4], "all entities are described")
+        self.assertEqual(selected(strict=True), [])
+        self.assertEqual(selected(("user", NAMED, "u")), [0, 2])
+        self.assertEqual(selected(("user", NAMED, "u"), strict=True), [0])
+        self.assertEqual(selected(("user", NAMED, "")), [])
+        self.assertEqual(selected(("user", DEFAULT_ENTITY, None)), [1])
+        self.assertEqual(selected(("user", ANY, None)), [0, 1, 2])
+        self.assertEqual(selected(("user", ANY, None), ("client-id", NAMED, "c")), [2])
+        self.assertEqual(selected(("ip", NAMED, "127.0.0.2")), [4])
+
+    def test_invalid_filters_and_limits_are_refused(self):
+        for components in ([("", ANY, None)], [("user", 3, None)], [("user", NAMED, None)], [("user", ANY, "u")],
+                           [("user", ANY, None)] * 2, [("user", ANY, None), ("ip", ANY, None)]):
+            self.assertEqual(self.admin.quotas(*components)[0].code, INVALID_REQUEST, components)
+        self.assertEqual(self.admin.quotas(("group", ANY, None))[0].code, UNSUPPORTED_VERSION)
+        self.assertEqual(self.admin.alter_quotas({"user": "u"}, {"producer_byte_rate": -1}).code, INVALID_REQUEST)
+
+
+class ThreeBrokers(unittest.TestCase):
+    def setUp(self):
+        self.cluster = Cluster()
+        self.addCleanup(self.cluster.remove)
+        self.cluster.start()
+
+    def admins(self):
+        for broker in self.cluster.brokers:
+            with Admin(broker.bootstrap) as admin:
+                yield admin
+
+    def test_each_broker_takes_changes_and_all_have_them_after_a_crash(self):
+        for i, admin in enumerate(self.admins()):
+            until(lambda: admin.alter(GROUP, i, {"consumer.session.timeout.ms": 50_000 + i}).code == 0, "the group is changed")
+            until(lambda: admin.alter_quotas({"user": i}, {"request_percentage": i + 0.5}).code == 0, "the quota is set")
+        for broker in self.cluster.brokers:
+            broker.kill()
+        self.cluster.start()
+        for admin in self.admins():
+            self.assertEqual(admin.quotas()[1], [({"user": str(i)}, {"request_percentage": i + 0.5}) for i in range(3)])
+            self.assertEqual([admin.describe(GROUP, i)[1]["consumer.session.timeout.ms"].value for i in range(3)], ["50000", "50001", "50002"])
+
+    def test_a_replica_can_move_only_to_the_directory_that_has_it(self):
+        def answers(directory, partition):
+            return sorted(admin.move_to_directory(f"{broker.directory}/{directory}", "t", [partition])[partition]
+                          for admin, broker in zip(self.admins(), self.cluster.brokers))
+
+        for admin in self.admins():
+            admin.call(wire.CREATE_TOPICS, 0, wire.create_topics(["t"]))
+        until(lambda: answers("data", 0) == [0, REPLICA_NOT_AVAILABLE, REPLICA_NOT_AVAILABLE], "one broker has the replica")
+        self.assertEqual(answers("data", 1), [UNKNOWN_TOPIC_OR_PARTITION] * 3)
+        self.assertEqual(answers("other", 0), [LOG_DIR_NOT_FOUND] * 3)
+
+
+if __name__ == "__main__":
+    unittest.main()
