@@ -97,6 +97,7 @@ void TransactionCoordinator::end(EndCommand command, Done<ProducerReply> done) {
 }
 
 void TransactionCoordinator::describe(std::string id, Done<TransactionDescription> done) {
+  if (!is_valid_id(id)) return done({.error = ErrorCode::invalid_request, .id = std::move(id), .transaction = {}});
   ask<std::string, TransactionDescription>(*shards_, std::move(id), std::move(done), &TransactionShard::describe,
                                            [](const std::string& refused, ErrorCode error) {
                                              return TransactionDescription{

@@ -47,7 +47,7 @@ void join_transaction(Services& services, AddPartitionsCommand command, const Tx
     return done(PartitionsReply(command.partitions.size(), ErrorCode::unsupported_version));
   }
   PartitionsReply missing = find_missing(*services.images->load(), command);
-  if (!missing.empty() || command.partitions.empty()) return done(std::move(missing));
+  if (!missing.empty()) return done(std::move(missing));
   services.transactions->add_partitions(std::move(command), std::move(done));
 }
 

@@ -11,29 +11,19 @@ namespace {
 
 using protocol::DeleteTopicsRequest;
 using protocol::DeleteTopicsResponse;
-using Which = std::variant<std::string, Uuid>;
+using Asked = DeleteTopicsRequest::DeleteTopicState;
 
-// A topic to delete, or the error if the request does not identify one.
-using Asked = Result<Which>;
-
-std::vector<Asked> asked_topics(const DeleteTopicsRequest& request, int16_t version) {
-  std::vector<Asked> asked;
-  if (version < 6) {
-    for (const std::string& name : request.topic_names) asked.emplace_back(Which(name));
-    return asked;
-  }
-  for (const auto& topic : request.topics) {
-    if (topic.name && !topic.topic_id.is_zero()) {
-      asked.emplace_back(Error{Errc::invalid_argument, "the request specifies both the name and the id of a topic"});
-    } else if (topic.name) {
-      asked.emplace_back(Which(*topic.name));
-    } else if (!topic.topic_id.is_zero()) {
-      asked.emplace_back(Which(topic.topic_id));
-    } else {
-      asked.emplace_back(Error{Errc::invalid_argument, "the request specifies neither the name nor the id of a topic"});
-    }
-  }
+// A request has one of the two lists, depending on its version.
+std::vector<Asked> asked_topics(DeleteTopicsRequest& request) {
+  std::vector<Asked> asked = std::move(request.topics);
+  for (std::string& name : request.topic_names) asked.emplace_back().name = std::move(name);
   return asked;
+}
+
+Status check_identifies(const Asked& topic) {
+  if (topic.name.has_value() == topic.topic_id.is_zero()) return ok();
+  return Error{Errc::invalid_argument, topic.name ? "the request specifies both the name and the id of a topic"
+                                                  : "the request specifies neither the name nor the id of a topic"};
 }
 
 void fail(auto& out, const Error& error, int16_t version) {
@@ -50,13 +40,12 @@ DeleteTopicsResponse answer(const std::vector<Asked>& asked, const Result<metada
   size_t next = 0;  // index in the reply, which lacks invalid requests
   for (const Asked& topic : asked) {
     auto& out = response.responses.emplace_back();
-    out.name = std::nullopt;
-    if (!topic) {
-      fail(out, topic.error(), version);
+    out.name = topic.name;
+    out.topic_id = topic.topic_id;
+    if (const Status identifies = check_identifies(topic); !identifies) {
+      fail(out, identifies.error(), version);
       continue;
     }
-    if (const auto* name = std::get_if<std::string>(&*topic)) out.name = *name;
-    if (const auto* id = std::get_if<Uuid>(&*topic)) out.topic_id = *id;
     if (!reply) {
       fail(out, reply.error(), version);
       continue;
@@ -75,10 +64,15 @@ DeleteTopicsResponse answer(const std::vector<Asked>& asked, const Result<metada
 void handle_delete_topics(Services& services, RequestContext context, DeleteTopicsRequest request,
                           Reply<DeleteTopicsResponse> reply) {
   const int16_t version = context.version;
-  const std::vector<Asked> asked = asked_topics(request, version);
+  const std::vector<Asked> asked = asked_topics(request);
   metadata::DeleteTopics command;
   for (const Asked& topic : asked) {
-    if (topic) command.topics.push_back(*topic);
+    if (!check_identifies(topic)) continue;
+    if (topic.name) {
+      command.topics.emplace_back(*topic.name);
+    } else {
+      command.topics.emplace_back(topic.topic_id);
+    }
   }
   auto timed = std::make_shared<TimedReply<DeleteTopicsResponse>>(std::move(reply));
   timed->expire_after(context, request.timeout_ms, [asked, version] {

@@ -19,7 +19,7 @@ void handle_describe_cluster(Services& services, RequestContext context, Describ
                              Reply<DescribeClusterResponse> reply) {
   const metadata::ImagePointer image = services.images->load();
   DescribeClusterResponse response;
-  response.endpoint_type = request.endpoint_type;
+  response.endpoint_type = kBrokers;
   response.cluster_id = image->cluster_id;
   if (request.endpoint_type != kBrokers) {
     const bool controllers = request.endpoint_type == kControllers;

@@ -1,5 +1,6 @@
 #include "broker/protocol/messages/describe_producers.h"
 
+#include "broker/metadata/topic_name.h"
 #include "broker/server/handlers/admin_reply.h"
 #include "broker/server/handlers/handlers.h"
 #include "broker/server/handlers/partition_lookup.h"
@@ -50,9 +51,14 @@ void handle_describe_producers(Services& services, RequestContext, DescribeProdu
   size_t room = kProducersMax;
   for (auto& asked : request.topics) {
     auto& topic = response.topics.emplace_back();
+    const Status is_valid = metadata::check_topic_name(asked.name);
     for (const int32_t index : asked.partition_indexes) {
       ProducersAnswer& answer = topic.partitions.emplace_back();
       answer.partition_index = index;
+      if (!is_valid) {
+        answer.error_code = protocol::wire(protocol::ErrorCode::invalid_topic_exception);
+        continue;
+      }
       room -= describe(find_partition(services, asked.name, Uuid(), PartitionIndex{index}), room, answer);
     }
     topic.name = std::move(asked.name);

@@ -44,6 +44,7 @@ TEST_F(DescribeProducersTest, each_idempotent_producer_is_described_by_its_last_
   EXPECT_EQ(answers[0].active_producers[0].current_txn_start_offset, -1);
   EXPECT_EQ(answers[1].error_code, 3);
   EXPECT_EQ(ask("nothing", {0}).at(0).error_code, 3);
+  EXPECT_EQ(ask("not valid", {0}).at(0).error_code, 17);
 }
 
 }  // namespace

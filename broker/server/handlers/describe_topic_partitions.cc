@@ -64,13 +64,13 @@ DescribeTopicPartitionsResponse answer(const ClusterImage& image, const Describe
     auto& out = response.topics.emplace_back();
     out.name = name;
     out.is_internal = metadata::is_internal_topic(name);
+    out.topic_authorized_operations = kTopicOperations;
     if (topic == nullptr) {
       out.error_code = code_of(metadata::check_topic_name(name) ? ErrorCode::unknown_topic_or_partition
                                                                 : ErrorCode::invalid_topic_exception);
       continue;
     }
     out.topic_id = topic->id;
-    out.topic_authorized_operations = kTopicOperations;
     const int32_t count = static_cast<int32_t>(topic->partitions.size());
     for (; index < count && left > 0; ++index, --left) {
       add_partition(out, image, topic->partitions[static_cast<size_t>(index)], index, listener);
@@ -85,10 +85,17 @@ DescribeTopicPartitionsResponse answer(const ClusterImage& image, const Describe
   return response;
 }
 
+bool has_valid_cursor(const DescribeTopicPartitionsRequest& request) {
+  if (!request.cursor) return true;
+  const auto is_at_cursor = [&name = request.cursor->topic_name](const auto& topic) { return topic.name == name; };
+  return request.cursor->partition_index >= 0 &&
+         (request.topics.empty() || std::any_of(request.topics.begin(), request.topics.end(), is_at_cursor));
+}
+
 void handle_describe_topic_partitions(Services& services, RequestContext context,
                                       DescribeTopicPartitionsRequest request,
                                       Reply<DescribeTopicPartitionsResponse> reply) {
-  if (request.cursor && request.cursor->partition_index < 0) {
+  if (!has_valid_cursor(request)) {
     DescribeTopicPartitionsResponse response;  // the response has no top-level error
     for (const auto& topic : request.topics) {
       auto& out = response.topics.emplace_back();

@@ -42,7 +42,7 @@ std::vector<FetchTarget> targets_of(FetchRequest& request) {
                          .partition = PartitionIndex{partition.partition},
                          .offset = Offset{partition.fetch_offset},
                          .bytes_max = partition.partition_max_bytes,
-                         .current_epoch = LeaderEpoch{partition.current_leader_epoch},
+                         .current_epoch = std::max(LeaderEpoch{partition.current_leader_epoch}, kNoLeaderEpoch),
                          .last_fetched_epoch = LeaderEpoch{partition.last_fetched_epoch}});
     }
   }

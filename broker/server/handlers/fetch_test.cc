@@ -124,6 +124,14 @@ TEST_F(FetchTest, from_version_13_on_topics_go_by_id) {
   EXPECT_EQ(partitions(send(unknown, 13).response()).at(0).error_code, protocol::wire(ErrorCode::unknown_topic_id));
 }
 
+TEST_F(FetchTest, any_negative_leader_epoch_stands_for_none) {
+  create("t");
+  append("t", {"a"});
+  FetchRequest asked = request({{.topic = "t"}});
+  asked.topics[0].partitions[0].current_leader_epoch = -2;
+  EXPECT_EQ(values(send(asked, 12).response()), Values({"a"}));
+}
+
 TEST_F(FetchTest, errors_are_answered_at_once_and_without_offsets) {
   create("t");
   create("theirs", 1, testing::kOther);

@@ -54,6 +54,9 @@ void handle_init_producer_id(Services& services, RequestContext context, InitPro
   if (request.transactional_id) {
     return init_transactional(services, context.version, std::move(request), std::move(reply));
   }
+  if ((request.producer_id == kNoProducerId.value()) != (request.producer_epoch == kNoProducerEpoch.value())) {
+    return reply.send(refused_producer(ErrorCode::invalid_request));
+  }
   // A producer that sends its current id gets a new one: without a transactional id, nothing ties it to the old one.
   const auto shared_reply = share(std::move(reply));
   services.producer_ids->take([shared_reply](Result<ProducerId> taken) {

@@ -80,9 +80,11 @@ void add_topic(MetadataResponse& response, const ClusterImage& image, const meta
   }
 }
 
-void add_unknown(MetadataResponse& response, const std::string& name, const CreationErrors& errors) {
+void add_unknown(MetadataResponse& response, const std::string& name, const Asked& asked,
+                 const CreationErrors& errors) {
   auto& out = response.topics.emplace_back();
   out.name = name;
+  if (asked.request.include_topic_authorized_operations) out.topic_authorized_operations = kTopicOperations;
   out.is_internal = metadata::is_internal_topic(name);
   out.error_code = code_of(ErrorCode::unknown_topic_or_partition);
   if (!metadata::check_topic_name(name)) out.error_code = code_of(ErrorCode::invalid_topic_exception);
@@ -118,7 +120,7 @@ void add_asked_topics(MetadataResponse& response, const ClusterImage& image, con
     if (const metadata::TopicImage* found = image.find_topic(*topic.name)) {
       add_topic(response, image, *found, asked);
     } else {
-      add_unknown(response, *topic.name, errors);
+      add_unknown(response, *topic.name, asked, errors);
     }
   }
 }

@@ -278,6 +278,13 @@ TEST_F(DescribeTopicPartitionsTest, one_reply_holds_at_most_2000_partitions) {
   EXPECT_EQ(call(&run_describe_topic_partitions, request, 0).topics[0].partitions.size(), 1u);
 }
 
+TEST_F(DescribeTopicPartitionsTest, a_cursor_in_a_topic_that_the_request_lacks_is_refused) {
+  DescribeTopicPartitionsRequest request;
+  request.topics.emplace_back().name = "t";
+  request.cursor.emplace().topic_name = "u";
+  EXPECT_EQ(call(&run_describe_topic_partitions, request, 0).topics.at(0).error_code, 42);
+}
+
 TEST_F(DescribeTopicPartitionsTest, a_cursor_before_the_first_partition_is_refused) {
   DescribeTopicPartitionsRequest request;
   request.topics.emplace_back().name = "t";

@@ -120,6 +120,23 @@ TEST_F(TransactionsTest, one_unknown_partition_keeps_the_others_out) {
   EXPECT_EQ(end(0, 3).error_code, 48);
 }
 
+TEST_F(TransactionsTest, a_request_without_partitions_begins_a_transaction) {
+  init();
+  EXPECT_EQ(add({}), Codes{});
+  EXPECT_EQ(end(0, 3).error_code, 0);
+  EXPECT_EQ(add({0}), Codes{0});
+}
+
+TEST_F(TransactionsTest, an_empty_id_and_a_producer_without_an_epoch_are_invalid) {
+  DescribeTransactionsRequest describe;
+  describe.transactional_ids = {""};
+  EXPECT_EQ(call(&run_describe_transactions, describe, 0).transaction_states.at(0).error_code, 42);
+  InitProducerIdRequest idempotent;
+  idempotent.transactional_id.reset();
+  idempotent.producer_id = 101;
+  EXPECT_EQ(call(&run_init_producer_id, idempotent, 5).error_code, 42);
+}
+
 TEST_F(TransactionsTest, only_brokers_may_send_many_transactions_at_once) {
   init();
   AddPartitionsToTxnRequest request;
