@@ -107,7 +107,8 @@ def build(jobs):
     print(f"building librdkafka and its tests with {jobs} jobs (minutes)", flush=True)
     # Both options are for Kerberos and token servers, which these brokers do not support.
     leave_out = ["--disable-gssapi", "--disable-curl"]
-    for step, command in (("configure", ["./configure", "--no-download", *leave_out]), ("libs", ["make", f"-j{jobs}", "libs"]),
+    for step, command in (("configure", ["./configure", "--no-download", "--disable-optimization", "--disable-debug-symbols", *leave_out]),
+                          ("libs", ["make", f"-j{jobs}", "libs"]),
                           ("tests", ["make", "-C", "tests", f"-j{jobs}", "build"])):
         if not do(step, command, SOURCE, BUILD_SECONDS_MAX, CPLUS_INCLUDE_PATH=f"{PLACE}/headers/usr/include"):
             sys.exit(f"librdkafka was not built: see {PLACE}/{step}.log")
