@@ -1,13 +1,13 @@
-"""A Kafka Streams application that counts words exactly once, while the application and the broker are killed."""
+"""A Kafka Streams application with counts, windows and a join. Its results are exact, although the application and the
+broker are killed."""
 
 import collections
 import pathlib
-import shutil
-import subprocess
-import tempfile
+import time
 import unittest
 
-from harness import TOP, Broker, need, skip, until
+from harness import Broker, skip, until
+from java import JavaProgram, class_path
 
 try:
     from confluent_kafka import Consumer, Producer, TopicPartition, OFFSET_BEGINNING
@@ -15,98 +15,105 @@ try:
 except ImportError:
     skip("confluent-kafka for Python is missing: install the Debian package python3-confluent-kafka")
 
-need("javac", "openjdk-17-jdk-headless")
-need("mvn", "maven")
-
 SOURCES = pathlib.Path(__file__).parent / "streams"
-LIBRARIES = TOP / "build/streams"
-INSTALL_SECONDS_MAX, WAIT_SECONDS_MAX = 300, 120
-WORDS, TOTAL = 100, 20000
+LIBRARIES = class_path(SOURCES)
+WAIT_SECONDS_MAX = 120
+WORDS, TOTAL, PARTITIONS = 100, 20000, 2
+NOTE_EVERY = 10  # words; every second note lies outside the window of the join
+MINUTE_MS = 60_000
+START_MS = int(time.time() * 1000) - 60 * MINUTE_MS
+LEFT_RECORDS_MAX = TOTAL // 100  # in a partition of the repartition topic
+SERDE = "org.apache.kafka.common.serialization.Serdes$StringSerde"
+SETTINGS = {"application.id": "words", "processing.guarantee": "exactly_once_v2", "commit.interval.ms": 100, "repartition.purge.interval.ms": 100,
+            "default.key.serde": SERDE, "default.value.serde": SERDE, "consumer.session.timeout.ms": 6000, "producer.transaction.timeout.ms": 5000}
 
 
-def install():
-    if LIBRARIES.exists():
-        return
-    into = LIBRARIES.with_suffix(".tmp")
-    done = subprocess.run(["mvn", "-q", "-B", "-f", SOURCES / "pom.xml", "dependency:copy-dependencies", "-DincludeScope=runtime",
-                           f"-DoutputDirectory={into}"], capture_output=True, timeout=INSTALL_SECONDS_MAX)
-    if done.returncode != 0:
-        skip(f"Kafka Streams could not be resolved from Maven Central: {done.stdout.decode()[-300:]}")
-    into.rename(LIBRARIES)
+def word(number):
+    return f"word-{number * number % WORDS}"
 
 
-class Application:
-    def __init__(self, bootstrap):
-        self.bootstrap, self.directory = bootstrap, tempfile.mkdtemp(prefix="millrace-streams-")
-        self.log = open(pathlib.Path(self.directory) / "log", "ab")
-        self.start()
-
-    def start(self):
-        self.process = subprocess.Popen(["java", "-Xmx256M", "-cp", f"{LIBRARIES}/*", SOURCES / "Count.java", self.bootstrap, self.directory],
-                                        stdout=self.log, stderr=self.log)
-
-    def kill(self):
-        self.process.kill()
-        self.process.wait()
-
-    def remove(self):
-        self.kill()
-        self.log.close()
-        shutil.rmtree(self.directory, ignore_errors=True)
+def time_ms(number):
+    return START_MS + 20 * number
 
 
-class Counts:
-    """Reads the committed counts as they come."""
+class Results:
+    """Reads the committed results as they come."""
+
+    topics = ["counts", "windows", "joined"]
 
     def __init__(self, bootstrap):
-        self.consumer = Consumer({"bootstrap.servers": bootstrap, "group.id": "reader", "isolation.level": "read_committed"})
-        self.consumer.assign([TopicPartition("counts", 0, OFFSET_BEGINNING)])
-        self.counts = collections.Counter()
+        self.consumer = Consumer({"bootstrap.servers": bootstrap, "group.id": "reader", "isolation.level": "read_committed",
+                                  "enable.auto.commit": False})
+        self.consumer.assign([TopicPartition(topic, 0, OFFSET_BEGINNING) for topic in self.topics])
+        self.counts = {topic: collections.Counter() for topic in self.topics}
 
-    def total(self):
+    def total(self, topic="counts"):
         for message in self.consumer.consume(1000, 0.2):
             if message.error():
                 continue
-            word, count = message.key().decode(), int(message.value())
-            assert count > self.counts[word], f"the count of {word} went from {self.counts[word]} to {count}"
-            self.counts[word] = count
-        return sum(self.counts.values())
+            counts, key, value = self.counts[message.topic()], message.key().decode(), message.value().decode()
+            if message.topic() == "joined":
+                counts[value] += 1
+            else:
+                assert int(value) > counts[key], f"the count of {key} went from {counts[key]} to {value}"
+                counts[key] = int(value)
+        return self.counts[topic].total()
 
 
 class Streams(unittest.TestCase):
-    def test_words_are_counted_exactly_once_while_application_and_broker_are_killed(self):
-        install()
-        broker = Broker().start()
-        self.addCleanup(broker.remove)
-        admin = AdminClient({"bootstrap.servers": broker.bootstrap})
-        for future in admin.create_topics([NewTopic("words", 2, 1), NewTopic("counts", 1, 1)]).values():
+    def start_brokers(self):
+        return [Broker().start()]
+
+    def disturb(self, brokers):
+        brokers[0].kill()
+        brokers[0].start()
+
+    def write(self, numbers):
+        for i in numbers:
+            self.producer.produce("words", word(i), str(i), timestamp=time_ms(i))
+            if i % NOTE_EVERY == 0:
+                self.producer.produce("notes", f"note-{i}", str(i), timestamp=time_ms(i) + MINUTE_MS + i // NOTE_EVERY % 2)
+            self.producer.poll(0)
+        self.assertEqual(self.producer.flush(WAIT_SECONDS_MAX), 0)
+
+    def test_counts_windows_and_joins_are_exact_while_application_and_broker_are_killed(self):
+        brokers = self.start_brokers()
+        for broker in brokers:
+            self.addCleanup(broker.remove)
+        client = {"bootstrap.servers": ",".join(broker.bootstrap for broker in brokers)}
+        admin = AdminClient(client)
+        topics = {"words": PARTITIONS, "notes": PARTITIONS, **dict.fromkeys(Results.topics, 1)}
+        for future in admin.create_topics([NewTopic(name, partitions, len(brokers)) for name, partitions in topics.items()]).values():
             future.result(WAIT_SECONDS_MAX)
-        expected = collections.Counter(f"word-{i * i % WORDS}" for i in range(TOTAL))
-        producer = Producer({"bootstrap.servers": broker.bootstrap, "enable.idempotence": True})
+        self.producer = Producer({**client, "enable.idempotence": True})
 
-        def write(numbers):
-            for i in numbers:
-                producer.produce("words", f"word-{i * i % WORDS}")
-                producer.poll(0)
-            self.assertEqual(producer.flush(WAIT_SECONDS_MAX), 0)
-
-        write(range(TOTAL // 2))
-        application, counts = Application(broker.bootstrap), Counts(broker.bootstrap)
+        self.write(range(TOTAL // 2))
+        application, results = JavaProgram(LIBRARIES, SOURCES / "Words.java", {**client, **SETTINGS}), Results(client["bootstrap.servers"])
         self.addCleanup(application.remove)
-        until(lambda: counts.total() > 0, "the application counts", WAIT_SECONDS_MAX)
+        until(lambda: results.total() > 0, lambda: f"the application counts {application.log()}", WAIT_SECONDS_MAX)
         application.kill()
         application.start()
-        write(range(TOTAL // 2, TOTAL * 3 // 4))
-        until(lambda: counts.total() > TOTAL * 5 // 8, "the application goes on after it was killed", WAIT_SECONDS_MAX)
-        broker.kill()
-        broker.start()
-        write(range(TOTAL * 3 // 4, TOTAL))
-        until(lambda: counts.total() >= TOTAL, lambda: f"all words are counted: {counts.total()}", WAIT_SECONDS_MAX)
-        self.assertEqual(counts.counts, expected)
-        repartitioned = [topic for topic in admin.list_topics(timeout=WAIT_SECONDS_MAX).topics if topic.endswith("-repartition")]
-        self.assertEqual(len(repartitioned), 1)
-        place = TopicPartition(repartitioned[0], 0)
-        until(lambda: counts.consumer.get_watermark_offsets(place)[0] > 0, "records that were processed are deleted", WAIT_SECONDS_MAX)
+        self.write(range(TOTAL // 2, TOTAL * 3 // 4))
+        until(lambda: results.total() > TOTAL * 5 // 8, "the application goes on after it was killed", WAIT_SECONDS_MAX)
+        self.write(range(TOTAL * 3 // 4, TOTAL * 7 // 8))
+        self.disturb(brokers)
+        self.write(range(TOTAL * 7 // 8, TOTAL))
+
+        expected = {"counts": [word(i) for i in range(TOTAL)],
+                    "windows": [f"{word(i)}@{time_ms(i) // MINUTE_MS * MINUTE_MS}" for i in range(TOTAL)],
+                    "joined": [f"{word(i)} note-{i}" for i in range(0, TOTAL, 2 * NOTE_EVERY)]}
+        for topic, keys in expected.items():
+            until(lambda: results.total(topic) >= len(keys), lambda: f"{topic} is complete: {results.total(topic)}", WAIT_SECONDS_MAX)
+        self.assertEqual(results.counts, {topic: collections.Counter(keys) for topic, keys in expected.items()})
+
+        [repartitioned] = [topic for topic in admin.list_topics(timeout=WAIT_SECONDS_MAX).topics if topic.endswith("-repartition")]
+
+        def is_small():
+            self.write([TOTAL + 1])  # Streams deletes records only after a commit
+            ends = [results.consumer.get_watermark_offsets(TopicPartition(repartitioned, partition)) for partition in range(PARTITIONS)]
+            return all(low > 0 and high - low <= LEFT_RECORDS_MAX for low, high in ends)
+
+        until(is_small, "records that were processed are deleted", WAIT_SECONDS_MAX)
 
 
 if __name__ == "__main__":

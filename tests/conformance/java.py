@@ -1,0 +1,54 @@
+"""Resolves Java libraries with Maven, and runs Java programs in the background."""
+
+import os
+import pathlib
+import shutil
+import subprocess
+import tempfile
+
+from harness import TOP, need, show, skip
+
+OPTIONS = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]  # save CPU in short runs
+INSTALL_SECONDS_MAX = 300
+LOG_END = 8000  # characters
+
+
+def class_path(folder):
+    """Installs the dependencies of the folder's pom.xml in build/, unless they are there already."""
+    need("javac", "openjdk-17-jdk-headless")
+    need("mvn", "maven")
+    pom, into = folder / "pom.xml", TOP / "build" / folder.name
+    done = into / pom.name
+    if not done.exists() or done.read_bytes() != pom.read_bytes():
+        shutil.rmtree(into, ignore_errors=True)
+        maven = subprocess.run(["mvn", "-q", "-B", "-f", pom, "dependency:copy-dependencies", "-DincludeScope=runtime", f"-DoutputDirectory={into}"],
+                               capture_output=True, text=True, timeout=INSTALL_SECONDS_MAX, env={"MAVEN_OPTS": " ".join(OPTIONS), **os.environ})
+        if maven.returncode != 0:
+            skip(f"the libraries of {pom} could not be resolved from Maven Central: {maven.stdout[-300:]}")
+        shutil.copy(pom, done)
+    return f"{into}/*"
+
+
+class JavaProgram:
+    """Runs in a temporary directory. Its only argument is a file with the properties."""
+
+    def __init__(self, libraries, main, properties):
+        self.directory = pathlib.Path(tempfile.mkdtemp(prefix="millrace-java-"))
+        (self.directory / "properties").write_text("".join(f"{name}={value}\n" for name, value in properties.items()))
+        self.command = ["java", "-Xmx512M", *OPTIONS, f"-Djava.io.tmpdir={self.directory}", "-cp", libraries, main, "properties"]
+        self.start()
+
+    def start(self):
+        with open(self.directory / "log", "ab") as log:
+            self.process = subprocess.Popen(self.command, cwd=self.directory, stdout=log, stderr=log)
+
+    def log(self):
+        return show((self.directory / "log").read_text(errors="replace")[-LOG_END:])
+
+    def kill(self):
+        self.process.kill()
+        self.process.wait()
+
+    def remove(self):
+        self.kill()
+        shutil.rmtree(self.directory, ignore_errors=True)
