@@ -197,7 +197,7 @@ class JavaTransactions(BrokerTest):
     def test_the_tool_finds_and_aborts_a_hanging_transaction(self):
         topic = self.name()
         create(self.bootstrap, topic)
-        writer = producer(self.bootstrap, topic)
+        writer = producer(self.bootstrap, topic, **{"transaction.timeout.ms": 600_000})  # it must not end before the tool runs
         writer.begin_transaction()
         writer.produce(topic, b"open")
         writer.flush(WAIT_SECONDS_MAX)
