@@ -224,12 +224,14 @@ def varint(number):
     return out + bytes([number])
 
 
-def batch(values, timestamp=1_700_000_000_000, count=None, magic=2, crc=None, length=None):
-    """A record batch v2 with records without keys. The named fields can have wrong values."""
+def batch(values, timestamp=1_700_000_000_000, count=None, magic=2, crc=None, length=None, attributes=0, producer=(-1, -1, -1)):
+    """A record batch v2 with records without keys. The named fields can have wrong values. `producer` is its id, its epoch
+    and the first sequence number."""
     records = b""
     for i, value in enumerate(values):
         record = b"\x00" + varint(0) + varint(i) + varint(-1) + varint(len(value)) + value + varint(0)
         records += varint(len(record)) + record
-    covered = struct.pack(">hiqqqhii", 0, len(values) - 1, timestamp, timestamp, -1, -1, -1, len(values) if count is None else count) + records
+    covered = struct.pack(">hiqqqhii", attributes, len(values) - 1, timestamp, timestamp, *producer, len(values) if count is None else count)
+    covered += records
     checksum = crc32c(covered) if crc is None else crc
     return struct.pack(">qiib", 0, len(covered) + 9 if length is None else length, -1, magic) + struct.pack(">I", checksum) + covered

@@ -1,0 +1,62 @@
+"""Starts Apache Kafka on 127.0.0.1, for tests and measurements that need it beside Millrace."""
+
+import atexit
+import os
+import random
+import shutil
+import socket
+
+from harness import KAFKA_TOOL, run
+
+SCRIPTS = KAFKA_TOOL.parent
+CONTROLLER_PORT_DISTANCE = 10000  # as the start script has it
+PORTS = range(12000, 22000)  # with the controllers' ports, these lie below the ports that Linux gives to clients
+PORT_ATTEMPTS_MAX = 100
+START_SECONDS_MAX = 400
+
+
+def missing():
+    """The reason why Apache Kafka cannot run here, or None."""
+    if not SCRIPTS.exists():
+        return "../shared/peers/kafka, which runs Apache Kafka, is not beside this checkout"
+    if not shutil.which("java") or not shutil.which("mvn"):
+        return "java or mvn is missing: install openjdk-17-jdk-headless and maven"
+    return None
+
+
+def is_free(port):
+    with socket.socket() as probe:
+        try:
+            probe.bind(("127.0.0.1", port))
+        except OSError:
+            return False
+    return True
+
+
+def first_port(nodes):
+    for port in random.sample(PORTS, PORT_ATTEMPTS_MAX):
+        if all(is_free(port + node + distance) for node in range(nodes) for distance in (0, CONTROLLER_PORT_DISTANCE)):
+            return port
+    raise AssertionError("no free ports for Apache Kafka")
+
+
+class ApacheKafka:
+    """One or three nodes, with ids from 1. With `measured`, the JVM has the options of Apache Kafka's own start script.
+    Otherwise it has options that save CPU in a short run."""
+
+    def __init__(self, nodes=1, measured=False, **properties):
+        port = first_port(nodes)
+        self.name = f"test-{os.getpid()}-{port}"
+        self.bootstrap = ",".join(f"127.0.0.1:{port + node}" for node in range(nodes))
+        self.arguments = ["--nodes", nodes, "--port", port, *(f"{name.replace('_', '.')}={value}" for name, value in properties.items())]
+        if not measured:
+            self.arguments += ["--jvm", "-XX:-UseG1GC -XX:+UseSerialGC -XX:TieredStopAtLevel=1"]
+
+    def start(self):
+        atexit.register(self.remove)
+        run(SCRIPTS / "start", "--name", self.name, *self.arguments, timeout=START_SECONDS_MAX)
+        return self
+
+    def remove(self):
+        atexit.unregister(self.remove)
+        run(SCRIPTS / "stop", "--name", self.name, "--kill9", "--wipe")

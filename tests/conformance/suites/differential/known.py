@@ -1,0 +1,188 @@
+"""The differences from Apache Kafka that are intended. Each has a row with its subject in docs/compatibility.md."""
+
+import collections
+
+from .transcript import PARTITION_LISTS, identity
+
+SUBJECTS = {}
+MAX_TIMESTAMP = -3
+UNKNOWN_TOPIC = {"UNKNOWN_TOPIC_OR_PARTITION", "UNKNOWN_TOPIC_ID"}
+
+
+def subject_of(difference):
+    return next((subject for subject, explains in SUBJECTS.items() if explains(difference)), None)
+
+
+def known(subject):
+    return lambda explains: SUBJECTS.setdefault(subject, explains)
+
+
+def values(tree, name):
+    """The values of all fields with this name, at any depth."""
+    if isinstance(tree, list):
+        return [value for item in tree for value in values(item, name)]
+    return [*([tree[name]] if name in tree else []), *values(list(tree.values()), name)] if isinstance(tree, dict) else []
+
+
+def at(d, apis, *fields):
+    return d.api in apis.split() and d.path.rpartition(".")[2] in fields
+
+
+def errors(d, apis):
+    """The error codes of Apache Kafka and of Millrace, if they are the difference."""
+    return (d.kafka, d.millrace) if at(d, apis, "ErrorCode") else (None, None)
+
+
+def writer(request):
+    """The partition, producer and epoch of a Produce request."""
+    topics = values(request, "Name") + [str(one).removeprefix("id of ") for one in values(request, "TopicId")]
+    return topics, *(values(request, name) for name in ("Index", "Producer", "Epoch"))
+
+
+def without_repeats(items):
+    return sorted(set(map(identity, items)))
+
+
+@known("a request names a partition or a topic twice")
+def repeated(d):
+    if at(d, "DeleteTopics", "Responses"):
+        theirs, ours = (collections.Counter(values(response, "ErrorCode")) for response in d.responses)
+        return theirs < ours and set(ours - theirs) == {"INVALID_REQUEST"} and "INVALID_REQUEST" in theirs
+    if not at(d, "Produce Fetch ListOffsets DeleteRecords", *PARTITION_LISTS):
+        return False
+    places = [place for name in ("Index", "Partition", "PartitionIndex") for place in values(d.request, name)]
+    return len(set(places)) < len(places) and without_repeats(d.kafka) == without_repeats(d.millrace)
+
+
+@known("a request has two faults")
+def two_faults(d):
+    kafka, millrace = errors(d, "Produce CreateTopics")
+    if d.api == "Produce":
+        return millrace == "INVALID_REQUIRED_ACKS" and d.request["Acks"] != -1 and kafka != "NONE"
+    return (kafka, millrace) == ("INVALID_REQUEST", "INVALID_TOPIC_EXCEPTION")
+
+
+@known("bad input that makes Apache Kafka fail internally")
+def internal_failure(d):
+    return "UNKNOWN_SERVER_ERROR" in values(d.responses[0], "ErrorCode") and d.api in (
+        "DescribeTopicPartitions", "Metadata", "Fetch", "IncrementalAlterConfigs")
+
+
+@known("a topic id of zeros in Produce or Fetch")
+def no_topic_id(d):
+    return set(errors(d, "Produce Fetch")) == UNKNOWN_TOPIC and 0 in values(d.request, "TopicId")
+
+
+@known("CreateTopics with more partitions than the limit")
+def too_many_partitions(d):
+    return d.api == "CreateTopics" and set(values(d.responses[0], "ErrorCode")) == {"POLICY_VIOLATION"}
+
+
+@known("CreateTopics that only validates")
+def validated_topic(d):
+    return at(d, "CreateTopics", "TopicId") and d.request["validateOnly"] and d.millrace == 0
+
+
+@known("a batch with a wrong length or magic number")
+def unreadable_batch(d):
+    theirs, ours = (set(values(response, "ErrorCode")) for response in d.responses)
+    return d.api == "Produce" and theirs == {"CORRUPT_MESSAGE"} and (len(ours) > 1 or ours <= UNKNOWN_TOPIC)
+
+
+@known("a batch with a producer id and a negative epoch")
+def negative_epoch(d):
+    batches = sum(values(d.request, "Records"), [])
+    return errors(d, "Produce")[1] == "INVALID_RECORD" and any(batch["Producer"] != -1 and batch["Epoch"] < 0 for batch in batches)
+
+
+@known("the log start offset in the response to a refused batch")
+def log_start(d):
+    return at(d, "Produce", "LogStartOffset") and d.millrace == -1 and set(values(d.responses[1], "ErrorCode")) != {"NONE"}
+
+
+@known("the log append time in the response to a repeated batch")
+def append_time(d):
+    return at(d, "Produce", "LogAppendTimeMs") and d.millrace == -1 and d.kafka != "now"
+
+
+@known("batches that an idempotent producer sent behind a refused one")
+def behind_refused(d):
+    return errors(d, "Produce")[1] == "NOT_ENOUGH_REPLICAS" and 0 not in values(d.request, "Sequence")
+
+
+@known("a batch is repeated after its transaction has ended")
+def late_repeat(d):
+    if errors(d, "Produce") not in (("TRANSACTION_ABORTABLE", "NONE"), ("INVALID_TXN_STATE", "NONE")):
+        return False
+
+    def write(request, response):
+        return writer(request), values(request, "Sequence"), values(response, "BaseOffset")
+
+    return any(write(one.request, one.response) == write(d.request, d.responses[1]) for one in d.earlier)
+
+
+@known("the first batch of a producer that a partition knows only from a marker")
+def first_after_marker(d):
+    if errors(d, "Produce") != ("OUT_OF_ORDER_SEQUENCE_NUMBER", "NONE") or not any(one.api in ("EndTxn", "AddPartitionsToTxn") for one in d.earlier):
+        return False
+    return not any(writer(one.request) == writer(d.request) and values(one.response, "ErrorCode") == ["NONE"] for one in d.earlier)
+
+
+@known("a write with a wrong or empty transactional id")
+def wrong_transactional_id(d):
+    name = d.request.get("TransactionalId")
+    return errors(d, "Produce TxnOffsetCommit")[1] == {"": "INVALID_REQUEST", "unknown": "INVALID_PRODUCER_ID_MAPPING"}.get(str(name).split("-")[-1], "")
+
+
+@known("aborted transactions in a Fetch response")
+def aborted_transactions(d):
+    if not at(d, "Fetch", "AbortedTransactions"):
+        return False
+    theirs, ours = d.kafka or [], d.millrace or []
+
+    def has_records(aborted, partition):
+        """Whether the producer's first batch from the start of the transaction on is one with records, and not its marker."""
+        batches = [batch for batch in partition["Records"] if batch["Producer"] == aborted["ProducerId"] and batch["Offset"] >= aborted["FirstOffset"]]
+        return batches and batches[0]["Sequence"] >= 0
+
+    partitions = [one for one in sum(values(d.responses[0], "Partitions"), []) if one["AbortedTransactions"]]
+    return all(one in theirs for one in ours) and not any(
+        has_records(one, partition) for partition in partitions for one in partition["AbortedTransactions"] if one in theirs and one not in ours)
+
+
+@known("ListOffsets for the newest timestamp after DeleteRecords")
+def newest_timestamp(d):
+    return (at(d, "ListOffsets", "Offset", "Timestamp", "LeaderEpoch") and MAX_TIMESTAMP in values(d.request, "Timestamp")
+            and any(low > 0 for one in d.earlier for low in values(one.response, "LowWatermark")))
+
+
+@known("ListOffsets for the newest timestamp, if no record has one")
+def no_timestamp(d):
+    return (at(d, "ListOffsets", "Offset", "LeaderEpoch") and MAX_TIMESTAMP in values(d.request, "Timestamp") and d.millrace == -1
+            and any(-1 in values(one.request, "Time") for one in d.earlier))
+
+
+@known("the last timestamp in DescribeProducers")
+def last_timestamp(d):
+    return at(d, "DescribeProducers", "LastTimestamp") and d.kafka == "now"
+
+
+@known("OffsetFetch for all stable offsets, while a transaction has the first offset of a partition")
+def first_offset_is_pending(d):
+    if d.api != "OffsetFetch" or not d.request.get("RequireStable") or None not in values(d.request, "Topics"):
+        return False
+    theirs, ours = (sum(values(response, "Partitions"), []) for response in d.responses)
+    return all(one in ours for one in theirs) and all(one in theirs or one["ErrorCode"] == "UNSTABLE_OFFSET_COMMIT" for one in ours)
+
+
+@known("OffsetDelete while a classic group rebalances")
+def delete_during_rebalance(d):
+    steps = [one.api for one in d.earlier if one.api in ("JoinGroup", "SyncGroup") and one.response["ErrorCode"] == "NONE"]
+    return errors(d, "OffsetDelete") == ("NONE", "GROUP_SUBSCRIBED_TO_TOPIC") and steps[-1:] == ["JoinGroup"]
+
+
+@known("the first JoinGroup of a group is refused")
+def refused_first_join(d):
+    joins = [one.response["ErrorCode"] for one in d.earlier if one.api == "JoinGroup"]
+    missing = ("GROUP_ID_NOT_FOUND", "ILLEGAL_GENERATION", "Dead")
+    return "INCONSISTENT_GROUP_PROTOCOL" in joins and "NONE" not in joins and (d.millrace in missing or at(d, "ListGroups", "Groups"))

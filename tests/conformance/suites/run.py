@@ -1,0 +1,37 @@
+"""Runs the suites that are too slow for ./dev test. Each file NAME_test.py of this folder is one."""
+
+import argparse
+import ast
+import os
+import pathlib
+import subprocess
+import sys
+import time
+
+HERE = pathlib.Path(__file__).resolve().parent
+sys.path.append(str(HERE.parent))
+from harness import SKIPPED  # noqa: E402
+
+SUITES = {file.name.removesuffix("_test.py"): file for file in sorted(HERE.glob("*_test.py"))}
+
+
+def main():
+    listing = "\n".join(f"  {name}\n      {ast.get_docstring(ast.parse(file.read_text())).splitlines()[0]}" for name, file in SUITES.items())
+    parser = argparse.ArgumentParser(prog="./dev suites", epilog=f"suites:\n{listing}", formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("names", nargs="*", metavar="NAME", help="default: all suites")
+    parser.add_argument("-k", metavar="TEXT", default="test", help="run only the tests whose names contain this text")
+    arguments = parser.parse_args()
+    if unknown := [name for name in arguments.names if name not in SUITES]:
+        parser.error(f"no suite {', '.join(unknown)}: choose from {', '.join(SUITES)}")
+    results = []
+    for name in arguments.names or SUITES:
+        begin = time.monotonic()
+        code = subprocess.run([sys.executable, "-B", SUITES[name], "-v", "-k", arguments.k], env={**os.environ, "PYTHONPATH": HERE.parent}).returncode
+        results.append((name, {0: "passed", SKIPPED: "skipped"}.get(code, "FAILED"), time.monotonic() - begin))
+    for name, state, seconds in results:
+        print(f"{name:24} {state:8} {seconds:5.0f} s")
+    return any(state == "FAILED" for _, state, _ in results)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
