@@ -78,6 +78,9 @@ class AioKafka(BrokerTest, unittest.IsolatedAsyncioTestCase):
         async def is_read():
             for part in (await reader.getmany(timeout_ms=100)).values():
                 records.extend(part)
+            for place in places:  # end_offsets() of older releases ignores the isolation level
+                if isolation == "read_committed" and reader.last_stable_offset(place) is not None:
+                    ends[place] = min(ends[place], reader.last_stable_offset(place))
             return all([await reader.position(place) >= ends[place] for place in places])
 
         await until(is_read, f"{topic} is read to its end")

@@ -14,7 +14,8 @@ if not shutil.which("go"):
     skip("go is missing: install Go 1.26 or newer")
 
 SOURCES = pathlib.Path(__file__).parent / "go"
-PROGRAM = TOP / "build/go-clients"
+RELEASES = os.environ.get("MILLRACE_GO_RELEASES", "go")  # go.mod has the current releases, older.mod has older ones
+PROGRAM = TOP / f"build/{RELEASES}-clients"
 BUILD_SECONDS_MAX, SCENARIO_SECONDS_MAX = 500, 100
 SARAMA = ["sarama", "sarama-newest"]  # with the protocol of its default version, and with the newest that it knows
 TRANSACTORS = ["franz-go", *SARAMA]
@@ -23,7 +24,7 @@ CLIENTS = [*TRANSACTORS, "kafka-go"]
 
 def go(*arguments):
     return subprocess.run(["go", *arguments], cwd=SOURCES, capture_output=True, text=True, timeout=BUILD_SECONDS_MAX,
-                          env={**os.environ, "GOFLAGS": "-mod=readonly -p=1 -buildvcs=false"})
+                          env={**os.environ, "GOFLAGS": f"-modfile={RELEASES}.mod -mod=readonly -p=1 -buildvcs=false"})
 
 
 def build():
@@ -31,7 +32,8 @@ def build():
     fetched = go("mod", "download")
     if fetched.returncode != 0:
         skip(f"the Go modules could not be had, or this Go is too old for them: {fetched.stderr[-300:]}")
-    built = go("build", "-o", PROGRAM, ".")
+    quickly = [] if RELEASES == "go" else ["-gcflags=all=-N -l"]  # a build that is rarely in the cache
+    built = go("build", *quickly, "-o", PROGRAM, ".")
     assert built.returncode == 0, built.stderr
 
 

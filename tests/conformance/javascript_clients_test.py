@@ -1,42 +1,23 @@
 """Clients for JavaScript against the broker. Their programs in javascript/ compare the results."""
 
 import pathlib
-import shutil
 import subprocess
 import threading
 import unittest
 
-from harness import TOP, BrokerTest, need, skip
+import npm
+from harness import BrokerTest
 
 SOURCES = pathlib.Path(__file__).parent / "javascript"
-INSTALLED = TOP / "build/javascript-clients"
-INSTALL_SECONDS_MAX, SCENARIO_SECONDS_MAX = 300, 150
-
-
-def install():
-    """Installs what package-lock.json names, unless that is there already."""
-    lock, done = SOURCES / "package-lock.json", INSTALLED / "installed.json"
-    if done.exists() and done.read_bytes() == lock.read_bytes():
-        return
-    INSTALLED.mkdir(parents=True, exist_ok=True)
-    for file in (SOURCES / "package.json", lock):
-        shutil.copy(file, INSTALLED)
-    npm = subprocess.run(["npm", "ci", "--no-audit", "--no-fund", "--fetch-retries=1", "--fetch-timeout=20000"], cwd=INSTALLED,
-                         capture_output=True, text=True, timeout=INSTALL_SECONDS_MAX)
-    if npm.returncode != 0:
-        skip(f"clients for JavaScript could not be installed from npm's registry: {npm.stderr[-300:]}")
-    shutil.copy(lock, done)
-
-
-need("node", "nodejs")
-need("npm", "npm")
-install()
+SCENARIO_SECONDS_MAX = 150
 
 
 class KafkaJs(BrokerTest):
+    installed = npm.install(SOURCES)
+
     def play(self, scenario):
         """Runs a scenario of kafkajs.mjs, which may ask to kill and to start the broker."""
-        program = subprocess.Popen(["node", SOURCES / "kafkajs.mjs", scenario, self.bootstrap], cwd=INSTALLED, text=True,
+        program = subprocess.Popen(["node", SOURCES / "kafkajs.mjs", scenario, self.bootstrap], cwd=self.installed, text=True,
                                    stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         limit = threading.Timer(SCENARIO_SECONDS_MAX, program.kill)
         limit.start()

@@ -4,7 +4,10 @@ import assert from "node:assert/strict";
 import { createRequire } from "node:module";
 import readline from "node:readline";
 
-const { CompressionTypes, ConfigResourceTypes, Kafka, logLevel } = createRequire(`${process.cwd()}/`)("kafkajs");
+const require = createRequire(`${process.cwd()}/`);
+const { CompressionTypes, ConfigResourceTypes, Kafka, logLevel } = require("kafkajs");
+const IS_VERSION_1 = require("kafkajs/package.json").version.startsWith("1.");
+const REPEATED_HEADER = IS_VERSION_1 ? {} : { twice: ["a", "ü"] };
 const [scenario, bootstrap] = process.argv.slice(2);
 const WAIT_MS_MAX = 60_000;
 const kafka = new Kafka({
@@ -53,7 +56,7 @@ class Member {
 
   async run(topic, options = {}) {
     await connected(this.consumer);
-    await this.consumer.subscribe({ topics: [topic], fromBeginning: true });
+    await this.consumer.subscribe({ topic, fromBeginning: true });
     await this.consumer.run({
       eachMessage: async ({ partition, message }) => { this.records.push({ partition, ...message }); }, ...options,
     });
@@ -119,7 +122,7 @@ const scenarios = {
     for (const [step, compression] of [CompressionTypes.None, CompressionTypes.GZIP].entries()) {
       const messages = numbers(0, 200).map((i) => ({
         key: i % 10 ? `key ${i % 7}` : null, value: i % 9 ? `${step}/${i} `.repeat(i) : null, partition: i % 2,
-        timestamp: String(1_700_000_000_000 + step * 1000 + Number(i)), headers: i % 3 ? { number: i, twice: ["a", "ü"], empty: "" } : {},
+        timestamp: String(1_700_000_000_000 + step * 1000 + Number(i)), headers: i % 3 ? { number: i, ...REPEATED_HEADER, empty: "" } : {},
       }));
       const results = await writer.send({ topic, compression, acks: -1, messages });
       assert.deepEqual(sorted(results.map(({ partition }) => partition)), [0, 1]);
@@ -217,7 +220,12 @@ const scenarios = {
     assert.equal((await valuesOf(topic, 2, { readUncommitted: true })).length, 16);
     const idempotent = await producer({ idempotent: true, maxInFlightRequests: 5 });
     await create("idempotent");
-    await Promise.all(numbers(0, 100).map((value) => idempotent.send({ topic: "idempotent", messages: [{ value }] })));
+    const sends = [];
+    for (const value of numbers(0, 100)) {
+      sends.push(idempotent.send({ topic: "idempotent", messages: [{ value }] }));
+      if (IS_VERSION_1) await sends.at(-1);  // it gives concurrent batches the same sequence number
+    }
+    await Promise.all(sends);
     assert.deepEqual(sorted(await valuesOf("idempotent")), numbers(0, 100));
   },
 

@@ -1,0 +1,51 @@
+"""Runs the tests of clients with a second release of each: an older one, or the current one where ./dev test uses Debian's."""
+
+import os
+import pathlib
+import subprocess
+import sys
+import unittest
+
+import javascript_clients_test
+import npm
+from harness import NEWER_CLIENTS, NO_NEWER_CLIENTS, SKIPPED, TOP, has_newer_clients, run
+
+HERE = pathlib.Path(__file__).parent
+OLDER_AIOKAFKA = "0.11.0"
+FILE_SECONDS_MAX = 1200
+
+
+class OlderKafkaJs(javascript_clients_test.KafkaJs):
+    installed = npm.install(HERE / "older_kafkajs")
+
+
+class OtherReleases(unittest.TestCase):
+    def passes(self, python, file, **environment):
+        code = subprocess.run([python, "-B", HERE.parent / file], env={**os.environ, **environment}, timeout=FILE_SECONDS_MAX).returncode
+        if code == SKIPPED:
+            self.skipTest(f"{file} has printed the reason")
+        self.assertEqual(code, 0, f"{file} has failed: its output is above")
+
+    def newer_python(self):
+        if not has_newer_clients():
+            self.skipTest(NO_NEWER_CLIENTS)
+        return NEWER_CLIENTS / "bin/python"
+
+    def test_older_franz_go_sarama_and_kafka_go(self):
+        self.passes(sys.executable, "go_clients_test.py", MILLRACE_GO_RELEASES="older")
+
+    def test_older_aiokafka(self):
+        python, into = self.newer_python(), TOP / f"build/aiokafka-{OLDER_AIOKAFKA}"
+        if not into.exists():
+            pip = run(python, "-m", "pip", "install", "--retries=2", "--timeout=20", "--target", into, f"aiokafka=={OLDER_AIOKAFKA}", check=False)
+            if pip.returncode != 0:
+                self.skipTest(f"aiokafka {OLDER_AIOKAFKA} could not be installed: {pip.stderr.decode()[-300:]}")
+        self.passes(python, "aiokafka_test.py", PYTHONPATH=into)
+
+    def test_current_confluent_kafka(self):
+        for file in ("confluent_test.py", "transactions_test.py"):
+            self.passes(self.newer_python(), file)
+
+
+if __name__ == "__main__":
+    unittest.main()
