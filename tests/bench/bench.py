@@ -1,7 +1,10 @@
 #!/usr/bin/env python3
 """Measures speed and memory of the release build on this machine. Prints a table and writes build/bench.json.
 
-usage: bench.py BIN_DIRECTORY [--rounds N] [--only start,memory,latency,throughput,image,cluster] [--bootstrap HOST:PORT]
+usage: bench.py BIN_DIRECTORY [--rounds N] [--only PART,...] [--bootstrap HOST:PORT]
+
+The parts start, memory, latency, throughput, image and cluster measure Millrace alone. The parts transactions, overhead
+and joining also start Apache Kafka and measure both.
 
 --bootstrap measures throughput and latency of another broker, for example Apache Kafka, with the same programs.
 """
@@ -19,6 +22,7 @@ import time
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(TESTS / "conformance"), str(TESTS / "e2e/containers")]
+import beside_kafka  # noqa: E402
 import clusters  # noqa: E402
 import engine  # noqa: E402
 import harness  # noqa: E402
@@ -173,17 +177,20 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("bin_directory", type=pathlib.Path)
     parser.add_argument("--rounds", type=int, default=3)
-    parser.add_argument("--only", default="start,memory,latency,throughput,image,cluster")
+    parser.add_argument("--only", default="start,memory,latency,throughput,image,cluster,transactions,overhead,joining")
+    parser.add_argument("--brokers", type=int, choices=(1, 3), default=1, help="brokers and replicas in the parts with Apache Kafka")
     parser.add_argument("--starts", type=int, default=200, help="containers in the part image")
     parser.add_argument("--kills", type=int, default=20, help="kills of a leader in the part cluster")
     parser.add_argument("--bootstrap")
     arguments = parser.parse_args()
     harness.BINARIES = arguments.bin_directory.resolve()
+    harness.Broker.program = harness.BINARIES / "millrace-broker"
     if "cluster" in arguments.only.split(",") and harness.has_newer_clients():
         harness.use_newer_clients()
 
+    compared = [] if arguments.bootstrap else beside_kafka.measured(arguments.only.split(","), arguments.rounds, arguments.brokers)
     figures = {}
-    for rows in itertools.chain(measured(arguments), measured_image(arguments), measured_clusters(arguments)):
+    for rows in itertools.chain(measured(arguments), measured_image(arguments), measured_clusters(arguments), compared):
         for name, value in rows.items():
             figures.setdefault(name, []).append(value)
     print(f"{'figure':44} {'median':>10} {'least':>10} {'most':>10}   runs")
