@@ -24,7 +24,7 @@ CLIENTS = [*TRANSACTORS, "kafka-go"]
 
 def go(*arguments):
     return subprocess.run(["go", *arguments], cwd=SOURCES, capture_output=True, text=True, timeout=BUILD_SECONDS_MAX,
-                          env={**os.environ, "GOFLAGS": f"-modfile={RELEASES}.mod -mod=readonly -p=1 -buildvcs=false"})
+                          env={**os.environ, "GOFLAGS": f"-modfile={RELEASES}.mod -tags={RELEASES} -mod=readonly -p=1 -buildvcs=false"})
 
 
 def build():
@@ -82,8 +82,13 @@ class ThreeBrokers(Scenarios, unittest.TestCase):
         cls.bootstrap = cls.cluster.start().bootstrap
 
     def test_writers_and_groups_go_on_while_each_broker_is_killed(self):
+        clients = CLIENTS
+        if RELEASES == "older":
+            clients = [client for client in CLIENTS if client not in SARAMA]
+            with self.subTest("sarama"):
+                self.skipTest("this release fails an assertion of its own when a broker is killed: see docs/compatibility.md")
         pipes = dict.fromkeys(["stdin", "stdout", "stderr"], subprocess.PIPE)
-        programs = {client: subprocess.Popen([PROGRAM, client, "outages", self.bootstrap, str(self.replicas)], **pipes) for client in CLIENTS}
+        programs = {client: subprocess.Popen([PROGRAM, client, "outages", self.bootstrap, str(self.replicas)], **pipes) for client in clients}
         try:
             for program in programs.values():
                 program.stdout.readline()  # it has begun

@@ -73,28 +73,6 @@ func (s ibm) config(topic, name string) string {
 	return entries[0].Value
 }
 
-func (s ibm) offsets(topic string, partitions int, which place) []int64 {
-	asked, options := map[int32]int64{}, &sarama.ListOffsetsOptions{}
-	for partition := range partitions {
-		asked[int32(partition)] = sarama.OffsetNewest
-		if which == firstOffset {
-			asked[int32(partition)] = sarama.OffsetOldest
-		}
-	}
-	if which == stableOffset {
-		options.IsolationLevel = sarama.ReadCommitted
-	}
-	listed, err := s.admin.ListOffsets(map[string]map[int32]int64{topic: asked}, options)
-	check(err)
-	found := make([]int64, partitions)
-	for partition := range found {
-		result := listed[topic][int32(partition)]
-		expect("the error of a listed offset", result.Err, error(sarama.ErrNoError))
-		found[partition] = result.Offset
-	}
-	return found
-}
-
 func (s ibm) deleteRecords(topic string, partition int, before int64) {
 	check(s.admin.DeleteRecords(topic, map[int32]int64{int32(partition): before}))
 }
@@ -334,8 +312,7 @@ func (s ibm) copyOnce(group, from, to string, count int, commits bool) {
 		}
 		one := record{partition: int(message.Partition), at: message.Timestamp, value: append([]byte("copy of "), message.Value...)}
 		writer.write(to, []record{one})
-		metadata := sarama.NewConsumerGroupMetadataFromSession(reader.session, group, nil)
-		check(writer.AddMessageToTxnWithGroupMetadata(message, metadata, nil))
+		check(writer.addOffset(message, reader.session, group))
 		copied++
 	}
 	writer.end(commits)
