@@ -18,10 +18,10 @@ SEEDS = range(BOUNDS[0], BOUNDS[-1] + 1)
 COMPARED_SHARE_MIN = 0.5  # a known difference can end the comparison of an episode
 SHOWN_CHARACTERS_MAX = 1000
 BOTH = {"auto_create_topics_enable": "false", "group_initial_rebalance_delay_ms": 0, "offsets_topic_num_partitions": 1,
-        "transaction_state_log_num_partitions": 1, "log_retention_ms": -1, "min_insync_replicas": 1}
+        "transaction_state_log_num_partitions": 1, "log_retention_ms": -1, "min_insync_replicas": 1, "group_consumer_assignment_interval_ms": 0}
 # Apache Kafka's responses then do not depend on time.
-KAFKA = {"controller_quorum_append_linger_ms": 0, "group_coordinator_append_linger_ms": 0, "group_consumer_assignment_interval_ms": 0,
-         "group_consumer_assignor_offload_enable": "false"}
+KAFKA = {"controller_quorum_append_linger_ms": 0, "group_coordinator_append_linger_ms": 0, "group_consumer_assignor_offload_enable": "false"}
+MILLRACE = {"node_id": NODE, "millrace_group_consumer_rebalance_heartbeat_interval_ms": 5000}
 
 
 def common_versions(theirs, ours):
@@ -39,7 +39,7 @@ def describe(seed, difference):
 class BothBrokersAnswerAlike(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.brokers = ApacheKafka(**BOTH, **KAFKA), Broker(node_id=NODE, **BOTH)
+        cls.brokers = ApacheKafka(**BOTH, **KAFKA), Broker(**BOTH, **MILLRACE)
         for broker in cls.brokers:
             cls.addClassCleanup(broker.remove)
         cls.versions = common_versions(*(prepare(broker.start().bootstrap) for broker in cls.brokers))

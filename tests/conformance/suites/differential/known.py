@@ -56,7 +56,14 @@ def repeated(d):
 
 @known("a request has two faults")
 def two_faults(d):
-    kafka, millrace = errors(d, "Produce CreateTopics")
+    if errors(d, "ConsumerGroupHeartbeat")[1] == "INVALID_REQUEST":
+        return d.kafka != "NONE" and d.request["MemberId"] == "" and d.request["MemberEpoch"] < 0
+    kafka, millrace = errors(d, "Produce CreateTopics AlterConfigs IncrementalAlterConfigs")
+    if d.api.endswith("AlterConfigs"):
+        names = values(d.request, "Name")
+        has_bad_resource = millrace in ("UNKNOWN_TOPIC_OR_PARTITION", "INVALID_TOPIC_EXCEPTION") or "" in values(d.request, "ResourceName")
+        has_bad_list = len(set(names)) < len(names) or None in values(d.request, "Value") or len(d.request["Resources"]) > 1
+        return kafka in ("INVALID_CONFIG", "INVALID_REQUEST") and millrace != "NONE" and (has_bad_resource or has_bad_list and len(names) > 1)
     if d.api == "Produce":
         return millrace == "INVALID_REQUIRED_ACKS" and d.request["Acks"] != -1 and kafka != "NONE"
     return (kafka, millrace) == ("INVALID_REQUEST", "INVALID_TOPIC_EXCEPTION")
@@ -186,3 +193,54 @@ def refused_first_join(d):
     joins = [one.response["ErrorCode"] for one in d.earlier if one.api == "JoinGroup"]
     missing = ("GROUP_ID_NOT_FOUND", "ILLEGAL_GENERATION", "Dead")
     return "INCONSISTENT_GROUP_PROTOCOL" in joins and "NONE" not in joins and (d.millrace in missing or at(d, "ListGroups", "Groups"))
+
+
+@known("a static member of a KIP-848 group repeats its join")
+def repeated_static_join(d):
+    return errors(d, "ConsumerGroupHeartbeat") == ("UNRELEASED_INSTANCE_ID", "NONE") and any(
+        one.api == d.api and one.response["MemberId"] == d.request["MemberId"] for one in d.earlier)
+
+
+@known("OffsetCommit of a static member that has left for a restart")
+def commit_after_leaving(d):
+    return errors(d, "OffsetCommit")[1] == "STALE_MEMBER_EPOCH" and d.request["GenerationIdOrMemberEpoch"] == -2
+
+
+@known("an entity that AlterClientQuotas names twice")
+def repeated_entity(d):
+    return at(d, "AlterClientQuotas", "Entries") and without_repeats(d.kafka) == without_repeats(d.millrace)
+
+
+@known("a change of configuration for an unknown broker")
+def unknown_broker(d):
+    return errors(d, "AlterConfigs IncrementalAlterConfigs") == ("INVALID_REQUEST", "BROKER_ID_NOT_REGISTERED")
+
+
+@known("DescribeConfigs with an unknown type of resource")
+def unknown_resource(d):
+    return errors(d, "DescribeConfigs")[0] == "INVALID_REQUEST" and len(d.request["Resources"]) > 1 and {0, 99} & set(values(d.request, "ResourceType"))
+
+
+@known("a ratio that was set to `1`")
+def ratio(d):
+    return at(d, "DescribeConfigs", "Value") and d.kafka == f"{d.millrace}.0"
+
+
+@known("synonyms of `flush.ms`, `retention.ms`, `segment.ms` and `segment.jitter.ms`")
+def synonyms(d):
+    return (at(d, "DescribeConfigs", "Synonyms") and all(one in d.millrace for one in d.kafka)
+            and all(one in d.kafka or one["Name"].startswith(("log.flush.", "log.retention.", "log.roll.")) for one in d.millrace))
+
+
+@known("`consumer.assignor.offload.enable` of a group")
+def group_configs(d):
+    return at(d, "DescribeConfigs", "Configs") and {one["Name"] for one in d.kafka} ^ {one["Name"] for one in d.millrace} == {
+        "consumer.assignor.offload.enable"}
+
+
+@known("a heartbeat with the member's previous epoch")
+def previous_epoch(d):
+    if not at(d, "ConsumerGroupHeartbeat", "MemberEpoch", "Assignment"):
+        return False
+    epochs = [one.response["MemberEpoch"] for one in d.earlier if one.api == d.api and one.response["MemberId"] == d.request["MemberId"]]
+    return epochs and 0 < d.request["MemberEpoch"] < epochs[-1] == d.responses[1]["MemberEpoch"]

@@ -112,13 +112,14 @@ def unequal(path, kafka, millrace):
         yield path, kafka, millrace
 
 
-def successes(response):
-    return repr(response).count("ErrorCode': 'NONE'")
+def outcomes(response):
+    """For each error code of a response, whether it reports success. And a member's new epoch."""
+    return sorted(code == "NONE" for code in re.findall(r"ErrorCode': '(\w+)'", repr(response))), response != CLOSED and response.get("MemberEpoch")
 
 
 def compare(kafka, millrace):
-    """Returns the exchanges that could be compared, and their differences. The comparison ends when only one broker has
-    accepted a change, or when a difference has led to different requests."""
+    """Returns the exchanges that could be compared, and their differences. The comparison ends when the brokers may have
+    made different changes, or when a difference has led to different requests."""
     compared, differences = [], []
     for theirs, ours in zip(kafka, millrace):
         if repr(theirs[:3]) != repr(ours[:3]):
@@ -128,6 +129,6 @@ def compare(kafka, millrace):
         found = [Difference(*theirs[:3], *one, responses, list(compared)) for one in unequal("", *responses)]
         compared.append(theirs)
         differences += found
-        if found and not READS.search(theirs.api) and successes(theirs.response) != successes(ours.response):
+        if found and not READS.search(theirs.api) and outcomes(theirs.response) != outcomes(ours.response):
             break
     return compared, differences
