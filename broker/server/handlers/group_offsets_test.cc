@@ -209,6 +209,8 @@ TEST_F(OffsetDeleteTest, offsets_of_a_group_without_members_are_deleted) {
   EXPECT_EQ(remove("g"), (std::vector<int16_t>{0, 0, 3})) << "also where there is no offset; partition 9 is unknown";
   EXPECT_EQ(committed("g"), -1);
   EXPECT_EQ(remove("nobody"), std::vector<int16_t>{69});
+  EXPECT_EQ(call(&run_offset_delete, OffsetDeleteRequest{"nobody"}, 0).error_code, 69) << "also without partitions";
+  EXPECT_EQ(remove(""), std::vector<int16_t>{24});
 }
 
 TEST_F(OffsetDeleteTest, offsets_of_topics_that_members_read_stay) {

@@ -35,6 +35,7 @@ OffsetDeleteResponse answer(OffsetDeleteResponse response, const Places& places,
 
 void handle_offset_delete(Services& services, RequestContext, OffsetDeleteRequest request,
                           Reply<OffsetDeleteResponse> reply) {
+  if (request.group_id.empty()) return reply.send(answer({}, {}, {GroupErrc::invalid_group_id}));
   const metadata::ImagePointer image = services.images->load();
   DeleteOffsetsCommand command{.group = std::move(request.group_id), .items = {}};
   OffsetDeleteResponse response;
@@ -53,7 +54,6 @@ void handle_offset_delete(Services& services, RequestContext, OffsetDeleteReques
       command.items.emplace_back(asked.name, PartitionIndex{index});
     }
   }
-  if (command.items.empty()) return reply.send(response);
   services.groups->delete_offsets(
       std::move(command),
       [response = std::move(response), places = std::move(places), shared = share(std::move(reply))](
