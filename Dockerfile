@@ -15,7 +15,7 @@ FROM ${BINARIES} AS binaries
 FROM debian:bookworm-slim AS system
 RUN apt-get update \
  && apt-get install -y --no-install-recommends ca-certificates libcpp-httplib0.11 libgrpc++1.51 libisal2 liblz4-1 libprometheus-cpp-core1.0 \
-      libprotobuf32 libsnappy1v5 libspdlog1.10 libssl3 libyaml-cpp0.7 libzstd1 netcat-openbsd \
+      libprotobuf32 libre2-9 libsnappy1v5 libspdlog1.10 libssl3 libyaml-cpp0.7 libzstd1 netcat-openbsd \
  && cd /usr/lib/*-linux-gnu && rm -rf libgrpc_unsecure.* libgrpc++_*.* libgrpcpp_channelz.* libgrpc_plugin_support.* libprotoc.* engines-3 /usr/bin/openssl /usr/share/grpc /usr/share/ca-certificates \
  && rm -rf /var/lib/apt /var/lib/dpkg/info/*.symbols /var/lib/dpkg/*-old /var/cache/* /var/log/*
 # A running container installs nothing: the package manager and Perl are a quarter of the image.

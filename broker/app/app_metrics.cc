@@ -101,6 +101,9 @@ void add_follower_reads(Page& page, const server::FollowerReadMetrics& m) {
 void add_coordinator(Page& page, const coordinator::CoordinatorMetrics& m) {
   page.counter("millrace_coordinator_rebalances_total", "Completed rebalances of consumer groups.",
                m.rebalances_completed);
+  page.counter("millrace_coordinator_converted_groups_total",
+               "Conversions of groups with members between the classic protocol and the consumer protocol.",
+               m.groups_converted);
   page.counter("millrace_coordinator_expired_members_total",
                "Consumer group members removed because their session timed out.", m.members_expired);
   page.counter("millrace_coordinator_committed_offsets_total", "Offsets that consumer groups committed.",

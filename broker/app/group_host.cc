@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "broker/app/group_view.h"
 #include "broker/app/logger.h"
 
 namespace millrace::app {
@@ -28,20 +29,22 @@ class GroupHost::Groups final : public HostedCoordinator {
  public:
   Groups(const GroupHostOptions& options, coordinator::Timers& timers, PartitionHost::OnFailed on_failed)
       : images_(options.images),
+        broker_(options.broker),
         coordinator_({.clock = options.clock,
                       .timers = &timers,
                       .metrics = options.metrics,
                       .config = options.config,
                       .new_uuid = options.new_uuid,
-                      .on_failed = std::move(on_failed)}) {}
+                      .on_failed = std::move(on_failed),
+                      .cluster = [this] { return view(); }}) {}
 
   coordinator::GroupCoordinator& coordinator() { return coordinator_; }
 
   // Returns the topics that were deleted since the last image.
   coordinator::DeletedTopics take_image(const metadata::ImagePointer& image) {
     MutexLock lock(mutex_);
-    coordinator::DeletedTopics deleted = deleted_between(*image_, *image);
-    image_ = image;
+    coordinator::DeletedTopics deleted = deleted_between(*view_->image(), *image);
+    view_ = std::make_shared<const GroupView>(*view_, image, broker_);
     return deleted;
   }
 
@@ -73,15 +76,16 @@ class GroupHost::Groups final : public HostedCoordinator {
   }
 
  private:
-  metadata::ImagePointer image() {
+  std::shared_ptr<const GroupView> view() {
     MutexLock lock(mutex_);
-    return image_;
+    return view_;
   }
+  metadata::ImagePointer image() { return view()->image(); }
 
   const metadata::ImageStore* const images_;
+  const metadata::BrokerConfigView* const broker_;
   Mutex mutex_;
-  metadata::ImagePointer image_ GUARDED_BY(mutex_) =
-      std::make_shared<const metadata::ClusterImage>();  // the last applied image
+  std::shared_ptr<const GroupView> view_ GUARDED_BY(mutex_) = std::make_shared<GroupView>();  // of the last image
   coordinator::GroupCoordinator coordinator_;
 };
 

@@ -7,6 +7,7 @@
 #include "broker/base/logger.h"
 #include "broker/coordinator/group_coordinator.h"
 #include "broker/metadata/image_store.h"
+#include "broker/metadata/topic_config.h"
 
 namespace millrace::app {
 
@@ -22,10 +23,11 @@ struct GroupHostOptions {
   std::function<bool()> knows_leaders;  // see control::LeaderKnowledge; empty: always
   // The images that handlers use for commits; null: the last one passed to apply().
   const metadata::ImageStore* images = nullptr;
+  const metadata::BrokerConfigView* broker = nullptr;  // for properties that change at run time; null: none do
 };
 
 // Owns the group coordinator and keeps it in step with the partitions of __consumer_offsets that this broker leads
-// (PartitionHost), and with the deletion of topics.
+// (PartitionHost), and with the topics and group configurations of the cluster.
 //
 //   images.subscribe([&](auto&, auto& now) { partitions.apply(now); });  // first
 //   images.subscribe([&](auto&, auto& now) { host.apply(now); });

@@ -16,7 +16,8 @@ void Node::State::open_coordinators() {
                                                         .new_uuid = [this] { return random.uuid(); },
                                                         .self = config.id,
                                                         .knows_leaders = [this] { return lifecycle->knows_leaders(); },
-                                                        .images = &images});
+                                                        .images = &images,
+                                                        .broker = &view});
   group_lag = std::make_unique<GroupLag>(
       GroupLagOptions{.clock = &clock, .groups = &groups->coordinator(), .images = &images, .route = peer_route.get()});
   services.partitions = partitions.get();

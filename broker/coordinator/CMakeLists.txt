@@ -20,6 +20,17 @@ broker_library(coordinator
     records.cc
     shard_table.cc
     transition.cc
+    assignors.cc
+    consumer_change.cc
+    consumer_group.cc
+    consumer_offsets.cc
+    consumer_records.cc
+    decide_consumer_heartbeat.cc
+    decide_mixed.cc
+    group_shard_consumers.cc
+    migration.cc
+    pattern.cc
+    reconcile.cc
   TESTS
     group_coordinator_test.cc
     group_limits_test.cc
@@ -31,6 +42,13 @@ broker_library(coordinator
     group_transactions_random_test.cc
     group_transactions_test.cc
     records_test.cc
+    assignors_test.cc
+    pattern_test.cc
+    consumer_group_test.cc
+    consumer_offsets_test.cc
+    consumer_random_test.cc
+    migration_test.cc
   DEPS machine protocol
+  LIBS re2
   TEST_DEPS io/sim
   TEST_LIBS ZLIB::ZLIB)

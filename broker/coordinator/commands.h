@@ -94,7 +94,7 @@ struct CommitCommand {
   std::string member_id;
   std::optional<std::string> instance_id;
   Generation generation = kNoGeneration;
-  bool knows_group_not_found = false;   // OffsetCommit 9+; older clients get illegal_generation
+  bool knows_group_not_found = false;   // and member epochs: OffsetCommit 9+; others get illegal_generation
   std::optional<int64_t> retention_ms;  // OffsetCommit 2 to 4
   std::vector<CommitItem> items;
 };
@@ -117,6 +117,8 @@ struct FetchOffsetsCommand {
   // None: all committed offsets of the group.
   std::optional<std::vector<std::pair<std::string, std::vector<PartitionIndex>>>> topics;
   bool require_stable = false;  // partitions with pending offsets are reported as unstable
+  std::string member_id{};      // OffsetFetch 9+, from members of groups of KIP-848
+  Generation member_epoch = kNoGeneration;
 };
 struct FetchedOffset : CommittedOffset {
   bool is_unstable = false;  // an open transaction may change the offset, which is therefore left out
@@ -137,6 +139,7 @@ struct DeleteOffsetsReply {
 };
 
 inline constexpr std::string_view kClassicGroupType = "classic";
+inline constexpr std::string_view kConsumerGroupType = "consumer";  // KIP-848
 struct ListCommand {
   std::vector<std::string> states;  // empty: any; case-insensitive
   std::vector<std::string> types;
@@ -144,7 +147,8 @@ struct ListCommand {
 struct GroupListing {
   std::string id;
   std::string protocol_type;  // "" for a simple group
-  GroupPhase phase = GroupPhase::empty;
+  std::string_view state;     // static text
+  std::string_view type;      // static text
 };
 struct ListReply {
   GroupErrc error = GroupErrc::none;

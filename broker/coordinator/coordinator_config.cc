@@ -1,14 +1,46 @@
 #include "broker/coordinator/coordinator_config.h"
 
+#include <cctype>
+
 #include "broker/base/ensure.h"
 
 namespace millrace::coordinator {
 namespace {
 
-int64_t read(const ConfigValues& values, std::string_view name) {
+const ConfigKey& key_of(std::string_view name) {
   const ConfigKey* key = find_config_key(kCoordinatorConfig, name);
   ENSURE(key != nullptr);
-  return config_int(values, *key);
+  return *key;
+}
+
+int64_t read(const ConfigValues& values, std::string_view name) { return config_int(values, key_of(name)); }
+
+ConsumerTimes read_times(const ConfigValues& values, const std::string& prefix) {
+  return {std::chrono::milliseconds(read(values, prefix + "session.timeout.ms")),
+          std::chrono::milliseconds(read(values, prefix + "heartbeat.interval.ms")),
+          std::chrono::milliseconds(read(values, prefix + "assignment.interval.ms"))};
+}
+
+ConsumerConfig read_consumer_config(const ConfigValues& values) {
+  ConsumerConfig config;
+  config.times = read_times(values, "group.consumer.");
+  config.times_min = read_times(values, "group.consumer.min.");
+  config.times_max = read_times(values, "group.consumer.max.");
+  config.rebalance_heartbeat_interval =
+      std::chrono::milliseconds(read(values, "millrace.group.consumer.rebalance.heartbeat.interval.ms"));
+  config.size_max = static_cast<int32_t>(read(values, "group.consumer.max.size"));
+  const std::string package = "org.apache.kafka.coordinator.group.assignor.";
+  std::vector<Assignor> assignors;
+  for (const std::string& name : config_list(values, key_of("group.consumer.assignors"))) {
+    if (name == "uniform" || name == package + "UniformAssignor") assignors.push_back(Assignor::uniform);
+    if (name == "range" || name == package + "RangeAssignor") assignors.push_back(Assignor::range);
+  }
+  if (!assignors.empty()) config.assignors = std::move(assignors);
+  std::string policy = config_string(values, key_of("group.consumer.migration.policy"));
+  for (char& c : policy) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  config.may_upgrade = policy == "bidirectional" || policy == "upgrade";
+  config.may_downgrade = policy == "bidirectional" || policy == "downgrade";
+  return config;
 }
 
 }  // namespace
@@ -23,6 +55,7 @@ GroupConfig GroupConfig::from(const ConfigValues& values) {
   config.commit_timeout = std::chrono::milliseconds(read(values, "offsets.commit.timeout.ms"));
   config.offsets_retention_ms = read(values, "offsets.retention.minutes") * 60'000;
   config.retention_check_interval = std::chrono::milliseconds(read(values, "offsets.retention.check.interval.ms"));
+  config.consumer = read_consumer_config(values);
   return config;
 }
 

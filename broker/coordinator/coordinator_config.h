@@ -5,6 +5,7 @@
 #include <cstdint>
 
 #include "broker/base/config_table.h"
+#include "broker/coordinator/consumer_config.h"
 
 namespace millrace::coordinator {
 
@@ -14,7 +15,7 @@ inline constexpr std::array kCoordinatorConfig{
               .fallback = "2147483647",
               .min = 1,
               .max = INT32_MAX,
-              .doc = "Maximum number of members of a consumer group. The broker refuses further members."},
+              .doc = "Maximum number of members of a classic group. The broker refuses further members."},
     ConfigKey{.name = "group.min.session.timeout.ms",
               .type = ConfigType::int32,
               .fallback = "6000",
@@ -34,6 +35,86 @@ inline constexpr std::array kCoordinatorConfig{
               .max = INT32_MAX,
               .doc = "Time in milliseconds for which the coordinator waits for further members after the first member "
                      "has joined an empty group. Each new member extends the wait."},
+    ConfigKey{.name = "group.consumer.session.timeout.ms",
+              .type = ConfigType::int32,
+              .fallback = "45000",
+              .min = 1,
+              .max = INT32_MAX,
+              .doc = "Time in milliseconds without a heartbeat after which the coordinator removes a member that has "
+                     "group.protocol=consumer."},
+    ConfigKey{.name = "group.consumer.min.session.timeout.ms",
+              .type = ConfigType::int32,
+              .fallback = "45000",
+              .min = 1,
+              .max = INT32_MAX,
+              .doc = "Minimum value of the group configuration consumer.session.timeout.ms."},
+    ConfigKey{.name = "group.consumer.max.session.timeout.ms",
+              .type = ConfigType::int32,
+              .fallback = "60000",
+              .min = 1,
+              .max = INT32_MAX,
+              .doc = "Maximum value of the group configuration consumer.session.timeout.ms."},
+    ConfigKey{.name = "group.consumer.heartbeat.interval.ms",
+              .type = ConfigType::int32,
+              .fallback = "5000",
+              .min = 1,
+              .max = INT32_MAX,
+              .doc = "Time in milliseconds between two heartbeats of a member that has group.protocol=consumer."},
+    ConfigKey{.name = "group.consumer.min.heartbeat.interval.ms",
+              .type = ConfigType::int32,
+              .fallback = "5000",
+              .min = 1,
+              .max = INT32_MAX,
+              .doc = "Minimum value of the group configuration consumer.heartbeat.interval.ms."},
+    ConfigKey{.name = "group.consumer.max.heartbeat.interval.ms",
+              .type = ConfigType::int32,
+              .fallback = "15000",
+              .min = 1,
+              .max = INT32_MAX,
+              .doc = "Maximum value of the group configuration consumer.heartbeat.interval.ms."},
+    ConfigKey{.name = "group.consumer.assignment.interval.ms",
+              .type = ConfigType::int32,
+              .fallback = "1000",
+              .min = 0,
+              .max = INT32_MAX,
+              .dynamic = true,
+              .doc = "Minimum time in milliseconds between two assignments that the coordinator computes for a group."},
+    ConfigKey{.name = "group.consumer.min.assignment.interval.ms",
+              .type = ConfigType::int32,
+              .fallback = "0",
+              .min = 0,
+              .max = INT32_MAX,
+              .doc = "Minimum value of the group configuration consumer.assignment.interval.ms."},
+    ConfigKey{.name = "group.consumer.max.assignment.interval.ms",
+              .type = ConfigType::int32,
+              .fallback = "15000",
+              .min = 0,
+              .max = INT32_MAX,
+              .doc = "Maximum value of the group configuration consumer.assignment.interval.ms."},
+    ConfigKey{.name = "millrace.group.consumer.rebalance.heartbeat.interval.ms",
+              .type = ConfigType::int32,
+              .fallback = "500",
+              .min = 1,
+              .max = INT32_MAX,
+              .doc = "Time in milliseconds between two heartbeats while a group with group.protocol=consumer "
+                     "rebalances. It applies only if it is shorter than the usual interval."},
+    ConfigKey{.name = "group.consumer.max.size",
+              .type = ConfigType::int32,
+              .fallback = "2147483647",
+              .min = 1,
+              .max = INT32_MAX,
+              .doc = "Maximum number of members of a group with group.protocol=consumer."},
+    ConfigKey{.name = "group.consumer.assignors",
+              .type = ConfigType::list,
+              .fallback = "uniform,range",
+              .doc = "Assignors that members can choose with group.remote.assignor: uniform, range or both. The first "
+                     "is the default. The broker ignores custom Java classes."},
+    ConfigKey{.name = "group.consumer.migration.policy",
+              .type = ConfigType::string,
+              .fallback = "bidirectional",
+              .valid = "bidirectional,upgrade,downgrade,disabled,BIDIRECTIONAL,UPGRADE,DOWNGRADE,DISABLED",
+              .doc = "Directions in which a group with members can change its protocol. An upgrade goes from classic "
+                     "to consumer."},
     ConfigKey{.name = "offset.metadata.max.bytes",
               .type = ConfigType::int32,
               .fallback = "4096",
@@ -72,6 +153,7 @@ struct GroupConfig {
   std::chrono::milliseconds commit_timeout{5'000};
   int64_t offsets_retention_ms = int64_t{10'080} * 60'000;
   std::chrono::milliseconds retention_check_interval{600'000};
+  ConsumerConfig consumer{};
 
   // `values` must be normalized against kCoordinatorConfig. Missing ones take their defaults.
   static GroupConfig from(const ConfigValues& values);

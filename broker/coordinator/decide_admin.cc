@@ -2,6 +2,8 @@
 #include <cctype>
 
 #include "broker/coordinator/burial.h"
+#include "broker/coordinator/consumer_decisions.h"
+#include "broker/coordinator/consumer_records.h"
 #include "broker/coordinator/transition.h"
 
 namespace millrace::coordinator {
@@ -92,8 +94,14 @@ struct Expiry {
   }
 };
 
-std::optional<Expiry> expiry_of(const Group& group, const GroupConfig& config, Timestamp now) {
-  Expiry expiry{now, config.offsets_retention_ms, true, kNoTimestamp, std::nullopt};
+std::optional<Expiry> expiry_of(const Groups& groups, const Group& group, Timestamp now) {
+  Expiry expiry{now, groups.config().offsets_retention_ms, true, kNoTimestamp, std::nullopt};
+  if (const ConsumerGroup* consumers = groups.find_consumers(group.id)) {
+    // A short stop of all members must not cost the offsets of quiet partitions.
+    if (consumers->members().empty() && now - consumers->assigned.at < expiry.retention_ms) return std::nullopt;
+    expiry.subscribed = consumers->subscribed_topics();
+    return expiry;
+  }
   if (group.phase == GroupPhase::empty) {
     // Older records do not say since when the group has been empty. Then retention counts from the commit.
     expiry.counts_from_commit = !group.protocol_type || group.phase_since == kNoTimestamp;
@@ -105,14 +113,31 @@ std::optional<Expiry> expiry_of(const Group& group, const GroupConfig& config, T
   return expiry;
 }
 
+bool is_empty(const Groups& groups, const Group& group) {
+  const ConsumerGroup* consumers = groups.find_consumers(group.id);
+  return consumers != nullptr ? consumers->members().empty() : group.phase == GroupPhase::empty;
+}
+
+// Adds the tombstones of an empty group of either type.
+void bury_group(const Groups& groups, const std::string& id, Burial& burial) {
+  if (const ConsumerGroup* consumers = groups.find_consumers(id)) {
+    for (machine::Record& tombstone : records_between(id, *consumers, {})) burial.add(std::move(tombstone));
+  }
+  burial.add(group_tombstone(id));
+}
+
 }  // namespace
 
 GroupDecision<ListReply> decide_list(const Groups& groups, const ListCommand& command) {
   ListReply reply;
-  if (!matches(command.types, kClassicGroupType)) return just(std::move(reply));
   for (const auto& [id, group] : groups.all()) {
-    if (!matches(command.states, to_string(group.phase))) continue;
-    reply.groups.push_back({id, group.protocol_type.value_or(""), group.phase});
+    const ConsumerGroup* consumers = groups.find_consumers(id);
+    GroupListing listing =
+        consumers != nullptr
+            ? GroupListing{id, std::string(kConsumerProtocolType), consumers->state(), kConsumerGroupType}
+            : GroupListing{id, group.protocol_type.value_or(""), to_string(group.phase), kClassicGroupType};
+    if (!matches(command.types, listing.type) || !matches(command.states, listing.state)) continue;
+    reply.groups.push_back(std::move(listing));
   }
   return just(std::move(reply));
 }
@@ -121,7 +146,7 @@ GroupDecision<GroupDescription> decide_describe(const Groups& groups, const std:
   GroupDescription description;
   description.id = id;
   const Group* group = groups.find(id);
-  if (group == nullptr) {
+  if (group == nullptr || groups.find_consumers(id) != nullptr) {
     description.error = GroupErrc::group_id_not_found;
     description.state = kDeadPhase;
     return just(std::move(description));
@@ -134,22 +159,36 @@ GroupDecision<GroupDescription> decide_describe(const Groups& groups, const std:
     DescribedMember described{member_id, member->instance_id, member->client_id, member->client_host, {}, {}};
     if (is_stable) {
       if (const Bytes* metadata = member->metadata(description.protocol)) described.metadata = *metadata;
-      described.assignment = member->assignment;
     }
+    described.assignment = member->assignment;
     description.members.push_back(std::move(described));
   }
+  return just(std::move(description));
+}
+
+GroupDecision<ConsumerGroupDescription> decide_describe_consumers(const Groups& groups, const std::string& id) {
+  const ConsumerGroup* group = groups.find_consumers(id);
+  if (group == nullptr) {
+    return just(ConsumerGroupDescription{GroupErrc::group_id_not_found, id, groups.find(id) != nullptr});
+  }
+  ConsumerGroupDescription description{.id = id,
+                                       .state = group->state(),
+                                       .assignor = to_string(group->assignor(groups.config().consumer)),
+                                       .epoch = group->version.epoch,
+                                       .assignment_epoch = group->assigned.epoch};
+  for (const auto& [member_id, member] : group->members()) description.members.push_back(*member);
   return just(std::move(description));
 }
 
 GroupDecision<DeleteStep> decide_delete(const Groups& groups, const std::string& id) {
   const Group* group = groups.find(id);
   if (group == nullptr) return just(DeleteStep{GroupErrc::group_id_not_found, false});
-  if (group->phase != GroupPhase::empty) return just(DeleteStep{GroupErrc::non_empty_group, false});
+  if (!is_empty(groups, *group)) return just(DeleteStep{GroupErrc::non_empty_group, false});
   GroupDecision<DeleteStep> decision;
   Burial burial(decision.records);
   const auto all = [](const auto&...) { return true; };
   const bool is_last = bury_offsets(groups, id, burial, all) && bury_pending_offsets(groups, id, burial, all);
-  if (is_last) decision.records.push_back(group_tombstone(id));
+  if (is_last) bury_group(groups, id, burial);
   decision.reply.reply = DeleteStep{GroupErrc::none, !is_last};
   return decision;
 }
@@ -160,7 +199,9 @@ GroupDecision<DeleteOffsetsReply> decide_delete_offsets(const Groups& groups, co
   if (group == nullptr) return just(DeleteOffsetsReply{GroupErrc::group_id_not_found});
   const bool has_members = group->phase != GroupPhase::empty;
   if (has_members && group->protocol_type != "consumer") return just(DeleteOffsetsReply{GroupErrc::non_empty_group});
-  const auto subscribed = has_members ? group->subscribed_topics() : std::vector<std::string>();
+  auto subscribed = has_members ? group->subscribed_topics() : std::vector<std::string>();
+  if (const ConsumerGroup* consumers = groups.find_consumers(command.group))
+    subscribed = consumers->subscribed_topics();
   const auto is_in_use = [&](const std::string& topic) {  // during a rebalance, every topic may be
     return !subscribed || std::find(subscribed->begin(), subscribed->end(), topic) != subscribed->end();
   };
@@ -199,7 +240,7 @@ GroupDecision<ExpiryStep> decide_expiry(const Groups& groups, const std::optiona
     const auto is_pending = [&](const std::string& topic, PartitionIndex partition) {
       return pending != nullptr && pending->contains({topic, partition});
     };
-    if (const std::optional<Expiry> expiry = expiry_of(group, groups.config(), now.wall_ms)) {
+    if (const std::optional<Expiry> expiry = expiry_of(groups, group, now.wall_ms)) {
       is_complete = bury_offsets(
           groups, id, burial, [&](const std::string& topic, PartitionIndex partition, const CommittedOffset& offset) {
             return expiry->is_over(topic, offset) && !is_pending(topic, partition);
@@ -209,8 +250,8 @@ GroupDecision<ExpiryStep> decide_expiry(const Groups& groups, const std::optiona
     step.offsets += static_cast<uint32_t>(expired);
     if (!is_complete) return false;
     const bool has_offsets = count_offsets(groups.offsets(id)) > expired;
-    if (group.phase == GroupPhase::empty && group.pending.empty() && !has_offsets && pending == nullptr) {
-      burial.add(group_tombstone(id));
+    if (is_empty(groups, group) && group.pending.empty() && !has_offsets && pending == nullptr) {
+      bury_group(groups, id, burial);
       ++step.groups;
     }
     return true;

@@ -1,6 +1,9 @@
 #include <algorithm>
 
+#include "broker/coordinator/burial.h"
+#include "broker/coordinator/consumer_change.h"
 #include "broker/coordinator/transition.h"
+#include "broker/machine/log_writer.h"
 
 namespace millrace::coordinator {
 namespace {
@@ -35,17 +38,8 @@ bool expire_members(Transition& transition, TimePoint now) {
   return !expired.empty();
 }
 
-}  // namespace
-
-GroupDecision<Unit> decide_alarm(const Groups& groups, machine::Now now) {
-  const auto alarm = groups.next_alarm();
-  GroupDecision<Unit> decision = just(Unit{});
-  if (!alarm) return decision;
-  if (alarm->first > now.monotonic) {
-    decision.reply.effects.alarm = alarm->first;
-    return decision;
-  }
-  Transition transition(groups, alarm->second, now);
+GroupDecision<Unit> look_at_classic(const Groups& groups, const std::string& id, machine::Now now) {
+  Transition transition(groups, id, now);
   Group& group = transition.group();
   expire_pending(group, now.monotonic);
   const bool join_is_over = group.join_deadline && *group.join_deadline <= now.monotonic;
@@ -53,7 +47,49 @@ GroupDecision<Unit> decide_alarm(const Groups& groups, machine::Now now) {
   transition.check_joined();
   if (join_is_over && group.phase == GroupPhase::preparing_rebalance) transition.extend_initial_delay_or_complete();
   group.look_at_all();
-  decision = transition.finish(Unit{});
+  return transition.finish(Unit{});
+}
+
+// Removes members whose time is up, as many as fit one step. The alarm stays due for the others.
+GroupDecision<Unit> look_at_consumers(const Groups& groups, const std::string& id, const Context& context) {
+  constexpr size_t kTombstonesPerMember = 4;  // its three parts and its regular expression
+  const size_t bytes_max = std::min(kTombstoneBytesPerStep, context.batch_bytes_max / 2);
+  ConsumerChange change(groups, id, context);
+  std::optional<TimePoint> next;
+  uint32_t expired = 0;
+  size_t bytes = 0;
+  for (const auto& [member, deadlines] : groups.timers_of(id)->members) {
+    const bool is_due = deadlines.first() <= context.now.monotonic;
+    if (is_due) {
+      bytes += kTombstonesPerMember * (id.size() + member.size() + machine::LogWriter::kRecordOverheadMax) +
+               change.member(member).profile().pattern.size();
+    }
+    if (is_due && (expired == 0 || bytes <= bytes_max)) {
+      change.remove_member(member);
+      ++expired;
+    } else {
+      next = earlier(next, deadlines.first());
+    }
+  }
+  change.timers().next_look = next;
+  GroupDecision<Unit> decision = change.finish();
+  decision.reply.effects.members_expired = expired;
+  return decision;
+}
+
+}  // namespace
+
+GroupDecision<Unit> decide_alarm(const Groups& groups, const Context& context) {
+  const auto alarm = groups.next_alarm();
+  GroupDecision<Unit> decision = just(Unit{});
+  if (!alarm) return decision;
+  if (alarm->first > context.now.monotonic) {
+    decision.reply.effects.alarm = alarm->first;
+    return decision;
+  }
+  const std::string& id = alarm->second;
+  decision = groups.find_consumers(id) != nullptr ? look_at_consumers(groups, id, context)
+                                                  : look_at_classic(groups, id, context.now);
   // The effects have the next alarm of this group. This adds that of the other groups.
   const auto next = groups.alarm_after(*alarm);
   decision.reply.effects.alarm =

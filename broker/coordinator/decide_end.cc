@@ -3,14 +3,9 @@
 #include <limits>
 
 #include "broker/coordinator/decisions.h"
-#include "broker/machine/log_writer.h"
 
 namespace millrace::coordinator {
 namespace {
-
-size_t size_of(const machine::Record& record) {
-  return record.key->size() + (record.value ? record.value->size() : 0) + machine::LogWriter::kRecordOverheadMax;
-}
 
 // Returns whether a later coordinator has admitted one of the offsets.
 bool is_outdated(const protocol::TransactionEnd& end, const PendingOffsets::OfProducer& offsets) {
@@ -45,7 +40,7 @@ GroupDecision<EndStep> decide_end(const Groups& groups, const protocol::Transact
       if (commits && (committed == nullptr || committed->position < pending.position)) {
         records.push_back(offset_record(place.group, place.topic, place.partition, pending));
       }
-      for (const machine::Record& record : records) bytes += size_of(record);
+      for (const machine::Record& record : records) bytes += batch_bytes(record);
       if (bytes > bytes_max && !decision.records.empty()) {
         decision.reply.reply.more = true;
         return decision;

@@ -7,23 +7,6 @@ namespace {
 
 constexpr size_t kInstanceIdMax = 249;
 
-GroupErrc check(const GroupConfig& config, const JoinCommand& command) {
-  if (command.group.empty() || command.group.size() > kTextBytesMax) return GroupErrc::invalid_group_id;
-  if (command.session_timeout_ms < config.session_timeout_min_ms ||
-      command.session_timeout_ms > config.session_timeout_max_ms) {
-    return GroupErrc::invalid_session_timeout;
-  }
-  if (command.instance_id && (command.instance_id->empty() || command.instance_id->size() > kInstanceIdMax)) {
-    return GroupErrc::invalid_request;
-  }
-  if (command.protocol_type.empty() || command.protocol_type.size() > kTextBytesMax || command.protocols.empty() ||
-      std::any_of(command.protocols.begin(), command.protocols.end(),
-                  [](const JoinProtocol& protocol) { return protocol.name.size() > kTextBytesMax; })) {
-    return GroupErrc::inconsistent_group_protocol;
-  }
-  return GroupErrc::none;
-}
-
 // Returns whether the group has room for the member. During a rebalance, only members that have rejoined count.
 bool has_room(const Group& group, std::string_view member_id, int32_t size_max) {
   const Member* member = group.find(member_id);
@@ -46,7 +29,7 @@ class Join {
       : groups_(groups), command_(command), now_(now), transition_(groups, command.group, now) {}
 
   GroupDecision<Unit> decide() {
-    if (const GroupErrc error = check(groups_.config(), command_); error != GroupErrc::none) return refuse(error);
+    if (const GroupErrc error = check_join(groups_.config(), command_); error != GroupErrc::none) return refuse(error);
     Group& group = transition_.group();
     if (groups_.find(command_.group) == nullptr && !command_.member_id.empty()) {
       return refuse(GroupErrc::unknown_member_id);
@@ -172,6 +155,23 @@ class Join {
 };
 
 }  // namespace
+
+GroupErrc check_join(const GroupConfig& config, const JoinCommand& command) {
+  if (command.group.empty() || command.group.size() > kTextBytesMax) return GroupErrc::invalid_group_id;
+  if (command.session_timeout_ms < config.session_timeout_min_ms ||
+      command.session_timeout_ms > config.session_timeout_max_ms) {
+    return GroupErrc::invalid_session_timeout;
+  }
+  if (command.instance_id && (command.instance_id->empty() || command.instance_id->size() > kInstanceIdMax)) {
+    return GroupErrc::invalid_request;
+  }
+  if (command.protocol_type.empty() || command.protocol_type.size() > kTextBytesMax || command.protocols.empty() ||
+      std::any_of(command.protocols.begin(), command.protocols.end(),
+                  [](const JoinProtocol& protocol) { return protocol.name.size() > kTextBytesMax; })) {
+    return GroupErrc::inconsistent_group_protocol;
+  }
+  return GroupErrc::none;
+}
 
 GroupDecision<Unit> decide_join(const Groups& groups, const JoinCommand& command, machine::Now now) {
   return Join(groups, command, now).decide();

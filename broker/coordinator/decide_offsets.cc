@@ -2,7 +2,7 @@
 #include <limits>
 
 #include "broker/coordinator/burial.h"
-#include "broker/coordinator/decisions.h"
+#include "broker/coordinator/consumer_decisions.h"
 #include "broker/coordinator/transition.h"
 
 namespace millrace::coordinator {
@@ -96,7 +96,9 @@ void bury_older(const PendingOffsets& offsets, const Producer& producer, Burial&
 
 GroupDecision<CommitReply> decide_commit(const Groups& groups, const CommitCommand& command, machine::Now now) {
   bool is_member = false;
-  const GroupErrc error = check(groups.find(command.group), command, is_member);
+  const ConsumerGroup* consumers = groups.find_consumers(command.group);
+  const GroupErrc error = consumers != nullptr ? check_consumer_commit(*consumers, command)
+                                               : check(groups.find(command.group), command, is_member);
   GroupDecision<CommitReply> decision;
   if (is_member) {
     decision.also = [id = command.group, member = command.member_id, at = now.monotonic](Groups& state) {
@@ -114,7 +116,9 @@ GroupDecision<CommitReply> decide_commit(const Groups& groups, const CommitComma
 GroupDecision<TransactionalCommitStep> decide_transactional_commit(const Groups& groups,
                                                                    const TransactionalCommitCommand& command,
                                                                    LeaderEpoch coordinator_epoch, machine::Now now) {
-  GroupErrc error = check_transactional(groups.find(command.group), command);
+  const ConsumerGroup* consumers = groups.find_consumers(command.group);
+  GroupErrc error = consumers != nullptr ? check_consumer_transaction(*consumers, command)
+                                         : check_transactional(groups.find(command.group), command);
   GroupDecision<TransactionalCommitStep> decision;
   if (error == GroupErrc::none) {
     const auto& producers = groups.pending_offsets().by_producer();
@@ -153,6 +157,10 @@ GroupDecision<AllCommits> decide_read_commits(const Groups& groups) {
 
 GroupDecision<FetchOffsetsReply> decide_fetch_offsets(const Groups& groups, const FetchOffsetsCommand& command) {
   FetchOffsetsReply reply;
+  if (const ConsumerGroup* consumers = groups.find_consumers(command.group)) {
+    reply.error = check_consumer_fetch(*consumers, command);
+    if (reply.error != GroupErrc::none) return just(std::move(reply));
+  }
   const PendingOffsets::OfGroup* pending =
       command.require_stable ? groups.pending_offsets().of_group(command.group) : nullptr;
   if (command.topics) {

@@ -19,6 +19,7 @@ struct Effects {
   std::optional<TimePoint> alarm;  // call decide_alarm() no later than this
   uint32_t members_expired = 0;
   uint32_t rebalances_completed = 0;
+  uint32_t groups_converted = 0;
 };
 
 // The caller's own answer with the effects. Joins and syncs are answered through the effects, now or later.
@@ -34,6 +35,7 @@ using GroupDecision = machine::Decision<Outcome<Reply>, Groups>;
 // KIP-394, skipped assignments: KIP-814). The functions read the state and have no side effects; their results are in
 // the records and in Decision::also. decide_<verb>.cc has each function.
 GroupDecision<Unit> decide_join(const Groups& groups, const JoinCommand& command, machine::Now now);
+GroupErrc check_join(const GroupConfig& config, const JoinCommand& command);  // the checks that need no group
 GroupDecision<Unit> decide_sync(const Groups& groups, const SyncCommand& command, machine::Now now);
 // The record with the leader's assignment is too large for the log. All members that wait for the assignment get an
 // error, and the group rebalances.
@@ -41,6 +43,7 @@ GroupDecision<Unit> decide_too_large_sync(const Groups& groups, const SyncComman
 GroupDecision<GroupErrc> decide_heartbeat(const Groups& groups, const HeartbeatCommand& command, machine::Now now);
 GroupDecision<LeaveReply> decide_leave(const Groups& groups, const LeaveCommand& command, machine::Now now);
 
+// The functions from here on also serve groups of KIP-848 (consumer_decisions.h).
 GroupDecision<CommitReply> decide_commit(const Groups& groups, const CommitCommand& command, machine::Now now);
 GroupDecision<FetchOffsetsReply> decide_fetch_offsets(const Groups& groups, const FetchOffsetsCommand& command);
 GroupDecision<AllCommits> decide_read_commits(const Groups& groups);
@@ -78,7 +81,7 @@ GroupDecision<DeleteStep> decide_delete(const Groups& groups, const std::string&
 
 // Handles the passage of time for the group with the earliest alarm, if it is due. Effects::alarm is the time of the
 // next call; it lies in the past if more alarms are due.
-GroupDecision<Unit> decide_alarm(const Groups& groups, machine::Now now);
+GroupDecision<Unit> decide_alarm(const Groups& groups, const Context& context);
 
 // Finds expired offsets and empty groups, starting with the group after `after`. Does a bounded number of steps; `next`
 // is where to continue.

@@ -78,6 +78,19 @@ void Group::hear(std::string_view member_id, TimePoint at) {
   if (find(member_id) != nullptr) own(member_id).heard = at;
 }
 
+void Group::start(TimePoint now) {
+  std::vector<std::string> ids;
+  for (const auto& [name, member] : members) ids.push_back(name);
+  for (const std::string& member : ids) hear(member, now);
+  if (!leader && !ids.empty()) {
+    leader = ids.front();
+    protocol.reset();  // each member was told its own first protocol, and may name that in a SyncGroup
+    phase = GroupPhase::preparing_rebalance;
+    join_deadline = now + rebalance_timeout();
+  }
+  look_at_all();
+}
+
 void Group::set_protocols(Member& member, std::vector<JoinProtocol> protocols) {
   count_protocols(member, -1);
   member.protocols = std::move(protocols);

@@ -84,6 +84,9 @@ struct Group {
   void erase(std::string_view member_id);
   void give_id(const std::string& member_id, TimePoint until);  // adds the id to `pending`
   void hear(std::string_view member_id, TimePoint at);          // ignores unknown members
+  // Starts the sessions of a group that comes from a record. A group that was converted from a ConsumerGroup has no
+  // leader, and rebalances to get one.
+  void start(TimePoint now);
   // Set the fields of a member on which the group's counters depend. `member` must come from edit() or add().
   void set_protocols(Member& member, std::vector<JoinProtocol> protocols);
   ReplyToken set_join(Member& member, ReplyToken token);  // returns the previous token

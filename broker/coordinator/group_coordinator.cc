@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/base/mutex.h"
+#include "broker/coordinator/consumer_decisions.h"
 #include "broker/coordinator/group_shard.h"
 #include "broker/coordinator/shard_table.h"
 
@@ -98,6 +99,24 @@ void GroupCoordinator::leave(LeaveCommand command, Done<LeaveReply> done) {
   };
   if (command.group.empty()) return done(refuse(command, GroupErrc::invalid_group_id));
   ask<LeaveCommand, LeaveReply>(std::move(command), std::move(done), &GroupShard::leave, refuse);
+}
+
+void GroupCoordinator::consumer_heartbeat(ConsumerHeartbeat command, Done<ConsumerHeartbeatReply> done) {
+  if (command.may_lack_id && command.member_id.empty() && command.epoch == kJoinEpoch) {
+    command.member_id = options_.new_uuid().to_string();
+  }
+  if (const char* fault = find_fault(command)) return done({GroupErrc::invalid_request, fault});
+  ask<ConsumerHeartbeat, ConsumerHeartbeatReply>(
+      std::move(command), std::move(done), &GroupShard::consumer_heartbeat,
+      [](const ConsumerHeartbeat&, GroupErrc error) { return ConsumerHeartbeatReply{error}; });
+}
+
+void GroupCoordinator::describe_consumers(std::string group, Done<ConsumerGroupDescription> done) {
+  if (group.empty()) return done({GroupErrc::invalid_group_id});
+  ask<std::string, ConsumerGroupDescription>(std::move(group), std::move(done), &GroupShard::describe_consumers,
+                                             [](const std::string& refused, GroupErrc error) {
+                                               return ConsumerGroupDescription{error, refused};
+                                             });
 }
 
 void GroupCoordinator::commit_offsets(CommitCommand command, Done<CommitReply> done) {
@@ -214,7 +233,7 @@ void GroupCoordinator::let_wait(PartitionIndex partition, bool waits) { shards_-
 
 void GroupCoordinator::finish_load(PartitionIndex partition, Groups groups, Offset next,
                                    std::shared_ptr<machine::LogWriter> log, DeletedTopics gone) {
-  groups.start(options_.clock->now());
+  groups.start(options_.clock->now(), *options_.cluster());
   const auto shard = std::make_shared<GroupShard>(options_, partition, std::move(groups), next, std::move(log));
   options_.metrics->partitions_loaded.add(1);
   if (!shards_->finish_load(partition, shard)) return end(shard);  // the partition has moved meanwhile

@@ -8,6 +8,7 @@
 #include "broker/base/logger.h"
 #include "broker/base/uuid.h"
 #include "broker/coordinator/commands.h"
+#include "broker/coordinator/consumer_commands.h"
 #include "broker/coordinator/coordinator_config.h"
 #include "broker/coordinator/coordinator_metrics.h"
 #include "broker/coordinator/decisions.h"
@@ -30,6 +31,8 @@ struct GroupCoordinatorOptions {
   // ones get coordinator_load_in_progress. The owner must close the writer, replay the log and call finish_load()
   // again, or call unload(). It must not call the coordinator before it returns.
   std::function<void(PartitionIndex, const Error&)> on_failed;
+  // Returns the newest view, never null. Called on any thread.
+  std::function<std::shared_ptr<const ClusterView>()> cluster = [] { return std::make_shared<ClusterView>(); };
 };
 
 // The consumer groups in the partitions of __consumer_offsets that this broker leads. Handlers send commands. The owner
@@ -57,6 +60,9 @@ class GroupCoordinator {
   void sync(SyncCommand command, Done<SyncReply> done);
   void heartbeat(HeartbeatCommand command, Done<GroupErrc> done);
   void leave(LeaveCommand command, Done<LeaveReply> done);
+  // The requests of KIP-848. Unlike classic heartbeats, these wait during a load.
+  void consumer_heartbeat(ConsumerHeartbeat command, Done<ConsumerHeartbeatReply> done);
+  void describe_consumers(std::string group, Done<ConsumerGroupDescription> done);
   void commit_offsets(CommitCommand command, Done<CommitReply> done);
   // Commits offsets in a transaction. They count when end_transaction() reports its commit. Until then the
   // transaction's coordinator must keep the partition in the transaction.

@@ -20,6 +20,7 @@ enum class GroupErrc : int16_t {
   invalid_session_timeout = 26,
   rebalance_in_progress = 27,
   invalid_commit_offset_size = 28,
+  unsupported_version = 35,
   invalid_request = 42,
   invalid_producer_epoch = 47,
   transaction_coordinator_fenced = 52,
@@ -29,6 +30,11 @@ enum class GroupErrc : int16_t {
   group_max_size_reached = 81,
   fenced_instance_id = 82,
   group_subscribed_to_topic = 86,
+  fenced_member_epoch = 110,
+  unreleased_instance_id = 111,
+  unsupported_assignor = 112,
+  stale_member_epoch = 113,
+  invalid_regular_expression = 128,
 };
 
 }  // namespace millrace::coordinator

@@ -315,6 +315,7 @@ TEST_F(GroupTest, administration_tells_what_there_is) {
   join({});
   EXPECT_EQ(describe().protocol, "") << "only a stable group shows protocol and metadata";
   EXPECT_EQ(describe().members.at(0).metadata.size(), 0u);
+  EXPECT_EQ(describe().members.at(1).assignment.text(), "a0") << "the last assignment stays visible";
 }
 
 }  // namespace

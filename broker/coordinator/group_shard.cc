@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "broker/coordinator/consumer_decisions.h"
 #include "broker/coordinator/group_shard_run.h"
 
 namespace millrace::coordinator {
@@ -71,7 +72,8 @@ void GroupShard::join(JoinCommand command, Done<JoinReply> done) {
   command.token = token;
   const std::string member_id = command.member_id;
   run<GroupErrc>(
-      [command = std::move(command)](const Groups& groups, machine::Now now) {
+      [this, command = std::move(command)](const Groups& groups, machine::Now now) {
+        if (groups.has_consumers(command.group)) return without_reply(decide_mixed_join(groups, command, context(now)));
         return without_reply(decide_join(groups, command, now));
       },
       [](GroupErrc error) { return error; },
@@ -91,7 +93,10 @@ void GroupShard::sync(SyncCommand command, Done<SyncReply> done) {
   const auto asked = std::make_shared<const SyncCommand>(std::move(command));
   const auto as_it_is = [](GroupErrc error) { return error; };
   run<GroupErrc>(
-      [asked](const Groups& groups, machine::Now now) { return without_reply(decide_sync(groups, *asked, now)); },
+      [this, asked](const Groups& groups, machine::Now now) {
+        if (groups.has_consumers(asked->group)) return without_reply(decide_mixed_sync(groups, *asked, context(now)));
+        return without_reply(decide_sync(groups, *asked, now));
+      },
       as_it_is,
       [self = shared_from_this(), asked, as_it_is](GroupErrc error) {
         if (error == GroupErrc::none) return;
@@ -110,16 +115,22 @@ void GroupShard::sync(SyncCommand command, Done<SyncReply> done) {
 }
 
 void GroupShard::heartbeat(HeartbeatCommand command, Done<GroupErrc> done) {
-  run<GroupErrc>([command = std::move(command)](const Groups& groups,
-                                                machine::Now now) { return decide_heartbeat(groups, command, now); },
-                 [](GroupErrc error) { return error; }, std::move(done));
+  run<GroupErrc>(
+      [this, command = std::move(command)](const Groups& groups, machine::Now now) {
+        if (groups.has_consumers(command.group)) return decide_mixed_heartbeat(groups, command, context(now));
+        return decide_heartbeat(groups, command, now);
+      },
+      [](GroupErrc error) { return error; }, std::move(done));
 }
 
 void GroupShard::leave(LeaveCommand command, Done<LeaveReply> done) {
   const size_t count = command.members.size();
-  run<LeaveReply>([command = std::move(command)](const Groups& groups,
-                                                 machine::Now now) { return decide_leave(groups, command, now); },
-                  [count](GroupErrc error) { return LeaveReply{std::vector(count, error)}; }, std::move(done));
+  run<LeaveReply>(
+      [this, command = std::move(command)](const Groups& groups, machine::Now now) {
+        if (groups.has_consumers(command.group)) return decide_mixed_leave(groups, command, context(now));
+        return decide_leave(groups, command, now);
+      },
+      [count](GroupErrc error) { return LeaveReply{std::vector(count, error)}; }, std::move(done));
 }
 
 void GroupShard::commit_offsets(CommitCommand command, Done<CommitReply> done) {
@@ -213,6 +224,7 @@ void GroupShard::remove(std::string group, Done<GroupErrc> done) {
 void GroupShard::carry_out(Effects effects) {
   options_.metrics->members_expired.add(effects.members_expired);
   options_.metrics->rebalances_completed.add(effects.rebalances_completed);
+  options_.metrics->groups_converted.add(effects.groups_converted);
   for (auto& [token, reply] : effects.joins) release(token, std::move(reply));
   for (auto& [token, reply] : effects.syncs) release(token, std::move(reply));
   if (effects.alarm) arm(*effects.alarm);
@@ -238,14 +250,15 @@ void GroupShard::arm(TimePoint at) {
 }
 
 void GroupShard::ring() {
-  run<GroupErrc>([](const Groups& groups, machine::Now now) { return without_reply(decide_alarm(groups, now)); },
-                 [](GroupErrc error) { return error; },
-                 [self = shared_from_this()](GroupErrc error) {
-                   // The machine still runs if only this operation was refused. Sets the alarm again, so that it is not
-                   // lost.
-                   if (error == GroupErrc::coordinator_not_available || error == GroupErrc::unknown_server_error)
-                     self->arm(self->options_.clock->now() + kRingAgainAfter);
-                 });
+  run<GroupErrc>(
+      [this](const Groups& groups, machine::Now now) { return without_reply(decide_alarm(groups, context(now))); },
+      [](GroupErrc error) { return error; },
+      [self = shared_from_this()](GroupErrc error) {
+        // The machine still runs if only this operation was refused. Sets the alarm again, so that it is not
+        // lost.
+        if (error == GroupErrc::coordinator_not_available || error == GroupErrc::unknown_server_error)
+          self->arm(self->options_.clock->now() + kRingAgainAfter);
+      });
 }
 
 void GroupShard::arm_expiry() {

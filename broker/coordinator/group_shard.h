@@ -34,6 +34,8 @@ class GroupShard : public std::enable_shared_from_this<GroupShard> {
   void sync(SyncCommand command, Done<SyncReply> done);
   void heartbeat(HeartbeatCommand command, Done<GroupErrc> done);
   void leave(LeaveCommand command, Done<LeaveReply> done);
+  void consumer_heartbeat(ConsumerHeartbeat command, Done<ConsumerHeartbeatReply> done);
+  void describe_consumers(std::string group, Done<ConsumerGroupDescription> done);
   void commit_offsets(CommitCommand command, Done<CommitReply> done);
   void commit_in_transaction(TransactionalCommitCommand command, Done<CommitReply> done);
   void end_transaction(const protocol::TransactionEnd& end, Done<GroupErrc> done);
@@ -76,6 +78,7 @@ class GroupShard : public std::enable_shared_from_this<GroupShard> {
                      LeaderEpoch coordinator_epoch, Done<CommitReply> done);
   void delete_offsets(std::shared_ptr<const DeleteOffsetsCommand> command, DeleteOffsetsReply so_far,
                       Done<DeleteOffsetsReply> done);
+  Context context(machine::Now now) const;
   void carry_out(Effects effects);
   void give_up_in_time(std::shared_ptr<Unanswered> operation);
   void wait_until(TimePoint at);

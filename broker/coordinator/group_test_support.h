@@ -9,6 +9,7 @@
 
 #include <gtest/gtest.h>
 
+#include "broker/coordinator/cluster_test_support.h"
 #include "broker/coordinator/group_coordinator.h"
 #include "broker/coordinator/memory_log_test_support.h"
 #include "broker/io/sim/sim_clock.h"
@@ -25,6 +26,7 @@ class GroupTest : public testing::Test {
   CoordinatorMetrics metrics;
   GroupConfig config;
   std::shared_ptr<MemoryLog> log = std::make_shared<MemoryLog>();
+  std::shared_ptr<TestCluster> cluster = std::make_shared<TestCluster>();
   std::unique_ptr<GroupCoordinator> groups;
   std::vector<Errc> failures;
   uint64_t uuids = 0;
@@ -39,7 +41,8 @@ class GroupTest : public testing::Test {
         .metrics = &metrics,
         .config = config,
         .new_uuid = [this] { return Uuid::from_random(1, ++uuids); },
-        .on_failed = [this](PartitionIndex, const Error& error) { failures.push_back(error.code); }});
+        .on_failed = [this](PartitionIndex, const Error& error) { failures.push_back(error.code); },
+        .cluster = [this] { return cluster; }});
     groups->set_partitions(1);
     load();
   }
@@ -147,10 +150,8 @@ class GroupTest : public testing::Test {
   }
   std::vector<std::string> list(ListCommand command = {}) {
     std::vector<std::string> names;
-    for (const GroupListing& g :
-         now(ask<ListReply>([&](auto done) { groups->list(std::move(command), done); })).groups) {
-      names.push_back(g.id);
-    }
+    const ListReply reply = now(ask<ListReply>([&](auto done) { groups->list(std::move(command), done); }));
+    for (const GroupListing& group : reply.groups) names.push_back(group.id);
     return names;
   }
 
@@ -185,7 +186,6 @@ class GroupTest : public testing::Test {
     return members;
   }
 
- private:
   template <class Reply, class Ask>
   Pending<Reply> ask(Ask ask_with) {
     auto pending = std::make_shared<std::optional<Reply>>();

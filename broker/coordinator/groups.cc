@@ -2,12 +2,16 @@
 
 #include <algorithm>
 
+#include "broker/coordinator/consumer_records.h"
+
 namespace millrace::coordinator {
 
 void Groups::apply(Offset offset, const machine::Record& record) {
   Result<GroupLogRecord> read = read_record(record);
-  if (!read || std::holds_alternative<OtherRecord>(*read)) {
+  if (!read) {
     ++unreadable_;
+  } else if (std::holds_alternative<OtherRecord>(*read)) {
+    apply_to_consumers(record);
   } else if (auto* group = std::get_if<GroupRecord>(&*read)) {
     apply(std::move(*group));
   } else if (auto* committed = std::get_if<OffsetRecord>(&*read)) {
@@ -55,14 +59,28 @@ void Groups::apply(Offset offset, PendingOffsetRecord change) {
   pending_.put(change.producer, change.place, std::move(*change.value));
 }
 
+void Groups::apply_to_consumers(const machine::Record& record) {
+  const Result<ConsumerRecord> change = read_consumer_record(record);
+  if (!change) {
+    ++unreadable_;
+    return;
+  }
+  ConsumerGroup& group = consumers_[change->group].group;
+  change->apply(group);
+  if (group.has_records()) return add_simple(change->group);
+  consumers_.erase(change->group);
+  const Group* classic = find(change->group);
+  if (classic != nullptr && !classic->protocol_type) erase(change->group);
+}
+
 // Offsets without a group record make a simple group.
 void Groups::add_simple(const std::string& id) {
   const auto [at, is_new] = groups_.try_emplace(id);
   if (is_new) at->second.id = id;
 }
 
-bool Groups::has_any_offset(std::string_view id) const {
-  return offsets_.contains(id) || pending_.of_group(id) != nullptr;
+bool Groups::is_in_use(std::string_view id) const {
+  return offsets_.contains(id) || pending_.of_group(id) != nullptr || consumers_.contains(id);
 }
 
 void Groups::erase(std::string_view id) {
@@ -72,26 +90,34 @@ void Groups::erase(std::string_view id) {
   Group bare;
   bare.id = at->second.id;
   groups_.erase(at);
-  set_alarm(bare);
-  if (has_any_offset(bare.id)) groups_.emplace(bare.id, std::move(bare));
+  set_alarm(bare.id, std::nullopt);
+  if (is_in_use(bare.id)) groups_.emplace(bare.id, std::move(bare));
 }
 
-void Groups::start(TimePoint now) {
+void Groups::start(TimePoint now, const ClusterView& cluster) {
   for (auto& [id, group] : groups_) {
-    std::vector<std::string> members;
-    for (const auto& [member, value] : group.members) members.push_back(member);
-    for (const std::string& member : members) group.hear(member, now);
-    group.look_at_all();
-    set_alarm(group);
+    group.start(now);
+    set_alarm(id, group.next_look());
+  }
+  for (auto& [id, consumers] : consumers_) {
+    consumers.timers.start(consumers.group, cluster.times_of(id, config_.consumer), now);
+    set_alarm(id, consumers.timers.next_look);
   }
 }
 
+void Groups::install(const std::string& id, ConsumerTimers timers) {
+  const auto at = consumers_.find(id);
+  if (at == consumers_.end()) return;
+  set_alarm(id, timers.next_look);
+  at->second.timers = std::move(timers);
+}
+
 void Groups::install(Group group) {
-  set_alarm(group);
+  set_alarm(group.id, group.next_look());
   std::string id = group.id;
   // Removes a group that has no record in the log and no members, pending ones included.
   const bool is_nothing = group.members.empty() && group.pending.empty() && !group.protocol_type &&
-                          group.phase == GroupPhase::empty && !has_any_offset(id);
+                          group.phase == GroupPhase::empty && !is_in_use(id);
   if (is_nothing) {
     groups_.erase(id);
   } else {
@@ -108,6 +134,21 @@ void Groups::hear(std::string_view group, std::string_view member, TimePoint now
 const Group* Groups::find(std::string_view id) const {
   auto at = groups_.find(id);
   return at == groups_.end() ? nullptr : &at->second;
+}
+
+const ConsumerGroup* Groups::find_consumers(std::string_view id) const {
+  const auto at = consumers_.find(id);
+  return at == consumers_.end() ? nullptr : &at->second.group;
+}
+
+const ConsumerTimers* Groups::timers_of(std::string_view id) const {
+  const auto at = consumers_.find(id);
+  return at == consumers_.end() ? nullptr : &at->second.timers;
+}
+
+bool Groups::has_consumers(std::string_view id) const {
+  const ConsumerGroup* group = find_consumers(id);
+  return group != nullptr && !group->members().empty();
 }
 
 const GroupOffsets* Groups::offsets(std::string_view id) const {
@@ -164,20 +205,22 @@ std::optional<std::pair<TimePoint, std::string>> Groups::alarm_after(
   return *next;
 }
 
-void Groups::set_alarm(Group& group) {
-  auto at = alarm_of_.find(group.id);
+void Groups::set_alarm(const std::string& id, std::optional<TimePoint> next) {
+  auto at = alarm_of_.find(id);
   if (at != alarm_of_.end()) {
-    alarms_.erase({at->second, group.id});
+    if (at->second == next) return;
+    alarms_.erase({at->second, id});
     alarm_of_.erase(at);
   }
-  if (const std::optional<TimePoint> next = group.next_look()) {
-    alarm_of_[group.id] = *next;
-    alarms_.emplace(*next, group.id);
+  if (next) {
+    alarm_of_[id] = *next;
+    alarms_.emplace(*next, id);
   }
 }
 
 size_t Groups::live_records() const {
-  size_t records = groups_.size() + pending_.size();
+  size_t records = groups_.size() - consumers_.size() + pending_.size();
+  for (const auto& [id, consumers] : consumers_) records += records_between(id, consumers.group, {}).size();
   for (const auto& [group, topics] : offsets_) {
     for (const auto& [topic, partitions] : topics) records += partitions.size();
   }
@@ -186,6 +229,12 @@ size_t Groups::live_records() const {
 
 bool same_logged_state(const Groups& a, const Groups& b) {
   if (a.offsets_ != b.offsets_ || a.pending_ != b.pending_) return false;
+  const auto same_consumers = [](const auto& x, const auto& y) {
+    return x.first == y.first && records_between(x.first, x.second.group, y.second.group).empty();
+  };
+  if (!std::equal(a.consumers_.begin(), a.consumers_.end(), b.consumers_.begin(), b.consumers_.end(), same_consumers)) {
+    return false;
+  }
   return std::equal(a.groups_.begin(), a.groups_.end(), b.groups_.begin(), b.groups_.end(),
                     [](const auto& x, const auto& y) {
                       return x.first == y.first && group_record(x.second).value == group_record(y.second).value;

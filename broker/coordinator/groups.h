@@ -7,6 +7,8 @@
 #include <string>
 #include <string_view>
 
+#include "broker/coordinator/cluster_view.h"
+#include "broker/coordinator/consumer_group.h"
 #include "broker/coordinator/coordinator_config.h"
 #include "broker/coordinator/group.h"
 #include "broker/coordinator/offsets.h"
@@ -20,22 +22,27 @@ namespace millrace::coordinator {
 // only, such as waiting replies and session times. Decisions (decisions.h) read it. apply() changes the logged state,
 // and the other functions the rest. Has value semantics; not thread-safe.
 //
-//   Groups groups(config);  for (record : log) groups.apply(offset, record);  groups.start(now);
+//   Groups groups(config);  for (record : log) groups.apply(offset, record);  groups.start(now, cluster);
 class Groups {
  public:
-  explicit Groups(GroupConfig config = {}) : config_(config) {}
+  explicit Groups(GroupConfig config = {}) : config_(std::move(config)) {}
 
   // Cannot fail: counts unreadable or foreign records and ignores them.
   void apply(Offset offset, const machine::Record& record);
   // Call after a replay. Starts new sessions for all members.
-  void start(TimePoint now);
+  void start(TimePoint now, const ClusterView& cluster);
 
   // State in memory only.
   void install(Group group);
+  void install(const std::string& id, ConsumerTimers timers);
   void hear(std::string_view group, std::string_view member, TimePoint now);  // ignores unknown groups and members
 
   const GroupConfig& config() const { return config_; }
   const Group* find(std::string_view id) const;
+  // A group of KIP-848. find() and all() have a simple group in its place, so look here first.
+  const ConsumerGroup* find_consumers(std::string_view id) const;
+  const ConsumerTimers* timers_of(std::string_view id) const;
+  bool has_consumers(std::string_view id) const;           // it is a ConsumerGroup with members
   const GroupOffsets* offsets(std::string_view id) const;  // null if it has none
   const CommittedOffset* offset(std::string_view id, std::string_view topic, PartitionIndex partition) const;
   const GroupNames* committed_to(std::string_view topic) const;  // groups with offsets of the topic; null: none
@@ -57,13 +64,19 @@ class Groups {
   void apply(GroupRecord change);
   void apply(Offset offset, OffsetRecord change);
   void apply(Offset offset, PendingOffsetRecord change);
-  void add_simple(const std::string& id);  // unless the group exists
-  bool has_any_offset(std::string_view id) const;
-  void set_alarm(Group& group);
+  void apply_to_consumers(const machine::Record& record);
+  void add_simple(const std::string& id);     // unless the group exists
+  bool is_in_use(std::string_view id) const;  // by offsets or a ConsumerGroup
+  void set_alarm(const std::string& id, std::optional<TimePoint> next);
   void erase(std::string_view id);
 
   GroupConfig config_;
   std::map<std::string, Group, std::less<>> groups_;
+  struct Consumers {
+    ConsumerGroup group;
+    ConsumerTimers timers;
+  };
+  std::map<std::string, Consumers, std::less<>> consumers_;
   std::map<std::string, GroupOffsets, std::less<>> offsets_;
   std::map<std::string, GroupNames, std::less<>> committed_to_;  // topic -> groups with offsets of it
   PendingOffsets pending_;

@@ -1,9 +1,9 @@
 #include "broker/coordinator/records.h"
 
+#include "broker/coordinator/record_codec.h"
+#include "broker/machine/log_writer.h"
 #include "broker/protocol/messages/group_coordinator_records.h"
 #include "broker/protocol/messages/retained_offset.h"
-#include "broker/protocol/reader.h"
-#include "broker/protocol/writer.h"
 
 namespace millrace::coordinator {
 namespace {
@@ -13,14 +13,6 @@ constexpr int16_t kGroupKey = 2;
 constexpr int16_t kPendingOffsetKey = 8'192;
 constexpr int16_t kOffsetValueWithTopic = 4;
 constexpr int16_t kGroupValue = 3;
-
-template <class Message>
-Bytes prefixed(int16_t prefix, const Message& message, int16_t version) {
-  protocol::Writer writer;
-  writer.int16(prefix);
-  message.encode(writer, version);
-  return writer.take_bytes();
-}
 
 Bytes offset_key(const std::string& group, const std::string& topic, PartitionIndex partition) {
   protocol::OffsetCommitKey key;
@@ -57,16 +49,6 @@ Bytes offset_value(const CommittedOffset& offset, LeaderEpoch coordinator_epoch 
   value.commit_position = offset.position.value();
   value.coordinator_epoch = coordinator_epoch.value();
   return prefixed(kOffsetValueWithTopic, value, kOffsetValueWithTopic);
-}
-
-// Reads an int16 version and then the whole message.
-template <class Message>
-Result<Message> read_value(const Bytes& bytes, const char* what) {
-  protocol::Reader prefix(bytes);
-  const int16_t version = prefix.int16();
-  if (!prefix.ok()) return Error{Errc::malformed, what};
-  if (version < Message::kMinVersion || version > Message::kMaxVersion) return Error{Errc::unsupported_version, what};
-  return Message::decode(bytes.slice(sizeof(int16_t), bytes.size() - sizeof(int16_t)), version);
 }
 
 template <class Value>
@@ -179,6 +161,10 @@ machine::Record group_record(const Group& group) {
 }
 
 machine::Record group_tombstone(const std::string& group) { return {.key = group_key(group), .value = std::nullopt}; }
+
+size_t batch_bytes(const machine::Record& record) {
+  return record.key->size() + (record.value ? record.value->size() : 0) + machine::LogWriter::kRecordOverheadMax;
+}
 
 Result<GroupLogRecord> read_record(const machine::Record& record) {
   if (!record.key) return Error{Errc::malformed, "group record without a key"};

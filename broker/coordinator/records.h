@@ -32,6 +32,7 @@ machine::Record pending_offset_record(const Producer& producer, const OffsetPlac
 machine::Record pending_offset_tombstone(const Producer& producer, const OffsetPlace& place);
 machine::Record group_record(const Group& group);  // the durable state of a group, with only the chosen protocol
 machine::Record group_tombstone(const std::string& group);
+size_t batch_bytes(const machine::Record& record);  // its share of LogWriter::batch_bytes_max()
 
 struct OffsetRecord {
   std::string group;
@@ -48,7 +49,7 @@ struct GroupRecord {
   std::string group;
   std::optional<Group> value;  // none: tombstone
 };
-// A record of an unknown type, which is ignored.
+// A record of consumer_records.h, or of an unknown type.
 struct OtherRecord {
   int16_t type = 0;
 };

@@ -10,6 +10,7 @@
 
 #include "tests/unit/source_dir.h"
 
+#include "broker/coordinator/consumer_records.h"
 #include "broker/coordinator/groups.h"
 
 namespace millrace::coordinator {
@@ -105,6 +106,30 @@ TEST_F(RecordVectors, keys_are_read_and_written_as_kafka_does) {
     }
   }
   EXPECT_GE(seen, 12u);
+}
+
+TEST_F(RecordVectors, records_of_consumer_groups_are_read_and_get_the_keys_of_kafka) {
+  for (const int type : {3, 5, 6, 7, 8, 16}) {
+    SCOPED_TRACE("type " + std::to_string(type));
+    std::vector<Bytes> keys, values;
+    for (const json& line : lines) {
+      if (line.value("where", "") != "group-coordinator" || line["recordType"] != type) continue;
+      (line["kind"] == "coordinator-key" ? keys : values).push_back(prefixed(line));
+    }
+    ASSERT_FALSE(keys.empty());
+    size_t written = 0;
+    for (size_t i = 0; i < values.size(); ++i) {
+      const auto read = read_consumer_record({keys[i % keys.size()], values[i]});
+      ASSERT_TRUE(read) << read.error().to_string();
+      ConsumerGroup group;
+      read->apply(group);
+      for (const machine::Record& record : records_between(read->group, {}, group)) {
+        EXPECT_EQ(record.key, keys[i % keys.size()]);
+        ++written;
+      }
+    }
+    EXPECT_GT(written, 0u);
+  }
 }
 
 TEST_F(RecordVectors, offsets_of_every_version_are_read_and_written_as_kafka_does) {

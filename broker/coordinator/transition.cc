@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "broker/base/ensure.h"
+#include "broker/coordinator/consumer_records.h"
+#include "broker/coordinator/migration.h"
 #include "broker/coordinator/records.h"
 
 namespace millrace::coordinator {
@@ -24,7 +26,14 @@ std::vector<std::string> member_ids(const Group& group) {
 }  // namespace
 
 Transition::Transition(const Groups& groups, const std::string& group, machine::Now now)
-    : config_(groups.config()), now_(now), group_(copy_or_new(groups, group)) {}
+    : config_(groups.config()), now_(now), group_(copy_or_new(groups, group)) {
+  const ConsumerGroup* consumers = groups.find_consumers(group);
+  if (consumers == nullptr) return;
+  ENSURE(consumers->members().empty());
+  group_ = *to_classic_group(group, *consumers, ClusterView());
+  records_ = records_between(group, *consumers, ConsumerGroup());
+  log_group();
+}
 
 void Transition::enter(GroupPhase phase) {
   group_.phase = phase;

@@ -10,13 +10,14 @@
 namespace millrace::coordinator {
 
 // Changes one group for a decision. Works on a copy, collects records and replies, and becomes a Decision at the end.
-// Only this class changes the phase of a group:
+// Only this class changes the phase of a group after Group::start():
 //
 //   empty ──join──► preparing ──all joined or timeout──► completing ──leader's assignment──► stable
 //                     ▲  │ no members: empty                  │                                │
 //                     └──┴──── a member joins, changes, leaves or expires ◄───────────────────┘
 class Transition {
  public:
+  // An empty ConsumerGroup becomes a classic group. Groups::has_consumers() must be false.
   Transition(const Groups& groups, const std::string& group, machine::Now now);
 
   Group& group() { return group_; }

@@ -5,7 +5,6 @@ broker_library(transactions
     decide_end.cc
     decide_init.cc
     decide_upkeep.cc
-    id_pattern.cc
     pending_command.cc
     transaction.cc
     transaction_config.cc

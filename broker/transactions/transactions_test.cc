@@ -3,7 +3,6 @@
 #include <gtest/gtest.h>
 
 #include "broker/protocol/messages/transaction_coordinator_records.h"
-#include "broker/transactions/id_pattern.h"
 #include "broker/transactions/transaction_records.h"
 
 namespace millrace::transactions {
@@ -82,28 +81,6 @@ TEST(Transactions, each_index_lists_only_ids_in_its_state) {
   state.apply(Offset{0}, transaction_tombstone("earlier"));
   EXPECT_EQ(state.timed_out(1'000, 9), Ids{});
   EXPECT_EQ(state.unused_since(1'000, 9), (Ids{"idle", "open"}));
-}
-
-TEST(IdPattern, a_pattern_matches_whole_ids) {
-  const auto matches = [](const char* pattern, const char* id) { return IdPattern::parse(pattern)->matches(id); };
-  EXPECT_TRUE(matches("app", "app"));
-  EXPECT_FALSE(matches("app", "app1"));
-  EXPECT_FALSE(matches("app", "ap"));
-  EXPECT_TRUE(matches("app-.*", "app-"));
-  EXPECT_TRUE(matches("app-.*-1", "app-1-2-1"));
-  EXPECT_FALSE(matches("app-.*-1", "app-1-2-12"));
-  EXPECT_TRUE(matches(".*b.*d", "abcbd"));
-  EXPECT_TRUE(matches("a.c",
-                      "a\xC3\xA4"
-                      "c"))
-      << "one character of two bytes";
-  EXPECT_FALSE(matches("a\\.c", "abc"));
-  EXPECT_TRUE(matches("", ""));
-  EXPECT_FALSE(matches("", "a"));
-  EXPECT_TRUE(matches(".*", ""));
-  for (const char* unknown : {"a+", "(a|b)", "[ab]", "a*", "\\d", "a\\", "^a"}) {
-    EXPECT_FALSE(IdPattern::parse(unknown)) << unknown;
-  }
 }
 
 }  // namespace

@@ -51,6 +51,7 @@ conformance_test(go_clients 600)
 conformance_test(group_lag 300)
 conformance_test(javascript_clients 600)
 conformance_test(aiokafka 300)
+conformance_test(consumer_protocol 600)
 # A part of librdkafka's own tests, if ./dev librdkafka has built them. All of them take half an hour.
 add_test(NAME conformance.librdkafka COMMAND ${DEBIAN_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/librdkafka/run.py --quick --built)
 set_tests_properties(conformance.librdkafka PROPERTIES LABELS conformance SKIP_RETURN_CODE 77 TIMEOUT 300

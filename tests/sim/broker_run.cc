@@ -262,7 +262,8 @@ void BrokerRun::open_coordinators() {
                             .new_uuid = [this] { return machine_.random->uuid(); },
                             .self = machine_.id,
                             .knows_leaders = [this] { return lifecycle_->knows_leaders(); },
-                            .images = &images_});
+                            .images = &images_,
+                            .broker = &view_});
   services_.partitions = partitions_.get();
   services_.groups = &groups_->coordinator();
   transactions_ = std::make_unique<app::TransactionHost>(

@@ -58,6 +58,8 @@ broker_library(server/handlers
     alter_replica_log_dirs.cc
     describe_client_quotas.cc
     describe_user_scram_credentials.cc
+    consumer_group_describe.cc
+    consumer_group_heartbeat.cc
   TESTS
     admin_test.cc
     api_versions_test.cc
@@ -77,6 +79,7 @@ broker_library(server/handlers
     transactions_test.cc
     txn_offset_commit_test.cc
     write_txn_markers_test.cc
+    consumer_groups_test.cc
   APART create_topics.cc elect_leaders.cc follower_fetch_test.cc metadata.cc offset_fetch.cc produce.cc
   TEST_DEPS io/sim
   DEPS server replication metadata coordinator transactions control)

@@ -26,6 +26,10 @@ constexpr int16_t kKafkaVersionLevel = 25;
 constexpr std::string_view kTransactionFeature = "transaction.version";
 constexpr int16_t kTransactionLevel = 2;
 
+// Level 1 tells tools that the cluster has consumer groups of KIP-848.
+constexpr std::string_view kGroupFeature = "group.version";
+constexpr int16_t kGroupLevel = 1;
+
 bool is_letter_or_digit(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9'); }
 
 // KIP-511: letters and digits, with '-' and '.' between them.
@@ -72,6 +76,9 @@ void handle_api_versions(Services& services, RequestContext context, ApiVersions
   const std::string transactions(kTransactionFeature);
   response.supported_features.push_back({transactions, 0, kTransactionLevel});
   if (has_transactions) response.finalized_features.push_back({transactions, kTransactionLevel, kTransactionLevel});
+  const std::string groups(kGroupFeature);
+  response.supported_features.push_back({groups, 0, kGroupLevel});
+  if (metadata::has_consumer_groups(*image)) response.finalized_features.push_back({groups, kGroupLevel, kGroupLevel});
   // Java clients ignore features that come with the unknown epoch, -1.
   response.finalized_features_epoch = std::max<int64_t>(image->applied.value(), 0);
   for (const auto& [name, finalized] : image->features) {

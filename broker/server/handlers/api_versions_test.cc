@@ -183,7 +183,8 @@ TEST_F(ApiVersionsTest, features_of_this_build_are_named_and_the_clusters_levels
   images_.publish(std::make_shared<const metadata::ClusterImage>(std::move(image)));
   const ApiVersionsResponse response = *ask(4, body(4), 4);
   EXPECT_EQ(response.finalized_features_epoch, 30);
-  ASSERT_EQ(response.supported_features.size(), 3u);
+  ASSERT_EQ(response.supported_features.size(), 4u);
+  EXPECT_EQ(response.supported_features[3].name, "group.version");
   EXPECT_EQ(response.supported_features[0].name, "millrace.version");
   EXPECT_EQ(response.supported_features[0].min_version, 1);
   EXPECT_EQ(response.supported_features[0].max_version, 3);

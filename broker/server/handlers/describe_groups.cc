@@ -16,14 +16,10 @@ using protocol::DescribeGroupsResponse;
 
 constexpr int16_t kNotFoundSince = 6;
 
-// Bit n stands for the ACL operation with code n: read, delete, describe, describe_configs and alter_configs. There are
-// no ACLs yet, so every client may do all of them.
-constexpr int32_t kGroupOperations = (1 << 3) | (1 << 6) | (1 << 8) | (1 << 10) | (1 << 11);
-
 DescribeGroupsResponse::DescribedGroup described(GroupDescription group, bool with_operations, int16_t version) {
   DescribeGroupsResponse::DescribedGroup to;
   if (group.error == GroupErrc::group_id_not_found) {
-    if (version >= kNotFoundSince) to.error_message = "Group " + group.id + " not found.";
+    if (version >= kNotFoundSince) to.error_message = about_group(group.id, "not found.");
     // Before version 6, a missing group is reported as dead, without an error.
     if (version < kNotFoundSince) group.error = GroupErrc::none;
   }

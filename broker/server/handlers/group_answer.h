@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -22,6 +23,16 @@ inline bool is_coordinator_error(coordinator::GroupErrc error) {
   using coordinator::GroupErrc;
   return error == GroupErrc::coordinator_load_in_progress || error == GroupErrc::coordinator_not_available ||
          error == GroupErrc::not_coordinator || error == GroupErrc::invalid_group_id;
+}
+
+// Bit n stands for the ACL operation with code n: read, delete, describe, describe_configs and alter_configs. There are
+// no ACLs yet, so every client may do all of them.
+inline constexpr int32_t kGroupOperations = (1 << 3) | (1 << 6) | (1 << 8) | (1 << 10) | (1 << 11);
+
+// Returns an error message. Cuts a long id, because clients cannot read a text of more than 32,767 bytes.
+inline std::string about_group(const std::string& id, const char* predicate) {
+  constexpr size_t kQuotedBytesMax = 1'000;
+  return "Group " + id.substr(0, kQuotedBytesMax) + " " + predicate;
 }
 
 // Allows a copyable callback to complete the reply.

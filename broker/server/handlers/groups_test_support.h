@@ -29,12 +29,14 @@ struct GroupsTest : AdminTest {
   // Without a delay the first join is answered at once.
   coordinator::GroupConfig config{.initial_rebalance_delay = {}};
   std::shared_ptr<coordinator::MemoryLog> offsets_log = std::make_shared<coordinator::MemoryLog>();
+  std::shared_ptr<const coordinator::ClusterView> topics_view = std::make_shared<coordinator::ClusterView>();
   coordinator::GroupCoordinator groups{{.clock = &clock,
                                         .timers = &timers,
                                         .metrics = &metrics,
                                         .config = config,
                                         .new_uuid = [this] { return cluster.uuid(); },
-                                        .on_failed = {}}};
+                                        .on_failed = {},
+                                        .cluster = [this] { return topics_view; }}};
   Uuid topic = create("t", 2);
 
   GroupsTest() {

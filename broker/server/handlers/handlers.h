@@ -20,6 +20,8 @@ void run_alter_configs(RawRequest request);
 void run_alter_partition_reassignments(RawRequest request);
 void run_alter_replica_log_dirs(RawRequest request);
 void run_api_versions(RawRequest request);
+void run_consumer_group_describe(RawRequest request);
+void run_consumer_group_heartbeat(RawRequest request);
 void run_create_partitions(RawRequest request);
 void run_create_topics(RawRequest request);
 void run_delete_groups(RawRequest request);

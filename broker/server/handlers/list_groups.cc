@@ -21,8 +21,8 @@ void handle_list_groups(Services& services, RequestContext, ListGroupsRequest re
                             ListGroupsResponse::ListedGroup& to = response.groups.emplace_back();
                             to.group_id = std::move(group.id);
                             to.protocol_type = std::move(group.protocol_type);
-                            to.group_state = coordinator::to_string(group.phase);
-                            to.group_type = coordinator::kClassicGroupType;
+                            to.group_state = group.state;
+                            to.group_type = group.type;
                           }
                           shared->send(response);
                         });

@@ -24,7 +24,7 @@ void handle_list_transactions(Services& services, RequestContext, ListTransactio
   for (const int64_t id : request.producer_id_filters) command.producers.emplace_back(id);
   command.duration_min_ms = request.duration_filter;
   if (request.transactional_id_pattern && !request.transactional_id_pattern->empty()) {
-    Result<transactions::IdPattern> pattern = transactions::IdPattern::parse(*request.transactional_id_pattern);
+    Result<coordinator::Pattern> pattern = coordinator::Pattern::parse(*request.transactional_id_pattern);
     if (!pattern) return refuse(ErrorCode::invalid_regular_expression);
     command.ids = std::move(*pattern);
   }

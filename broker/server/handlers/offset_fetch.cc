@@ -33,6 +33,8 @@ struct Asked {
   };
   std::string group;
   std::optional<std::vector<Topic>> topics;  // none: all
+  std::string member_id;
+  coordinator::Epoch member_epoch = coordinator::kNoGeneration;
 };
 
 std::vector<Asked> asked_groups(const metadata::ClusterImage& image, OffsetFetchRequest& request, int16_t version) {
@@ -51,6 +53,8 @@ std::vector<Asked> asked_groups(const metadata::ClusterImage& image, OffsetFetch
   for (auto& source : request.groups) {
     Asked& asked = groups.emplace_back();
     asked.group = std::move(source.group_id);
+    asked.member_id = source.member_id.value_or("");
+    asked.member_epoch = coordinator::Epoch{source.member_epoch};
     if (!source.topics) continue;
     asked.topics.emplace();
     for (auto& topic : *source.topics) {
@@ -69,6 +73,8 @@ coordinator::FetchOffsetsCommand command_of(const Asked& asked, bool require_sta
   coordinator::FetchOffsetsCommand command;
   command.require_stable = require_stable;
   command.group = asked.group;
+  command.member_id = asked.member_id;
+  command.member_epoch = asked.member_epoch;
   if (!asked.topics) return command;
   command.topics.emplace();
   for (const Asked::Topic& topic : *asked.topics) {

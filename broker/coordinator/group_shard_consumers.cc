@@ -1,0 +1,36 @@
+// GroupShard: the requests of KIP-848.
+
+#include <utility>
+
+#include "broker/coordinator/consumer_decisions.h"
+#include "broker/coordinator/group_shard.h"
+#include "broker/coordinator/group_shard_run.h"
+
+namespace millrace::coordinator {
+
+Context GroupShard::context(machine::Now now) const { return {now, options_.cluster(), log_->batch_bytes_max()}; }
+
+void GroupShard::consumer_heartbeat(ConsumerHeartbeat command, Done<ConsumerHeartbeatReply> done) {
+  run<ConsumerHeartbeatReply>(
+      [this, command = std::move(command)](const Groups& groups, machine::Now now) {
+        return decide_consumer_heartbeat(groups, command, context(now));
+      },
+      [](GroupErrc error) {
+        if (error != GroupErrc::unknown_server_error) return ConsumerHeartbeatReply{error};
+        return ConsumerHeartbeatReply{
+            error, "The group's records are too large. Increase max.message.bytes of __consumer_offsets."};
+      },
+      std::move(done));
+}
+
+void GroupShard::describe_consumers(std::string group, Done<ConsumerGroupDescription> done) {
+  auto decide = [group](const Groups& groups, machine::Now) { return decide_describe_consumers(groups, group); };
+  run<ConsumerGroupDescription>(
+      std::move(decide),
+      [id = std::move(group)](GroupErrc error) {
+        return ConsumerGroupDescription{error, id};
+      },
+      std::move(done));
+}
+
+}  // namespace millrace::coordinator

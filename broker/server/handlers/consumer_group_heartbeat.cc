@@ -1,0 +1,68 @@
+// ConsumerGroupHeartbeat (68): a member of a group of KIP-848 joins, reports its partitions, gets others, or leaves.
+
+#include "broker/protocol/messages/consumer_group_heartbeat.h"
+
+#include "broker/coordinator/group_coordinator.h"
+#include "broker/coordinator/partition_lists.h"
+#include "broker/metadata/features.h"
+#include "broker/metadata/image_store.h"
+#include "broker/server/handler.h"
+#include "broker/server/handlers/group_answer.h"
+#include "broker/server/handlers/handlers.h"
+#include "broker/server/services.h"
+
+namespace millrace::server::handlers {
+namespace {
+
+using protocol::ConsumerGroupHeartbeatRequest;
+using protocol::ConsumerGroupHeartbeatResponse;
+
+constexpr int16_t kOwnMemberIdSince = 1;  // KIP-1082
+constexpr int32_t kUnchangedTimeout = -1;
+
+ConsumerGroupHeartbeatResponse heartbeat_response(coordinator::ConsumerHeartbeatReply reply) {
+  ConsumerGroupHeartbeatResponse response;
+  response.error_code = wire(reply.error);
+  if (!reply.message.empty()) response.error_message = std::move(reply.message);
+  if (!reply.member_id.empty()) response.member_id = std::move(reply.member_id);
+  response.member_epoch = reply.epoch.value();
+  response.heartbeat_interval_ms = static_cast<int32_t>(reply.heartbeat_interval.count());
+  if (reply.assignment) {
+    response.assignment.emplace().topic_partitions =
+        coordinator::by_topic<ConsumerGroupHeartbeatResponse::TopicPartitions>(*reply.assignment);
+  }
+  return response;
+}
+
+void handle_consumer_group_heartbeat(Services& services, RequestContext context, ConsumerGroupHeartbeatRequest request,
+                                     Reply<ConsumerGroupHeartbeatResponse> reply) {
+  if (!metadata::has_consumer_groups(*services.images->load())) {
+    return reply.send(heartbeat_response(
+        {coordinator::GroupErrc::unsupported_version, "group.protocol=consumer needs level 3 of millrace.version."}));
+  }
+  coordinator::ConsumerHeartbeat command{.group = std::move(request.group_id),
+                                         .member_id = std::move(request.member_id),
+                                         .epoch = coordinator::Epoch{request.member_epoch},
+                                         .instance_id = std::move(request.instance_id),
+                                         .rack = std::move(request.rack_id),
+                                         .pattern = std::move(request.subscribed_topic_regex),
+                                         .assignor = std::move(request.server_assignor),
+                                         .client_id = *context.client_id,
+                                         .client_host = "/" + context.client_host(),  // Kafka's format
+                                         .may_lack_id = context.version < kOwnMemberIdSince};
+  if (request.rebalance_timeout_ms != kUnchangedTimeout) command.rebalance_timeout_ms = request.rebalance_timeout_ms;
+  if (auto& names = request.subscribed_topic_names) command.topics = coordinator::sorted_set(std::move(*names));
+  if (request.topic_partitions) command.owned = coordinator::flatten(*request.topic_partitions);
+  services.groups->consumer_heartbeat(std::move(command),
+                                      [shared = share(std::move(reply))](coordinator::ConsumerHeartbeatReply answer) {
+                                        shared->send(heartbeat_response(std::move(answer)));
+                                      });
+}
+
+}  // namespace
+
+void run_consumer_group_heartbeat(RawRequest request) {
+  run_typed<&handle_consumer_group_heartbeat>(std::move(request));
+}
+
+}  // namespace millrace::server::handlers
