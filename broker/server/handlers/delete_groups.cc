@@ -1,5 +1,7 @@
 #include "broker/protocol/messages/delete_groups.h"
 
+#include <set>
+
 #include "broker/coordinator/group_coordinator.h"
 #include "broker/server/handler.h"
 #include "broker/server/handlers/group_answer.h"
@@ -14,6 +16,8 @@ using protocol::DeleteGroupsResponse;
 
 void handle_delete_groups(Services& services, RequestContext, DeleteGroupsRequest request,
                           Reply<DeleteGroupsResponse> reply) {
+  std::set<std::string> seen;
+  std::erase_if(request.groups_names, [&](const std::string& name) { return !seen.insert(name).second; });
   auto names = std::make_shared<const std::vector<std::string>>(std::move(request.groups_names));
   Gather<GroupErrc>::run(
       names->size(),
@@ -24,8 +28,8 @@ void handle_delete_groups(Services& services, RequestContext, DeleteGroupsReques
           DeleteGroupsResponse::DeletableGroupResult& to = response.results.emplace_back();
           to.group_id = (*names)[i];
           to.error_code = wire(errors[i]);
-          if (errors[i] == GroupErrc::group_id_not_found) to.error_message = "Group " + to.group_id + " not found.";
-          if (errors[i] == GroupErrc::non_empty_group) to.error_message = "Group " + to.group_id + " has members.";
+          if (errors[i] == GroupErrc::group_id_not_found) to.error_message = about_group(to.group_id, "not found.");
+          if (errors[i] == GroupErrc::non_empty_group) to.error_message = about_group(to.group_id, "has members.");
         }
         shared->send(response);
       });

@@ -239,7 +239,7 @@ TEST_F(GroupsTest, delete_groups_removes_empty_groups_and_says_why_not_from_vers
   in_every_version(ApiKey::delete_groups, [&](int16_t version) {
     commit("g");
     DeleteGroupsRequest request;
-    request.groups_names = {"g", "members", "nobody"};
+    request.groups_names = {"g", "members", "g", "nobody"};
     const auto deleted = call(&run_delete_groups, request, version);
     ASSERT_EQ(deleted.results.size(), 3u);
     EXPECT_EQ(deleted.results[0].error_code, 0);
