@@ -1,9 +1,13 @@
 #pragma once
 
+#include <chrono>
+
 #include "broker/base/config_table.h"
 #include "broker/io/sim/sim_random.h"
 
 namespace millrace::sim {
+
+inline constexpr std::chrono::milliseconds kConsumerSession{3000};  // of members of KIP-848
 
 // Of every broker: what takes minutes elsewhere takes seconds here.
 ConfigValues broker_config();

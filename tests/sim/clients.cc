@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "tests/sim/cluster.h"
+#include "tests/sim/crew.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/group_member.h"
 #include "tests/sim/group_truth.h"
@@ -204,6 +205,7 @@ Clients::Clients(Cluster& cluster)
   }
   if (cluster.scope().has_remade_topics) passing_ = std::make_unique<PassingClient>(cluster);
   if (cluster.scope().has_transactions) ledger_ = std::make_unique<Ledger>(cluster);
+  if (cluster.scope().has_consumer_protocol) crew_ = std::make_unique<Crew>(cluster);
 }
 
 Clients::~Clients() = default;
@@ -212,6 +214,7 @@ std::string Clients::unfinished_checks() const {
   std::string words;
   if (passing_ != nullptr && !passing_->is_content()) words += "topics that were made again:" + passing_->wrong();
   if (ledger_ != nullptr && !ledger_->is_content()) words += "transactions:" + ledger_->wrong();
+  if (crew_ != nullptr) words += crew_->unfinished();
   return words;
 }
 
@@ -280,6 +283,7 @@ void Clients::begin() {
   }
   if (passing_) passing_->start();
   if (ledger_) ledger_->start();
+  if (crew_) crew_->start();
 }
 
 bool Clients::are_done() const {
@@ -356,6 +360,7 @@ void Clients::lose(BrokerId broker, bool silently) {
   for (const auto& watcher : watchers_) watcher->lose(broker, silently);
   if (passing_) passing_->lose(broker, silently);
   if (ledger_) ledger_->lose(broker, silently);
+  if (crew_) crew_->lose(broker, silently);
 }
 
 }  // namespace millrace::sim

@@ -15,6 +15,7 @@
 namespace millrace::sim {
 
 class Cluster;
+class Crew;
 class GroupMember;
 class GroupTruth;
 class Ledger;
@@ -108,6 +109,7 @@ class Clients {
   std::vector<std::unique_ptr<OffsetsWatcher>> watchers_;  // one for each group and broker
   std::unique_ptr<PassingClient> passing_;                 // null: nobody uses topics that come and go
   std::unique_ptr<Ledger> ledger_;                         // null: there are no transactions
+  std::unique_ptr<Crew> crew_;                             // null: there is no group of KIP-848
 };
 
 }  // namespace millrace::sim

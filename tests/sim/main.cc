@@ -25,7 +25,7 @@ constexpr std::string_view kUsage =
 
 void print_usage() {
   std::fprintf(stderr, "%s", kUsage.data());
-  for (const Part& part : parts()) std::fprintf(stderr, "  %-17s with %s\n", part.option.data(), part.what.data());
+  for (const Part& part : parts()) std::fprintf(stderr, "  %-19s with %s\n", part.option.data(), part.what.data());
 }
 
 struct Arguments {

@@ -24,6 +24,7 @@ constexpr Part kParts[] = {
     {"--few-replicas", &Scope::has_few_replicas, "topics with one replica, or fewer than min.insync.replicas"},
     {"--own-files", &Scope::has_own_files, "brokers whose configuration files differ"},
     {"--transactions", &Scope::has_transactions, "transactions over several partitions and the offsets of groups"},
+    {"--consumer-protocol", &Scope::has_consumer_protocol, "a group whose coordinator assigns partitions (KIP-848)"},
 };
 
 // Parts that no run has together.
@@ -33,9 +34,11 @@ constexpr std::pair<bool Scope::*, bool Scope::*> kApart[] = {
     {&Scope::has_unclean_elections, &Scope::has_remade_topics},
     {&Scope::has_transactions, &Scope::has_power_cuts},  // their topics do not flush
     {&Scope::has_transactions, &Scope::has_unclean_elections},
-    {&Scope::has_transactions, &Scope::has_clock_jumps},  // offsets of groups without members expire
-    {&Scope::is_operated, &Scope::has_few_replicas},      // a single replica would prevent every restart
-    {&Scope::is_operated, &Scope::has_own_files},         // the operator writes the files
+    {&Scope::has_transactions, &Scope::has_clock_jumps},      // offsets of groups without members expire
+    {&Scope::is_operated, &Scope::has_few_replicas},          // a single replica would prevent every restart
+    {&Scope::is_operated, &Scope::has_own_files},             // the operator writes the files
+    {&Scope::has_consumer_protocol, &Scope::has_power_cuts},  // epochs come again if records of the group are lost
+    {&Scope::has_consumer_protocol, &Scope::has_unclean_elections},
 };
 
 bool may_have(const Scope& scope, const Part& part) {

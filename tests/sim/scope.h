@@ -21,6 +21,7 @@ struct Scope {
   bool has_unclean_elections = false;  // of replicas that may lack records
   bool has_own_files = false;          // brokers' configuration files differ
   bool has_transactions = false;       // over several partitions and the offsets of groups
+  bool has_consumer_protocol = false;  // a group of KIP-848
   bool is_operated = false;            // an operator starts, restarts and moves the brokers
 };
 
