@@ -15,6 +15,7 @@ namespace {
 
 // Matching reads the names of all topics. A group repeats it at most this often while topics change.
 constexpr std::chrono::milliseconds kMatchIntervalMin{1'000};
+constexpr std::chrono::milliseconds kOversizedPause{10'000};  // of the assignor, after its result did not fit a batch
 
 template <class Value>
 const Value& or_new(const Value* value) {
@@ -112,23 +113,28 @@ Status ConsumerChange::add_pattern(const std::string& text) {
   return ok();
 }
 
+// Matches at most one expression, to keep the decision short. A group has no more expressions than members, so a
+// round ends within one heartbeat interval.
 void ConsumerChange::match_patterns_again() {
-  const int64_t version = context_.cluster->topics_version();
-  if (group_.matches.empty() || timers_.matched_version == version) return;
-  if (timers_.matched_at && now_ < *timers_.matched_at + kMatchIntervalMin) return;
-  timers_.matched_version = version;
-  timers_.matched_at = now_;
-  std::vector<PatternMatches> changed;
-  for (const auto& [text, known] : group_.matches) {
-    const Result<Pattern> pattern = Pattern::parse(text);
-    if (!pattern) continue;  // another version of RE2 has accepted it; its topics stay
-    TopicNames topics = find_matches(*pattern, *context_.cluster);
-    if (topics != known->topics) changed.push_back({text, std::move(topics), context_.now.wall_ms});
+  if (!timers_.matched_up_to) {
+    const int64_t version = context_.cluster->topics_version();
+    if (group_.matches.empty() || timers_.matched_version == version) return;
+    if (timers_.matched_at && now_ < *timers_.matched_at + kMatchIntervalMin) return;
+    timers_.matched_version = version;
+    timers_.matched_at = now_;
   }
-  for (const PatternMatches& each : changed) {
-    group_.matches.put(each.pattern, std::make_shared<const PatternMatches>(each));
-    needs_epoch_ = true;
-  }
+  const std::string last = std::exchange(timers_.matched_up_to, std::nullopt).value_or("");
+  const auto next =
+      std::find_if(group_.matches.begin(), group_.matches.end(), [&](const auto& each) { return each.first > last; });
+  if (next == group_.matches.end()) return;
+  PatternMatches found{next->first, {}, context_.now.wall_ms};
+  if (std::next(next) != group_.matches.end()) timers_.matched_up_to = found.pattern;
+  const Result<Pattern> pattern = Pattern::parse(found.pattern);
+  if (!pattern) return;  // another version of RE2 has accepted it; its topics stay
+  found.topics = find_matches(*pattern, *context_.cluster);
+  if (found.topics == next->second->topics) return;
+  group_.matches.put(found.pattern, std::make_shared<const PatternMatches>(found));
+  needs_epoch_ = true;
 }
 
 void ConsumerChange::set_profile(const std::string& id, std::shared_ptr<const Profile> profile) {
@@ -173,6 +179,7 @@ void ConsumerChange::erase(const std::string& id) {
   group_.set_target(id, nullptr);
   group_.set_holding(id, nullptr);
   timers_.members.erase(id);
+  timers_.confirmed.erase(id);
 }
 
 void ConsumerChange::remove_member(const std::string& id) {
@@ -198,13 +205,18 @@ void ConsumerChange::update_targets() {
   update_epoch();
   if (group_.assigned.epoch >= group_.version.epoch) return;
   if (timers_.assigned_at && now_ < *timers_.assigned_at + times_.assignment_interval) return;
-  compute_targets();
+  if (!compute_targets()) {
+    // The members go on with their old targets. An error would end all of them.
+    timers_.assigned_at = now_ + kOversizedPause;
+    effects_.oversized_group = id_;
+    return;
+  }
   group_.assigned = {group_.version.epoch, context_.now.wall_ms};
   timers_.assigned_at = now_;
   ++effects_.rebalances_completed;
 }
 
-void ConsumerChange::compute_targets() {
+bool ConsumerChange::compute_targets() {
   const auto members = in_assignor_order(group_);
   std::map<std::string, std::vector<size_t>> subscribers;
   std::vector<std::vector<size_t>*> lists;  // of the current member's topics; most members have the same
@@ -222,10 +234,16 @@ void ConsumerChange::compute_targets() {
     if (const auto shape = context_.cluster->find_topic(name)) topics.push_back({*shape, std::move(list)});
   }
   std::vector<Partitions> targets = assign(group_.assignor(config_), std::move(topics), previous);
+  size_t bytes = 0;
+  for (size_t i = 0; i < members.size(); ++i) {
+    if (targets[i] != *previous[i]) bytes += target_bytes(id_, members[i]->id, targets[i]);
+  }
+  if (bytes > context_.batch_bytes_max / 2) return false;  // the rest is for the records of the sender
   for (size_t i = 0; i < members.size(); ++i) {
     if (targets[i] == *previous[i]) continue;
     group_.set_target(members[i]->id, std::make_shared<const Partitions>(std::move(targets[i])));
   }
+  return true;
 }
 
 bool ConsumerChange::reconcile(const std::string& id, const std::optional<Partitions>& owned) {
@@ -235,6 +253,7 @@ bool ConsumerChange::reconcile(const std::string& id, const std::optional<Partit
   if (next == known.holding()) return false;
   if (!next.revoking.empty()) timers_.begin_step(known, now_);
   const bool has_changed = next.assigned != known.holding().assigned;
+  timers_.confirmed.erase(id);
   next.previous_epoch = known.holding().epoch;
   group_.set_holding(id, std::make_shared<const Holding>(std::move(next)));
   return has_changed;

@@ -38,6 +38,7 @@ class ConsumerChange {
 
   // Runs the assignor if the group or its topics have changed and the assignment interval has passed.
   void update_targets();
+  bool has_oversized_targets() const { return effects_.oversized_group.has_value(); }  // so the old ones stay
   // Applies next_holding(). Returns whether the assigned partitions have changed.
   bool reconcile(const std::string& id, const std::optional<Partitions>& owned);
 
@@ -54,7 +55,7 @@ class ConsumerChange {
   void erase(const std::string& id);
   void match_patterns_again();
   void update_epoch();
-  void compute_targets();
+  bool compute_targets();  // false: their records are too large, and nothing has changed
   std::optional<GroupDecision<Unit>> as_classic_group();
 
   const Groups& groups_;

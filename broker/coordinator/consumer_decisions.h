@@ -10,6 +10,9 @@ namespace millrace::coordinator {
 
 // The rules of groups of KIP-848. Like those of decisions.h, the functions have no side effects.
 
+inline constexpr const char* kOversizedGroupMessage =
+    "The group's records are too large. Increase max.message.bytes of __consumer_offsets.";
+
 // Returns why the request is invalid in every state of the group; null if it is valid.
 const char* find_fault(const ConsumerHeartbeat& command);
 // The command must be valid. A join creates the group, or converts a classic one.

@@ -31,6 +31,12 @@ Partitions partitions_of(const Holding::Since& held) {
   return partitions;
 }
 
+Partitions Holding::owned() const {
+  Since all = assigned;
+  all.insert(revoking.begin(), revoking.end());
+  return partitions_of(all);
+}
+
 const Profile& ConsumerMember::profile() const { return or_empty(stored_profile); }
 const Partitions& ConsumerMember::target() const { return or_empty(stored_target); }
 const Holding& ConsumerMember::holding() const { return or_empty(stored_holding); }

@@ -99,6 +99,8 @@ struct ConsumerTimers {
   // ClusterView::topics_version() of the last check of the hash and of the matches.
   std::optional<int64_t> hashed_version;
   std::optional<int64_t> matched_version;
+  std::optional<std::string> matched_up_to;  // the last expression of an unfinished round of matching
+  SharedMap<std::string, bool> confirmed;    // members that have reported partitions that they got within an epoch
 
   void set(const std::string& member, Deadlines deadlines);
   void hear(const ConsumerMember& member, const ConsumerTimes& times, TimePoint now);  // starts its session again

@@ -41,6 +41,36 @@ TEST_F(ConsumersTest, a_partition_moves_only_after_its_owner_has_confirmed_the_r
   EXPECT_EQ(consumers().state, "Stable");
 }
 
+TEST_F(ConsumersTest, partitions_that_come_without_a_new_epoch_are_sent_until_the_client_reports_them) {
+  Client a{"a"}, b{"b"};
+  for (Client* client : {&a, &b, &a, &a}) beat(*client);
+  send(brief(b));  // a late copy
+  EXPECT_EQ(text(send(brief(b)).assignment.value()), "t2 t3");
+  converge({&b});
+  EXPECT_FALSE(send(brief(b)).assignment);
+}
+
+TEST_F(ConsumersTest, members_keep_their_partitions_while_a_new_assignment_is_too_large) {
+  Client a{"a"}, b{"b"};
+  beat(a);
+  log->bytes_max = 1'000;
+  cluster->set("t", 300);
+  EXPECT_EQ(beat(b), "error -1");
+  EXPECT_EQ(beat(a), "t0 t1 t2 t3");
+  log->bytes_max = SIZE_MAX;
+  advance(10s);
+  beat(a);
+  EXPECT_EQ(a.owned.size(), 300u);
+}
+
+TEST_F(ConsumersTest, each_of_several_expressions_finds_its_new_topics) {
+  Client a{"a", {}, "u.*"}, b{"b", {}, "v.*"};
+  converge({&a, &b});
+  for (const char* name : {"u", "v"}) cluster->set(name, 1);
+  converge({&a, &b});
+  EXPECT_EQ(text(a.owned) + " " + text(b.owned), "u0 v0");
+}
+
 TEST_F(ConsumersTest, a_partition_can_return_to_the_member_that_revokes_it) {
   Client a{"a"}, b{"b"}, c{"c"};
   beat(a);
@@ -82,6 +112,7 @@ TEST_F(ConsumersTest, the_previous_epoch_gets_the_lost_answer_and_other_epochs_a
   for (const int epoch : {1, 4})
     EXPECT_EQ(send(full({.id = "a", .epoch = Epoch{epoch}})).error, E::fenced_member_epoch);
   EXPECT_EQ(send(full({.id = "x", .epoch = Epoch{3}})).error, E::unknown_member_id);
+  EXPECT_EQ(send(full({.id = "a", .topics = {"former"}, .epoch = a.epoch})).error, E::fenced_member_epoch);
   EXPECT_EQ(beat(a), "t0 t1 t2 t3 t4");
   a = {"a"};
   EXPECT_EQ(beat(a), "t0 t1 t2 t3 t4 t5 t6") << "a member can always join again";
@@ -213,6 +244,7 @@ TEST_F(ConsumersTest, invalid_heartbeats_are_refused_and_create_no_group) {
                                                          [](auto& c) { c.member_id.resize(kTextBytesMax + 1); },
                                                          [](auto& c) { c.instance_id = ""; },
                                                          [](auto& c) { c.rack = ""; },
+                                                         [](auto& c) { c.topics->resize(kSubscribedNamesMax + 1); },
                                                          [](auto& c) { c.epoch = Epoch{-3}; },
                                                          [](auto& c) { c.epoch = kAwayEpoch; },
                                                          [](auto& c) { c.rebalance_timeout_ms.reset(); },
@@ -234,6 +266,9 @@ TEST_F(ConsumersTest, invalid_heartbeats_are_refused_and_create_no_group) {
 }
 
 TEST_F(ConsumersTest, an_answer_waits_for_the_log_and_trouble_gets_errors_that_clients_retry) {
+  log->current = false;
+  EXPECT_EQ(send(full({"a"})).error, E::not_coordinator);
+  log->current = true;
   log->holds_commits = true;
   const auto slow = begin_send(full({"a"}));
   EXPECT_TRUE(waits(slow));

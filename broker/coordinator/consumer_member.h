@@ -24,8 +24,9 @@ struct PartitionId {
   int32_t index = 0;
   friend auto operator<=>(const PartitionId&, const PartitionId&) = default;
 };
-using Partitions = std::vector<PartitionId>;  // sorted, without duplicates
-using TopicNames = std::vector<std::string>;  // sorted, without duplicates
+using Partitions = std::vector<PartitionId>;           // sorted, without duplicates
+using TopicNames = std::vector<std::string>;           // sorted, without duplicates
+inline constexpr size_t kSubscribedNamesMax = 20'000;  // of one member
 
 // The data that a member has sent about itself.
 struct Profile {
@@ -52,8 +53,9 @@ struct Holding {
   Epoch epoch = kJoinEpoch;
   Epoch previous_epoch = kLeaveEpoch;  // before the last change; the client still has it if it missed the answer
   Since assigned;
-  Since revoking;      // the member was told to give them up, and has not confirmed that yet
-  bool waits = false;  // other members still own a part of its target
+  Since revoking;            // the member was told to give them up, and has not confirmed that yet
+  bool waits = false;        // other members still own a part of its target
+  Partitions owned() const;  // assigned or being revoked
   friend bool operator==(const Holding&, const Holding&) = default;
 };
 Partitions partitions_of(const Holding::Since& held);

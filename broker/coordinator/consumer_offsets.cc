@@ -20,7 +20,11 @@ bool has_owned_since(const Holding& holding, const CommitItem& item, Epoch epoch
 GroupErrc check_epoch(const ConsumerGroup& group, const CommitCommand& command) {
   if (command.generation < kJoinEpoch && group.members().empty()) return GroupErrc::none;
   const ConsumerMember* member = group.find(command.member_id);
-  if (member == nullptr) return GroupErrc::unknown_member_id;
+  if (member == nullptr) {
+    // After unknown_member_id a replaced classic member would join again, and replace its successor.
+    return group.find_instance(command.instance_id) != nullptr ? GroupErrc::fenced_instance_id
+                                                               : GroupErrc::unknown_member_id;
+  }
   const Holding& holding = member->holding();
   if (command.generation == holding.epoch && holding.epoch != kAwayEpoch) return GroupErrc::none;
   const auto is_own = [&](const CommitItem& item) { return has_owned_since(holding, item, command.generation); };

@@ -18,6 +18,7 @@ struct RandomConsumersTest : ConsumersTest {
     TimePoint heard{};                  // its partitions are safe for one session from here
     std::optional<Partitions> revokes;  // the assignment that it takes once it has given up the other partitions
     bool sends_all = true;              // classic members: must join
+    bool has_resubscribed = false;      // since the last answer
     Pending<JoinReply> joining;
     Pending<SyncReply> syncing;
   };
@@ -54,7 +55,7 @@ struct RandomConsumersTest : ConsumersTest {
     process.topics = random->chance(3) ? TopicNames{"t"} : TopicNames{"t", "u"};
     process.pattern = process.kind == Kind::consumer && random->chance(4) ? "[uv]" : "";
     process.assignor = random->chance(3) ? "range" : "uniform";
-    process.sends_all = true;
+    process.sends_all = process.has_resubscribed = true;
   }
 
   void replace(Process& process) {
@@ -71,7 +72,9 @@ struct RandomConsumersTest : ConsumersTest {
     process.sends_all = true;
     if (error == E::not_coordinator || error == E::rebalance_in_progress || error == E::unreleased_instance_id) return;
     if (process.kind == Kind::consumer) {
-      ASSERT_TRUE(error == E::unknown_member_id && may_have_expired(process)) << static_cast<int>(error);
+      ASSERT_TRUE((error == E::unknown_member_id && may_have_expired(process)) ||
+                  (error == E::fenced_member_epoch && process.has_resubscribed))
+          << static_cast<int>(error);
     } else {
       // A new coordinator does not know the joins of an unfinished classic rebalance.
       ASSERT_TRUE(error == E::unknown_member_id || error == E::illegal_generation || error == E::fenced_instance_id);
@@ -95,6 +98,7 @@ struct RandomConsumersTest : ConsumersTest {
     if (reply.error != E::none) return handle(process, reply.error);
     process.heard = clock.now();
     if (happens(8)) return handle(process, E::not_coordinator);  // the answer is lost
+    process.has_resubscribed = false;
     process.epoch = reply.epoch;
     if (!reply.assignment) return;
     const Partitions& given = *reply.assignment;

@@ -2,6 +2,7 @@
 
 #include "broker/coordinator/partition_lists.h"
 #include "broker/coordinator/record_codec.h"
+#include "broker/coordinator/records.h"
 #include "broker/protocol/messages/group_coordinator_records.h"
 
 namespace millrace::coordinator {
@@ -170,6 +171,10 @@ std::vector<machine::Record> records_between(const std::string& group, const Con
   add_own(kAssignedKey, before.assigned, after.assigned);
   add_own(kVersionKey, before.version, after.version);
   return records;
+}
+
+size_t target_bytes(const std::string& group, const std::string& member, const Partitions& target) {
+  return batch_bytes(record_of(kTargetKey, KeyOfPart{group, member}, &target));
 }
 
 Result<ConsumerRecord> read_consumer_record(const machine::Record& record) {

@@ -23,6 +23,7 @@ namespace millrace::coordinator {
 // Returns the records that turn `before` into `after`. Skips the parts that both share.
 std::vector<machine::Record> records_between(const std::string& group, const ConsumerGroup& before,
                                              const ConsumerGroup& after);
+size_t target_bytes(const std::string& group, const std::string& member, const Partitions& target);  // in a batch
 
 struct ConsumerRecord {
   std::string group;

@@ -87,7 +87,7 @@ struct Expiry {
   std::optional<std::vector<std::string>> subscribed;
 
   bool is_over(const std::string& topic, const CommittedOffset& offset) const {
-    if (subscribed && std::find(subscribed->begin(), subscribed->end(), topic) != subscribed->end()) return false;
+    if (subscribed && std::binary_search(subscribed->begin(), subscribed->end(), topic)) return false;
     if (offset.expires_at) return now >= *offset.expires_at;
     const Timestamp since = counts_from_commit ? offset.committed_at : empty_since;
     return now - since >= retention_ms;
@@ -203,7 +203,7 @@ GroupDecision<DeleteOffsetsReply> decide_delete_offsets(const Groups& groups, co
   if (const ConsumerGroup* consumers = groups.find_consumers(command.group))
     subscribed = consumers->subscribed_topics();
   const auto is_in_use = [&](const std::string& topic) {  // during a rebalance, every topic may be
-    return !subscribed || std::find(subscribed->begin(), subscribed->end(), topic) != subscribed->end();
+    return !subscribed || std::binary_search(subscribed->begin(), subscribed->end(), topic);
   };
   const PendingOffsets::OfGroup* pending = groups.pending_offsets().of_group(command.group);
   GroupDecision<DeleteOffsetsReply> decision;

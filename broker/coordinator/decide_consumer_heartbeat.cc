@@ -37,7 +37,7 @@ class Beat {
     if (error != GroupErrc::none || change_.member(id_).is_classic()) return refuse_stranger();
     if (command_.epoch < kJoinEpoch) return leave();
     const ConsumerMember& member = change_.member(id_);
-    if (command_.epoch != member.holding().epoch && !has_missed_answer(member.holding())) {
+    if (command_.epoch != member.holding().epoch && !has_missed_answer(member)) {
       return refuse(GroupErrc::fenced_member_epoch, "The member's epoch is " +
                                                         std::to_string(member.holding().epoch.value()) +
                                                         ". The member must give up its partitions and join again.");
@@ -58,7 +58,11 @@ class Beat {
     return refuse(GroupErrc::group_id_not_found, "No consumer group has this id.");
   }
 
-  bool has_missed_answer(const Holding& holding) const {
+  bool has_missed_answer(const ConsumerMember& member) const {
+    // A late copy must not restore an old subscription, because the client would not send the new one again.
+    if (command_.topics && *command_.topics != member.profile().topics) return false;
+    if (command_.pattern && *command_.pattern != member.profile().pattern) return false;
+    const Holding& holding = member.holding();
     return command_.epoch == holding.previous_epoch && command_.owned &&
            std::all_of(command_.owned->begin(), command_.owned->end(),
                        [&](const PartitionId& partition) { return holding.assigned.contains(partition); });
@@ -109,8 +113,11 @@ class Beat {
       return refuse(GroupErrc::invalid_regular_expression,
                     "SubscribedTopicRegex is not a valid regular expression: " + added.error().context);
     }
+    const bool is_new = change_.group().find(id_) == nullptr;
     change_.put_member(id_, std::move(profile));
     change_.update_targets();
+    if (is_new && change_.has_oversized_targets())
+      return refuse(GroupErrc::unknown_server_error, kOversizedGroupMessage);
     // A request with the previous epoch only gets the missed answer. It may be a late copy, whose list of partitions
     // is out of date.
     const bool is_behind = command_.epoch != kJoinEpoch && command_.epoch != change_.member(id_).holding().epoch;
@@ -118,8 +125,19 @@ class Beat {
     const bool is_full = command_.rebalance_timeout_ms && (command_.topics || command_.pattern) && command_.owned;
     const Holding& holding = change_.member(id_).holding();
     ConsumerHeartbeatReply reply{.member_id = id_, .epoch = holding.epoch, .heartbeat_interval = interval(holding)};
-    if (has_news || is_full) reply.assignment = partitions_of(holding.assigned);
+    if (awaits_confirmation(holding) || has_news || is_full) reply.assignment = partitions_of(holding.assigned);
     return change_.finish(std::move(reply));
+  }
+
+  // A late copy of a request can get partitions without a new epoch. Its answer reaches no client, and no later request
+  // shows that. So answers repeat such an assignment until the client reports it.
+  bool awaits_confirmation(const Holding& holding) {
+    auto& confirmed = change_.timers().confirmed;
+    if (holding.previous_epoch != holding.epoch || !holding.revoking.empty() || confirmed.find(id_) != nullptr)
+      return false;
+    if (command_.owned != partitions_of(holding.assigned)) return true;
+    confirmed.put(id_, true);
+    return false;
   }
 
   // A member learns of changes only from its heartbeats. It sends them more often while it waits for partitions, and
@@ -150,6 +168,7 @@ const char* find_fault(const ConsumerHeartbeat& command) {
       (command.topics && std::any_of(command.topics->begin(), command.topics->end(), is_too_long))) {
     return "An id or a name is too long.";
   }
+  if (command.topics && command.topics->size() > kSubscribedNamesMax) return "The subscription names too many topics.";
   if (command.epoch < kAwayEpoch) return "MemberEpoch is invalid.";
   if (command.epoch == kAwayEpoch && !command.instance_id) return "MemberEpoch -2 needs an InstanceId.";
   if (command.rebalance_timeout_ms.value_or(0) < 0) return "RebalanceTimeoutMs is invalid.";

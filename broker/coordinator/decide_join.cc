@@ -6,6 +6,7 @@ namespace millrace::coordinator {
 namespace {
 
 constexpr size_t kInstanceIdMax = 249;
+constexpr size_t kProtocolsMax = 100;  // of one member; the search for a common one compares all pairs
 
 // Returns whether the group has room for the member. During a rebalance, only members that have rejoined count.
 bool has_room(const Group& group, std::string_view member_id, int32_t size_max) {
@@ -166,6 +167,7 @@ GroupErrc check_join(const GroupConfig& config, const JoinCommand& command) {
     return GroupErrc::invalid_request;
   }
   if (command.protocol_type.empty() || command.protocol_type.size() > kTextBytesMax || command.protocols.empty() ||
+      command.protocols.size() > kProtocolsMax ||
       std::any_of(command.protocols.begin(), command.protocols.end(),
                   [](const JoinProtocol& protocol) { return protocol.name.size() > kTextBytesMax; })) {
     return GroupErrc::inconsistent_group_protocol;

@@ -20,6 +20,7 @@ struct Effects {
   uint32_t members_expired = 0;
   uint32_t rebalances_completed = 0;
   uint32_t groups_converted = 0;
+  std::optional<std::string> oversized_group;  // its new assignment does not fit a batch of records
 };
 
 // The caller's own answer with the effects. Joins and syncs are answered through the effects, now or later.

@@ -102,8 +102,8 @@ struct Group {
   // When to check the group: no later than its earliest deadline, and exactly then after look_at_all().
   std::optional<TimePoint> next_look();
   void look_at_all();
-  // The topics that members subscribe to (KIP-211). Returns nothing if the group is not a stable group of consumers or
-  // a subscription is unreadable; then no offset may expire.
+  // The topics that members subscribe to, sorted (KIP-211). Returns nothing if the group is not a stable group of
+  // consumers or a subscription is unreadable; then no offset may expire.
   std::optional<std::vector<std::string>> subscribed_topics() const;
 
  private:

@@ -9,6 +9,8 @@ namespace millrace::coordinator {
 namespace {
 
 const Logger kLog("coordinator");
+constexpr const char* kOversized =
+    "the assignment of a consumer group is too large: increase max.message.bytes of __consumer_offsets";
 constexpr std::chrono::milliseconds kRingAgainAfter{100};
 constexpr std::chrono::milliseconds kForgetAgainAfter{5'000};
 
@@ -104,8 +106,7 @@ void GroupShard::sync(SyncCommand command, Done<SyncReply> done) {
         reply.error = error;
         self->release(asked->token, std::move(reply));
         if (error != GroupErrc::unknown_server_error) return;
-        kLog.warn("the assignment of a consumer group is too large: increase max.message.bytes of __consumer_offsets",
-                  {{"group", asked->group}});
+        kLog.warn(kOversized, {{"group", asked->group}});
         self->run<GroupErrc>(
             [asked](const Groups& groups, machine::Now now) {
               return without_reply(decide_too_large_sync(groups, *asked, now));
@@ -225,6 +226,7 @@ void GroupShard::carry_out(Effects effects) {
   options_.metrics->members_expired.add(effects.members_expired);
   options_.metrics->rebalances_completed.add(effects.rebalances_completed);
   options_.metrics->groups_converted.add(effects.groups_converted);
+  if (effects.oversized_group) kLog.warn(kOversized, {{"group", *effects.oversized_group}});
   for (auto& [token, reply] : effects.joins) release(token, std::move(reply));
   for (auto& [token, reply] : effects.syncs) release(token, std::move(reply));
   if (effects.alarm) arm(*effects.alarm);

@@ -11,14 +11,15 @@ namespace millrace::coordinator {
 Context GroupShard::context(machine::Now now) const { return {now, options_.cluster(), log_->batch_bytes_max()}; }
 
 void GroupShard::consumer_heartbeat(ConsumerHeartbeat command, Done<ConsumerHeartbeatReply> done) {
+  // Most heartbeats write nothing. Their members would stay here while another coordinator ends their sessions.
+  if (!log_->is_current()) return done({GroupErrc::not_coordinator});
   run<ConsumerHeartbeatReply>(
       [this, command = std::move(command)](const Groups& groups, machine::Now now) {
         return decide_consumer_heartbeat(groups, command, context(now));
       },
       [](GroupErrc error) {
         if (error != GroupErrc::unknown_server_error) return ConsumerHeartbeatReply{error};
-        return ConsumerHeartbeatReply{
-            error, "The group's records are too large. Increase max.message.bytes of __consumer_offsets."};
+        return ConsumerHeartbeatReply{error, kOversizedGroupMessage};
       },
       std::move(done));
 }

@@ -58,7 +58,7 @@ Result<Partitions> assignment_of(const Group& group, const Member& member, const
 
 std::optional<ClassicSubscription> read_subscription(const Bytes& metadata, const ClusterView& cluster) {
   auto read = read_embedded<ConsumerProtocolSubscription>(metadata);
-  if (!read) return std::nullopt;
+  if (!read || read->topics.size() > kSubscribedNamesMax) return std::nullopt;
   if (read->rack_id == "") read->rack_id.reset();
   return ClassicSubscription{sorted_set(std::move(read->topics)), with_ids(read->owned_partitions, cluster),
                              std::move(read->rack_id)};
@@ -146,18 +146,16 @@ std::optional<Group> to_classic_group(const std::string& id, const ConsumerGroup
   classic.phase = GroupPhase::stable;
   for (const auto& [member_id, member] : members) {
     const Profile& profile = member->profile();
-    Holding::Since owned = member->holding().assigned;
-    owned.insert(member->holding().revoking.begin(), member->holding().revoking.end());
-    classic.add(
-        std::make_shared<Member>(Member{.id = member_id,
-                                        .instance_id = profile.instance_id,
-                                        .client_id = profile.client_id,
-                                        .client_host = profile.client_host,
-                                        .rebalance_timeout_ms = profile.rebalance_timeout_ms,
-                                        .session_timeout_ms = profile.classic->session_timeout_ms,
-                                        .protocols = profile.classic->protocols,
-                                        .assignment = write_assignment(partitions_of(owned), *profile.classic, cluster),
-                                        .is_new = false}));
+    classic.add(std::make_shared<Member>(
+        Member{.id = member_id,
+               .instance_id = profile.instance_id,
+               .client_id = profile.client_id,
+               .client_host = profile.client_host,
+               .rebalance_timeout_ms = profile.rebalance_timeout_ms,
+               .session_timeout_ms = profile.classic->session_timeout_ms,
+               .protocols = profile.classic->protocols,
+               .assignment = write_assignment(member->holding().owned(), *profile.classic, cluster),
+               .is_new = false}));
     if (profile.instance_id) classic.instances.put(*profile.instance_id, member_id);
   }
   return classic;

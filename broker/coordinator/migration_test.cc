@@ -98,8 +98,10 @@ TEST_F(MigrationTest, a_classic_member_joins_a_consumer_group_and_is_called_when
   beat(fresh);
   EXPECT_EQ(pulse(old), E::rebalance_in_progress);
   EXPECT_EQ(rejoin(old), "t2 t3");
+  JoinAs wordy = as;
+  wordy.protocols.resize(101);
   as.type = "connect";
-  for (const JoinAs& refused : {as, classic({}, "other"), JoinAs{.protocols = {{"range", "malformed"}}}}) {
+  for (const JoinAs& refused : {as, wordy, classic({}, "other"), JoinAs{.protocols = {{"range", "malformed"}}}}) {
     EXPECT_EQ(now(join(refused)).error, E::inconsistent_group_protocol);
   }
   config.consumer.may_upgrade = config.consumer.may_downgrade = false;
@@ -157,6 +159,9 @@ TEST_F(MigrationTest, a_static_member_changes_its_protocol_and_keeps_its_partiti
   Client upgraded{.id = "upgraded", .instance = "i"}, downgraded{.instance = "i"};
   EXPECT_EQ(beat(upgraded), "t0 t1");
   EXPECT_EQ(pulse(old), E::fenced_instance_id);
+  CommitCommand late = commit_by(old, at("t", 0));
+  late.instance_id = "i";
+  EXPECT_EQ(commit(late).at(0), E::fenced_instance_id);
   quit(upgraded, kAwayEpoch);
   EXPECT_EQ(rejoin(downgraded), "t0 t1");
   EXPECT_EQ(downgraded.epoch, old.epoch);

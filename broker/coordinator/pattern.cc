@@ -13,6 +13,9 @@ Result<Pattern> Pattern::parse(std::string_view text) {
   options.set_max_mem(kMemoryMax);
   Pattern pattern;
   pattern.compiled_ = std::make_shared<const RE2>(re2::StringPiece(text.data(), text.size()), options);
+  if (pattern.compiled_->ProgramSize() > kInstructionsMax) {
+    return Error{Errc::invalid_argument, "the expression is too complex"};
+  }
   if (pattern.compiled_->ok()) return pattern;
   return Error{Errc::invalid_argument, pattern.compiled_->error().substr(0, kReasonBytesMax)};
 }

@@ -17,7 +17,8 @@ namespace millrace::coordinator {
 class Pattern {
  public:
   static constexpr size_t kBytesMax = 32'767;
-  static constexpr size_t kMemoryMax = 2 << 20;  // for the compiled expression and its caches
+  static constexpr size_t kMemoryMax = 2 << 20;   // for the compiled expression and its caches
+  static constexpr int kInstructionsMax = 5'000;  // bounds the work for each character of a name
 
   // Error: invalid_argument, also if the expression exceeds a limit.
   static Result<Pattern> parse(std::string_view text);

@@ -30,7 +30,8 @@ TEST(Pattern, malformed_and_oversized_expressions_are_refused) {
   for (const char* bad : {"(a", "a\\", "[b-a]", "(a)\\1", "(?=a)", "*", "(a{1000}){1000}", "\\pL{1000}"}) {
     EXPECT_FALSE(Pattern::parse(bad)) << bad;
   }
-  EXPECT_TRUE(Pattern::parse(std::string(Pattern::kBytesMax, 'a')));
+  EXPECT_TRUE(Pattern::parse(std::string(4'000, 'a')));
+  EXPECT_FALSE(Pattern::parse("(?:.?){1000}(?:.?){1000}"));
   EXPECT_FALSE(Pattern::parse(std::string(Pattern::kBytesMax + 1, 'a')));
 }
 

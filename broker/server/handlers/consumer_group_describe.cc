@@ -56,7 +56,7 @@ ConsumerGroupDescribeResponse::DescribedGroup described_consumers(const Consumer
                           .client_host = profile.client_host,
                           .subscribed_topic_names = profile.topics,
                           .subscribed_topic_regex = profile.pattern,
-                          .assignment = with_names(coordinator::partitions_of(member.holding().assigned), image),
+                          .assignment = with_names(member.holding().owned(), image),
                           .target_assignment = with_names(member.target(), image),
                           .member_type = member.is_classic() ? kClassicMember : kConsumerMember});
   }
@@ -66,6 +66,7 @@ ConsumerGroupDescribeResponse::DescribedGroup described_consumers(const Consumer
 void handle_consumer_group_describe(Services& services, RequestContext, ConsumerGroupDescribeRequest request,
                                     Reply<ConsumerGroupDescribeResponse> reply) {
   const bool is_served = metadata::has_consumer_groups(*services.images->load());
+  limit_repeats(request.group_ids, kDescriptionsOfGroupMax);
   Gather<ConsumerGroupDescription>::run(
       request.group_ids.size(),
       [&](size_t i, std::function<void(ConsumerGroupDescription)> done) {

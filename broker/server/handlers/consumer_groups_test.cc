@@ -70,6 +70,7 @@ TEST_F(ConsumerGroupsTest, groups_are_described_and_listed_by_their_type) {
     EXPECT_EQ(all[2].error_code, 69);
     EXPECT_EQ(all[3].error_code, 24);
   });
+  EXPECT_EQ(describe_all(std::vector<std::string>(1'000, "g")).size(), 4u);
   const auto listed = call(&run_list_groups, protocol::ListGroupsRequest{}, 5).groups;
   EXPECT_EQ(listed.at(0).group_type + " " + listed.at(1).group_type, "consumer classic");
 }

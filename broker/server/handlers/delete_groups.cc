@@ -1,7 +1,5 @@
 #include "broker/protocol/messages/delete_groups.h"
 
-#include <set>
-
 #include "broker/coordinator/group_coordinator.h"
 #include "broker/server/handler.h"
 #include "broker/server/handlers/group_answer.h"
@@ -16,8 +14,7 @@ using protocol::DeleteGroupsResponse;
 
 void handle_delete_groups(Services& services, RequestContext, DeleteGroupsRequest request,
                           Reply<DeleteGroupsResponse> reply) {
-  std::set<std::string> seen;
-  std::erase_if(request.groups_names, [&](const std::string& name) { return !seen.insert(name).second; });
+  limit_repeats(request.groups_names, 1);
   auto names = std::make_shared<const std::vector<std::string>>(std::move(request.groups_names));
   Gather<GroupErrc>::run(
       names->size(),

@@ -47,6 +47,7 @@ void handle_describe_groups(Services& services, RequestContext context, Describe
                             Reply<DescribeGroupsResponse> reply) {
   const int16_t version = context.version;
   const bool with_operations = request.include_authorized_operations;
+  limit_repeats(request.groups, kDescriptionsOfGroupMax);
   Gather<GroupDescription>::run(
       request.groups.size(),
       [&](size_t i, std::function<void(GroupDescription)> done) {

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -33,6 +34,13 @@ inline constexpr int32_t kGroupOperations = (1 << 3) | (1 << 6) | (1 << 8) | (1 
 inline std::string about_group(const std::string& id, const char* predicate) {
   constexpr size_t kQuotedBytesMax = 1'000;
   return "Group " + id.substr(0, kQuotedBytesMax) + " " + predicate;
+}
+
+// Kafka describes a group as often as a request names it. The limit keeps a small request from causing a huge answer.
+inline constexpr size_t kDescriptionsOfGroupMax = 4;
+inline void limit_repeats(std::vector<std::string>& ids, size_t times_max) {
+  std::map<std::string, size_t> seen;
+  std::erase_if(ids, [&](const std::string& id) { return ++seen[id] > times_max; });
 }
 
 // Allows a copyable callback to complete the reply.
