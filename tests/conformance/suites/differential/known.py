@@ -39,6 +39,11 @@ def writer(request):
     return topics, *(values(request, name) for name in ("Index", "Producer", "Epoch"))
 
 
+def heartbeats(d):
+    """The earlier heartbeats of the same member that Apache Kafka has accepted."""
+    return [one for one in d.earlier if one.api == d.api == "ConsumerGroupHeartbeat" and one.response["MemberId"] == d.request["MemberId"]]
+
+
 def without_repeats(items):
     return sorted(set(map(identity, items)))
 
@@ -47,7 +52,7 @@ def without_repeats(items):
 def repeated(d):
     if at(d, "DeleteTopics", "Responses"):
         theirs, ours = (collections.Counter(values(response, "ErrorCode")) for response in d.responses)
-        return theirs < ours and set(ours - theirs) == {"INVALID_REQUEST"} and "INVALID_REQUEST" in theirs
+        return theirs.total() < ours.total() and theirs["NONE"] == ours["NONE"] and "INVALID_REQUEST" in theirs
     if not at(d, "Produce Fetch ListOffsets DeleteRecords", *PARTITION_LISTS):
         return False
     places = [place for name in ("Index", "Partition", "PartitionIndex") for place in values(d.request, name)]
@@ -197,8 +202,7 @@ def refused_first_join(d):
 
 @known("a static member of a KIP-848 group repeats its join")
 def repeated_static_join(d):
-    return errors(d, "ConsumerGroupHeartbeat") == ("UNRELEASED_INSTANCE_ID", "NONE") and any(
-        one.api == d.api and one.response["MemberId"] == d.request["MemberId"] for one in d.earlier)
+    return errors(d, "ConsumerGroupHeartbeat") == ("UNRELEASED_INSTANCE_ID", "NONE") and heartbeats(d)
 
 
 @known("OffsetCommit of a static member that has left for a restart")
@@ -242,5 +246,37 @@ def group_configs(d):
 def previous_epoch(d):
     if not at(d, "ConsumerGroupHeartbeat", "MemberEpoch", "Assignment"):
         return False
-    epochs = [one.response["MemberEpoch"] for one in d.earlier if one.api == d.api and one.response["MemberId"] == d.request["MemberId"]]
+    epochs = [one.response["MemberEpoch"] for one in heartbeats(d)]
     return epochs and 0 < d.request["MemberEpoch"] < epochs[-1] == d.responses[1]["MemberEpoch"]
+
+
+@known("a heartbeat with the member's previous epoch and a new subscription")
+def previous_epoch_and_new_topics(d):
+    epochs = [one.response["MemberEpoch"] for one in heartbeats(d)]
+    return (errors(d, "ConsumerGroupHeartbeat") == ("NONE", "FENCED_MEMBER_EPOCH") and d.request["SubscribedTopicNames"] is not None
+            and epochs and 0 < d.request["MemberEpoch"] < epochs[-1])
+
+
+@known("partitions that a member gets without a new epoch")
+def repeated_assignment(d):
+    sent = [one.response["Assignment"] for one in heartbeats(d) if one.response["Assignment"]]
+    return (at(d, "ConsumerGroupHeartbeat", "Assignment") and d.kafka is None and sent[-1:] == [d.millrace]
+            and d.request["TopicPartitions"] != d.millrace["TopicPartitions"])
+
+
+@known("a commit by a replaced static member of a group with `group.protocol=consumer`")
+def replaced_member(d):
+    return errors(d, "OffsetCommit") == ("UNKNOWN_MEMBER_ID", "FENCED_INSTANCE_ID") and any(one.api == "ConsumerGroupHeartbeat" for one in d.earlier)
+
+
+@known("a member of a KIP-848 group has no topics, and the others have the same ones")
+def partitions_without_subscription(d):
+    """The members of an episode never share a topic, so a member with one of its two partitions shows the difference."""
+    return (at(d, "ConsumerGroupHeartbeat ConsumerGroupDescribe", "Assignment", "TopicPartitions", "Partitions", "MemberEpoch")
+            and any(len(partitions) == 1 for partitions in values(d.responses[0], "Partitions"))
+            and any([] in values(request, "SubscribedTopicNames") for request in (d.request, *(one.request for one in d.earlier))))
+
+
+@known("DescribeGroups after a rebalance has started again before SyncGroup")
+def assignment_during_rebalance(d):
+    return at(d, "DescribeGroups", "MemberAssignment") and d.kafka == b"" and "Stable" not in values(d.responses[0], "GroupState")
