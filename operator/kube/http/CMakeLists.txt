@@ -1,6 +1,7 @@
 find_package(OpenSSL REQUIRED)
 operator_library(kube/http
-  SRCS access.cc answers.cc api_client.cc api_watch.cc base64.cc credentials.cc http.cc proxy.cc tls.cc tunnel.cc url.cc
+  SRCS access.cc answers.cc api_client.cc api_watch.cc base64.cc certificates.cc credentials.cc http.cc proxy.cc tls.cc
+       tls_relay.cc tunnel.cc url.cc
   TESTS access_test.cc api_client_test.cc credentials_test.cc proxy_test.cc tls_test.cc
   DEPS api
   TEST_DEPS broker/io/sim

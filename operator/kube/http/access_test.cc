@@ -73,7 +73,7 @@ TEST_F(AccessTest, what_is_wrong_is_named_with_its_entry_and_file) {
   EXPECT_EQ(refusal("{server: 'https://a', certificate-authority-data: '*'}", "{}"),
             of_cluster + "certificate-authority-data is not base64");
   EXPECT_EQ(refusal("{server: 'https://a', proxy-url: 'ftp://b'}", "{}"),
-            of_cluster + "proxy-url must begin with http:// or socks5://");
+            of_cluster + "proxy-url must begin with http://, https:// or socks5://");
   EXPECT_EQ(refusal("{server: 'https://a'}", "{as-groups: [admins]}"),
             of_user + "as-uid, as-groups and as-user-extra need a user in as");
   EXPECT_EQ(refusal("{server: 'https://a'}", "{client-certificate-data: QQ==}"),

@@ -75,18 +75,18 @@ bool excludes(std::string entry, const std::string& host, const std::optional<Ad
 
 Result<Proxy> read_proxy(std::string_view name, std::string_view url) {
   TRY_ASSIGN(const Url read, read_url(name, url));
-  const bool is_socks = read.scheme == "socks5" || read.scheme == "socks5h";
-  if (!is_socks && read.scheme != "http") {
-    return Error{Errc::invalid_config, std::string(name) + " must begin with http:// or socks5://"};
-  }
-  constexpr uint16_t kHttpPort = 80, kSocksPort = 1080;
-  return Proxy{.kind = is_socks ? Proxy::Kind::socks5 : Proxy::Kind::http,
-               .host = read.host,
-               .port = read.port != 0 ? read.port
-                       : is_socks     ? kSocksPort
-                                      : kHttpPort,
-               .user = read.user,
-               .password = read.password};
+  const auto proxy = [&](Proxy::Kind kind, uint16_t default_port) {
+    return Proxy{.kind = kind,
+                 .host = read.host,
+                 .port = read.port != 0 ? read.port : default_port,
+                 .user = read.user,
+                 .password = read.password};
+  };
+  constexpr uint16_t kHttpPort = 80, kHttpsPort = 443, kSocksPort = 1080;
+  if (read.scheme == "http") return proxy(Proxy::Kind::http, kHttpPort);
+  if (read.scheme == "https") return proxy(Proxy::Kind::https, kHttpsPort);
+  if (read.scheme == "socks5" || read.scheme == "socks5h") return proxy(Proxy::Kind::socks5, kSocksPort);
+  return Error{Errc::invalid_config, std::string(name) + " must begin with http://, https:// or socks5://"};
 }
 
 Result<std::optional<Proxy>> proxy_in(const Environment& environment, std::string_view host, uint16_t port,

@@ -57,9 +57,9 @@ TEST(Proxy, the_environment_names_a_proxy_and_the_servers_that_need_none) {
 }
 
 TEST(Proxy, a_proxy_that_cannot_be_used_is_named) {
-  const Environment environment = [](const std::string&) { return std::string("https://proxy"); };
+  const Environment environment = [](const std::string&) { return std::string("ftp://proxy"); };
   EXPECT_EQ(proxy_in(environment, "a", 443, true).error().context,
-            "the environment variable HTTPS_PROXY must begin with http:// or socks5://");
+            "the environment variable HTTPS_PROXY must begin with http://, https:// or socks5://");
   const Result<Proxy> proxy = read_proxy("x", "http://ada:p%40ss@proxy");
   EXPECT_EQ(proxy->port, 80);
   EXPECT_EQ(proxy->user + " " + proxy->password, "ada p@ss");
@@ -73,7 +73,8 @@ class TunnelTest : public testing::Test {
     std::string answer;  // then sent
   };
   TunnelTest() {
-    server_.Get("/", [](const httplib::Request&, httplib::Response& response) { response.body = "hello"; });
+    server_.Post("/",
+                 [](const httplib::Request& request, httplib::Response& response) { response.body = request.body; });
     port_ = server_.bind_to_any_port("127.0.0.1");
     serving_ = std::thread([this] { server_.listen_after_bind(); });
     while (!server_.is_running()) std::this_thread::yield();
@@ -94,7 +95,7 @@ class TunnelTest : public testing::Test {
     EXPECT_EQ(::listen(listener, 1), 0);
     ::getsockname(listener, reinterpret_cast<sockaddr*>(&address), &size);
     heard_.clear();
-    std::thread thread([&] { pass_on(::accept(listener, nullptr, nullptr), dialogue); });
+    std::thread thread([&] { pass_on(::accept(listener, nullptr, nullptr), proxy.kind, dialogue); });
 
     proxy.host = "127.0.0.1";
     proxy.port = ntohs(address.sin_port);
@@ -102,8 +103,8 @@ class TunnelTest : public testing::Test {
     {
       const auto client =
           make_tls_client({.host = "api.example", .port = 6443, .server_name = "api.internal", .proxy = proxy},
-                          {.ca_pem = certificate_.pem()});
-      const httplib::Result answer = (*client)->Get("/");
+                          {.ca_pem = certificate_.pem() + trusted_proxy_.pem()});
+      const httplib::Result answer = (*client)->Post("/", text_, "application/octet-stream");
       const std::string why = take_tunnel_error() + last_tls_error();
       result = answer ? answer->body : why.substr(why.find(": ") + 2);  // without the proxy's port
     }
@@ -113,12 +114,19 @@ class TunnelTest : public testing::Test {
   }
 
  private:
-  void pass_on(int client, const std::vector<Line>& dialogue) {
+  Bio stream_of(int socket, Proxy::Kind kind) const {
+    BIO* const plain = BIO_new_socket(socket, BIO_CLOSE);
+    if (kind != Proxy::Kind::https) return Bio(plain);
+    const std::unique_ptr<SSL_CTX, Freed<&SSL_CTX_free>> context(SSL_CTX_new(TLS_server_method()));
+    SSL_CTX_use_cert_and_key(context.get(), of_proxy_.certificate.get(), of_proxy_.key.get(), nullptr, 1);
+    return Bio(BIO_push(BIO_new_ssl(context.get(), 0), plain));
+  }
+  void pass_on(int client, Proxy::Kind kind, const std::vector<Line>& dialogue) {
+    std::array<Bio, 2> streams{stream_of(client, kind), nullptr};
     for (const Line& line : dialogue) {
-      std::string got(line.bytes, '\0');
-      got.resize(static_cast<size_t>(std::max<ssize_t>(0, ::recv(client, got.data(), got.size(), MSG_WAITALL))));
-      heard_ += got;
-      ::send(client, line.answer.data(), line.answer.size(), MSG_NOSIGNAL);
+      char byte = 0;
+      for (size_t i = 0; i < line.bytes && BIO_read(streams[0].get(), &byte, 1) == 1; ++i) heard_ += byte;
+      if (BIO_write(streams[0].get(), line.answer.data(), static_cast<int>(line.answer.size())) <= 0) return;
     }
     const int server = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     sockaddr_in address{};
@@ -127,21 +135,23 @@ class TunnelTest : public testing::Test {
     address.sin_port = htons(static_cast<uint16_t>(port_));
     EXPECT_EQ(::connect(server, reinterpret_cast<sockaddr*>(&address), sizeof address), 0);
     std::array<pollfd, 2> ends{pollfd{client, POLLIN, 0}, pollfd{server, POLLIN, 0}};
-    std::array<char, 4096> buffer{};
+    streams[1] = stream_of(server, Proxy::Kind::http);
+    std::array<char, SSL3_RT_MAX_PLAIN_LENGTH> buffer{};
     for (bool is_open = true; is_open && ::poll(ends.data(), ends.size(), -1) > 0;) {
       for (size_t i = 0; i < ends.size() && is_open; ++i) {
         if (ends[i].revents == 0) continue;
-        const ssize_t got = ::recv(ends[i].fd, buffer.data(), buffer.size(), 0);
-        is_open = got > 0 && ::send(ends[1 - i].fd, buffer.data(), static_cast<size_t>(got), MSG_NOSIGNAL) == got;
+        const int got = BIO_read(streams[i].get(), buffer.data(), static_cast<int>(buffer.size()));
+        is_open = got > 0 && BIO_write(streams[1 - i].get(), buffer.data(), got) == got;
       }
     }
-    ::close(server);
-    ::close(client);
   }
 
  protected:
   const TestCertificate certificate_ = issue({.name = "server", .alternative_names = "DNS:api.internal"});
   httplib::SSLServer server_{certificate_.certificate.get(), certificate_.key.get()};
+  const TestCertificate trusted_proxy_ = issue({.name = "proxy", .alternative_names = "IP:127.0.0.1"});
+  TestCertificate of_proxy_ = trusted_proxy_;
+  std::string text_ = "hello";  // the server sends it back
   int port_ = 0;
   std::thread serving_;
   std::string heard_;
@@ -155,6 +165,22 @@ TEST_F(TunnelTest, an_http_proxy_connects_to_the_server_by_its_name) {
   EXPECT_EQ(heard_, request);
   EXPECT_EQ(ask(proxy, {{request.size(), "HTTP/1.1 407 Proxy Authentication Required\r\n\r\n"}}),
             "it refuses the connection: 407 Proxy Authentication Required");
+}
+
+TEST_F(TunnelTest, an_https_proxy_carries_more_than_the_buffers_of_sockets_hold) {
+  const std::string request = "CONNECT api.example:6443 HTTP/1.1\r\nHost: api.example:6443\r\n\r\n";
+  while (text_.size() < (8u << 20)) text_ += std::to_string(text_.size());
+  EXPECT_TRUE(ask(*read_proxy("x", "https://127.0.0.1"), {{request.size(), "HTTP/1.1 200 OK\r\n\r\n"}}) == text_);
+  EXPECT_EQ(heard_, request);
+}
+
+TEST_F(TunnelTest, an_https_proxy_with_a_wrong_certificate_does_not_get_the_login) {
+  for (const TestCertificate& wrong : {certificate_, issue({.name = "other", .alternative_names = "IP:127.0.0.1"})}) {
+    of_proxy_ = wrong;
+    const std::string why = ask(*read_proxy("x", "https://ada:x@127.0.0.1"), {{1, "HTTP/1.1 200 OK\r\n\r\n"}});
+    EXPECT_TRUE(why.starts_with("the TLS handshake failed: the server's certificate is not trusted")) << why;
+    EXPECT_EQ(heard_, "");
+  }
 }
 
 TEST_F(TunnelTest, a_socks_proxy_connects_to_the_server_by_its_name) {

@@ -1,85 +1,32 @@
 #include "operator/kube/http/tls.h"
 
-#include <array>
 #include <ctime>
 #include <utility>
 #include <vector>
 
-#include <arpa/inet.h>
 #include <httplib.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
+#include "operator/kube/http/certificates.h"
 #include "operator/kube/http/tunnel.h"
 
 namespace millrace::kube::http {
 
 namespace {
 
-template <auto Free>
-struct Freed {
-  template <class T>
-  void operator()(T* value) const {
-    Free(value);
-  }
-};
-using Bio = std::unique_ptr<BIO, Freed<&BIO_free_all>>;
-using Certificate = std::unique_ptr<X509, Freed<&X509_free>>;
-using Key = std::unique_ptr<EVP_PKEY, Freed<&EVP_PKEY_free>>;
-using Store = std::unique_ptr<X509_STORE, Freed<&X509_STORE_free>>;
-
 // `whose` names the user or the cluster; it may be "".
 Error wrong(const std::string& what, const std::string& whose) {
   return Error{Errc::invalid_config, whose.empty() ? what : whose + ": " + what};
 }
 
-Bio reading(const std::string& pem) { return Bio(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size()))); }
-
-// All certificates in a PEM text, in order. Skips other text, and certificates that cannot be read, as Go does.
-std::vector<Certificate> certificates_in(const std::string& pem) {
-  std::vector<Certificate> result;
-  const Bio bio = reading(pem);
-  for (;;) {
-    if (Certificate one{PEM_read_bio_X509(bio.get(), nullptr, nullptr, nullptr)}) {
-      result.push_back(std::move(one));
-      continue;
-    }
-    const bool is_end = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
-    ERR_clear_error();
-    if (is_end) return result;
-  }
-}
-
-// Null if there is no certificate.
-Store store_of(const std::string& pem) {
-  const std::vector<Certificate> authorities = certificates_in(pem);
-  if (authorities.empty()) return nullptr;
-  Store store(X509_STORE_new());
-  for (const Certificate& one : authorities) X509_STORE_add_cert(store.get(), one.get());
-  return store;
-}
-
-// The reason of a failed verification. The library itself only says that it failed.
-int explain_failure(int is_good, X509_STORE_CTX* store) {
-  if (is_good == 0) {
-    ERR_raise_data(ERR_LIB_USER, ERR_R_OPERATION_FAIL, "the server's certificate is not trusted: %s",
-                   X509_verify_cert_error_string(X509_STORE_CTX_get_error(store)));
-  }
-  return is_good;
-}
-
-bool is_address(const std::string& host) {
-  std::array<unsigned char, sizeof(in6_addr)> address;
-  return inet_pton(AF_INET, host.c_str(), address.data()) == 1 ||
-         inet_pton(AF_INET6, host.c_str(), address.data()) == 1;
-}
-
 class TlsClient final : public Tunnelled<httplib::SSLClient> {
  public:
   // `server_name`: the name in the server's certificate.
-  TlsClient(const Access& access, const std::string& server_name, X509* certificate, EVP_PKEY* key)
-      : Tunnelled(access.proxy, access.host, access.port, certificate, key),
+  TlsClient(const Access& access, std::optional<Proxy> proxy, const std::string& server_name, X509* certificate,
+            EVP_PKEY* key)
+      : Tunnelled(std::move(proxy), access.host, access.port, certificate, key),
         sent_name_(is_address(server_name) ? "" : server_name) {
     if (!is_valid()) return;
     SSL_CTX_set_app_data(ssl_context(), this);
@@ -114,7 +61,13 @@ Result<std::shared_ptr<httplib::ClientImpl>> make_tls_client(const Access& acces
     }
   }
   const std::string& name = access.server_name.empty() ? access.host : access.server_name;
-  auto client = std::make_shared<TlsClient>(access, name, chain.empty() ? nullptr : chain.front().get(), key.get());
+  std::optional<Proxy> proxy = access.proxy;
+  if (proxy) {
+    proxy->ca_pem = identity.ca_pem;
+    proxy->is_verified = access.is_verified;
+  }
+  auto client = std::make_shared<TlsClient>(access, std::move(proxy), name,
+                                            chain.empty() ? nullptr : chain.front().get(), key.get());
   if (!client->is_valid()) {
     return wrong("the client certificate and its key do not fit: " + last_tls_error(), access.user_words);
   }
@@ -132,15 +85,7 @@ Result<std::shared_ptr<httplib::ClientImpl>> make_tls_client(const Access& acces
     if (!store) return wrong("the certificate authority contains no PEM certificate", access.cluster_words);
     SSL_CTX_set_cert_store(context, store.release());
   }
-  X509_VERIFY_PARAM* const rules = SSL_CTX_get0_param(context);
-  // As in Go, every given certificate is trusted. By default, OpenSSL trusts only those that issued themselves.
-  X509_VERIFY_PARAM_set_flags(rules, X509_V_FLAG_PARTIAL_CHAIN);
-  if (is_address(name)) {
-    X509_VERIFY_PARAM_set1_ip_asc(rules, name.c_str());
-  } else {
-    X509_VERIFY_PARAM_set1_host(rules, name.c_str(), name.size());
-  }
-  SSL_CTX_set_verify(context, SSL_VERIFY_PEER, &explain_failure);
+  verify_server(*context, name);
   return std::shared_ptr<httplib::ClientImpl>(std::move(client));
 }
 

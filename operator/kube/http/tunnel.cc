@@ -127,10 +127,16 @@ std::string connect_by_socks(int socket, const Proxy& proxy, const std::string& 
 
 }  // namespace
 
-std::string open_tunnel(int socket, const Proxy& proxy, const std::string& host, uint16_t port) {
+std::string open_tunnel(int& socket, std::unique_ptr<TlsRelay>& relay, const Proxy& proxy, const std::string& host,
+                        uint16_t port) {
+  if (proxy.kind == Proxy::Kind::https) {
+    Result<std::unique_ptr<TlsRelay>> started = TlsRelay::start(socket, proxy);
+    if (!started) return started.error().context;
+    relay = *std::move(started);
+  }
   const Patience patience(socket);
-  return proxy.kind == Proxy::Kind::http ? connect_by_http(socket, proxy, host_port(host, port))
-                                         : connect_by_socks(socket, proxy, host, port);
+  return proxy.kind == Proxy::Kind::socks5 ? connect_by_socks(socket, proxy, host, port)
+                                           : connect_by_http(socket, proxy, host_port(host, port));
 }
 
 std::string take_tunnel_error() { return std::exchange(tunnel_error, {}); }
