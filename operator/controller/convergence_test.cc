@@ -137,6 +137,11 @@ class World : public ReconcilerTest {
                                           [](const admin::BrokerState& one) { return one.permit.has_value(); }));
   }
   size_t count(const std::string& kind) { return all(kind).size(); }
+  bool has_event(const std::string& reason) {
+    const std::vector<kube::Object> events = all("Event");
+    return std::any_of(events.begin(), events.end(),
+                       [&](const auto& one) { return one.text_at({"reason"}) == reason; });
+  }
   bool is_dead() const { return api_->is_dead(); }
   void replace_operator() {
     api_ = std::make_unique<kube::FaultyClient>(*store_);
@@ -292,6 +297,7 @@ TEST(Convergence, a_broker_gets_a_new_volume_when_its_node_is_gone_whatever_writ
         EXPECT_EQ(world.volume_of(1), "no claim") << "this test has no controller that creates it again";
         EXPECT_EQ(world.volume_of(0) + world.volume_of(2), "volume-0volume-2");
         EXPECT_EQ(world.pods_made(), 4);
+        EXPECT_TRUE(world.has_event("VolumeReplaced"));
       },
       4);
 }

@@ -46,11 +46,17 @@ Result<kube::Object> write(kube::Client& kube, const kube::ObjectKey& key, const
 
 }  // namespace
 
-void write_event(kube::Client& kube, const kube::Object& object, const plan::Note& note, Timestamp now) {
+Status announce(kube::Client& kube, const kube::Object& object, const plan::Note& note, Timestamp now) {
   const std::string hash = kube::text_hash(object.uid() + note.reason + note.message);
   const kube::ObjectKey key{"Event", object.name_space(), object.name() + "." + hash};
   const Result<kube::Object> written = write(kube, key, object, note, kube::micro_time_text(now));
-  if (!written) kLog.warn("cannot write event", {{"event", key.to_string()}, {"error", written.error().to_string()}});
+  if (written) return ok();
+  kLog.warn("cannot write event", {{"event", key.to_string()}, {"error", written.error().to_string()}});
+  return written.error().code == Errc::permission_denied ? ok() : Status(written.error());
+}
+
+void write_event(kube::Client& kube, const kube::Object& object, const plan::Note& note, Timestamp now) {
+  static_cast<void>(announce(kube, object, note, now));
 }
 
 }  // namespace millrace::controller

@@ -1,5 +1,6 @@
 // The pod of a broker waits for a node. Only the node `worker` can use its volume.
 
+#include "operator/controller/events.h"
 #include "operator/controller/execute.h"
 #include "operator/controller/reconciler_test_support.h"
 #include "operator/controller/volumes_test_support.h"
@@ -99,6 +100,17 @@ TEST_F(LostNodes, the_host_name_of_a_node_may_differ_from_its_name) {
   EXPECT_EQ(lost_node(), "worker");
   create(node_object("worker"));
   EXPECT_EQ(lost_node(), "");
+}
+
+TEST_F(LostNodes, a_new_node_of_the_same_name_says_that_it_lacks_the_volume) {
+  Json scheduled = pod_object().json();
+  scheduled["spec"]["nodeName"] = "worker";
+  scheduled["status"]["containerStatuses"][0]["state"]["waiting"]["reason"] = "ContainerCreating";
+  replace(kube::Object(scheduled));
+  EXPECT_EQ(pod().trouble, "ContainerCreating");
+  write_event(*store_, *store_->get(pod_object().key()), {true, "FailedMount", "path /disk does not exist"}, 0);
+  EXPECT_EQ(pod().trouble, "node worker cannot start the pod: path /disk does not exist");
+  EXPECT_EQ(lost_node(), "") << "the disk may only be late";
 }
 
 TEST_F(LostNodes, a_missing_right_is_told) {

@@ -209,8 +209,13 @@ Result<kube::Object> Reconciler::write(const kube::Object& object, Json fields, 
 }
 
 Status Reconciler::carry_out(const plan::Plan& plan, const ExecutionClients& clients, kube::Object& object) {
+  for (const plan::Note& note : plan.notes) {
+    if (note.precedes_steps) TRY(announce(kube_, object, note, clock_.wall_ms()));
+  }
   TRY(execute(plan, clients, object));
-  for (const plan::Note& note : plan.notes) write_event(kube_, object, note, clock_.wall_ms());
+  for (const plan::Note& note : plan.notes) {
+    if (!note.precedes_steps) write_event(kube_, object, note, clock_.wall_ms());
+  }
   return ok();
 }
 

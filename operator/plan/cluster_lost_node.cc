@@ -85,7 +85,8 @@ void replace(const PodFacts& pod, const ClaimFacts& claim, Plan& plan) {
   plan.notes.push_back({true, "VolumeReplaced",
                         "pod " + pod.name + " gets an empty volume, because node " + pod.lost_node +
                             " is gone with the volume of claim " + claim.name +
-                            ". The other brokers have all data and refill it"});
+                            ". The other brokers have all data and refill it",
+                        /*precedes_steps=*/true});
 }
 
 // The StatefulSet creates a missing claim together with its pod.

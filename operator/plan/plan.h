@@ -45,6 +45,8 @@ struct Note {
   bool is_warning = false;
   std::string reason;
   std::string message;
+  // Other notes are written after all steps have succeeded, so a crash or a failed step loses them.
+  bool precedes_steps = false;
 };
 
 // "about 40 s", "about 12 min", "about 3 h". The time is rounded up coarsely, so that a status that contains it does
