@@ -25,9 +25,8 @@ int bind_to(const std::string& host, uint16_t port, httplib::Server& server) {
 
 }  // namespace
 
-HttpEndpoint::HttpEndpoint(HttpOptions options)
-    : options_(std::move(options)), server_(std::make_unique<httplib::Server>()) {
-  server_->new_task_queue = [] { return new httplib::ThreadPool(kThreads); };
+HttpEndpoint::HttpEndpoint(std::unique_ptr<httplib::Server> server, size_t threads) : server_(std::move(server)) {
+  server_->new_task_queue = [threads] { return new httplib::ThreadPool(threads); };
   // The library's default, SO_REUSEPORT, would share a port with another process instead of failing.
   server_->set_socket_options([](socket_t socket) {
     const int yes = 1;
@@ -39,25 +38,30 @@ HttpEndpoint::HttpEndpoint(HttpOptions options)
   server_->set_read_timeout(kTimeoutSeconds);
   server_->set_write_timeout(kTimeoutSeconds);
   server_->set_keep_alive_max_count(1);
-  server_->Get("/healthz",
-               [](const httplib::Request&, httplib::Response& response) { response.set_content("ok\n", kText); });
-  server_->Get("/readyz", [this](const httplib::Request&, httplib::Response& response) {
-    const std::string why_not = options_.why_not_ready();
-    response.status = why_not.empty() ? 200 : 503;
-    response.set_content((why_not.empty() ? "ok" : why_not) + "\n", kText);
-  });
-  server_->Get("/metrics", [this](const httplib::Request&, httplib::Response& response) {
-    response.set_content(options_.metrics(), kMetrics);
-  });
 }
 
 Result<std::unique_ptr<HttpEndpoint>> HttpEndpoint::start(HttpOptions options) {
-  std::unique_ptr<HttpEndpoint> endpoint(new HttpEndpoint(std::move(options)));
-  const HttpOptions& wanted = endpoint->options_;
-  int port = bind_to(wanted.host, wanted.port, *endpoint->server_);
-  if (port < 0 && wanted.host == "::") port = bind_to("0.0.0.0", wanted.port, *endpoint->server_);  // without IPv6
-  if (port < 0) return Error{Errc::in_use, host_port(wanted.host, wanted.port)};
-  endpoint->port_ = static_cast<uint16_t>(port);
+  auto server = std::make_unique<httplib::Server>();
+  server->Get("/healthz",
+              [](const httplib::Request&, httplib::Response& response) { response.set_content("ok\n", kText); });
+  server->Get("/readyz", [options](const httplib::Request&, httplib::Response& response) {
+    const std::string why_not = options.why_not_ready();
+    response.status = why_not.empty() ? 200 : 503;
+    response.set_content((why_not.empty() ? "ok" : why_not) + "\n", kText);
+  });
+  server->Get("/metrics", [options](const httplib::Request&, httplib::Response& response) {
+    response.set_content(options.metrics(), kMetrics);
+  });
+  return serve(std::move(server), options.host, options.port, kThreads);
+}
+
+Result<std::unique_ptr<HttpEndpoint>> HttpEndpoint::serve(std::unique_ptr<httplib::Server> server,
+                                                          const std::string& host, uint16_t port, size_t threads) {
+  std::unique_ptr<HttpEndpoint> endpoint(new HttpEndpoint(std::move(server), threads));
+  int bound = bind_to(host, port, *endpoint->server_);
+  if (bound < 0 && host == "::") bound = bind_to("0.0.0.0", port, *endpoint->server_);  // without IPv6
+  if (bound < 0) return Error{Errc::in_use, host_port(host, port)};
+  endpoint->port_ = static_cast<uint16_t>(bound);
   endpoint->thread_ = std::thread([self = endpoint.get()] {
     self->server_->listen_after_bind();
     self->ended_ = true;

@@ -22,19 +22,21 @@ struct HttpOptions {
   std::function<std::string()> why_not_ready;  // returns "" if the operator is ready
 };
 
-// The operator's HTTP server, with its own threads: /metrics, /healthz (the process is alive) and /readyz (the operator
-// works; otherwise status 503 with the reason).
+// A running HTTP server of the operator, with its own threads. Error of both ways to start: in_use, with the address.
 class HttpEndpoint {
  public:
-  // Error: in_use, with the address.
+  // Serves /metrics, /healthz (the process is alive) and /readyz (the operator works; otherwise status 503 with the
+  // reason).
   static Result<std::unique_ptr<HttpEndpoint>> start(HttpOptions options);
+  // Serves the pages that `server` has.
+  static Result<std::unique_ptr<HttpEndpoint>> serve(std::unique_ptr<httplib::Server> server, const std::string& host,
+                                                     uint16_t port, size_t threads);
   ~HttpEndpoint();
   uint16_t port() const { return port_; }
 
  private:
-  explicit HttpEndpoint(HttpOptions options);
+  HttpEndpoint(std::unique_ptr<httplib::Server> server, size_t threads);
 
-  const HttpOptions options_;
   std::unique_ptr<httplib::Server> server_;
   uint16_t port_ = 0;
   std::atomic<bool> ended_{false};

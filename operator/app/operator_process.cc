@@ -7,6 +7,7 @@
 
 #include "operator/app/api_metrics.h"
 #include "operator/app/logger.h"
+#include "operator/app/metrics_api.h"
 #include "operator/app/plugin.h"
 #include "operator/app/rights.h"
 
@@ -64,6 +65,9 @@ Status OperatorProcess::begin() {
                           .former_lease = options_.lease == kSharedLease ? "" : std::string(kSharedLease),
                           .deployment = options_.deployment,
                           .self = host_name() + "_" + random_.uuid().to_string()});
+  }
+  if (options_.external_metrics) {
+    TRY_ASSIGN(metrics_api_, start_metrics_api(*options_.external_metrics, *api_, clock_));
   }
   TRY_ASSIGN(http_, app::HttpEndpoint::start({.host = options_.http.host,
                                               .port = options_.http.port,

@@ -63,6 +63,7 @@ class OperatorProcess {
   std::unique_ptr<app::OperatorRuntime> runtime_ GUARDED_BY(mutex_);
   bool is_stopping_ GUARDED_BY(mutex_) = false;
   std::thread elector_;
+  std::unique_ptr<app::HttpEndpoint> metrics_api_;
   std::unique_ptr<app::HttpEndpoint> http_;  // its threads use the other members, so it is destroyed first
 };
 

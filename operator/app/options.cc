@@ -19,9 +19,9 @@ const std::map<std::string, LogLevel> kLevels{
 const std::map<std::string, LogFormat> kFormats{{"text", LogFormat::text}, {"json", LogFormat::json}};
 
 // Without a host it listens on all addresses.
-io::Endpoint endpoint_of(const std::string& text) {
+io::Endpoint endpoint_of(const std::string& option, const std::string& text) {
   const std::optional<HostPort> parsed = parse_host_port(text);
-  if (!parsed) throw CLI::ValidationError("--http-listen", text + " is not HOST:PORT");
+  if (!parsed) throw CLI::ValidationError(option, text + " is not HOST:PORT");
   return {parsed->host.empty() ? "::" : parsed->host, parsed->port};
 }
 
@@ -56,10 +56,16 @@ std::variant<Options, int> parse_options(int argc, const char* const* argv, std:
       ->type_name("NAME");
   command
       .add_option_function<std::string>(
-          "--http-listen", [&](const std::string& text) { options.http = endpoint_of(text); },
+          "--http-listen", [&](const std::string& text) { options.http = endpoint_of("--http-listen", text); },
           "Address of /metrics, /healthz and /readyz")
       ->type_name("[HOST]:PORT")
       ->default_str(":8080");
+  command
+      .add_option_function<std::string>(
+          "--external-metrics-listen",
+          [&](const std::string& text) { options.external_metrics = endpoint_of("--external-metrics-listen", text); },
+          "Serve the lag of consumer groups to the API server at this address, as external.metrics.k8s.io")
+      ->type_name("[HOST]:PORT");
   command.add_option("--image", options.image, "Image of the brokers, unless their KafkaCluster sets spec.image")
       ->capture_default_str();
   command

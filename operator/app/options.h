@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <iosfwd>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -22,8 +23,9 @@ struct Options {
   std::vector<std::string> name_spaces;  // empty: all namespaces
   bool leader_elect = true;
   std::string lease{kSharedLease};
-  std::string deployment;                       // Deployment of this process; "": none
-  io::Endpoint http{"::", 8080};                // all addresses
+  std::string deployment;         // Deployment of this process; "": none
+  io::Endpoint http{"::", 8080};  // all addresses
+  std::optional<io::Endpoint> external_metrics;
   std::string image;                            // image of the brokers, unless their KafkaCluster sets spec.image
   std::vector<std::string> image_pull_secrets;  // of the brokers' pods
   LogLevel log_level = LogLevel::info;

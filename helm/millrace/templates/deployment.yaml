@@ -37,6 +37,9 @@ spec:
         {{- if .Values.watchNamespaces }}
         - --lease={{ .Release.Name }}-millrace-operator
         {{- end }}
+        {{- if (.Values.metrics.external).enabled }}
+        - --external-metrics-listen=:8443
+        {{- end }}
         - --log-level={{ .Values.logLevel }}
         {{- range .Values.watchNamespaces }}
         - --namespace={{ . }}
@@ -50,6 +53,9 @@ spec:
         {{- end }}
         ports:
         - {name: http, containerPort: 8080, protocol: TCP}
+        {{- if (.Values.metrics.external).enabled }}
+        - {name: metrics-api, containerPort: 8443, protocol: TCP}
+        {{- end }}
         livenessProbe: {httpGet: {path: /healthz, port: http}, periodSeconds: 10, failureThreshold: 6}
         readinessProbe: {httpGet: {path: /readyz, port: http}, periodSeconds: 5}
         resources: {{- toYaml .Values.resources | nindent 10 }}
