@@ -6,6 +6,7 @@
 #include "operator/controller/observe.h"
 #include "operator/desired/names.h"
 #include "operator/plan/cluster_plan.h"
+#include "operator/plan/cluster_restart.h"
 
 namespace millrace::controller {
 
@@ -31,12 +32,15 @@ std::string word(admin::StopRefusal::Rule rule) {
   return "Permit";
 }
 
-void ask_to_stop(admin::ClusterAdmin& brokers, const api::KafkaCluster& cluster, plan::ControllerReply& answer) {
-  // Waiting does not give a partition with a single replica a second one, so these do not prevent the stop.
-  const Result<admin::StopAnswer> said = brokers.may_stop({.node = BrokerId(answer.question.broker),
-                                                           .holder = plan::permit_holder(cluster),
-                                                           .ttl = kPermitTime,
-                                                           .accept_single_replicas = true});
+void ask_to_stop(admin::ClusterAdmin& brokers, const api::KafkaCluster& cluster, const plan::ClusterObserved& observed,
+                 plan::ControllerReply& answer) {
+  // Waiting does not give a partition with a single replica a second one, so these prevent only a stop that
+  // would delete them.
+  const Result<admin::StopAnswer> said =
+      brokers.may_stop({.node = BrokerId(answer.question.broker),
+                        .holder = plan::permit_holder(cluster),
+                        .ttl = kPermitTime,
+                        .accept_single_replicas = !plan::restarts_need_refill(plan::followed(cluster, observed))});
   if (!said) {
     answer.error = said.error().to_string();
     return;
@@ -128,7 +132,7 @@ void ask_it_itself(KafkaClients& clients, const api::KafkaCluster& cluster, cons
   const auto client = brokers_of(clients, cluster, {pod}, plan::cluster_id_of(cluster, observed));
   if (!client) return;
   plan::ControllerReply its{.question = answer.question};
-  ask_to_stop(**client, cluster, its);
+  ask_to_stop(**client, cluster, observed, its);
   if (its.error.empty()) {
     answer = std::move(its);
     return;
@@ -221,7 +225,7 @@ plan::ControllerReply ask(KafkaClients& clients, const api::KafkaCluster& cluste
   }
   switch (question.kind) {
     case plan::Question::Kind::may_stop:
-      ask_to_stop(**client, cluster, answer);
+      ask_to_stop(**client, cluster, observed, answer);
       if (!answer.error.empty()) ask_it_itself(clients, cluster, observed, answer);
       break;
     case plan::Question::Kind::rebalance:

@@ -6,6 +6,7 @@
 
 #include "broker/base/strong_id.h"
 #include "operator/desired/names.h"
+#include "operator/desired/quorum.h"
 #include "operator/plan/cluster_data.h"
 #include "operator/plan/cluster_offline_growth.h"
 #include "operator/plan/cluster_plan.h"
@@ -116,13 +117,40 @@ void tell_deleted_claims(const api::KafkaCluster& cluster, const std::string& wa
   }
 }
 
-// A restart deletes the disk. Other brokers can refill the new one, except for partitions without another replica.
-void wait_for_storage(const api::KafkaCluster& cluster, const PodFacts& chosen, Plan& plan) {
-  if (cluster.storage.type != api::StorageType::ephemeral || cluster.replicas < 2 || !chosen.is_ready) return;
-  plan.blocked_by.push_back({"EphemeralStorage", "pod " + chosen.name,
-                             "pod " + chosen.name +
-                                 " is not restarted: its storage is ephemeral, so partitions without another "
-                                 "replica would be lost. Create a new cluster with storage.type persistent-claim"});
+// Why the other brokers may be unable to refill the disk of a ready broker; "" if they can. The controller checks each
+// partition when it is asked for the permit.
+std::string why_no_refill(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
+  const KafkaFacts& kafka = observed.kafka;
+  const auto voters = static_cast<size_t>(desired::voters_of(cluster.replicas));
+  if (voters == 1) return "only one broker votes on metadata. Raise spec.replicas to 3";
+  for (const admin::BrokerState& broker : kafka.brokers) {
+    if (std::string why = not_back(broker, observed.find_pod(broker.id.value()), kafka); !why.empty()) return why;
+  }
+  const bool is_whole = kafka.voters.size() >= voters && kafka.silent_voters.empty();
+  return is_whole ? "" : "not all voters have the metadata log yet";
+}
+
+// Why the disk of a broker that is not ready may have the last copy of some data; "" if it has none.
+std::string why_last_copy(const PodFacts& chosen, const ClusterObserved& observed) {
+  if (observed.kafka.is_certain()) {
+    const admin::BrokerState* const broker = observed.kafka.find(chosen.ordinal);
+    if (broker == nullptr || broker->in_sync == 0) return "";
+  } else {
+    // Without a controller, a cluster that never started must still get its repair.
+    const auto is_remade = [&](const PodFacts& pod) { return pod.template_hash != chosen.template_hash; };
+    if (!chosen.trouble.empty() || std::none_of(observed.pods.begin(), observed.pods.end(), is_remade)) return "";
+  }
+  return "the disk may have the last copy of some data. To give that data up, delete the pod";
+}
+
+void wait_for_storage(const api::KafkaCluster& cluster, const PodFacts& chosen, const ClusterObserved& observed,
+                      Plan& plan) {
+  if (!restarts_need_refill(cluster)) return;
+  const std::string why = chosen.is_ready ? why_no_refill(cluster, observed) : why_last_copy(chosen, observed);
+  if (why.empty()) return;
+  plan.blocked_by.push_back(
+      {"EphemeralStorage", "pod " + chosen.name,
+       "pod " + chosen.name + " waits for its restart, which empties its ephemeral disk: " + why});
 }
 
 // The answer about stopping this broker. Null if the controller has to be asked first.
@@ -161,6 +189,10 @@ std::string permit_holder(const api::KafkaCluster& cluster) {
   return "the operator of KafkaCluster " + cluster.name_space + "/" + cluster.name;
 }
 
+bool restarts_need_refill(const api::KafkaCluster& cluster) {
+  return cluster.storage.type == api::StorageType::ephemeral && cluster.replicas > 1;
+}
+
 std::string not_back(const admin::BrokerState& broker, const PodFacts* pod, const KafkaFacts& kafka) {
   const std::string name = name_of(broker.id);
   if (pod == nullptr || pod->is_deleting || !pod->is_ready) return name + " is not ready yet";
@@ -197,7 +229,7 @@ void plan_restart(const api::KafkaCluster& cluster, int32_t staying, const std::
   if (chosen != nullptr && source.is_waited_for_by(*chosen)) wait_for_source(*chosen, *source.awaited, plan);
   look_at_permits(holder, staying, cluster.replicas, chosen, observed, plan);
   if (joins) plan.blocked_by.resize(others);  // it need not wait for those that are away
-  if (chosen != nullptr && plan.blocked_by.size() == others) wait_for_storage(cluster, *chosen, plan);
+  if (chosen != nullptr && plan.blocked_by.size() == others) wait_for_storage(cluster, *chosen, observed, plan);
   if (chosen == nullptr || plan.blocked_by.size() > others) return;
   const bool may_restart =
       chosen->is_ready ? ask_to_stop(*chosen, "restart", observed, plan) : may_restart_unready(*chosen, observed, plan);

@@ -19,4 +19,7 @@ std::string not_back(const admin::BrokerState& broker, const PodFacts* pod, cons
 void plan_restart(const api::KafkaCluster& cluster, int32_t staying, const std::string& wanted_hash,
                   const ClusterObserved& observed, Plan& plan);
 
+// Whether a restart empties a broker's disk, so that the other brokers must have all of its data.
+bool restarts_need_refill(const api::KafkaCluster& cluster);
+
 }  // namespace millrace::plan

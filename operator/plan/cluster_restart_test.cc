@@ -88,13 +88,31 @@ TEST_F(ClusterRestart, the_controller_goes_last) {
   EXPECT_EQ(steps(), Words{"restart pod orders-kafka-1"});
 }
 
-TEST_F(ClusterRestart, a_broker_that_would_come_back_empty_and_be_refused_keeps_running) {
+TEST_F(ClusterRestart, an_ephemeral_broker_restarts_only_while_the_others_can_refill_it) {
   spec()["storage"] = {{"type", "ephemeral"}};
   seen_.owned = desired::objects_of(cluster(), defaults_, "c1");
-  EXPECT_EQ(steps(), Words{});
-  EXPECT_EQ(plan().blocked_by.at(0).rule, "EphemeralStorage");
+  seen_.kafka.voters = {0, 1, 2};
+  seen_.kafka.controller = 2;
+  EXPECT_EQ(steps(), Words{"restart pod orders-kafka-0"});
+  seen_.kafka.silent_voters = {1};
+  expect_block("EphemeralStorage", "pod orders-kafka-0", "not all voters have the metadata log");
+  seen_.kafka.silent_voters.clear();
+  ++seen_.kafka.brokers[1].replicas;
+  expect_block("EphemeralStorage", "pod orders-kafka-0", "on broker 1 are not in sync");
+}
+
+TEST_F(ClusterRestart, an_ephemeral_broker_that_is_down_keeps_a_disk_that_may_have_the_last_copy) {
+  spec()["storage"] = {{"type", "ephemeral"}};
+  seen_.owned = desired::objects_of(cluster(), defaults_, "c1");
   seen_.pods[0].is_ready = false;
-  EXPECT_EQ(steps(), Words{"restart pod orders-kafka-0"}) << "one that does not serve has nothing to lose";
+  seen_.kafka.brokers[0].fenced = true;
+  seen_.kafka.brokers[0].in_sync = 0;
+  EXPECT_EQ(steps(), Words{"restart pod orders-kafka-0"});
+  seen_.kafka.brokers[0].in_sync = 1;
+  expect_block("EphemeralStorage", "pod orders-kafka-0", "last copy");
+  seen_.kafka = {.is_reachable = false, .error = "connection refused"};
+  outdate(0);
+  expect_block("EphemeralStorage", "pod orders-kafka-0", "last copy");
 }
 
 TEST_F(ClusterRestart, where_nobody_answers_a_broker_that_is_down_needs_no_permit) {

@@ -87,6 +87,29 @@ class Trouble(unittest.TestCase):
         kubectl("-n", PLACE, "delete", "resourcequota", "few")
         until(lambda: is_ready("kafkacluster", "poor"), explain, SECONDS_MAX)
 
+    def test_ephemeral_brokers_restart_once_neither_a_lone_replica_nor_a_second_budget_prevents_it(self):
+        def uids():
+            return {pod["metadata"]["uid"] for pod in get("pods", namespace=PLACE) if pod["metadata"]["name"].startswith("brief-")}
+
+        def bootstrap():
+            return get("kafkacluster", "brief", namespace=PLACE)["status"]["listeners"][0]["bootstrapServers"]
+
+        self.addCleanup(until, lambda: not uids(), explain, SECONDS_MAX)
+        self.make(cluster("brief", replicas=3, listeners=[{"name": "public", "port": 9094, "type": "nodeport"}]))
+        until(lambda: is_ready("kafkacluster", "brief"), explain, SECONDS_MAX)
+        self.make(topic("lone", clusterRef={"name": "brief"}, partitions=3, replicas=1))
+        until(lambda: is_ready("kafkatopic", "lone"), explain, SECONDS_MAX)
+        before = uids()
+        with history.traffic("kept", 3, bootstrap, explain):
+            kubectl("-n", PLACE, "annotate", "kafkacluster", "brief", "millrace.dev/restart=1")
+            until(lambda: "no other broker could lead partition lone-" in complaint("brief"), explain, SECONDS_MAX)
+            kubectl("-n", PLACE, "create", "pdb", "second", "--selector=millrace.dev/cluster=brief", "--max-unavailable=1")
+            apply(topic("lone", clusterRef={"name": "brief"}, partitions=3, replicas=3))
+            until(lambda: "several PodDisruptionBudgets" in complaint("brief"), explain, SECONDS_MAX)
+            self.assertEqual(uids(), before)
+            kubectl("-n", PLACE, "delete", "pdb", "second")
+            until(lambda: not uids() & before and is_ready("kafkacluster", "brief"), explain, 2 * SECONDS_MAX)
+
     def test_clients_miss_no_api_server_and_the_operator_finds_its_way_back(self):
         off, on = api_switch()
         self.make(topic("steady", partitions=1))
