@@ -2,6 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "operator/admin/client.h"
 #include "operator/controller/logger.h"
 #include "operator/kube/text_hash.h"
 #include "operator/kube/time.h"
@@ -52,7 +53,8 @@ Status announce(kube::Client& kube, const kube::Object& object, const plan::Note
   const Result<kube::Object> written = write(kube, key, object, note, kube::micro_time_text(now));
   if (written) return ok();
   kLog.warn("cannot write event", {{"event", key.to_string()}, {"error", written.error().to_string()}});
-  return written.error().code == Errc::permission_denied ? ok() : Status(written.error());
+  return written.error().code == Errc::conflict || admin::is_unreachable(written.error().code) ? Status(written.error())
+                                                                                               : ok();
 }
 
 void write_event(kube::Client& kube, const kube::Object& object, const plan::Note& note, Timestamp now) {

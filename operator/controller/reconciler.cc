@@ -18,6 +18,7 @@ using kube::Json;
 
 namespace {
 
+constexpr std::chrono::seconds kAnnounceTimeMax{2};
 constexpr int kRoundsMax = 3;                        // rounds of steps in one pass over a topic
 constexpr std::chrono::milliseconds kNewsTime{100};  // until all brokers know a change of the controller
 
@@ -210,7 +211,10 @@ Result<kube::Object> Reconciler::write(const kube::Object& object, Json fields, 
 
 Status Reconciler::carry_out(const plan::Plan& plan, const ExecutionClients& clients, kube::Object& object) {
   for (const plan::Note& note : plan.notes) {
-    if (note.precedes_steps) TRY(announce(kube_, object, note, clock_.wall_ms()));
+    if (!note.precedes_steps) continue;
+    const TimePoint until = clock_.now() + kAnnounceTimeMax;
+    TRY(announce(kube_, object, note, clock_.wall_ms()));
+    if (clock_.now() > until) return Error{Errc::conflict, "the plan became too old while its event was written"};
   }
   TRY(execute(plan, clients, object));
   for (const plan::Note& note : plan.notes) {

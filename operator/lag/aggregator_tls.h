@@ -30,7 +30,7 @@ class AggregatorTls {
 
   kube::Client& kube_;
   const Clock& clock_;
-  Mutex mutex_;  // lock it before the mutexes of `kube_`
+  Mutex mutex_;  // a leaf
   std::optional<TimePoint> read_at_ GUARDED_BY(mutex_);
   kube::Object settings_ GUARDED_BY(mutex_);  // the ConfigMap as it was last seen
 };

@@ -31,9 +31,9 @@ struct LagQuery {
 // share one reading of its brokers. Thread-safe.
 class ClusterLags {
  public:
-  static constexpr std::chrono::seconds kFreshFor{5};
-  static constexpr size_t kClustersMax = 256;  // with a fresh reading
-  static constexpr size_t kBrokersMax = 100;   // of a cluster; each takes a thread while it is read
+  static constexpr std::chrono::seconds kFreshFor{10};  // longer than a silent broker delays a reading
+  static constexpr size_t kClustersMax = 256;           // with a fresh reading
+  static constexpr size_t kBrokersMax = 100;            // of a cluster; each takes a thread while it is read
 
   // `kube` and `clock` must outlive this object.
   ClusterLags(kube::Client& kube, const Clock& clock, Scraper scrape)

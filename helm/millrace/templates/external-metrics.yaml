@@ -7,6 +7,8 @@ metadata:
   namespace: {{ .Release.Namespace }}
   {{- include "millrace.metadata" (list . dict dict) | nindent 2 }}
 spec:
+  # An operator that lacks rights is not ready. It must still answer, or no namespace could be deleted.
+  publishNotReadyAddresses: true
   selector: {{- include "millrace.selector" . | nindent 4 }}
   ports:
   - {name: https, port: 443, targetPort: metrics-api, protocol: TCP}

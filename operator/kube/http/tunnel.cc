@@ -21,7 +21,7 @@ thread_local std::string tunnel_error;
 // Limits how long the socket waits for each byte, until it is destroyed.
 class Patience {
  public:
-  explicit Patience(int socket) : socket_(socket) {
+  explicit Patience(const int& socket) : socket_(socket) {
     socklen_t size = sizeof before_;
     ::getsockopt(socket_, SOL_SOCKET, SO_RCVTIMEO, &before_, &size);
     const timeval time{.tv_sec = kTunnelTimeout.count(), .tv_usec = 0};
@@ -32,7 +32,7 @@ class Patience {
   ~Patience() { ::setsockopt(socket_, SOL_SOCKET, SO_RCVTIMEO, &before_, sizeof before_); }
 
  private:
-  const int socket_;
+  const int& socket_;  // a relay may replace it
   timeval before_{};
 };
 
@@ -130,6 +130,7 @@ std::string connect_by_socks(int socket, const Proxy& proxy, const std::string& 
 std::string open_tunnel(int& socket, std::unique_ptr<TlsRelay>& relay, const Proxy& proxy, const std::string& host,
                         uint16_t port) {
   if (proxy.kind == Proxy::Kind::https) {
+    const Patience patience(socket);
     Result<std::unique_ptr<TlsRelay>> started = TlsRelay::start(socket, proxy);
     if (!started) return started.error().context;
     relay = *std::move(started);
