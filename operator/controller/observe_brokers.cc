@@ -36,11 +36,11 @@ void ask_to_stop(admin::ClusterAdmin& brokers, const api::KafkaCluster& cluster,
                  plan::ControllerReply& answer) {
   // Waiting does not give a partition with a single replica a second one, so these prevent only a stop that
   // would delete them.
-  const Result<admin::StopAnswer> said =
-      brokers.may_stop({.node = BrokerId(answer.question.broker),
-                        .holder = plan::permit_holder(cluster),
-                        .ttl = kPermitTime,
-                        .accept_single_replicas = !plan::restarts_need_refill(plan::followed(cluster, observed))});
+  const Result<admin::StopAnswer> said = brokers.may_stop(
+      {.node = BrokerId(answer.question.broker),
+       .holder = plan::permit_holder(cluster),
+       .ttl = kPermitTime,
+       .accept_single_replicas = !plan::restarts_need_refill(plan::followed(cluster, observed), observed)});
   if (!said) {
     answer.error = said.error().to_string();
     return;

@@ -15,6 +15,7 @@
 #include "operator/plan/cluster_data.h"
 #include "operator/plan/cluster_live.h"
 #include "operator/plan/cluster_plan.h"
+#include "operator/plan/cluster_restart.h"
 
 namespace millrace::plan {
 
@@ -30,7 +31,7 @@ desired::Present present_of(const api::KafkaCluster& now, const ClusterObserved&
       .live_keys = live_keys(now, observed),
       .recoveries = {},
       .has_log = has_log(now, observed),
-      .has_served = !now.object.text_at({"status", "clusterId"}).empty() || ready_count(observed.pods) > 0};
+      .has_served = has_served(now, observed)};
   for (const PodFacts& pod : observed.pods) {
     if (desired::log_source(pod.log_from)) present.recoveries.insert(pod.log_from);
   }

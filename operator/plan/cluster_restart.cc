@@ -132,20 +132,16 @@ std::string why_no_refill(const api::KafkaCluster& cluster, const ClusterObserve
 
 // Why the disk of a broker that is not ready may have the last copy of some data; "" if it has none.
 std::string why_last_copy(const PodFacts& chosen, const ClusterObserved& observed) {
-  if (observed.kafka.is_certain()) {
-    const admin::BrokerState* const broker = observed.kafka.find(chosen.ordinal);
-    if (broker == nullptr || broker->in_sync == 0) return "";
-  } else {
-    // Without a controller, a cluster that never started must still get its repair.
-    const auto is_remade = [&](const PodFacts& pod) { return pod.template_hash != chosen.template_hash; };
-    if (!chosen.trouble.empty() || std::none_of(observed.pods.begin(), observed.pods.end(), is_remade)) return "";
-  }
+  const KafkaFacts& kafka = observed.kafka;
+  const admin::BrokerState* const broker = kafka.find(chosen.ordinal);
+  // A partition without a leader may wait for a replica that is no longer in its in-sync set.
+  if (kafka.is_certain() && (broker == nullptr || (broker->in_sync == 0 && kafka.leaderless == 0))) return "";
   return "the disk may have the last copy of some data. To give that data up, delete the pod";
 }
 
 void wait_for_storage(const api::KafkaCluster& cluster, const PodFacts& chosen, const ClusterObserved& observed,
                       Plan& plan) {
-  if (!restarts_need_refill(cluster)) return;
+  if (!restarts_need_refill(cluster, observed)) return;
   const std::string why = chosen.is_ready ? why_no_refill(cluster, observed) : why_last_copy(chosen, observed);
   if (why.empty()) return;
   plan.blocked_by.push_back(
@@ -189,8 +185,12 @@ std::string permit_holder(const api::KafkaCluster& cluster) {
   return "the operator of KafkaCluster " + cluster.name_space + "/" + cluster.name;
 }
 
-bool restarts_need_refill(const api::KafkaCluster& cluster) {
-  return cluster.storage.type == api::StorageType::ephemeral && cluster.replicas > 1;
+bool has_served(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
+  return !cluster.object.text_at({"status", "clusterId"}).empty() || ready_count(observed.pods) > 0;
+}
+
+bool restarts_need_refill(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
+  return cluster.storage.type == api::StorageType::ephemeral && cluster.replicas > 1 && has_served(cluster, observed);
 }
 
 std::string not_back(const admin::BrokerState& broker, const PodFacts* pod, const KafkaFacts& kafka) {
@@ -231,8 +231,10 @@ void plan_restart(const api::KafkaCluster& cluster, int32_t staying, const std::
   if (joins) plan.blocked_by.resize(others);  // it need not wait for those that are away
   if (chosen != nullptr && plan.blocked_by.size() == others) wait_for_storage(cluster, *chosen, observed, plan);
   if (chosen == nullptr || plan.blocked_by.size() > others) return;
+  const bool needs_permit =
+      chosen->is_ready || (restarts_need_refill(cluster, observed) && observed.kafka.find(chosen->ordinal) != nullptr);
   const bool may_restart =
-      chosen->is_ready ? ask_to_stop(*chosen, "restart", observed, plan) : may_restart_unready(*chosen, observed, plan);
+      needs_permit ? ask_to_stop(*chosen, "restart", observed, plan) : may_restart_unready(*chosen, observed, plan);
   if (!may_restart) return;
   const ClaimFacts* const claim = claim_to_restart_for(*chosen, observed);
   if (claim != nullptr && claim->waits == Waits::for_detach) plan.steps.push_back(HoldPod{chosen->name, chosen->uid});

@@ -19,7 +19,9 @@ std::string not_back(const admin::BrokerState& broker, const PodFacts* pod, cons
 void plan_restart(const api::KafkaCluster& cluster, int32_t staying, const std::string& wanted_hash,
                   const ClusterObserved& observed, Plan& plan);
 
+// Whether a broker of the cluster has ever been ready.
+bool has_served(const api::KafkaCluster& cluster, const ClusterObserved& observed);
 // Whether a restart empties a broker's disk, so that the other brokers must have all of its data.
-bool restarts_need_refill(const api::KafkaCluster& cluster);
+bool restarts_need_refill(const api::KafkaCluster& cluster, const ClusterObserved& observed);
 
 }  // namespace millrace::plan

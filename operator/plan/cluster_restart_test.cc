@@ -108,11 +108,17 @@ TEST_F(ClusterRestart, an_ephemeral_broker_that_is_down_keeps_a_disk_that_may_ha
   seen_.kafka.brokers[0].fenced = true;
   seen_.kafka.brokers[0].in_sync = 0;
   EXPECT_EQ(steps(), Words{"restart pod orders-kafka-0"});
+  answer_ = {.error = "timed out"};
+  expect_block("Permit", "pod orders-kafka-0", "timed out");
+  seen_.kafka.leaderless = 1;
+  expect_block("EphemeralStorage", "pod orders-kafka-0", "last copy");
+  seen_.kafka.leaderless = 0;
   seen_.kafka.brokers[0].in_sync = 1;
   expect_block("EphemeralStorage", "pod orders-kafka-0", "last copy");
   seen_.kafka = {.is_reachable = false, .error = "connection refused"};
-  outdate(0);
   expect_block("EphemeralStorage", "pod orders-kafka-0", "last copy");
+  for (PodFacts& pod : seen_.pods) pod.is_ready = false;
+  EXPECT_EQ(steps(), Words{"restart pod orders-kafka-0"}) << "a cluster that never served has no data";
 }
 
 TEST_F(ClusterRestart, where_nobody_answers_a_broker_that_is_down_needs_no_permit) {

@@ -179,6 +179,11 @@ std::optional<int32_t> brokers_wanted(const api::KafkaCluster& cluster, const ap
     plan.conditions.push_back({std::string(kReady), ConditionStatus::no, "CannotScaleDown", message, true});
     return now.replicas;
   };
+  if (cluster.storage.type == api::StorageType::ephemeral && cluster.replicas == 1) {
+    return refuse(
+        "the last broker would restart for the new size, which empties its ephemeral disk. Keep more brokers, or "
+        "create a new cluster");
+  }
   WidestTopic widest = *observed.widest;
   if (widest.replicas <= cluster.replicas) {
     if (const std::string why = lack_of_room(cluster, observed); !why.empty()) return refuse(why);

@@ -102,6 +102,13 @@ TEST_F(ClusterScale, the_permit_of_a_removal_is_kept_until_the_broker_has_left) 
   EXPECT_EQ(steps(), (Words{"release the permit to stop broker 3", "cancel the decommission of broker 3"}));
 }
 
+TEST_F(ClusterScale, an_ephemeral_cluster_does_not_shrink_to_one_broker) {
+  spec()["storage"] = {{"type", "ephemeral"}};
+  seen_.owned = desired::objects_of(cluster(), defaults_, "c1");
+  spec()["replicas"] = 1;
+  EXPECT_NE(ready().message.find("empties its ephemeral disk"), std::string::npos) << ready().message;
+}
+
 TEST_F(ClusterScale, fewer_brokers_than_a_topic_has_replicas_is_refused_and_names_it) {
   spec()["replicas"] = 2;
   broker(3).decommission = admin::Decommission{.left = 9};

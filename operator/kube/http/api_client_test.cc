@@ -175,6 +175,12 @@ TEST_F(ApiClientTest, a_long_list_comes_in_pages_and_all_at_once_when_the_server
   EXPECT_EQ(asked(2).query, "labelSelector=x%3Dy&limit=0");
 }
 
+TEST_F(ApiClientTest, the_server_selects_the_events_of_an_object) {
+  say({.body = list({}, "1")});
+  ASSERT_TRUE(client_->events_about({"Pod", "shop", "a"}).has_value());
+  EXPECT_EQ(asked(0).query, "fieldSelector=regarding.kind%3DPod%2Cregarding.name%3Da&limit=100");
+}
+
 TEST_F(ApiClientTest, writes_say_who_applies_and_which_object_is_meant) {
   Json object = topic("a", "1");
   object["kind"] = "KafkaTopic";

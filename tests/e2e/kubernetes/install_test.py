@@ -67,6 +67,21 @@ class Install(unittest.TestCase):
         kubectl("delete", "--timeout=90s", "-f", "-", text=manifests)
         self.assertEqual(things(), [])
 
+    def test_two_releases_in_one_namespace_both_work(self):
+        repository, _, tag = IMAGE.rpartition(":")
+        places = ("east", "west")
+        if not get("crd", "kafkaclusters.millrace.dev"):
+            kubectl("create", "-f", TOP / "crds")
+            self.addCleanup(kubectl, "delete", "-f", TOP / "crds")
+        self.addCleanup(kubectl, "delete", "namespace", *places, "--ignore-not-found", "--timeout=90s")
+        for place in places:
+            kubectl("create", "namespace", place)
+            run("helm", "install", place, TOP / "helm/millrace", "--namespace", places[0],
+                "--set", f"image.repository={repository},image.tag={tag},crds.install=false,watchNamespaces={{{place}}}")
+            self.addCleanup(run, "helm", "uninstall", place, "--namespace", places[0])
+            kubectl("-n", place, "apply", "-f", TOP / "deploy/kubernetes/ephemeral.yaml")
+        until(lambda: all(is_ready(get("kafkacluster", "scratch", place)) for place in places), "both clusters are ready", 90)
+
     def make_many_topics(self):
         topics = [{"apiVersion": "millrace.dev/v1alpha1", "kind": "KafkaTopic", "metadata": {"name": f"many-{i}", "labels": {"many": "yes"}},
                    "spec": {"clusterRef": {"name": "orders"}, "partitions": 3, "replicas": 3}} for i in range(TOPICS)]
