@@ -114,6 +114,7 @@ std::string_view nearest_config_name(std::span<const ConfigKey> table, std::stri
   std::string_view best;
   size_t best_distance = std::max<size_t>(2, name.size() / 4) + 1;
   for (const ConfigKey& key : table) {
+    if (name.size() >= key.name.size() + best_distance) continue;  // clients may send very long names
     const size_t distance = edit_distance(key.name, name);
     if (distance < best_distance) {
       best_distance = distance;

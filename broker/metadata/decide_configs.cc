@@ -133,6 +133,10 @@ Result<std::string> edit_list(const Subject& subject, const ConfigChange& change
       items.push_back(item);
     }
   }
+  // The topic may inherit more policies from the brokers than the built-in default has.
+  if (items.empty() && change.name == topic_config::kCleanupPolicy && !subject.current->contains(change.name)) {
+    return Error{Errc::invalid_config, change.name + " is not set on the topic: set it instead of subtracting from it"};
+  }
   return joined(items);
 }
 

@@ -80,7 +80,7 @@ constexpr std::array kTable{
                                     .dynamic = true,
                                     .nullable = true,
                                     .doc = "Replaces segment.bytes in tests that need segments below its minimum. A "
-                                           "value below 1024 counts as 1024."},
+                                           "value below 1024 counts as 1024. Internal topics ignore it."},
                    .is_internal = true},
     TopicConfigKey{
         .key = one_of(kLeaderThrottledReplicas, list, "", "",

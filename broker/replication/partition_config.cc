@@ -58,9 +58,11 @@ PartitionConfig partition_config(const metadata::ClusterImage& image, const meta
   config.min_insync_replicas = int32(keys::kMinInsyncReplicas);
   config.throttled_leaders = throttled(metadata::topic_config_text(values, keys::kLeaderThrottledReplicas));
   config.throttled_followers = throttled(metadata::topic_config_text(values, keys::kFollowerThrottledReplicas));
-  config.log.segment_bytes_max = topic.config.contains(keys::kInternalSegmentBytes)
-                                     ? std::max(int32(keys::kInternalSegmentBytes), kInternalSegmentBytesMin)
-                                     : int32(keys::kSegmentBytes);
+  // Coordinators write batches that need the minimum of segment.bytes.
+  const bool has_test_size =
+      topic.config.contains(keys::kInternalSegmentBytes) && !metadata::is_internal_topic(topic.name);
+  config.log.segment_bytes_max = has_test_size ? std::max(int32(keys::kInternalSegmentBytes), kInternalSegmentBytesMin)
+                                               : int32(keys::kSegmentBytes);
   config.log.segment_jitter_ms = int64(keys::kSegmentJitterMs);
   config.log.segment_ms_max = int64(keys::kSegmentMs);
   config.log.retention_ms = int64(keys::kRetentionMs);

@@ -56,7 +56,8 @@ std::string more_than_brokers(const api::KafkaCluster& cluster) {
     const auto set = cluster.config.find(name);
     int32_t value = 0;
     if (set != cluster.config.end()) {
-      std::from_chars(set->second.data(), set->second.data() + set->second.size(), value);
+      const size_t sign = set->second.starts_with('+') ? 1 : 0;
+      std::from_chars(set->second.data() + sign, set->second.data() + set->second.size(), value);
     }
     if (value > cluster.replicas)
       found.append(found.empty() ? "" : ", ").append(name).append(" = ").append(set->second);

@@ -8,7 +8,7 @@ import struct
 import unittest
 
 import wire
-from admin_wire import BROKER, DELETE, GROUP, TOPIC, Admin, text
+from admin_wire import BROKER, DELETE, DESCRIBE_CONFIGS, GROUP, SUBTRACT, TOPIC, Admin, array, text
 from harness import TOP, BrokerTest, Cluster, until
 
 TABLES = TOP.parent / "shared/protocol"
@@ -16,6 +16,7 @@ UNKNOWN_TOPIC_OR_PARTITION, REPLICA_NOT_AVAILABLE, INVALID_TOPIC, UNSUPPORTED_VE
 INVALID_CONFIG, INVALID_REQUEST, INVALID_PRODUCER_ID_MAPPING, LOG_DIR_NOT_FOUND, INVALID_RECORD = 40, 42, 49, 57, 87
 OF_TOPIC, OF_BROKER, OF_ALL_BROKERS, STATIC, DEFAULT, OF_GROUP = 1, 2, 3, 4, 5, 8
 NAMED, DEFAULT_ENTITY, ANY = range(3)
+OFFSET_COMMIT = 8
 
 
 def table(kind):
@@ -120,7 +121,7 @@ class Definitions(AdminTest):
 
 
 class Effects(AdminTest):
-    properties = {"num_io_threads": 16, "transaction_state_log_num_partitions": 1}
+    properties = {"num_io_threads": 16, "transaction_state_log_num_partitions": 1, "offsets_topic_num_partitions": 1}
 
     def produce(self, batch, transaction=None):
         return wire.produced(self.admin.call(wire.PRODUCE, 8, text(transaction) + wire.produce(self.name(), batch, acks=-1)[2:]))[0]
@@ -141,6 +142,23 @@ class Effects(AdminTest):
         for _ in range(6):
             self.assertEqual(self.produce(wire.batch([bytes(800)])), 0)
         self.assertEqual(self.segments(), 3)
+
+    def test_internal_topics_ignore_the_internal_segment_size(self):
+        offsets = array([text(self.topic()) + array([struct.pack(">iq", 0, 1) + text("m" * 2000)])])
+        commit = text("g") + struct.pack(">i", -1) + text("") + struct.pack(">q", -1) + offsets
+        self.admin.call(wire.FIND_COORDINATOR, 0, text("g"))
+        until(lambda: self.admin.call(OFFSET_COMMIT, 2, commit).endswith(bytes(2)), "the commit succeeds")
+        self.set(TOPIC, "__consumer_offsets", {"internal.segment.bytes": 1024})
+        self.assertEqual(self.admin.call(OFFSET_COMMIT, 2, commit)[-2:], bytes(2))
+
+    def test_a_subtraction_does_not_empty_a_cleanup_policy_that_the_topic_inherits(self):
+        self.assertEqual(self.admin.alter(TOPIC, self.topic(), {"cleanup.policy": "delete"}, SUBTRACT).code, INVALID_CONFIG)
+
+    def test_one_request_describes_a_limited_number_of_properties(self):
+        resources = [bytes([GROUP]) + text("g") + array([text("none")])] * 15_000
+        answer = self.admin.ask(DESCRIBE_CONFIGS, 1, array(resources) + bytes(1))
+        codes = [(answer.outcome().code, answer.take("b"), answer.string(), answer.items())[0] for _ in answer.items()]
+        self.assertEqual((codes[9_999], codes[-1]), (0, INVALID_REQUEST))
 
     def test_jitter_starts_segments_before_their_time(self):
         self.topic(segment_ms=100_000, segment_jitter_ms=100_000, retention_ms=-1)

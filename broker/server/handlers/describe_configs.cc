@@ -23,6 +23,9 @@ using protocol::DescribeConfigsResponse;
 
 constexpr int8_t kTopicResource = 2, kBrokerResource = 4, kGroupResource = 32;
 
+// A short request can ask for a huge response. One request may read the properties of all topics, and this many more.
+constexpr size_t kExtraPropertiesMax = 300'000;
+
 int8_t wire_type(ConfigType type) {
   switch (type) {
     case ConfigType::boolean:
@@ -115,16 +118,23 @@ void handle_describe_configs(Services& services, RequestContext, DescribeConfigs
                              Reply<DescribeConfigsResponse> reply) {
   const metadata::ImagePointer image = services.images->load();
   DescribeConfigsResponse response;
+  const size_t read_max = kExtraPropertiesMax + image->topics().size() * metadata::topic_config_table().size();
+  size_t read = 0;
   for (const auto& resource : request.resources) {
     auto& result = response.results.emplace_back();
     result.resource_type = resource.resource_type;
     result.resource_name = resource.resource_name;
+    if (read >= read_max) {
+      set_outcome(result, Error{Errc::invalid_argument, "too many resources in one request"});
+      continue;
+    }
     const auto configs = describe(*image, resource.resource_type, resource.resource_name, *services.broker);
     if (!configs) {
       set_outcome(result, configs.error());
       continue;
     }
     set_outcome(result, Unit{});
+    read += configs->size();
     const auto& keys = resource.configuration_keys;
     for (const EffectiveConfig& config : *configs) {
       const bool wanted = !keys || keys->empty() || std::find(keys->begin(), keys->end(), config.name) != keys->end();
