@@ -191,6 +191,8 @@ std::string metrics_page(const MetricSources& sources) {
              "0, the disk is full and partitions accept no records.",
              static_cast<double>(sources.reserve_missing_bytes));
   add_server(page, *sources.server, sources.handlers);
+  add_request_stages(page, sources);
+  add_quotas(page, sources);
   add_follower_reads(page, *sources.follower_reads);
   add_coordinator(page, *sources.coordinator);
   add_group_lag(page, sources.lags);

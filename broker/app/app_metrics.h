@@ -15,6 +15,8 @@
 #include "broker/replication/replication_metrics.h"
 #include "broker/server/handler.h"
 #include "broker/server/purgatory.h"
+#include "broker/server/quotas.h"
+#include "broker/server/request_times.h"
 #include "broker/server/server_metrics.h"
 #include "broker/storage/storage_metrics.h"
 #include "broker/transactions/transaction_metrics.h"
@@ -50,6 +52,9 @@ struct MetricSources {
   const coordinator::CoordinatorMetrics* coordinator = nullptr;
   const transactions::TransactionMetrics* transactions = nullptr;
   const server::ServerMetrics* server = nullptr;
+  server::Quotas* quotas = nullptr;
+  const server::ThrottleMetrics* connection_waits = nullptr;
+  std::vector<const server::RequestTimes*> request_times;
   const server::FollowerReadMetrics* follower_reads = nullptr;
   std::span<const server::Handler> handlers;  // provides the labels for ServerMetrics::apis
   const server::Purgatory* purgatory = nullptr;
@@ -74,6 +79,9 @@ class Page;
 void add_raft(Page& page, const MetricSources& sources);
 void add_control(Page& page, const MetricSources& sources);
 void add_replication(Page& page, const MetricSources& sources);
+// Quotas, and the stages of requests: app_metrics_clients.cc.
+void add_quotas(Page& page, const MetricSources& sources);
+void add_request_stages(Page& page, const MetricSources& sources);
 // Lag of consumer groups: app_metrics_groups.cc. The second function uses the names of Kafka Exporter.
 void add_group_lag(Page& page, const GroupLags& lags);
 void add_exporter_groups(Page& page, const GroupLags& lags);

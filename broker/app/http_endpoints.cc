@@ -32,6 +32,7 @@ HttpEndpoints::State::~State() {
 
 void HttpEndpoints::State::handle(const io::HttpRequest& request, Reply reply) {
   if (request.path == "/healthz") return reply({.body = "ok\n"});
+  if (request.path == "/slow" && options.slow) return reply({.type = "application/json", .body = options.slow()});
   if (request.path == "/version") {
     return reply({.type = "application/json", .body = "{\"version\":\"" + options.version + "\"}\n"});
   }

@@ -15,12 +15,13 @@ struct HttpOptions {
   std::function<std::string()> not_ready;  // returns the reason why the node is not ready; "" if it is ready
   std::function<std::string()> note;  // returns a note for the operator of a ready node; "" or empty function: none
   std::string version;
+  std::function<std::string()> slow{};  // returns the JSON of /slow without waiting; empty function: no such page
 };
 
-// Serves /metrics, /healthz, /readyz and /version from open() until destruction. One thread has all connections and
-// answers /healthz and /version at once, whatever other requests are running, because an unanswered probe restarts the
-// broker. /readyz and /metrics read every partition, and /metrics asks other brokers. Each has a thread of its own, for
-// which at most kQueuedMax requests wait.
+// Serves /metrics, /slow, /healthz, /readyz and /version from open() until destruction. One thread has all connections
+// and answers /healthz, /slow and /version at once, whatever other requests are running, because an unanswered probe
+// restarts the broker. /readyz and /metrics read every partition, and /metrics asks other brokers. Each has a thread of
+// its own, for which at most kQueuedMax requests wait.
 class HttpEndpoints {
  public:
   static constexpr size_t kQueuedMax = 16;

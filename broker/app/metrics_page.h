@@ -43,23 +43,28 @@ class Page {
     metric.counter.value = static_cast<double>(value);
     families_.back().metric.push_back(std::move(metric));
   }
-  void amount(double value) {
+  void amount(double value, Labels labels = {}) {
     prometheus::ClientMetric metric;
+    metric.label = std::move(labels);
     metric.counter.value = value;
     families_.back().metric.push_back(std::move(metric));
   }
   void histogram(const DurationHistogram& durations, Labels labels = {}) {
+    histogram_of_all({&durations}, std::move(labels));
+  }
+  void histogram_of_all(const std::vector<const DurationHistogram*>& parts, Labels labels) {
     prometheus::ClientMetric metric;
     metric.label = std::move(labels);
     uint64_t total = 0;
     for (size_t i = 0; i < DurationHistogram::kBucketCount; ++i) {
-      total += durations.bucket(i);
+      for (const DurationHistogram* part : parts) total += part->bucket(i);
       const bool last = i + 1 == DurationHistogram::kBucketCount;
       metric.histogram.bucket.push_back(
           {total, last ? std::numeric_limits<double>::infinity() : DurationHistogram::bound_seconds(i)});
     }
     metric.histogram.sample_count = total;
-    metric.histogram.sample_sum = static_cast<double>(durations.sum_ns()) * 1e-9;
+    for (const DurationHistogram* part : parts)
+      metric.histogram.sample_sum += static_cast<double>(part->sum_ns()) * 1e-9;
     families_.back().metric.push_back(std::move(metric));
   }
   std::string text() const { return prometheus::TextSerializer().Serialize(families_); }

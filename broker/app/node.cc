@@ -5,6 +5,7 @@
 #include "broker/app/app_metrics.h"
 #include "broker/app/logger.h"
 #include "broker/app/node_state.h"
+#include "broker/app/slow_page.h"
 #include "broker/io/posix/boot_id.h"
 #include "broker/io/posix/process_usage.h"
 #include "broker/properties/process_config.h"
@@ -97,6 +98,7 @@ Status Node::State::open_server() {
                                            .config = server_config,
                                            .handlers = services.handlers,
                                            .services = &services}));
+  services.quotas = server->quotas();
   return ok();
 }
 
@@ -105,7 +107,8 @@ Status Node::State::open_http() {
                                         .metrics = [this] { return metrics(); },
                                         .not_ready = [this] { return not_ready(); },
                                         .note = [this] { return readiness_note(); },
-                                        .version = kBuildVersion}));
+                                        .version = kBuildVersion,
+                                        .slow = [this] { return slow_page(*server, config.id, clock); }}));
   return ok();
 }
 
@@ -154,6 +157,9 @@ std::string Node::State::metrics() const {
                         .coordinator = &coordinator_metrics,
                         .transactions = &transaction_metrics,
                         .server = &server->metrics(),
+                        .quotas = server->quotas().get(),
+                        .connection_waits = &server->connection_waits(),
+                        .request_times = server->request_times(),
                         .follower_reads = &follower_reads,
                         .handlers = services.handlers,
                         .purgatory = purgatory.get(),

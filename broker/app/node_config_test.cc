@@ -179,7 +179,7 @@ TEST_F(NodeConfigTest, what_asks_for_protection_or_a_place_of_data_that_is_not_t
   for (const char* wrong :
        {"super.users=User:a", "ssl.client.auth=required", "sasl.enabled.mechanisms=PLAIN", "process.roles=controller",
         "security.inter.broker.protocol=SSL", "metadata.log.dir=/m", "remote.log.storage.system.enable=true",
-        "controller.quorum.bootstrap.servers=a:9093", "max.connections.per.ip.overrides=10.0.0.1:0"}) {
+        "controller.quorum.bootstrap.servers=a:9093", "client.quota.callback.class=Mine"}) {
     EXPECT_NE(refusal({wrong}).find("; remove the property to start the broker"), std::string::npos) << wrong;
   }
   for (const char* harmless : {"authorizer.class.name=", "process.roles=broker,controller",

@@ -353,10 +353,7 @@ void Node::State::on_image(const metadata::ImagePointer& now) {
                              "true");
   transactions->apply(now);  // loads quickly; groups may have much to read
   groups->apply(now);
-  const auto number = [&](const ConfigKey& key) {
-    return static_cast<int32_t>(metadata::effective_broker_int(*now, key, view));
-  };
-  server->limit_connections(number(server::kConnectionsMax), number(server::kConnectionsPerIpMax));
+  client_limits.apply(*now, view, *server);
 }
 
 // Opens the listeners to clients when the controller unfences this broker for the first time.

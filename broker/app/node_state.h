@@ -1,13 +1,12 @@
 #pragma once
 
 #include <atomic>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
+#include "broker/app/client_limits.h"
 #include "broker/app/forwarding.h"
 #include "broker/app/gate.h"
 #include "broker/app/group_host.h"
@@ -174,6 +173,7 @@ struct Node::State final : control::BrokerLifecycleEvents, rpc::AdminBackend {
   server::Services services;
   std::vector<std::unique_ptr<io::posix::EpollEventLoop>> reactors;
   std::unique_ptr<server::Server> server;
+  ClientLimits client_limits;     // used on the apply loop
   std::optional<Gate> accepting;  // blocks the loop that accepts connections
   std::unique_ptr<HttpEndpoints> http;
 

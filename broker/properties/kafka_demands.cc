@@ -14,11 +14,10 @@ constexpr std::string_view kNoAccessControl = "access control is not supported, 
 constexpr std::string_view kNoPolicies = "policies are not supported, so the broker accepts every request of this kind";
 constexpr std::string_view kNoTls = "TLS is not supported, so no connection is encrypted";
 constexpr std::string_view kNoSasl = "SASL is not supported, so all clients are anonymous";
-constexpr std::string_view kNoQuotas = "client quotas are not supported";
+constexpr std::string_view kNoQuotas = "only quotas that are set with kafka-configs or the admin API apply";
 constexpr std::string_view kInListeners = "listeners replaces it, with addresses of the form NAME://HOST:PORT";
 constexpr std::string_view kInAdvertised =
     "advertised.listeners replaces it, with addresses of the form NAME://HOST:PORT";
-constexpr std::string_view kNoSuchLimit = "this limit is not supported; max.connections and max.connections.per.ip are";
 
 constexpr auto kDemands = std::to_array<Demand>({
     // Access control, policies, quotas and encryption.
@@ -31,8 +30,6 @@ constexpr auto kDemands = std::to_array<Demand>({
     {"client.quota.callback.class", "", kNoQuotas},
     {"quota.producer.default", "9223372036854775807", kNoQuotas},
     {"quota.consumer.default", "9223372036854775807", kNoQuotas},
-    {"max.connections.per.ip.overrides", "", kNoSuchLimit},
-    {"max.connection.creation.rate", "2147483647", kNoSuchLimit},
     {"log.message.timestamp.difference.max.ms", "9223372036854775807",
      "log.message.timestamp.before.max.ms and log.message.timestamp.after.max.ms replace it"},
     {"security.inter.broker.protocol", "PLAINTEXT", kNoTls},

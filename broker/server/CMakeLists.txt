@@ -14,6 +14,10 @@ broker_library(server
     request_memory.cc
     server.cc
     server_config.cc
+    connection_limits.cc
+    quota_bucket.cc
+    quotas.cc
+    request_times.cc
   TESTS
     back_pressure_test.cc
     bad_input_test.cc
@@ -24,6 +28,9 @@ broker_library(server
     peer_requests_test.cc
     purgatory_test.cc
     request_memory_test.cc
+    quotas_test.cc
+    request_times_test.cc
+    throttling_test.cc
   TEST_DEPS io/sim
   DEPS io protocol)
 

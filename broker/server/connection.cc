@@ -31,7 +31,12 @@ void Connection::close(CloseReason reason, std::string_view detail) {
   // If the memory is already granted, granted() releases it.
   if (memory_place_ != 0) shared_.memory.stop_waiting(std::exchange(memory_place_, 0));
   const bool owes_replies = first_slot_ < slots_.size();
-  for (size_t i = first_slot_; i < slots_.size(); ++i) release(slots_[i]);
+  const TimePoint now = shared_.clock.now();
+  for (Sending& one : std::exchange(sending_, {})) record(one.trace, now, false);
+  for (size_t i = first_slot_; i < slots_.size(); ++i) {
+    record(slots_[i].trace, now, false);
+    release(slots_[i]);
+  }
   if (admitted_bytes_ != 0) shared_.memory.release(std::exchange(admitted_bytes_, 0));
   if (std::exchange(may_exceed_, false)) shared_.memory.end_excess();
   slots_.clear();
@@ -60,7 +65,9 @@ void Connection::read_later() {
 }
 
 bool Connection::may_take_more() const {
-  return is_open() && !ends_as_ && !held_ && memory_place_ == 0 && mute_timer_ == 0 &&
+  // A request that has begun to arrive holds memory, for which other clients must not wait during the pause.
+  const bool is_muted = mute_timer_ != 0 && admitted_bytes_ == 0;
+  return is_open() && !ends_as_ && !held_ && memory_place_ == 0 && !is_muted &&
          slots_.size() - first_slot_ < kInProgressMax && in_progress_bytes_ < kInProgressBytesMax &&
          out_.size() + done_bytes_ < kUnsentBytesMax;
 }
@@ -101,13 +108,17 @@ void Connection::read_turns(int& turns) {
     const bool in_place = !into.empty();
     if (!in_place) into = reactor_.scratch();
     if (in_place && !admit_more(into)) return;
-    const Result<size_t> got = stream_->read_some(into);
+    const Result<size_t> got = [&] {
+      const TimeCharge charge = time_charge();
+      return stream_->read_some(into);
+    }();
     if (!got) {
       if (got.error().code == Errc::would_block) return read_later();
       return close(got.error().code == Errc::connection_closed ? CloseReason::peer : CloseReason::error);
     }
     shared_.metrics.received_bytes.add(*got);
     reactor_.touch(*this);
+    read_at_ = last_active_;
     if (in_place) {
       decoder_.filled(*got);
       process({});
@@ -123,6 +134,7 @@ void Connection::process(BytesView input) {
     const Result<std::optional<size_t>> size = decoder_.announced(input);
     if (!size) return refuse_frame(size.error(), input);
     if (!*size) return;
+    if (!frame_begun_at_) frame_begun_at_ = read_at_;
     if (!admit(**size)) break;
     std::optional<Bytes> frame = decoder_.take(input);
     if (!frame) return watch_for_stall();
@@ -131,14 +143,17 @@ void Connection::process(BytesView input) {
     if (slot.charged != admitted_bytes_) shared_.memory.adjust(slot.charged - admitted_bytes_);
     admitted_bytes_ = 0;
     slot.may_exceed = std::exchange(may_exceed_, false);
-    slot.received_at = shared_.clock.now();
-    const TimePoint received_at = slot.received_at;
+    const TimePoint received_at = shared_.clock.now();
+    slot.trace.request_bytes = frame->size();
+    slot.trace.marks.front() = *std::exchange(frame_begun_at_, std::nullopt);
+    slot.trace.end(Stage::receive, received_at);
     const uint64_t sequence = first_sequence_ + (slots_.size() - first_slot_);
     slots_.push_back(std::move(slot));
     in_progress_bytes_ += slots_.back().charged;
     shared_.metrics.requests_in_progress.add(1);
     shared_.dispatcher->dispatch(*this, std::move(*frame), sequence, received_at);
     if (!is_open()) return;
+    if (!slots_.back().done) slots_.back().trace.end(Stage::handle, shared_.clock.now());
   }
   if (!input.empty()) backlog_ = Bytes::copy_of(input);
 }
@@ -261,7 +276,9 @@ void Connection::go_on(bool in_vain) {
   read_soon();
 }
 
-void Connection::mute(std::chrono::milliseconds time) {
+void Connection::mute(Throttle time) {
+  if (time <= Throttle::zero()) return;
+  time = std::min<Throttle>(time, kMuteMax);
   const TimePoint until = shared_.clock.now() + time;
   if (until <= muted_until_) return;
   muted_until_ = until;
@@ -273,9 +290,15 @@ void Connection::mute(std::chrono::milliseconds time) {
   });
 }
 
-std::shared_ptr<const std::string> Connection::client_id(std::string_view text) {
-  if (!last_client_id_ || *last_client_id_ != text) last_client_id_ = std::make_shared<const std::string>(text);
-  return last_client_id_;
+void Connection::identify(RequestContext& context, std::string_view client_id) {
+  const bool is_other = !last_client_id_ || *last_client_id_ != client_id;
+  if (is_other) last_client_id_ = std::make_shared<const std::string>(client_id);
+  const uint64_t generation = shared_.quotas->generation();
+  if (std::exchange(quota_generation_, generation) != generation || is_other) {
+    quota_ = shared_.quotas->of_client(info_->user, client_id);
+  }
+  context.client_id = last_client_id_;
+  context.quota = quota_;
 }
 
 }  // namespace millrace::server

@@ -18,7 +18,7 @@ namespace millrace::server {
 // same order, whichever thread completes them first.
 //
 // Reading pauses while one of these is exceeded or pending: kInProgressMax requests or kInProgressBytesMax bytes in
-// progress, kUnsentBytesMax of unread replies, the memory limit of all connections, a throttled reply (KIP-219), or a
+// progress, kUnsentBytesMax of unread replies, the memory limit of all connections, a quota (KIP-219), or a
 // request that later ones must not overtake (Reply::hold). The connection closes if the client takes less than
 // kStalledBytesMin of its replies within kReplyStallMax while other connections wait for memory.
 //
@@ -29,6 +29,8 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
   static constexpr int64_t kInProgressBytesMax = 64 << 20;  // one request may exceed it
   static constexpr size_t kUnsentBytesMax = 1 << 20;        // the replies of requests in progress may exceed it
   static constexpr std::chrono::seconds kReplyStallMax{10};
+  // A muted connection does not notice that its client has gone, and keeps its place in max.connections.
+  static constexpr std::chrono::seconds kMuteMax{30};
   // Connections with fewer reply bytes in memory are never closed for this.
   static constexpr int64_t kStalledBytesMin = 64 << 10;
 
@@ -50,11 +52,19 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
 
   // For Dispatcher.
   const std::shared_ptr<const ConnectionInfo>& info() const { return info_; }
-  std::shared_ptr<const std::string> client_id(std::string_view text);  // reuses the previous request's string if equal
-  void measure(uint64_t sequence, ApiMetrics& api);
+  // Sets the client id and the quotas in `context`. Reuses those of the previous request if they still apply.
+  void identify(RequestContext& context, std::string_view client_id);
+  // Charges the time of reads and writes to the quota of the latest request, or stops that.
+  void charge_time(bool is_charged) { charges_time_ = is_charged; }
+  // Counts the request that is being dispatched. `row`: of its handler.
+  void measure(const RequestContext& context, uint8_t row, Throttle throttle);
+  // Begins no further request for this time, at most for kMuteMax.
+  void mute(Throttle time);
 
   bool owes_nothing() const { return slots_.size() == first_slot_ && out_.empty(); }
-  bool is_waiting_for_client() const { return memory_place_ == 0 && (slots_.size() == first_slot_ || !out_.empty()); }
+  bool is_waiting_for_client() const {
+    return memory_place_ == 0 && mute_timer_ == 0 && (slots_.size() == first_slot_ || !out_.empty());
+  }
   TimePoint last_active() const { return last_active_; }
 
  private:
@@ -69,11 +79,15 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
   struct Slot {
     OutputChain frame;
     int64_t charged = 0;  // memory of the request, charged to RequestMemory
-    TimePoint received_at;
-    ApiMetrics* api = nullptr;
+    RequestTrace trace;
     bool may_exceed = false;  // see RequestMemory::wait_to_grow()
     std::chrono::milliseconds mute_for{};
     bool done = false;
+  };
+  // A request whose reply is in out_.
+  struct Sending {
+    RequestTrace trace;
+    uint64_t sent_at = 0;  // the value of sent_bytes_ after its last byte
   };
 
   void read();
@@ -96,7 +110,9 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
   void count_unsent();
   void discard_input();
   void after_progress();
-  void mute(std::chrono::milliseconds time);
+  void record(RequestTrace& trace, TimePoint now, bool is_complete);
+  void record_sent();
+  TimeCharge time_charge() const { return TimeCharge(charges_time_ ? quota_.get() : nullptr); }
 
   Shared& shared_;
   Reactor& reactor_;
@@ -120,6 +136,11 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
   io::TimerId mute_timer_ = 0;
   io::TimerId stall_timer_ = 0;
   std::shared_ptr<const std::string> last_client_id_;
+  std::shared_ptr<const ClientBuckets> quota_;  // of last_client_id_
+  uint64_t quota_generation_ = 0;
+  bool charges_time_ = false;
+  TimePoint read_at_{};  // of the latest input
+  std::optional<TimePoint> frame_begun_at_;
 
   // Replies. slots_[first_slot_] belongs to the request with number first_sequence_.
   std::vector<Slot> slots_;
@@ -129,6 +150,8 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
   size_t done_bytes_ = 0;  // size of completed replies that wait in slots_ for earlier ones
   int64_t done_memory_ = 0;
   OutputChain out_;
+  std::vector<Sending> sending_;  // at most kInProgressMax; further replies count as sent at once
+  uint64_t sent_bytes_ = 0;
   int64_t unsent_charged_ = 0;  // size of replies in slots_ and out_, charged to RequestMemory
   bool waits_writable_ = false;
   std::optional<TimePoint> blocked_since_;  // since when the client has left replies unread

@@ -1,3 +1,5 @@
+#include <algorithm>
+
 #include "broker/base/ensure.h"
 #include "broker/server/connection.h"
 
@@ -26,12 +28,16 @@ void Connection::finish(uint64_t sequence, Outcome outcome, OutputChain frame, s
   slot.done = true;
   slot.mute_for = mute_for;
   if (outcome != Outcome::no_response) {
+    slot.trace.response_bytes = frame.size();
     done_bytes_ += frame.size();
     done_memory_ += static_cast<int64_t>(frame.memory_size());
     slot.frame = std::move(frame);
     if (outcome == Outcome::last_reply) ends_as_ = CloseReason::sent_away;
   }
-  if (slot.api != nullptr) slot.api->duration.record(shared_.clock.now() - slot.received_at);
+  const TimePoint now = shared_.clock.now();
+  slot.trace.end(Stage::wait, now);
+  slot.trace.throttle = std::max(slot.trace.throttle, mute_for);
+  shared_.metrics.apis[slot.trace.row].duration.record(now - slot.trace.end_of(Stage::receive));
   release(slot);
   // Replies that are completed while requests are read are sent together afterwards.
   if (!reading_) after_progress();
@@ -61,19 +67,44 @@ void Connection::release(Slot& slot) {
   shared_.metrics.requests_in_progress.add(-1);
 }
 
-void Connection::measure(uint64_t sequence, ApiMetrics& api) {
-  api.requests.add();
-  slots_[first_slot_ + (sequence - first_sequence_)].api = &api;
+void Connection::measure(const RequestContext& context, uint8_t row, Throttle throttle) {
+  shared_.metrics.apis[row].requests.add();
+  RequestTrace& trace = slots_.back().trace;
+  trace.client_id = context.client_id;
+  trace.api = context.api;
+  trace.version = context.version;
+  trace.row = row;
+  trace.correlation_id = context.correlation_id;
+  trace.throttle = throttle;
+}
+
+void Connection::record(RequestTrace& trace, TimePoint now, bool is_complete) {
+  trace.end(Stage::send, now);
+  reactor_.times().record(trace, info_, is_complete);
+}
+
+void Connection::record_sent() {
+  auto next = sending_.begin();
+  for (; next != sending_.end() && next->sent_at <= sent_bytes_; ++next) record(next->trace, last_active_, true);
+  sending_.erase(sending_.begin(), next);
 }
 
 // Moves completed replies to the output, in the order of their requests.
 void Connection::collect() {
+  if (first_slot_ == slots_.size() || !slots_[first_slot_].done) return;
+  const TimePoint now = shared_.clock.now();
   while (first_slot_ < slots_.size() && slots_[first_slot_].done) {
     Slot& slot = slots_[first_slot_];
     done_bytes_ -= slot.frame.size();
     done_memory_ -= static_cast<int64_t>(slot.frame.memory_size());
     out_.append(std::move(slot.frame));
-    if (slot.mute_for.count() > 0) mute(slot.mute_for);
+    mute(slot.mute_for);
+    slot.trace.end(Stage::queue, now);
+    if (slot.trace.response_bytes == 0 || sending_.size() == kInProgressMax) {
+      record(slot.trace, now, true);
+    } else {
+      sending_.push_back({std::move(slot.trace), sent_bytes_ + out_.size()});
+    }
     slot = Slot();
     ++first_slot_;
     ++first_sequence_;
@@ -100,11 +131,14 @@ void Connection::write() {
 
 void Connection::send_collected() {
   while (!out_.empty() && !waits_writable_) {
+    const TimeCharge charge = time_charge();
     const Result<size_t> sent = stream_->write_some(out_);
     if (sent) {
       shared_.metrics.sent_bytes.add(*sent);
       sent_while_blocked_ += static_cast<int64_t>(*sent);
       reactor_.touch(*this);
+      sent_bytes_ += *sent;
+      record_sent();
       continue;
     }
     if (sent.error().code == Errc::would_block) {

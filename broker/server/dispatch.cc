@@ -1,5 +1,6 @@
 #include "broker/server/dispatch.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "broker/base/ensure.h"
@@ -11,16 +12,44 @@
 #include "broker/server/services.h"
 
 namespace millrace::server {
+namespace {
 
-Dispatcher::Dispatcher(std::span<const Handler> handlers, Services& services, ServerMetrics& metrics)
-    : handlers_(handlers), services_(services), metrics_(metrics) {
+bool is_produce_without_acks(const RequestContext& context, const Bytes& body) {
+  constexpr int16_t kFirstFlexibleVersion = 9;
+  if (context.api != protocol::ApiKey::produce) return false;
+  protocol::Reader reader(body);
+  reader.nullable_string(context.version >= kFirstFlexibleVersion);  // the transactional id
+  return reader.int16() == 0;
+}
+
+// Charges a request that has arrived. Returns the longest pause that the client's quotas demand.
+Throttle charge_arrival(const RequestContext& context, size_t bytes, bool is_timed) {
+  const ClientBuckets& quota = *context.quota;
+  const Throttle for_time = is_timed ? quota.request_time->throttle() : Throttle::zero();
+  if (context.api != protocol::ApiKey::produce || !quota.produced_bytes) return for_time;
+  quota.produced_bytes->take(static_cast<double>(bytes));
+  return std::max(for_time, quota.produced_bytes->throttle());
+}
+
+}  // namespace
+
+Dispatcher::Dispatcher(std::span<const Handler> handlers, Services& services)
+    : handlers_(handlers), services_(services) {
   ENSURE(handlers.size() <= kApisMax);
   row_of_key_.fill(-1);
   for (size_t row = 0; row < handlers.size(); ++row) {
     const auto key = static_cast<size_t>(handlers[row].api);
+    if (handlers[row].is_private) continue;
     ENSURE(key < kKeysMax && row_of_key_[key] < 0);
     row_of_key_[key] = static_cast<int8_t>(row);
   }
+}
+
+int8_t Dispatcher::row_of(int16_t key) const {
+  if (key >= 0 && static_cast<size_t>(key) < kKeysMax) return row_of_key_[static_cast<size_t>(key)];
+  const auto found = std::find_if(handlers_.begin(), handlers_.end(),
+                                  [key](const Handler& row) { return static_cast<int16_t>(row.api) == key; });
+  return found == handlers_.end() ? int8_t{-1} : static_cast<int8_t>(found - handlers_.begin());
 }
 
 void Dispatcher::dispatch(Connection& connection, Bytes frame, uint64_t sequence, TimePoint received_at) {
@@ -31,8 +60,7 @@ void Dispatcher::dispatch(Connection& connection, Bytes frame, uint64_t sequence
                             "request header: " + header.error().to_string());
   }
   const int16_t key = header->api;
-  const int8_t found =
-      key >= 0 && static_cast<size_t>(key) < kKeysMax ? row_of_key_[static_cast<size_t>(key)] : int8_t{-1};
+  const int8_t found = row_of(key);
   if (found < 0) {
     return connection.close(CloseReason::unsupported, "API key " + std::to_string(key) + " is not supported");
   }
@@ -51,15 +79,23 @@ void Dispatcher::dispatch(Connection& connection, Bytes frame, uint64_t sequence
       .api = handler.api,
       .version = header->version,
       .correlation_id = header->correlation_id,
-      .client_id = connection.client_id(header->client_id ? *header->client_id : std::string_view()),
+      .client_id = nullptr,
       .connection = connection.info(),
       .received_at = received_at,
   };
   Bytes body = is_known ? frame.slice(header->body_at, frame.size() - header->body_at) : Bytes();
-  connection.measure(sequence, metrics_.apis[row]);
+  connection.identify(context, header->client_id ? *header->client_id : std::string_view());
+  const bool is_timed = context.quota && context.quota->request_time && !is_produce_without_acks(context, body);
+  const Throttle throttle = context.quota ? charge_arrival(context, frame.size(), is_timed) : Throttle::zero();
+  // The pause begins before the reply. Otherwise a client could send many more requests while this one waits.
+  connection.mute(throttle);
+  connection.charge_time(is_timed);
+  connection.measure(context, row, throttle);
+  const TimeCharge charge(is_timed ? context.quota.get() : nullptr);
   RawRequest request{
       services_, std::move(context), std::move(body),
       ReplySlot(connection.shared_from_this(), sequence, handler.api, header->version, header->correlation_id)};
+  request.reply.set_throttle_ms(static_cast<int32_t>(throttle.count()));
   if (handler.on_controller && services_.route != nullptr) {
     forward(handler, std::move(frame), std::move(request));
   } else {

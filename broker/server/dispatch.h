@@ -7,7 +7,6 @@
 #include "broker/base/bytes.h"
 #include "broker/base/clock.h"
 #include "broker/server/handler.h"
-#include "broker/server/server_metrics.h"
 
 namespace millrace::server {
 
@@ -19,20 +18,20 @@ class Connection;
 class Dispatcher {
  public:
   // `handlers` must be sorted by API key.
-  Dispatcher(std::span<const Handler> handlers, Services& services, ServerMetrics& metrics);
+  Dispatcher(std::span<const Handler> handlers, Services& services);
 
   void dispatch(Connection& connection, Bytes frame, uint64_t sequence, TimePoint received_at);
   // Ends the waiting operations of a closed connection.
   void end_waits(const ConnectionInfo& connection);
 
  private:
+  int8_t row_of(int16_t key) const;  // -1: no handler
   void forward(const Handler& handler, Bytes frame, RawRequest request);
 
-  static constexpr size_t kKeysMax = 128;
+  static constexpr size_t kKeysMax = 128;  // Kafka's keys are below it
 
   std::span<const Handler> handlers_;
   Services& services_;
-  ServerMetrics& metrics_;
   std::array<int8_t, kKeysMax> row_of_key_;  // -1: no handler
 };
 

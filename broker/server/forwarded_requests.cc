@@ -7,6 +7,7 @@
 #include "broker/protocol/frame.h"
 #include "broker/server/handler.h"
 #include "broker/server/peer_requests.h"
+#include "broker/server/quotas.h"
 
 namespace millrace::server {
 namespace {
@@ -60,6 +61,9 @@ void ForwardedRequests::serve(ForwardedFrame request, ControllerRoute::Done done
       .received_at = services_.clock->now(),
       .repeat_id = request.repeat_id,
   };
+  if (!of_brokers && services_.quotas) {
+    context.quota = services_.quotas->of_client(context.connection->user, *context.client_id);
+  }
   Bytes body = frame.slice(header->body_at, frame.size() - header->body_at);
   auto sink = std::make_shared<ForwardedReply>(std::move(done));
   loop_.post([this, run = handler->run, context = std::move(context), body = std::move(body), sink]() mutable {

@@ -36,6 +36,8 @@ struct Handler {
   // ApiVersions announces it only from this level of millrace.version on (metadata/features.h). Clients that know of no
   // such API tell their users that the brokers are too old.
   int16_t level_min = 0;
+  // Millrace's own API. ApiVersions never announces it, so that other clients do not meet an unknown key.
+  bool is_private = false;
 };
 
 // Closes the connection because a request's body does not decode. Counts that, and logs it at a limited rate.

@@ -16,11 +16,12 @@ Shared::Shared(const ServerConfig& server_config, const Clock& server_clock)
     : config(server_config),
       clock(server_clock),
       memory(server_config.queued_bytes_max),
-      limits(server_config.connections_max, server_config.connections_per_ip_max, server_config.connections_by_files),
+      limits(server_clock, server_config),
+      quotas(std::make_shared<Quotas>(server_clock, server_config)),
       log(kLog),
       refused(kLog, server_clock) {}
 
-Reactor::Reactor(Shared& shared, io::EventLoop& loop) : shared_(shared), loop_(loop) {}
+Reactor::Reactor(Shared& shared, io::EventLoop& loop, size_t rows) : shared_(shared), loop_(loop), times_(rows) {}
 
 std::span<std::byte> Reactor::scratch() {
   // Allocated at the first read, so that a broker without clients does not need this memory.
@@ -78,10 +79,19 @@ void Reactor::close_idle() {
 
 void Reactor::drain(std::function<void()> drained) {
   ENSURE(loop_.is_current());
+  is_stopping_ = true;
+  for (const Refused& one : refused_) loop_.cancel(one.timer);
+  refused_.clear();
   if (by_activity_.empty()) return drained();
   drained_ = std::move(drained);
   const Order connections = by_activity_;
   for (const std::shared_ptr<Connection>& connection : connections) connection->drain();
+}
+
+void Reactor::close_after(std::unique_ptr<io::Stream> stream, Duration delay) {
+  if (is_stopping_ || refused_.size() >= kRefusedMax) return;
+  const auto place = refused_.insert(refused_.end(), {std::move(stream)});
+  place->timer = loop_.run_after(delay, [this, place] { refused_.erase(place); });
 }
 
 void Reactor::close_all() {

@@ -12,8 +12,10 @@
 #include "broker/base/once_each.h"
 #include "broker/io/event_loop.h"
 #include "broker/server/connection_limits.h"
+#include "broker/server/quotas.h"
 #include "broker/server/rate_limited_log.h"
 #include "broker/server/request_memory.h"
+#include "broker/server/request_times.h"
 #include "broker/server/server_config.h"
 #include "broker/server/server_metrics.h"
 
@@ -30,6 +32,7 @@ struct Shared {
   ServerMetrics metrics;
   RequestMemory memory;
   ConnectionLimits limits;
+  const std::shared_ptr<Quotas> quotas;
   const Logger& log;
   RateLimitedLog refused;  // connections closed because of invalid input
   OnceEach foreign;        // hosts that use other protocols, and which
@@ -37,10 +40,13 @@ struct Shared {
 };
 
 // The connections of one loop, with their common read buffer and the order of their last activity. Used only on the
-// loop's thread, except load(). Outlives its connections.
+// loop's thread, except load() and times(). Outlives its connections.
 class Reactor {
  public:
-  Reactor(Shared& shared, io::EventLoop& loop);
+  static constexpr size_t kRefusedMax = 16;  // see close_after()
+
+  // `rows`: the size of the table of handlers.
+  Reactor(Shared& shared, io::EventLoop& loop, size_t rows);
   Reactor(const Reactor&) = delete;
   Reactor& operator=(const Reactor&) = delete;
 
@@ -52,6 +58,10 @@ class Reactor {
   // Stops reading on all connections, closes each one after its last reply, and calls `drained` when none is left.
   void drain(std::function<void()> drained);
   void close_all();
+  // Keeps a refused connection open for `delay`, which slows down a client that reconnects in a loop. Closes it at once
+  // if kRefusedMax wait already.
+  void close_after(std::unique_ptr<io::Stream> stream, Duration delay);
+  RequestTimes& times() { return times_; }
 
   io::EventLoop& loop() { return loop_; }
   // The common read buffer. A connection calls set_reading(true) until it has processed the contents; no other
@@ -76,6 +86,13 @@ class Reactor {
   std::atomic<size_t> count_{0};
   bool idle_timer_armed_ = false;
   std::function<void()> drained_;
+  bool is_stopping_ = false;
+  struct Refused {
+    std::unique_ptr<io::Stream> stream;
+    io::TimerId timer = 0;
+  };
+  std::list<Refused> refused_;
+  RequestTimes times_;
 };
 
 }  // namespace millrace::server

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <memory>
@@ -54,8 +55,12 @@ class ReplySlot {
 
   void encode_and_send(EncodeBody encode, const void* response, int16_t body_version,
                        std::chrono::milliseconds mute_for);
-  // Sends a reply from another broker: header and body.
+  // Sends a reply from another broker: header and body. Mutes the connection for the reply's throttle time.
   void send_frame(const Bytes& frame);
+  // The connection was muted for this time when the request arrived. The reply tells the client so.
+  void set_throttle_ms(int32_t time) { throttle_ms_ = time; }
+  int32_t throttle_ms() const { return throttle_ms_; }
+  size_t sent_bytes() const { return sent_bytes_; }
   // Makes the next reply close the connection, so that the client uses another broker.
   void be_last() { is_last_ = true; }
   void no_response();
@@ -78,6 +83,8 @@ class ReplySlot {
 
   std::shared_ptr<ReplySink> sink_;  // null once completed or moved from
   uint64_t sequence_;
+  size_t sent_bytes_ = 0;
+  int32_t throttle_ms_ = 0;
   int32_t correlation_id_;
   int16_t version_;
   protocol::ApiKey api_;
@@ -92,16 +99,26 @@ class Reply {
  public:
   explicit Reply(ReplySlot slot) : slot_(std::move(slot)) {}
 
-  // `mute_for` (KIP-219): the connection sends the reply at once and then reads nothing for this time. The handler must
-  // set throttle_time_ms to the same time.
+  // `mute_for` (KIP-219): the connection sends the reply at once and then reads nothing for this time. A
+  // throttle_time_ms in the response has the same effect.
   void send(const Response& response, std::chrono::milliseconds mute_for = {}) {
     send_as(response, slot_.version(), mute_for);
   }
   void operator()(const Response& response) { send(response); }
   // KIP-511: ApiVersions in an unknown version is answered in version 0.
   void send_as(const Response& response, int16_t body_version, std::chrono::milliseconds mute_for = {}) {
+    if constexpr (requires { response.throttle_time_ms; }) {
+      mute_for = std::max(mute_for, std::chrono::milliseconds(response.throttle_time_ms));
+      if (slot_.throttle_ms() > response.throttle_time_ms) {
+        Response throttled = response;
+        throttled.throttle_time_ms = slot_.throttle_ms();
+        return slot_.encode_and_send(&encode, &throttled, body_version, mute_for);
+      }
+    }
     slot_.encode_and_send(&encode, &response, body_version, mute_for);
   }
+  // After send(): the size of the reply; 0 if the connection was closed.
+  size_t sent_bytes() const { return slot_.sent_bytes(); }
   // Closes the connection after this reply. A client that looks for another leader would otherwise ask this broker
   // again, which knows of no other.
   void send_last(const Response& response) {

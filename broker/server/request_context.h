@@ -14,6 +14,8 @@ enum class ApiKey : int16_t;
 
 namespace millrace::server {
 
+struct ClientBuckets;
+
 // The facts about an accepted connection. Immutable; shared by its requests, which may outlive the connection.
 struct ConnectionInfo {
   uint64_t id = 0;       // unique in this process
@@ -21,6 +23,7 @@ struct ConnectionInfo {
   io::Endpoint local;    // local address of the connection
   std::string listener;  // for example PLAINTEXT; Metadata returns the addresses of this listener
   io::EventLoop* loop = nullptr;
+  std::string user = "ANONYMOUS";  // selects quotas. Kafka gives this name to clients that have not authenticated
 };
 
 // The header of a request and its connection. A copy costs two atomic increments.
@@ -32,6 +35,7 @@ struct RequestContext {
   std::shared_ptr<const ConnectionInfo> connection;
   TimePoint received_at;  // when its last byte was read
   Uuid repeat_id{};       // the same for all attempts of a request; zero: no repetition (Handler::knows_repeats)
+  std::shared_ptr<const ClientBuckets> quota{};  // null: no quota applies to the client
 
   // The connection's reactor. Handlers run on it, and their parked and posted tasks return to it.
   io::EventLoop& loop() const { return *connection->loop; }

@@ -60,9 +60,10 @@ Server::Server(ServerOptions options)
     : options_(std::move(options)),
       shared_(options_.config, *options_.services->clock),
       handle_(std::make_shared<Handle>()),
-      dispatcher_(std::make_unique<Dispatcher>(options_.handlers, *options_.services, shared_.metrics)) {
+      dispatcher_(std::make_unique<Dispatcher>(options_.handlers, *options_.services)) {
   shared_.dispatcher = dispatcher_.get();
-  for (io::EventLoop* loop : options_.loops) reactors_.push_back(std::make_unique<Reactor>(shared_, *loop));
+  for (io::EventLoop* loop : options_.loops)
+    reactors_.push_back(std::make_unique<Reactor>(shared_, *loop, options_.handlers.size()));
 }
 
 Server::~Server() {
@@ -76,9 +77,18 @@ std::vector<ListenerOptions> Server::listeners() const {
   return bound;
 }
 
+std::vector<const RequestTimes*> Server::request_times() const {
+  std::vector<const RequestTimes*> times;
+  times.reserve(reactors_.size());
+  for (const std::unique_ptr<Reactor>& reactor : reactors_) times.push_back(&reactor->times());
+  return times;
+}
+
 io::EventLoop& Server::choose_loop() {
-  const auto least = std::min_element(reactors_.begin(), reactors_.end(),
-                                      [](const auto& a, const auto& b) { return a->load() < b->load(); });
+  const size_t wanted = reactors_max_.load(std::memory_order_relaxed);
+  const auto used = std::span(reactors_).first(wanted == 0 ? reactors_.size() : std::min(wanted, reactors_.size()));
+  const auto least =
+      std::min_element(used.begin(), used.end(), [](const auto& a, const auto& b) { return a->load() < b->load(); });
   (*least)->count_in_advance();
   return (*least)->loop();
 }
@@ -89,19 +99,29 @@ void Server::accepted(std::unique_ptr<io::Stream> stream, const std::string& lis
   ENSURE(found != reactors_.end());
   Reactor& reactor = **found;
   shared_.metrics.accepted.add();
-  if (const std::string_view why = shared_.limits.add(stream->peer().host); !why.empty()) {
+  const auto refuse = [&](std::string_view why) {
     shared_.metrics.closed[static_cast<size_t>(CloseReason::limit)].add();
     shared_.refused.warn("connection refused", stream->peer().to_string(), why);
     reactor.uncount();
-    return;
+  };
+  // The quota of the address comes first, so that its refused connections do not use up the broker's rate.
+  if (const std::shared_ptr<QuotaBucket> bucket = shared_.quotas->of_address(stream->peer().host)) {
+    if (const Throttle throttle = bucket->take_unless_throttled(1); throttle > Throttle::zero()) {
+      refuse("the quota connection_creation_rate of the address is used up");
+      return reactor.close_after(std::move(stream), throttle);
+    }
   }
+  const ConnectionLimits::Admission admission = shared_.limits.add(stream->peer().host);
+  if (!admission.refusal.empty()) return refuse(admission.refusal);
   auto info = std::make_shared<ConnectionInfo>();
   info->id = last_id_.fetch_add(1) + 1;
   info->peer = stream->peer();
   info->local = stream->local();
   info->listener = listener;
   info->loop = &reactor.loop();
-  reactor.add(std::make_shared<Connection>(shared_, reactor, std::move(stream), std::move(info)));
+  auto connection = std::make_shared<Connection>(shared_, reactor, std::move(stream), std::move(info));
+  connection->mute(admission.wait);
+  reactor.add(std::move(connection));
 }
 
 void Server::stop(Duration grace, std::function<void()> done) {

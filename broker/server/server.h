@@ -46,9 +46,14 @@ class Server {
   void stop(Duration grace, std::function<void()> done);
 
   // Any thread. Applies to new connections.
-  void limit_connections(int32_t connections_max, int32_t per_address_max) {
-    shared_.limits.set(connections_max, per_address_max);
+  void limit_connections(const ServerConfig& config) {
+    shared_.limits.set(config);
+    reactors_max_.store(static_cast<size_t>(config.reactors), std::memory_order_relaxed);
   }
+  // Any thread.
+  const std::shared_ptr<Quotas>& quotas() const { return shared_.quotas; }
+  const ThrottleMetrics& connection_waits() const { return shared_.limits.waits(); }
+  std::vector<const RequestTimes*> request_times() const;  // of each reactor
 
   const ServerMetrics& metrics() const { return shared_.metrics; }
   int64_t request_bytes() const { return shared_.memory.used(); }
@@ -66,6 +71,7 @@ class Server {
   std::vector<std::unique_ptr<Reactor>> reactors_;
   std::vector<std::unique_ptr<io::Listener>> listeners_;
   std::atomic<uint64_t> last_id_{0};
+  std::atomic<size_t> reactors_max_{0};  // that get new connections; 0: all
 };
 
 }  // namespace millrace::server

@@ -26,7 +26,7 @@ inline constexpr std::array<std::string_view, 10> kCloseReasons{
     "peer",       // the client closed it
     "error",      // a network error
     "idle",       // idle for connections.max.idle.ms
-    "limit",      // max.connections or max.connections.per.ip
+    "limit",      // a limit on the number of connections, or on the rate of new ones
     "frame",      // an invalid frame size: garbage, another protocol, or too large
     "malformed",  // a header or body that does not decode
     "unsupported",

@@ -95,7 +95,7 @@ class ServerTest : public testing::TestWithParam<uint64_t> {
 
   void start(ServerConfig config = {}, size_t reactors = 2) {
     for (size_t i = 0; i < reactors; ++i) loops_.push_back(scheduler_.make_loop());
-    handlers_ = {Handler{.api = kApi, .version_min = 0, .version_max = 1, .run = &handle}};
+    handlers_ = {Handler{.api = api_, .version_min = 0, .version_max = 1, .run = &handle}};
     services_.clock = &clock_;
     services_.handlers = handlers_;
     services_.purgatory = &purgatory_;
@@ -155,6 +155,7 @@ class ServerTest : public testing::TestWithParam<uint64_t> {
   };
 
   static inline ServerTest* running_ = nullptr;  // the test that handlers belong to
+  protocol::ApiKey api_ = kApi;                  // a test may choose another one before start()
   io::sim::SimClock clock_;
   io::sim::SimScheduler scheduler_{clock_, GetParam()};
   io::sim::SimNetwork network_{scheduler_};

@@ -34,6 +34,7 @@ class FetchSessionCache;
 class TransactionGate;
 class ProducerIds;
 class Purgatory;
+class Quotas;
 struct FollowerReadMetrics;
 struct Handler;
 struct ServerConfig;
@@ -51,6 +52,7 @@ struct Services {
   FetchSessionCache* fetch_sessions = nullptr;
   FollowerReadMetrics* follower_reads = nullptr;
   ProducerIds* producer_ids = nullptr;
+  std::shared_ptr<Quotas> quotas{};  // Server::quotas(), for forwarded requests; null: they have no limits
   // With a route, these two execute only calls from ForwardedRequests; other requests use the route.
   metadata::Controller* controller = nullptr;
   control::QuorumMembership* quorum = nullptr;

@@ -37,7 +37,7 @@ constexpr std::array kKafkaRules{
     Rule{"spec.kafka.logging", Fate::lost, "log levels cannot be set"},
     Rule{"spec.kafka.jmxOptions", Fate::lost,
          "there is no JMX; read the metrics at /metrics on port 9404 of each broker"},
-    Rule{"spec.kafka.quotas", Fate::lost, "client quotas are not supported"},
+    Rule{"spec.kafka.quotas", Fate::lost, "quota plugins are not supported; set quotas with kafka-configs"},
     Rule{"spec.kafka.tieredStorage", Fate::lost,
          "tiered storage is not supported; choose a spec.storage.size for all records"},
     Rule{"spec.kafka.version", Fate::unneeded},

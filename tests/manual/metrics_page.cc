@@ -113,6 +113,14 @@ std::string broker_page(bool with_strimzi) {
   const transactions::TransactionMetrics transactions;
   server::ServerMetrics server;
   server.apis[0].requests.add();
+  server::Quotas quotas(clock, {});
+  quotas.set([](auto...) { return server::QuotaLimit{.value = 1}; });
+  const auto client = quotas.of_client("", "");
+  for (const auto& bucket :
+       {client->produced_bytes, client->fetched_bytes, client->request_time, client->mutations, quotas.of_address("")})
+    bucket->take(1);
+  const server::ThrottleMetrics connection_waits;
+  const server::RequestTimes request_times(1);
   const server::FollowerReadMetrics follower_reads;
   const std::vector<server::Handler> handlers{{.api = protocol::ApiKey::produce}};
   const control::ControlMetrics control;
@@ -130,6 +138,9 @@ std::string broker_page(bool with_strimzi) {
       .coordinator = &coordinator,
       .transactions = &transactions,
       .server = &server,
+      .quotas = &quotas,
+      .connection_waits = &connection_waits,
+      .request_times = {&request_times},
       .follower_reads = &follower_reads,
       .handlers = handlers,
       .purgatory = &purgatory,

@@ -76,10 +76,11 @@ broker_library(server/handlers
     produce_transaction_test.cc
     quorum_test.cc
     reassignment_test.cc
+    throttled_requests_test.cc
     transactions_test.cc
     txn_offset_commit_test.cc
     write_txn_markers_test.cc
     consumer_groups_test.cc
-  APART create_topics.cc elect_leaders.cc follower_fetch_test.cc metadata.cc offset_fetch.cc produce.cc
+  APART create_topics.cc elect_leaders.cc follower_fetch_test.cc metadata.cc offset_fetch.cc produce.cc throttled_requests_test.cc
   TEST_DEPS io/sim
   DEPS server replication metadata coordinator transactions control)

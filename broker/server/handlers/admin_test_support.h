@@ -50,6 +50,7 @@ struct AdminTest : ::testing::Test {
                                         .recovered = {},
                                         .on_failed = {}});
   Services services;
+  std::shared_ptr<const ClientBuckets> quota;
   std::string listener = "PLAINTEXT";
 
   AdminTest() {
@@ -95,6 +96,7 @@ struct AdminTest : ::testing::Test {
     RequestContext context{.api = Request::kApiKey, .version = version, .correlation_id = 7, .repeat_id = repeat_id};
     context.client_id = std::make_shared<const std::string>("test");
     context.connection = connection;
+    context.quota = quota;
     run(RawRequest{services, std::move(context), writer.take_bytes(),
                    ReplySlot(sink, 0, Request::kApiKey, version, 7)});
     return sink;

@@ -65,7 +65,7 @@ void handle_api_versions(Services& services, RequestContext context, ApiVersions
   const int16_t level = metadata::version_level(*image);
   const bool has_transactions = metadata::has_transactions(*image);
   for (const Handler& handler : services.handlers) {
-    if (level >= handler.level_min) response.api_keys.push_back(range_of(handler));
+    if (level >= handler.level_min && !handler.is_private) response.api_keys.push_back(range_of(handler));
   }
   for (const auto& [name, range] : metadata::own_features()) {
     response.supported_features.push_back({.name = name, .min_version = range.min, .max_version = range.max});

@@ -71,13 +71,14 @@ class ApiVersionsTest : public ::testing::Test {
   std::optional<CloseReason> refused_;
 };
 
-TEST_F(ApiVersionsTest, every_version_lists_exactly_the_table) {
+TEST_F(ApiVersionsTest, every_version_lists_the_table_without_the_private_api) {
   set_level(3);
   for (int16_t version = 0; version <= 5; ++version) {
     const ApiVersionsResponse response = *ask(version, body(version), version);
     EXPECT_EQ(response.error_code, 0);
-    ASSERT_EQ(response.api_keys.size(), table().size());
-    for (size_t row = 0; row < table().size(); ++row) {
+    ASSERT_EQ(table().back().api, protocol::ApiKey::measure_lag);
+    ASSERT_EQ(response.api_keys.size(), table().size() - 1);
+    for (size_t row = 0; row < response.api_keys.size(); ++row) {
       EXPECT_EQ(response.api_keys[row].api_key, static_cast<int16_t>(table()[row].api));
       EXPECT_EQ(response.api_keys[row].min_version, table()[row].advertised_min);
       EXPECT_EQ(response.api_keys[row].max_version, table()[row].version_max);

@@ -1,9 +1,13 @@
 #include "broker/protocol/messages/create_partitions.h"
 
+#include <set>
+
 #include "broker/metadata/controller.h"
+#include "broker/metadata/image_store.h"
 #include "broker/server/handler.h"
 #include "broker/server/handlers/admin_reply.h"
 #include "broker/server/handlers/handlers.h"
+#include "broker/server/handlers/mutation_charge.h"
 #include "broker/server/services.h"
 
 namespace millrace::server::handlers {
@@ -21,6 +25,11 @@ metadata::GrowTopic grow_topic(const auto& asked) {
     for (const int32_t id : assignment.broker_ids) replicas.emplace_back(id);
   }
   return grow;
+}
+
+int64_t added_partitions(const metadata::ClusterImage& image, const auto& asked) {
+  const metadata::TopicImage* topic = image.find_topic(asked.name);
+  return topic == nullptr ? 0 : asked.count - static_cast<int64_t>(topic->partitions.size());
 }
 
 CreatePartitionsResponse all_fail(const std::vector<std::string>& names, const Error& error) {
@@ -46,19 +55,34 @@ CreatePartitionsResponse answer(const metadata::CreatePartitionsReply& reply) {
 void handle_create_partitions(Services& services, RequestContext context, CreatePartitionsRequest request,
                               Reply<CreatePartitionsResponse> reply) {
   metadata::CreatePartitions command{.topics = {}, .validate_only = request.validate_only};
+  constexpr int16_t kFirstQuotaErrorVersion = 3;
+  const auto charge = std::make_shared<MutationCharge>(context, context.version >= kFirstQuotaErrorVersion);
+  const metadata::ImagePointer image = services.images->load();
   std::vector<std::string> names;
+  std::set<std::string> refused;
   for (const auto& asked : request.topics) {
+    if (!request.validate_only && !charge->admit_new(asked.name, added_partitions(*image, asked))) {
+      refused.insert(asked.name);
+      continue;
+    }
     command.topics.push_back(grow_topic(asked));
     names.push_back(asked.name);
   }
+  const auto respond = [names, refused, charge](const Result<metadata::CreatePartitionsReply>& made) {
+    charge->settle(made);
+    CreatePartitionsResponse response = made ? answer(*made) : all_fail(names, made.error());
+    for (const std::string& name : refused) {
+      response.results.emplace_back().name = name;
+      MutationCharge::refuse(response.results.back());
+    }
+    response.throttle_time_ms = charge->throttle_time_ms();
+    return response;
+  };
   auto timed = std::make_shared<TimedReply<CreatePartitionsResponse>>(std::move(reply));
-  timed->expire_after(context, request.timeout_ms, [names] {
-    return all_fail(names, Error{Errc::timed_out, "the partitions may still be added"});
+  timed->expire_after(context, request.timeout_ms, [respond] {
+    return respond(Error{Errc::timed_out, "the partitions may still be added"});
   });
-  services.controller->create_partitions(std::move(command),
-                                         timed->with([names](const Result<metadata::CreatePartitionsReply>& made) {
-                                           return made ? answer(*made) : all_fail(names, made.error());
-                                         }));
+  services.controller->create_partitions(std::move(command), timed->with(respond));
 }
 
 }  // namespace

@@ -1,10 +1,14 @@
 #include "broker/protocol/messages/create_topics.h"
 
+#include <set>
+
 #include "broker/metadata/controller.h"
 #include "broker/metadata/image_store.h"
+#include "broker/metadata/metadata_config.h"
 #include "broker/server/handler.h"
 #include "broker/server/handlers/admin_reply.h"
 #include "broker/server/handlers/handlers.h"
+#include "broker/server/handlers/mutation_charge.h"
 #include "broker/server/services.h"
 
 namespace millrace::server::handlers {
@@ -23,6 +27,13 @@ metadata::NewTopic new_topic(const auto& asked) {
   }
   for (const auto& config : asked.configs) topic.config.emplace_back(config.name, config.value);
   return topic;
+}
+
+int64_t created_partitions(const Services& services, const metadata::ClusterImage& image, const auto& asked) {
+  if (image.find_topic(asked.name) != nullptr) return 0;
+  if (!asked.assignments.empty()) return std::ssize(asked.assignments);
+  if (asked.num_partitions != metadata::kDefaultCount) return asked.num_partitions;
+  return metadata::effective_broker_int(image, metadata::kNumPartitions, *services.broker);
 }
 
 void add_configs(auto& out, const Services& services, const ConfigValues& set) {
@@ -68,19 +79,34 @@ CreateTopicsResponse all_fail(const std::vector<std::string>& names, const Error
 void handle_create_topics(Services& services, RequestContext context, CreateTopicsRequest request,
                           Reply<CreateTopicsResponse> reply) {
   metadata::CreateTopics command{.topics = {}, .validate_only = request.validate_only, .repeat_id = context.repeat_id};
+  constexpr int16_t kFirstQuotaErrorVersion = 6;
+  const auto charge = std::make_shared<MutationCharge>(context, context.version >= kFirstQuotaErrorVersion);
+  const metadata::ImagePointer image = services.images->load();
   std::vector<std::string> names;
+  std::set<std::string> refused;
   for (const auto& asked : request.topics) {
+    if (!request.validate_only && !charge->admit_new(asked.name, created_partitions(services, *image, asked))) {
+      refused.insert(asked.name);
+      continue;
+    }
     command.topics.push_back(new_topic(asked));
     names.push_back(asked.name);
   }
+  const auto respond = [&services, names, refused, charge](const Result<metadata::CreateTopicsReply>& made) {
+    charge->settle(made);
+    CreateTopicsResponse response = made ? answer(services, *made) : all_fail(names, made.error());
+    for (const std::string& name : refused) {
+      response.topics.emplace_back().name = name;
+      MutationCharge::refuse(response.topics.back());
+    }
+    response.throttle_time_ms = charge->throttle_time_ms();
+    return response;
+  };
   auto timed = std::make_shared<TimedReply<CreateTopicsResponse>>(std::move(reply));
-  timed->expire_after(context, request.timeout_ms, [names] {
-    return all_fail(names, Error{Errc::timed_out, "the topic may still be created"});
+  timed->expire_after(context, request.timeout_ms, [respond] {
+    return respond(Error{Errc::timed_out, "the topic may still be created"});
   });
-  services.controller->create_topics(std::move(command),
-                                     timed->with([&services, names](const Result<metadata::CreateTopicsReply>& made) {
-                                       return made ? answer(services, *made) : all_fail(names, made.error());
-                                     }));
+  services.controller->create_topics(std::move(command), timed->with(respond));
 }
 
 }  // namespace

@@ -120,7 +120,8 @@ class DataPlaneTest : public ::testing::Test, private replication::PartitionList
                      .correlation_id = 7,
                      .client_id = std::make_shared<const std::string>(client_id_),
                      .connection = connection_,
-                     .received_at = machine_.clock.now()},
+                     .received_at = machine_.clock.now(),
+                     .quota = quota_},
          .body = Bytes::adopt(std::move(body)),
          .reply = ReplySlot(catcher, 0, api, version, 7)});
     return {.reply = std::move(catcher), .version = version, .flexible = flexible};
@@ -131,6 +132,7 @@ class DataPlaneTest : public ::testing::Test, private replication::PartitionList
   io::sim::SimScheduler scheduler_{machine_.clock, 17};
   std::unique_ptr<io::sim::SimEventLoop> loop_ = scheduler_.make_loop();
   std::string client_id_ = "client";
+  std::shared_ptr<const ClientBuckets> quota_;
   bool connections_hold_ = false;  // the result of hold()
   std::shared_ptr<const ConnectionInfo> connection_ = std::make_shared<const ConnectionInfo>(
       ConnectionInfo{.id = 1, .peer = {}, .local = {}, .listener = "PLAINTEXT", .loop = loop_.get()});

@@ -1,9 +1,11 @@
 #include "broker/protocol/messages/delete_topics.h"
 
 #include "broker/metadata/controller.h"
+#include "broker/metadata/image_store.h"
 #include "broker/server/handler.h"
 #include "broker/server/handlers/admin_reply.h"
 #include "broker/server/handlers/handlers.h"
+#include "broker/server/handlers/mutation_charge.h"
 #include "broker/server/services.h"
 
 namespace millrace::server::handlers {
@@ -11,11 +13,19 @@ namespace {
 
 using protocol::DeleteTopicsRequest;
 using protocol::DeleteTopicsResponse;
-using Asked = DeleteTopicsRequest::DeleteTopicState;
+
+struct Asked {
+  std::optional<std::string> name;
+  Uuid topic_id{};
+  std::string known_name{};  // empty if the topic does not exist
+  bool is_throttled = false;
+};
 
 // A request has one of the two lists, depending on its version.
 std::vector<Asked> asked_topics(DeleteTopicsRequest& request) {
-  std::vector<Asked> asked = std::move(request.topics);
+  std::vector<Asked> asked;
+  asked.reserve(request.topics.size() + request.topic_names.size());
+  for (auto& topic : request.topics) asked.push_back({std::move(topic.name), topic.topic_id});
   for (std::string& name : request.topic_names) asked.emplace_back().name = std::move(name);
   return asked;
 }
@@ -35,9 +45,9 @@ void fail(auto& out, const Error& error, int16_t version) {
 }
 
 DeleteTopicsResponse answer(const std::vector<Asked>& asked, const Result<metadata::DeleteTopicsReply>& reply,
-                            int16_t version) {
+                            MutationCharge& charge, int16_t version) {
   DeleteTopicsResponse response;
-  size_t next = 0;  // index in the reply, which lacks invalid requests
+  size_t next = 0;  // index in the reply, which lacks invalid and throttled topics
   for (const Asked& topic : asked) {
     auto& out = response.responses.emplace_back();
     out.name = topic.name;
@@ -46,28 +56,43 @@ DeleteTopicsResponse answer(const std::vector<Asked>& asked, const Result<metada
       fail(out, identifies.error(), version);
       continue;
     }
+    if (topic.is_throttled) {
+      MutationCharge::refuse(out);
+      continue;
+    }
     if (!reply) {
+      charge.failed(topic.known_name, reply.error());
       fail(out, reply.error(), version);
       continue;
     }
     const Result<metadata::DeletedTopic>& deleted = reply->topics[next++];
     if (!deleted) {
+      charge.failed(topic.known_name, deleted.error());
       fail(out, deleted.error(), version);
       continue;
     }
     out.name = deleted->name;
     out.topic_id = deleted->id;
   }
+  response.throttle_time_ms = charge.throttle_time_ms();
   return response;
 }
 
 void handle_delete_topics(Services& services, RequestContext context, DeleteTopicsRequest request,
                           Reply<DeleteTopicsResponse> reply) {
   const int16_t version = context.version;
-  const std::vector<Asked> asked = asked_topics(request);
+  constexpr int16_t kFirstQuotaErrorVersion = 5;
+  const auto charge = std::make_shared<MutationCharge>(context, version >= kFirstQuotaErrorVersion);
+  const metadata::ImagePointer image = services.images->load();
+  std::vector<Asked> asked = asked_topics(request);
   metadata::DeleteTopics command;
-  for (const Asked& topic : asked) {
+  for (Asked& topic : asked) {
     if (!check_identifies(topic)) continue;
+    if (const auto* known = topic.name ? image->find_topic(*topic.name) : image->find_topic(topic.topic_id)) {
+      topic.known_name = known->name;
+      topic.is_throttled = !charge->admit(known->name, static_cast<int64_t>(known->partitions.size()));
+    }
+    if (topic.is_throttled) continue;
     if (topic.name) {
       command.topics.emplace_back(*topic.name);
     } else {
@@ -75,13 +100,13 @@ void handle_delete_topics(Services& services, RequestContext context, DeleteTopi
     }
   }
   auto timed = std::make_shared<TimedReply<DeleteTopicsResponse>>(std::move(reply));
-  timed->expire_after(context, request.timeout_ms, [asked, version] {
-    return answer(asked, Error{Errc::timed_out, "the topic may still be deleted"}, version);
+  timed->expire_after(context, request.timeout_ms, [asked, charge, version] {
+    return answer(asked, Error{Errc::timed_out, "the topic may still be deleted"}, *charge, version);
   });
-  services.controller->delete_topics(std::move(command),
-                                     timed->with([asked, version](const Result<metadata::DeleteTopicsReply>& deleted) {
-                                       return answer(asked, deleted, version);
-                                     }));
+  services.controller->delete_topics(
+      std::move(command), timed->with([asked, charge, version](const Result<metadata::DeleteTopicsReply>& deleted) {
+        return answer(asked, deleted, *charge, version);
+      }));
 }
 
 }  // namespace

@@ -10,6 +10,7 @@
 #include "broker/server/handlers/handlers.h"
 #include "broker/server/handlers/leader_hints.h"
 #include "broker/server/purgatory.h"
+#include "broker/server/quota_bucket.h"
 #include "broker/server/server_config.h"
 #include "broker/server/server_metrics.h"
 #include "broker/server/services.h"
@@ -88,6 +89,18 @@ SessionPlan plan_session(FetchSessionCache& sessions, FetchRequest& request, boo
   return plan;
 }
 
+QuotaBucket* fetch_quota(const RequestContext& context) {
+  return context.quota ? context.quota->fetched_bytes.get() : nullptr;
+}
+
+// Cuts a fetch to the client's savings, or to one second of its quota. This keeps the pause after the reply short.
+int64_t within_quota(const RequestContext& context, int32_t bytes) {
+  QuotaBucket* const quota = fetch_quota(context);
+  if (quota == nullptr) return bytes;
+  const QuotaBucket::State state = quota->state();
+  return static_cast<int64_t>(std::min<double>(bytes, std::max(state.tokens, state.rate)));
+}
+
 // Handles one fetch, from decoding to reply.
 class Fetch {
  public:
@@ -101,9 +114,15 @@ class Fetch {
         reply_(std::move(reply)) {}
 
   FetchOperation& operation() { return operation_; }
+  // Reads again after a wait. The dispatcher has charged only the time before it.
+  void serve_again() {
+    const TimeCharge charge(context_.quota.get());
+    operation_.serve();
+  }
   void send();
 
  private:
+  void send_throttled(Throttle throttle);
   void fill(PartitionAnswer& answer, FetchItem& item, LeaderHints& hints) const;
   bool is_sent(const FetchItem& item) const;
   void count(const FetchItem& item) const;
@@ -179,7 +198,23 @@ void Fetch::count(const FetchItem& item) const {
   metrics->bytes.add(item.bytes());
 }
 
+// Sends no partitions, so the session must not remember any as sent. After such a reply to a full fetch, clients
+// assume that they have no session.
+void Fetch::send_throttled(Throttle throttle) {
+  context_.quota->was_fetch_throttled = true;
+  FetchResponse response;
+  response.throttle_time_ms = static_cast<int32_t>(throttle.count());
+  if (session_ != nullptr && incremental_) response.session_id = session_->id();
+  if (session_ != nullptr && !incremental_) services_.fetch_sessions->close(session_->id());
+  reply_.send(response);
+}
+
 void Fetch::send() {
+  QuotaBucket* const quota = fetch_quota(context_);
+  // A consumer that has paused gets its turn, even if another one of the same bucket was quicker.
+  if (quota != nullptr && !std::exchange(context_.quota->was_fetch_throttled, false)) {
+    if (const Throttle throttle = quota->throttle(); throttle > Throttle::zero()) return send_throttled(throttle);
+  }
   FetchResponse response;
   response.session_id = session_ == nullptr ? 0 : session_->id();
   LeaderHints hints(services_, context_);
@@ -198,6 +233,7 @@ void Fetch::send() {
   }
   hints.add_endpoints(response.node_endpoints);
   reply_.send(response);
+  if (quota != nullptr) quota->take(static_cast<double>(reply_.sent_bytes()));
 }
 
 void handle_fetch(Services& services, RequestContext context, FetchRequest request, Reply<FetchResponse> reply) {
@@ -214,7 +250,7 @@ void handle_fetch(Services& services, RequestContext context, FetchRequest reque
   }
   FetchLimits limits{
       .bytes_min = request.min_bytes,
-      .bytes_max = std::min(request.max_bytes, services.config->fetch_bytes_max),
+      .bytes_max = within_quota(context, std::min(request.max_bytes, services.config->fetch_bytes_max)),
       .isolation = request.isolation_level == 1 ? IsolationLevel::read_committed : IsolationLevel::read_uncommitted,
       .whom = replication::ReadFrom::leader,
       .reads_zstd = context.version >= kFirstZstdVersion,
@@ -235,7 +271,7 @@ void handle_fetch(Services& services, RequestContext context, FetchRequest reque
                             .ready = [fetch] { return fetch->operation().is_ready(); },
                             .finish =
                                 [fetch](WakeReason reason) {
-                                  if (reason != WakeReason::client_gone) fetch->operation().serve();
+                                  if (reason != WakeReason::client_gone) fetch->serve_again();
                                   fetch->send();
                                 },
                             .client = client},

@@ -96,6 +96,7 @@ std::span<const Handler> table() {
       serve(ApiKey::describe_topic_partitions, 0, 0, run_describe_topic_partitions),
       on_controller(ApiKey::add_raft_voter, 0, 1, run_add_raft_voter),
       on_controller(ApiKey::remove_raft_voter, 0, 0, run_remove_raft_voter),
+      Handler{.api = ApiKey::measure_lag, .run = run_measure_lag, .is_private = true},
   };
   return kTable;
 }

@@ -1,6 +1,6 @@
-// MeasureLag (20000): what consumers have not consumed of partitions that this broker leads. Only brokers send it. The
-// response may have fewer partitions, and the last of them fewer offsets, than the request. The caller asks again for
-// the rest.
+// MeasureLag (20000): what consumers have not consumed of partitions that this broker leads. Brokers and
+// `millrace group describe` send it. The response may have fewer partitions, and the last of them fewer offsets, than
+// the request. The caller asks again for the rest.
 
 #include "broker/protocol/messages/measure_lag.h"
 
@@ -15,7 +15,7 @@ namespace {
 using protocol::MeasureLagRequest;
 using protocol::MeasureLagResponse;
 
-// Transactions need the same loop.
+// Transactions and other clients need the same loop.
 constexpr std::chrono::microseconds kWorkMax{500};
 constexpr std::chrono::milliseconds kCallerWaits{1'000};
 

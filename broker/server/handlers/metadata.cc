@@ -12,6 +12,7 @@
 #include "broker/server/handlers/admin_reply.h"
 #include "broker/server/handlers/cluster_answer.h"
 #include "broker/server/handlers/handlers.h"
+#include "broker/server/handlers/mutation_charge.h"
 #include "broker/server/services.h"
 
 namespace millrace::server::handlers {
@@ -184,26 +185,36 @@ struct Creation : std::enable_shared_from_this<Creation> {
   Services& services;
   Asked asked;
   Reply<MetadataResponse> reply;
+  MutationCharge charge;
   CreationErrors errors;
   struct Internal {
     bool offsets = false, transactions = false;
   };
 
-  Creation(Services& services_of, Asked what, Reply<MetadataResponse> to)
-      : services(services_of), asked(std::move(what)), reply(std::move(to)) {}
+  Creation(Services& services_of, const RequestContext& context, Asked what, Reply<MetadataResponse> to)
+      : services(services_of), asked(std::move(what)), reply(std::move(to)), charge(context, true) {}
 
   // Waits the few milliseconds until the topics exist. After an error, clients would have to ask again.
   void start(std::vector<std::string> names) {
     const Internal internal{.offsets = std::erase(names, std::string(metadata::kOffsetsTopic)) > 0,
                             .transactions = std::erase(names, std::string(metadata::kTransactionsTopic)) > 0};
     metadata::CreateTopics command;
-    for (std::string& name : names) command.topics.push_back({.name = std::move(name)});
+    const int64_t partitions =
+        metadata::effective_broker_int(*services.images->load(), metadata::kNumPartitions, *services.broker);
+    for (std::string& name : names) {
+      if (charge.admit_new(name, partitions)) {
+        command.topics.push_back({.name = std::move(name)});
+      } else {
+        errors[name] = Errc::overloaded;  // the client asks again
+      }
+    }
     if (command.topics.empty()) return make_internal(internal);
     std::vector<std::string> asked_names;
     for (const auto& topic : command.topics) asked_names.push_back(topic.name);
     services.controller->create_topics(
         std::move(command), [self = shared_from_this(), internal,
                              asked_names = std::move(asked_names)](Result<metadata::CreateTopicsReply> made) {
+          self->charge.settle(made);
           if (!made) {
             for (const std::string& name : asked_names) self->errors[name] = made.error().code;
           } else {
@@ -240,7 +251,7 @@ void handle_metadata(Services& services, RequestContext context, MetadataRequest
   const metadata::ImagePointer image = services.images->load();
   std::vector<std::string> names = to_create(*image, asked, services);
   if (names.empty()) return reply.send(answer(*image, asked, {}));
-  std::make_shared<Creation>(services, std::move(asked), std::move(reply))->start(std::move(names));
+  std::make_shared<Creation>(services, context, std::move(asked), std::move(reply))->start(std::move(names));
 }
 
 }  // namespace

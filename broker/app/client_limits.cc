@@ -1,0 +1,49 @@
+#include "broker/app/client_limits.h"
+
+#include <array>
+#include <utility>
+
+#include "broker/metadata/client_quotas.h"
+#include "broker/metadata/connection_overrides.h"
+
+namespace millrace::app {
+namespace {
+
+server::QuotaRules rules_of(std::shared_ptr<const metadata::ClientQuotas> all) {
+  using metadata::QuotaKey;
+  // In the order of server::QuotaKind.
+  static constexpr std::array kClientKeys{QuotaKey::producer_byte_rate, QuotaKey::consumer_byte_rate,
+                                          QuotaKey::request_percentage, QuotaKey::controller_mutation_rate};
+  if (all == nullptr) return nullptr;
+  return [quotas = std::move(all)](server::QuotaKind kind, std::string_view user,
+                                   std::string_view client) -> std::optional<server::QuotaLimit> {
+    if (kind == server::QuotaKind::connections) {
+      const std::optional<double> rate = quotas->of_address(client);
+      if (!rate) return std::nullopt;
+      return server::QuotaLimit{.value = *rate, .by_client = true};
+    }
+    const auto quota = quotas->of_client(kClientKeys[static_cast<size_t>(kind)], user, client);
+    if (!quota) return std::nullopt;
+    return server::QuotaLimit{.value = quota->limit, .by_user = quota->by_user, .by_client = quota->by_client_id};
+  };
+}
+
+}  // namespace
+
+void ClientLimits::apply(const metadata::ClusterImage& image, const metadata::BrokerConfigView& broker,
+                         server::Server& to) {
+  if (std::exchange(applied_, image.quotas) != image.quotas) to.quotas()->set(rules_of(image.quotas));
+  const auto number = [&](const ConfigKey& key) {
+    return static_cast<int32_t>(metadata::effective_broker_int(image, key, broker));
+  };
+  // The controller and the broker's start refuse a value that does not parse.
+  const auto overrides = metadata::parse_connection_overrides(
+      metadata::effective_broker_config(image, server::kConnectionsPerIpOverrides, broker));
+  to.limit_connections({.connections_max = number(server::kConnectionsMax),
+                        .connections_per_ip_max = number(server::kConnectionsPerIpMax),
+                        .connections_by_address = overrides ? *overrides : server::AddressLimits(),
+                        .connection_rate_max = number(server::kConnectionRateMax),
+                        .reactors = number(server::kNetworkThreads)});
+}
+
+}  // namespace millrace::app
