@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "operator/cli/text.h"
+#include "operator/tools/backlogs.h"
 #include "operator/tools/offsets.h"
 
 namespace millrace::cli {
@@ -56,6 +57,9 @@ Result<std::unique_ptr<GroupView>> view_group(Session& session, const std::strin
   for (const auto& [partition, offset] : committed) partitions[partition].committed = offset;
   for (const tools::GroupMember& member : view->group.members) {
     for (const tools::TopicPartition& partition : member.partitions) partitions[partition].member = &member;
+    for (const tools::TopicPartition& partition : member.target) {
+      if (GroupPartition& row = partitions[partition]; row.member != &member) row.next = &member;
+    }
   }
   std::vector<tools::TopicPartition> all;
   for (const auto& [partition, row] : partitions) all.push_back(partition);
@@ -69,6 +73,23 @@ Result<std::unique_ptr<GroupView>> view_group(Session& session, const std::strin
     }
   }
   return view;
+}
+
+void measure_lag(Session& session, GroupView& view) {
+  tools::Positions committed;
+  for (const GroupPartition& row : view.partitions) {
+    if (row.committed && row.end) committed[row.partition] = *row.committed;  // skips leaders that have just failed
+  }
+  const auto backlogs = tools::measure_backlogs(session.cluster(), committed);
+  const Timestamp now = session.world().clock.wall_ms();
+  for (GroupPartition& row : view.partitions) {
+    const auto found = backlogs.find(row.partition);
+    if (found == backlogs.end()) continue;
+    const tools::Backlog& backlog = found->second;
+    row.end = backlog.end;  // so that records and bytes are from the same moment
+    row.lag_bytes = backlog.bytes;
+    row.lag_ms = backlog.oldest < 0 ? 0 : std::max<int64_t>(now - backlog.oldest, 0);
+  }
 }
 
 Result<TopicChoice> parse_topic_choice(const std::string& text) {

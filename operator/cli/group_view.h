@@ -16,6 +16,10 @@ struct GroupPartition {
   std::optional<Offset> committed;
   std::optional<Offset> end;                   // nothing if no leader answers
   const tools::GroupMember* member = nullptr;  // that reads it; in GroupView::group
+  const tools::GroupMember* next = nullptr;    // another member, to which a rebalance of KIP-848 is moving it
+  // Set by measure_lag():
+  std::optional<int64_t> lag_bytes{};
+  std::optional<int64_t> lag_ms{};  // age of the oldest record that the group has not consumed
   std::optional<int64_t> lag() const;
 };
 struct GroupView {
@@ -24,6 +28,8 @@ struct GroupView {
 };
 // Error: not_found if the group does not exist.
 Result<std::unique_ptr<GroupView>> view_group(Session& session, const std::string& group);
+// Adds the lag in bytes and time where the leader measures it.
+void measure_lag(Session& session, GroupView& view);
 
 // "orders", or "orders:0,2" for some partitions.
 struct TopicChoice {

@@ -26,17 +26,21 @@ struct GroupOptions {
 
 std::string words_for(std::optional<Offset> offset) { return offset ? std::to_string(offset->value()) : ""; }
 json json_for(std::optional<Offset> offset) { return offset ? json(offset->value()) : json(nullptr); }
+json json_for(std::optional<int64_t> number) { return number ? json(*number) : json(nullptr); }
 
 int list(Session& session, const GroupOptions& options) {
   const Result<std::vector<tools::GroupSummary>> groups = tools::list_groups(session.cluster());
   if (!groups) return fail(session, groups.error());
   std::ostream& out = session.world().out;
   json all = json::array();
-  Table table({"GROUP", "STATE", "COORDINATOR"});
+  Table table({"GROUP", "STATE", "COORDINATOR", "TYPE"});
   for (const tools::GroupSummary& group : *groups) {
     if (options.names_only) out << group.id << "\n";
-    all.push_back({{"group", group.id}, {"state", group.state}, {"coordinator", group.coordinator.value()}});
-    table.add({group.id, group.state, std::to_string(group.coordinator.value())});
+    all.push_back({{"group", group.id},
+                   {"state", group.state},
+                   {"coordinator", group.coordinator.value()},
+                   {"type", group.type}});
+    table.add({group.id, group.state, std::to_string(group.coordinator.value()), group.type});
   }
   if (options.names_only) return kDone;
   if (session.is_json()) {
@@ -52,8 +56,11 @@ int list(Session& session, const GroupOptions& options) {
 json to_json(const GroupView& view) {
   json members = json::array();
   for (const tools::GroupMember& member : view.group.members) {
-    members.push_back(
-        {{"id", member.id}, {"instance", member.instance}, {"client", member.client}, {"host", member.host}});
+    members.push_back({{"id", member.id},
+                       {"instance", member.instance},
+                       {"client", member.client},
+                       {"host", member.host},
+                       {"epoch", member.epoch ? json(*member.epoch) : json(nullptr)}});
   }
   json partitions = json::array();
   for (const GroupPartition& row : view.partitions) {
@@ -61,11 +68,15 @@ json to_json(const GroupView& view) {
                           {"partition", row.partition.index.value()},
                           {"committed", json_for(row.committed)},
                           {"end", json_for(row.end)},
-                          {"lag", row.lag() ? json(*row.lag()) : json(nullptr)},
+                          {"lag", json_for(row.lag())},
+                          {"lagBytes", json_for(row.lag_bytes)},
+                          {"lagSeconds", row.lag_ms ? json(static_cast<double>(*row.lag_ms) / 1000) : json(nullptr)},
+                          {"nextMember", row.next != nullptr ? json(row.next->id) : json(nullptr)},
                           {"member", row.member != nullptr ? json(row.member->id) : json(nullptr)}});
   }
   return {{"group", view.group.id},          {"state", view.group.state},
           {"strategy", view.group.strategy}, {"coordinator", view.group.coordinator.value()},
+          {"type", view.group.type},         {"epoch", view.group.epoch ? json(*view.group.epoch) : json(nullptr)},
           {"members", std::move(members)},   {"partitions", std::move(partitions)}};
 }
 
@@ -73,17 +84,22 @@ void print(std::ostream& out, const GroupView& view) {
   int64_t lag = 0;
   for (const GroupPartition& row : view.partitions) lag += row.lag().value_or(0);
   out << "Group:        " << printable(view.group.id) << "\nState:        " << view.group.state
-      << "\nCoordinator:  " << name_of(view.group.coordinator) << "\nMembers:      " << view.group.members.size()
-      << "\nLag:          " << lag << "\n";
-  Table table({"TOPIC", "PARTITION", "COMMITTED", "END", "LAG", "CLIENT", "HOST", "MEMBER"});
+      << "\nType:         " << view.group.type << "\nCoordinator:  " << name_of(view.group.coordinator)
+      << "\nMembers:      " << view.group.members.size() << "\nLag:          " << lag << "\n";
+  Table table(
+      {"TOPIC", "PARTITION", "COMMITTED", "END", "LAG", "LAG-BYTES", "LAG-SECONDS", "CLIENT", "HOST", "MEMBER"});
   for (const GroupPartition& row : view.partitions) {
     const tools::GroupMember* const member = row.member;
+    std::string owner = member != nullptr ? member->id : "";
+    if (row.next != nullptr) owner += (owner.empty() ? "-> " : " -> ") + row.next->id;
     table.add({row.partition.topic, std::to_string(row.partition.index.value()), words_for(row.committed),
-               words_for(row.end), row.lag() ? std::to_string(*row.lag()) : "", member != nullptr ? member->client : "",
-               member != nullptr ? member->host : "", member != nullptr ? member->id : ""});
+               words_for(row.end), row.lag() ? std::to_string(*row.lag()) : "",
+               row.lag_bytes ? std::to_string(*row.lag_bytes) : "",
+               row.lag_ms ? std::to_string(*row.lag_ms / 1000) : "", member != nullptr ? member->client : "",
+               member != nullptr ? member->host : "", owner});
   }
   for (const tools::GroupMember& member : view.group.members) {
-    if (member.partitions.empty()) table.add({"", "", "", "", "", member.client, member.host, member.id});
+    if (member.partitions.empty()) table.add({"", "", "", "", "", "", "", member.client, member.host, member.id});
   }
   if (!table.empty()) table.print(out, "  ");
 }
@@ -93,6 +109,7 @@ int describe(Session& session, const GroupOptions& options) {
   int code = kDone;
   for (size_t i = 0; i < options.names.size(); ++i) {
     const Result<std::unique_ptr<GroupView>> view = view_group(session, options.names[i]);
+    if (view) measure_lag(session, **view);
     if (!view) {
       code = fail(session, view.error());
     } else if (session.is_json()) {

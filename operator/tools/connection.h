@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -49,13 +50,16 @@ class Connection {
   const io::Endpoint& address() const { return address_; }
   // The versions of each API that the broker supports, by key.
   const std::map<int16_t, VersionRange>& versions() const { return versions_; }
+  // For an API that the broker supports but does not announce.
+  void assume_support(protocol::ApiKey api, VersionRange range) { versions_[static_cast<int16_t>(api)] = range; }
 
   // Uses the newest version that both sides support, at most `version_max`. `patience` is the time that the broker may
   // hold the request back in addition to the usual timeout.
   template <class Request>
   Status send(const Request& request, int16_t version_max = Request::kMaxVersion, Duration patience = {}) {
     TRY_ASSIGN(version_, version_for(Request::kApiKey, {Request::kMinVersion, version_max}));
-    return send_frame(admin::encode_request(request, version_, ++correlation_id_, wires_.client_id), patience);
+    return send_frame(admin::encode_request(request, version_, ++correlation_id_, wires_.client_id),
+                      patience + throttle_);
   }
   bool is_busy() const { return reply_ != nullptr; }  // between send() and take_reply()
   // Does without the reply. The connection closes.
@@ -67,6 +71,8 @@ class Connection {
     TRY_ASSIGN(const Bytes frame, take_frame());
     Result<typename Request::Response> response = admin::decode_response<Request>(frame, version_, correlation_id_);
     if (!response) return unreadable(response.error());
+    if constexpr (requires { response->throttle_time_ms; })
+      throttle_ = std::chrono::milliseconds(std::max(response->throttle_time_ms, 0));
     return response;
   }
   template <class Request>
@@ -97,6 +103,7 @@ class Connection {
   int16_t version_ = 0;  // of the last request
   int32_t correlation_id_ = 0;
   TimePoint used_at_;
+  Duration throttle_{};  // of the last response: a quota may delay the next request by this time
   std::shared_ptr<Reply> reply_;
 };
 

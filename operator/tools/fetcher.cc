@@ -109,8 +109,9 @@ Status Fetcher::receive(Duration patience) {
   }
   Failures failures;
   if (response) TRY(use_answer(*response, failures));
+  const bool is_throttled = response && response->throttle_time_ms > 0;  // such a response has no partitions
   for (const TopicPartition& one : asked) {
-    if (!std::exchange(states_.at(one).is_asked, false)) continue;
+    if (!std::exchange(states_.at(one).is_asked, false) || is_throttled) continue;
     failures.emplace(one, response ? Error{Errc::malformed,
                                            connection->address().to_string() + " did not answer for " + one.to_string()}
                                    : response.error());

@@ -29,26 +29,37 @@ Error group_error(const std::string& group, int16_t code, const std::optional<st
           "group " + group + ": " + admin::words_of(code, message)};
 }
 
+std::vector<TopicPartition> partitions_in(const auto& assignment) {
+  std::vector<TopicPartition> partitions;
+  for (const auto& topic : assignment.topic_partitions) {
+    for (const int32_t index : topic.partitions) partitions.push_back({topic.topic_name, PartitionIndex(index)});
+  }
+  return partitions;
+}
+
 // Groups of KIP-848, whose members tell the broker their topics. Only newer brokers have them.
-Result<GroupDescription> describe_newer(Connection& coordinator, const std::string& group) {
+Result<GroupDescription> describe_newer(Cluster& cluster, const std::string& group) {
   protocol::ConsumerGroupDescribeRequest request;
   request.group_ids = {group};
-  const Result<protocol::ConsumerGroupDescribeResponse> response = coordinator.call(request);
+  const Result<protocol::ConsumerGroupDescribeResponse> response = ask_coordinator(cluster, group, request);
   if (!response && response.error().code == Errc::unsupported_version) return no_group(group);
   TRY(response);
   if (response->groups.empty()) return no_group(group);
   const auto& answer = response->groups.front();
   if (answer.error_code != 0) return group_error(group, answer.error_code, answer.error_message);
-  GroupDescription result{.id = group, .state = answer.group_state, .strategy = answer.assignor_name};
+  GroupDescription result{.id = group,
+                          .state = answer.group_state,
+                          .strategy = answer.assignor_name,
+                          .type = "consumer",
+                          .epoch = answer.group_epoch};
   for (const auto& member : answer.members) {
-    GroupMember& made = result.members.emplace_back();
-    made = {.id = member.member_id,
-            .instance = member.instance_id.value_or(""),
-            .client = member.client_id,
-            .host = member.client_host};
-    for (const auto& topic : member.assignment.topic_partitions) {
-      for (const int32_t index : topic.partitions) made.partitions.push_back({topic.topic_name, PartitionIndex(index)});
-    }
+    result.members.push_back({.id = member.member_id,
+                              .instance = member.instance_id.value_or(""),
+                              .client = member.client_id,
+                              .host = member.client_host,
+                              .partitions = partitions_in(member.assignment),
+                              .epoch = member.member_epoch,
+                              .target = partitions_in(member.target_assignment)});
   }
   return result;
 }
@@ -65,7 +76,8 @@ Result<std::vector<GroupSummary>> list_groups(Cluster& cluster) {
       return Error{Errc::invalid_argument, name_of(broker.id) + ": " + admin::words_of(response.error_code)};
     }
     for (const auto& group : response.groups) {
-      groups.push_back({group.group_id, group.group_state, group.protocol_type, broker.id});
+      groups.push_back({group.group_id, group.group_state, group.protocol_type, broker.id,
+                        group.group_type.empty() ? "classic" : group.group_type});
     }
   }
   std::sort(groups.begin(), groups.end(), [](const auto& a, const auto& b) { return a.id < b.id; });
@@ -76,7 +88,6 @@ Result<GroupDescription> describe_group(Cluster& cluster, const std::string& gro
   protocol::DescribeGroupsRequest request;
   request.groups = {group};
   TRY_ASSIGN(const protocol::DescribeGroupsResponse response, ask_coordinator(cluster, group, request));
-  TRY_ASSIGN(Connection* const coordinator, cluster.at_group_coordinator(group));
   if (response.groups.empty()) return no_group(group);
   const auto& answer = response.groups.front();
   const bool is_unknown =
@@ -84,8 +95,9 @@ Result<GroupDescription> describe_group(Cluster& cluster, const std::string& gro
   if (!is_unknown && answer.error_code != 0) return group_error(group, answer.error_code, answer.error_message);
   GroupDescription result{.id = group, .state = answer.group_state, .strategy = answer.protocol_data};
   if (is_unknown) {
-    TRY_ASSIGN(result, describe_newer(*coordinator, group));
+    TRY_ASSIGN(result, describe_newer(cluster, group));
   }
+  TRY_ASSIGN(Connection* const coordinator, cluster.at_group_coordinator(group));
   for (const admin::BrokerDescription& broker : cluster.brokers()) {
     if (io::Endpoint{broker.host, broker.port} == coordinator->address()) result.coordinator = broker.id;
   }

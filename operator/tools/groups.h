@@ -16,6 +16,7 @@ struct GroupSummary {
   std::string state;          // as the broker names it, such as "Stable"; "" if the broker is too old to tell
   std::string protocol_type;  // "consumer" for groups that read topics
   BrokerId coordinator = kNoBroker;
+  std::string type{};  // "classic", "consumer" (KIP-848), or a further type of Apache Kafka
 };
 // Sorted by id. Error: that of the first broker that does not answer, because its groups would be missing.
 Result<std::vector<GroupSummary>> list_groups(Cluster& cluster);
@@ -26,6 +27,9 @@ struct GroupMember {
   std::string client;
   std::string host;
   std::vector<TopicPartition> partitions;
+  // Only in groups of KIP-848:
+  std::optional<int32_t> epoch{};
+  std::vector<TopicPartition> target{};  // its partitions after the current rebalance
 };
 struct GroupDescription {
   std::string id;
@@ -33,6 +37,8 @@ struct GroupDescription {
   std::string strategy;  // of assignment; "" if the group has no members
   BrokerId coordinator = kNoBroker;
   std::vector<GroupMember> members;
+  std::string type = "classic";    // or "consumer" (KIP-848)
+  std::optional<int32_t> epoch{};  // only in groups of KIP-848
 };
 // Error: not_found if the group does not exist.
 Result<GroupDescription> describe_group(Cluster& cluster, const std::string& group);

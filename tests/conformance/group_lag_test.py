@@ -1,11 +1,12 @@
-"""The lag of consumer groups in /metrics: of a group whose partitions have different leaders, and after one is gone."""
+"""The lag of consumer groups in /metrics and `millrace group describe`: of a group whose partitions have different leaders, and after one is gone."""
 
+import json
 import re
 import time
 import unittest
 
 from cluster_metrics_test import Metrics
-from harness import Cluster, until
+from harness import BINARIES, Cluster, run, until
 from confluent_kafka import Consumer, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 
@@ -56,6 +57,13 @@ class GroupLag(unittest.TestCase):
             self.assertLess(size, RECORDS * VALUE_BYTES)
         for seconds in self.lags("millrace_group_lag_seconds").values():
             self.assertTrue(AGE_SECONDS <= seconds < AGE_SECONDS + WAIT_SECONDS_MAX, seconds)
+        describe = (BINARIES / "millrace", "group", "describe", "billing", "-b", self.cluster.bootstrap)
+        rows = json.loads(run(*describe, "-o", "json").stdout)[0]["partitions"]
+        self.assertEqual({row["partition"]: row["lag"] for row in rows}, expected)
+        self.assertEqual({row["partition"]: row["lagBytes"] for row in rows}, self.lags("millrace_group_lag_bytes"))
+        for row in rows:
+            self.assertTrue(AGE_SECONDS <= row["lagSeconds"] < AGE_SECONDS + WAIT_SECONDS_MAX, row)
+        self.assertRegex(run(*describe).stdout.decode(), rf"orders +0 +60 +100 +40 +{rows[0]['lagBytes']} +\d+ ")
 
         consumer.commit(offsets=[TopicPartition("orders", i, RECORDS) for i in range(PARTITIONS)], asynchronous=False)
         self.assertEqual(self.lags(), dict.fromkeys(range(PARTITIONS), 0))
