@@ -4,6 +4,7 @@
 #include <map>
 #include <vector>
 
+#include "broker/base/host_port.h"
 #include "operator/app/operator_runtime.h"
 #include "operator/cli/completion.h"
 #include "operator/cli/global_options.h"
@@ -32,6 +33,7 @@ class Parser {
     app_.footer(kFooter);
     add_local();
     add_objects();
+    add_slow();
     add_convert();
     add_topic_verbs(app_, line_.cluster);
     add_records_verbs(app_, line_.cluster);
@@ -145,6 +147,22 @@ class Parser {
         object_verb("why", "Show what keeps a cluster and its topics from being ready, and since when", Verb::why);
     why->add_option("cluster", line_.name)->required();
     output(why, "table or json");
+  }
+
+  void add_slow() {
+    CLI::App* const slow =
+        object_verb("slow", "Show the slowest requests of the last minutes, with their stages", Verb::slow);
+    slow->add_option("cluster", line_.name, "Default: the only cluster of the namespace");
+    slow->add_option("--http", line_.addresses, "Ask the brokers with these addresses of millrace.http.listener")
+        ->type_name("HOST:PORT[,…]")
+        ->delimiter(',')
+        ->check(
+            [](const std::string& address) { return parse_host_port(address) ? "" : address + " is not HOST:PORT"; })
+        ->excludes("cluster", "--data-dir", "--kubeconfig", "--context");
+    slow->add_option("--limit", line_.limit, "Number of requests to show")
+        ->capture_default_str()
+        ->check(CLI::PositiveNumber);
+    output(slow, "table or json");
   }
 
   void add_convert() {

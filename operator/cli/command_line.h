@@ -11,7 +11,7 @@
 
 namespace millrace::cli {
 
-enum class Verb : uint8_t { local_up, local_status, local_down, apply, get, describe, remove, why, convert };
+enum class Verb : uint8_t { local_up, local_status, local_down, apply, get, describe, remove, why, slow, convert };
 enum class Output : uint8_t { table, yaml, json };
 
 struct CommandLine {
@@ -21,11 +21,13 @@ struct CommandLine {
   bool is_on_kubernetes = false;  // if false: the local cluster
   app::ServerChoice server;
   std::string name_space = "default";
-  bool is_name_space_given = false;  // if false, the namespace of the kubeconfig's context applies on Kubernetes
-  std::string path;                  // -f
-  std::vector<std::string> paths;    // -f of convert; "-": standard input
-  std::string kind;                  // get, describe, delete
-  std::string name;                  // describe, delete, why
+  bool is_name_space_given = false;    // if false, the namespace of the kubeconfig's context applies on Kubernetes
+  std::string path;                    // -f
+  std::vector<std::string> paths;      // -f of convert; "-": standard input
+  std::string kind;                    // get, describe, delete
+  std::string name;                    // describe, delete, why, slow
+  std::vector<std::string> addresses;  // --http of slow
+  size_t limit = 20;                   // slow
   Output output = Output::table;
   bool detach = false;
   bool is_background = false;  // the background process of --detach

@@ -22,6 +22,9 @@ int run_on(kube::Client& kube, World& world, const CommandLine& line, bool is_ru
       return remove(world, line, kube, is_running);
     case Verb::why:
       return why(world, line, kube, is_running);
+    case Verb::slow:
+      if (!is_running) return fail(world, "the local cluster is stopped; start it with `millrace local up`");
+      return slow(world, line, kube, /*proxy=*/nullptr);
     case Verb::local_up:
     case Verb::local_status:
     case Verb::local_down:
@@ -38,6 +41,7 @@ int run_on_kubernetes(World& world, CommandLine line) {
   io::posix::PosixProcessRunner runner;
   kube::http::ApiClient kube(
       {.access = *access, .fs = &world.fs, .clock = &world.clock, .run_plugin = app::plugin_runner(runner)});
+  if (line.verb == Verb::slow) return slow(world, line, kube, &kube);
   return run_on(kube, world, line, /*is_running=*/true);
 }
 
@@ -64,6 +68,7 @@ int run(World& world, const CommandLine& line, app::Signals& signals) {
   if (line.verb == Verb::local_down) return local_down(world, line, signals);
   if (line.verb == Verb::local_status) return local_status(world, line);
   if (line.verb == Verb::convert) return convert(world, line, signals);
+  if (!line.addresses.empty()) return slow_at_addresses(world, line);
   return line.is_on_kubernetes ? run_on_kubernetes(world, line) : run_here(world, line);
 }
 

@@ -5,6 +5,10 @@
 #include "operator/cli/world.h"
 #include "operator/kube/client.h"
 
+namespace millrace::kube::http {
+class ApiClient;
+}
+
 // One function per verb; each returns the exit code.
 namespace millrace::cli {
 
@@ -17,6 +21,9 @@ int get(World& world, const CommandLine& line, kube::Client& kube, bool is_runni
 int describe(World& world, const CommandLine& line, kube::Client& kube, bool is_running);
 int remove(World& world, const CommandLine& line, kube::Client& kube, bool is_running);
 int why(World& world, const CommandLine& line, kube::Client& kube, bool is_running);
+// `proxy` reaches the pods on Kubernetes; null: the brokers run on this machine.
+int slow(World& world, const CommandLine& line, kube::Client& kube, kube::http::ApiClient* proxy);
+int slow_at_addresses(World& world, const CommandLine& line);
 
 // Prints KafkaClusters and KafkaTopics made of manifests for Strimzi's operator, and on standard error what they lack.
 int convert(World& world, const CommandLine& line, app::Signals& signals);

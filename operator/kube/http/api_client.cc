@@ -39,6 +39,14 @@ Result<Object> ApiClient::get(const ObjectKey& key) {
   return exchange({.method = "GET", .target = path_of(*kind, key.name_space, key.name), .body = ""}, key.to_string());
 }
 
+Result<std::string> ApiClient::read_from_pod(const ObjectKey& pod, uint16_t port, const std::string& path) {
+  TRY_ASSIGN(const kube::Kind* const kind, kind_of(pod.kind));
+  const std::string target = path_of(*kind, pod.name_space, pod.name) + ":" + std::to_string(port) + "/proxy" + path;
+  TRY_ASSIGN(HttpAnswer answer, http_.call({.method = "GET", .target = target, .body = ""}));
+  if (answer.status >= 300) return object_of(answer, path + " of " + pod.to_string()).error();
+  return std::move(answer.body);
+}
+
 Result<ApiClient::Listed> ApiClient::list_pages(const kube::Kind& kind, const std::string& target, int page_objects) {
   Listed result;
   std::string next;

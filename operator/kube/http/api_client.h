@@ -60,6 +60,9 @@ class ApiClient final : public kube::Client {
   // Whether the server has an API group, such as "apps". Every user may ask, unless an administrator has changed that.
   Result<bool> has_group(std::string_view group);
 
+  // Reads a page from an HTTP port of a pod, through the API server. Needs the right to get pods/proxy.
+  Result<std::string> read_from_pod(const kube::ObjectKey& pod, uint16_t port, const std::string& path);
+
   const ApiMetrics& metrics() const { return metrics_; }
 
  private:
