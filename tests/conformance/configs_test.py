@@ -109,6 +109,23 @@ class Definitions(AdminTest):
             with self.subTest(name):
                 self.check_values(GROUP, "g", OF_GROUP, name, valid, invalid)
 
+    def test_properties_that_kafka_changes_for_all_brokers_change_while_the_broker_runs(self):
+        # docs/compatibility.md lists the differences.
+        special = {"config.providers": ([], ["file"]),
+                   "log.cleaner.backoff.ms": (["1"], ["0"]),
+                   "num.network.threads": (["1", "2"], ["-1"]),
+                   "producer.id.expiration.ms": (["1", "2147483647"], ["0"]),
+                   "max.connection.creation.rate": (["1", "2147483647"], ["-1"]),
+                   "max.connections.per.ip.overrides": (["127.0.0.2:5", ""], ["127.0.0.2", "127.0.0.2:many"]),
+                   **{f"group.{kind}.assignment.interval.ms": (["0", "15000"], ["-1", "15001"]) for kind in ("consumer", "share", "streams")}}
+        for name, row in table("broker").items():
+            if row["update"] != "cluster-wide":
+                continue
+            with self.subTest(name):
+                self.check_values(BROKER, "", OF_ALL_BROKERS, name, *special.get(name, examples(row)))
+                if name != "min.insync.replicas":  # Kafka also changes it for all brokers only
+                    self.check_values(BROKER, "0", OF_BROKER, name, *special.get(name, examples(row)))
+
     def test_properties_of_brokers_are_the_defaults_of_topics(self):
         topic = self.topic()
         for name, row in table("topic").items():
