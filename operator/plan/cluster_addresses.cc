@@ -1,10 +1,13 @@
 #include "operator/plan/cluster_addresses.h"
 
 #include <algorithm>
+#include <charconv>
+#include <nlohmann/json.hpp>
 #include <optional>
 
 #include "broker/base/host_port.h"
 #include "operator/desired/external.h"
+#include "operator/desired/metadata.h"
 #include "operator/desired/names.h"
 #include "operator/plan/cluster_objects.h"
 
@@ -61,6 +64,47 @@ std::optional<desired::Address> bootstrap_address(const api::KafkaCluster& clust
   const std::string name = api::external_bootstrap_name(cluster.name, listener.name);
   const kube::Object* const service = find_service(cluster, name, observed);
   return service == nullptr ? std::nullopt : desired::address_of(*service);
+}
+
+// The port of the first address in a list; 0 if there is none.
+uint16_t first_port(std::string_view list) {
+  list = list.substr(0, list.find(','));
+  list.remove_prefix(list.rfind(':') + 1);
+  uint16_t port = 0;
+  std::from_chars(list.data(), list.data() + list.size(), port);
+  return port;
+}
+
+// Whether Kubernetes has refused the node port of this Service, for example because another Service has taken it.
+bool is_port_refused(const api::KafkaCluster& cluster, const std::string& service) {
+  const std::string told = cluster.object.json().value("/status/rollout/blockedBy"_json_pointer, kube::Json()).dump();
+  return told.find(service) != std::string::npos && told.find("nodePort") != std::string::npos;
+}
+
+// Gives deleted Services the node ports that clients know. With new ports, clients would never find the cluster again.
+void recall_node_ports(const api::KafkaCluster& cluster, const api::ListenerSpec& listener,
+                       const ClusterObserved& observed, desired::AssignedByName& assigned) {
+  const auto recall = [&](const std::string& service, std::string_view addresses) {
+    if (!assigned.contains(service) && !is_port_refused(cluster, service))
+      assigned[service].node_port = first_port(addresses);
+  };
+  const kube::Object* const map =
+      find_owned(observed, {"ConfigMap", cluster.name_space, desired::config_map_name(cluster.name)});
+  for (int32_t i = 0; listener.advertised.port.text.empty() && i < cluster.replicas; ++i) {
+    std::string file = desired::advertised_before(cluster, map, i).value_or("");
+    std::replace_if(
+        file.begin(), file.end(), [](char c) { return c == ' ' || c == '"' || c == '\''; }, ',');
+    const size_t at = file.find("," + desired::variable_part(listener.name) + "://");
+    if (at != std::string::npos) recall(desired::external_service_name(cluster, listener, i), file.substr(at + 1));
+  }
+  if (!listener.bootstrap || listener.bootstrap->port) return;
+  for (const kube::Json& told : cluster.object.json().value("/status/listeners"_json_pointer, kube::Json::array())) {
+    const std::string addresses = told.value("bootstrapServers", "");
+    // Before a listener has a bootstrap Service, the status shows the ports of its brokers.
+    const auto has_it = [&](const auto& one) { return one.second.node_port == first_port(addresses); };
+    if (told.value("name", "") != listener.name || std::any_of(assigned.begin(), assigned.end(), has_it)) continue;
+    recall(api::external_bootstrap_name(cluster.name, listener.name), addresses);
+  }
 }
 
 std::string list_of(const std::vector<std::string>& names) {
@@ -132,6 +176,9 @@ desired::AssignedByName assigned_services(const api::KafkaCluster& cluster, cons
   };
   add_all(desired::external_services(cluster, defaults, {}));
   add_all(desired::external_bootstrap_services(cluster, defaults, {}));
+  for (const api::ListenerSpec& listener : cluster.listeners) {
+    if (listener.type == "nodeport") recall_node_ports(cluster, listener, observed, result);
+  }
   return result;
 }
 

@@ -71,6 +71,24 @@ TEST_F(ClusterAddresses, the_status_shows_the_bootstrap_address_that_a_listener_
   EXPECT_EQ(bootstrap(), "orders-kafka-bootstrap.shop.svc:9094");
 }
 
+TEST_F(ClusterAddresses, deleted_services_get_their_node_ports_again_unless_kubernetes_refuses_them) {
+  have_listener(R"({"name":"a","port":9094,"type":"nodeport","bootstrap":{}})");
+  object_["status"]["listeners"] = Json::array({{{"name", "a"}, {"bootstrapServers", bootstrap()}}});
+  std::erase_if(seen_.owned, [](const kube::Object& one) { return one.kind() == "Service"; });
+  const auto ports = [this] {
+    std::set<int> result;
+    for (const Step& step : plan().steps) {
+      const auto* const apply = std::get_if<ApplyObject>(&step);
+      if (apply == nullptr || apply->object.text_at({"spec", "type"}) != "NodePort") continue;
+      result.insert(desired::assigned_to(apply->object).node_port);
+    }
+    return result;
+  };
+  EXPECT_EQ(ports(), (std::set{30000, 30001, 30002}));
+  object_["status"]["rollout"]["blockedBy"][0]["message"] = "orders-kafka-a-1 is invalid: spec.ports[0].nodePort";
+  EXPECT_EQ(ports(), (std::set{30000, 0, 30002}));
+}
+
 TEST_F(ClusterAddresses, brokers_tell_clients_the_address_of_their_node_that_the_listener_names) {
   have_listener(
       R"({"name":"a","port":9094,"type":"nodeport","service":{"nodePort":"{id+31000}"},

@@ -87,6 +87,23 @@ class Trouble(unittest.TestCase):
         kubectl("-n", PLACE, "delete", "resourcequota", "few")
         until(lambda: is_ready("kafkacluster", "poor"), explain, SECONDS_MAX)
 
+    def test_a_deleted_service_gets_its_node_port_again_unless_another_has_taken_it(self):
+        name = "good-kafka-public-0"
+
+        def port():
+            until(lambda: get("service", name, PLACE), explain, SECONDS_MAX)
+            return get("service", name, PLACE)["spec"]["ports"][0]["nodePort"]
+
+        before = port()
+        kubectl("-n", PLACE, "delete", "service", name)
+        self.assertEqual(port(), before)
+        kubectl("-n", PLACE, "annotate", "kafkacluster", "good", "millrace.dev/paused=true")
+        kubectl("-n", PLACE, "delete", "service", name)
+        kubectl("-n", PLACE, "create", "service", "nodeport", "other", "--tcp=80", f"--node-port={before}")
+        kubectl("-n", PLACE, "annotate", "kafkacluster", "good", "millrace.dev/paused-")
+        after = port()
+        until(lambda: f":{after}" in str(get("kafkacluster", "good", PLACE)["status"]["listeners"]), explain, SECONDS_MAX)
+
     def test_ephemeral_brokers_restart_once_neither_a_lone_replica_nor_a_second_budget_prevents_it(self):
         def uids():
             return {pod["metadata"]["uid"] for pod in get("pods", namespace=PLACE) if pod["metadata"]["name"].startswith("brief-")}
