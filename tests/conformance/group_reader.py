@@ -41,15 +41,19 @@ class GroupReader:
         if len(self.wrong) < WRONG_MAX:
             self.wrong.append(f"{time.strftime('%H:%M:%S')} the group's reader {what}")
 
+    def add_error(self, what):
+        """An error that the application sees. The records are still right."""
+        self.add_wrong(what)
+
     def on_error(self, error):
         if error.code() not in self.news:
-            self.add_wrong(f"was told: {error}")
+            self.add_error(f"was told: {error}")
 
     def on_assign(self, consumer, partitions):
         self.joined += 1
 
     def on_lost(self, consumer, partitions):
-        self.add_wrong("was told that its partitions are lost")
+        self.add_error("was told that its partitions are lost")
 
     def run(self):
         try:
@@ -64,7 +68,7 @@ class GroupReader:
 
     def take(self, message):
         if message.error():
-            return self.add_wrong(f"was given an error: {message.error()!r}")
+            return self.add_error(f"was given an error: {message.error()!r}")
         partition, offset = message.partition(), message.offset()
         where = f"{self.topic}-{partition}@{offset}"
         if offset > self.next[partition]:
@@ -83,11 +87,11 @@ class GroupReader:
         try:
             for done in self.consumer.commit(asynchronous=False):
                 if done.error:
-                    self.add_wrong(f"could not commit {self.topic}-{done.partition}@{done.offset}: {done.error}")
+                    self.add_error(f"could not commit {self.topic}-{done.partition}@{done.offset}: {done.error}")
                 elif done.offset >= 0:  # -1: no new offset for this partition
                     self.confirmed[done.partition] = done.offset
         except KafkaException as error:
-            self.add_wrong(f"could not commit: {error!r}")
+            self.add_error(f"could not commit: {error!r}")
         self.longest_commit = max(self.longest_commit, time.monotonic() - began)
 
     def read_from_all(self, bootstrap, explain):

@@ -32,6 +32,16 @@ class History:
         self.seen = [{} for _ in range(partitions)]   # offset: value, by any reader at any time
         self.last_ack, self.longest_gap = [time.monotonic()] * partitions, [0.0] * partitions
         self.wrong, self.suspects = [], {}  # in words; records that exist twice: {partition: {value: offsets}}
+        self.expects_outages = False  # set while a test takes away more brokers than the cluster can spare
+        self.outage_errors = collections.Counter()
+        self.group = None  # set by traffic()
+
+    def add_error(self, what):
+        """An error that a consumer sees."""
+        if self.expects_outages:
+            self.outage_errors[what] += 1
+        else:
+            self.add_wrong(what)
 
     def add_wrong(self, what):
         with self.lock:
@@ -98,11 +108,11 @@ class Client:
 
 
 class Writer(Client):
-    def __init__(self, history, bootstrap, name, per_second):
+    def __init__(self, history, bootstrap, name, per_second, timeout_ms=120000):
         super().__init__(history, bootstrap)
         self.name, self.pause = name, 1 / per_second
         self.next = [0] * history.partitions
-        self.producer = Producer({"bootstrap.servers": bootstrap, "enable.idempotence": True, "linger.ms": 1, "message.timeout.ms": 120000,
+        self.producer = Producer({"bootstrap.servers": bootstrap, "enable.idempotence": True, "linger.ms": 1, "message.timeout.ms": timeout_ms,
                                   "partitioner": "consistent", **RECONNECT})
 
     def delivered(self, error, message):
@@ -143,7 +153,7 @@ class Reader(Client):
                 for message in consumer.consume(1000, 0.2):
                     if message.error():
                         if not message.error().retriable() and message.error().code() >= 0:
-                            self.history.add_wrong(f"reader {self.name} was told: {message.error()}")
+                            self.history.add_error(f"reader {self.name} was told: {message.error()}")
                         continue
                     partition, offset = message.partition(), message.offset()
                     if offset <= last[partition]:
@@ -165,6 +175,9 @@ class GroupReader(group_reader.GroupReader):
 
     def add_wrong(self, what):
         self.history.add_wrong(f"the group's reader {what}")
+
+    def add_error(self, what):
+        self.history.add_error(f"the group's reader {what}")
 
 
 def read_all(bootstrap, topic, partitions):
@@ -232,13 +245,14 @@ def judge(history, bootstrap, group, explain):
 
 
 @contextlib.contextmanager
-def traffic(topic, partitions, bootstrap, explain):
+def traffic(topic, partitions, bootstrap, explain, **writer):
     """Clients of a new topic that run meanwhile, and must not see an error. `bootstrap` returns the present addresses."""
     admin = AdminClient({"bootstrap.servers": bootstrap()})  # lives until the topic is there
     admin.create_topics([NewTopic(topic, partitions, 3)])[topic].result(30)
+    del admin
     told = History(topic, partitions)
-    clients = [Writer(told, bootstrap(), "w0", 200), Reader(told, bootstrap(), "r0")]
-    group = GroupReader(told, bootstrap())
+    clients = [Writer(told, bootstrap(), "w0", 200, **writer), Reader(told, bootstrap(), "r0")]
+    group = told.group = GroupReader(told, bootstrap())
     for client in [*clients, group]:
         client.start()
     told.wait_for_acks(50, explain)

@@ -1,5 +1,8 @@
 """Random acts of users, administrators and machines on one KafkaCluster, with clients that never stop. No acknowledged
-record is lost, duplicated or changed, no application sees an error, and the cluster is as specified in the end.
+record is lost, duplicated or changed, and the cluster is as specified in the end.
+
+At first the acts take away only one broker at a time, and no application sees an error. Runs of more than a minute go on
+with acts that cause outages, such as deleting all pods. Consumers may then see errors, and the producer waits.
 
 MILLRACE_SEED repeats the choices of a run. MILLRACE_SOAK_SECONDS sets its length (default 60).
 """
@@ -19,6 +22,7 @@ BROKERS_MIN, BROKERS_MAX = 3, 5
 PAUSE_SECONDS_MAX = 15     # between two acts, so that they overlap
 SETTLED_SECONDS_MAX = 300  # after the last act
 SECONDS = float(os.environ.get("MILLRACE_SOAK_SECONDS", 60))
+GENTLE_SECONDS = min(SECONDS, max(60, SECONDS / 4))
 
 
 def cluster():
@@ -40,6 +44,12 @@ def is_settled():
             and condition(now, "Progressing").get("reason") == "UpToDate" and len(pods()) == now["spec"]["replicas"])
 
 
+def is_whole():
+    """The status alone may be old, because acts also kill the operator."""
+    brokers = [pod for pod in get("pods") if pod["metadata"]["labels"].get("millrace.dev/cluster") == NAME]
+    return all(condition(pod, "Ready").get("status") == "True" and "deletionTimestamp" not in pod["metadata"] for pod in brokers) and is_settled()
+
+
 def explain():
     return kubectl("get", "kafkacluster", NAME, "-o", "yaml") + kubectl("get", "pods", "-o", "wide") + kubectl(
         "-n", "millrace", "logs", "deploy/millrace", "--tail=50", check=False)
@@ -53,6 +63,7 @@ class Acts:
         self.spec = {"replicas": 3, "storage": {"type": "persistent-claim", "size": "1Gi"}, "config": {},
                      "listeners": [{"name": "plain", "port": 9092, "type": "internal"}, {"name": "public", "port": 9094, "type": "nodeport"}]}
         self.count = 0
+        self.is_gentle = True
 
     def apply(self):
         apply({"apiVersion": "millrace.dev/v1alpha1", "kind": "KafkaCluster", "metadata": {"name": NAME}, "spec": self.spec})
@@ -63,6 +74,20 @@ class Acts:
         act = self.dice.choice(names)
         print(f"{self.count}: {act[3:].replace('_', ' ')}", flush=True)
         getattr(self, act)()
+
+    def go_on_for(self, seconds, told):
+        end = time.monotonic() + seconds
+        while time.monotonic() < end:
+            self.any()
+            time.sleep(self.dice.uniform(0, PAUSE_SECONDS_MAX))
+            assert not told.wrong, f"{told.wrong}\n{explain()}"
+        until(is_whole, explain, SETTLED_SECONDS_MAX)
+
+    def delete_a_pod(self, *options):
+        if self.is_gentle:
+            until(is_whole, explain, SETTLED_SECONDS_MAX)
+        if names := pods():
+            kubectl("delete", "pod", self.dice.choice(names), *options, "--wait=false", check=False)
 
     def do_change_the_number_of_brokers(self):
         self.spec["replicas"] = self.dice.randint(BROKERS_MIN, BROKERS_MAX)
@@ -80,10 +105,10 @@ class Acts:
         self.apply()
 
     def do_kill_a_broker(self):
-        kubectl("delete", "pod", self.dice.choice(pods()), "--grace-period=0", "--force", "--wait=false", check=False)
+        self.delete_a_pod("--grace-period=0", "--force")
 
     def do_stop_a_broker(self):
-        kubectl("delete", "pod", self.dice.choice(pods()), "--wait=false", check=False)
+        self.delete_a_pod()
 
     def do_kill_the_operator(self):
         kubectl("-n", "millrace", "delete", "pod", "--all", "--grace-period=0", "--force", "--wait=false")
@@ -96,13 +121,14 @@ class Acts:
             kubectl("uncordon", node)
 
     def do_delete_an_object_of_the_cluster(self):
-        kind = self.dice.choice(["statefulset", "configmap", "service", "poddisruptionbudget", "networkpolicy"])
-        kubectl("delete", kind, "-l", f"millrace.dev/cluster={NAME}", "--wait=false")
+        kind = self.dice.choice(["statefulset", "configmap", "poddisruptionbudget", "networkpolicy", *([] if self.is_gentle else ["service"])])
+        cascade = "orphan" if self.is_gentle and kind == "statefulset" else "background"
+        kubectl("delete", kind, "-l", f"millrace.dev/cluster={NAME}", f"--cascade={cascade}", "--wait=false", "--ignore-not-found")
 
     def do_make_or_delete_a_topic(self):
         name = f"soak-{self.dice.randrange(3)}"
         if get("kafkatopic", name):
-            kubectl("delete", "kafkatopic", name, "--wait=false")
+            kubectl("delete", "kafkatopic", name, "--wait=false", "--ignore-not-found")
         else:
             apply({"apiVersion": "millrace.dev/v1alpha1", "kind": "KafkaTopic", "metadata": {"name": name},
                    "spec": {"clusterRef": {"name": NAME}, "partitions": 3, "replicas": 3}})
@@ -118,13 +144,17 @@ class Soak(unittest.TestCase):
         self.addCleanup(kubectl, "delete", "kafkacluster,kafkatopic", "--all", "--timeout=120s")
         acts = Acts(dice)
         acts.apply()
-        until(is_settled, explain, SETTLED_SECONDS_MAX)
-        with history.traffic("ledger", PARTITIONS, bootstrap, explain):
-            end = time.monotonic() + SECONDS
-            while time.monotonic() < end:
-                acts.any()
-                time.sleep(dice.uniform(0, PAUSE_SECONDS_MAX))
-            until(is_settled, explain, SETTLED_SECONDS_MAX)
+        until(is_whole, explain, SETTLED_SECONDS_MAX)
+        has_outages = SECONDS > GENTLE_SECONDS
+        with history.traffic("ledger", PARTITIONS, bootstrap, explain, **({"timeout_ms": 0} if has_outages else {})) as told:
+            acts.go_on_for(GENTLE_SECONDS, told)
+            if has_outages:
+                print(f"outages begin; the longest time without an acknowledgement was {told.longest():.2f} s", flush=True)
+                acts.is_gentle, told.expects_outages = False, True
+                acts.go_on_for(SECONDS - GENTLE_SECONDS, told)
+                ends = told.acks()
+                until(lambda: all(done > end for done, end in zip(told.group.confirmed, ends)), explain, SETTLED_SECONDS_MAX)
+                print(f"errors of consumers during outages: {dict(told.outage_errors)}", flush=True)
 
 
 if __name__ == "__main__":
