@@ -11,6 +11,30 @@
 
 namespace millrace::replication {
 
+namespace {
+
+// Renames a directory to `stem` + `suffix`, with a number in between if that name is taken. Returns the new path.
+Result<std::string> rename_to_free_name(const PartitionManagerOptions& options, const std::string& from,
+                                        const std::string& stem, std::string_view suffix) {
+  for (int attempt = 0;; ++attempt) {
+    std::string to = io::join_path(options.dir->path(), stem);
+    to.append(attempt == 0 ? "" : "." + std::to_string(attempt)).append(suffix);
+    TRY_ASSIGN(const bool taken, options.fs->exists(to));
+    if (taken) continue;
+    TRY(options.fs->rename(from, to));
+    return to;
+  }
+}
+
+// A replica can return and leave again before its earlier files are deleted.
+Result<std::string> mark_deleted(const PartitionManagerOptions& options, const std::string& from, const Uuid& topic,
+                                 PartitionIndex partition) {
+  return rename_to_free_name(options, from, topic.to_string() + "-" + std::to_string(partition.value()),
+                             kDeletedSuffix);
+}
+
+}  // namespace
+
 void run_parallel(size_t threads, size_t count, const std::function<void(size_t)>& work) {
   std::atomic<size_t> next{0};
   const auto loop = [&] {
@@ -93,22 +117,16 @@ Status PartitionManager::State::set_aside(const storage::PartitionDirectory& dir
   const Result<std::optional<Uuid>> read = storage::read_topic_id(*options.fs, from);
   const std::optional<Uuid> topic = read ? *read : std::nullopt;
   if (topic && options.gone.has(*topic, directory.partition, options.dir->last_epoch())) {
-    const std::string deleted = topic->to_string() + "-" + std::to_string(directory.partition.value());
     kLog.info("removing the log of a partition that was deleted or moved while this broker was down",
               {{"directory", name}, {"topic_id", topic->to_string()}});
-    return options.fs->rename(from, io::join_path(options.dir->path(), deleted + std::string(kDeletedSuffix)));
-  }
-  for (int attempt = 0;; ++attempt) {
-    const std::string aside = name + (attempt == 0 ? "" : "." + std::to_string(attempt)) + std::string(kStraySuffix);
-    const std::string to = io::join_path(options.dir->path(), aside);
-    TRY_ASSIGN(const bool taken, options.fs->exists(to));
-    if (taken) continue;
-    TRY(options.fs->rename(from, to));
-    TRY(options.fs->flush_directory(options.dir->path()));
-    kLog.warn("renamed a log directory that belongs to no partition of this broker",
-              {{"directory", name}, {"renamed_to", to}});
+    TRY(mark_deleted(options, from, *topic, directory.partition));
     return ok();
   }
+  TRY_ASSIGN(const std::string to, rename_to_free_name(options, from, name, kStraySuffix));
+  TRY(options.fs->flush_directory(options.dir->path()));
+  kLog.warn("renamed a log directory that belongs to no partition of this broker",
+            {{"directory", name}, {"renamed_to", to}});
+  return ok();
 }
 
 void PartitionManager::State::open_all(std::vector<Opening> openings) {
@@ -205,10 +223,9 @@ void PartitionManager::State::remove_partition(const std::shared_ptr<Partition>&
   table.erase(*partition);
   const int64_t delay_ms = partition->file_delete_delay_ms();
   partition->abandon();
-  const std::string deleted = io::join_path(options.dir->path(), partition->topic_id().to_string() + "-" +
-                                                                     std::to_string(partition->id().partition.value()) +
-                                                                     std::string(kDeletedSuffix));
-  if (const Status renamed = options.fs->rename(path_of(partition->id()), deleted); !renamed) {
+  const Result<std::string> renamed =
+      mark_deleted(options, path_of(partition->id()), partition->topic_id(), partition->id().partition);
+  if (!renamed) {
     kLog.error("could not rename the log directory of a deleted partition; the next start renames it",
                {{"topic", partition->id().topic},
                 {"partition", partition->id().partition},
@@ -216,7 +233,7 @@ void PartitionManager::State::remove_partition(const std::shared_ptr<Partition>&
     return;
   }
   kLog.info("partition deleted", {{"topic", partition->id().topic}, {"partition", partition->id().partition}});
-  remove_later({deleted}, delay_ms);
+  remove_later({*renamed}, delay_ms);
 }
 
 }  // namespace millrace::replication

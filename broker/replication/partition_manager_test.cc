@@ -283,6 +283,17 @@ TEST_F(PartitionManagerTest, a_partition_that_moves_away_closes_here) {
   EXPECT_EQ(find("orders"), nullptr);
 }
 
+TEST_F(PartitionManagerTest, a_partition_can_leave_again_before_its_earlier_files_are_gone) {
+  const Uuid id = create("orders", 1);
+  for (const BrokerId to : {kOther, kSelf, kOther, kSelf, kOther}) {
+    record(metadata::PartitionChangeRecord{.topic = id, .index = PartitionIndex{0}, .state = led_by(to)});
+    publish();
+    EXPECT_EQ(directories().contains("orders-0"), to == kSelf);
+  }
+  scheduler_.run_for(std::chrono::seconds(61));
+  EXPECT_EQ(directories(), std::set<std::string>{});
+}
+
 TEST_F(PartitionManagerTest, a_log_that_could_not_be_opened_is_tried_again_at_the_next_image) {
   machine_.fs.set_capacity(0);
   create("orders", 1);

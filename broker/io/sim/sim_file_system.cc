@@ -223,11 +223,17 @@ Status SimFileSystem::create_directories(const std::string& raw_path) {
   return ok();
 }
 
+static bool has_entries(const SimNames& names, const std::string& directory) {
+  const auto next = names.now().upper_bound(directory + "/");
+  return next != names.now().end() && next->first.starts_with(directory + "/");
+}
+
 Status SimFileSystem::rename(const std::string& from, const std::string& to) {
   MutexLock lock(mutex_);
   const std::string source = normalize_path(from), target = normalize_path(to);
   if (!names_.now().contains(source)) return Error{Errc::not_found, "rename " + source};
   if (!names_.is_directory(parent_path(target))) return Error{Errc::not_found, parent_path(target)};
+  if (has_entries(names_, target)) return Error{Errc::io, "rename to " + target + ": the directory is not empty"};
   TRY(begin_call("rename " + source));
   names_.rename(source, target);
   return ok();
@@ -237,10 +243,7 @@ Status SimFileSystem::remove(const std::string& raw_path) {
   MutexLock lock(mutex_);
   const std::string path = normalize_path(raw_path);
   if (!names_.now().contains(path)) return Error{Errc::not_found, "remove " + path};
-  const auto next = names_.now().upper_bound(path + "/");
-  if (next != names_.now().end() && next->first.starts_with(path + "/")) {
-    return Error{Errc::io, "remove " + path + ": the directory is not empty"};
-  }
+  if (has_entries(names_, path)) return Error{Errc::io, "remove " + path + ": the directory is not empty"};
   TRY(begin_call("remove " + path));
   names_.unlink(path);
   return ok();
