@@ -161,7 +161,7 @@ Status Log::truncate_to(Offset to) {
   const bool has_other_epochs = state.follow_cut();
   TRY(outcome);
   // After a shortage, the next append tries again.
-  if (const Status read = state.read_ends_again(); !read && !is_shortage(read.error().code)) return read;
+  if (Status read = state.read_ends_again(); !read && !is_shortage(read.error().code)) return read;
   if (has_other_epochs) {
     // Without space, the next flush writes the checkpoint. Until then, recovery ignores its entries after the recovery
     // point.
