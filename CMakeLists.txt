@@ -7,7 +7,7 @@ set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_POSITION_INDEPENDENT_CODE OFF)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g1")
-set(CMAKE_CXX_FLAGS_DEBUG "-O0 -g1")  # for the sanitizers, whose checks make the optimizer slow
+set(CMAKE_CXX_FLAGS_DEBUG "-O1 -g1")
 
 option(MILLRACE_FUZZ "Build the libFuzzer targets (needs clang)" OFF)
 set(MILLRACE_SANITIZE "" CACHE STRING "Value of -fsanitize= for everything, empty for none")

@@ -30,7 +30,7 @@ millrace_precompiled(pch_library ${millrace_std_headers})
 millrace_precompiled(pch_test ${millrace_std_headers} <gtest/gtest.h>)
 target_link_libraries(pch_test PRIVATE GTest::gtest)
 # Tests mostly run once per build, so full optimization, a sixth of the compiler's time, does not pay off.
-set(millrace_test_options $<$<NOT:$<CONFIG:Debug>>:-O1>)
+set(millrace_test_options -O1)
 target_compile_options(pch_test PRIVATE ${millrace_test_options})
 
 # Sources of a folder are compiled in batches: one unit includes several of them. This saves half of the compiler's
