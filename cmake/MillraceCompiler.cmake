@@ -8,6 +8,11 @@ elseif(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # False positives of GCC 12 at -O2 in its own <string> and <variant> (GCC bugs 105329, 105651, 105562).
   add_compile_options(-Wno-restrict -Wno-stringop-overflow -Wno-array-bounds -Wno-maybe-uninitialized)
 endif()
+# Hardening. The sanitizers have their own checks. Debian's compilers make position-independent programs by default.
+if(NOT MILLRACE_SANITIZE AND NOT MILLRACE_FUZZ)
+  add_compile_options(-fstack-protector-strong -fstack-clash-protection -D_FORTIFY_SOURCE=2)
+  add_link_options(LINKER:-z,relro,-z,now,-z,noexecstack)
+endif()
 if(MILLRACE_SANITIZE)
   add_compile_options(-fsanitize=${MILLRACE_SANITIZE} -fno-sanitize-recover=all)
   add_link_options(-fsanitize=${MILLRACE_SANITIZE})

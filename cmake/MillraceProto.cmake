@@ -2,6 +2,24 @@ find_package(Protobuf REQUIRED)
 find_package(gRPC CONFIG REQUIRED)
 find_program(GRPC_CPP_PLUGIN grpc_cpp_plugin REQUIRED)
 
+# gRPC, Abseil and Protobuf are linked statically, which saves the look-ups of thread-local variables and of calls between
+# them, and the loading of fifty libraries at each start. All of them or none: two copies of Abseil break a process. The
+# suppressions of the thread sanitizer need the names of shared libraries.
+add_library(millrace_grpc INTERFACE)
+if(MILLRACE_SANITIZE)
+  target_link_libraries(millrace_grpc INTERFACE gRPC::grpc++ protobuf::libprotobuf absl::synchronization)
+else()
+  find_library(GRPC_ARCHIVE libgrpc.a REQUIRED)
+  cmake_path(GET GRPC_ARCHIVE PARENT_PATH folder)
+  file(GLOB archives ${folder}/libabsl_*.a)
+  foreach(name protobuf upb address_sorting gpr grpc grpc++)
+    list(PREPEND archives ${folder}/lib${name}.a)
+  endforeach()
+  target_link_libraries(millrace_grpc INTERFACE "$<LINK_GROUP:RESCAN,${archives};${folder}/libre2.so>" cares ssl crypto z)
+  list(JOIN archives "\n" lines)
+  file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/static-libraries.txt CONTENT "${lines}\n")  # for deploy/package
+endif()
+
 #   millrace_proto(TARGET FOLDER MESSAGES… SERVICES SERVICES… DEPS TARGETS…)
 #
 # defines the library TARGET with the C++ code that protoc generates from the files MESSAGES.proto in FOLDER. Files that
@@ -33,5 +51,5 @@ function(millrace_proto target folder)
   set_target_properties(${target} PROPERTIES MILLRACE_PROTO_DIR ${source})
   target_compile_options(${target} PRIVATE -w)
   target_include_directories(${target} SYSTEM PUBLIC ${CMAKE_BINARY_DIR}/generated ${generated})
-  target_link_libraries(${target} PUBLIC ${ARG_DEPS} gRPC::grpc++ protobuf::libprotobuf)
+  target_link_libraries(${target} PUBLIC ${ARG_DEPS} millrace_grpc)
 endfunction()

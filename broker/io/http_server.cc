@@ -206,6 +206,7 @@ Endpoint HttpServer::at() const { return {options_.at.host, listener_->local().p
 
 void HttpServer::accept(std::unique_ptr<Stream> stream) {
   if (by_activity_.size() == kConnectionsMax) by_activity_.front()->close();
+  if (options_.wrap) stream = options_.wrap(std::move(stream));
   const auto connection = std::make_shared<Connection>(*this, std::move(stream));
   connection->place_ = by_activity_.insert(by_activity_.end(), connection);
   connection->watch_idle();

@@ -28,6 +28,8 @@ struct HttpServerOptions {
   Endpoint at;                // port 0: any free port
   // Called on the loop, so it delays all clients while it runs. It must call `reply` once, on any thread.
   std::function<void(const HttpRequest& request, std::function<void(HttpResponse)> reply)> handle;
+  // Adds TLS to each new connection. May be empty.
+  std::function<std::unique_ptr<Stream>(std::unique_ptr<Stream>)> wrap{};
 };
 
 // An HTTP/1.1 server for probes and metrics scrapers. Accepts short GET requests, one at a time on a connection, and

@@ -10,10 +10,8 @@
 namespace millrace::properties {
 namespace {
 
-constexpr std::string_view kNoAccessControl = "access control is not supported, so every client has full access";
+constexpr std::string_view kNoClasses = "the broker loads no Java classes";
 constexpr std::string_view kNoPolicies = "policies are not supported, so the broker accepts every request of this kind";
-constexpr std::string_view kNoTls = "TLS is not supported, so no connection is encrypted";
-constexpr std::string_view kNoSasl = "SASL is not supported, so all clients are anonymous";
 constexpr std::string_view kNoQuotas = "only quotas that are set with kafka-configs or the admin API apply";
 constexpr std::string_view kInListeners = "listeners replaces it, with addresses of the form NAME://HOST:PORT";
 constexpr std::string_view kInAdvertised =
@@ -21,10 +19,8 @@ constexpr std::string_view kInAdvertised =
 
 constexpr auto kDemands = std::to_array<Demand>({
     // Access control, policies, quotas and encryption.
-    {"authorizer.class.name", "", kNoAccessControl},
-    {"super.users", "", kNoAccessControl},
-    {"allow.everyone.if.no.acl.found", "true", kNoAccessControl},
-    {"principal.builder.class", "", kNoAccessControl},
+    {"principal.builder.class", "org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder",
+     kNoClasses},
     {"create.topic.policy.class.name", "", kNoPolicies},
     {"alter.config.policy.class.name", "", kNoPolicies},
     {"client.quota.callback.class", "", kNoQuotas},
@@ -32,11 +28,14 @@ constexpr auto kDemands = std::to_array<Demand>({
     {"quota.consumer.default", "9223372036854775807", kNoQuotas},
     {"log.message.timestamp.difference.max.ms", "9223372036854775807",
      "log.message.timestamp.before.max.ms and log.message.timestamp.after.max.ms replace it"},
-    {"security.inter.broker.protocol", "PLAINTEXT", kNoTls},
-    {"security.providers", "", kNoTls},
-    {"ssl.", "", kNoTls},
-    {"sasl.", "", kNoSasl},
-    {"listener.name.", "", "no listener has properties of its own, so TLS and SASL stay off"},
+    {"security.inter.broker.protocol", "PLAINTEXT", "millrace.rpc.tls.mode protects the traffic between brokers"},
+    {"security.providers", "", kNoClasses},
+    {"ssl.engine.factory.class", "", kNoClasses},
+    {"sasl.server.callback.handler.class",
+     "org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallbackHandler", kNoClasses},
+    {"sasl.oauthbearer.jwt.validator.class", "org.apache.kafka.common.security.oauthbearer.DefaultJwtValidator",
+     kNoClasses},
+    {"listener.name.", "", "only properties of TLS and SASL can differ between listeners"},
     {"config.providers", "",
      "configuration providers are not supported, so the broker would use the names of secrets as their values"},
     // Addresses for clients.

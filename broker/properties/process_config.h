@@ -18,17 +18,21 @@ inline constexpr ConfigKey kListeners{
     .name = "listeners",
     .type = ConfigType::list,
     .fallback = "PLAINTEXT://127.0.0.1:9092",
+    .dynamic = true,
     .doc =
         "Addresses on which the broker accepts clients, each as NAME://HOST:PORT. An empty host stands for all "
         "addresses, 0.0.0.0 for those of IPv4. An IPv6 address has brackets, as in PLAINTEXT://[::1]:9092. Port 0 "
-        "selects a free port. Apache Kafka listens on all interfaces by default."};
+        "selects a free port. Apache Kafka listens on all interfaces by default. A change for one running broker adds "
+        "listeners or removes added ones. The listeners of the broker's start change only with a restart."};
 inline constexpr ConfigKey kListenerProtocols{
     .name = "listener.security.protocol.map",
     .type = ConfigType::list,
     .fallback = "PLAINTEXT:PLAINTEXT",
+    .dynamic = true,
     .doc =
-        "Security protocol of each listener, as NAME:PROTOCOL. PLAINTEXT is the only supported protocol. Apache Kafka "
-        "also supports SSL, SASL_PLAINTEXT and SASL_SSL."};
+        "Security protocol of each listener, as NAME:PROTOCOL: PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL. A listener "
+        "with the name of a protocol needs no entry. The property can be changed for a single broker only, and "
+        "listeners that are added while the broker runs must have PLAINTEXT."};
 inline constexpr ConfigKey kControllerListenerNames{
     .name = "controller.listener.names",
     .type = ConfigType::list,

@@ -10,6 +10,7 @@
 #include "broker/properties/kafka_properties.h"
 #include "broker/properties/process_config.h"
 #include "broker/replication/replication_config.h"
+#include "broker/security/security_config.h"
 #include "broker/server/server_config.h"
 #include "broker/storage/storage_config.h"
 #include "broker/transactions/transaction_config.h"
@@ -24,11 +25,18 @@ std::string unknown(std::string_view name) {
   return words;
 }
 
+// Leaves a prefix in place if the property cannot have one.
+std::string_view key_name(std::string_view name) {
+  const std::string_view general = security::general_name(name);
+  return security::may_differ_by_listener(general) ? general : newer_name(name);
+}
+
 }  // namespace
 
 std::span<const KeyGroup> key_groups() {
   static const std::array groups{KeyGroup{"Identity, listeners and shutdown", kProcessConfig},
                                  KeyGroup{"Connections and requests", server::kServerConfig},
+                                 KeyGroup{"Security", security::security_config()},
                                  KeyGroup{"Topics, leadership and heartbeats", metadata::metadata_config()},
                                  KeyGroup{"Storage", storage::kStorageConfig},
                                  KeyGroup{"Replication and log maintenance", replication::kReplicationConfig},
@@ -53,19 +61,19 @@ std::string_view newer_name(std::string_view name) {
   return name;
 }
 
-bool is_known(std::string_view name) { return find_config_key(all_keys(), newer_name(name)) != nullptr; }
+bool is_known(std::string_view name) { return find_config_key(all_keys(), key_name(name)) != nullptr; }
 
 Result<Checked> check(std::string_view name, std::string_view value) {
-  if (const ConfigKey* const key = find_config_key(all_keys(), newer_name(name)); key != nullptr) {
+  if (const ConfigKey* const key = find_config_key(all_keys(), key_name(name)); key != nullptr) {
     TRY_ASSIGN(std::string canonical, normalize_config(*key, value));
     if (name == metadata::kConnectionOverridesName) TRY(metadata::parse_connection_overrides(canonical));
-    return Checked{key, std::move(canonical)};
+    return Checked{key, std::move(canonical), std::string(newer_name(name))};
   }
-  if (const std::string_view why = unmet_demand(name, value); !why.empty()) {
+  if (const std::string_view why = unmet_demand(key_name(name), value); !why.empty()) {
     return Error{Errc::invalid_config,
                  std::string(name) + ": " + std::string(why) + "; remove the property to start the broker"};
   }
-  if (is_kafka_only_property(name) || is_former_property(name)) return Checked{nullptr, std::string(value)};
+  if (is_kafka_only_property(key_name(name)) || is_former_property(name)) return Checked{nullptr, std::string(value)};
   return Error{Errc::invalid_config, unknown(name)};
 }
 

@@ -24,12 +24,13 @@ std::span<const KeyGroup> key_groups();
 // Returns the current name of a property that Kafka still accepts under an older name, and any other name unchanged.
 std::string_view newer_name(std::string_view name);
 
-// Whether this release has a property of that name, or of that older name.
+// Whether this release has a property of that name, or of that older name. It may have the prefix of a listener.
 bool is_known(std::string_view name);
 
 struct Checked {
   const ConfigKey* key = nullptr;  // null: a Kafka property without effect here
   std::string value;               // in canonical form
+  std::string name{};              // that of the key, with the prefix for a listener if it has one
 };
 
 // Checks a property as a broker does when it starts. Fails with invalid_config if the broker would refuse it. The

@@ -24,7 +24,7 @@ TEST(Properties, what_a_broker_would_not_start_with_is_refused_by_name) {
             "unknown property log.retention.hour; did you mean log.retention.hours?");
   EXPECT_EQ(refusal("nonsense", "2"), "unknown property nonsense");
   EXPECT_NE(refusal("log.retention.hours", "long").find("log.retention.hours"), std::string::npos);
-  EXPECT_NE(refusal("authorizer.class.name", "A").find("access control is not supported"), std::string::npos);
+  EXPECT_NE(refusal("principal.builder.class", "A").find("no Java classes"), std::string::npos);
   EXPECT_EQ(refusal("authorizer.class.name", ""), "taken");
 }
 

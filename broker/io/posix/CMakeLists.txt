@@ -4,7 +4,7 @@ broker_library(io/posix
     epoll_connect.cc
     epoll_event_loop.cc
     epoll_network.cc
-    epoll_stream.cc
+    epoll_stream.cc first_byte_listener.cc
     input_stream.cc
     kernel_random.cc
     posix_file.cc

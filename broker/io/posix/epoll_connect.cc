@@ -14,8 +14,8 @@ namespace {
 
 using Connected = std::function<void(Result<std::unique_ptr<Stream>>)>;
 
-// One attempt to connect: tries the host's addresses one after another until the timeout. Keeps itself alive through
-// its timer and the callback of the socket that is connecting.
+// One attempt to connect: tries the host's addresses one after another until the timeout. Only its timer keeps it
+// alive, so a loop that stops also closes the socket.
 class Attempt final : public std::enable_shared_from_this<Attempt> {
  public:
   Attempt(EpollEventLoop& loop, Endpoint to, Connected connected)
@@ -63,7 +63,9 @@ class Attempt final : public std::enable_shared_from_this<Attempt> {
   }
   // A new stream counts as writable. Here only the kernel's report is valid.
   void wait() {
-    stream_->when_writable([self = shared_from_this()] { self->on_writable(); });
+    stream_->when_writable([weak = weak_from_this()] {
+      if (const auto self = weak.lock()) self->on_writable();
+    });
   }
   void on_writable() {
     int number = 0;

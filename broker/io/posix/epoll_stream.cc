@@ -63,13 +63,24 @@ EpollStream::EpollStream(EpollEventLoop& loop, int fd, Endpoint peer)
 EpollStream::~EpollStream() { close(); }
 
 void EpollStream::close() {
+  if (const int fd = release(); fd >= 0) ::close(fd);
+}
+
+int EpollStream::release() {
   *self_ = nullptr;
   on_readable_ = nullptr;
   on_writable_ = nullptr;
-  if (fd_ < 0) return;
-  loop_.unwatch(fd_, *this);
-  ::close(fd_);
-  fd_ = -1;
+  if (fd_ >= 0) loop_.unwatch(fd_, *this);
+  return std::exchange(fd_, -1);
+}
+
+Result<std::byte> EpollStream::peek() {
+  std::byte first{};
+  const ssize_t got = ::recv(fd_, &first, 1, MSG_PEEK);
+  if (got > 0) return first;
+  if (got == 0 || (errno != EAGAIN && errno != EWOULDBLOCK)) return Error{Errc::connection_closed, peer_.to_string()};
+  readable_ = false;
+  return Errc::would_block;
 }
 
 Error EpollStream::failure(const char* action) {

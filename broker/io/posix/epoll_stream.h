@@ -23,6 +23,10 @@ class EpollStream final : public Stream, private Watched {
   void close() override;
   // Call for a socket that is still connecting: it is not writable until the kernel says so.
   void expect_writable_edge() { writable_ = false; }
+  // Like read_some() for one byte, which stays unread.
+  Result<std::byte> peek();
+  // Like close(), but the descriptor stays open and belongs to the caller.
+  int release();
   const Endpoint& peer() const override { return peer_; }
   const Endpoint& local() const override { return local_; }
 

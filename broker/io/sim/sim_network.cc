@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <utility>
 
 #include "broker/base/ensure.h"
 
@@ -86,6 +87,8 @@ class SimStream final : public Stream {
 
   void close() override {
     if (closed_) return;
+    // The callbacks may own the stream's owner, so they are destroyed last.
+    const std::pair dropped(std::exchange(on_readable_, nullptr), std::exchange(on_writable_, nullptr));
     closed_ = true;
     *self_ = nullptr;
     ends_.in->wake_reader = nullptr;

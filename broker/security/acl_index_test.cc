@@ -1,0 +1,90 @@
+#include "broker/security/acl_index.h"
+
+#include <random>
+
+#include <gtest/gtest.h>
+
+namespace millrace::security {
+namespace {
+
+using metadata::Acl;
+
+struct AclIndexTest : testing::Test {
+  std::vector<Acl> acls;
+  bool is_open = false;
+
+  Acl& allow(std::string name, Operation operation, std::string principal = "User:anna") {
+    return acls.emplace_back(
+        Acl{.name = std::move(name), .principal = std::move(principal), .host = "*", .operation = operation});
+  }
+  AclIndex index() const {
+    auto all = std::make_shared<metadata::Acls>();
+    for (const Acl& acl : acls) all->all.put(acl, Unit{});
+    return {all, is_open};
+  }
+  bool may(Operation operation, std::string_view topic, Caller caller = {"anna", "10.1.2.3"}) const {
+    return (index().allowed(caller, ResourceType::topic, topic) & AclIndex::bit_of(operation)) != 0;
+  }
+};
+
+TEST_F(AclIndexTest, an_allowed_operation_implies_describe_but_a_denied_one_does_not_deny_it) {
+  allow("a", Operation::read);
+  allow("a", Operation::write).allows = false;
+  EXPECT_TRUE(may(Operation::describe, "a"));
+  EXPECT_FALSE(may(Operation::describe_configs, "a"));
+  EXPECT_FALSE(may(Operation::describe, "a", {"bert", "10.1.2.3"}));
+}
+
+TEST_F(AclIndexTest, a_range_of_hosts_covers_its_addresses_in_both_families) {
+  allow("a", Operation::read).host = "10.1.0.0/16";
+  allow("a", Operation::read).host = "fd00::/8";
+  for (const char* host : {"10.1.255.1", "::ffff:10.1.0.1", "fd12::1"}) {
+    EXPECT_TRUE(may(Operation::read, "a", {"anna", host})) << host;
+  }
+  for (const char* host : {"10.2.0.1", "fe80::1", ""}) EXPECT_FALSE(may(Operation::read, "a", {"anna", host})) << host;
+}
+
+TEST_F(AclIndexTest, an_open_cluster_closes_a_resource_with_its_first_acl) {
+  is_open = true;
+  allow("team-", Operation::read, "User:bert").is_prefix = true;
+  EXPECT_TRUE(may(Operation::write, "other"));
+  EXPECT_FALSE(may(Operation::read, "team-a"));
+}
+
+TEST_F(AclIndexTest, a_user_may_write_some_topic_unless_denials_cover_all_that_is_allowed) {
+  EXPECT_FALSE(index().may_write_a_topic({"anna", "::1"}));
+  allow("team-a", Operation::write);
+  EXPECT_TRUE(index().may_write_a_topic({"anna", "::1"}));
+  Acl& denial = allow("team-", Operation::all, "User:*");
+  denial.is_prefix = true;
+  denial.allows = false;
+  EXPECT_FALSE(index().may_write_a_topic({"anna", "::1"}));
+}
+
+TEST_F(AclIndexTest, the_index_agrees_with_reading_every_acl) {
+  std::mt19937 random(1);
+  const auto one_of = [&](const auto& all) { return all[random() % all.size()]; };
+  const std::array<std::string, 6> names{"a", "ab", "abc", "b", "ba", "*"};
+  for (int round = 0; round < 2000; ++round) {
+    acls.clear();
+    for (size_t i = random() % 6; i > 0; --i) {
+      Acl& acl = allow(one_of(names), one_of(std::array{Operation::all, Operation::read, Operation::write}),
+                       one_of(std::array{"User:anna", "User:bert", "User:*", "Group:anna"}));
+      acl.is_prefix = random() % 2 == 0;
+      acl.allows = random() % 3 != 0;
+      acl.host = one_of(std::array{"*", "10.1.2.3", "10.1.2.4"});
+    }
+    const std::string topic = one_of(names);
+    bool is_allowed = false, is_denied = false;
+    for (const Acl& acl : acls) {
+      const bool applies = (acl.is_prefix ? topic.starts_with(acl.name) : acl.name == topic || acl.name == "*") &&
+                           (acl.principal == "User:anna" || acl.principal == "User:*") && acl.host != "10.1.2.4" &&
+                           acl.operation != Operation::write;
+      (acl.allows ? is_allowed : is_denied) |= applies;
+    }
+    ASSERT_EQ(may(Operation::read, topic), is_allowed && !is_denied) << "round " << round;
+  }
+}
+
+}  // namespace
+}  // namespace millrace::security

@@ -1,0 +1,40 @@
+#pragma once
+
+#include <memory>
+#include <utility>
+
+#include "broker/metadata/cluster_image.h"
+#include "broker/security/acl_index.h"
+#include "broker/security/audit.h"
+#include "broker/security/latest.h"
+#include "broker/security/settings.h"
+
+namespace millrace::security {
+
+// The ACLs that a broker enforces. Requests use them through Access. Thread-safe, except apply().
+class Authorizer {
+ public:
+  Authorizer(AuthorizerSettings settings, Audit& audit) : settings_(std::move(settings)), audit_(audit) {
+    index_.set(AclIndex(nullptr, /*is_open_without_acls=*/false));  // nothing is allowed before the first image
+  }
+
+  // Call for each image, on one thread.
+  void apply(const metadata::ClusterImage& image) {
+    if (std::exchange(has_image_, true) && applied_ == image.acls) return;
+    applied_ = image.acls;
+    index_.set(AclIndex(applied_, settings_.is_open_without_acls));
+  }
+
+  const AuthorizerSettings& settings() const { return settings_; }
+  std::shared_ptr<const AclIndex> index() const { return index_.get(); }
+  Audit& audit() const { return audit_; }
+
+ private:
+  const AuthorizerSettings settings_;
+  Audit& audit_;
+  Latest<AclIndex> index_;
+  bool has_image_ = false;
+  std::shared_ptr<const metadata::Acls> applied_;
+};
+
+}  // namespace millrace::security

@@ -1,0 +1,122 @@
+#include "broker/security/jwt.h"
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+#include <optional>
+
+#include "broker/base/text_file.h"
+#include "broker/security/exchange.h"
+#include "broker/tls/base64.h"
+
+namespace millrace::security {
+namespace {
+
+using Json = nlohmann::json;
+
+Error bad_token(std::string why) { return {Errc::permission_denied, std::move(why)}; }
+
+// Empty if the text is invalid.
+std::string from_base64_url(std::string_view text) {
+  std::string usual(text);
+  std::replace(usual.begin(), usual.end(), '-', '+');
+  std::replace(usual.begin(), usual.end(), '_', '/');
+  usual.append((4 - usual.size() % 4) % 4, '=');
+  return tls::from_base64(usual).value_or("");
+}
+
+Json parsed(std::string_view text) { return Json::parse(text, nullptr, /*allow_exceptions=*/false); }
+
+std::string text_in(const Json& object, const std::string& name) {
+  const auto found = object.find(name);  // finds nothing in other kinds of values
+  return found != object.end() && found->is_string() ? found->get<std::string>() : "";
+}
+
+std::optional<Timestamp> time_in(const Json& object, const char* name) {
+  constexpr double kSecondsMax = 1e12;
+  const auto found = object.find(name);
+  if (found == object.end() || !found->is_number()) return std::nullopt;
+  return static_cast<Timestamp>(1000 * std::clamp(found->get<double>(), 0.0, kSecondsMax));
+}
+
+std::optional<tls::PublicKey> public_key_of(const Json& key) {
+  const auto number = [&](const char* name) { return from_base64_url(text_in(key, name)); };
+  const std::string kind = text_in(key, "kty"), use = text_in(key, "use");
+  if (!use.empty() && use != "sig") return std::nullopt;
+  if (kind == "RSA") return tls::PublicKey::rsa(number("n"), number("e"));
+  if (kind == "EC") return tls::PublicKey::elliptic(text_in(key, "crv"), number("x"), number("y"));
+  return std::nullopt;
+}
+
+Status check_signature(std::string_view token, const std::vector<std::string_view>& parts,
+                       const std::vector<SigningKey>& keys) {
+  const Json header = parsed(from_base64_url(parts[0]));
+  const std::string algorithm = text_in(header, "alg"), id = text_in(header, "kid");
+  const std::string signature = from_base64_url(parts[2]);
+  if (algorithm.empty() || algorithm == "none" || signature.empty()) return bad_token("the token is not signed");
+  if (header.contains("crit")) return bad_token("the token demands an extension");
+  // A token without an id gets one attempt, too: each costs the broker a verification.
+  const auto key = std::find_if(keys.begin(), keys.end(), [&](const SigningKey& one) {
+    return (one.id == id || keys.size() == 1) && (one.id == id || id.empty()) &&
+           (one.algorithm.empty() || one.algorithm == algorithm);
+  });
+  if (key == keys.end()) return Error{Errc::not_found, "the issuer has no key '" + id + "' for " + algorithm};
+  const std::string_view data = token.substr(0, parts[0].size() + 1 + parts[1].size());
+  return key->key.verifies(algorithm, data, signature) ? ok() : bad_token("the signature is wrong");
+}
+
+bool has_audience(const Json& claims, const std::vector<std::string>& wanted) {
+  const auto is_wanted = [&](const Json& one) {
+    return one.is_string() && std::count(wanted.begin(), wanted.end(), one.get<std::string>()) > 0;
+  };
+  const auto found = claims.find("aud");
+  if (found == claims.end()) return false;
+  return found->is_array() ? std::any_of(found->begin(), found->end(), is_wanted) : is_wanted(*found);
+}
+
+}  // namespace
+
+Result<std::vector<SigningKey>> parse_key_set(std::string_view json) {
+  const Json set = parsed(normalize_text(json));
+  if (!set.contains("keys") || !set["keys"].is_array()) return Error{Errc::malformed, "this is not a JSON Web Key Set"};
+  std::vector<SigningKey> keys;
+  for (const Json& one : set["keys"]) {
+    if (keys.size() == kSigningKeysMax) break;
+    if (auto key = public_key_of(one)) keys.push_back({text_in(one, "kid"), text_in(one, "alg"), std::move(*key)});
+  }
+  if (keys.empty()) return Error{Errc::malformed, "the key set has no RSA key of 2048 bits or more, and no EC key"};
+  return keys;
+}
+
+Result<Claims> verify_token(std::string_view token, const std::vector<SigningKey>& keys, const TokenRules& rules,
+                            Timestamp now_ms) {
+  const std::vector<std::string_view> parts = split_at(token, '.');
+  if (parts.size() != 3) return bad_token("the token is not a JSON Web Token");
+  TRY(check_signature(token, parts, keys));
+  const Json claims = parsed(from_base64_url(parts[1]));
+  const std::optional<Timestamp> expires = time_in(claims, "exp");
+  if (!expires || !time_in(claims, "iat")) return bad_token("the token lacks the claim exp or iat");
+  const auto by_clock = [&](const char* what, Timestamp time) {
+    return bad_token(what + std::to_string(std::abs(now_ms - time) / 1000) + " s by the broker's clock");
+  };
+  if (now_ms >= *expires + rules.skew_ms) return by_clock("the token has been expired for ", *expires);
+  if (const Timestamp begins = time_in(claims, "nbf").value_or(0); now_ms < begins - rules.skew_ms) {
+    return by_clock("the token becomes valid in ", begins);
+  }
+  if (!rules.issuer.empty() && text_in(claims, "iss") != rules.issuer) {
+    return bad_token("the token is from issuer '" + text_in(claims, "iss") + "'");
+  }
+  if (!rules.audiences.empty() && !has_audience(claims, rules.audiences)) {
+    return bad_token("the token is not for the audience " + rules.audiences.front());
+  }
+  std::string user = text_in(claims, rules.user_claim);
+  if (user.find_first_not_of(" \t") == std::string::npos)
+    return bad_token("the token lacks the claim " + rules.user_claim);
+  return Claims{std::move(user), *expires};
+}
+
+std::string issuer_of(std::string_view token) {
+  const std::vector<std::string_view> parts = split_at(token, '.');
+  return parts.size() == 3 ? text_in(parsed(from_base64_url(parts[1])), "iss") : "";
+}
+
+}  // namespace millrace::security

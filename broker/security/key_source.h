@@ -1,0 +1,38 @@
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "broker/base/clock.h"
+#include "broker/security/file_watch.h"
+#include "broker/security/latest.h"
+#include "broker/security/settings.h"
+#include "broker/tls/context.h"
+
+namespace millrace::security {
+
+struct Keys {
+  tls::Material material;
+  std::shared_ptr<const tls::Context> context;  // of a server
+  Timestamp expires_ms = kNoTimestamp;          // of the first certificate of the own chain that does
+};
+
+// The keys of one port. New connections get the newest ones; open connections keep theirs.
+class KeySource {
+ public:
+  KeySource(KeySettings settings, io::FileSystem& fs, const Clock& clock);
+
+  FileWatch& files() { return files_; }  // call load() before current()
+  const std::string& port() const { return settings_.port; }
+  std::shared_ptr<const Keys> current() const { return keys_.get(); }  // any thread
+
+ private:
+  Status take(const FileWatch::Contents& contents, bool is_first);
+
+  const KeySettings settings_;
+  const Clock& clock_;
+  FileWatch files_;
+  Latest<Keys> keys_;
+};
+
+}  // namespace millrace::security

@@ -1,0 +1,23 @@
+#pragma once
+
+#include <chrono>
+#include <string>
+
+#include "broker/base/clock.h"
+#include "broker/base/result.h"
+
+namespace millrace::security {
+
+struct PageRequest {
+  std::string url;           // http or https
+  std::string ca_file;       // "": the authorities of the system
+  std::string bearer_token;  // may be empty
+};
+
+inline constexpr size_t kPageBytesMax = 1 << 20;
+inline constexpr std::chrono::seconds kPageTimeout{3};  // for the connection, for each read, and for the body
+
+// Returns the body of a GET. Blocks. Follows no redirection, which could take the token elsewhere. Error: io.
+Result<std::string> get_page(const PageRequest& request, const Clock& clock);
+
+}  // namespace millrace::security

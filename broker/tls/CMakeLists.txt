@@ -1,0 +1,7 @@
+find_package(OpenSSL 3 REQUIRED)
+broker_library(tls
+  SRCS base64.cc client_context.cc context.cc crypto.cc issuing.cc openssl.cc pem.cc public_key.cc stores.cc subject.cc tls_stream.cc
+  TESTS stores_test.cc tls_stream_test.cc
+  DEPS io
+  TEST_DEPS io/sim
+  LIBS OpenSSL::SSL)
