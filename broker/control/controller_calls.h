@@ -7,6 +7,7 @@
 
 #include "broker/base/bytes.h"
 #include "broker/base/clock.h"
+#include "broker/base/principal.h"
 #include "broker/base/result.h"
 #include "broker/base/strong_id.h"
 #include "broker/metadata/broker_commands.h"
@@ -33,6 +34,7 @@ struct ForwardedRequest {
   std::string client_host;  // for logs and for limits that apply to each client
   std::string listener;     // the listener that the client used; the reply has addresses of this listener
   Uuid repeat_id{};         // identifies repeated attempts to the controller; zero: there are none
+  Principal principal{};    // as the client's broker knows it
 };
 struct ForwardedReply {
   Bytes frame;

@@ -116,6 +116,9 @@ void ControllerProxy::alter_client_quotas(metadata::AlterClientQuotas command,
                                           Done<metadata::AlterClientQuotasReply> done) {
   here(&Controller::alter_client_quotas, std::move(command), std::move(done));
 }
+void ControllerProxy::change_access(metadata::ChangeAccess command, Done<metadata::AccessReply> done) {
+  here(&Controller::change_access, std::move(command), std::move(done));
+}
 void ControllerProxy::register_broker(metadata::RegisterBroker command, Done<metadata::RegisterBrokerReply> done) {
   here(&Controller::register_broker, std::move(command), std::move(done));
 }

@@ -3,13 +3,19 @@
 #include <algorithm>
 
 #include "broker/metadata/client_quotas.h"
+#include "broker/metadata/users.h"
 
 namespace millrace::metadata {
 
-const ListenerEndpoint* BrokerImage::endpoint(std::string_view listener) const {
+const ListenerEndpoint* find_listener(const std::vector<ListenerEndpoint>& listeners, std::string_view name) {
   const auto found = std::find_if(listeners.begin(), listeners.end(),
-                                  [&](const ListenerEndpoint& each) { return each.listener == listener; });
+                                  [&](const ListenerEndpoint& each) { return each.listener == name; });
   return found == listeners.end() ? nullptr : &*found;
+}
+
+const ListenerEndpoint* BrokerImage::endpoint(std::string_view listener) const {
+  const ListenerEndpoint* const started = find_listener(listeners, listener);
+  return started != nullptr ? started : find_listener(added_listeners, listener);
 }
 
 const TopicImage* ClusterImage::find_topic(std::string_view name) const {
@@ -77,10 +83,15 @@ bool operator==(const ClusterImage& a, const ClusterImage& b) {
   const bool same_quotas = a.quotas && b.quotas ? same(a.quotas->entities, b.quotas->entities) : a.quotas == b.quotas;
   const bool same_groups = a.group_configs && b.group_configs ? same(*a.group_configs, *b.group_configs)
                                                               : a.group_configs == b.group_configs;
-  return same_quotas && same_groups && a.applied == b.applied && a.cluster_id == b.cluster_id &&
-         a.controller == b.controller && a.features == b.features && a.brokers == b.brokers &&
-         a.cluster_config == b.cluster_config && a.broker_config == b.broker_config && a.permits == b.permits &&
-         a.voters == b.voters && a.next_producer_id == b.next_producer_id &&
+  const bool same_acls = a.acls && b.acls ? same(a.acls->all, b.acls->all) : a.acls == b.acls;
+  const bool same_users = a.users && b.users
+                              ? a.users->secret == b.users->secret && same(a.users->by_name, b.users->by_name) &&
+                                    same(a.users->tokens, b.users->tokens)
+                              : a.users == b.users;
+  return same_quotas && same_groups && same_acls && same_users && a.applied == b.applied &&
+         a.cluster_id == b.cluster_id && a.controller == b.controller && a.features == b.features &&
+         a.brokers == b.brokers && a.cluster_config == b.cluster_config && a.broker_config == b.broker_config &&
+         a.permits == b.permits && a.voters == b.voters && a.next_producer_id == b.next_producer_id &&
          std::equal(a.topics_->begin(), a.topics_->end(), b.topics_->begin(), b.topics_->end(), same_topic) &&
          std::equal(a.topics_by_id_->begin(), a.topics_by_id_->end(), b.topics_by_id_->begin(), b.topics_by_id_->end(),
                     same_topic);

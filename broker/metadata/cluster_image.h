@@ -38,6 +38,9 @@ struct FeatureRange {
 };
 using FeatureRanges = std::map<std::string, FeatureRange, std::less<>>;
 
+// Returns null if no listener has that name.
+const ListenerEndpoint* find_listener(const std::vector<ListenerEndpoint>& listeners, std::string_view name);
+
 struct BrokerImage {
   BrokerId id;
   int64_t epoch = -1;  // offset of its registration in the metadata log
@@ -55,6 +58,8 @@ struct BrokerImage {
   // Since when its replicas move away and it gets no new ones; none: not decommissioned.
   Timestamp decommission_since_ms = kNoTimestamp;
   int32_t decommission_moves_max = 0;  // partitions that move off it at a time
+  // Derived from the broker's configuration; see added_listeners.h.
+  std::vector<ListenerEndpoint> added_listeners{};
 
   const ListenerEndpoint* endpoint(std::string_view listener) const;  // null if it has no listener of that name
   bool decommissioned() const { return decommission_since_ms != kNoTimestamp; }
@@ -117,6 +122,8 @@ struct VoterImage {
   friend bool operator==(const VoterImage&, const VoterImage&) = default;
 };
 
+struct Acls;                                                // acl.h
+struct Users;                                               // users.h
 struct ClientQuotas;                                        // client_quotas.h
 using GroupConfigs = SharedMap<std::string, ConfigValues>;  // by group id; each has at least one value
 using Topics = SharedMap<std::string, std::shared_ptr<const TopicImage>>;
@@ -138,6 +145,8 @@ class ClusterImage {
   // Null while there are none. Successive images have the same pointers until the contents change.
   std::shared_ptr<const ClientQuotas> quotas;
   std::shared_ptr<const GroupConfigs> group_configs;
+  std::shared_ptr<const Acls> acls;
+  std::shared_ptr<const Users> users;
 
   // Sorted by name, as DescribeTopicPartitions requires.
   const Topics& topics() const { return *topics_; }

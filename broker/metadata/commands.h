@@ -10,6 +10,7 @@
 #include "broker/base/result.h"
 #include "broker/base/strong_id.h"
 #include "broker/base/uuid.h"
+#include "broker/metadata/access_commands.h"
 #include "broker/metadata/broker_commands.h"
 #include "broker/metadata/cluster_image.h"
 #include "broker/metadata/partition_commands.h"
@@ -17,7 +18,7 @@
 namespace millrace::metadata {
 
 // Commands to the controller and their replies, as values. Each item has its own error; server/error_map.cc converts
-// errors to wire codes. See also broker_commands.h and partition_commands.h.
+// errors to wire codes. See also access_commands.h, broker_commands.h and partition_commands.h.
 
 // ---- topics
 inline constexpr int32_t kPartitionsPerCommandMax = 10'000;  // limit for one command, so that its records fit one batch

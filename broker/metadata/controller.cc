@@ -65,6 +65,9 @@ class MachineController final : public LocalController {
   void alter_client_quotas(AlterClientQuotas command, Done<AlterClientQuotasReply> done) override {
     submit(std::move(command), std::move(done));
   }
+  void change_access(ChangeAccess command, Done<AccessReply> done) override {
+    submit(std::move(command), std::move(done));
+  }
   void register_broker(RegisterBroker command, Done<RegisterBrokerReply> done) override {
     submit(std::move(command), std::move(done));
   }

@@ -30,6 +30,7 @@ class Controller {
   virtual void create_partitions(CreatePartitions command, Done<CreatePartitionsReply> done) = 0;
   virtual void alter_configs(AlterConfigs command, Done<AlterConfigsReply> done) = 0;
   virtual void alter_client_quotas(AlterClientQuotas command, Done<AlterClientQuotasReply> done) = 0;
+  virtual void change_access(ChangeAccess command, Done<AccessReply> done) = 0;
   virtual void register_broker(RegisterBroker command, Done<RegisterBrokerReply> done) = 0;
   virtual void unregister_broker(UnregisterBroker command, Done<Unit> done) = 0;
   virtual void broker_heartbeat(BrokerHeartbeat command, Done<BrokerHeartbeatReply> done) = 0;

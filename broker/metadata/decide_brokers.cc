@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "broker/metadata/added_listeners.h"
 #include "broker/metadata/decisions.h"
 #include "broker/metadata/metadata_config.h"
 #include "broker/metadata/partition_changes.h"
@@ -141,12 +142,18 @@ RegisterBrokerRecord record_of(const ClusterImage& image, const RegisterBroker& 
           .kept_epoch = is_whole(image.find_broker(command.id), command) ? command.previous_epoch : -1};
 }
 
-// A broker that starts knows its own addresses. Removes those that were set while it ran.
-void forget_told_addresses(std::vector<machine::Record>& records, const ClusterImage& image, BrokerId id) {
-  const auto config = image.broker_config.find(id);
-  if (config == image.broker_config.end() || !config->second.contains(kAdvertisedListeners.name)) return;
-  add(records, ConfigRecord{static_cast<int8_t>(ConfigResourceType::broker), std::to_string(id.value()),
-                            std::string(kAdvertisedListeners.name), std::nullopt});
+// Adds the records for a change of the properties that were set for one broker. `change` adds no property.
+template <class Change>
+void change_own_config(std::vector<machine::Record>& records, const ClusterImage& image, BrokerId id, Change change) {
+  const auto before = image.broker_config.find(id);
+  if (before == image.broker_config.end()) return;
+  const ConfigValues after = change(before->second);
+  for (const auto& [name, value] : before->second) {
+    const auto kept = after.find(name);
+    if (kept != after.end() && kept->second == value) continue;
+    add(records, ConfigRecord{static_cast<int8_t>(ConfigResourceType::broker), std::to_string(id.value()), name,
+                              kept == after.end() ? std::nullopt : std::optional(kept->second)});
+  }
 }
 
 }  // namespace
@@ -177,7 +184,9 @@ Decision<Result<RegisterBrokerReply>> decide(const ControllerState& state, const
   decision.reply = RegisterBrokerReply{
       record.epoch, is_replaced ? last_copies_on(state, command.id, changes.standing()) : std::string()};
   add(decision.records, record);
-  forget_told_addresses(decision.records, image, command.id);
+  change_own_config(decision.records, image, command.id, [&](const ConfigValues& own) {
+    return after_restart(known != nullptr ? *known : BrokerImage(), command.listeners, own);
+  });
   std::vector<machine::Record> partitions = changes.take_records();
   std::move(partitions.begin(), partitions.end(), std::back_inserter(decision.records));
   decision.also = [id = command.id, now = context.now.monotonic](ControllerState& after) {
@@ -203,6 +212,7 @@ Decision<Status> decide(const ControllerState& state, const UnregisterBroker& co
     decision.reply = Error{Errc::policy_violation,
                            name_of(id) + " is a member of the metadata quorum: remove it from the quorum first"};
   } else {
+    change_own_config(decision.records, state.image(), id, without_listeners);
     add(decision.records, UnregisterBrokerRecord{id});
     decision.also = [id](ControllerState& after) { after.liveness.forget(id); };
   }

@@ -3,6 +3,7 @@
 #include <set>
 
 #include "broker/metadata/accepted_loss.h"
+#include "broker/metadata/added_listeners.h"
 #include "broker/metadata/connection_overrides.h"
 #include "broker/metadata/decisions.h"
 #include "broker/metadata/features.h"
@@ -87,6 +88,10 @@ Result<std::string> normalize(const Subject& subject, const std::string& name, c
   }
   if (subject.type == ConfigResourceType::topic) return normalize_topic_config(name, value);
   const ConfigKey* key = find_key(subject, name);
+  if (key == nullptr && name.starts_with("listener.name.")) {
+    return Error{Errc::invalid_argument,
+                 name + " cannot be changed while the broker runs. The broker reads changed files by itself"};
+  }
   if (key == nullptr) {
     std::string words = "unknown broker configuration " + name;
     const std::string_view near = nearest_config_name(subject.broker.keys, name);
@@ -96,12 +101,16 @@ Result<std::string> normalize(const Subject& subject, const std::string& name, c
   if (!key->dynamic) {
     return Error{Errc::invalid_argument, name + " cannot be changed while the broker runs"};
   }
-  if (subject.one_broker == nullptr && (name == kRack.name || name == kAdvertisedListeners.name)) {
+  if (subject.one_broker == nullptr && (name == kRack.name || name == kAdvertisedListeners.name ||
+                                        name == kListenersName || name == kListenerProtocolsName)) {
     return Error{Errc::invalid_config, name + " can be set for a single broker only: specify the broker id"};
   }
   if (subject.one_broker != nullptr && name == topic_config::kMinInsyncReplicas) {
     return Error{Errc::invalid_config,
                  name + " can be set for all brokers together only, because leader elections depend on it"};
+  }
+  if (name == kListenersName || name == kListenerProtocolsName) {
+    TRY(require_level(subject.image, kAddedListenersLevel, "changes of listeners"));
   }
   if (name == kConnectionOverridesName) TRY(parse_connection_overrides(value));
   TRY_ASSIGN(std::string normalized, normalize_config(*key, value));
@@ -124,6 +133,12 @@ Result<std::string> edit_list(const Subject& subject, const ConfigChange& change
   if (key == nullptr || key->type != ConfigType::list) {
     return Error{Errc::invalid_config,
                  change.name + " is not a list, so its value cannot be appended to or subtracted from"};
+  }
+  if ((change.name == kListenersName || change.name == kListenerProtocolsName) &&
+      !subject.current->contains(change.name)) {
+    return Error{Errc::invalid_config,
+                 change.name + " is not set for this broker, and the controller does not know the broker's file: " +
+                     "set the whole list"};
   }
   std::vector<std::string> items = config_list(*subject.current, *key);
   for (const std::string& item : split_list(*change.value)) {
@@ -168,10 +183,11 @@ Status check_advertised(const BrokerImage& broker, const ConfigValues& after) {
   const auto refused = [](const std::string& why) {
     return Error{Errc::invalid_config, std::string(kAdvertisedListeners.name) + ": " + why};
   };
+  const std::vector<ListenerEndpoint> added = advertised_added_listeners(broker, after);
   for (const std::string& item : config_list(after, kAdvertisedListeners)) {
     const Result<ListenerEndpoint> told = parse_listener(item);
     if (!told) return refused(told.error().context);
-    if (broker.endpoint(told->listener) == nullptr) {
+    if (find_listener(broker.listeners, told->listener) == nullptr && find_listener(added, told->listener) == nullptr) {
       return refused(name_of(broker.id) + " has no listener " + told->listener);
     }
     if (is_any_address(told->host) || told->port == 0) return refused("clients cannot connect to " + item);
@@ -199,7 +215,13 @@ Result<ConfigValues> plan(const Subject& subject, const AlterConfigs::Item& item
   }
   if (subject.type == ConfigResourceType::group) TRY(check_group_config(subject.image, after, subject.broker));
   if (subject.type == ConfigResourceType::topic) TRY(check_topic_config(after));
-  if (subject.one_broker != nullptr) TRY(check_advertised(*subject.one_broker, after));
+  if (subject.one_broker == nullptr) return after;
+  // A restart with other listeners can outdate these values. That must not block changes of other properties.
+  if (seen.contains(kListenersName) || seen.contains(kListenerProtocolsName)) {
+    const ConfigValues* const file = subject.broker.static_values;
+    TRY(check_added_listeners(*subject.one_broker, after, file == nullptr ? kNothing : *file));
+  }
+  TRY(check_advertised(*subject.one_broker, after));
   return after;
 }
 

@@ -17,7 +17,8 @@ std::string why_no_downgrade(const ClusterImage& image, const UpdateFeatures::It
     return "clients have used transactions, whose records need level " + std::to_string(kTransactionsLevel);
   }
   if (const int64_t used = level_in_use(image); item.level < used) {
-    return "clients have set quotas or configurations of groups, whose records need level " + std::to_string(used);
+    return "clients have set quotas, configurations of groups, ACLs or credentials, whose records need level " +
+           std::to_string(used);
   }
   // The controller does not know which records the coordinators have written.
   if (item.level < kConsumerGroupsLevel && has_consumer_groups(image) && image.find_topic(kOffsetsTopic) &&

@@ -53,6 +53,8 @@ Decision<CreatePartitionsReply> decide(const ClusterImage& image, const CreatePa
 Decision<AlterConfigsReply> decide(const ClusterImage& image, const AlterConfigs& command,
                                    const DecisionContext& context);
 Decision<AlterClientQuotasReply> decide(const ClusterImage& image, const AlterClientQuotas& command);
+Decision<Result<AccessReply>> decide(const ClusterImage& image, const ChangeAccess& command,
+                                     const DecisionContext& context);
 Decision<Result<ProducerIdBlock>> decide(const ClusterImage& image, const AllocateProducerIds& command);
 Decision<Result<int32_t>> decide_offsets_topic(const ClusterImage& image, const DecisionContext& context);
 // Fails with invalid_topic below kTransactionsLevel.

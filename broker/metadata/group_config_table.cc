@@ -17,11 +17,8 @@ constexpr std::string_view kSessionDoc =
     "Time in milliseconds without a heartbeat after which the coordinator removes a member.";
 
 constexpr auto kGroupKeys = std::to_array<GroupConfigKey>({
-    {.key = {.name = "consumer.assignment.interval.ms",
-             .type = int32,
-             .fallback = "1000",
-             .min = 0,
-             .doc = kAssignmentDoc},
+    {.key =
+         {.name = "consumer.assignment.interval.ms", .type = int32, .fallback = "100", .min = 0, .doc = kAssignmentDoc},
      .synonym = "group.consumer.assignment.interval.ms",
      .min = {"group.consumer.min.assignment.interval.ms", "0"},
      .max = {"group.consumer.max.assignment.interval.ms", "15000"}},

@@ -4,9 +4,11 @@
 #include <charconv>
 #include <utility>
 
+#include "broker/metadata/added_listeners.h"
 #include "broker/metadata/commands.h"
 #include "broker/metadata/listener.h"
 #include "broker/metadata/metadata_config.h"
+#include "broker/metadata/own_copy.h"
 
 namespace millrace::metadata {
 namespace {
@@ -16,6 +18,12 @@ constexpr auto kBrokerResource = static_cast<int8_t>(ConfigResourceType::broker)
 constexpr auto kGroupResource = static_cast<int8_t>(ConfigResourceType::group);
 
 Error does_not_fit(std::string what) { return Error{Errc::corrupt, "metadata record: " + std::move(what)}; }
+
+void derive_added_listeners(const ClusterImage& image, BrokerImage& broker) {
+  const auto own = image.broker_config.find(broker.id);
+  broker.added_listeners.clear();
+  if (own != image.broker_config.end()) broker.added_listeners = advertised_added_listeners(broker, own->second);
+}
 
 std::optional<BrokerId> broker_of(std::string_view text) {
   int32_t id = -1;
@@ -30,13 +38,6 @@ void set_or_remove(ConfigValues& values, const ConfigRecord& record) {
   } else {
     values.erase(record.name);
   }
-}
-
-// Returns the builder's own copy of a part of the image, which it makes at the first call.
-template <class Part>
-Part& own_copy(std::shared_ptr<Part>& own, const std::shared_ptr<const Part>& published) {
-  if (!own) own = published ? std::make_shared<Part>(*published) : std::make_shared<Part>();
-  return *own;
 }
 
 }  // namespace
@@ -68,6 +69,8 @@ ImagePointer ImageBuilder::image() {
   own_topics_.clear();
   own_quotas_.reset();
   own_group_configs_.reset();
+  own_acls_.reset();
+  own_users_.reset();
   return image_;
 }
 
@@ -133,6 +136,7 @@ Status ImageBuilder::change(const RegisterBrokerRecord& record) {
                        .kept_epoch = record.kept_epoch,
                        .decommission_since_ms = broker.decommission_since_ms,  // continues after a restart
                        .decommission_moves_max = broker.decommission_moves_max};
+  derive_added_listeners(*image_, broker);
   return ok();
 }
 
@@ -242,7 +246,9 @@ Status ImageBuilder::change(const ConfigRecord& record) {
   set_or_remove(image_->broker_config[*broker], record);
   if (image_->broker_config[*broker].empty()) image_->broker_config.erase(*broker);
   const auto known = image_->brokers.find(*broker);
-  if (known != image_->brokers.end() && record.value) tell(known->second, record.name, *record.value);
+  if (known == image_->brokers.end()) return ok();
+  if (record.value) tell(known->second, record.name, *record.value);
+  derive_added_listeners(*image_, known->second);
   return ok();
 }
 
@@ -343,6 +349,7 @@ std::vector<MetadataRecord> snapshot_of(const ClusterImage& image) {
   if (image.quotas) {
     for (const auto& [entity, limits] : image.quotas->entities) records.emplace_back(ClientQuotaRecord{entity, limits});
   }
+  add_access_snapshot(image, records);
   records.emplace_back(ProducerIdsRecord{kNoBroker, image.next_producer_id});
   return records;
 }

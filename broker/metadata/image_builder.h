@@ -57,6 +57,10 @@ class ImageBuilder {
   Status change(const DecommissionRecord& record);
   Status change(const MinInsyncChangedRecord& record);
   Status change(const ClientQuotaRecord& record);
+  Status change(const AclRecord& record);
+  Status change(const UserRecord& record);
+  Status change(const DelegationTokenRecord& record);
+  Status change(const LoginSecretRecord& record);
   void change_group(const ConfigRecord& record);
   ClusterImage& own_image();
   void own_maps();
@@ -68,9 +72,12 @@ class ImageBuilder {
   std::map<Uuid, std::shared_ptr<TopicImage>> own_topics_;  // created or copied since
   std::shared_ptr<ClientQuotas> own_quotas_;                // likewise, or null
   std::shared_ptr<GroupConfigs> own_group_configs_;         // likewise, or null
+  std::shared_ptr<Acls> own_acls_;                          // likewise, or null
+  std::shared_ptr<Users> own_users_;                        // likewise, or null
 };
 
 // Returns a snapshot: records that build `image` from an empty one, in a valid order.
 std::vector<MetadataRecord> snapshot_of(const ClusterImage& image);
+void add_access_snapshot(const ClusterImage& image, std::vector<MetadataRecord>& records);  // a part of it
 
 }  // namespace millrace::metadata

@@ -11,6 +11,7 @@
 #include "broker/base/result.h"
 #include "broker/base/strong_id.h"
 #include "broker/base/uuid.h"
+#include "broker/metadata/access_records.h"
 #include "broker/metadata/client_quotas.h"
 #include "broker/metadata/cluster_image.h"
 
@@ -146,11 +147,11 @@ struct ClientQuotaRecord {  // from kQuotasLevel on
   friend bool operator==(const ClientQuotaRecord&, const ClientQuotaRecord&) = default;
 };
 
-using MetadataRecord =
-    std::variant<ClusterRecord, FeatureRecord, RegisterBrokerRecord, UnregisterBrokerRecord, FenceBrokerRecord,
-                 TopicRecord, PartitionRecord, PartitionChangeRecord, RemoveTopicRecord, ConfigRecord,
-                 ProducerIdsRecord, StopPermitRecord, StopPermitEndRecord, VotersRecord, DecommissionRecord,
-                 MinInsyncChangedRecord, ClientQuotaRecord>;
+using MetadataRecord = std::variant<ClusterRecord, FeatureRecord, RegisterBrokerRecord, UnregisterBrokerRecord,
+                                    FenceBrokerRecord, TopicRecord, PartitionRecord, PartitionChangeRecord,
+                                    RemoveTopicRecord, ConfigRecord, ProducerIdsRecord, StopPermitRecord,
+                                    StopPermitEndRecord, VotersRecord, DecommissionRecord, MinInsyncChangedRecord,
+                                    ClientQuotaRecord, AclRecord, UserRecord, DelegationTokenRecord, LoginSecretRecord>;
 
 Bytes encode(const MetadataRecord& record);
 
