@@ -193,6 +193,7 @@ std::string metrics_page(const MetricSources& sources) {
   add_server(page, *sources.server, sources.handlers);
   add_request_stages(page, sources);
   add_quotas(page, sources);
+  if (sources.add_security) sources.add_security(page);
   add_follower_reads(page, *sources.follower_reads);
   add_coordinator(page, *sources.coordinator);
   add_group_lag(page, sources.lags);

@@ -44,6 +44,8 @@ struct PartitionRow {
   replication::PartitionSummary summary;
 };
 
+class Page;
+
 // The sources of the values in /metrics. Borrowed.
 struct MetricSources {
   const storage::StorageMetrics* storage = nullptr;
@@ -71,9 +73,8 @@ struct MetricSources {
   bool is_controller = false;
   bool is_isolated = false;
   std::string version;
+  std::function<void(Page&)> add_security{};
 };
-
-class Page;
 
 // Metrics of the broker's role in the cluster: app_metrics_cluster.cc.
 void add_raft(Page& page, const MetricSources& sources);

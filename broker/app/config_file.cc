@@ -62,57 +62,6 @@ Result<std::vector<Setting>> read_yaml(const std::string& path, const std::strin
 
 constexpr std::string_view kBlank = " \t\f";
 
-// Parses one property of a Java properties file. `line` has no leading blanks, and its continuation lines are joined.
-Result<Setting> read_property(std::string_view line, const std::string& source) {
-  Setting setting{.name = {}, .value = {}, .source = source};
-  std::string* into = &setting.name;
-  for (size_t i = 0; i < line.size(); ++i) {
-    const char c = line[i];
-    if (c == '\\' && i + 1 < line.size()) {
-      const char escaped = line[++i];
-      if (escaped == 'u') return wrong(source + ": \\u is not supported: write the character itself");
-      *into += escaped == 't' ? '\t' : escaped == 'n' ? '\n' : escaped == 'r' ? '\r' : escaped == 'f' ? '\f' : escaped;
-    } else if (into == &setting.name && (c == '=' || c == ':' || kBlank.find(c) != std::string_view::npos)) {
-      // Blanks may surround the one separator after the name.
-      i = std::min(line.find_first_not_of(kBlank, i), line.size());
-      if (i < line.size() && (line[i] == '=' || line[i] == ':')) {
-        i = std::min(line.find_first_not_of(kBlank, i + 1), line.size());
-      }
-      --i;
-      into = &setting.value;
-    } else {
-      *into += c;
-    }
-  }
-  return setting;
-}
-
-Result<std::vector<Setting>> read_properties(const std::string& path, std::string_view text) {
-  std::vector<Setting> settings;
-  std::string joined;
-  size_t number = 0, first = 0;
-  while (!text.empty()) {
-    const size_t end = std::min(text.find('\n'), text.size());
-    std::string_view line = text.substr(0, end);
-    text.remove_prefix(std::min(end + 1, text.size()));
-    ++number;
-    line.remove_prefix(std::min(line.find_first_not_of(kBlank), line.size()));
-    if (joined.empty() && (line.empty() || line.front() == '#' || line.front() == '!')) continue;
-    if (joined.empty()) first = number;
-    joined += line;
-    const size_t last_other = joined.find_last_not_of('\\');
-    const size_t slashes = joined.size() - (last_other == std::string::npos ? 0 : last_other + 1);
-    if (slashes % 2 == 1) {  // continues on the next line
-      joined.pop_back();
-      if (!text.empty()) continue;
-    }
-    TRY_ASSIGN(Setting setting, read_property(joined, path + ":" + std::to_string(first)));
-    settings.push_back(std::move(setting));
-    joined.clear();
-  }
-  return settings;
-}
-
 // Returns whether the first property has an equals sign after its name. No property of a YAML file has one.
 bool is_properties(std::string_view text) {
   while (!text.empty()) {
@@ -133,7 +82,8 @@ bool is_properties(std::string_view text) {
 Result<std::vector<Setting>> read_config_file(io::FileSystem& fs, const std::string& path) {
   TRY_ASSIGN(const std::string written, io::read_small_file(fs, path));
   const std::string text = normalize_text(written);
-  TRY_ASSIGN(std::vector<Setting> settings, is_properties(text) ? read_properties(path, text) : read_yaml(path, text));
+  TRY_ASSIGN(std::vector<Setting> settings,
+             is_properties(text) ? properties::parse_properties(path, text) : read_yaml(path, text));
   std::string problems;
   for (Setting& setting : settings) {
     Result<std::string> value = with_variables(setting.value);

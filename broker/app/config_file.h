@@ -6,15 +6,11 @@
 
 #include "broker/base/result.h"
 #include "broker/io/file_system.h"
+#include "broker/properties/properties_file.h"
 
 namespace millrace::app {
 
-// One property as written, with its source: "server.yaml:3" or "--set".
-struct Setting {
-  std::string name;
-  std::string value;
-  std::string source;
-};
+using properties::Setting;
 
 // Reads the properties of a file in their order. The file is a YAML map or Kafka's server.properties (key=value, parsed
 // like Java does). ${env:NAME} in a value is replaced by an environment variable (KIP-887). Errors: those of reading

@@ -57,12 +57,11 @@ TEST_F(ConfigFileTest, yaml_is_read_as_before_and_takes_the_numbers_that_helm_wr
 }
 
 TEST_F(ConfigFileTest, all_that_is_wrong_is_said_at_once_and_where) {
-  const auto wrong = configure("node.id=x\nlog.retention.hour=2\nssl.client.auth=required\nnum.partitions=3\n");
+  const auto wrong = configure("node.id=x\nlog.retention.hour=2\nnum.partitions=y\n");
   ASSERT_FALSE(wrong);
   EXPECT_EQ(wrong.error().context,
             "f:1: value 'x' of node.id is not a whole number\nf:2: unknown property log.retention.hour; did you mean "
-            "log.retention.hours?\nf:3: ssl.client.auth: TLS is not supported, so no connection is encrypted; remove "
-            "the property to start the broker");
+            "log.retention.hours?\nf:3: value 'y' of num.partitions is not a whole number");
   const auto places = configure("listeners=nowhere\nmillrace.http.listener=nowhere\nlog.dirs=/a,/b\n");
   ASSERT_FALSE(places);
   for (const char* word : {"log.dirs: ", "listeners: ", "millrace.http.listener: "}) {

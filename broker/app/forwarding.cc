@@ -13,7 +13,8 @@ void ForwardingRoute::forward(Bytes frame, const server::RequestContext& context
   client_.call(control::ForwardedRequest{.frame = std::move(frame),
                                          .client_host = context.client_host(),
                                          .listener = context.connection->listener,
-                                         .repeat_id = context.repeat_id},
+                                         .repeat_id = context.repeat_id,
+                                         .principal = context.connection->principal},
                kForwardTimeout, [done = std::move(done)](const Result<control::ControllerAnswer>& answer) {
                  if (!answer) return done(answer.error());
                  done(std::get<control::ForwardedReply>(*answer).frame);
@@ -24,7 +25,8 @@ void serve_forwarded(server::ForwardedRequests& here, control::ForwardedRequest 
   here.serve({.frame = std::move(request.frame),
               .client_host = std::move(request.client_host),
               .listener = std::move(request.listener),
-              .repeat_id = request.repeat_id},
+              .repeat_id = request.repeat_id,
+              .principal = std::move(request.principal)},
              [done = std::move(done)](Result<Bytes> reply) {
                if (!reply) return done(reply.error());
                done(control::ControllerAnswer(control::ForwardedReply{std::move(*reply)}));

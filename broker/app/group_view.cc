@@ -5,6 +5,7 @@
 
 #include "broker/coordinator/coordinator_config.h"
 #include "broker/metadata/group_config.h"
+#include "broker/security/security_config.h"
 
 namespace millrace::app {
 
@@ -15,8 +16,11 @@ GroupView::GroupView(const GroupView& before, metadata::ImagePointer image, cons
   const auto changes_shape = [](const metadata::TopicChange& change) {
     return !change.before || !change.now || change.before->partitions.size() != change.now->partitions.size();
   };
-  if (std::any_of(changes.begin(), changes.end(), changes_shape)) ++topics_version_;
+  if (std::any_of(changes.begin(), changes.end(), changes_shape) || before.image_->acls != image_->acls) {
+    ++topics_version_;
+  }
   if (broker == nullptr) return;
+  hides_topics_ = broker->static_values != nullptr && security::has_authorizer(*broker->static_values);
   const ConfigKey* key = find_config_key(coordinator::kCoordinatorConfig, "group.consumer.assignment.interval.ms");
   assignment_interval_ = std::chrono::milliseconds(metadata::effective_broker_int(*image_, *key, *broker));
 }

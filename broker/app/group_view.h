@@ -19,6 +19,7 @@ class GroupView final : public coordinator::ClusterView {
 
   const metadata::ImagePointer& image() const { return image_; }
 
+  bool hides_topics() const override { return hides_topics_; }
   int64_t topics_version() const override { return topics_version_; }
   std::optional<coordinator::TopicShape> find_topic(std::string_view name) const override;
   const std::string* name_of(const Uuid& topic) const override;
@@ -28,6 +29,7 @@ class GroupView final : public coordinator::ClusterView {
  private:
   metadata::ImagePointer image_ = std::make_shared<const metadata::ClusterImage>();
   int64_t topics_version_ = 0;
+  bool hides_topics_ = false;
   std::optional<std::chrono::milliseconds> assignment_interval_;  // the broker's, which may change while it runs
 };
 

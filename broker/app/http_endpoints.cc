@@ -69,12 +69,13 @@ Result<std::unique_ptr<HttpEndpoints>> HttpEndpoints::open(HttpOptions options) 
   TRY_ASSIGN(state->probes, io::posix::EpollEventLoop::start("http-probes"));
   TRY_ASSIGN(state->metrics, io::posix::EpollEventLoop::start("http-metrics"));
   TRY_ASSIGN(state->connections, io::posix::EpollEventLoop::start("http"));
-  auto server = io::HttpServer::open({.network = &state->network,
-                                      .loop = state->connections.get(),
-                                      .at = at,
-                                      .handle = [raw = state.get()](const io::HttpRequest& request, Reply reply) {
-                                        raw->handle(request, std::move(reply));
-                                      }});
+  auto server =
+      io::HttpServer::open({.network = &state->network,
+                            .loop = state->connections.get(),
+                            .at = at,
+                            .handle = [raw = state.get()](const io::HttpRequest& request,
+                                                          Reply reply) { raw->handle(request, std::move(reply)); },
+                            .wrap = state->options.wrap});
   if (!server) {
     const bool is_taken = server.error().code == Errc::in_use;
     return Error{server.error().code,

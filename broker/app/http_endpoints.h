@@ -16,6 +16,7 @@ struct HttpOptions {
   std::function<std::string()> note;  // returns a note for the operator of a ready node; "" or empty function: none
   std::string version;
   std::function<std::string()> slow{};  // returns the JSON of /slow without waiting; empty function: no such page
+  std::function<std::unique_ptr<io::Stream>(std::unique_ptr<io::Stream>)> wrap{};  // adds TLS; may be empty
 };
 
 // Serves /metrics, /slow, /healthz, /readyz and /version from open() until destruction. One thread has all connections

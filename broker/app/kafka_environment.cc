@@ -54,9 +54,9 @@ std::string variable_of(std::string_view property) {
 
 // Removes blanks, the carriage return of a file from Windows, and quotes. `docker run --env-file` passes all of them.
 std::string_view content(std::string_view value) {
-  constexpr std::string_view kBlank = " \t\r\n";
-  value.remove_prefix(std::min(value.find_first_not_of(kBlank), value.size()));
-  value = value.substr(0, value.find_last_not_of(kBlank) + 1);
+  constexpr std::string_view kSpaces = " \t\r\n";
+  value.remove_prefix(std::min(value.find_first_not_of(kSpaces), value.size()));
+  value = value.substr(0, value.find_last_not_of(kSpaces) + 1);
   const bool is_quoted =
       value.size() >= 2 && value.front() == value.back() && (value.front() == '"' || value.front() == '\'');
   return is_quoted ? value.substr(1, value.size() - 2) : value;

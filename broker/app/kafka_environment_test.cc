@@ -31,7 +31,8 @@ TEST(KafkaEnvironment, variables_are_properties_in_capitals_with_underscores_for
 }
 
 TEST(KafkaEnvironment, two_underscores_are_one_and_three_are_a_hyphen) {
-  EXPECT_EQ(settings({{"KAFKA_SASL_A__B_C___D____E", "x"}}), Texts{"sasl.a_b.c-d-.e=x (KAFKA_SASL_A__B_C___D____E)"});
+  EXPECT_EQ(settings({{"KAFKA_LISTENER_NAME_A__B___C_SSL_CLIENT_AUTH", "x"}}),
+            Texts{"listener.name.a_b-c.ssl.client.auth=x (KAFKA_LISTENER_NAME_A__B___C_SSL_CLIENT_AUTH)"});
 }
 
 TEST(KafkaEnvironment, values_lose_what_files_of_variables_add) {
@@ -91,8 +92,8 @@ TEST(KafkaEnvironment, what_kubernetes_says_about_services_is_no_configuration) 
   EXPECT_EQ(settings({{"KAFKA_PORT", "9093"}}), Texts{"port=9093 (KAFKA_PORT)"}) << "an old property, which is refused";
 }
 
-TEST(KafkaEnvironment, protection_that_is_asked_for_is_passed_on_for_the_broker_to_refuse) {
-  for (const char* name : {"KAFKA_SSL_KEYSTORE_FILENAME", "KAFKA_SASL_ENABLED_MECHANISMS",
+TEST(KafkaEnvironment, protection_that_is_asked_for_is_passed_on) {
+  for (const char* name : {"KAFKA_SSL_KEYSTORE_LOCATION", "KAFKA_SASL_ENABLED_MECHANISMS",
                            "KAFKA_AUTHORIZER_CLASS_NAME", "KAFKA_LISTENER_NAME_SECURE_PLAIN_SASL_JAAS_CONFIG"}) {
     EXPECT_EQ(settings({{name, "x"}}).size(), 1u) << name;
   }

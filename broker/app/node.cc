@@ -15,16 +15,6 @@
 
 namespace millrace::app {
 
-void ProgressWaker::on_progress(const replication::Partition& partition) {
-  if (purgatory) purgatory->wake(server::watch_key(&partition));
-  if (GroupHost* host = groups.load(std::memory_order_acquire)) host->progress(partition);
-  if (TransactionHost* host = transactions.load(std::memory_order_acquire)) host->progress(partition);
-}
-
-void ProgressWaker::on_opened() {
-  if (purgatory) purgatory->wake(server::kPartitionsOpened);
-}
-
 namespace {
 
 server::ServerConfig limited_by_open_files(server::ServerConfig config, const OpenFilesShares& shares) {
@@ -92,12 +82,14 @@ Status Node::State::open_server() {
     reactors.push_back(std::move(loop));
   }
   accepting.emplace(*reactors.front());
-  TRY_ASSIGN(server, server::Server::open({.network = &network,
-                                           .loops = std::move(loops),
-                                           .listeners = config.listeners,
-                                           .config = server_config,
-                                           .handlers = services.handlers,
-                                           .services = &services}));
+  server::ServerOptions options{.network = &network,
+                                .loops = std::move(loops),
+                                .listeners = config.listeners,
+                                .config = server_config,
+                                .handlers = services.handlers,
+                                .services = &services};
+  security.protect(options);
+  TRY_ASSIGN(server, server::Server::open(std::move(options)));
   services.quotas = server->quotas();
   return ok();
 }
@@ -108,7 +100,8 @@ Status Node::State::open_http() {
                                         .not_ready = [this] { return not_ready(); },
                                         .note = [this] { return readiness_note(); },
                                         .version = kBuildVersion,
-                                        .slow = [this] { return slow_page(*server, config.id, clock); }}));
+                                        .slow = [this] { return slow_page(*server, config.id, clock); },
+                                        .wrap = security.http_wrapper()}));
   return ok();
 }
 
@@ -171,6 +164,7 @@ std::string Node::State::metrics() const {
                         .partitions = {},
                         .load = load_meter->load(),
                         .version = kBuildVersion};
+  sources.add_security = [this](Page& page) { security.add_metrics(page); };
   sources.is_controller = quorum->host().is_active();
   if (is_serving.load(std::memory_order_acquire)) {
     sources.is_isolated = is_isolated.load(std::memory_order_relaxed);
@@ -199,6 +193,7 @@ Result<std::unique_ptr<Node>> Node::open(NodeConfig config, NodeEvents events) {
   std::unique_ptr<Node> node(new Node(std::make_unique<State>(std::move(config), std::move(events))));
   State& state = *node->state_;
   state.say("starts");
+  TRY(state.security.open());
   TRY(state.open_storage());
   TRY(state.open_server());
   TRY(state.open_rpc());

@@ -49,7 +49,8 @@ rpc::BrokerSelf Node::State::self() const {
                         .isolated_since_ms = isolated_since_ms.load(std::memory_order_relaxed),
                         .quorum = quorum_self(quorum->node().status(), *contacts),
                         .log_bytes = 0,
-                        .now_ms = clock.wall_ms()};
+                        .now_ms = clock.wall_ms(),
+                        .keys_digest = security.keys_digest()};
   if (is_serving.load(std::memory_order_acquire)) {
     for (const auto& partition : partitions->all()) known.log_bytes += partition->size_bytes();
   }

@@ -11,6 +11,7 @@
 #include "broker/metadata/metadata_config.h"
 #include "broker/properties/process_config.h"
 #include "broker/properties/properties.h"
+#include "broker/security/security_config.h"
 
 namespace millrace::app {
 namespace {
@@ -105,7 +106,7 @@ Status take(const Setting& setting, NodeConfig& config, Ignored& ignored) {
   Result<properties::Checked> checked = properties::check(setting.name, setting.value);
   if (!checked) return Error{Errc::invalid_config, setting.source + ": " + checked.error().context};
   if (checked->key != nullptr) {
-    config.values[std::string(checked->key->name)] = std::move(checked->value);
+    config.values[checked->name] = std::move(checked->value);
   } else {
     std::string& names = ignored[setting.source.substr(0, setting.source.rfind(':'))];
     names += (names.empty() ? "" : ", ") + setting.name;
@@ -135,49 +136,14 @@ Result<metadata::ListenerEndpoint> parse_listener(std::string_view key, const st
   return listener;
 }
 
-Status check_protocols(const NodeConfig& config) {
-  std::map<std::string, std::string> protocols{{"PLAINTEXT", "PLAINTEXT"}};
-  for (const std::string& item : config_list(config.values, properties::kListenerProtocols)) {
-    const size_t colon = item.find(':');
-    if (colon == std::string::npos)
-      return Error{Errc::invalid_config, "listener.security.protocol.map: '" + item + "' is not NAME:PROTOCOL"};
-    protocols[item.substr(0, colon)] = item.substr(colon + 1);
-  }
-  for (const server::ListenerOptions& listener : config.listeners) {
-    const auto found = protocols.find(listener.name);
-    if (found == protocols.end()) {
-      return Error{Errc::invalid_config, "listener " + listener.name + " has no protocol: add " + listener.name +
-                                             ":PLAINTEXT to listener.security.protocol.map"};
-    }
-    if (found->second != "PLAINTEXT") {
-      return Error{Errc::invalid_config,
-                   "listener " + listener.name + ": protocol " + found->second + " is not supported; use PLAINTEXT"};
-    }
-  }
-  return ok();
-}
-
 bool is_of_controllers(const NodeConfig& config, const std::string& listener) {
   const std::vector<std::string> names = config_list(config.values, properties::kControllerListenerNames);
   return std::find(names.begin(), names.end(), listener) != names.end();
 }
 
-// An address to listen on. Without a host it means all addresses, those of IPv4 as well.
-io::Endpoint listening(io::Endpoint at) {
-  if (at.host.empty()) at.host = "::";
-  return at;
-}
-
 // In a configuration of Kafka's own, controller.quorum.voters names the ports of these listeners. Here brokers reach
 // each other at millrace.rpc.listener.
 Status take_controller_listener(NodeConfig& config, const metadata::ListenerEndpoint& listener) {
-  for (const std::string& item : config_list(config.values, properties::kListenerProtocols)) {
-    if (item.starts_with(listener.listener + ":") && item != listener.listener + ":PLAINTEXT") {
-      return Error{Errc::invalid_config, "listener " + listener.listener + ": protocol " +
-                                             item.substr(listener.listener.size() + 1) +
-                                             " is not supported; use PLAINTEXT"};
-    }
-  }
   const auto [own, is_unset] =
       config.values.try_emplace(std::string(properties::kRpcListener.name), host_port(listener.host, listener.port));
   if (!is_unset) {
@@ -202,7 +168,6 @@ Status read_listeners(NodeConfig& config) {
     config.listeners.push_back({listener.listener, listening({listener.host, listener.port})});
   }
   if (config.listeners.empty()) return Error{Errc::invalid_config, "listeners: at least one is needed"};
-  TRY(check_protocols(config));
   std::map<std::string, metadata::ListenerEndpoint> advertised;
   for (const std::string& item : config_list(config.values, metadata::kAdvertisedListeners)) {
     TRY_ASSIGN(metadata::ListenerEndpoint listener, parse_listener(metadata::kAdvertisedListeners.name, item));
@@ -297,7 +262,52 @@ Status read_rpc(NodeConfig& config) {
   return ok();
 }
 
+Result<std::vector<security::ListenerProtocol>> listener_protocols(const NodeConfig& config) {
+  std::map<std::string, security::ListenerProtocol> all;
+  for (const char* same : {"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"}) all[same].protocol = same;
+  for (const std::string& name : config_list(config.values, properties::kControllerListenerNames)) {
+    all.try_emplace(name, security::ListenerProtocol{.protocol = "PLAINTEXT"}).first->second.is_of_controllers = true;
+  }
+  for (const std::string& item : config_list(config.values, properties::kListenerProtocols)) {
+    const size_t colon = item.find(':');
+    if (colon == std::string::npos)
+      return Error{Errc::invalid_config, "listener.security.protocol.map: '" + item + "' is not NAME:PROTOCOL"};
+    all[item.substr(0, colon)].protocol = item.substr(colon + 1);
+  }
+  for (const server::ListenerOptions& listener : config.listeners) {
+    const auto found = all.find(listener.name);
+    if (found == all.end()) {
+      return Error{Errc::invalid_config, "listener " + listener.name + " has no protocol: add " + listener.name +
+                                             ":PLAINTEXT or another one to listener.security.protocol.map"};
+    }
+    found->second.is_opened = true;
+    found->second.port = listener.at.port;
+  }
+  std::vector<security::ListenerProtocol> result;
+  for (auto& [name, listener] : all) result.emplace_back(std::move(listener)).name = name;
+  return result;
+}
+
+Status read_security(NodeConfig& config) {
+  TRY_ASSIGN(const std::vector<security::ListenerProtocol> listeners, listener_protocols(config));
+  TRY_ASSIGN(config.security, security::read_settings(config.values, listeners));
+  std::erase_if(config.values, [](const auto& one) { return security::is_secret(security::general_name(one.first)); });
+  config.warnings.insert(config.warnings.end(), config.security.warnings.begin(), config.security.warnings.end());
+  const bool is_local =
+      config.rpc.host == "localhost" || config.rpc.host == "::1" || config.rpc.host.starts_with("127.");
+  if (config.security.protects_clients() && config.security.rpc_mode != security::RpcTls::require && !is_local) {
+    config.warnings.push_back("every program that reaches " + config.rpc.to_string() +
+                              " has full control of the cluster, without a login: set millrace.rpc.tls.mode");
+  }
+  return ok();
+}
+
 }  // namespace
+
+io::Endpoint listening(io::Endpoint at) {
+  if (at.host.empty()) at.host = "::";
+  return at;
+}
 
 Result<io::Endpoint> parse_endpoint(std::string_view text) {
   TRY_ASSIGN(metadata::ListenerEndpoint parsed, metadata::parse_address(text));
@@ -324,6 +334,7 @@ Result<NodeConfig> read_node_config(io::FileSystem& fs, const ConfigSources& sou
   }
   problems.add(read_rpc(config));
   TRY(problems.outcome());
+  TRY(read_security(config));
   config.cluster_id = config_string(config.values, properties::kClusterId);
   config.rack = config_string(config.values, metadata::kRack);
   return config;

@@ -11,6 +11,7 @@
 #include "broker/base/strong_id.h"
 #include "broker/io/file_system.h"
 #include "broker/metadata/cluster_image.h"
+#include "broker/security/settings.h"
 #include "broker/server/server.h"
 
 namespace millrace::app {
@@ -31,7 +32,8 @@ struct ConfigSources {
 
 // A node's checked configuration. Has typed fields for the properties that app/ uses.
 struct NodeConfig {
-  ConfigValues values;                // normalized; only properties that were set
+  ConfigValues values;  // normalized; only properties that were set, and no secrets
+  security::Settings security;
   std::vector<std::string> warnings;  // to be logged once
   BrokerId id;
   std::string data_dir;
@@ -49,6 +51,9 @@ struct NodeConfig {
 // Errors: invalid_config, and those of reading the files. The message has a line for each problem, with the key, its
 // source and, for an unknown key, the most similar known one.
 Result<NodeConfig> read_node_config(io::FileSystem& fs, const ConfigSources& sources);
+
+// Returns the address to listen on. An empty host stands for all addresses, those of IPv4 as well.
+io::Endpoint listening(io::Endpoint at);
 
 // Parses "host:port". The host may be an IPv6 address in brackets, or empty.
 Result<io::Endpoint> parse_endpoint(std::string_view text);

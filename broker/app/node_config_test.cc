@@ -122,18 +122,17 @@ TEST_F(NodeConfigTest, variables_of_kafka_s_image_stand_between_files_and_sets) 
 }
 
 TEST_F(NodeConfigTest, all_problems_of_names_values_and_roles_are_told_at_once) {
-  const auto config = read_node_config(fs_, {.kafka_environment = Variables{{"KAFKA_LISTENER", "x"},
-                                                                            {"KAFKA_NUM_PARTITIONS", "many"},
-                                                                            {"KAFKA_PROCESS_ROLES", "controller"},
-                                                                            {"KAFKA_SSL_KEYSTORE_LOCATION", "/k"}}});
+  const auto config = read_node_config(fs_, {.kafka_environment = Variables{
+                                                 {"KAFKA_LISTENER", "x"},
+                                                 {"KAFKA_NUM_PARTITIONS", "many"},
+                                                 {"KAFKA_PROCESS_ROLES", "controller"},
+                                             }});
   ASSERT_FALSE(config);
   EXPECT_EQ(config.error().context,
             "unknown variable KAFKA_LISTENER; did you mean KAFKA_LISTENERS?\n"
             "KAFKA_PROCESS_ROLES: a node cannot be a controller only, because brokers are controllers, too: remove "
             "this node, and name the brokers in controller.quorum.voters\n"
-            "KAFKA_NUM_PARTITIONS: value 'many' of num.partitions is not a whole number\n"
-            "KAFKA_SSL_KEYSTORE_LOCATION: ssl.keystore.location: TLS is not supported, so no connection is encrypted; "
-            "remove the property to start the broker");
+            "KAFKA_NUM_PARTITIONS: value 'many' of num.partitions is not a whole number");
 }
 
 TEST_F(NodeConfigTest, an_unknown_key_names_the_nearest_and_where_it_stands) {
@@ -173,13 +172,11 @@ TEST_F(NodeConfigTest, older_names_of_properties_work_and_the_newer_ones_beat_th
 }
 
 TEST_F(NodeConfigTest, what_asks_for_protection_or_a_place_of_data_that_is_not_there_is_refused) {
-  EXPECT_EQ(refusal({}, "authorizer.class.name: org.apache.kafka.metadata.authorizer.StandardAuthorizer\n"),
-            "server.yaml:1: authorizer.class.name: access control is not supported, so every client has full access; "
-            "remove the property to start the broker");
+  EXPECT_NE(refusal({"authorizer.class.name=Mine"}).find("StandardAuthorizer"), std::string::npos);
   for (const char* wrong :
-       {"super.users=User:a", "ssl.client.auth=required", "sasl.enabled.mechanisms=PLAIN", "process.roles=controller",
-        "security.inter.broker.protocol=SSL", "metadata.log.dir=/m", "remote.log.storage.system.enable=true",
-        "controller.quorum.bootstrap.servers=a:9093", "client.quota.callback.class=Mine"}) {
+       {"principal.builder.class=Mine", "process.roles=controller", "security.inter.broker.protocol=SSL",
+        "metadata.log.dir=/m", "remote.log.storage.system.enable=true", "controller.quorum.bootstrap.servers=a:9093",
+        "client.quota.callback.class=Mine"}) {
     EXPECT_NE(refusal({wrong}).find("; remove the property to start the broker"), std::string::npos) << wrong;
   }
   for (const char* harmless : {"authorizer.class.name=", "process.roles=broker,controller",
@@ -189,9 +186,9 @@ TEST_F(NodeConfigTest, what_asks_for_protection_or_a_place_of_data_that_is_not_t
 }
 
 TEST_F(NodeConfigTest, a_listener_of_a_protocol_that_does_not_exist_is_refused) {
-  EXPECT_NE(refusal({"listeners=SSL://127.0.0.1:9093"}).find("has no protocol"), std::string::npos);
+  EXPECT_NE(refusal({"listeners=OTHER://127.0.0.1:9093"}).find("has no protocol"), std::string::npos);
   EXPECT_NE(
-      refusal({"listeners=T://127.0.0.1:9093", "listener.security.protocol.map=T:SSL"}).find("SSL is not supported"),
+      refusal({"listeners=T://127.0.0.1:9093", "listener.security.protocol.map=T:TLS"}).find("TLS is not supported"),
       std::string::npos);
   EXPECT_EQ(refusal({"listeners=T://127.0.0.1:9093", "listener.security.protocol.map=T:PLAINTEXT"}), "accepted");
 }

@@ -89,15 +89,16 @@ Status Node::State::open_rpc() {
   const size_t content_bytes_max =
       std::max(static_cast<size_t>(server_config.request_bytes_max), control::kPayloadBytesMax);
   const size_t message_bytes_max = std::min<size_t>(content_bytes_max + kMessageOverheadMax, INT32_MAX);
-  channels = std::make_unique<rpc::Channels>(
-      rpc::ChannelsOptions{.self = identity,
-                           .address_of = [this](BrokerId broker) { return contacts->address_of(broker); },
-                           .life_of =
-                               [this](BrokerId broker) {
-                                 const metadata::BrokerImage* known = images.load()->find_broker(broker);
-                                 return known == nullptr ? int64_t{-1} : known->epoch;
-                               },
-                           .clock = &clock});
+  rpc::ChannelsOptions calls{.self = identity,
+                             .address_of = [this](BrokerId broker) { return contacts->address_of(broker); },
+                             .life_of =
+                                 [this](BrokerId broker) {
+                                   const metadata::BrokerImage* known = images.load()->find_broker(broker);
+                                   return known == nullptr ? int64_t{-1} : known->epoch;
+                                 },
+                             .clock = &clock};
+  security.protect(calls);
+  channels = std::make_unique<rpc::Channels>(std::move(calls));
   // Starts the busiest loop first. Heartbeats of the quorum and of brokers have other loops, so that they do not wait
   // behind record data.
   TRY_ASSIGN(replication_loop, rpc_loops.start("replication", clock));
@@ -117,6 +118,7 @@ Status Node::State::open_rpc() {
   controller_channel = std::make_unique<rpc::GrpcControllerChannel>(*channels);
   TRY_ASSIGN(transactions_loop, io::posix::EpollEventLoop::start("transactions"));
   peer_route = std::make_unique<PeerRoute>(config.id, *transactions_loop, *controller_channel);
+  security.write_audit_through(*peer_route);
 
   raft::NodeOptions node;
   node.core.self = {config.id, dir->meta().directory_id};
@@ -199,15 +201,16 @@ Status Node::State::open_rpc_server(size_t message_bytes_max) {
   here.quorum = quorum.get();
   forwarded = std::make_unique<server::ForwardedRequests>(here, *control_loop);
   admin_service = rpc::make_admin_service(identity, admission, *this);
-  TRY_ASSIGN(rpc_server,
-             rpc::RpcServer::open(rpc_loops, {.at = config.rpc,
-                                              .self = identity,
-                                              .admission = admission,
-                                              .unary_loop = control_loop.get(),
-                                              .services = {controller_service.get(), admin_service.get()},
-                                              .streams = {{rpc::GrpcRaftTransport::kMethod, raft_transport.get()},
-                                                          {rpc::GrpcPeerTransport::kMethod, peer_transport.get()}},
-                                              .message_bytes_max = message_bytes_max}));
+  TRY_ASSIGN(rpc_server, security.open_rpc(rpc_loops,
+                                           {.at = config.rpc,
+                                            .self = identity,
+                                            .admission = admission,
+                                            .unary_loop = control_loop.get(),
+                                            .services = {controller_service.get(), admin_service.get()},
+                                            .streams = {{rpc::GrpcRaftTransport::kMethod, raft_transport.get()},
+                                                        {rpc::GrpcPeerTransport::kMethod, peer_transport.get()}},
+                                            .message_bytes_max = message_bytes_max},
+                                           network));
   return ok();
 }
 
@@ -354,6 +357,7 @@ void Node::State::on_image(const metadata::ImagePointer& now) {
   transactions->apply(now);  // loads quickly; groups may have much to read
   groups->apply(now);
   client_limits.apply(*now, view, *server);
+  live_listeners.apply(*now, config, *server);
 }
 
 // Opens the listeners to clients when the controller unfences this broker for the first time.

@@ -12,10 +12,13 @@
 #include "broker/app/group_host.h"
 #include "broker/app/group_lag.h"
 #include "broker/app/http_endpoints.h"
+#include "broker/app/live_listeners.h"
 #include "broker/app/load_meter.h"
 #include "broker/app/node.h"
+#include "broker/app/node_security.h"
 #include "broker/app/open_files.h"
 #include "broker/app/peer_route.h"
+#include "broker/app/progress_waker.h"
 #include "broker/app/transaction_host.h"
 #include "broker/control/broker_lifecycle.h"
 #include "broker/control/controller_proxy.h"
@@ -48,16 +51,6 @@
 #include "broker/storage/log_dir.h"
 
 namespace millrace::app {
-
-// Wakes the requests that wait for a partition.
-class ProgressWaker final : public replication::PartitionListener {
- public:
-  void on_progress(const replication::Partition& partition) override;
-  void on_opened() override;
-  server::Purgatory* purgatory = nullptr;
-  std::atomic<GroupHost*> groups{nullptr};
-  std::atomic<TransactionHost*> transactions{nullptr};
-};
 
 // All parts of a running broker, in the order of their creation. node.cc creates the parts that work alone,
 // node_join.cc joins the cluster, and node_stop.cc stops everything. node_admin.cc answers operators. node_refusals.cc
@@ -127,6 +120,7 @@ struct Node::State final : control::BrokerLifecycleEvents, rpc::AdminBackend {
   std::unique_ptr<server::Purgatory> purgatory;
   ProgressWaker progress;
   metadata::ImageStore images;
+  NodeSecurity security{config, fs, clock, images};
 
   // Connections to other brokers.
   rpc::Identity identity;
@@ -174,6 +168,7 @@ struct Node::State final : control::BrokerLifecycleEvents, rpc::AdminBackend {
   std::vector<std::unique_ptr<io::posix::EpollEventLoop>> reactors;
   std::unique_ptr<server::Server> server;
   ClientLimits client_limits;     // used on the apply loop
+  LiveListeners live_listeners;   // used on the apply loop
   std::optional<Gate> accepting;  // blocks the loop that accepts connections
   std::unique_ptr<HttpEndpoints> http;
 

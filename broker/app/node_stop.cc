@@ -98,6 +98,7 @@ Status Node::State::stop() {
   end_join();
   http.reset();
   if (purgatory) stop_serving();
+  security.stop();
   stop_cluster();
   if (background) background->stop();
   Status outcome = ok();

@@ -11,6 +11,7 @@
 #include "broker/metadata/features.h"
 #include "broker/metadata/image_builder.h"
 #include "broker/metadata/image_store.h"
+#include "broker/protocol/error_code.h"
 #include "broker/protocol/frame.h"
 #include "broker/protocol/writer.h"
 #include "broker/replication/replication_test_support.h"

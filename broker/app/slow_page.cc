@@ -26,7 +26,7 @@ std::string slow_page(const server::Server& server, BrokerId self, const Clock& 
                         {"api", protocol::name(trace.api)},
                         {"version", trace.version},
                         {"correlationId", trace.correlation_id},
-                        {"user", slow.connection->user},
+                        {"user", slow.connection->principal.user},
                         {"client", trace.client_id->substr(0, kClientIdBytesMax)},
                         {"address", slow.connection->peer.to_string()},
                         {"requestBytes", trace.request_bytes},

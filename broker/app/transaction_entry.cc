@@ -61,7 +61,7 @@ AddPartitionsToTxnRequest::AddPartitionsToTxnTransaction transaction_of(const se
                                                                        .topics = {}};
   for (const auto& [name, partition] : entry.partitions) {
     const auto topic = std::find_if(transaction.topics.begin(), transaction.topics.end(),
-                                    [&](const auto& known) { return known.name == name; });
+                                    [&wanted = name](const auto& known) { return known.name == wanted; });
     auto& to = topic == transaction.topics.end() ? transaction.topics.emplace_back() : *topic;
     to.name = name;
     to.partitions.push_back(partition.value());

@@ -14,6 +14,9 @@
 
 namespace millrace::coordinator {
 
+// Whether a client may know of a topic. Any thread.
+using TopicFilter = std::function<bool(const std::string& topic)>;
+
 struct TopicShape {
   Uuid id;
   int32_t partitions = 0;
@@ -24,7 +27,9 @@ struct TopicShape {
 class ClusterView {
  public:
   virtual ~ClusterView() = default;
-  // Views with the same number have topics with the same names and shapes.
+  // Whether ACLs hide topics from some clients.
+  virtual bool hides_topics() const { return false; }
+  // Views with the same number have topics with the same names and shapes, and the same ACLs.
   virtual int64_t topics_version() const { return 0; }
   virtual std::optional<TopicShape> find_topic(std::string_view /*name*/) const { return std::nullopt; }
   virtual const std::string* name_of(const Uuid& /*topic*/) const { return nullptr; }             // null: no such topic

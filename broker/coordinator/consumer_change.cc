@@ -23,10 +23,10 @@ const Value& or_new(const Value* value) {
   return value != nullptr ? *value : kNew;
 }
 
-TopicNames find_matches(const Pattern& pattern, const ClusterView& cluster) {
+TopicNames find_matches(const Pattern& pattern, const ClusterView& cluster, const TopicFilter& may_describe) {
   TopicNames topics;
   cluster.for_each_topic([&](const std::string& name) {
-    if (pattern.matches(name)) topics.push_back(name);
+    if (pattern.matches(name) && (!may_describe || may_describe(name))) topics.push_back(name);
   });
   return topics;
 }
@@ -108,14 +108,15 @@ Status ConsumerChange::add_pattern(const std::string& text) {
   if (text.empty() || group_.matches.find(text) != nullptr) return ok();
   TRY_ASSIGN(const Pattern pattern, Pattern::parse(text));
   if (group_.matches.empty()) timers_.matched_version = context_.cluster->topics_version();
-  group_.matches.put(text, std::make_shared<const PatternMatches>(
-                               PatternMatches{text, find_matches(pattern, *context_.cluster), context_.now.wall_ms}));
+  group_.matches.put(text, std::make_shared<const PatternMatches>(PatternMatches{
+                               text, find_matches(pattern, *context_.cluster, may_describe_), context_.now.wall_ms}));
   return ok();
 }
 
 // Matches at most one expression, to keep the decision short. A group has no more expressions than members, so a
 // round ends within one heartbeat interval.
 void ConsumerChange::match_patterns_again() {
+  if (context_.cluster->hides_topics() && !may_describe_) return;
   if (!timers_.matched_up_to) {
     const int64_t version = context_.cluster->topics_version();
     if (group_.matches.empty() || timers_.matched_version == version) return;
@@ -131,7 +132,7 @@ void ConsumerChange::match_patterns_again() {
   if (std::next(next) != group_.matches.end()) timers_.matched_up_to = found.pattern;
   const Result<Pattern> pattern = Pattern::parse(found.pattern);
   if (!pattern) return;  // another version of RE2 has accepted it; its topics stay
-  found.topics = find_matches(*pattern, *context_.cluster);
+  found.topics = find_matches(*pattern, *context_.cluster, may_describe_);
   if (found.topics == next->second->topics) return;
   group_.matches.put(found.pattern, std::make_shared<const PatternMatches>(found));
   needs_epoch_ = true;

@@ -27,6 +27,9 @@ class ConsumerChange {
   // Creates the group if it is missing, from the classic group of its id if there is one. The context of an error is
   // a sentence for the client.
   Status open();
+  // Expressions match only topics that pass the filter. As in Kafka, it is that of the member whose heartbeat comes
+  // first. Without a filter, a cluster that hides topics keeps its matches.
+  void filter_topics(const TopicFilter& filter) { may_describe_ = filter; }
   // Finds the topics of an expression that is new to the group. Call it before put_member(). Errors: Pattern::parse().
   Status add_pattern(const std::string& text);
   void put_member(const std::string& id, Profile profile);  // also hears it
@@ -67,6 +70,7 @@ class ConsumerChange {
   const ConsumerGroup& before_;
   ConsumerGroup group_;
   ConsumerTimers timers_;
+  TopicFilter may_describe_;
   bool needs_epoch_ = false;  // the assignor's input has changed
   bool replaces_classic_ = false;
   Effects effects_;

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "broker/coordinator/cluster_view.h"
 #include "broker/coordinator/consumer_member.h"
 
 namespace millrace::coordinator {
@@ -26,7 +27,8 @@ struct ConsumerHeartbeat {
   std::optional<Partitions> owned;
   std::string client_id;
   std::string client_host;
-  bool may_lack_id = false;  // version 0: the coordinator chooses the id of a new member
+  bool may_lack_id = false;    // version 0: the coordinator chooses the id of a new member
+  TopicFilter may_describe{};  // empty: the member may know of all topics
 };
 struct ConsumerHeartbeatReply {
   GroupErrc error = GroupErrc::none;

@@ -14,7 +14,7 @@ constexpr std::string_view to_string(Assignor assignor) { return assignor == Ass
 struct ConsumerTimes {
   std::chrono::milliseconds session_timeout{45'000};
   std::chrono::milliseconds heartbeat_interval{5'000};
-  std::chrono::milliseconds assignment_interval{1'000};
+  std::chrono::milliseconds assignment_interval{100};
   friend bool operator==(const ConsumerTimes&, const ConsumerTimes&) = default;
 };
 
@@ -24,7 +24,7 @@ struct ConsumerConfig {
   // Limits of a group's own values.
   ConsumerTimes times_min{.assignment_interval = std::chrono::seconds(0)};
   ConsumerTimes times_max{std::chrono::seconds(60), std::chrono::seconds(15), std::chrono::seconds(15)};
-  std::chrono::milliseconds rebalance_heartbeat_interval{500};
+  std::chrono::milliseconds rebalance_heartbeat_interval{250};
   int32_t size_max = INT32_MAX;
   std::vector<Assignor> assignors{Assignor::uniform, Assignor::range};  // never empty
   bool may_upgrade = true;                                              // a classic group with members

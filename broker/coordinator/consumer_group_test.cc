@@ -176,9 +176,32 @@ TEST_F(ConsumersTest, heartbeats_are_frequent_only_during_a_rebalance) {
   beat(a);
   beat(b);
   advance(10s);
-  EXPECT_EQ(send(brief(b)).heartbeat_interval, 500ms);
+  EXPECT_EQ(send(brief(b)).heartbeat_interval, 250ms);
   converge({&a, &b});
   EXPECT_EQ(send(brief(b)).heartbeat_interval, 5s);
+}
+
+TEST_F(ConsumersTest, a_hundred_members_that_start_together_share_a_thousand_partitions_within_a_second) {
+  cluster->group_times = ConsumerTimes();
+  cluster->set("t", 1'000);
+  std::vector<Client> clients;
+  std::multimap<std::chrono::milliseconds, size_t> due;  // the next heartbeat of each client
+  for (size_t i = 0; i < 100; ++i) {
+    clients.push_back({"m" + std::to_string(i)});
+    due.emplace(i * 2ms, i);
+  }
+  std::chrono::milliseconds elapsed{};
+  while (std::any_of(clients.begin(), clients.end(), [](const Client& each) { return each.owned.size() != 10; })) {
+    const auto [at, index] = *due.begin();
+    due.erase(due.begin());
+    advance(at - std::exchange(elapsed, at));
+    ASSERT_LT(elapsed.count(), 1'000);
+    Client& client = clients[index];
+    const ConsumerHeartbeatReply reply = send(full(client));
+    client.epoch = reply.epoch;
+    const bool confirms = std::exchange(client.owned, reply.assignment.value()) != reply.assignment;
+    due.emplace(at + (confirms ? 2ms : reply.heartbeat_interval), index);
+  }
 }
 
 TEST_F(ConsumersTest, subscriptions_follow_topics_that_are_created_grown_and_deleted) {

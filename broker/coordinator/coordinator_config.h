@@ -74,11 +74,12 @@ inline constexpr std::array kCoordinatorConfig{
               .doc = "Maximum value of the group configuration consumer.heartbeat.interval.ms."},
     ConfigKey{.name = "group.consumer.assignment.interval.ms",
               .type = ConfigType::int32,
-              .fallback = "1000",
+              .fallback = "100",
               .min = 0,
               .max = INT32_MAX,
               .dynamic = true,
-              .doc = "Minimum time in milliseconds between two assignments that the coordinator computes for a group."},
+              .doc = "Minimum time in milliseconds between two assignments that the coordinator computes for a group. "
+                     "Apache Kafka's default is 1000."},
     ConfigKey{.name = "group.consumer.min.assignment.interval.ms",
               .type = ConfigType::int32,
               .fallback = "0",
@@ -93,7 +94,7 @@ inline constexpr std::array kCoordinatorConfig{
               .doc = "Maximum value of the group configuration consumer.assignment.interval.ms."},
     ConfigKey{.name = "millrace.group.consumer.rebalance.heartbeat.interval.ms",
               .type = ConfigType::int32,
-              .fallback = "500",
+              .fallback = "250",
               .min = 1,
               .max = INT32_MAX,
               .doc = "Time in milliseconds between two heartbeats while a group with group.protocol=consumer "

@@ -19,6 +19,7 @@ class Beat {
         id_(command.member_id),
         change_(groups, command.group, context),
         has_group_(groups.find(command.group) != nullptr) {
+    change_.filter_topics(command.may_describe);
     const std::optional<TimePoint>& changed_at = change_.timers().changed_at;
     follows_change_ = changed_at && context.now.monotonic < *changed_at + change_.times().heartbeat_interval;
   }

@@ -207,7 +207,9 @@ Status PartitionManager::close(int64_t broker_epoch) {
     kLog.error("partition not closed cleanly, because its log could not be opened; the next start verifies the log",
                {{"topic", id.topic}, {"partition", id.partition}});
   }
-  run_parallel(state.options.threads, partitions.size(), [&](size_t i) {
+  // Each log needs several flushes. The file system commits those that wait at the same time together.
+  constexpr size_t kClosingThreads = 64;
+  run_parallel(state.options.threads == 1 ? 1 : kClosingThreads, partitions.size(), [&](size_t i) {
     Partition& partition = *partitions[i];
     storage::FlushPlan plan = partition.begin_flush();
     Status status = storage::run_flush(*state.options.fs, plan);

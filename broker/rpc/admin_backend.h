@@ -37,6 +37,7 @@ struct BrokerSelf {
   QuorumSelf quorum;
   uint64_t log_bytes = 0;  // size of its partitions' logs
   Timestamp now_ms = kNoTimestamp;
+  std::string keys_digest{};  // see admin.proto
 };
 
 // The functions of a broker that the admin service needs. Called on any thread; must not block.

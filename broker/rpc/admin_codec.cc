@@ -378,6 +378,7 @@ void encode(const BrokerSelf& from, v1::BrokerSelf& to) {
     if (!voter.rpc.host.empty()) fill(*item.mutable_rpc(), voter.rpc.host, voter.rpc.port);
   }
   to.set_log_bytes(from.log_bytes);
+  to.set_keys_digest(from.keys_digest);
   to.set_now_ms(from.now_ms);
 }
 

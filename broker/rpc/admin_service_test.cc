@@ -28,7 +28,7 @@ struct Outcome {
   CallMetadata server;
 };
 
-std::string text_of(const grpc::string_ref& text) { return {text.data(), text.size()}; }
+std::string text_from_grpc(const grpc::string_ref& text) { return {text.data(), text.size()}; }
 
 class AdminServiceTest : public ::testing::Test {
  protected:
@@ -41,10 +41,10 @@ class AdminServiceTest : public ::testing::Test {
         gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC), gpr_time_from_millis(timeout.count(), GPR_TIMESPAN)));
     Outcome outcome{.status = (stub_.get()->*method)(&context, request, &reply), .error = {}, .server = {}};
     for (const auto& [name, value] : context.GetServerTrailingMetadata()) {
-      if (text_of(name) == kErrorMetadata) outcome.error = text_of(value);
+      if (text_from_grpc(name) == kErrorMetadata) outcome.error = text_from_grpc(value);
     }
     for (const auto& [name, value] : context.GetServerInitialMetadata())
-      outcome.server.emplace(text_of(name), text_of(value));
+      outcome.server.emplace(text_from_grpc(name), text_from_grpc(value));
     return outcome;
   }
   template <class Request, class Reply>

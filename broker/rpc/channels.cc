@@ -114,7 +114,7 @@ std::shared_ptr<grpc::Channel> Channels::make(const io::Endpoint& at, Purpose pu
   arguments.SetMaxReceiveMessageSize(-1);
   arguments.SetMaxSendMessageSize(-1);
   return grpc::CreateCustomChannel(
-      target_of(at), options_.credentials ? options_.credentials : grpc::InsecureChannelCredentials(), arguments);
+      target_of(at), options_.credentials ? options_.credentials() : grpc::InsecureChannelCredentials(), arguments);
 }
 
 bool Channels::is_stale(const Known& known) const {

@@ -47,8 +47,9 @@ struct ChannelsOptions {
   // same name, as with pods. Any thread. Empty: the name is looked up again only when its address does not answer,
   // which takes kConnectTimeout to detect.
   std::function<int64_t(BrokerId)> life_of{};
-  std::shared_ptr<grpc::ChannelCredentials> credentials{};  // null: plaintext
-  const Clock* clock = nullptr;                             // null: channels without a connection are kept
+  // Returns the credentials for a new channel. Any thread. Empty: plaintext.
+  std::function<std::shared_ptr<grpc::ChannelCredentials>()> credentials{};
+  const Clock* clock = nullptr;  // null: channels without a connection are kept
 };
 
 // Connections to other brokers: one channel for each broker and purpose. A channel is created at its first use, and

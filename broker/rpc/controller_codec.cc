@@ -88,6 +88,8 @@ void fill(v1::ControllerCall& call, const control::ForwardedRequest& from) {
   to.set_client_host(from.client_host);
   to.set_listener(from.listener);
   to.set_repeat_id(to_wire(from.repeat_id));
+  if (from.principal.has_logged_in) to.set_user(from.principal.user);
+  to.set_by_token(from.principal.by_token);
 }
 void fill(v1::ControllerCall& call, const metadata::MayStop& from) { encode(from, *call.mutable_may_stop()); }
 void fill(v1::ControllerCall& call, const metadata::ReleasePermit& from) {
@@ -188,6 +190,7 @@ Result<ControllerCall> read(const v1::ForwardedRequest& from) {
   control::ForwardedRequest to{
       .frame = Bytes::copy_of(from.frame()), .client_host = from.client_host(), .listener = from.listener()};
   TRY_ASSIGN(to.repeat_id, uuid_from_wire(from.repeat_id()));
+  if (from.has_user()) to.principal = {.user = from.user(), .has_logged_in = true, .by_token = from.by_token()};
   return ControllerCall(std::move(to));
 }
 

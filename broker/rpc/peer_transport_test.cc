@@ -13,6 +13,8 @@ namespace {
 
 using replication::PeerMessage;
 
+constexpr std::chrono::seconds kPatience{120};  // then a test fails instead of hanging
+
 // Records the events of a link, so that a test can wait for them.
 class Heard final : public replication::PeerLinkEvents {
  public:
@@ -31,7 +33,7 @@ class Heard final : public replication::PeerLinkEvents {
   }
   PeerMessage next() {
     MutexLock lock(mutex_);
-    while (messages_.empty() && !closed_) changed_.wait(mutex_);
+    while (messages_.empty() && !closed_) wait();
     if (messages_.empty()) {
       ADD_FAILURE() << "closed: " << closed_->to_string();
       return replication::Pong{};
@@ -50,11 +52,15 @@ class Heard final : public replication::PeerLinkEvents {
   }
   Error closed() {
     MutexLock lock(mutex_);
-    while (!closed_) changed_.wait(mutex_);
+    while (!closed_) wait();
     return *closed_;
   }
 
  private:
+  void wait() REQUIRES(mutex_) {
+    if (!changed_.wait_for(mutex_, kPatience)) closed_ = Error{Errc::timed_out, "the test has waited in vain"};
+  }
+
   Mutex mutex_;
   Condition changed_;
   std::deque<PeerMessage> messages_ GUARDED_BY(mutex_);
@@ -89,11 +95,17 @@ class PeerTransportTest : public ::testing::Test, public replication::PeerAccept
     ASSERT_TRUE(server) << server.error().to_string();
     server_ = std::move(server).value();
   }
-  void call(const Identity& follower, BrokerId whom = BrokerId{1}) {
+  void call(const Identity& follower, BrokerId whom = BrokerId{1}, bool is_served = true) {
     follower_channels_ = std::make_unique<Channels>(ChannelsOptions{
         .self = follower,
         .address_of = [this](BrokerId) -> Result<io::Endpoint> { return relay_ ? relay_->at() : server_->at(); }});
     follower_transport_ = std::make_unique<GrpcPeerTransport>(*follower_channels_, *loop_);
+    // On a busy machine the first attempt may exceed kConnectTimeout. That would close the link, and only a broker
+    // opens another one.
+    const auto patience = gpr_time_from_seconds(kPatience.count(), GPR_TIMESPAN);
+    if (is_served) {
+      ASSERT_TRUE(follower_channels_->to(whom, Purpose::replication).value()->WaitForConnected(patience));
+    }
     on_loop([&] { link_ = follower_transport_->connect(whom, *loop_, at_follower_); });
   }
   void on_loop(const std::function<void()>& what) {
@@ -226,7 +238,7 @@ TEST_F(PeerTransportTest, a_network_that_loses_everything_ends_the_link_at_both_
 TEST_F(PeerTransportTest, nobody_at_the_address_is_a_closed_link) {
   serve(identity(1));
   server_->stop(Duration::zero());
-  call(identity(2));
+  call(identity(2), BrokerId{1}, /*is_served=*/false);
   EXPECT_EQ(at_follower_.closed().code, Errc::connection_refused);
 }
 

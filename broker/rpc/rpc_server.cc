@@ -18,6 +18,7 @@ struct RpcServer::State {
   const RpcServerOptions options;
   StreamService streams;
   io::Endpoint at;
+  std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> of_plaintext, of_tls;
   std::unique_ptr<grpc::Server> server;
 };
 
@@ -44,8 +45,16 @@ Result<std::unique_ptr<RpcServer>> RpcServer::open(RpcLoops& loops, RpcServerOpt
   // For all addresses, gRPC listens on IPv6 and IPv4, or on IPv4 alone if the kernel has no IPv6.
   const std::string address = host_port(at.host.empty() ? "::" : at.host, at.port);
   int port = 0;
-  builder.AddListeningPort(
-      address, state->options.credentials ? state->options.credentials : grpc::InsecureServerCredentials(), &port);
+  const std::shared_ptr<grpc::ServerCredentials>& credentials = state->options.credentials;
+  if (state->options.takes_sockets) {
+    constexpr auto kSockets = grpc::ServerBuilder::experimental_type::ExternalConnectionType::FROM_FD;
+    state->of_plaintext =
+        builder.experimental().AddExternalConnectionAcceptor(kSockets, grpc::InsecureServerCredentials());
+    state->of_tls = builder.experimental().AddExternalConnectionAcceptor(kSockets, credentials);
+    port = at.port;
+  } else {
+    builder.AddListeningPort(address, credentials ? credentials : grpc::InsecureServerCredentials(), &port);
+  }
   builder.AddChannelArgument(GRPC_ARG_ALLOW_REUSEPORT, 0);  // a second broker on the port is an error
   builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIME_MS, static_cast<int>(kKeepaliveAfter.count()));
   builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, static_cast<int>(kKeepaliveTimeout.count()));
@@ -69,6 +78,12 @@ Result<std::unique_ptr<RpcServer>> RpcServer::open(RpcLoops& loops, RpcServerOpt
 }
 
 const io::Endpoint& RpcServer::at() const { return state_->at; }
+
+void RpcServer::take(int fd, bool has_tls) {
+  grpc::experimental::ExternalConnectionAcceptor::NewConnectionParameters connection;
+  connection.fd = fd;
+  (has_tls ? state_->of_tls : state_->of_plaintext)->HandleNewConnection(&connection);
+}
 
 void RpcServer::stop(Duration grace) {
   if (state_->server == nullptr) return;

@@ -51,6 +51,7 @@ struct RpcServerOptions {
   std::vector<UnaryService*> services;                   // outlive the server
   std::map<std::string, ByteStreamAcceptor*> streams;    // by method; outlive the server
   size_t message_bytes_max = 101 * 1024 * 1024;          // limit of received messages
+  bool takes_sockets = false;                            // the owner listens at `at` itself, and calls take()
 };
 
 // The server on the one port that a broker offers to other brokers and operators. Checks the caller of every call
@@ -64,6 +65,8 @@ class RpcServer {
   ~RpcServer();  // like stop() without a grace period
 
   const io::Endpoint& at() const;
+  // Serves a connection, with the credentials or in plaintext, and owns the descriptor. Any thread, before stop().
+  void take(int fd, bool has_tls);
   // Refuses new calls, lets unary calls run for up to `grace`, and then ends everything. The loops must still be
   // running.
   void stop(Duration grace);

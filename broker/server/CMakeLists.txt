@@ -1,6 +1,7 @@
 broker_library(server
   SRCS
     connection.cc
+    connection_login.cc
     connection_write.cc
     dispatch.cc
     error_map.cc
@@ -33,5 +34,3 @@ broker_library(server
     throttling_test.cc
   TEST_DEPS io/sim
   DEPS io protocol)
-
-add_subdirectory(handlers)

@@ -24,10 +24,12 @@ void Connection::close(CloseReason reason, std::string_view detail) {
   if (!is_open()) return;
   const std::shared_ptr<Connection> self = shared_from_this();
   open_.store(false, std::memory_order_relaxed);
+  if (info_->login) info_->login->note_end();
   stream_->close();
   if (mute_timer_ != 0) reactor_.loop().cancel(std::exchange(mute_timer_, 0));
   if (stall_timer_ != 0) reactor_.loop().cancel(std::exchange(stall_timer_, 0));
   if (deaf_timer_ != 0) reactor_.loop().cancel(std::exchange(deaf_timer_, 0));
+  if (login_timer_ != 0) reactor_.loop().cancel(std::exchange(login_timer_, 0));
   // If the memory is already granted, granted() releases it.
   if (memory_place_ != 0) shared_.memory.stop_waiting(std::exchange(memory_place_, 0));
   const bool owes_replies = first_slot_ < slots_.size();
@@ -114,7 +116,7 @@ void Connection::read_turns(int& turns) {
     }();
     if (!got) {
       if (got.error().code == Errc::would_block) return read_later();
-      return close(got.error().code == Errc::connection_closed ? CloseReason::peer : CloseReason::error);
+      return fail_to_read(got.error());
     }
     shared_.metrics.received_bytes.add(*got);
     reactor_.touch(*this);
@@ -131,9 +133,13 @@ void Connection::read_turns(int& turns) {
 void Connection::process(BytesView input) {
   for (;;) {
     if (!may_take_more()) break;
+    if (login_timer_ != 0 && info_->login->is_known()) trust_client();
     const Result<std::optional<size_t>> size = decoder_.announced(input);
     if (!size) return refuse_frame(size.error(), input);
     if (!*size) return;
+    if (login_timer_ != 0 && !info_->login->may_send(**size)) {
+      return close(CloseReason::authentication, "too many clients send large requests before their login");
+    }
     if (!frame_begun_at_) frame_begun_at_ = read_at_;
     if (!admit(**size)) break;
     std::optional<Bytes> frame = decoder_.take(input);
@@ -162,6 +168,7 @@ void Connection::process(BytesView input) {
 void Connection::refuse_frame(const Error& why, BytesView rest) {
   const ForeignProtocol foreign = find_foreign_protocol(decoder_.prefix(), rest);
   if (foreign.name.empty()) return close(CloseReason::frame, why.to_string());
+  const std::string protocol = info_->login ? "SASL_PLAINTEXT" : "PLAINTEXT";
   if (shared_.foreign.is_new(info_->peer.host + " " + foreign.name)) {
     shared_.log.warn(
         "closed the connection of a client that does not use Kafka's protocol (logged once for each client)",
@@ -169,7 +176,7 @@ void Connection::refuse_frame(const Error& why, BytesView rest) {
          {"protocol", foreign.name},
          {"request", foreign.request},
          {"what_to_do", foreign.name == "HTTP" ? "metrics and health checks are at millrace.http.listener"
-                                               : "set the client's security.protocol to PLAINTEXT"}});
+                                               : "set the client's security.protocol to " + protocol}});
   }
   close(CloseReason::frame);
 }
@@ -295,7 +302,7 @@ void Connection::identify(RequestContext& context, std::string_view client_id) {
   if (is_other) last_client_id_ = std::make_shared<const std::string>(client_id);
   const uint64_t generation = shared_.quotas->generation();
   if (std::exchange(quota_generation_, generation) != generation || is_other) {
-    quota_ = shared_.quotas->of_client(info_->user, client_id);
+    quota_ = shared_.quotas->of_client(info_->principal.user, client_id);
   }
   context.client_id = last_client_id_;
   context.quota = quota_;

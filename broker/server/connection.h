@@ -9,6 +9,7 @@
 
 #include "broker/io/network.h"
 #include "broker/server/frame_decoder.h"
+#include "broker/server/login.h"
 #include "broker/server/reactor.h"
 #include "broker/server/reply.h"
 
@@ -39,6 +40,8 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
   ~Connection() override;
 
   void start();
+  // Limits frames, and closes the connection after `time_max`, until Login::is_known(). Call before start().
+  void await_login(size_t frame_bytes_max, Duration time_max);
   void drain();  // stops reading, and closes the connection after the last reply
   // `detail` describes what the client did, for the log; empty: do not log.
   void close(CloseReason reason, std::string_view detail = {});
@@ -52,6 +55,8 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
 
   // For Dispatcher.
   const std::shared_ptr<const ConnectionInfo>& info() const { return info_; }
+  // For a connection with a Login: closes it and returns false if the client may not send this request now.
+  bool passes_login(protocol::ApiKey api);
   // Sets the client id and the quotas in `context`. Reuses those of the previous request if they still apply.
   void identify(RequestContext& context, std::string_view client_id);
   // Charges the time of reads and writes to the quota of the latest request, or stops that.
@@ -92,6 +97,8 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
 
   void read();
   void read_turns(int& turns);
+  void fail_to_read(const Error& why);
+  void trust_client();
   void read_soon();
   void read_later();
   void process(BytesView input);
@@ -117,7 +124,7 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
   Shared& shared_;
   Reactor& reactor_;
   std::unique_ptr<io::Stream> stream_;
-  const std::shared_ptr<const ConnectionInfo> info_;
+  std::shared_ptr<const ConnectionInfo> info_;
   std::atomic<bool> open_{true};
 
   // Reading.
@@ -135,6 +142,7 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
   TimePoint muted_until_{};
   io::TimerId mute_timer_ = 0;
   io::TimerId stall_timer_ = 0;
+  io::TimerId login_timer_ = 0;
   std::shared_ptr<const std::string> last_client_id_;
   std::shared_ptr<const ClientBuckets> quota_;  // of last_client_id_
   uint64_t quota_generation_ = 0;

@@ -32,7 +32,9 @@ void Connection::finish(uint64_t sequence, Outcome outcome, OutputChain frame, s
     done_bytes_ += frame.size();
     done_memory_ += static_cast<int64_t>(frame.memory_size());
     slot.frame = std::move(frame);
-    if (outcome == Outcome::last_reply) ends_as_ = CloseReason::sent_away;
+    if (outcome == Outcome::last_reply) {
+      ends_as_ = info_->login && info_->login->has_failed() ? CloseReason::authentication : CloseReason::sent_away;
+    }
   }
   const TimePoint now = shared_.clock.now();
   slot.trace.end(Stage::wait, now);

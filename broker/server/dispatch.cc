@@ -53,6 +53,8 @@ int8_t Dispatcher::row_of(int16_t key) const {
 }
 
 void Dispatcher::dispatch(Connection& connection, Bytes frame, uint64_t sequence, TimePoint received_at) {
+  const Login* const login = connection.info()->login.get();
+  if (login != nullptr && login->expects_raw_token()) return take_raw_token(connection, frame, sequence);
   Result<protocol::RequestFrame> header = protocol::decode_request_frame(frame);
   if (!header) {
     const bool unknown = header.error().code == Errc::not_found;
@@ -75,6 +77,7 @@ void Dispatcher::dispatch(Connection& connection, Bytes frame, uint64_t sequence
                                 " is not supported; supported versions: " + std::to_string(handler.version_min) +
                                 " to " + std::to_string(handler.version_max));
   }
+  if (login != nullptr && !connection.passes_login(handler.api)) return;
   RequestContext context{
       .api = handler.api,
       .version = header->version,
@@ -101,6 +104,20 @@ void Dispatcher::dispatch(Connection& connection, Bytes frame, uint64_t sequence
   } else {
     handler.run(std::move(request));
   }
+}
+
+// Tokens after SaslHandshake 0 have no header, and so no place for an error.
+void Dispatcher::take_raw_token(Connection& connection, const Bytes& token, uint64_t sequence) {
+  RequestContext context{.api = protocol::ApiKey::sasl_authenticate};
+  connection.identify(context, {});
+  connection.measure(context, static_cast<uint8_t>(row_of(static_cast<int16_t>(context.api))), {});
+  const auto slot = std::make_shared<ReplySlot>(connection.shared_from_this(), sequence, context.api, 0, 0);
+  const bool is_held = slot->hold();
+  connection.info()->login->authenticate(std::string(token.text()), [slot, is_held](const LoginAnswer& answer) {
+    if (answer.error != protocol::ErrorCode::none) return slot->close_connection({}, CloseReason::authentication);
+    if (is_held) slot->go_on(false);
+    slot->send_frame(Bytes::copy_of(answer.token));
+  });
 }
 
 void Dispatcher::end_waits(const ConnectionInfo& connection) {

@@ -26,6 +26,7 @@ class Dispatcher {
 
  private:
   int8_t row_of(int16_t key) const;  // -1: no handler
+  void take_raw_token(Connection& connection, const Bytes& token, uint64_t sequence);
   void forward(const Handler& handler, Bytes frame, RawRequest request);
 
   static constexpr size_t kKeysMax = 128;  // Kafka's keys are below it

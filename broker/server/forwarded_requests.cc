@@ -52,6 +52,7 @@ void ForwardedRequests::serve(ForwardedFrame request, ControllerRoute::Done done
   info->peer.host = std::move(request.client_host);
   info->listener = std::move(request.listener);
   info->loop = &loop_;
+  info->principal = std::move(request.principal);
   RequestContext context{
       .api = handler->api,
       .version = header->version,
@@ -62,7 +63,7 @@ void ForwardedRequests::serve(ForwardedFrame request, ControllerRoute::Done done
       .repeat_id = request.repeat_id,
   };
   if (!of_brokers && services_.quotas) {
-    context.quota = services_.quotas->of_client(context.connection->user, *context.client_id);
+    context.quota = services_.quotas->of_client(context.connection->principal.user, *context.client_id);
   }
   Bytes body = frame.slice(header->body_at, frame.size() - header->body_at);
   auto sink = std::make_shared<ForwardedReply>(std::move(done));

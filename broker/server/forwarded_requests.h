@@ -15,6 +15,7 @@ struct ForwardedFrame {
   std::string client_host;
   std::string listener;
   Uuid repeat_id{};
+  Principal principal{};
 };
 
 // Runs requests that another broker has sent on a local loop, as if they had arrived on a connection. Thread-safe;

@@ -24,6 +24,8 @@ class FrameDecoder {
 
   explicit FrameDecoder(size_t frame_bytes_max) : frame_bytes_max_(frame_bytes_max) {}
 
+  void set_limit(size_t frame_bytes_max) { frame_bytes_max_ = frame_bytes_max; }
+
   // Returns the size of the current frame and takes its prefix from the front of `input` if necessary. Returns nothing
   // while the prefix is incomplete. Errors: malformed if the size is not positive, message_too_large beyond the limit.
   // The stream is unusable afterwards.

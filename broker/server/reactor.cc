@@ -88,6 +88,14 @@ void Reactor::drain(std::function<void()> drained) {
   for (const std::shared_ptr<Connection>& connection : connections) connection->drain();
 }
 
+void Reactor::drain_listener(std::string_view name) {
+  ENSURE(loop_.is_current());
+  const Order connections = by_activity_;
+  for (const std::shared_ptr<Connection>& connection : connections) {
+    if (connection->info()->listener == name) connection->drain();
+  }
+}
+
 void Reactor::close_after(std::unique_ptr<io::Stream> stream, Duration delay) {
   if (is_stopping_ || refused_.size() >= kRefusedMax) return;
   const auto place = refused_.insert(refused_.end(), {std::move(stream)});

@@ -57,6 +57,7 @@ class Reactor {
   void touch(Connection& connection);
   // Stops reading on all connections, closes each one after its last reply, and calls `drained` when none is left.
   void drain(std::function<void()> drained);
+  void drain_listener(std::string_view name);  // drains only the connections of this listener
   void close_all();
   // Keeps a refused connection open for `delay`, which slows down a client that reconnects in a loop. Closes it at once
   // if kRefusedMax wait already.

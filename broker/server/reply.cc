@@ -21,7 +21,10 @@ bool begins_with_throttle(protocol::ApiKey api, int16_t version) {
     case ApiKey::alter_client_quotas:
     case ApiKey::alter_configs:
     case ApiKey::alter_partition_reassignments:
+    case ApiKey::alter_user_scram_credentials:
+    case ApiKey::create_acls:
     case ApiKey::create_partitions:
+    case ApiKey::delete_acls:
     case ApiKey::elect_leaders:
     case ApiKey::incremental_alter_configs:
     case ApiKey::list_partition_reassignments:

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "broker/base/clock.h"
+#include "broker/base/principal.h"
 #include "broker/base/uuid.h"
 #include "broker/io/network.h"
 
@@ -14,16 +15,22 @@ enum class ApiKey : int16_t;
 
 namespace millrace::server {
 
+class Login;
 struct ClientBuckets;
 
 // The facts about an accepted connection. Immutable; shared by its requests, which may outlive the connection.
+// The connection gets another object once its client has logged in.
 struct ConnectionInfo {
   uint64_t id = 0;       // unique in this process
   io::Endpoint peer;     // of the client
   io::Endpoint local;    // local address of the connection
   std::string listener;  // for example PLAINTEXT; Metadata returns the addresses of this listener
   io::EventLoop* loop = nullptr;
-  std::string user = "ANONYMOUS";  // selects quotas. Kafka gives this name to clients that have not authenticated
+  Principal principal{};           // selects ACLs and quotas
+  std::shared_ptr<Login> login{};  // null on a PLAINTEXT listener. Only for the connection's loop
+
+  // Requests of other brokers come through no listener (ForwardedRequests::Origin::brokers).
+  bool is_of_broker() const { return listener.empty(); }
 };
 
 // The header of a request and its connection. A copy costs two atomic increments.

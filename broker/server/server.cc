@@ -1,6 +1,7 @@
 #include "broker/server/server.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "broker/base/ensure.h"
 #include "broker/server/connection.h"
@@ -15,12 +16,13 @@ struct Server::Handle {
   Mutex mutex;  // locked before all other mutexes, while a connection is accepted
   Server* server GUARDED_BY(mutex) = nullptr;
   io::EventLoop* any_loop = nullptr;
+  bool is_stopping = false;  // used on the first loop; the server exists as long as it is false
 
   io::EventLoop& choose_loop() {
     MutexLock lock(mutex);
     return server != nullptr ? server->choose_loop() : *any_loop;
   }
-  void accepted(std::unique_ptr<io::Stream> stream, const std::string& listener) {
+  void accepted(std::unique_ptr<io::Stream> stream, const ListenerOptions& listener) {
     MutexLock lock(mutex);
     if (server != nullptr) server->accepted(std::move(stream), listener);
   }
@@ -40,20 +42,67 @@ Result<std::unique_ptr<Server>> Server::open(ServerOptions options) {
     self.handle_->server = &self;
   }
   for (const ListenerOptions& listener : self.options_.listeners) {
-    Result<std::unique_ptr<io::Listener>> bound = self.options_.network->listen(
-        *self.options_.loops.front(), listener.at,
-        [handle = self.handle_]() -> io::EventLoop& { return handle->choose_loop(); },
-        [handle = self.handle_, name = listener.name](std::unique_ptr<io::Stream> stream) {
-          handle->accepted(std::move(stream), name);
-        });
-    if (!bound) {
-      Error error = std::move(bound).error();
-      error.context = "listener " + listener.name + ": " + error.context;
-      return error;
-    }
-    self.listeners_.push_back(std::move(*bound));
+    TRY_ASSIGN(std::unique_ptr<io::Listener> bound, self.listen(listener));
+    self.listeners_.push_back(std::move(bound));
   }
   return server;
+}
+
+Result<std::unique_ptr<io::Listener>> Server::listen(const ListenerOptions& listener) {
+  Result<std::unique_ptr<io::Listener>> bound = options_.network->listen(
+      *options_.loops.front(), listener.at, [handle = handle_]() -> io::EventLoop& { return handle->choose_loop(); },
+      [handle = handle_, listener](std::unique_ptr<io::Stream> stream) {
+        handle->accepted(std::move(stream), listener);
+      });
+  if (bound) return bound;
+  Error error = std::move(bound).error();
+  error.context = "listener " + listener.name + ": " + error.context;
+  return error;
+}
+
+void Server::set_added_listeners(std::vector<ListenerOptions> wanted) {
+  options_.loops.front()->post([this, handle = handle_, wanted = std::move(wanted)] {
+    if (!handle->is_stopping) change_added(wanted);
+  });
+}
+
+void Server::change_added(const std::vector<ListenerOptions>& wanted) {
+  std::vector<Added> before = std::exchange(added_, {});
+  for (const ListenerOptions& listener : wanted) added_.push_back({listener});
+  for (Added& old : before) {
+    const auto same =
+        std::find_if(added_.begin(), added_.end(), [&](const Added& each) { return each.options == old.options; });
+    if (same != added_.end()) {
+      *same = std::move(old);
+      continue;
+    }
+    old.socket.reset();
+    shared_.log.info("listener closed", {{"listener", old.options.name}});
+    for (const std::unique_ptr<Reactor>& reactor : reactors_) {
+      // stop() posts through this loop, too, so the reactor still exists.
+      reactor->loop().post([raw = reactor.get(), name = old.options.name] { raw->drain_listener(name); });
+    }
+  }
+  bind_added();
+}
+
+void Server::bind_added() {
+  io::EventLoop& loop = *options_.loops.front();
+  loop.cancel(bind_timer_);
+  bool waits = false;
+  for (Added& added : added_) {
+    if (added.socket) continue;
+    Result<std::unique_ptr<io::Listener>> bound = listen(added.options);
+    if (bound) {
+      added.socket = std::move(*bound);
+      shared_.log.info("listener opened", {{"listener", added.options.name}, {"at", added.options.at.to_string()}});
+      continue;
+    }
+    waits = true;
+    if (std::exchange(added.has_failed, true)) continue;
+    shared_.log.error("cannot open an added listener; the broker keeps trying", {{"error", bound.error().to_string()}});
+  }
+  if (waits) bind_timer_ = loop.run_after(kBindPause, [this] { bind_added(); });
 }
 
 Server::Server(ServerOptions options)
@@ -93,7 +142,7 @@ io::EventLoop& Server::choose_loop() {
   return (*least)->loop();
 }
 
-void Server::accepted(std::unique_ptr<io::Stream> stream, const std::string& listener) {
+void Server::accepted(std::unique_ptr<io::Stream> stream, const ListenerOptions& listener) {
   const auto found = std::find_if(reactors_.begin(), reactors_.end(),
                                   [](const auto& reactor) { return reactor->loop().is_current(); });
   ENSURE(found != reactors_.end());
@@ -111,17 +160,24 @@ void Server::accepted(std::unique_ptr<io::Stream> stream, const std::string& lis
       return reactor.close_after(std::move(stream), throttle);
     }
   }
+  const Duration penalty = listener.guard ? listener.guard->penalty_of(stream->peer().host) : Duration::zero();
+  if (penalty > ConnectionLimits::kWaitMax) return refuse("too many logins from the address have failed");
   const ConnectionLimits::Admission admission = shared_.limits.add(stream->peer().host);
   if (!admission.refusal.empty()) return refuse(admission.refusal);
   auto info = std::make_shared<ConnectionInfo>();
   info->id = last_id_.fetch_add(1) + 1;
   info->peer = stream->peer();
   info->local = stream->local();
-  info->listener = listener;
+  info->listener = listener.name;
   info->loop = &reactor.loop();
-  auto connection = std::make_shared<Connection>(shared_, reactor, std::move(stream), std::move(info));
-  connection->mute(admission.wait);
-  reactor.add(std::move(connection));
+  ListenerGuard::Guarded guarded{.stream = std::move(stream), .login = nullptr};
+  if (listener.guard != nullptr) guarded = listener.guard->guard(std::move(guarded.stream), reactor.loop());
+  info->login = guarded.login;
+  const auto connection = std::make_shared<Connection>(shared_, reactor, std::move(guarded.stream), std::move(info));
+  const Throttle wait = std::max(admission.wait, std::chrono::ceil<Throttle>(penalty));
+  connection->mute(wait);
+  if (guarded.login) connection->await_login(guarded.frame_bytes_max, wait + guarded.time_max);
+  reactor.add(connection);
 }
 
 void Server::stop(Duration grace, std::function<void()> done) {
@@ -136,6 +192,9 @@ void Server::stop(Duration grace, std::function<void()> done) {
   stopping->done = std::move(done);
   // Posts through the accepting loop, so that connections which it has handed over reach their reactors first.
   options_.loops.front()->post([this, stopping, grace] {
+    handle_->is_stopping = true;
+    options_.loops.front()->cancel(bind_timer_);
+    added_.clear();
     for (const std::unique_ptr<Reactor>& reactor : reactors_) {
       reactor->loop().post([raw = reactor.get(), stopping, grace] {
         const io::TimerId timer = raw->loop().run_after(grace, [raw] { raw->close_all(); });

@@ -11,13 +11,16 @@
 #include "broker/base/result.h"
 #include "broker/io/network.h"
 #include "broker/server/handler.h"
+#include "broker/server/login.h"
 #include "broker/server/reactor.h"
 
 namespace millrace::server {
 
 struct ListenerOptions {
-  std::string name;  // for example PLAINTEXT
-  io::Endpoint at;   // port 0: any free port
+  std::string name;                // for example PLAINTEXT
+  io::Endpoint at;                 // port 0: any free port
+  ListenerGuard* guard = nullptr;  // null: PLAINTEXT
+  friend bool operator==(const ListenerOptions&, const ListenerOptions&) = default;
 };
 
 struct ServerOptions {
@@ -41,6 +44,11 @@ class Server {
   // Returns the listeners with their actual ports, in the order of ServerOptions::listeners.
   std::vector<ListenerOptions> listeners() const;
 
+  // Any thread. Sets the listeners that are open beside those of open(). Connections of a removed listener close after
+  // their last reply. If a listener cannot be bound, the server logs why and tries again every kBindPause.
+  void set_added_listeners(std::vector<ListenerOptions> wanted);
+  static constexpr std::chrono::seconds kBindPause{1};
+
   // Stops accepting and reading, sends the remaining replies for at most `grace`, and closes all connections. `done`
   // runs on a loop. Requests in the purgatory also count as remaining; shut it down to end them at once.
   void stop(Duration grace, std::function<void()> done);
@@ -60,9 +68,17 @@ class Server {
 
  private:
   struct Handle;
+  struct Added {
+    ListenerOptions options;
+    std::unique_ptr<io::Listener> socket;  // null until it is bound
+    bool has_failed = false;
+  };
   explicit Server(ServerOptions options);
+  Result<std::unique_ptr<io::Listener>> listen(const ListenerOptions& listener);
+  void change_added(const std::vector<ListenerOptions>& wanted);
+  void bind_added();
   io::EventLoop& choose_loop();
-  void accepted(std::unique_ptr<io::Stream> stream, const std::string& listener);
+  void accepted(std::unique_ptr<io::Stream> stream, const ListenerOptions& listener);
 
   ServerOptions options_;
   Shared shared_;
@@ -70,6 +86,8 @@ class Server {
   std::unique_ptr<Dispatcher> dispatcher_;
   std::vector<std::unique_ptr<Reactor>> reactors_;
   std::vector<std::unique_ptr<io::Listener>> listeners_;
+  std::vector<Added> added_;  // used on the first loop, like the timer
+  io::TimerId bind_timer_ = 0;
   std::atomic<uint64_t> last_id_{0};
   std::atomic<size_t> reactors_max_{0};  // that get new connections; 0: all
 };

@@ -21,8 +21,9 @@ enum class CloseReason : uint8_t {
   handler,
   sent_away,
   shutting_down,
+  authentication,
 };
-inline constexpr std::array<std::string_view, 10> kCloseReasons{
+inline constexpr std::array<std::string_view, 11> kCloseReasons{
     "peer",       // the client closed it
     "error",      // a network error
     "idle",       // idle for connections.max.idle.ms
@@ -33,6 +34,7 @@ inline constexpr std::array<std::string_view, 10> kCloseReasons{
     "handler",    // the protocol has no reply for the error
     "sent_away",  // another broker may lead this broker's partitions, and no controller answers
     "shutting_down",
+    "authentication",  // TLS or the login has failed or taken too long, or the session has expired
 };
 
 // Metrics of one API, a row of the handler table.

@@ -23,6 +23,10 @@ class QuorumMembership;
 namespace millrace::coordinator {
 class GroupCoordinator;
 }
+namespace millrace::security {
+class Authorizer;
+struct DelegationSettings;
+}  // namespace millrace::security
 namespace millrace::transactions {
 class TransactionCoordinator;
 }
@@ -62,6 +66,8 @@ struct Services {
   coordinator::GroupCoordinator* groups = nullptr;
   transactions::TransactionCoordinator* transactions = nullptr;
   TransactionGate* transaction_gate = nullptr;
+  const security::Authorizer* authorizer = nullptr;  // null: every client may do everything
+  const security::DelegationSettings* delegation = nullptr;
 };
 
 }  // namespace millrace::server

@@ -6,8 +6,9 @@
 namespace millrace::storage {
 namespace {
 
-constexpr int kSegmentsMax = 3;      // in which the first record is looked for
-constexpr int kPassedOverMax = 100;  // batches without a record: ends of transactions, and what compaction has emptied
+constexpr int kSegmentsMax = 3;  // in which the first record is looked for
+// Ends of transactions have no record, and neither have batches that compaction has emptied.
+constexpr int kEmptyBatchesMax = 100;
 
 // Returns where the batch with `at` begins; the end of the segment if a later one has it.
 Result<uint64_t> position_of(Segment& segment, Offset at) {
@@ -21,7 +22,7 @@ Result<uint64_t> position_of(Segment& segment, Offset at) {
 // batches say it; kNoTimestamp if they have no record.
 Result<Timestamp> first_time(Segment& segment, uint64_t position, uint64_t end, Offset from) {
   TRY_ASSIGN(const auto file, segment.file());
-  for (int passed = 0; position < end && passed < kPassedOverMax; ++passed) {
+  for (int passed = 0; position < end && passed < kEmptyBatchesMax; ++passed) {
     std::array<std::byte, protocol::kBatchHeaderBytes> bytes;
     TRY_ASSIGN(const size_t got, file->read_at(position, bytes));
     const protocol::BatchHeader header = protocol::BatchHeader::decode(bytes.data());

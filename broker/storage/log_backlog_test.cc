@@ -10,7 +10,7 @@ struct LogBacklogTest : LogTest {
   LogBacklogTest() {
     config_.segment_bytes_max = 1'000;
     for (int i = 0; i < 10; ++i) {
-      append({.values = {std::string(100, 'x'), std::string(100, 'y')}, .time = kStart + i * 1'000});
+      append({.values = {std::string(100, 'x'), std::string(100, 'y')}, .time = kStart + int64_t{i} * 1'000});
     }
     batch_bytes = log().size_bytes() / 10;
   }
@@ -26,9 +26,9 @@ TEST_F(LogBacklogTest, a_consumer_at_the_end_has_no_backlog) {
 
 TEST_F(LogBacklogTest, the_backlog_has_the_size_and_the_first_time_of_the_records_behind_an_offset) {
   for (int i = 0; i < 10; ++i) {
-    const Backlog found = backlog(i * 2);
+    const Backlog found = backlog(int64_t{i} * 2);
     EXPECT_EQ(found.bytes, batch_bytes * static_cast<uint64_t>(10 - i)) << i;
-    EXPECT_EQ(found.oldest, kStart + i * 1'000) << i;
+    EXPECT_EQ(found.oldest, kStart + int64_t{i} * 1'000) << i;
   }
 }
 

@@ -9,7 +9,7 @@ namespace millrace::storage {
 namespace {
 
 constexpr int kVarint32BytesMax = 5, kVarint64BytesMax = 10;
-constexpr size_t kPieceBytes = size_t{64} << 10;  // piece size for decompression
+constexpr size_t kDecompressedPieceBytes = size_t{64} << 10;
 
 // A cursor over record bytes, which may come in pieces. It becomes bad, and stays so, if a read passes the end or a
 // number does not end.
@@ -17,7 +17,7 @@ class Cursor {
  public:
   explicit Cursor(BytesView bytes) : begin_(bytes.data()), at_(begin_), end_(begin_ + bytes.size()) {}
   explicit Cursor(protocol::Decompressor& source)
-      : source_(&source), piece_(std::make_unique_for_overwrite<std::byte[]>(kPieceBytes)) {}
+      : source_(&source), piece_(std::make_unique_for_overwrite<std::byte[]>(kDecompressedPieceBytes)) {}
 
   int64_t zigzag(int bytes_max) {
     if (at_ < end_ && static_cast<uint8_t>(*at_) < 0x80) {  // nearly always
@@ -57,7 +57,7 @@ class Cursor {
  private:
   bool next_piece() {
     if (source_ == nullptr) return false;
-    const Result<size_t> got = source_->read({piece_.get(), kPieceBytes});
+    const Result<size_t> got = source_->read({piece_.get(), kDecompressedPieceBytes});
     if (!got) failure_ = got.error();
     if (!got || *got == 0) {
       source_ = nullptr;

@@ -1,6 +1,7 @@
 #include "broker/replication/links/isr_keeper.h"
 
 #include <algorithm>
+#include <unordered_set>
 #include <utility>
 
 #include "broker/replication/partition.h"
@@ -78,9 +79,10 @@ void IsrKeeper::sweep() {
     MutexLock lock(mutex_);
     for (auto& partition : std::exchange(new_watched_, {})) watched_.push_back(std::move(partition));
   }
-  // A partition whose leadership this broker lost and regained is in the list twice.
-  std::sort(watched_.begin(), watched_.end());
-  watched_.erase(std::unique(watched_.begin(), watched_.end()), watched_.end());
+  // A partition whose leadership this broker lost and regained is in the list twice. Sorting by address would find it,
+  // too, but simulated runs must not depend on addresses.
+  std::unordered_set<const Partition*> seen;
+  std::erase_if(watched_, [&](const auto& partition) { return !seen.insert(partition.get()).second; });
   for (const auto& partition : watched_) look(partition);
   std::erase_if(watched_, [](const auto& partition) { return !partition->keep_watching(); });
   if (!watched_.empty()) begin_sweep();

@@ -60,6 +60,17 @@ broker_library(server/handlers
     describe_user_scram_credentials.cc
     consumer_group_describe.cc
     consumer_group_heartbeat.cc
+    sasl_handshake.cc
+    sasl_authenticate.cc
+    describe_acls.cc
+    create_acls.cc
+    delete_acls.cc
+    alter_user_scram_credentials.cc
+    put_user.cc
+    create_delegation_token.cc
+    renew_delegation_token.cc
+    expire_delegation_token.cc
+    describe_delegation_token.cc
   TESTS
     admin_test.cc
     api_versions_test.cc
@@ -83,4 +94,4 @@ broker_library(server/handlers
     consumer_groups_test.cc
   APART create_topics.cc elect_leaders.cc follower_fetch_test.cc metadata.cc offset_fetch.cc produce.cc throttled_requests_test.cc
   TEST_DEPS io/sim
-  DEPS server replication metadata coordinator transactions control)
+  DEPS security replication coordinator transactions control)

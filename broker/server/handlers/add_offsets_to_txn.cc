@@ -7,6 +7,7 @@
 #include "broker/server/handler.h"
 #include "broker/server/handlers/group_answer.h"
 #include "broker/server/handlers/handlers.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/handlers/transaction_answer.h"
 
 namespace millrace::server::handlers {
@@ -26,6 +27,10 @@ AddOffsetsToTxnResponse offsets_added(ErrorCode error, int16_t version) {
 
 void handle_add_offsets_to_txn(Services& services, RequestContext context, AddOffsetsToTxnRequest request,
                                Reply<AddOffsetsToTxnResponse> reply) {
+  const Access access(services, context);
+  auto denied = access.deny(on_transaction(Operation::write, request.transactional_id));
+  if (!denied) denied = access.deny(on_group(Operation::read, request.group_id));
+  if (denied) return reply.send(denied->as<AddOffsetsToTxnResponse>());
   const int16_t version = context.version;
   io::EventLoop& loop = context.loop();
   if (!serves_transactions(services)) return reply.send(offsets_added(ErrorCode::unsupported_version, version));

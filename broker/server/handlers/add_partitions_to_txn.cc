@@ -5,6 +5,7 @@
 #include "broker/server/handler.h"
 #include "broker/server/handlers/group_answer.h"
 #include "broker/server/handlers/handlers.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/handlers/transaction_answer.h"
 
 namespace millrace::server::handlers {
@@ -38,7 +39,25 @@ PartitionsReply find_missing(const metadata::ClusterImage& image, const AddParti
   return all_exist ? PartitionsReply() : codes;
 }
 
-void join_transaction(Services& services, AddPartitionsCommand command, const TxnTopics& topics,
+// Like find_missing(), for the rights of a client.
+PartitionsReply find_denied(const Access& access, const metadata::ClusterImage& image,
+                            const AddPartitionsCommand& command) {
+  const size_t count = command.partitions.size();
+  if (!access.is_enforced()) return {};
+  if (!access.may(on_transaction(Operation::write, command.id))) {
+    return PartitionsReply(count, ErrorCode::transactional_id_authorization_failed);
+  }
+  PartitionsReply codes = find_missing(image, command);
+  for (size_t i = 0; i < count; ++i) {
+    const std::string& topic = command.partitions[i].first;
+    if (!metadata::is_internal_topic(topic) && access.may(on_topic(Operation::write, topic))) continue;
+    codes.resize(count, ErrorCode::operation_not_attempted);
+    codes[i] = ErrorCode::topic_authorization_failed;
+  }
+  return codes;
+}
+
+void join_transaction(Services& services, const Access& access, AddPartitionsCommand command, const TxnTopics& topics,
                       std::function<void(PartitionsReply)> done) {
   for (const auto& topic : topics) {
     for (const int32_t partition : topic.partitions) command.partitions.emplace_back(topic.name, partition);
@@ -46,8 +65,10 @@ void join_transaction(Services& services, AddPartitionsCommand command, const Tx
   if (!serves_transactions(services)) {
     return done(PartitionsReply(command.partitions.size(), ErrorCode::unsupported_version));
   }
-  PartitionsReply missing = find_missing(*services.images->load(), command);
-  if (!missing.empty()) return done(std::move(missing));
+  const metadata::ImagePointer image = services.images->load();
+  PartitionsReply refused = find_denied(access, *image, command);
+  if (refused.empty()) refused = find_missing(*image, command);
+  if (!refused.empty()) return done(std::move(refused));
   services.transactions->add_partitions(std::move(command), std::move(done));
 }
 
@@ -66,14 +87,14 @@ TxnTopicResults results_of(const TxnTopics& topics, const PartitionsReply& codes
   return results;
 }
 
-void join_of_client(Services& services, int16_t version, AddPartitionsToTxnRequest request,
+void join_of_client(Services& services, const Access& access, int16_t version, AddPartitionsToTxnRequest request,
                     Reply<AddPartitionsToTxnResponse> reply) {
   AddPartitionsCommand command;
   command.id = std::move(request.v3_and_below_transactional_id);
   command.producer = ProducerId{request.v3_and_below_producer_id};
   command.epoch = ProducerEpoch{request.v3_and_below_producer_epoch};
   const auto topics = std::make_shared<const TxnTopics>(std::move(request.v3_and_below_topics));
-  join_transaction(services, std::move(command), *topics,
+  join_transaction(services, access, std::move(command), *topics,
                    [version, topics, shared = share(std::move(reply))](const PartitionsReply& codes) {
                      AddPartitionsToTxnResponse response;
                      response.results_by_topic_v3_and_below = results_of(*topics, codes, version);
@@ -86,8 +107,10 @@ void join_of_client(Services& services, int16_t version, AddPartitionsToTxnReque
 void handle_add_partitions_to_txn(Services& services, RequestContext context, AddPartitionsToTxnRequest request,
                                   Reply<AddPartitionsToTxnResponse> reply) {
   const int16_t version = context.version;
-  if (version < kForBrokersSince) return join_of_client(services, version, std::move(request), std::move(reply));
-  if (!is_from_broker(context)) {
+  const Access access(services, context);
+  if (version < kForBrokersSince)
+    return join_of_client(services, access, version, std::move(request), std::move(reply));
+  if (!access.may(on_cluster(Operation::cluster_action)) || !context.connection->is_of_broker()) {
     AddPartitionsToTxnResponse response;
     response.error_code = protocol::wire(ErrorCode::cluster_authorization_failed);
     return reply.send(response);
@@ -103,7 +126,7 @@ void handle_add_partitions_to_txn(Services& services, RequestContext context, Ad
         command.epoch = ProducerEpoch{transaction.producer_epoch};
         command.only_verifies = transaction.verify_only;
         command.raises_epoch = !transaction.verify_only;
-        join_transaction(services, std::move(command), transaction.topics, std::move(done));
+        join_transaction(services, access, std::move(command), transaction.topics, std::move(done));
       },
       [version, asked, shared = share(std::move(reply))](const std::vector<PartitionsReply>& codes) {
         AddPartitionsToTxnResponse response;

@@ -3,6 +3,7 @@
 #include "broker/server/handler.h"
 #include "broker/server/handlers/handlers.h"
 #include "broker/server/handlers/quorum_answer.h"
+#include "broker/server/handlers/rights.h"
 
 namespace millrace::server::handlers {
 namespace {
@@ -24,8 +25,13 @@ Status check_listeners(const AddRaftVoterRequest& request) {
 }
 
 // Replies once the voter is added, even if ack_when_committed is false: the change needs nothing from the asking node.
-void handle_add_raft_voter(Services& services, RequestContext, AddRaftVoterRequest request,
+void handle_add_raft_voter(Services& services, RequestContext context, AddRaftVoterRequest request,
                            Reply<AddRaftVoterResponse> reply) {
+  if (const auto denied =
+          Access(services, context)
+              .deny_change(on_cluster(Operation::alter), "add voter " + std::to_string(request.voter_id))) {
+    return reply.send(denied->as<AddRaftVoterResponse>());
+  }
   Status right = check_cluster(services, request.cluster_id);
   if (right) right = check_listeners(request);
   if (!right) return reply.send(membership_answer<AddRaftVoterResponse>(right.error()));

@@ -5,6 +5,7 @@
 #include "broker/metadata/controller.h"
 #include "broker/server/handlers/admin_reply.h"
 #include "broker/server/handlers/handlers.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/services.h"
 
 namespace millrace::server::handlers {
@@ -13,7 +14,7 @@ namespace {
 using protocol::AlterClientQuotasRequest;
 using protocol::AlterClientQuotasResponse;
 
-void handle_alter_client_quotas(Services& services, RequestContext, AlterClientQuotasRequest request,
+void handle_alter_client_quotas(Services& services, RequestContext context, AlterClientQuotasRequest request,
                                 Reply<AlterClientQuotasResponse> reply) {
   metadata::AlterClientQuotas command{.entities = {}, .validate_only = request.validate_only};
   AlterClientQuotasResponse named;  // clients find their entities by the names that they sent
@@ -24,6 +25,10 @@ void handle_alter_client_quotas(Services& services, RequestContext, AlterClientQ
       item.changes.emplace_back(op.key, op.remove ? std::nullopt : std::optional(op.value));
     auto& out = named.entries.emplace_back();
     for (const auto& [type, name] : item.entity) out.entity.push_back({.entity_type = type, .entity_name = name});
+  }
+  if (const auto denied = Access(services, context).deny_change(on_cluster(Operation::alter_configs))) {
+    for (auto& entry : named.entries) denied->set(entry);
+    return reply.send(named);
   }
   auto answer = [named = std::move(named)](const Result<metadata::AlterClientQuotasReply>& changed) {
     AlterClientQuotasResponse response = named;

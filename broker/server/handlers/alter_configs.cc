@@ -3,6 +3,7 @@
 #include "broker/server/handler.h"
 #include "broker/server/handlers/change_configs.h"
 #include "broker/server/handlers/handlers.h"
+#include "broker/server/handlers/rights.h"
 
 namespace millrace::server::handlers {
 namespace {
@@ -10,7 +11,7 @@ namespace {
 using protocol::AlterConfigsRequest;
 using protocol::AlterConfigsResponse;
 
-void handle_alter_configs(Services& services, RequestContext, AlterConfigsRequest request,
+void handle_alter_configs(Services& services, RequestContext context, AlterConfigsRequest request,
                           Reply<AlterConfigsResponse> reply) {
   metadata::AlterConfigs command{.resources = {}, .replace = true, .validate_only = request.validate_only};
   for (const auto& resource : request.resources) {
@@ -18,7 +19,7 @@ void handle_alter_configs(Services& services, RequestContext, AlterConfigsReques
     item.resource = {resource.resource_type, resource.resource_name};
     for (const auto& config : resource.configs) item.changes.push_back({config.name, 0, config.value});
   }
-  change_configs(services, std::move(command), std::move(reply));
+  change_configs(services, Access(services, context), std::move(command), std::move(reply));
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include "broker/server/handlers/admin_reply.h"
 #include "broker/server/handlers/handlers.h"
 #include "broker/server/handlers/partition_outcomes.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/services.h"
 
 namespace millrace::server::handlers {
@@ -49,6 +50,18 @@ void handle_alter_partition_reassignments(Services& services, RequestContext con
                                           AlterPartitionReassignmentsRequest request,
                                           Reply<AlterPartitionReassignmentsResponse> reply) {
   const bool allow_change = request.allow_replication_factor_change;
+  if (const auto denied = Access(services, context).deny_change(on_cluster(Operation::alter))) {
+    auto response = denied->as<AlterPartitionReassignmentsResponse>();
+    for (const auto& topic : request.topics) {
+      response.responses.emplace_back().name = topic.name;
+      for (const auto& partition : topic.partitions) {
+        auto& out = response.responses.back().partitions.emplace_back();
+        out.partition_index = partition.partition_index;
+        denied->set(out);
+      }
+    }
+    return reply.send(response);
+  }
   auto timed = std::make_shared<TimedReply<AlterPartitionReassignmentsResponse>>(std::move(reply));
   timed->expire_after(context, request.timeout_ms, [allow_change] {
     return answer(Error{Errc::timed_out, "the replicas may still be reassigned"}, allow_change);

@@ -9,6 +9,7 @@
 #include "broker/protocol/error_code.h"
 #include "broker/replication/partition_manager.h"
 #include "broker/server/handlers/handlers.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/services.h"
 
 namespace millrace::server::handlers {
@@ -24,15 +25,18 @@ ErrorCode check_replica_directory(Services& services, const metadata::ClusterIma
   return services.partitions->find(topic, partition) ? ErrorCode::none : ErrorCode::replica_not_available;
 }
 
-void handle_alter_replica_log_dirs(Services& services, RequestContext, protocol::AlterReplicaLogDirsRequest request,
+void handle_alter_replica_log_dirs(Services& services, RequestContext context,
+                                   protocol::AlterReplicaLogDirsRequest request,
                                    Reply<protocol::AlterReplicaLogDirsResponse> reply) {
   const metadata::ImagePointer image = services.images->load();
+  const auto denied = Access(services, context).deny(on_cluster(Operation::alter));
   std::map<std::string_view, std::map<int32_t, ErrorCode>> outcomes;  // a partition's last mention counts
   for (const auto& directory : request.dirs) {
     for (const auto& topic : directory.topics) {
       for (const int32_t index : topic.partitions) {
         outcomes[topic.name][index] =
-            check_replica_directory(services, *image, directory.path, topic.name, PartitionIndex{index});
+            denied ? denied->code
+                   : check_replica_directory(services, *image, directory.path, topic.name, PartitionIndex{index});
       }
     }
   }

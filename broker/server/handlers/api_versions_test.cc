@@ -71,13 +71,13 @@ class ApiVersionsTest : public ::testing::Test {
   std::optional<CloseReason> refused_;
 };
 
-TEST_F(ApiVersionsTest, every_version_lists_the_table_without_the_private_api) {
-  set_level(3);
+TEST_F(ApiVersionsTest, every_version_lists_the_table_without_the_private_apis) {
+  set_level(4);
   for (int16_t version = 0; version <= 5; ++version) {
     const ApiVersionsResponse response = *ask(version, body(version), version);
     EXPECT_EQ(response.error_code, 0);
-    ASSERT_EQ(table().back().api, protocol::ApiKey::measure_lag);
-    ASSERT_EQ(response.api_keys.size(), table().size() - 1);
+    ASSERT_EQ(table()[table().size() - 2].api, protocol::ApiKey::measure_lag);
+    ASSERT_EQ(response.api_keys.size(), table().size() - 2);
     for (size_t row = 0; row < response.api_keys.size(); ++row) {
       EXPECT_EQ(response.api_keys[row].api_key, static_cast<int16_t>(table()[row].api));
       EXPECT_EQ(response.api_keys[row].min_version, table()[row].advertised_min);
@@ -188,7 +188,7 @@ TEST_F(ApiVersionsTest, features_of_this_build_are_named_and_the_clusters_levels
   EXPECT_EQ(response.supported_features[3].name, "group.version");
   EXPECT_EQ(response.supported_features[0].name, "millrace.version");
   EXPECT_EQ(response.supported_features[0].min_version, 1);
-  EXPECT_EQ(response.supported_features[0].max_version, 3);
+  EXPECT_EQ(response.supported_features[0].max_version, 4);
   EXPECT_EQ(response.supported_features[2].name, "transaction.version");
   EXPECT_EQ(response.supported_features[2].max_version, 2);
   ASSERT_EQ(response.finalized_features.size(), 3u);

@@ -12,13 +12,6 @@ namespace millrace::server::handlers {
 
 // Shared by Metadata, DescribeTopicPartitions and DescribeCluster: the cluster as clients of one listener see it.
 
-// The value of authorized_operations: bit n allows the ACL operation with code n. All operations are allowed to
-// everyone.
-inline constexpr int32_t kTopicOperations = (1 << 3) | (1 << 4) | (1 << 5) | (1 << 6) | (1 << 7) | (1 << 8) |
-                                            (1 << 10) | (1 << 11);  // read write create delete alter describe …configs
-inline constexpr int32_t kClusterOperations = (1 << 5) | (1 << 7) | (1 << 8) | (1 << 9) | (1 << 10) | (1 << 11) |
-                                              (1 << 12);  // create alter describe cluster-action …configs idempotent
-
 // The address of a broker for clients of `listener`.
 struct BrokerAddress {
   const metadata::BrokerImage* broker = nullptr;

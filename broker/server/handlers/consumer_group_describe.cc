@@ -9,6 +9,7 @@
 #include "broker/server/handler.h"
 #include "broker/server/handlers/group_answer.h"
 #include "broker/server/handlers/handlers.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/services.h"
 
 namespace millrace::server::handlers {
@@ -63,23 +64,45 @@ ConsumerGroupDescribeResponse::DescribedGroup described_consumers(const Consumer
   return to;
 }
 
-void handle_consumer_group_describe(Services& services, RequestContext, ConsumerGroupDescribeRequest request,
+// The partitions of a group would tell of topics that the client must not know.
+bool shows_hidden_topics(const ConsumerGroupDescribeResponse::DescribedGroup& group, const Access& access) {
+  if (!access.is_enforced()) return false;
+  for (const auto& member : group.members) {
+    for (const auto* assignment : {&member.assignment, &member.target_assignment}) {
+      for (const auto& topic : assignment->topic_partitions) {
+        if (!access.may(on_topic(Operation::describe, topic.topic_name))) return true;
+      }
+    }
+  }
+  return false;
+}
+
+void handle_consumer_group_describe(Services& services, RequestContext context, ConsumerGroupDescribeRequest request,
                                     Reply<ConsumerGroupDescribeResponse> reply) {
   const bool is_served = metadata::has_consumer_groups(*services.images->load());
+  const Access access(services, context);
   limit_repeats(request.group_ids, kDescriptionsOfGroupMax);
   Gather<ConsumerGroupDescription>::run(
       request.group_ids.size(),
       [&](size_t i, std::function<void(ConsumerGroupDescription)> done) {
         if (!is_served) return done({GroupErrc::unsupported_version, request.group_ids[i]});
+        if (!access.may(on_group(Operation::describe, request.group_ids[i])))
+          return done({kGroupDenied, request.group_ids[i]});
         services.groups->describe_consumers(std::move(request.group_ids[i]), std::move(done));
       },
-      [&services, with_operations = request.include_authorized_operations,
+      [&services, access, with_operations = request.include_authorized_operations,
        shared = share(std::move(reply))](const std::vector<ConsumerGroupDescription>& groups) {
         const metadata::ImagePointer image = services.images->load();
         ConsumerGroupDescribeResponse response;
         for (const ConsumerGroupDescription& group : groups) {
           auto& to = response.groups.emplace_back(described_consumers(group, *image));
-          if (with_operations && group.error == GroupErrc::none) to.authorized_operations = kGroupOperations;
+          if (shows_hidden_topics(to, access)) {
+            to = {.error_code = protocol::wire(protocol::ErrorCode::topic_authorization_failed),
+                  .error_message = "The group has topics that the client may not describe.",
+                  .group_id = group.id};
+          } else if (with_operations && group.error == GroupErrc::none) {
+            to.authorized_operations = access.operations_on(ResourceType::group, group.id);
+          }
         }
         shared->send(response);
       });

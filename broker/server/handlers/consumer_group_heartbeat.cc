@@ -9,6 +9,7 @@
 #include "broker/server/handler.h"
 #include "broker/server/handlers/group_answer.h"
 #include "broker/server/handlers/handlers.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/services.h"
 
 namespace millrace::server::handlers {
@@ -40,6 +41,12 @@ void handle_consumer_group_heartbeat(Services& services, RequestContext context,
     return reply.send(heartbeat_response(
         {coordinator::GroupErrc::unsupported_version, "group.protocol=consumer needs level 3 of millrace.version."}));
   }
+  const Access access(services, context);
+  auto denied = access.deny(on_group(Operation::read, request.group_id));
+  for (size_t i = 0; !denied && request.subscribed_topic_names && i < request.subscribed_topic_names->size(); ++i) {
+    denied = access.deny(on_topic(Operation::describe, (*request.subscribed_topic_names)[i]));
+  }
+  if (denied) return reply.send(denied->as<ConsumerGroupHeartbeatResponse>());
   coordinator::ConsumerHeartbeat command{.group = std::move(request.group_id),
                                          .member_id = std::move(request.member_id),
                                          .epoch = coordinator::Epoch{request.member_epoch},
@@ -50,6 +57,11 @@ void handle_consumer_group_heartbeat(Services& services, RequestContext context,
                                          .client_id = *context.client_id,
                                          .client_host = "/" + context.client_host(),  // Kafka's format
                                          .may_lack_id = context.version < kOwnMemberIdSince};
+  if (access.is_enforced()) {
+    command.may_describe = [access](const std::string& topic) {
+      return access.with_newest_acls().has(on_topic(Operation::describe, topic));  // the group notes their version
+    };
+  }
   if (request.rebalance_timeout_ms != kUnchangedTimeout) command.rebalance_timeout_ms = request.rebalance_timeout_ms;
   if (auto& names = request.subscribed_topic_names) command.topics = coordinator::sorted_set(std::move(*names));
   if (request.topic_partitions) command.owned = coordinator::flatten(*request.topic_partitions);

@@ -8,6 +8,7 @@
 #include "broker/server/handlers/admin_reply.h"
 #include "broker/server/handlers/handlers.h"
 #include "broker/server/handlers/mutation_charge.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/services.h"
 
 namespace millrace::server::handlers {
@@ -60,7 +61,15 @@ void handle_create_partitions(Services& services, RequestContext context, Create
   const metadata::ImagePointer image = services.images->load();
   std::vector<std::string> names;
   std::set<std::string> refused;
+  const Access access(services, context);
+  std::map<std::string, security::Denial> denials;
   for (const auto& asked : request.topics) {
+    const auto need = on_topic(Operation::alter, asked.name);
+    if (auto denied = request.validate_only ? access.deny(need)
+                                            : access.deny_change(need, std::to_string(asked.count) + " partitions")) {
+      denials.emplace(asked.name, std::move(*denied));
+      continue;
+    }
     if (!request.validate_only && !charge->admit_new(asked.name, added_partitions(*image, asked))) {
       refused.insert(asked.name);
       continue;
@@ -68,12 +77,16 @@ void handle_create_partitions(Services& services, RequestContext context, Create
     command.topics.push_back(grow_topic(asked));
     names.push_back(asked.name);
   }
-  const auto respond = [names, refused, charge](const Result<metadata::CreatePartitionsReply>& made) {
+  const auto respond = [names, refused, denials, charge](const Result<metadata::CreatePartitionsReply>& made) {
     charge->settle(made);
     CreatePartitionsResponse response = made ? answer(*made) : all_fail(names, made.error());
     for (const std::string& name : refused) {
       response.results.emplace_back().name = name;
       MutationCharge::refuse(response.results.back());
+    }
+    for (const auto& [name, denial] : denials) {
+      response.results.emplace_back().name = name;
+      denial.set(response.results.back());
     }
     response.throttle_time_ms = charge->throttle_time_ms();
     return response;

@@ -9,6 +9,7 @@
 #include "broker/server/handlers/admin_reply.h"
 #include "broker/server/handlers/handlers.h"
 #include "broker/server/handlers/mutation_charge.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/services.h"
 
 namespace millrace::server::handlers {
@@ -48,7 +49,7 @@ void add_configs(auto& out, const Services& services, const ConfigValues& set) {
   }
 }
 
-CreateTopicsResponse answer(const Services& services, const metadata::CreateTopicsReply& reply) {
+CreateTopicsResponse answer(const Services& services, const Access& access, const metadata::CreateTopicsReply& reply) {
   CreateTopicsResponse response;
   for (const auto& [name, topic] : reply.topics) {
     auto& out = response.topics.emplace_back();
@@ -59,6 +60,10 @@ CreateTopicsResponse answer(const Services& services, const metadata::CreateTopi
     }
     set_outcome(out, Unit{});
     out.topic_id = topic->id;
+    if (!access.has(on_topic(Operation::describe_configs, name))) {
+      out.topic_config_error_code = protocol::wire(protocol::ErrorCode::topic_authorization_failed);
+      continue;
+    }
     out.num_partitions = topic->partitions;
     out.replication_factor = static_cast<int16_t>(topic->replication_factor);
     add_configs(out, services, topic->config);
@@ -84,7 +89,16 @@ void handle_create_topics(Services& services, RequestContext context, CreateTopi
   const metadata::ImagePointer image = services.images->load();
   std::vector<std::string> names;
   std::set<std::string> refused;
+  const Access access(services, context);
+  const bool may_create_all = access.has(on_cluster(Operation::create));
+  std::map<std::string, security::Denial> denials;
   for (const auto& asked : request.topics) {
+    const auto need = on_topic(Operation::create, asked.name);
+    if (auto denied = may_create_all ? std::nullopt : access.deny(need)) {
+      denials.emplace(asked.name, std::move(*denied));
+      continue;
+    }
+    if (!request.validate_only) access.note_change(need);
     if (!request.validate_only && !charge->admit_new(asked.name, created_partitions(services, *image, asked))) {
       refused.insert(asked.name);
       continue;
@@ -92,12 +106,17 @@ void handle_create_topics(Services& services, RequestContext context, CreateTopi
     command.topics.push_back(new_topic(asked));
     names.push_back(asked.name);
   }
-  const auto respond = [&services, names, refused, charge](const Result<metadata::CreateTopicsReply>& made) {
+  const auto respond = [&services, access, names, refused, denials,
+                        charge](const Result<metadata::CreateTopicsReply>& made) {
     charge->settle(made);
-    CreateTopicsResponse response = made ? answer(services, *made) : all_fail(names, made.error());
+    CreateTopicsResponse response = made ? answer(services, access, *made) : all_fail(names, made.error());
     for (const std::string& name : refused) {
       response.topics.emplace_back().name = name;
       MutationCharge::refuse(response.topics.back());
+    }
+    for (const auto& [name, denial] : denials) {
+      response.topics.emplace_back().name = name;
+      denial.set(response.topics.back());
     }
     response.throttle_time_ms = charge->throttle_time_ms();
     return response;

@@ -4,6 +4,7 @@
 #include "broker/server/handler.h"
 #include "broker/server/handlers/group_answer.h"
 #include "broker/server/handlers/handlers.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/services.h"
 
 namespace millrace::server::handlers {
@@ -12,13 +13,17 @@ using coordinator::GroupErrc;
 using protocol::DeleteGroupsRequest;
 using protocol::DeleteGroupsResponse;
 
-void handle_delete_groups(Services& services, RequestContext, DeleteGroupsRequest request,
+void handle_delete_groups(Services& services, RequestContext context, DeleteGroupsRequest request,
                           Reply<DeleteGroupsResponse> reply) {
   limit_repeats(request.groups_names, 1);
+  const Access access(services, context);
   auto names = std::make_shared<const std::vector<std::string>>(std::move(request.groups_names));
   Gather<GroupErrc>::run(
       names->size(),
-      [&](size_t i, std::function<void(GroupErrc)> done) { services.groups->remove((*names)[i], std::move(done)); },
+      [&](size_t i, std::function<void(GroupErrc)> done) {
+        if (access.deny_change(on_group(Operation::remove, (*names)[i]))) return done(kGroupDenied);
+        services.groups->remove((*names)[i], std::move(done));
+      },
       [names, shared = share(std::move(reply))](const std::vector<GroupErrc>& errors) {
         DeleteGroupsResponse response;
         for (size_t i = 0; i < names->size(); ++i) {

@@ -13,6 +13,7 @@
 #include "broker/server/error_map.h"
 #include "broker/server/handlers/handlers.h"
 #include "broker/server/handlers/partition_lookup.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/purgatory.h"
 #include "broker/server/services.h"
 
@@ -23,10 +24,10 @@ namespace {
 using protocol::DeleteRecordsRequest;
 using protocol::DeleteRecordsResponse;
 using protocol::ErrorCode;
-using TopicAnswer = decltype(DeleteRecordsResponse::topics)::value_type;
-using PartitionAnswer = decltype(TopicAnswer::partitions)::value_type;
+using TopicOutcome = decltype(DeleteRecordsResponse::topics)::value_type;
+using PartitionOutcome = decltype(TopicOutcome::partitions)::value_type;
 
-void fail(PartitionAnswer& answer, ErrorCode code) {
+void fail(PartitionOutcome& answer, ErrorCode code) {
   answer.error_code = protocol::wire(code);
   answer.low_watermark = -1;
 }
@@ -35,7 +36,8 @@ void fail(PartitionAnswer& answer, ErrorCode code) {
 // on which a partition makes progress, one call at a time.
 class Deletion {
  public:
-  Deletion(Services& services, Reply<DeleteRecordsResponse> reply) : services_(services), reply_(std::move(reply)) {}
+  Deletion(Services& services, Access access, Reply<DeleteRecordsResponse> reply)
+      : services_(services), access_(std::move(access)), reply_(std::move(reply)) {}
 
   void begin(DeleteRecordsRequest& request);
   bool is_settled() const { return waiting_.empty(); }
@@ -54,11 +56,12 @@ class Deletion {
   };
   enum class Kept : uint8_t { not_yet, yes, failed };
 
-  PartitionAnswer& answer(const Waiting& one) { return response_.topics[one.topic].partitions[one.index]; }
+  PartitionOutcome& answer(const Waiting& one) { return response_.topics[one.topic].partitions[one.index]; }
   void begin(Offset before, size_t topic, size_t index);
   bool settle(const Waiting& one);
 
   Services& services_;
+  const Access access_;
   Reply<DeleteRecordsResponse> reply_;
   DeleteRecordsResponse response_;
   std::vector<Waiting> waiting_;
@@ -79,13 +82,16 @@ void Deletion::begin(DeleteRecordsRequest& request) {
 }
 
 void Deletion::begin(Offset before, size_t topic, size_t index) {
-  PartitionAnswer& answer = response_.topics[topic].partitions[index];
-  PartitionLookup found =
-      find_partition(services_, response_.topics[topic].name, Uuid(), PartitionIndex{answer.partition_index});
+  PartitionOutcome& answer = response_.topics[topic].partitions[index];
+  PartitionLookup found = find_partition(services_, access_, Operation::remove, response_.topics[topic].name, Uuid(),
+                                         PartitionIndex{answer.partition_index});
   if (found.partition == nullptr) return fail(answer, found.error);
   if (found.partition->is_internal()) return fail(answer, ErrorCode::invalid_topic_exception);
   Result<replication::Deletion> deletion = found.partition->delete_records(before);
   if (!deletion) return fail(answer, to_error_code(deletion.error().code));
+  access_.note_change(on_topic(Operation::remove, response_.topics[topic].name),
+                      "records of partition " + std::to_string(answer.partition_index) + " before " +
+                          std::to_string(deletion->to.value()));
   if (!deletion->removed.empty()) services_.partitions->remove_files(*found.partition, std::move(deletion->removed));
   waiting_.push_back({.partition = std::move(found.partition), .to = deletion->to, .topic = topic, .index = index});
 }
@@ -127,7 +133,7 @@ void Deletion::time_out() {
 void handle_delete_records(Services& services, RequestContext context, DeleteRecordsRequest request,
                            Reply<DeleteRecordsResponse> reply) {
   const TimePoint deadline = services.clock->now() + std::chrono::milliseconds(std::max(request.timeout_ms, 0));
-  const auto deletion = std::make_shared<Deletion>(services, std::move(reply));
+  const auto deletion = std::make_shared<Deletion>(services, Access(services, context), std::move(reply));
   deletion->begin(request);
   if (deletion->is_settled()) return deletion->send();
   services.partitions->keep_log_starts([deletion, purgatory = services.purgatory](const Status& outcome) {

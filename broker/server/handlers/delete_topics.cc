@@ -6,6 +6,7 @@
 #include "broker/server/handlers/admin_reply.h"
 #include "broker/server/handlers/handlers.h"
 #include "broker/server/handlers/mutation_charge.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/services.h"
 
 namespace millrace::server::handlers {
@@ -19,6 +20,7 @@ struct Asked {
   Uuid topic_id{};
   std::string known_name{};  // empty if the topic does not exist
   bool is_throttled = false;
+  std::optional<security::Denial> denial{};
 };
 
 // A request has one of the two lists, depending on its version.
@@ -36,6 +38,31 @@ Status check_identifies(const Asked& topic) {
                                                   : "the request specifies neither the name nor the id of a topic"};
 }
 
+// A client that may describe a missing topic learns that it is missing.
+void check_rights(const Access& access, const metadata::TopicImage* known, Asked& topic) {
+  if (!topic.name && known == nullptr) {
+    // The controller may know the id by now, and must not delete a topic whose rights are unknown.
+    if (!access.has(on_cluster(Operation::remove)))
+      topic.denial = {protocol::ErrorCode::unknown_topic_id, "unknown topic id"};
+    return;
+  }
+  const std::string& name = known == nullptr ? *topic.name : known->name;
+  if (!access.has(on_cluster(Operation::remove))) {
+    if (topic.name) topic.denial = access.deny(on_topic(Operation::describe, name));
+    if (!topic.denial && known == nullptr) {
+      topic.denial = {protocol::ErrorCode::unknown_topic_or_partition, "the topic does not exist"};
+    }
+    if (!topic.denial) topic.denial = access.deny(on_topic(Operation::remove, name));
+  }
+  if (!topic.denial) return access.note_change(on_topic(Operation::remove, name));
+  if (topic.name) return;
+  if (access.has(on_topic(Operation::describe, name))) {
+    topic.name = name;
+  } else {
+    topic.denial->message = "the client needs DELETE on the topic";
+  }
+}
+
 void fail(auto& out, const Error& error, int16_t version) {
   set_outcome(out, error);
   // This error code exists since version 3.
@@ -47,11 +74,15 @@ void fail(auto& out, const Error& error, int16_t version) {
 DeleteTopicsResponse answer(const std::vector<Asked>& asked, const Result<metadata::DeleteTopicsReply>& reply,
                             MutationCharge& charge, int16_t version) {
   DeleteTopicsResponse response;
-  size_t next = 0;  // index in the reply, which lacks invalid and throttled topics
+  size_t next = 0;  // index in the reply, which lacks invalid, denied and throttled topics
   for (const Asked& topic : asked) {
     auto& out = response.responses.emplace_back();
     out.name = topic.name;
     out.topic_id = topic.topic_id;
+    if (topic.denial) {
+      topic.denial->set(out);
+      continue;
+    }
     if (const Status identifies = check_identifies(topic); !identifies) {
       fail(out, identifies.error(), version);
       continue;
@@ -85,10 +116,14 @@ void handle_delete_topics(Services& services, RequestContext context, DeleteTopi
   const auto charge = std::make_shared<MutationCharge>(context, version >= kFirstQuotaErrorVersion);
   const metadata::ImagePointer image = services.images->load();
   std::vector<Asked> asked = asked_topics(request);
+  const Access access(services, context);
   metadata::DeleteTopics command;
   for (Asked& topic : asked) {
     if (!check_identifies(topic)) continue;
-    if (const auto* known = topic.name ? image->find_topic(*topic.name) : image->find_topic(topic.topic_id)) {
+    const auto* const known = topic.name ? image->find_topic(*topic.name) : image->find_topic(topic.topic_id);
+    check_rights(access, known, topic);
+    if (topic.denial) continue;
+    if (known != nullptr) {
       topic.known_name = known->name;
       topic.is_throttled = !charge->admit(known->name, static_cast<int64_t>(known->partitions.size()));
     }

@@ -9,6 +9,7 @@
 #include "broker/metadata/quota_entities.h"
 #include "broker/server/handlers/admin_reply.h"
 #include "broker/server/handlers/handlers.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/services.h"
 
 namespace millrace::server::handlers {
@@ -75,9 +76,14 @@ void describe_entity(auto& out, const QuotaEntity& entity, const metadata::Quota
   }
 }
 
-void handle_describe_client_quotas(Services& services, RequestContext, DescribeClientQuotasRequest request,
+void handle_describe_client_quotas(Services& services, RequestContext context, DescribeClientQuotasRequest request,
                                    Reply<DescribeClientQuotasResponse> reply) {
   DescribeClientQuotasResponse response;
+  if (const auto denied = Access(services, context).deny(on_cluster(Operation::describe_configs))) {
+    denied->set(response);
+    response.entries.reset();
+    return reply.send(response);
+  }
   const Result<QuotaFilter> filter = quota_filter_of(request);
   if (!filter) {
     set_outcome(response, filter.error());

@@ -4,6 +4,7 @@
 #include "broker/server/handler.h"
 #include "broker/server/handlers/cluster_answer.h"
 #include "broker/server/handlers/handlers.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/services.h"
 
 namespace millrace::server::handlers {
@@ -39,7 +40,8 @@ void handle_describe_cluster(Services& services, RequestContext context, Describ
     if (!address.broker->rack.empty()) out.rack = address.broker->rack;
     out.is_fenced = address.broker->fenced;
   }
-  if (request.include_cluster_authorized_operations) response.cluster_authorized_operations = kClusterOperations;
+  if (request.include_cluster_authorized_operations)
+    response.cluster_authorized_operations = cluster_operations(Access(services, context));
   reply.send(response);
 }
 

@@ -7,9 +7,11 @@
 #include "broker/metadata/metadata_config.h"
 #include "broker/metadata/topic_config.h"
 #include "broker/metadata/topic_name.h"
+#include "broker/security/security_config.h"
 #include "broker/server/handler.h"
 #include "broker/server/handlers/admin_reply.h"
 #include "broker/server/handlers/handlers.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/services.h"
 
 namespace millrace::server::handlers {
@@ -101,6 +103,7 @@ void add_config(auto& result, const EffectiveConfig& config, const DescribeConfi
   out.name = config.name;
   out.value = config.value;
   out.read_only = config.read_only;
+  out.is_sensitive = security::is_secret(config.name);  // the configuration has no such value
   out.config_source = static_cast<int8_t>(config.source);
   out.is_default = config.source == metadata::ConfigSource::fallback;  // version 0 has only this flag
   out.config_type = wire_type(config.type);
@@ -114,16 +117,22 @@ void add_config(auto& result, const EffectiveConfig& config, const DescribeConfi
   }
 }
 
-void handle_describe_configs(Services& services, RequestContext, DescribeConfigsRequest request,
+void handle_describe_configs(Services& services, RequestContext context, DescribeConfigsRequest request,
                              Reply<DescribeConfigsResponse> reply) {
   const metadata::ImagePointer image = services.images->load();
   DescribeConfigsResponse response;
   const size_t read_max = kExtraPropertiesMax + image->topics().size() * metadata::topic_config_table().size();
   size_t read = 0;
+  const Access access(services, context);
   for (const auto& resource : request.resources) {
     auto& result = response.results.emplace_back();
     result.resource_type = resource.resource_type;
     result.resource_name = resource.resource_name;
+    if (const auto denied =
+            access.deny(on_config(Operation::describe_configs, resource.resource_type, resource.resource_name))) {
+      denied->set(result);
+      continue;
+    }
     if (read >= read_max) {
       set_outcome(result, Error{Errc::invalid_argument, "too many resources in one request"});
       continue;

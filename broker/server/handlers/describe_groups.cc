@@ -4,6 +4,7 @@
 #include "broker/server/handler.h"
 #include "broker/server/handlers/group_answer.h"
 #include "broker/server/handlers/handlers.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/services.h"
 
 namespace millrace::server::handlers {
@@ -16,7 +17,8 @@ using protocol::DescribeGroupsResponse;
 
 constexpr int16_t kNotFoundSince = 6;
 
-DescribeGroupsResponse::DescribedGroup described(GroupDescription group, bool with_operations, int16_t version) {
+DescribeGroupsResponse::DescribedGroup described(GroupDescription group, const Access& access, bool with_operations,
+                                                 int16_t version) {
   DescribeGroupsResponse::DescribedGroup to;
   if (group.error == GroupErrc::group_id_not_found) {
     if (version >= kNotFoundSince) to.error_message = about_group(group.id, "not found.");
@@ -28,7 +30,8 @@ DescribeGroupsResponse::DescribedGroup described(GroupDescription group, bool wi
   to.group_state = std::move(group.state);
   to.protocol_type = std::move(group.protocol_type);
   to.protocol_data = std::move(group.protocol);
-  if (with_operations && group.error == GroupErrc::none) to.authorized_operations = kGroupOperations;
+  if (with_operations && group.error == GroupErrc::none)
+    to.authorized_operations = access.operations_on(ResourceType::group, to.group_id);
   for (coordinator::DescribedMember& member : group.members) {
     DescribeGroupsResponse::DescribedGroupMember& out = to.members.emplace_back();
     out.member_id = std::move(member.id);
@@ -47,16 +50,19 @@ void handle_describe_groups(Services& services, RequestContext context, Describe
                             Reply<DescribeGroupsResponse> reply) {
   const int16_t version = context.version;
   const bool with_operations = request.include_authorized_operations;
+  const Access access(services, context);
   limit_repeats(request.groups, kDescriptionsOfGroupMax);
   Gather<GroupDescription>::run(
       request.groups.size(),
       [&](size_t i, std::function<void(GroupDescription)> done) {
+        if (!access.may(on_group(Operation::describe, request.groups[i])))
+          return done({.error = kGroupDenied, .id = request.groups[i]});
         services.groups->describe(request.groups[i], std::move(done));
       },
-      [version, with_operations, shared = share(std::move(reply))](std::vector<GroupDescription> groups) {
+      [version, access, with_operations, shared = share(std::move(reply))](std::vector<GroupDescription> groups) {
         DescribeGroupsResponse response;
         for (GroupDescription& group : groups) {
-          response.groups.push_back(described(std::move(group), with_operations, version));
+          response.groups.push_back(described(std::move(group), access, with_operations, version));
         }
         shared->send(response);
       });

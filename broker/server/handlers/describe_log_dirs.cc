@@ -10,6 +10,7 @@
 #include "broker/replication/partition_manager.h"
 #include "broker/server/error_map.h"
 #include "broker/server/handlers/handlers.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/services.h"
 
 namespace millrace::server::handlers {
@@ -19,8 +20,11 @@ namespace {
 using protocol::DescribeLogDirsRequest;
 using protocol::DescribeLogDirsResponse;
 
-void handle_describe_log_dirs(Services& services, RequestContext, DescribeLogDirsRequest request,
+void handle_describe_log_dirs(Services& services, RequestContext context, DescribeLogDirsRequest request,
                               Reply<DescribeLogDirsResponse> reply) {
+  if (const auto denied = Access(services, context).deny(on_cluster(Operation::describe))) {
+    return reply.send(denied->as<DescribeLogDirsResponse>());
+  }
   std::set<std::pair<std::string, int32_t>> asked;
   if (request.topics) {
     for (const auto& topic : *request.topics) {

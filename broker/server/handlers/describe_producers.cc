@@ -4,6 +4,7 @@
 #include "broker/server/handlers/admin_reply.h"
 #include "broker/server/handlers/handlers.h"
 #include "broker/server/handlers/partition_lookup.h"
+#include "broker/server/handlers/rights.h"
 
 namespace millrace::server::handlers {
 namespace {
@@ -45,10 +46,11 @@ size_t describe(const PartitionLookup& found, size_t room, ProducersAnswer& answ
   return producers->size();
 }
 
-void handle_describe_producers(Services& services, RequestContext, DescribeProducersRequest request,
+void handle_describe_producers(Services& services, RequestContext context, DescribeProducersRequest request,
                                Reply<DescribeProducersResponse> reply) {
   DescribeProducersResponse response;
   size_t room = kProducersMax;
+  const Access access(services, context);
   for (auto& asked : request.topics) {
     auto& topic = response.topics.emplace_back();
     const Status is_valid = metadata::check_topic_name(asked.name);
@@ -59,7 +61,8 @@ void handle_describe_producers(Services& services, RequestContext, DescribeProdu
         answer.error_code = protocol::wire(protocol::ErrorCode::invalid_topic_exception);
         continue;
       }
-      room -= describe(find_partition(services, asked.name, Uuid(), PartitionIndex{index}), room, answer);
+      room -= describe(find_partition(services, access, Operation::read, asked.name, Uuid(), PartitionIndex{index}),
+                       room, answer);
     }
     topic.name = std::move(asked.name);
   }

@@ -8,6 +8,7 @@
 #include "broker/server/handlers/admin_reply.h"
 #include "broker/server/handlers/handlers.h"
 #include "broker/server/handlers/quorum_answer.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/services.h"
 
 namespace millrace::server::handlers {
@@ -50,8 +51,11 @@ void add_nodes(DescribeQuorumResponse& response, const QuorumDescription& quorum
 }
 
 // Only the metadata log has a quorum that clients can ask for. It has one partition.
-void handle_describe_quorum(Services& services, RequestContext, DescribeQuorumRequest request,
+void handle_describe_quorum(Services& services, RequestContext context, DescribeQuorumRequest request,
                             Reply<DescribeQuorumResponse> reply) {
+  if (const auto denied = Access(services, context).deny(on_cluster(Operation::describe))) {
+    return reply.send(denied->as<DescribeQuorumResponse>());
+  }
   DescribeQuorumResponse response;
   const Result<QuorumDescription> quorum = quorum_of(services).describe();
   if (!quorum) {

@@ -8,6 +8,7 @@
 #include "broker/server/handler.h"
 #include "broker/server/handlers/cluster_answer.h"
 #include "broker/server/handlers/handlers.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/services.h"
 
 namespace millrace::server::handlers {
@@ -23,13 +24,16 @@ constexpr int32_t kPartitionsMax = 2000;  // of one reply, even if the client al
 constexpr int16_t code_of(ErrorCode error) { return static_cast<int16_t>(error); }
 
 // Returns the requested topics from the cursor on, sorted by name. Returns all topics if the request names none.
-std::set<std::string> names_from_cursor(const ClusterImage& image, const DescribeTopicPartitionsRequest& request) {
+// Leaves out topics that the client may not describe.
+std::set<std::string> names_from_cursor(const ClusterImage& image, const Access& access,
+                                        const DescribeTopicPartitionsRequest& request) {
   std::set<std::string> names;
   for (const auto& topic : request.topics) names.insert(topic.name);
   if (request.topics.empty()) {
     for (const auto& [name, topic] : image.topics()) names.insert(name);
   }
   if (request.cursor) names.erase(names.begin(), names.lower_bound(request.cursor->topic_name));
+  std::erase_if(names, [&](const std::string& name) { return !access.has(on_topic(Operation::describe, name)); });
   return names;
 }
 
@@ -48,11 +52,11 @@ void add_partition(auto& topic, const ClusterImage& image, const metadata::Parti
   out.last_known_elr = ids_of(partition.last_known_elr.get());
 }
 
-DescribeTopicPartitionsResponse answer(const ClusterImage& image, const DescribeTopicPartitionsRequest& request,
-                                       const std::string& listener) {
+DescribeTopicPartitionsResponse answer(const ClusterImage& image, const Access& access,
+                                       const DescribeTopicPartitionsRequest& request, const std::string& listener) {
   DescribeTopicPartitionsResponse response;
   int32_t left = std::clamp(request.response_partition_limit, 1, kPartitionsMax);
-  for (const std::string& name : names_from_cursor(image, request)) {
+  for (const std::string& name : names_from_cursor(image, access, request)) {
     const metadata::TopicImage* topic = image.find_topic(name);
     int32_t index = request.cursor && request.cursor->topic_name == name ? request.cursor->partition_index : 0;
     if (left == 0) {
@@ -64,7 +68,7 @@ DescribeTopicPartitionsResponse answer(const ClusterImage& image, const Describe
     auto& out = response.topics.emplace_back();
     out.name = name;
     out.is_internal = metadata::is_internal_topic(name);
-    out.topic_authorized_operations = kTopicOperations;
+    out.topic_authorized_operations = access.operations_on(ResourceType::topic, name);
     if (topic == nullptr) {
       out.error_code = code_of(metadata::check_topic_name(name) ? ErrorCode::unknown_topic_or_partition
                                                                 : ErrorCode::invalid_topic_exception);
@@ -104,7 +108,16 @@ void handle_describe_topic_partitions(Services& services, RequestContext context
     }
     return reply.send(response);
   }
-  reply.send(answer(*services.images->load(), request, context.connection->listener));
+  const Access access(services, context);
+  DescribeTopicPartitionsResponse response =
+      answer(*services.images->load(), access, request, context.connection->listener);
+  for (const auto& topic : request.topics) {
+    if (const auto denied = access.deny(on_topic(Operation::describe, topic.name))) {
+      response.topics.emplace_back().name = topic.name;
+      denied->set(response.topics.back());
+    }
+  }
+  reply.send(response);
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include "broker/server/handler.h"
 #include "broker/server/handlers/group_answer.h"
 #include "broker/server/handlers/handlers.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/handlers/transaction_answer.h"
 
 namespace millrace::server::handlers {
@@ -13,7 +14,8 @@ using protocol::DescribeTransactionsResponse;
 using protocol::ErrorCode;
 using transactions::TransactionDescription;
 
-DescribeTransactionsResponse::TransactionState described_transaction(TransactionDescription description) {
+DescribeTransactionsResponse::TransactionState described_transaction(TransactionDescription description,
+                                                                     const Access& access) {
   DescribeTransactionsResponse::TransactionState to;
   to.error_code = protocol::wire(description.error);
   to.transactional_id = std::move(description.id);
@@ -25,6 +27,7 @@ DescribeTransactionsResponse::TransactionState described_transaction(Transaction
   to.producer_id = transaction.producer.value();
   to.producer_epoch = transaction.epoch.value();
   for (const auto& [topic, partitions] : transaction.partitions) {
+    if (!access.may(on_topic(Operation::describe, topic))) continue;
     auto& out = to.topics.emplace_back();
     out.topic = topic;
     for (const PartitionIndex partition : partitions) out.partitions.push_back(partition.value());
@@ -34,20 +37,24 @@ DescribeTransactionsResponse::TransactionState described_transaction(Transaction
 
 }  // namespace
 
-void handle_describe_transactions(Services& services, RequestContext, DescribeTransactionsRequest request,
+void handle_describe_transactions(Services& services, RequestContext context, DescribeTransactionsRequest request,
                                   Reply<DescribeTransactionsResponse> reply) {
   const bool is_served = serves_transactions(services);
+  const Access access(services, context);
   Gather<TransactionDescription>::run(
       request.transactional_ids.size(),
       [&](size_t i, std::function<void(TransactionDescription)> done) {
         std::string& id = request.transactional_ids[i];
+        if (const auto denied = access.deny(on_transaction(Operation::describe, id))) {
+          return done({.error = denied->code, .id = std::move(id), .transaction = {}});
+        }
         if (is_served) return services.transactions->describe(std::move(id), std::move(done));
         done({.error = ErrorCode::unsupported_version, .id = std::move(id), .transaction = {}});
       },
-      [shared = share(std::move(reply))](std::vector<TransactionDescription> descriptions) {
+      [access, shared = share(std::move(reply))](std::vector<TransactionDescription> descriptions) {
         DescribeTransactionsResponse response;
         for (TransactionDescription& one : descriptions) {
-          response.transaction_states.push_back(described_transaction(std::move(one)));
+          response.transaction_states.push_back(described_transaction(std::move(one), access));
         }
         shared->send(response);
       });

@@ -1,29 +1,58 @@
-// DescribeUserScramCredentials (50): no user has credentials, because SASL is not supported. kafka-configs sends this
-// request when it describes the quotas of users, and fails if brokers do not serve it.
+// DescribeUserScramCredentials (50): the mechanisms for which users have credentials. It tells no salt and no key.
 
 #include "broker/protocol/messages/describe_user_scram_credentials.h"
 
 #include <map>
 
-#include "broker/protocol/error_code.h"
+#include "broker/metadata/image_store.h"
+#include "broker/metadata/users.h"
 #include "broker/server/handlers/handlers.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/services.h"
 
 namespace millrace::server::handlers {
 namespace {
 
-void handle_describe_user_scram_credentials(Services&, RequestContext,
-                                            protocol::DescribeUserScramCredentialsRequest request,
-                                            Reply<protocol::DescribeUserScramCredentialsResponse> reply) {
-  using protocol::ErrorCode;
-  std::map<std::string_view, int> mentions;
-  if (request.users) {
-    for (const auto& user : *request.users) ++mentions[user.name];
+using protocol::DescribeUserScramCredentialsResponse;
+
+void add_credentials(DescribeUserScramCredentialsResponse& response, std::string_view name,
+                     const metadata::User& user) {
+  auto& result = response.results.emplace_back();
+  result.user = name;
+  result.error_message.reset();
+  for (const auto& [mechanism, credential] : user.scram) {
+    result.credential_infos.push_back(
+        {.mechanism = static_cast<int8_t>(mechanism), .iterations = credential.iterations});
   }
-  protocol::DescribeUserScramCredentialsResponse response;
-  for (const auto& [user, count] : mentions) {
+}
+
+void handle_describe_user_scram_credentials(Services& services, RequestContext context,
+                                            protocol::DescribeUserScramCredentialsRequest request,
+                                            Reply<DescribeUserScramCredentialsResponse> reply) {
+  using protocol::ErrorCode;
+  if (!request.users) request.users.emplace();
+  DescribeUserScramCredentialsResponse response;
+  if (const auto denied = Access(services, context).deny(on_cluster(Operation::describe))) {
+    denied->set(response);
+    for (size_t i = 0; i < request.users->size(); ++i) denied->set(response.results.emplace_back());
+    return reply.send(response);
+  }
+  const std::shared_ptr<const metadata::Users> users = services.images->load()->users;
+  if (request.users->empty() && users) {
+    for (const auto& [name, user] : users->by_name) {
+      if (!user.scram.empty()) add_credentials(response, name, user);
+    }
+  }
+  std::map<std::string_view, int> mentions;
+  for (const auto& user : *request.users) ++mentions[user.name];
+  for (const auto& [name, count] : mentions) {
+    const metadata::User* const user = users ? users->by_name.find(name) : nullptr;
+    if (count == 1 && user != nullptr && !user->scram.empty()) {
+      add_credentials(response, name, *user);
+      continue;
+    }
     auto& result = response.results.emplace_back();
-    result.user = user;
+    result.user = name;
     result.error_code = protocol::wire(count > 1 ? ErrorCode::duplicate_resource : ErrorCode::resource_not_found);
     result.error_message = count > 1 ? "the user appears more than once in the request" : "the user has no credentials";
   }

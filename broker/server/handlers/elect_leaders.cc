@@ -5,6 +5,7 @@
 #include "broker/server/handlers/admin_reply.h"
 #include "broker/server/handlers/handlers.h"
 #include "broker/server/handlers/partition_outcomes.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/services.h"
 
 namespace millrace::server::handlers {
@@ -51,6 +52,14 @@ void handle_elect_leaders(Services& services, RequestContext context, ElectLeade
                           Reply<ElectLeadersResponse> reply) {
   const auto kind = static_cast<ElectionKind>(request.election_type);
   Asked asked = asked_partitions(request);
+  if (const auto denied = Access(services, context).deny_change(on_cluster(Operation::alter))) {
+    ElectLeadersResponse response = all_fail(asked, Error{Errc::permission_denied, {}});
+    denied->set(response);
+    for (auto& topic : response.replica_election_results) {
+      for (auto& partition : topic.partition_result) denied->set(partition);
+    }
+    return reply.send(response);
+  }
   if (kind != ElectionKind::preferred && kind != ElectionKind::unclean) {
     const std::string words = "election type " + std::to_string(request.election_type);
     return reply.send(all_fail(asked, Error{Errc::invalid_argument, words}));

@@ -3,6 +3,7 @@
 #include "broker/server/handler.h"
 #include "broker/server/handlers/group_answer.h"
 #include "broker/server/handlers/handlers.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/handlers/transaction_answer.h"
 
 namespace millrace::server::handlers {
@@ -16,6 +17,9 @@ constexpr int16_t kRaisesEpochSince = 5;
 }  // namespace
 
 void handle_end_txn(Services& services, RequestContext context, EndTxnRequest request, Reply<EndTxnResponse> reply) {
+  if (const auto denied = Access(services, context).deny(on_transaction(Operation::write, request.transactional_id))) {
+    return reply.send(denied->as<EndTxnResponse>());
+  }
   const int16_t version = context.version;
   if (!serves_transactions(services)) {
     EndTxnResponse response;

@@ -9,6 +9,7 @@
 #include "broker/server/handlers/fetch_operation.h"
 #include "broker/server/handlers/handlers.h"
 #include "broker/server/handlers/leader_hints.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/purgatory.h"
 #include "broker/server/quota_bucket.h"
 #include "broker/server/server_config.h"
@@ -58,16 +59,16 @@ struct SessionPlan {
   std::vector<FetchTarget> targets;
 };
 
-SessionPlan plan_session(FetchSessionCache& sessions, FetchRequest& request, bool by_topic_id) {
+SessionPlan plan_session(FetchSessionCache& sessions, std::string_view user, FetchRequest& request, bool by_topic_id) {
   SessionPlan plan;
   std::vector<FetchTarget> targets = targets_of(request);
   if (request.session_epoch == kInitialEpoch || request.session_epoch == kFinalEpoch) {
-    if (request.session_id != 0) sessions.close(request.session_id);
-    if (request.session_epoch == kInitialEpoch) plan.session = sessions.create(by_topic_id, targets);
+    if (request.session_id != 0) sessions.close(user, request.session_id);
+    if (request.session_epoch == kInitialEpoch) plan.session = sessions.create(user, by_topic_id, targets);
     plan.targets = std::move(targets);
     return plan;
   }
-  plan.session = sessions.find(request.session_id);
+  plan.session = sessions.find(user, request.session_id);
   if (plan.session == nullptr) return {.error = ErrorCode::fetch_session_id_not_found};
   if (plan.session->by_topic_id() != by_topic_id) return {.error = ErrorCode::fetch_session_topic_id_error};
   std::vector<std::pair<FetchTopic, PartitionIndex>> forgotten;
@@ -81,7 +82,7 @@ SessionPlan plan_session(FetchSessionCache& sessions, FetchRequest& request, boo
   plan.incremental = true;
   plan.targets = plan.session->targets();
   if (plan.targets.empty()) {
-    sessions.close(plan.session->id());
+    sessions.close(user, plan.session->id());
     plan.session = nullptr;
   } else if (!targets.empty() || !forgotten.empty()) {
     sessions.resized(*plan.session);
@@ -110,7 +111,8 @@ class Fetch {
         session_(std::move(plan.session)),
         incremental_(plan.incremental),
         isolation_(limits.isolation),
-        operation_(services, std::move(limits), context_.connection->listener, std::move(plan.targets)),
+        operation_(services, Access(services, context_), std::move(limits), context_.connection->listener,
+                   std::move(plan.targets)),
         reply_(std::move(reply)) {}
 
   FetchOperation& operation() { return operation_; }
@@ -205,7 +207,8 @@ void Fetch::send_throttled(Throttle throttle) {
   FetchResponse response;
   response.throttle_time_ms = static_cast<int32_t>(throttle.count());
   if (session_ != nullptr && incremental_) response.session_id = session_->id();
-  if (session_ != nullptr && !incremental_) services_.fetch_sessions->close(session_->id());
+  if (session_ != nullptr && !incremental_)
+    services_.fetch_sessions->close(context_.connection->principal.user, session_->id());
   reply_.send(response);
 }
 
@@ -236,13 +239,32 @@ void Fetch::send() {
   if (quota != nullptr) quota->take(static_cast<double>(reply_.sent_bytes()));
 }
 
+FetchResponse all_denied(const FetchRequest& request) {
+  FetchResponse response;
+  for (const auto& topic : request.topics) {
+    response.responses.push_back({.topic = topic.topic, .topic_id = topic.topic_id});
+    for (const auto& partition : topic.partitions) {
+      response.responses.back().partitions.push_back(
+          {.partition_index = partition.partition,
+           .error_code = protocol::wire(ErrorCode::topic_authorization_failed),
+           .high_watermark = -1,
+           .records = Bytes()});
+    }
+  }
+  return response;
+}
+
 void handle_fetch(Services& services, RequestContext context, FetchRequest request, Reply<FetchResponse> reply) {
   // Followers replicate with another protocol, so a follower that sends this request does not belong to this cluster.
   const int32_t replica =
       context.version >= kFirstReplicaStateVersion ? request.replica_state.replica_id : request.replica_id;
+  if (replica >= 0 && !Access(services, context).may(on_cluster(Operation::cluster_action))) {
+    return reply.send(all_denied(request));
+  }
   if (replica >= 0) return reply.close_connection("followers cannot replicate with Fetch requests");
 
-  SessionPlan plan = plan_session(*services.fetch_sessions, request, context.version >= kFirstTopicIdVersion);
+  SessionPlan plan = plan_session(*services.fetch_sessions, context.connection->principal.user, request,
+                                  context.version >= kFirstTopicIdVersion);
   if (plan.error != ErrorCode::none) {
     FetchResponse refused;
     refused.error_code = protocol::wire(plan.error);
@@ -267,6 +289,9 @@ void handle_fetch(Services& services, RequestContext context, FetchRequest reque
   FetchOperation& operation = fetch->operation();
   operation.serve();
   if (request.max_wait_ms <= 0 || operation.is_complete()) return fetch->send();
+  // A waiting fetch keeps its rights, although an ACL may be deleted meanwhile.
+  constexpr int32_t kWaitWithAclsMaxMs = 30'000;
+  if (services.authorizer != nullptr) request.max_wait_ms = std::min(request.max_wait_ms, kWaitWithAclsMaxMs);
   services.purgatory->park({.loop = &loop,
                             .ready = [fetch] { return fetch->operation().is_ready(); },
                             .finish =

@@ -14,9 +14,13 @@ namespace millrace::server {
 
 using protocol::ErrorCode;
 
-FetchOperation::FetchOperation(const Services& services, FetchLimits limits, std::string listener,
+FetchOperation::FetchOperation(const Services& services, Access access, FetchLimits limits, std::string listener,
                                std::vector<FetchTarget> targets)
-    : services_(services), limits_(std::move(limits)), listener_(std::move(listener)), items_(targets.size()) {
+    : services_(services),
+      access_(std::move(access)),
+      limits_(std::move(limits)),
+      listener_(std::move(listener)),
+      items_(targets.size()) {
   for (size_t i = 0; i < targets.size(); ++i) items_[i].target = std::move(targets[i]);
 }
 
@@ -50,7 +54,8 @@ void FetchOperation::read(FetchItem& item, size_t limit, bool at_least_one) {
   item.diverging = {};
   item.preferred = kNoBroker;
   if (item.partition == nullptr) {
-    PartitionLookup found = find_partition(services_, target.topic->name, target.topic->id, target.partition);
+    PartitionLookup found =
+        find_partition(services_, access_, Operation::read, target.topic->name, target.topic->id, target.partition);
     item.partition = std::move(found.partition);
     item.error = found.error;
     if (item.partition == nullptr) return;

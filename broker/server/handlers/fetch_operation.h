@@ -8,6 +8,7 @@
 #include "broker/protocol/error_code.h"
 #include "broker/replication/partition.h"
 #include "broker/server/handlers/fetch_session.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/purgatory.h"
 
 namespace millrace::server {
@@ -57,7 +58,8 @@ struct FetchItem {
 class FetchOperation {
  public:
   // `listener`: the client's listener, through which it would also reach another broker.
-  FetchOperation(const Services& services, FetchLimits limits, std::string listener, std::vector<FetchTarget> targets);
+  FetchOperation(const Services& services, Access access, FetchLimits limits, std::string listener,
+                 std::vector<FetchTarget> targets);
 
   // Small reads are copied, which is cheaper than a file range. This limits the copied bytes of one reply, because many
   // replies of a client may wait in memory.
@@ -83,6 +85,7 @@ class FetchOperation {
   bool is_unchanged(const FetchItem& item, size_t limit, bool at_least_one) const;
 
   const Services& services_;
+  const Access access_;
   const FetchLimits limits_;
   const std::string listener_;
   std::vector<FetchItem> items_;

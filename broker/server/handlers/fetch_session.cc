@@ -64,7 +64,8 @@ bool FetchSession::note_reply(const FetchTopic& topic, PartitionIndex partition,
   return true;
 }
 
-std::shared_ptr<FetchSession> FetchSessionCache::create(bool by_topic_id, const std::vector<FetchTarget>& targets) {
+std::shared_ptr<FetchSession> FetchSessionCache::create(std::string_view user, bool by_topic_id,
+                                                        const std::vector<FetchTarget>& targets) {
   MutexLock lock(mutex_);
   if (targets.empty() || !make_room(targets.size())) {
     if (!targets.empty()) metrics_.refusals.add();
@@ -75,17 +76,17 @@ std::shared_ptr<FetchSession> FetchSessionCache::create(bool by_topic_id, const 
   auto session = std::make_shared<FetchSession>(id, by_topic_id, targets);
   const TimePoint now = clock_.now();
   const size_t size = session->size();
-  slots_.emplace(id, Slot{.session = session, .created = now, .used = now, .size = size});
+  slots_.emplace(id, Slot{.session = session, .user = std::string(user), .created = now, .used = now, .size = size});
   partitions_ += size;
   metrics_.sessions.set(static_cast<int64_t>(slots_.size()));
   metrics_.partitions.set(static_cast<int64_t>(partitions_));
   return session;
 }
 
-std::shared_ptr<FetchSession> FetchSessionCache::find(int32_t id) {
+std::shared_ptr<FetchSession> FetchSessionCache::find(std::string_view user, int32_t id) {
   MutexLock lock(mutex_);
   const auto at = slots_.find(id);
-  if (at == slots_.end()) return nullptr;
+  if (at == slots_.end() || at->second.user != user) return nullptr;
   at->second.used = clock_.now();
   return at->second.session;
 }
@@ -101,9 +102,9 @@ void FetchSessionCache::resized(const FetchSession& session) {
   if (partitions_ > limits_.partitions_max) erase(session.id());
 }
 
-void FetchSessionCache::close(int32_t id) {
+void FetchSessionCache::close(std::string_view user, int32_t id) {
   MutexLock lock(mutex_);
-  erase(id);
+  if (const auto at = slots_.find(id); at != slots_.end() && at->second.user == user) erase(id);
 }
 
 void FetchSessionCache::erase(int32_t id) {

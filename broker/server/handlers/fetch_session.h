@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <unordered_map>
 #include <utility>
 #include <vector>
@@ -93,21 +94,24 @@ struct FetchSessionLimits {
 
 // All fetch sessions of this broker. If the cache is full, a new session replaces one that was unused for eviction_min,
 // or the smallest one older than that if the new session is larger. Otherwise the request is served without a session,
-// which is always correct. Thread-safe.
+// which is always correct. Only the user that has created a session can find or close it. Thread-safe.
 class FetchSessionCache {
  public:
   FetchSessionCache(FetchSessionLimits limits, Clock& clock, io::Random& random)
       : limits_(limits), clock_(clock), random_(random) {}
 
-  std::shared_ptr<FetchSession> create(bool by_topic_id, const std::vector<FetchTarget>& targets);  // null: refused
-  std::shared_ptr<FetchSession> find(int32_t id);                                                   // counts as use
+  // Null: refused.
+  std::shared_ptr<FetchSession> create(std::string_view user, bool by_topic_id,
+                                       const std::vector<FetchTarget>& targets);
+  std::shared_ptr<FetchSession> find(std::string_view user, int32_t id);  // counts as use
   void resized(const FetchSession& session);  // call after update(); closes a session that exceeds the limit
-  void close(int32_t id);
+  void close(std::string_view user, int32_t id);
   const FetchSessionMetrics& metrics() const { return metrics_; }
 
  private:
   struct Slot {
     std::shared_ptr<FetchSession> session;
+    std::string user;
     TimePoint created;
     TimePoint used;
     size_t size = 0;

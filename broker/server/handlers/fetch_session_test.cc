@@ -81,58 +81,66 @@ TEST_F(FetchSessionTest, a_partition_that_got_records_is_served_last_the_next_ti
 
 TEST_F(FetchSessionTest, sessions_are_found_until_closed) {
   FetchSessionCache sessions = cache(10);
-  const auto session = sessions.create(false, targets(2));
+  const auto session = sessions.create("anna", false, targets(2));
   ASSERT_NE(session, nullptr);
   EXPECT_GT(session->id(), 0);
-  EXPECT_EQ(sessions.find(session->id()), session);
+  EXPECT_EQ(sessions.find("anna", session->id()), session);
   EXPECT_EQ(sessions.metrics().partitions.value(), 2);
-  sessions.close(session->id());
-  EXPECT_EQ(sessions.find(session->id()), nullptr);
+  sessions.close("anna", session->id());
+  EXPECT_EQ(sessions.find("anna", session->id()), nullptr);
   EXPECT_EQ(sessions.metrics().partitions.value(), 0);
 }
 
 TEST_F(FetchSessionTest, a_full_cache_refuses_while_all_sessions_are_young_and_used) {
   FetchSessionCache sessions = cache(1);
-  const auto first = sessions.create(false, targets(2));
-  EXPECT_EQ(sessions.create(false, targets(5)), nullptr);
-  EXPECT_EQ(sessions.find(first->id()), first);
+  const auto first = sessions.create("anna", false, targets(2));
+  EXPECT_EQ(sessions.create("anna", false, targets(5)), nullptr);
+  EXPECT_EQ(sessions.find("anna", first->id()), first);
   EXPECT_EQ(sessions.metrics().refusals.value(), 1u);
 }
 
 TEST_F(FetchSessionTest, a_session_unused_for_two_minutes_gives_way) {
   FetchSessionCache sessions = cache(1);
-  const auto first = sessions.create(false, targets(5));
+  const auto first = sessions.create("anna", false, targets(5));
   clock_.advance(seconds(120));
-  EXPECT_NE(sessions.create(false, targets(1)), nullptr);
-  EXPECT_EQ(sessions.find(first->id()), nullptr);
+  EXPECT_NE(sessions.create("anna", false, targets(1)), nullptr);
+  EXPECT_EQ(sessions.find("anna", first->id()), nullptr);
   EXPECT_EQ(sessions.metrics().evictions.value(), 1u);
 }
 
 TEST_F(FetchSessionTest, a_used_session_gives_way_only_to_a_larger_one_and_when_two_minutes_old) {
   FetchSessionCache sessions = cache(1);
-  const auto first = sessions.create(false, targets(2));
+  const auto first = sessions.create("anna", false, targets(2));
   clock_.advance(seconds(119));
-  sessions.find(first->id());
-  EXPECT_EQ(sessions.create(false, targets(9)), nullptr);
+  sessions.find("anna", first->id());
+  EXPECT_EQ(sessions.create("anna", false, targets(9)), nullptr);
   clock_.advance(seconds(2));
-  EXPECT_EQ(sessions.create(false, targets(2)), nullptr);
-  EXPECT_NE(sessions.create(false, targets(3)), nullptr);
-  EXPECT_EQ(sessions.find(first->id()), nullptr);
+  EXPECT_EQ(sessions.create("anna", false, targets(2)), nullptr);
+  EXPECT_NE(sessions.create("anna", false, targets(3)), nullptr);
+  EXPECT_EQ(sessions.find("anna", first->id()), nullptr);
 }
 
 TEST_F(FetchSessionTest, partitions_of_all_sessions_are_bounded) {
   FetchSessionCache sessions = cache(10, 5);
-  EXPECT_EQ(sessions.create(false, targets(6)), nullptr);
-  const auto session = sessions.create(false, targets(4));
+  EXPECT_EQ(sessions.create("anna", false, targets(6)), nullptr);
+  const auto session = sessions.create("anna", false, targets(4));
   ASSERT_NE(session, nullptr);
-  EXPECT_EQ(sessions.create(false, targets(2)), nullptr);
+  EXPECT_EQ(sessions.create("anna", false, targets(2)), nullptr);
   // A session that grows past the limit is closed. Its client opens another one, or continues without.
   ASSERT_TRUE(session->update(1, {target(7), target(8)}, {}));
   sessions.resized(*session);
-  EXPECT_EQ(sessions.find(session->id()), nullptr);
+  EXPECT_EQ(sessions.find("anna", session->id()), nullptr);
 }
 
-TEST_F(FetchSessionTest, no_slots_means_no_sessions) { EXPECT_EQ(cache(0).create(false, targets(1)), nullptr); }
+TEST_F(FetchSessionTest, no_slots_means_no_sessions) { EXPECT_EQ(cache(0).create("anna", false, targets(1)), nullptr); }
+
+TEST_F(FetchSessionTest, another_user_can_neither_use_nor_close_a_session) {
+  FetchSessionCache sessions = cache(2);
+  const int32_t id = sessions.create("anna", false, targets(1))->id();
+  EXPECT_EQ(sessions.find("bert", id), nullptr);
+  sessions.close("bert", id);
+  EXPECT_NE(sessions.find("anna", id), nullptr);
+}
 
 }  // namespace
 }  // namespace millrace::server

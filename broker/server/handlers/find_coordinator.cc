@@ -12,6 +12,7 @@
 #include "broker/server/handler.h"
 #include "broker/server/handlers/group_answer.h"
 #include "broker/server/handlers/handlers.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/services.h"
 
 namespace millrace::server::handlers {
@@ -22,7 +23,7 @@ using protocol::FindCoordinatorRequest;
 using protocol::FindCoordinatorResponse;
 using Coordinator = FindCoordinatorResponse::Coordinator;
 
-enum KeyType : int8_t { kGroup = 0, kTransaction = 1, kShare = 2 };
+enum KeyType : int8_t { kGroupKey = 0, kTransactionKey = 1, kShareKey = 2 };
 constexpr int16_t kShareSince = 6;
 constexpr int16_t kBatchedSince = 4;
 
@@ -84,25 +85,35 @@ void handle_find_coordinator(Services& services, RequestContext context, FindCoo
   std::vector<std::string> keys =
       version >= kBatchedSince ? std::move(request.coordinator_keys) : std::vector<std::string>{std::move(request.key)};
   const bool for_transactions =
-      request.key_type == kTransaction && metadata::has_transactions(*services.images->load());
-  if (request.key_type != kGroup && !for_transactions) {
+      request.key_type == kTransactionKey && metadata::has_transactions(*services.images->load());
+  if (request.key_type != kGroupKey && !for_transactions) {
     // Do not return COORDINATOR_NOT_AVAILABLE (15): clients would retry for ever.
-    const bool is_known = request.key_type == kTransaction || (request.key_type == kShare && version >= kShareSince);
+    const bool is_known =
+        request.key_type == kTransactionKey || (request.key_type == kShareKey && version >= kShareSince);
     std::vector<Coordinator> answers;
     for (const std::string& key : keys) {
-      answers.push_back(is_known
-                            ? refuse(key, ErrorCode::unsupported_version,
-                                     request.key_type == kTransaction ? "Transactions need millrace.version at level 2."
-                                                                      : "Share groups are not supported.")
-                            : refuse(key, ErrorCode::invalid_request, "Unknown type of coordinator."));
+      answers.push_back(is_known ? refuse(key, ErrorCode::unsupported_version,
+                                          request.key_type == kTransactionKey
+                                              ? "Transactions need millrace.version at level 2."
+                                              : "Share groups are not supported.")
+                                 : refuse(key, ErrorCode::invalid_request, "Unknown type of coordinator."));
     }
     return send(reply, version, std::move(answers));
   }
   const std::string_view topic = for_transactions ? metadata::kTransactionsTopic : metadata::kOffsetsTopic;
-  const auto answer = [&services, version, topic, listener = context.connection->listener,
+  const Access access(services, context);
+  std::vector<Coordinator> denials;
+  std::erase_if(keys, [&](const std::string& key) {
+    const auto denied =
+        access.deny(for_transactions ? on_transaction(Operation::describe, key) : on_group(Operation::describe, key));
+    if (denied) denials.push_back(refuse(key, denied->code, denied->message));
+    return denied.has_value();
+  });
+  if (keys.empty() && !denials.empty()) return send(reply, version, std::move(denials));
+  const auto answer = [&services, version, topic, denials, listener = context.connection->listener,
                        keys = std::move(keys)](Reply<FindCoordinatorResponse>& to) {
     const metadata::ImagePointer image = services.images->load();
-    std::vector<Coordinator> answers;
+    std::vector<Coordinator> answers = denials;
     for (const std::string& key : keys) answers.push_back(locate(*image, topic, listener, key));
     send(to, version, std::move(answers));
   };

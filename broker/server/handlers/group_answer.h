@@ -11,6 +11,7 @@
 #include "broker/base/mutex.h"
 #include "broker/coordinator/group_errc.h"
 #include "broker/metadata/cluster_image.h"
+#include "broker/protocol/error_code.h"
 #include "broker/server/reply.h"
 
 namespace millrace::server::handlers {
@@ -26,9 +27,8 @@ inline bool is_coordinator_error(coordinator::GroupErrc error) {
          error == GroupErrc::not_coordinator || error == GroupErrc::invalid_group_id;
 }
 
-// Bit n stands for the ACL operation with code n: read, delete, describe, describe_configs and alter_configs. There are
-// no ACLs yet, so every client may do all of them.
-inline constexpr int32_t kGroupOperations = (1 << 3) | (1 << 6) | (1 << 8) | (1 << 10) | (1 << 11);
+inline constexpr auto kGroupDenied =
+    static_cast<coordinator::GroupErrc>(protocol::ErrorCode::group_authorization_failed);
 
 // Returns an error message. Cuts a long id, because clients cannot read a text of more than 32,767 bytes.
 inline std::string about_group(const std::string& id, const char* predicate) {

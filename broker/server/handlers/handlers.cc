@@ -36,6 +36,10 @@ Handler transactional(ApiKey api, int16_t version_min, int16_t version_max, void
   return from_level(metadata::kTransactionsLevel, serve(api, version_min, version_max, run));
 }
 
+Handler of_security(ApiKey api, int16_t version_min, int16_t version_max, void (*run)(RawRequest)) {
+  return from_level(metadata::kSecurityLevel, on_controller(api, version_min, version_max, run));
+}
+
 }  // namespace
 
 std::span<const Handler> table() {
@@ -56,6 +60,7 @@ std::span<const Handler> table() {
       serve(ApiKey::sync_group, 0, 5, run_sync_group),
       serve(ApiKey::describe_groups, 0, 6, run_describe_groups),
       serve(ApiKey::list_groups, 0, 5, run_list_groups),
+      serve(ApiKey::sasl_handshake, 0, 1, run_sasl_handshake),
       serve(ApiKey::api_versions, 0, 5, run_api_versions),
       on_controller_again(ApiKey::create_topics, 0, 7, run_create_topics),
       on_controller(ApiKey::delete_topics, 0, 6, run_delete_topics),
@@ -67,11 +72,19 @@ std::span<const Handler> table() {
       transactional(ApiKey::end_txn, 0, 5, run_end_txn),
       transactional(ApiKey::write_txn_markers, 1, 2, run_write_txn_markers),
       transactional(ApiKey::txn_offset_commit, 0, 6, run_txn_offset_commit),
+      serve(ApiKey::describe_acls, 1, 3, run_describe_acls),
+      of_security(ApiKey::create_acls, 1, 3, run_create_acls),
+      of_security(ApiKey::delete_acls, 1, 3, run_delete_acls),
       serve(ApiKey::describe_configs, 0, 4, run_describe_configs),
       on_controller(ApiKey::alter_configs, 0, 2, run_alter_configs),
       serve(ApiKey::alter_replica_log_dirs, 1, 2, run_alter_replica_log_dirs),
       serve(ApiKey::describe_log_dirs, 0, 5, run_describe_log_dirs),
+      serve(ApiKey::sasl_authenticate, 0, 2, run_sasl_authenticate),
       on_controller(ApiKey::create_partitions, 0, 3, run_create_partitions),
+      of_security(ApiKey::create_delegation_token, 1, 3, run_create_delegation_token),
+      of_security(ApiKey::renew_delegation_token, 1, 2, run_renew_delegation_token),
+      of_security(ApiKey::expire_delegation_token, 1, 2, run_expire_delegation_token),
+      serve(ApiKey::describe_delegation_token, 1, 3, run_describe_delegation_token),
       serve(ApiKey::delete_groups, 0, 3, run_delete_groups),
       on_controller(ApiKey::elect_leaders, 0, 2, run_elect_leaders),
       on_controller(ApiKey::incremental_alter_configs, 0, 1, run_incremental_alter_configs),
@@ -81,6 +94,7 @@ std::span<const Handler> table() {
       from_level(metadata::kQuotasLevel, serve(ApiKey::describe_client_quotas, 0, 1, run_describe_client_quotas)),
       from_level(metadata::kQuotasLevel, on_controller(ApiKey::alter_client_quotas, 0, 1, run_alter_client_quotas)),
       serve(ApiKey::describe_user_scram_credentials, 0, 0, run_describe_user_scram_credentials),
+      of_security(ApiKey::alter_user_scram_credentials, 0, 0, run_alter_user_scram_credentials),
       on_controller(ApiKey::describe_quorum, 0, 2, run_describe_quorum),
       on_controller(ApiKey::update_features, 0, 2, run_update_features),
       serve(ApiKey::describe_cluster, 0, 2, run_describe_cluster),
@@ -97,12 +111,14 @@ std::span<const Handler> table() {
       on_controller(ApiKey::add_raft_voter, 0, 1, run_add_raft_voter),
       on_controller(ApiKey::remove_raft_voter, 0, 0, run_remove_raft_voter),
       Handler{.api = ApiKey::measure_lag, .run = run_measure_lag, .is_private = true},
+      Handler{.api = ApiKey::put_user, .run = run_put_user, .on_controller = true, .is_private = true},
   };
   return kTable;
 }
 
 std::span<const Handler> table_for_brokers() {
   static const std::array kTable{
+      serve(ApiKey::produce, 9, 9, run_produce),  // for the audit log
       serve(ApiKey::add_partitions_to_txn, 0, 5, run_add_partitions_to_txn),
       serve(ApiKey::write_txn_markers, 1, 2, run_write_txn_markers),
       serve(ApiKey::measure_lag, 0, 0, run_measure_lag),

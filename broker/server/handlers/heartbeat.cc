@@ -4,6 +4,7 @@
 #include "broker/server/handler.h"
 #include "broker/server/handlers/group_answer.h"
 #include "broker/server/handlers/handlers.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/services.h"
 
 namespace millrace::server::handlers {
@@ -11,7 +12,11 @@ namespace millrace::server::handlers {
 using protocol::HeartbeatRequest;
 using protocol::HeartbeatResponse;
 
-void handle_heartbeat(Services& services, RequestContext, HeartbeatRequest request, Reply<HeartbeatResponse> reply) {
+void handle_heartbeat(Services& services, RequestContext context, HeartbeatRequest request,
+                      Reply<HeartbeatResponse> reply) {
+  if (const auto denied = Access(services, context).deny(on_group(Operation::read, request.group_id))) {
+    return reply.send(denied->as<HeartbeatResponse>());
+  }
   coordinator::HeartbeatCommand command{.group = std::move(request.group_id),
                                         .member_id = std::move(request.member_id),
                                         .instance_id = std::move(request.group_instance_id),

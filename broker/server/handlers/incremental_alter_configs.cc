@@ -3,6 +3,7 @@
 #include "broker/server/handler.h"
 #include "broker/server/handlers/change_configs.h"
 #include "broker/server/handlers/handlers.h"
+#include "broker/server/handlers/rights.h"
 
 namespace millrace::server::handlers {
 namespace {
@@ -10,7 +11,8 @@ namespace {
 using protocol::IncrementalAlterConfigsRequest;
 using protocol::IncrementalAlterConfigsResponse;
 
-void handle_incremental_alter_configs(Services& services, RequestContext, IncrementalAlterConfigsRequest request,
+void handle_incremental_alter_configs(Services& services, RequestContext context,
+                                      IncrementalAlterConfigsRequest request,
                                       Reply<IncrementalAlterConfigsResponse> reply) {
   metadata::AlterConfigs command{.resources = {}, .replace = false, .validate_only = request.validate_only};
   for (const auto& resource : request.resources) {
@@ -20,7 +22,7 @@ void handle_incremental_alter_configs(Services& services, RequestContext, Increm
       item.changes.push_back({config.name, config.config_operation, config.value});
     }
   }
-  change_configs(services, std::move(command), std::move(reply));
+  change_configs(services, Access(services, context), std::move(command), std::move(reply));
 }
 
 }  // namespace

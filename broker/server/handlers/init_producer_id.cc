@@ -9,6 +9,7 @@
 #include "broker/server/handlers/group_answer.h"
 #include "broker/server/handlers/handlers.h"
 #include "broker/server/handlers/producer_ids.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/handlers/transaction_answer.h"
 
 namespace millrace::server::handlers {
@@ -51,6 +52,14 @@ void init_transactional(Services& services, int16_t version, InitProducerIdReque
 
 void handle_init_producer_id(Services& services, RequestContext context, InitProducerIdRequest request,
                              Reply<InitProducerIdResponse> reply) {
+  const Access access(services, context);
+  if (request.transactional_id && !access.may(on_transaction(Operation::write, *request.transactional_id))) {
+    return reply.send(refused_producer(ErrorCode::transactional_id_authorization_failed));
+  }
+  if (!request.transactional_id && !access.has(on_cluster(Operation::idempotent_write)) &&
+      !access.may_write_a_topic()) {
+    return reply.send(refused_producer(ErrorCode::cluster_authorization_failed));
+  }
   if (request.transactional_id) {
     return init_transactional(services, context.version, std::move(request), std::move(reply));
   }

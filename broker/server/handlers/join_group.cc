@@ -4,6 +4,7 @@
 #include "broker/server/handler.h"
 #include "broker/server/handlers/group_answer.h"
 #include "broker/server/handlers/handlers.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/services.h"
 
 namespace millrace::server::handlers {
@@ -41,6 +42,9 @@ JoinGroupResponse response_of(coordinator::JoinReply joined, int16_t version) {
 void handle_join_group(Services& services, RequestContext context, JoinGroupRequest request,
                        Reply<JoinGroupResponse> reply) {
   const int16_t version = context.version;
+  if (!Access(services, context).may(on_group(Operation::read, request.group_id))) {
+    return reply.send(response_of({.error = kGroupDenied}, version));
+  }
   coordinator::JoinCommand command;
   command.group = std::move(request.group_id);
   command.member_id = std::move(request.member_id);

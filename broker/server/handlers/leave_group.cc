@@ -4,6 +4,7 @@
 #include "broker/server/handler.h"
 #include "broker/server/handlers/group_answer.h"
 #include "broker/server/handlers/handlers.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/services.h"
 
 namespace millrace::server::handlers {
@@ -34,6 +35,9 @@ LeaveGroupResponse response_of(std::vector<coordinator::LeavingMember> members,
 
 void handle_leave_group(Services& services, RequestContext context, LeaveGroupRequest request,
                         Reply<LeaveGroupResponse> reply) {
+  if (const auto denied = Access(services, context).deny(on_group(Operation::read, request.group_id))) {
+    return reply.send(denied->as<LeaveGroupResponse>());
+  }
   const int16_t version = context.version;
   std::vector<coordinator::LeavingMember> members;
   if (version < kMembersSince) {

@@ -6,6 +6,7 @@
 #include "broker/metadata/image_store.h"
 #include "broker/protocol/error_code.h"
 #include "broker/server/handlers/handlers.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/services.h"
 
 namespace millrace::server::handlers {
@@ -21,6 +22,9 @@ constexpr std::array kKnown{kTopic, kBroker, kBrokerLogger, kClientMetrics, kGro
 // Version 0 lists resources of client metrics only. There are none.
 void handle_list_config_resources(Services& services, RequestContext context, ListConfigResourcesRequest request,
                                   Reply<ListConfigResourcesResponse> reply) {
+  if (const auto denied = Access(services, context).deny(on_cluster(Operation::describe_configs))) {
+    return reply.send(denied->as<ListConfigResourcesResponse>());
+  }
   ListConfigResourcesResponse response;
   const std::vector<int8_t>& types = request.resource_types;
   const auto is_known = [](int8_t type) { return std::find(kKnown.begin(), kKnown.end(), type) != kKnown.end(); };

@@ -4,6 +4,7 @@
 #include "broker/server/handler.h"
 #include "broker/server/handlers/group_answer.h"
 #include "broker/server/handlers/handlers.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/services.h"
 
 namespace millrace::server::handlers {
@@ -11,13 +12,16 @@ namespace millrace::server::handlers {
 using protocol::ListGroupsRequest;
 using protocol::ListGroupsResponse;
 
-void handle_list_groups(Services& services, RequestContext, ListGroupsRequest request,
+void handle_list_groups(Services& services, RequestContext context, ListGroupsRequest request,
                         Reply<ListGroupsResponse> reply) {
+  const Access access(services, context);
+  const bool sees_all = access.has(on_cluster(Operation::describe));
   services.groups->list({.states = std::move(request.states_filter), .types = std::move(request.types_filter)},
-                        [shared = share(std::move(reply))](coordinator::ListReply listed) {
+                        [access, sees_all, shared = share(std::move(reply))](coordinator::ListReply listed) {
                           ListGroupsResponse response;
                           response.error_code = wire(listed.error);
                           for (coordinator::GroupListing& group : listed.groups) {
+                            if (!sees_all && !access.has(on_group(Operation::describe, group.id))) continue;
                             ListGroupsResponse::ListedGroup& to = response.groups.emplace_back();
                             to.group_id = std::move(group.id);
                             to.protocol_type = std::move(group.protocol_type);

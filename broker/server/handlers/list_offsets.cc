@@ -8,6 +8,7 @@
 #include "broker/server/error_map.h"
 #include "broker/server/handlers/handlers.h"
 #include "broker/server/handlers/partition_lookup.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/services.h"
 
 namespace millrace::server::handlers {
@@ -104,13 +105,19 @@ void handle_list_offsets(Services& services, RequestContext context, ListOffsets
     }
   }
 
+  const Access access(services, context);
   ListOffsetsResponse response;
   for (const auto& topic : request.topics) {
     auto& topic_answer = response.topics.emplace_back();
     topic_answer.name = topic.name;
+    const auto denied = access.deny(on_topic(Operation::describe, topic.name));
     for (const auto& asked : topic.partitions) {
       auto& answer = topic_answer.partitions.emplace_back();
       answer.partition_index = asked.partition_index;
+      if (denied) {
+        denied->set(answer);
+        continue;
+      }
       if (doubled.contains({topic.name, asked.partition_index})) {
         answer.error_code = protocol::wire(ErrorCode::invalid_request);
         continue;

@@ -6,6 +6,7 @@
 #include "broker/server/handlers/admin_reply.h"
 #include "broker/server/handlers/cluster_answer.h"
 #include "broker/server/handlers/handlers.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/services.h"
 
 namespace millrace::server::handlers {
@@ -24,8 +25,12 @@ std::optional<std::vector<metadata::PartitionName>> asked_partitions(const ListP
 }
 
 // Runs on the controller. Its image contains every reassignment that has been acknowledged.
-void handle_list_partition_reassignments(Services& services, RequestContext, ListPartitionReassignmentsRequest request,
+void handle_list_partition_reassignments(Services& services, RequestContext context,
+                                         ListPartitionReassignmentsRequest request,
                                          Reply<ListPartitionReassignmentsResponse> reply) {
+  if (const auto denied = Access(services, context).deny(on_cluster(Operation::describe))) {
+    return reply.send(denied->as<ListPartitionReassignmentsResponse>());
+  }
   const metadata::ImagePointer image = services.images->load();
   ListPartitionReassignmentsResponse response;
   set_outcome(response, Unit{});

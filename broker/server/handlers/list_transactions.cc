@@ -3,6 +3,7 @@
 #include "broker/server/handler.h"
 #include "broker/server/handlers/group_answer.h"
 #include "broker/server/handlers/handlers.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/handlers/transaction_answer.h"
 
 namespace millrace::server::handlers {
@@ -11,7 +12,7 @@ using protocol::ErrorCode;
 using protocol::ListTransactionsRequest;
 using protocol::ListTransactionsResponse;
 
-void handle_list_transactions(Services& services, RequestContext, ListTransactionsRequest request,
+void handle_list_transactions(Services& services, RequestContext context, ListTransactionsRequest request,
                               Reply<ListTransactionsResponse> reply) {
   const auto refuse = [&](ErrorCode error) {
     ListTransactionsResponse response;
@@ -28,11 +29,13 @@ void handle_list_transactions(Services& services, RequestContext, ListTransactio
     if (!pattern) return refuse(ErrorCode::invalid_regular_expression);
     command.ids = std::move(*pattern);
   }
-  services.transactions->list(std::move(command), [shared = share(std::move(reply))](transactions::ListReply listed) {
+  services.transactions->list(std::move(command), [access = Access(services, context),
+                                                   shared = share(std::move(reply))](transactions::ListReply listed) {
     ListTransactionsResponse response;
     response.error_code = protocol::wire(listed.error);
     response.unknown_state_filters = std::move(listed.unknown_states);
     for (transactions::TransactionListing& one : listed.transactions) {
+      if (!access.may(on_transaction(Operation::describe, one.id))) continue;
       auto& to = response.transaction_states.emplace_back();
       to.transactional_id = std::move(one.id);
       to.producer_id = one.producer.value();

@@ -7,6 +7,7 @@
 #include "broker/server/error_map.h"
 #include "broker/server/handlers/handlers.h"
 #include "broker/server/handlers/partition_lookup.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/services.h"
 
 namespace millrace::server::handlers {
@@ -21,9 +22,10 @@ constexpr std::chrono::milliseconds kCallerWaits{1'000};
 
 constexpr int64_t kUnknownBytes = -1;  // the records are damaged
 
-void measure(const Services& services, const MeasureLagRequest::LagPartition& asked, TimePoint until,
-             MeasureLagResponse::LagPartitionResult& result) {
-  const PartitionLookup found = find_partition(services, asked.topic, {}, PartitionIndex{asked.partition_index});
+void measure(const Services& services, const Access& access, const MeasureLagRequest::LagPartition& asked,
+             TimePoint until, MeasureLagResponse::LagPartitionResult& result) {
+  const PartitionLookup found =
+      find_partition(services, access, Operation::describe, asked.topic, {}, PartitionIndex{asked.partition_index});
   result.error_code = protocol::wire(found.error);
   if (found.partition == nullptr) return;
   const Result<replication::PartitionOffsets> ends = found.partition->offsets();
@@ -50,12 +52,13 @@ void measure(const Services& services, const MeasureLagRequest::LagPartition& as
 
 void handle_measure_lag(Services& services, RequestContext context, MeasureLagRequest request,
                         Reply<MeasureLagResponse> reply) {
+  const Access access(services, context);
   MeasureLagResponse response;
   const TimePoint begun = services.clock->now();
   const bool is_late = begun - context.received_at > kCallerWaits;
   for (size_t i = 0; !is_late && i < request.partitions.size(); ++i) {
     if (i > 0 && services.clock->now() >= begun + kWorkMax) break;
-    measure(services, request.partitions[i], begun + kWorkMax, response.partitions.emplace_back());
+    measure(services, access, request.partitions[i], begun + kWorkMax, response.partitions.emplace_back());
   }
   reply.send(response);
 }

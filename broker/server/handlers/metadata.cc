@@ -13,6 +13,8 @@
 #include "broker/server/handlers/cluster_answer.h"
 #include "broker/server/handlers/handlers.h"
 #include "broker/server/handlers/mutation_charge.h"
+#include "broker/server/handlers/rights.h"
+#include "broker/server/login.h"
 #include "broker/server/services.h"
 
 namespace millrace::server::handlers {
@@ -32,6 +34,8 @@ struct Asked {
   int16_t version;
   std::string listener;
   MetadataRequest request;
+  Access access;
+  std::set<std::string, std::less<>> uncreatable{};  // missing topics that the client may not create
 };
 
 bool asks_for_all(const MetadataRequest& request, int16_t version) {
@@ -74,7 +78,8 @@ void add_topic(MetadataResponse& response, const ClusterImage& image, const meta
   out.name = topic.name;
   out.topic_id = topic.id;
   out.is_internal = metadata::is_internal_topic(topic.name);
-  if (asked.request.include_topic_authorized_operations) out.topic_authorized_operations = kTopicOperations;
+  if (asked.request.include_topic_authorized_operations)
+    out.topic_authorized_operations = asked.access.operations_on(ResourceType::topic, topic.name);
   out.partitions.reserve(topic.partitions.size());
   for (size_t i = 0; i < topic.partitions.size(); ++i) {
     add_partition(out, image, topic.partitions[i], static_cast<int32_t>(i), asked);
@@ -85,7 +90,8 @@ void add_unknown(MetadataResponse& response, const std::string& name, const Aske
                  const CreationErrors& errors) {
   auto& out = response.topics.emplace_back();
   out.name = name;
-  if (asked.request.include_topic_authorized_operations) out.topic_authorized_operations = kTopicOperations;
+  if (asked.request.include_topic_authorized_operations)
+    out.topic_authorized_operations = asked.access.operations_on(ResourceType::topic, name);
   out.is_internal = metadata::is_internal_topic(name);
   out.error_code = code_of(ErrorCode::unknown_topic_or_partition);
   if (!metadata::check_topic_name(name)) out.error_code = code_of(ErrorCode::invalid_topic_exception);
@@ -107,18 +113,22 @@ void add_asked_topics(MetadataResponse& response, const ClusterImage& image, con
   for (const auto& topic : *asked.request.topics) {
     if (by_id) {
       if (topic.topic_id.is_zero() || !identified.insert(topic.topic_id).second) continue;
-      if (const metadata::TopicImage* found = image.find_topic(topic.topic_id)) {
+      const metadata::TopicImage* const found = image.find_topic(topic.topic_id);
+      if (found != nullptr && asked.access.may(on_topic(Operation::describe, found->name))) {
         add_topic(response, image, *found, asked);
       } else {
         auto& out = response.topics.emplace_back();
         out.name = std::nullopt;
         out.topic_id = topic.topic_id;
-        out.error_code = code_of(ErrorCode::unknown_topic_id);
+        out.error_code =
+            code_of(found == nullptr ? ErrorCode::unknown_topic_id : ErrorCode::topic_authorization_failed);
       }
       continue;
     }
     if (!topic.name || !named.insert(*topic.name).second) continue;
-    if (const metadata::TopicImage* found = image.find_topic(*topic.name)) {
+    if (asked.uncreatable.contains(*topic.name) || !asked.access.may(on_topic(Operation::describe, *topic.name))) {
+      response.topics.push_back({.error_code = code_of(ErrorCode::topic_authorization_failed), .name = topic.name});
+    } else if (const metadata::TopicImage* found = image.find_topic(*topic.name)) {
       add_topic(response, image, *found, asked);
     } else {
       add_unknown(response, *topic.name, asked, errors);
@@ -128,7 +138,11 @@ void add_asked_topics(MetadataResponse& response, const ClusterImage& image, con
 
 MetadataResponse answer(const ClusterImage& image, const Asked& asked, const CreationErrors& errors) {
   MetadataResponse response;
-  for (const BrokerAddress& address : brokers_on(image, asked.listener, false)) {
+  std::vector<BrokerAddress> addresses = brokers_on(image, asked.listener, false);
+  // All brokers are fenced while the last one stops. librdkafka 2.10 and later forget the brokers that a response
+  // leaves out. Without any broker, a consumer that waits for a commit never connects again.
+  if (addresses.empty()) addresses = brokers_on(image, asked.listener, true);
+  for (const BrokerAddress& address : addresses) {
     auto& out = response.brokers.emplace_back();
     out.node_id = address.broker->id.value();
     out.host = address.endpoint->host;
@@ -137,10 +151,13 @@ MetadataResponse answer(const ClusterImage& image, const Asked& asked, const Cre
   }
   response.cluster_id = image.cluster_id;
   response.controller_id = controller_of(image);
-  if (asked.request.include_cluster_authorized_operations) response.cluster_authorized_operations = kClusterOperations;
+  if (asked.request.include_cluster_authorized_operations)
+    response.cluster_authorized_operations = cluster_operations(asked.access);
   if (asks_for_all(asked.request, asked.version)) {
     response.topics.reserve(image.topics().size());
-    for (const auto& [name, topic] : image.topics()) add_topic(response, image, *topic, asked);
+    for (const auto& [name, topic] : image.topics()) {
+      if (asked.access.has(on_topic(Operation::describe, name))) add_topic(response, image, *topic, asked);
+    }
   } else {
     add_asked_topics(response, image, asked, errors);
   }
@@ -156,27 +173,35 @@ bool is_valid(const MetadataRequest& request, int16_t version) {
   });
 }
 
-MetadataResponse refuse(const Asked& asked) {
+MetadataResponse refuse(const Asked& asked, ErrorCode error) {
   MetadataResponse response;
   if (!asked.request.topics) return response;
   for (const auto& topic : *asked.request.topics) {
     auto& out = response.topics.emplace_back();
     out.name = topic.name ? *topic.name : asked.version < 12 ? std::optional<std::string>("") : std::nullopt;
     out.topic_id = topic.topic_id;
-    out.error_code = code_of(ErrorCode::invalid_request);
+    out.error_code = code_of(error);
   }
   return response;
 }
 
 // Returns the topics to create: those that the request names, that do not exist, and whose names are valid.
-std::vector<std::string> to_create(const ClusterImage& image, const Asked& asked, const Services& services) {
+// Notes those that the client may not create.
+std::vector<std::string> to_create(const ClusterImage& image, Asked& asked, const Services& services) {
   std::vector<std::string> names;
   if (asks_for_all(asked.request, asked.version) || asks_by_id(asked.request)) return names;
   if (!asked.request.allow_auto_topic_creation) return names;
   if (metadata::effective_broker_config(image, metadata::kAutoCreateTopics, *services.broker) != "true") return names;
   for (const auto& topic : *asked.request.topics) {
     if (!topic.name || image.find_topic(*topic.name) != nullptr || !metadata::check_topic_name(*topic.name)) continue;
-    if (std::find(names.begin(), names.end(), *topic.name) == names.end()) names.push_back(*topic.name);
+    if (!asked.access.has(on_topic(Operation::describe, *topic.name))) continue;
+    if (!asked.access.has(on_cluster(Operation::create)) &&
+        !asked.access.may(on_topic(Operation::create, *topic.name))) {
+      asked.uncreatable.insert(*topic.name);
+    } else if (std::find(names.begin(), names.end(), *topic.name) == names.end()) {
+      asked.access.note_change(on_topic(Operation::create, *topic.name));
+      names.push_back(*topic.name);
+    }
   }
   return names;
 }
@@ -246,8 +271,14 @@ struct Creation : std::enable_shared_from_this<Creation> {
 
 void handle_metadata(Services& services, RequestContext context, MetadataRequest request,
                      Reply<MetadataResponse> reply) {
-  Asked asked{.version = context.version, .listener = context.connection->listener, .request = std::move(request)};
-  if (!is_valid(asked.request, asked.version)) return reply.send(refuse(asked));
+  Asked asked{.version = context.version,
+              .listener = context.connection->listener,
+              .request = std::move(request),
+              .access = Access(services, context)};
+  if (const auto& login = context.connection->login; login && login->has_failed()) {
+    return reply.send_last(refuse(asked, ErrorCode::illegal_sasl_state));
+  }
+  if (!is_valid(asked.request, asked.version)) return reply.send(refuse(asked, ErrorCode::invalid_request));
   const metadata::ImagePointer image = services.images->load();
   std::vector<std::string> names = to_create(*image, asked, services);
   if (names.empty()) return reply.send(answer(*image, asked, {}));

@@ -59,6 +59,15 @@ TEST_F(MetadataTest, all_topics_are_asked_for_by_an_empty_list_in_version_0_and_
   }
 }
 
+TEST_F(MetadataTest, clients_keep_all_brokers_while_none_is_alive) {
+  add_broker(1, "r1");
+  fence(0);
+  fence(1);
+  const MetadataResponse response = ask(named({}), 13);
+  EXPECT_EQ(response.brokers.size(), 2u);
+  EXPECT_EQ(response.controller_id, -1);
+}
+
 TEST_F(MetadataTest, brokers_are_told_as_the_clients_listener_reaches_them) {
   add_broker(1, "r1");
   fence(0);
@@ -206,7 +215,7 @@ TEST_F(DescribeClusterTest, tells_brokers_and_fenced_ones_when_asked) {
   const auto response = call(&run_describe_cluster, request, 2);
   ASSERT_EQ(response.brokers.size(), 2u);
   EXPECT_TRUE(response.brokers[1].is_fenced);
-  EXPECT_EQ(response.cluster_authorized_operations, kClusterOperations);
+  EXPECT_EQ(response.cluster_authorized_operations, 0b1'1111'1010'0000);  // CREATE, and ALTER to IDEMPOTENT_WRITE
 }
 
 TEST_F(DescribeClusterTest, controllers_are_another_listeners_and_other_types_are_unknown) {

@@ -6,6 +6,7 @@
 #include "broker/server/handler.h"
 #include "broker/server/handlers/group_answer.h"
 #include "broker/server/handlers/handlers.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/services.h"
 
 namespace millrace::server::handlers {
@@ -31,6 +32,8 @@ void handle_offset_commit(Services& services, RequestContext context, OffsetComm
                           Reply<OffsetCommitResponse> reply) {
   const int16_t version = context.version;
   const metadata::ImagePointer image = services.images->load();
+  const Access access(services, context);
+  const auto of_group = access.deny(on_group(Operation::read, request.group_id));
   coordinator::CommitCommand command;
   command.group = std::move(request.group_id);
   command.member_id = std::move(request.member_id);
@@ -47,10 +50,13 @@ void handle_offset_commit(Services& services, RequestContext context, OffsetComm
     OffsetCommitResponse::OffsetCommitResponseTopic& to = response.topics.emplace_back();
     to.name = asked.name;
     to.topic_id = asked.topic_id;
+    const auto denied = of_group ? of_group : deny_offsets(access, topic, asked.name, version >= kTopicIdSince);
     for (OffsetCommitRequest::OffsetCommitRequestPartition& partition : asked.partitions) {
       OffsetCommitResponse::OffsetCommitResponsePartition& answer = to.partitions.emplace_back();
       answer.partition_index = partition.partition_index;
-      if (topic == nullptr && version >= kTopicIdSince) {
+      if (denied) {
+        denied->set(answer);
+      } else if (topic == nullptr && version >= kTopicIdSince) {
         answer.error_code = static_cast<int16_t>(ErrorCode::unknown_topic_id);
       } else if (!exists(topic, partition.partition_index)) {
         answer.error_code = static_cast<int16_t>(ErrorCode::unknown_topic_or_partition);

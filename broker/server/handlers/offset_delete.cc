@@ -6,6 +6,7 @@
 #include "broker/server/handler.h"
 #include "broker/server/handlers/group_answer.h"
 #include "broker/server/handlers/handlers.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/services.h"
 
 namespace millrace::server::handlers {
@@ -33,8 +34,11 @@ OffsetDeleteResponse answer(OffsetDeleteResponse response, const Places& places,
   return response;
 }
 
-void handle_offset_delete(Services& services, RequestContext, OffsetDeleteRequest request,
+void handle_offset_delete(Services& services, RequestContext context, OffsetDeleteRequest request,
                           Reply<OffsetDeleteResponse> reply) {
+  const Access access(services, context);
+  if (access.deny_change(on_group(Operation::remove, request.group_id)))
+    return reply.send(answer({}, {}, {kGroupDenied}));
   if (request.group_id.empty()) return reply.send(answer({}, {}, {GroupErrc::invalid_group_id}));
   const metadata::ImagePointer image = services.images->load();
   DeleteOffsetsCommand command{.group = std::move(request.group_id), .items = {}};
@@ -43,9 +47,14 @@ void handle_offset_delete(Services& services, RequestContext, OffsetDeleteReques
   for (const auto& asked : request.topics) {
     auto& topic = response.topics.emplace_back();
     topic.name = asked.name;
+    const auto denied = access.deny(on_topic(Operation::read, asked.name));
     for (const auto& [index] : asked.partitions) {
       auto& partition = topic.partitions.emplace_back();
       partition.partition_index = index;
+      if (denied) {
+        denied->set(partition);
+        continue;
+      }
       if (image->find_partition(asked.name, PartitionIndex{index}) == nullptr) {
         partition.error_code = protocol::wire(ErrorCode::unknown_topic_or_partition);
         continue;

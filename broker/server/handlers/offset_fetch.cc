@@ -10,6 +10,7 @@
 #include "broker/server/handler.h"
 #include "broker/server/handlers/group_answer.h"
 #include "broker/server/handlers/handlers.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/services.h"
 
 namespace millrace::server::handlers {
@@ -30,6 +31,7 @@ struct Asked {
     std::string name;  // "" when its id is unknown
     Uuid id;
     std::vector<int32_t> partitions;
+    ErrorCode error = ErrorCode::none;
   };
   std::string group;
   std::optional<std::vector<Topic>> topics;  // none: all
@@ -67,6 +69,32 @@ std::vector<Asked> asked_groups(const metadata::ClusterImage& image, OffsetFetch
     }
   }
   return groups;
+}
+
+void check_topics(const Access& access, Asked& asked, int16_t version) {
+  if (!asked.topics) return;
+  for (Asked::Topic& topic : *asked.topics) {
+    if (version >= kTopicIdSince && topic.name.empty()) {
+      topic.error = ErrorCode::unknown_topic_id;
+    } else if (!access.may(on_topic(Operation::describe, topic.name))) {
+      topic.error = ErrorCode::topic_authorization_failed;
+    }
+  }
+}
+
+ErrorCode error_of_topic(const Asked& asked, size_t index) {
+  return asked.topics ? (*asked.topics)[index].error : ErrorCode::none;
+}
+
+void leave_out_denied(const Access& access, const Asked& asked, FetchOffsetsReply& reply) {
+  if (!asked.topics) {
+    std::erase_if(reply.topics,
+                  [&](const auto& topic) { return !access.may(on_topic(Operation::describe, topic.first)); });
+  }
+  for (size_t i = 0; i < reply.topics.size(); ++i) {
+    if (error_of_topic(asked, i) == ErrorCode::none) continue;
+    for (auto& [index, offset] : reply.topics[i].second) offset = {};
+  }
 }
 
 coordinator::FetchOffsetsCommand command_of(const Asked& asked, bool require_stable) {
@@ -132,10 +160,11 @@ OffsetFetchResponse single_group(const Asked& asked, const FetchOffsetsReply& re
     return response;
   }
   for (const auto& [name, partitions] : reply.topics) {
+    const ErrorCode error = error_of_topic(asked, response.topics.size());
     Topic& to = response.topics.emplace_back();
     to.name = name;
     for (const auto& [index, offset] : partitions) {
-      to.partitions.push_back(partition_of<Partition>(index, offset, ErrorCode::none));
+      to.partitions.push_back(partition_of<Partition>(index, offset, error));
     }
   }
   return response;
@@ -153,10 +182,9 @@ OffsetFetchResponse::OffsetFetchResponseGroup group_of(const metadata::ClusterIm
     const auto& [name, partitions] = reply.topics[i];
     Topic to;
     to.name = name;
-    ErrorCode error = ErrorCode::none;
+    const ErrorCode error = error_of_topic(asked, i);
     if (version >= kTopicIdSince && asked.topics) {
       to.topic_id = (*asked.topics)[i].id;
-      if (name.empty()) error = ErrorCode::unknown_topic_id;
     } else if (version >= kTopicIdSince) {
       const metadata::TopicImage* topic = image.find_topic(name);
       if (topic == nullptr) continue;  // deleted meanwhile: its id is unknown
@@ -176,16 +204,22 @@ void handle_offset_fetch(Services& services, RequestContext context, OffsetFetch
                          Reply<OffsetFetchResponse> reply) {
   const int16_t version = context.version;
   const metadata::ImagePointer image = services.images->load();
-  auto asked = std::make_shared<const std::vector<Asked>>(asked_groups(*image, request, version));
+  auto asked = std::make_shared<std::vector<Asked>>(asked_groups(*image, request, version));
+  const Access access(services, context);
   const bool require_stable = request.require_stable;
   Gather<FetchOffsetsReply>::run(
       asked->size(),
       [&](size_t i, std::function<void(FetchOffsetsReply)> done) {
+        if (!access.may(on_group(Operation::describe, (*asked)[i].group))) return done({.error = kGroupDenied});
+        check_topics(access, (*asked)[i], version);
         services.groups->fetch_offsets(command_of((*asked)[i], require_stable), std::move(done));
       },
-      [&services, asked, version, shared = share(std::move(reply))](std::vector<FetchOffsetsReply> replies) {
+      [&services, access, asked, version, shared = share(std::move(reply))](std::vector<FetchOffsetsReply> replies) {
         const metadata::ImagePointer now = services.images->load();
-        for (size_t i = 0; i < replies.size(); ++i) leave_out_deleted(*now, (*asked)[i], replies[i]);
+        for (size_t i = 0; i < replies.size(); ++i) {
+          leave_out_deleted(*now, (*asked)[i], replies[i]);
+          leave_out_denied(access, (*asked)[i], replies[i]);
+        }
         if (version < kGroupsSince) return shared->send(single_group(asked->front(), replies.front(), version));
         OffsetFetchResponse response;
         for (size_t i = 0; i < replies.size(); ++i) {

@@ -7,6 +7,7 @@
 #include "broker/server/error_map.h"
 #include "broker/server/handlers/handlers.h"
 #include "broker/server/handlers/partition_lookup.h"
+#include "broker/server/handlers/rights.h"
 
 namespace millrace::server::handlers {
 
@@ -15,8 +16,10 @@ namespace {
 using protocol::OffsetForLeaderEpochRequest;
 using protocol::OffsetForLeaderEpochResponse;
 
-void handle_offset_for_leader_epoch(Services& services, RequestContext, OffsetForLeaderEpochRequest request,
+void handle_offset_for_leader_epoch(Services& services, RequestContext context, OffsetForLeaderEpochRequest request,
                                     Reply<OffsetForLeaderEpochResponse> reply) {
+  Access access(services, context);
+  if (access.has(on_cluster(Operation::cluster_action))) access = {};  // allows all topics
   OffsetForLeaderEpochResponse response;
   for (const auto& topic : request.topics) {
     auto& topic_answer = response.topics.emplace_back();
@@ -24,7 +27,8 @@ void handle_offset_for_leader_epoch(Services& services, RequestContext, OffsetFo
     for (const auto& asked : topic.partitions) {
       auto& answer = topic_answer.partitions.emplace_back();
       answer.partition = asked.partition;
-      const PartitionLookup found = find_partition(services, topic.topic, {}, PartitionIndex{asked.partition});
+      const PartitionLookup found =
+          find_partition(services, access, Operation::describe, topic.topic, {}, PartitionIndex{asked.partition});
       if (found.partition == nullptr) {
         answer.error_code = protocol::wire(found.error);
         continue;

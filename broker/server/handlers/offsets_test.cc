@@ -215,6 +215,7 @@ class TwoAtATime final : public metadata::Controller {
   void alter_partition(metadata::AlterPartition, Done<metadata::AlterPartitionReply>) override {}
   void elect_leaders(metadata::ElectLeaders, Done<metadata::ElectLeadersReply>) override {}
   void alter_client_quotas(metadata::AlterClientQuotas, Done<metadata::AlterClientQuotasReply>) override {}
+  void change_access(metadata::ChangeAccess, Done<metadata::AccessReply>) override {}
   void alter_reassignments(metadata::AlterReassignments, Done<metadata::AlterReassignmentsReply>) override {}
   void update_features(metadata::UpdateFeatures, Done<metadata::UpdateFeaturesReply>) override {}
   void may_stop(metadata::MayStop, Done<metadata::MayStopReply>) override {}

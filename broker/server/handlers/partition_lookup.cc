@@ -38,6 +38,23 @@ PartitionLookup find_partition(const Services& services, std::string_view topic,
                                                            : ErrorCode::not_leader_or_follower};
 }
 
+PartitionLookup find_partition(const Services& services, const Access& access, Operation operation,
+                               std::string_view topic, const Uuid& topic_id, PartitionIndex partition) {
+  PartitionLookup found = find_partition(services, topic, topic_id, partition);
+  if (!access.is_enforced()) return found;
+  metadata::ImagePointer image;
+  if (found.partition != nullptr) {
+    topic = found.partition->id().topic;
+  } else if (!topic_id.is_zero()) {
+    image = services.images->load();
+    const metadata::TopicImage* const known = image->find_topic(topic_id);
+    if (known == nullptr) return {.error = protocol::ErrorCode::unknown_topic_id};
+    topic = known->name;
+  }
+  if (access.may(on_topic(operation, topic))) return found;
+  return {.error = protocol::ErrorCode::topic_authorization_failed};
+}
+
 LeaderHint leader_hint(const metadata::ClusterImage& image, std::string_view topic, const Uuid& topic_id,
                        PartitionIndex partition) {
   const metadata::TopicImage* known = find_topic(image, topic, topic_id);

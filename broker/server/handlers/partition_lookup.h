@@ -9,6 +9,7 @@
 #include "broker/protocol/error_code.h"
 #include "broker/replication/partition.h"
 #include "broker/server/handler.h"
+#include "broker/server/handlers/rights.h"
 
 namespace millrace::server {
 
@@ -22,6 +23,11 @@ struct PartitionLookup {
 // 100 by id), another broker leads it (6), its log is not open (56). Reads the image only if the partition is not here.
 PartitionLookup find_partition(const Services& services, std::string_view topic, const Uuid& topic_id,
                                PartitionIndex partition);
+
+// The same for a client, which gets topic_authorization_failed without the right, whether the topic exists or not. Only
+// an unknown id has its usual error, because ids are no secret.
+PartitionLookup find_partition(const Services& services, const Access& access, Operation operation,
+                               std::string_view topic, const Uuid& topic_id, PartitionIndex partition);
 
 // The leader according to the image, for a client that used the wrong broker (KIP-951).
 struct LeaderHint {

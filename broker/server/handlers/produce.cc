@@ -15,6 +15,7 @@
 #include "broker/server/handlers/leader_hints.h"
 #include "broker/server/handlers/partition_lookup.h"
 #include "broker/server/handlers/produce_transaction.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/purgatory.h"
 #include "broker/server/services.h"
 
@@ -87,7 +88,7 @@ Refusal refuse(const protocol::Records& records, int16_t version, bool in_transa
     return {ErrorCode::unsupported_compression_type, "zstd needs Produce version 7 or newer"};
   }
   if ((attributes & protocol::kTransactionalBit) != 0 && !in_transaction)
-    return {ErrorCode::invalid_txn_state, "a transactional batch needs a transactional id"};
+    return {ErrorCode::transactional_id_authorization_failed, "a transactional batch needs a transactional id"};
   return {};
 }
 
@@ -109,7 +110,11 @@ bool should_be_here_soon(const PartitionLookup& found) {
 class Produce {
  public:
   Produce(Services& services, RequestContext context, Acks acks, Reply<ProduceResponse> reply)
-      : services_(services), context_(std::move(context)), acks_(acks), reply_(std::move(reply)) {}
+      : services_(services),
+        context_(std::move(context)),
+        access_(services, context_),
+        acks_(acks),
+        reply_(std::move(reply)) {}
 
   // The request belongs to a transaction, whose coordinator has agreed if it had to be asked.
   void set_transaction(std::shared_ptr<ProduceTransaction> transaction) { transaction_ = std::move(transaction); }
@@ -121,6 +126,7 @@ class Produce {
   bool have_arrived() const;
   void append_early(ProduceRequest& request);  // refuses partitions that are still missing
   void refuse_all(const ProduceRequest& request, ErrorCode code);
+  const Access& access() const { return access_; }
   bool is_settled() const { return waiting_.empty(); }
   WatchKey client() const { return watch_key(context_.connection.get()); }
   bool settle();
@@ -138,6 +144,7 @@ class Produce {
 
   Services& services_;
   RequestContext context_;
+  const Access access_;
   const Acks acks_;
   bool is_cut_off_ = false;  // other replicas may have a leader that this broker does not know
   Reply<ProduceResponse> reply_;
@@ -167,7 +174,7 @@ void Produce::append_all(ProduceRequest& request) {
 
 PartitionLookup Produce::find(const Place& place) const {
   const TopicAnswer& topic = response_.responses[place.topic];
-  return find_partition(services_, topic.name, topic.topic_id,
+  return find_partition(services_, access_, Operation::write, topic.name, topic.topic_id,
                         PartitionIndex{topic.partition_responses[place.index].index});
 }
 
@@ -188,11 +195,14 @@ void Produce::append_early(ProduceRequest& request) {
 void Produce::append(protocol::Records& records, const Place& place) {
   PartitionAnswer& answer = this->answer(place);
   PartitionLookup found = find(place);
+  if (found.error == ErrorCode::topic_authorization_failed) return fail(answer, found.error);
   if (found.partition == nullptr && should_be_here_soon(found) && may_hold_ && transaction_ == nullptr) {
     is_held_ = is_held_ || reply_.hold();
     may_hold_ = is_held_;
     if (is_held_) return early_.push_back(place);
   }
+  // Noting a refusal takes room that other producers need, and no ACL was checked for an unknown id.
+  if (found.error == ErrorCode::unknown_topic_id && !access_.may_write_a_topic()) return fail(answer, found.error);
   if (found.partition == nullptr && holds_batch(records)) {
     const TopicAnswer& topic = response_.responses[place.topic];
     found.partition = services_.partitions->note_refused(
@@ -203,6 +213,9 @@ void Produce::append(protocol::Records& records, const Place& place) {
          .reason = found.error == ErrorCode::not_leader_or_follower ? Errc::not_leader
                    : found.error == ErrorCode::kafka_storage_error  ? Errc::storage_offline
                                                                     : Errc::unknown_topic_or_partition});
+    if (found.partition != nullptr && !access_.may(on_topic(Operation::write, found.partition->id().topic))) {
+      return fail(answer, ErrorCode::topic_authorization_failed);  // it has opened since find()
+    }
   }
   if (found.partition == nullptr) return fail(answer, found.error);
   if (found.partition->is_internal() && *context_.client_id != kAdminClientId) {
@@ -319,7 +332,7 @@ void answer_when_settled(Services& services, io::EventLoop& loop, const std::sha
 // Appends once the transaction's coordinator has agreed, if it must be asked.
 void produce_in_transaction(Services& services, io::EventLoop& loop, const std::shared_ptr<Produce>& produce,
                             int16_t version, ProduceRequest request, TimePoint deadline) {
-  auto transaction = std::make_shared<ProduceTransaction>(services, request, version);
+  auto transaction = std::make_shared<ProduceTransaction>(services, produce->access(), request, version);
   if (services.transaction_gate == nullptr || !metadata::has_transactions(*services.images->load())) {
     produce->refuse_all(request, ErrorCode::invalid_txn_state);
   } else if (transaction->refusal() != ErrorCode::none) {

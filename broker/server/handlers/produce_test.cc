@@ -321,7 +321,7 @@ TEST_F(ProduceTest, transactions_are_refused_cleanly) {
                                           .producer_epoch = ProducerEpoch{0},
                                           .first_sequence = Sequence{0},
                                           .attributes = 1 << 4}))),
-            ErrorCode::invalid_txn_state);
+            ErrorCode::transactional_id_authorization_failed);
   EXPECT_EQ(read("t"), Values{});
 }
 

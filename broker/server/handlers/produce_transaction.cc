@@ -17,8 +17,8 @@ constexpr int16_t kFirstOwnEpochVersion = 12, kFirstAbortableVersion = 11;  // K
 
 }  // namespace
 
-ProduceTransaction::ProduceTransaction(const Services& services, const protocol::ProduceRequest& request,
-                                       int16_t version)
+ProduceTransaction::ProduceTransaction(const Services& services, const Access& access,
+                                       const protocol::ProduceRequest& request, int16_t version)
     : has_own_epoch_(version >= kFirstOwnEpochVersion), knows_abortable_(version >= kFirstAbortableVersion) {
   entry_.transactional_id = *request.transactional_id;
   entry_.joins = has_own_epoch_;
@@ -28,24 +28,31 @@ ProduceTransaction::ProduceTransaction(const Services& services, const protocol:
   }
   for (size_t t = 0; t < request.topic_data.size(); ++t) {
     for (size_t p = 0; p < request.topic_data[t].partition_data.size(); ++p) {
-      consider(services, {t, p}, request.topic_data[t].name, request.topic_data[t].topic_id, request);
+      consider(services, access, {t, p}, request.topic_data[t].name, request.topic_data[t].topic_id, request);
     }
   }
 }
 
-void ProduceTransaction::consider(const Services& services, const Place& place, const std::string& topic,
-                                  const Uuid& topic_id, const protocol::ProduceRequest& request) {
+void ProduceTransaction::consider(const Services& services, const Access& access, const Place& place,
+                                  const std::string& topic, const Uuid& topic_id,
+                                  const protocol::ProduceRequest& request) {
   const auto& data = request.topic_data[place.first].partition_data[place.second];
   if (!data.records.is_bytes() || data.records.size() < protocol::kBatchHeaderBytes) return;
   const protocol::BatchHeader header = protocol::BatchHeader::decode(data.records.bytes().data());
   if (!header.has(protocol::kTransactionalBit)) return;
+  if (refusal_ == ErrorCode::transactional_id_authorization_failed ||
+      !access.may(on_transaction(Operation::write, entry_.transactional_id))) {
+    refusal_ = ErrorCode::transactional_id_authorization_failed;
+    return;
+  }
   if (entry_.producer != kNoProducerId && entry_.producer != header.producer_id) {
     refusal_ = ErrorCode::invalid_producer_id_mapping;
     return;
   }
   entry_.producer = header.producer_id;
   entry_.epoch = header.producer_epoch;
-  const PartitionLookup found = find_partition(services, topic, topic_id, PartitionIndex{data.index});
+  const PartitionLookup found =
+      find_partition(services, access, Operation::write, topic, topic_id, PartitionIndex{data.index});
   if (found.partition == nullptr || found.partition->is_internal()) return;  // append() refuses the batch
   const Result<uint64_t> guard = found.partition->begin_transaction(header);
   // This broker may lead the partition by the time of the append, which then would lack a guard.

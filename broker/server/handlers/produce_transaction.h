@@ -9,6 +9,7 @@
 #include "broker/protocol/error_code.h"
 #include "broker/protocol/messages/produce.h"
 #include "broker/replication/partition.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/transaction_gate.h"
 
 namespace millrace::server {
@@ -21,7 +22,8 @@ class ProduceTransaction {
  public:
   using Place = std::pair<size_t, size_t>;  // positions of topic and partition in the request
 
-  ProduceTransaction(const Services& services, const protocol::ProduceRequest& request, int16_t version);
+  ProduceTransaction(const Services& services, const Access& access, const protocol::ProduceRequest& request,
+                     int16_t version);
 
   // The error with which all partitions must be refused; usually none.
   protocol::ErrorCode refusal() const { return refusal_; }
@@ -37,8 +39,8 @@ class ProduceTransaction {
   Permit permit(const Place& place) const;
 
  private:
-  void consider(const Services& services, const Place& place, const std::string& topic, const Uuid& topic_id,
-                const protocol::ProduceRequest& request);
+  void consider(const Services& services, const Access& access, const Place& place, const std::string& topic,
+                const Uuid& topic_id, const protocol::ProduceRequest& request);
 
   const bool has_own_epoch_, knows_abortable_;
   protocol::ErrorCode refusal_ = protocol::ErrorCode::none;

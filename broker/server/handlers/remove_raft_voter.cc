@@ -3,6 +3,7 @@
 #include "broker/server/handler.h"
 #include "broker/server/handlers/handlers.h"
 #include "broker/server/handlers/quorum_answer.h"
+#include "broker/server/handlers/rights.h"
 
 namespace millrace::server::handlers {
 namespace {
@@ -10,8 +11,13 @@ namespace {
 using protocol::RemoveRaftVoterRequest;
 using protocol::RemoveRaftVoterResponse;
 
-void handle_remove_raft_voter(Services& services, RequestContext, RemoveRaftVoterRequest request,
+void handle_remove_raft_voter(Services& services, RequestContext context, RemoveRaftVoterRequest request,
                               Reply<RemoveRaftVoterResponse> reply) {
+  if (const auto denied =
+          Access(services, context)
+              .deny_change(on_cluster(Operation::alter), "remove voter " + std::to_string(request.voter_id))) {
+    return reply.send(denied->as<RemoveRaftVoterResponse>());
+  }
   const Status right = check_cluster(services, request.cluster_id);
   if (!right) return reply.send(membership_answer<RemoveRaftVoterResponse>(right.error()));
   auto held = std::make_shared<TimedReply<RemoveRaftVoterResponse>>(std::move(reply));  // the quorum has the timeout

@@ -4,6 +4,7 @@
 #include "broker/server/handler.h"
 #include "broker/server/handlers/group_answer.h"
 #include "broker/server/handlers/handlers.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/services.h"
 
 namespace millrace::server::handlers {
@@ -19,6 +20,9 @@ void handle_sync_group(Services& services, RequestContext context, SyncGroupRequ
     SyncGroupResponse response;
     response.error_code = wire(coordinator::GroupErrc::inconsistent_group_protocol);
     return reply.send(response);
+  }
+  if (const auto denied = Access(services, context).deny(on_group(Operation::read, request.group_id))) {
+    return reply.send(denied->as<SyncGroupResponse>());
   }
   coordinator::SyncCommand command;
   command.group = std::move(request.group_id);

@@ -23,7 +23,4 @@ inline int16_t wire_producer_error(protocol::ErrorCode error, int16_t version, i
   return protocol::wire(error);
 }
 
-// Requests of other brokers come through no listener (ForwardedRequests::Origin::brokers).
-inline bool is_from_broker(const RequestContext& context) { return context.connection->listener.empty(); }
-
 }  // namespace millrace::server::handlers

@@ -15,6 +15,7 @@
 #include "broker/server/handler.h"
 #include "broker/server/handlers/group_answer.h"
 #include "broker/server/handlers/handlers.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/services.h"
 #include "broker/server/transaction_gate.h"
 
@@ -53,8 +54,8 @@ void refuse_all(TxnOffsetCommitResponse& response, ErrorCode error) {
 }
 
 // Prepares the answer, and moves the offsets of known partitions to the command.
-Answers take_items(const metadata::ClusterImage& image, int16_t version, TxnOffsetCommitRequest& request,
-                   Command& command, TxnOffsetCommitResponse& response) {
+Answers take_items(const metadata::ClusterImage& image, const Access& access, int16_t version,
+                   TxnOffsetCommitRequest& request, Command& command, TxnOffsetCommitResponse& response) {
   Answers answers;
   for (auto& asked : request.topics) {
     const bool has_id = version >= kWithTopicId;
@@ -62,11 +63,14 @@ Answers take_items(const metadata::ClusterImage& image, int16_t version, TxnOffs
     auto& to = response.topics.emplace_back();
     to.name = asked.name;
     to.topic_id = asked.topic_id;
+    const auto denied = deny_offsets(access, topic, asked.name, has_id);
     for (auto& partition : asked.partitions) {
       auto& answer = to.partitions.emplace_back();
       const int32_t index = partition.partition_index;
       answer.partition_index = index;
-      if (topic == nullptr && has_id) {
+      if (denied) {
+        denied->set(answer);
+      } else if (topic == nullptr && has_id) {
         answer.error_code = protocol::wire(ErrorCode::unknown_topic_id);
       } else if (topic == nullptr || index < 0 || static_cast<size_t>(index) >= topic->partitions.size()) {
         answer.error_code = protocol::wire(ErrorCode::unknown_topic_or_partition);
@@ -96,7 +100,14 @@ void handle_txn_offset_commit(Services& services, RequestContext context, TxnOff
   const metadata::ImagePointer image = services.images->load();
   Command command;
   TxnOffsetCommitResponse response;
-  const Answers answers = take_items(*image, version, request, command, response);
+  const Access access(services, context);
+  auto denied = access.deny(on_transaction(Operation::write, request.transactional_id));
+  if (!denied) denied = access.deny(on_group(Operation::read, request.group_id));
+  const Answers answers = take_items(*image, denied ? Access() : access, version, request, command, response);
+  if (denied) {
+    refuse_all(response, denied->code);
+    return reply.send(response);
+  }
   TransactionGate* const gate = services.transaction_gate;
   if (gate == nullptr || !metadata::has_transactions(*image)) {
     refuse_all(response, ErrorCode::unsupported_version);

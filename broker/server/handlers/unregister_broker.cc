@@ -4,6 +4,7 @@
 #include "broker/server/handler.h"
 #include "broker/server/handlers/admin_reply.h"
 #include "broker/server/handlers/handlers.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/services.h"
 
 namespace millrace::server::handlers {
@@ -12,8 +13,13 @@ namespace {
 using protocol::UnregisterBrokerRequest;
 using protocol::UnregisterBrokerResponse;
 
-void handle_unregister_broker(Services& services, RequestContext, UnregisterBrokerRequest request,
+void handle_unregister_broker(Services& services, RequestContext context, UnregisterBrokerRequest request,
                               Reply<UnregisterBrokerResponse> reply) {
+  if (const auto denied =
+          Access(services, context)
+              .deny_change(on_cluster(Operation::alter), "broker " + std::to_string(request.broker_id))) {
+    return reply.send(denied->as<UnregisterBrokerResponse>());
+  }
   auto held = std::make_shared<TimedReply<UnregisterBrokerResponse>>(std::move(reply));  // the request has no timeout
   services.controller->unregister_broker({BrokerId{request.broker_id}}, held->with([](const Result<Unit>& gone) {
     UnregisterBrokerResponse response;

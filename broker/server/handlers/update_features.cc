@@ -6,6 +6,7 @@
 #include "broker/server/handler.h"
 #include "broker/server/handlers/admin_reply.h"
 #include "broker/server/handlers/handlers.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/services.h"
 
 namespace millrace::server::handlers {
@@ -64,6 +65,9 @@ UpdateFeaturesResponse answer(const metadata::UpdateFeaturesReply& reply, int16_
 
 void handle_update_features(Services& services, RequestContext context, UpdateFeaturesRequest request,
                             Reply<UpdateFeaturesResponse> reply) {
+  if (const auto denied = Access(services, context).deny_change(on_cluster(Operation::alter), {})) {
+    return reply.send(denied->as<UpdateFeaturesResponse>());
+  }
   const int16_t version = context.version;
   Result<UpdateFeatures> command = command_of(request, version);
   if (!command) return reply.send(whole(command.error()));

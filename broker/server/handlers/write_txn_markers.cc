@@ -14,6 +14,7 @@
 #include "broker/server/error_map.h"
 #include "broker/server/handlers/handlers.h"
 #include "broker/server/handlers/partition_lookup.h"
+#include "broker/server/handlers/rights.h"
 #include "broker/server/handlers/transaction_answer.h"
 #include "broker/server/purgatory.h"
 
@@ -29,6 +30,22 @@ using protocol::WriteTxnMarkersResponse;
 constexpr std::chrono::milliseconds kWaitForBroker{1'000};
 constexpr std::chrono::milliseconds kWaitForClient{20'000};
 constexpr int8_t kVersionWithOwnEpoch = 2;  // of a transaction: KIP-890
+
+WriteTxnMarkersResponse all_markers(const WriteTxnMarkersRequest& request, ErrorCode code) {
+  WriteTxnMarkersResponse response;
+  for (const auto& marker : request.markers) {
+    auto& result = response.markers.emplace_back();
+    result.producer_id = marker.producer_id;
+    for (const auto& topic : marker.topics) {
+      auto& to = result.topics.emplace_back();
+      to.name = topic.name;
+      for (const int32_t index : topic.partition_indexes) {
+        to.partitions.push_back({.partition_index = index, .error_code = protocol::wire(code)});
+      }
+    }
+  }
+  return response;
+}
 
 // One request. Runs on the connection's loop, except is_settled() and note(): any thread.
 class EndingTransactions : public std::enable_shared_from_this<EndingTransactions> {
@@ -69,18 +86,7 @@ class EndingTransactions : public std::enable_shared_from_this<EndingTransaction
 void EndingTransactions::write_all(const WriteTxnMarkersRequest& request) {
   {
     MutexLock lock(mutex_);
-    for (const auto& marker : request.markers) {
-      auto& result = response_.markers.emplace_back();
-      result.producer_id = marker.producer_id;
-      for (const auto& topic : marker.topics) {
-        auto& to = result.topics.emplace_back();
-        to.name = topic.name;
-        for (const int32_t index : topic.partition_indexes) {
-          to.partitions.push_back(
-              {.partition_index = index, .error_code = protocol::wire(ErrorCode::request_timed_out)});
-        }
-      }
-    }
+    response_ = all_markers(request, ErrorCode::request_timed_out);
   }
   keys_.push_back(watch_key(this));  // for the answers of the group coordinator
   for (size_t m = 0; m < request.markers.size(); ++m) {
@@ -165,7 +171,12 @@ void EndingTransactions::send() {
 
 void handle_write_txn_markers(Services& services, RequestContext context, WriteTxnMarkersRequest request,
                               Reply<WriteTxnMarkersResponse> reply) {
-  const bool from_broker = is_from_broker(context);
+  const bool from_broker = context.connection->is_of_broker();
+  const Access access(services, context);
+  if (!access.has(on_cluster(Operation::alter)) && !access.may(on_cluster(Operation::cluster_action))) {
+    return reply.send(all_markers(request, ErrorCode::cluster_authorization_failed));
+  }
+  access.note_change(on_cluster(Operation::alter));
   auto ending = std::make_shared<EndingTransactions>(services, std::move(reply));
   ending->write_all(request);
   if (ending->is_settled()) return ending->send();

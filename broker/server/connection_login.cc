@@ -1,0 +1,48 @@
+// Connection: the time before the client has logged in, and its user afterwards.
+
+#include "broker/server/connection.h"
+
+namespace millrace::server {
+
+void Connection::await_login(size_t frame_bytes_max, Duration time_max) {
+  decoder_.set_limit(std::min(frame_bytes_max, static_cast<size_t>(shared_.config.request_bytes_max)));
+  login_timer_ = reactor_.loop().run_after(time_max, [this] {
+    login_timer_ = 0;
+    const std::shared_ptr<Connection> self = shared_from_this();
+    if (info_->login->is_known()) return trust_client();
+    if (read_at_ == TimePoint()) return close(CloseReason::authentication);  // a probe of a load balancer
+    const std::string why = "the client has not logged in within its time";
+    info_->login->note_failure(why);
+    close(CloseReason::authentication, why);
+  });
+}
+
+void Connection::trust_client() {
+  if (login_timer_ != 0) reactor_.loop().cancel(std::exchange(login_timer_, 0));
+  decoder_.set_limit(static_cast<size_t>(shared_.config.request_bytes_max));
+}
+
+bool Connection::passes_login(protocol::ApiKey api) {
+  if (const Status admitted = info_->login->admit(api); !admitted) {
+    close(CloseReason::authentication, admitted.error().context);
+    return false;
+  }
+  const Principal* const principal = info_->login->principal();
+  if (principal == nullptr || !principal->has_logged_in || info_->principal.has_logged_in) return true;
+  // No request of the connection waits yet, so none needs the old object as its key in the purgatory.
+  auto known = std::make_shared<ConnectionInfo>(*info_);
+  known->principal = *principal;
+  info_ = std::move(known);
+  last_client_id_ = nullptr;  // the user has other quotas
+  return true;
+}
+
+void Connection::fail_to_read(const Error& why) {
+  if (why.code != Errc::permission_denied || !info_->login) {
+    return close(why.code == Errc::connection_closed ? CloseReason::peer : CloseReason::error);
+  }
+  info_->login->note_failure(why.context);
+  close(CloseReason::authentication, why.context);
+}
+
+}  // namespace millrace::server
