@@ -17,6 +17,10 @@ CLI::App* add_verb(CLI::App& parent, ClusterCommand& command, const std::string&
   made->add_option("--data-dir", command.data_dir, "Use the local cluster of this directory")
       ->type_name("DIR")
       ->excludes(bootstrap);
+  made->add_option_function<std::string>(
+          "--command-config", [&command](const std::string& path) { command.settings_files = {path}; },
+          "Settings for TLS and SASL, and addresses, as in the client.properties of Java clients")
+      ->type_name("FILE");
   made->parse_complete_callback([&command, run = std::move(run)] { command.run = run; });
   return made;
 }

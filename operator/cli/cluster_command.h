@@ -1,6 +1,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -20,7 +21,10 @@ class Session;
 struct ClusterCommand {
   std::string bootstrap;                // "host:port[,host:port…]"; "": see find_bootstrap()
   std::optional<std::string> data_dir;  // of a local cluster
-  bool is_json = false;                 // -o json
+  // Settings of Kafka's clients. A later file overrides earlier ones, and `settings` override all files.
+  std::vector<std::string> settings_files;
+  std::map<std::string, std::string> settings;
+  bool is_json = false;  // -o json
   // After Ctrl-C or a closed pipe the verb ends its work by itself (Session::is_interrupted). Otherwise the process
   // ends at once.
   bool ends_cleanly = false;

@@ -181,7 +181,8 @@ class Parser {
         ->each([this](const std::string&) { line_.is_name_space_given = true; });
     convert->footer(
         "The objects of a Kubernetes cluster:\n"
-        "  kubectl get kafka,kafkanodepool,kafkatopics.kafka.strimzi.io -o yaml | millrace convert -f - > new.yaml");
+        "  kubectl get kafka,kafkanodepool,kafkatopics.kafka.strimzi.io,kafkausers.kafka.strimzi.io -o yaml |\n"
+        "    millrace convert -f - > new.yaml");
   }
 
   CommandLine line_;

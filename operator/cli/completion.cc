@@ -10,7 +10,7 @@ namespace millrace::cli {
 
 namespace {
 
-constexpr Duration kPatience = std::chrono::milliseconds(300);  // people wait for each completion
+constexpr Duration kCompletionPatience = std::chrono::milliseconds(300);  // people wait for each completion
 
 constexpr const char* kBash = R"sh(_millrace() {
   local -a words
@@ -94,10 +94,10 @@ int print_candidates(Session& session, const Completion& completion, const std::
   return kDone;
 }
 
-// The value of -b in the words, so that names come from the same cluster.
-std::string bootstrap_in(const std::vector<std::string>& words) {
+// The value of an option in the words, so that names come from the same cluster.
+std::string value_in(const std::vector<std::string>& words, std::initializer_list<std::string_view> names) {
   for (size_t i = 0; i + 1 < words.size(); ++i) {
-    if (words[i] == "-b" || words[i] == "--bootstrap-server") return words[i + 1];
+    if (std::find(names.begin(), names.end(), words[i]) != names.end()) return words[i + 1];
   }
   return "";
 }
@@ -161,8 +161,11 @@ void add_completion_verbs(CLI::App& app, ClusterCommand& command) {
   hidden->parse_complete_callback([hidden, &app, &command] {
     const std::vector<std::string> words = hidden->remaining();
     const Completion completion = complete(app, words);
-    command.bootstrap = bootstrap_in(words);
-    command.patience = kPatience;
+    command.bootstrap = value_in(words, {"-b", "--bootstrap-server"});
+    const std::string file = value_in(words, {"--command-config"});
+    // The last word may be the unfinished name of that file.
+    if (!file.empty() && (completion.has_topics || completion.has_groups)) command.settings_files = {file};
+    command.patience = kCompletionPatience;
     command.run = [completion, last = words.empty() ? "" : words.back()](Session& session) {
       return print_candidates(session, completion, last);
     };

@@ -48,6 +48,24 @@ TEST_F(ConvertTest, all_objects_go_to_the_namespace_of_the_command_line) {
   EXPECT_NE(out().find("  namespace: new\n"), std::string::npos);
 }
 
+TEST_F(ConvertTest, the_new_namespace_brings_no_ignored_user_to_life) {
+  const auto user = [](const std::string& name_space) {
+    return "---\napiVersion: kafka.strimzi.io/v1\nkind: KafkaUser\nmetadata: {name: of-" + name_space +
+           ", namespace: " + name_space + ", labels: {strimzi.io/cluster: a}}\n";
+  };
+  file("/m/a.yaml",
+       "apiVersion: kafka.strimzi.io/v1beta2\nkind: Kafka\nmetadata: {name: a, namespace: old}\nspec: {kafka: "
+       "{replicas: 1, "
+       "storage: {type: ephemeral}, listeners: [{name: plain, port: 9092, type: internal}]}}\n" +
+           user("old") + user("other"));
+  EXPECT_EQ(convert(world_, {.name_space = "new", .is_name_space_given = true, .paths = {"/m/a.yaml"}}, signals_),
+            kDone);
+  const std::string printed = out();
+  EXPECT_NE(printed.find("name: of-old\n"), std::string::npos);
+  EXPECT_EQ(printed.find("of-other"), std::string::npos);
+  EXPECT_NE(err().find("KafkaUser of-other: metadata.namespace"), std::string::npos);
+}
+
 TEST_F(ConvertTest, a_mistake_prints_no_manifest) {
   file("/m/a.yaml", kStrimziTopic);
   file("/m/b.yaml", kStrimziTopic);

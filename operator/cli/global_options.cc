@@ -11,8 +11,9 @@ struct Global {
   std::string_view name;
   char letter = 0;  // 0: none
 };
-constexpr std::array kGlobals{Global{"--output", 'o'}, Global{"--namespace", 'n'}, Global{"--bootstrap-server", 'b'},
-                              Global{"--data-dir", 0}, Global{"--context", 0},     Global{"--kubeconfig", 0}};
+constexpr std::array kGlobals{
+    Global{"--output", 'o'}, Global{"--namespace", 'n'}, Global{"--bootstrap-server", 'b'}, Global{"--data-dir", 0},
+    Global{"--context", 0},  Global{"--kubeconfig", 0},  Global{"--command-config", 0}};
 
 const Global* find_letter(std::string_view word) {
   if (word.size() < 2 || word[0] != '-') return nullptr;

@@ -40,14 +40,15 @@ constexpr std::array kProducerOptions{
     KafkaOption{"property", Kind::value,
                 "KEY=VALUE: parse.key, key.separator, parse.headers, null.marker and so on, as in Kafka"},
     KafkaOption{"reader-property", Kind::value, "The same"},
-    KafkaOption{"producer-property", Kind::value, "KEY=VALUE of the client: acks, compression.type"},
+    KafkaOption{"producer-property", Kind::value,
+                "KEY=VALUE of the client: acks, compression.type, and those for TLS and SASL"},
     KafkaOption{"command-property", Kind::value, "The same"},
     KafkaOption{"compression-codec", Kind::optional_value, "none, gzip, snappy, lz4 or zstd; without a value gzip"},
     KafkaOption{"request-required-acks", Kind::value, "1 waits for the leader only; all and -1 for all replicas"},
     KafkaOption{"sync", Kind::flag, "Accepted; all records are acknowledged in any case"},
     KafkaOption{"line-reader", Kind::refused, "--property parse.key=true, or `millrace records produce -i json`"},
     KafkaOption{"reader-config", Kind::refused, "--property"},
-    KafkaOption{"producer.config", Kind::refused, "--producer-property"},
+    KafkaOption{"producer.config", Kind::value, "The same as --command-config"},
     KafkaOption{"batch-size", Kind::ignored, ""},
     KafkaOption{"message-send-max-retries", Kind::ignored, ""},
     KafkaOption{"retry-backoff-ms", Kind::ignored, ""},
@@ -114,9 +115,7 @@ class LineParser {
 int run_producer(Session& session, const KafkaOptions& options) {
   const Result<Settings> reader = merged(options, {"property", "reader-property"});
   if (!reader) return usage_error(session, reader.error());
-  const Result<Settings> client = merged(options, {"producer-property", "command-property"});
-  if (!client) return usage_error(session, client.error());
-  if (const Status usable = check_client_settings(*client); !usable) return usage_error(session, usable.error());
+  const Settings& client = session.settings();
   const LineParser parser(*reader);
   ProduceRequest request{.parse = [&parser](std::string_view line) { return parser.parse(line); }};
   request.producer.topic = options.get("topic");
@@ -125,12 +124,12 @@ int run_producer(Session& session, const KafkaOptions& options) {
   const std::string codec = options.has("compression-codec") && options.get("compression-codec").empty()
                                 ? "gzip"
                                 : options.get("compression-codec");
-  const auto known = codec_named(codec.empty() ? setting(*client, "compression.type", "none") : codec);
+  const auto known = codec_named(codec.empty() ? setting(client, "compression.type", "none") : codec);
   if (!known)
     return usage_error(session, {Errc::invalid_argument, "the compression is none, gzip, snappy, lz4 or zstd"});
   request.producer.codec = *known;
   const std::string acks =
-      options.has("request-required-acks") ? options.get("request-required-acks") : setting(*client, "acks", "all");
+      options.has("request-required-acks") ? options.get("request-required-acks") : setting(client, "acks", "all");
   request.producer.waits_for_all_replicas = acks == "all" || acks == "-1";
   const ProduceOutcome outcome = produce(session, request);
   return outcome.error ? fail(session, *outcome.error) : kDone;
@@ -151,7 +150,7 @@ constexpr std::array kConsumerOptions{
                 "key.separator and so on, as in Kafka"},
     KafkaOption{"formatter-property", Kind::value, "The same"},
     KafkaOption{"consumer-property", Kind::value,
-                "KEY=VALUE of the client: group.id, auto.offset.reset, isolation.level"},
+                "KEY=VALUE of the client: group.id, auto.offset.reset, isolation.level, and those for TLS and SASL"},
     KafkaOption{"command-property", Kind::value, "The same"},
     KafkaOption{"key-deserializer", Kind::value, "Kafka's class for strings, longs or integers"},
     KafkaOption{"value-deserializer", Kind::value, "The same"},
@@ -160,7 +159,7 @@ constexpr std::array kConsumerOptions{
     KafkaOption{"skip-message-on-error", Kind::flag, "Accepted"},
     KafkaOption{"formatter", Kind::refused, "--property, or `millrace records consume -o json`"},
     KafkaOption{"formatter-config", Kind::refused, "--property"},
-    KafkaOption{"consumer.config", Kind::refused, "--consumer-property"},
+    KafkaOption{"consumer.config", Kind::value, "The same as --command-config"},
     KafkaOption{"enable-systest-events", Kind::refused, "nothing; it is for Kafka's own tests"}};
 
 // Prints what Kafka's DefaultMessageFormatter prints.
@@ -266,10 +265,7 @@ int run_consumer(Session& session, const KafkaOptions& options) {
   if (!format) return usage_error(session, format.error());
   if (options.has("key-deserializer")) (*format)["key.deserializer"] = options.get("key-deserializer");
   if (options.has("value-deserializer")) (*format)["value.deserializer"] = options.get("value-deserializer");
-  const Result<Settings> client = merged(options, {"consumer-property", "command-property"});
-  if (!client) return usage_error(session, client.error());
-  if (const Status usable = check_client_settings(*client); !usable) return usage_error(session, usable.error());
-  const Result<ConsumeRequest> request = request_of(session, options, *client);
+  const Result<ConsumeRequest> request = request_of(session, options, session.settings());
   if (!request) return usage_error(session, request.error());
   const Formatter formatter(*format);
   const ConsumeOutcome outcome =

@@ -18,14 +18,14 @@ using Kind = KafkaOption::Kind;
 constexpr std::chrono::seconds kStartMax{60};  // Kafka's default.api.timeout.ms
 
 // Every script has these.
-constexpr std::array kCommon{KafkaOption{"bootstrap-server", Kind::value,
-                                         "Addresses of the cluster. Default: $MILLRACE_BOOTSTRAP, or localhost:9092"},
-                             KafkaOption{"broker-list", Kind::value, "The same"},
-                             KafkaOption{"command-config", Kind::value,
-                                         "File with settings of the client; only its security settings are checked"},
-                             KafkaOption{"zookeeper", Kind::refused, "--bootstrap-server"},
-                             KafkaOption{"help", Kind::flag, "Print this text"},
-                             KafkaOption{"version", Kind::flag, "Print the version"}};
+constexpr std::array kCommon{
+    KafkaOption{"bootstrap-server", Kind::value,
+                "Addresses of the cluster. Default: $MILLRACE_BOOTSTRAP, or localhost:9092"},
+    KafkaOption{"broker-list", Kind::value, "The same"},
+    KafkaOption{"command-config", Kind::value, "File with settings of the client, such as those for TLS and SASL"},
+    KafkaOption{"zookeeper", Kind::refused, "--bootstrap-server"},
+    KafkaOption{"help", Kind::flag, "Print this text"},
+    KafkaOption{"version", Kind::flag, "Print the version"}};
 
 Error mistake(const std::string& what) { return {Errc::invalid_argument, what}; }
 
@@ -46,34 +46,6 @@ Result<const KafkaOption*> find(std::span<const KafkaOption> known, std::string_
   return found;
 }
 
-// "key=value" lines of a Java properties file, without its rarer forms.
-std::map<std::string, std::string> settings_in(std::string_view text) {
-  std::map<std::string, std::string> settings;
-  while (!text.empty()) {
-    std::string_view line = text.substr(0, text.find('\n'));
-    text.remove_prefix(std::min(line.size() + 1, text.size()));
-    const auto trim = [](std::string_view part) {
-      const size_t begin = std::min(part.find_first_not_of(" \t\r"), part.size());
-      return std::string(part.substr(begin, part.find_last_not_of(" \t\r") + 1 - begin));
-    };
-    const size_t equals = line.find('=');
-    const std::string key = trim(line.substr(0, equals));
-    if (equals != std::string_view::npos && !key.starts_with('#')) settings[key] = trim(line.substr(equals + 1));
-  }
-  return settings;
-}
-
-// Like Kafka's clients, accepts URLs: PLAINTEXT://host:port is host:port.
-std::string without_protocols(std::string addresses) {
-  constexpr std::string_view kMark = "://";
-  for (size_t mark = 0; (mark = addresses.find(kMark)) != std::string::npos;) {
-    const size_t comma = addresses.rfind(',', mark);
-    const size_t begin = comma == std::string::npos ? 0 : comma + 1;
-    addresses.erase(begin, mark + kMark.size() - begin);
-  }
-  return addresses;
-}
-
 // The script reports what remains wrong afterwards.
 void wait_for_cluster(Session& session) {
   tools::Arrivals& arrivals = *session.cluster().wires().arrivals;
@@ -90,14 +62,20 @@ void wait_for_cluster(Session& session) {
 }
 
 int run_script(Session& session, const KafkaOptions& options, const KafkaScript& script) {
-  if (options.has("command-config")) {
-    const Result<std::string> text = io::read_small_file(session.world().fs, options.get("command-config"));
-    if (!text) return usage_error(session, text.error());
-    const Status usable = check_client_settings(settings_in(*text));
-    if (!usable) return usage_error(session, usable.error());
-  }
   if (script.waits_for_cluster) wait_for_cluster(session);
   return script.run(session, options);
+}
+
+// The console's scripts have older names for both kinds of options.
+Status take_client_settings(const KafkaOptions& options, ClusterCommand& command) {
+  for (const char* const name : {"producer.config", "consumer.config", "command-config"}) {
+    if (options.has(name)) command.settings_files.push_back(options.get(name));
+  }
+  for (const char* const name : {"producer-property", "consumer-property", "command-property"}) {
+    TRY_ASSIGN(const ClientSettings given, options.properties(name));
+    for (const auto& [key, value] : given) command.settings[key] = value;
+  }
+  return ok();
 }
 
 std::string help_text(const KafkaScript& script) {
@@ -174,17 +152,6 @@ Result<std::map<std::string, std::string>> KafkaOptions::properties(std::string_
   return result;
 }
 
-Status check_client_settings(const std::map<std::string, std::string>& settings) {
-  for (const auto& [key, value] : settings) {
-    const bool is_secure = key == "security.protocol" && value != "PLAINTEXT";
-    if (is_secure || key.starts_with("sasl.") || key.starts_with("ssl.")) {
-      return mistake("this command speaks neither TLS nor SASL, but the settings have " + key +
-                     "; use a listener without them");
-    }
-  }
-  return ok();
-}
-
 void add_kafka_script(CLI::App& app, ClusterCommand& command, const KafkaScript& script) {
   CLI::App* const verb = app.add_subcommand(script.name, script.help);
   verb->group("Apache Kafka's scripts, with their options");
@@ -200,6 +167,8 @@ void add_kafka_script(CLI::App& app, ClusterCommand& command, const KafkaScript&
     if (options->has("version")) throw CLI::CallForVersion(version_words(), 0);
     command.bootstrap =
         without_protocols(options->get(options->has("bootstrap-server") ? "bootstrap-server" : "broker-list"));
+    if (const Status taken = take_client_settings(*options, command); !taken)
+      throw CLI::ValidationError(taken.error().context);
     command.ends_cleanly = script.ends_cleanly;
     command.run = [options = *options, script](Session& session) { return run_script(session, options, script); };
   });

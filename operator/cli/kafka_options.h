@@ -63,7 +63,4 @@ struct KafkaScript {
 };
 void add_kafka_script(CLI::App& app, ClusterCommand& command, const KafkaScript& script);
 
-// Settings of Kafka clients from options and files. Error: invalid_argument if they demand TLS or SASL.
-Status check_client_settings(const std::map<std::string, std::string>& settings);
-
 }  // namespace millrace::cli

@@ -34,10 +34,5 @@ TEST(KafkaOptionsTest, a_mistake_is_named_with_what_to_do) {
   EXPECT_EQ(mistake({"stray"}), "'stray' does not belong to an option");
 }
 
-TEST(KafkaOptionsTest, settings_that_demand_tls_or_sasl_are_refused) {
-  EXPECT_TRUE(check_client_settings({{"security.protocol", "PLAINTEXT"}, {"linger.ms", "5"}}).has_value());
-  EXPECT_FALSE(check_client_settings({{"security.protocol", "SASL_SSL"}}).has_value());
-}
-
 }  // namespace
 }  // namespace millrace::cli

@@ -89,12 +89,6 @@ int create(Session& session, const KafkaOptions& options) {
   return fail_topics(session, made.error());
 }
 
-std::string list_of(const std::vector<BrokerId>& brokers) {
-  std::string words;
-  for (const BrokerId id : brokers) words += (words.empty() ? "" : ",") + std::to_string(id.value());
-  return words;
-}
-
 int describe(Session& session, const KafkaOptions& options, const std::vector<admin::TopicDescription>& topics) {
   std::vector<admin::ConfigResource> resources;
   for (const auto& topic : topics) resources.push_back(admin::topic_resource(topic.name));
@@ -124,7 +118,7 @@ int describe(Session& session, const KafkaOptions& options, const std::vector<ad
       if (only_lagging && partition.in_sync.size() >= partition.replicas.size()) continue;
       out << "\tTopic: " << topics[i].name << "\tPartition: " << partition.index.value()
           << "\tLeader: " << (is_leaderless ? "none" : std::to_string(partition.leader.value()))
-          << "\tReplicas: " << list_of(partition.replicas) << "\tIsr: " << list_of(partition.in_sync)
+          << "\tReplicas: " << ids_text(partition.replicas) << "\tIsr: " << ids_text(partition.in_sync)
           << "\tElr: \tLastKnownElr: \n";
     }
   }

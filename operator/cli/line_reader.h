@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -8,6 +9,9 @@
 #include "broker/base/result.h"
 
 namespace millrace::cli {
+
+// Longest wait for input between two looks for Ctrl-C.
+inline constexpr std::chrono::milliseconds kInputPatience{100};
 
 // Splits input into lines, which end with LF or CRLF. Skips a byte order mark at the beginning. The last line may lack
 // its end. Refuses UTF-16, which some editors and shells write, because its lines would become unreadable records.

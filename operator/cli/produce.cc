@@ -10,8 +10,6 @@ namespace millrace::cli {
 
 namespace {
 
-constexpr Duration kInputPatience = std::chrono::milliseconds(100);  // between looks for Ctrl-C
-
 class Production {
  public:
   Production(Session& session, const ProduceRequest& request)
@@ -56,7 +54,8 @@ class Production {
       meter_.show(producer_->acknowledged());
       if (session_.is_interrupted()) return Error{Errc::shutting_down, ""};
       // Without input, first sends what there is, then waits.
-      TRY_ASSIGN(const std::optional<size_t> got, input_->read(piece, is_idle ? kInputPatience : Duration::zero()));
+      TRY_ASSIGN(const std::optional<size_t> got,
+                 input_->read(piece, is_idle ? Duration(kInputPatience) : Duration::zero()));
       if (!got) {
         if (!is_idle) TRY(producer_->flush());
         is_idle = true;

@@ -4,8 +4,8 @@
 #include <array>
 #include <nlohmann/json.hpp>
 
+#include "broker/tls/base64.h"
 #include "operator/cli/text.h"
-#include "operator/kube/http/base64.h"
 #include "operator/kube/time.h"
 
 namespace millrace::cli {
@@ -23,7 +23,7 @@ Error bad(const std::string& why) { return {Errc::invalid_argument, why}; }
 
 Result<std::string> decode(std::string_view text, RecordFormat format) {
   if (format == RecordFormat::text) return std::string(text);
-  const std::optional<std::string> bytes = format == RecordFormat::hex ? from_hex(text) : kube::http::from_base64(text);
+  const std::optional<std::string> bytes = format == RecordFormat::hex ? from_hex(text) : tls::from_base64(text);
   if (!bytes)
     return bad("'" + printable(text.substr(0, 40)) + "' is not " +
                (format == RecordFormat::hex ? "hexadecimal" : "base64"));
@@ -32,7 +32,7 @@ Result<std::string> decode(std::string_view text, RecordFormat format) {
 
 std::string encode(std::string_view bytes, RecordFormat format) {
   if (format == RecordFormat::hex) return to_hex(bytes);
-  if (format == RecordFormat::base64) return to_base64(bytes);
+  if (format == RecordFormat::base64) return tls::to_base64(bytes);
   return std::string(bytes);
 }
 
@@ -107,7 +107,7 @@ void set(ordered_json& object, const std::string& name, std::optional<BytesView>
   } else if (is_utf8(as_text(*bytes))) {
     object[name] = as_text(*bytes);
   } else {
-    object[name + kBase64Suffix] = to_base64(as_text(*bytes));
+    object[name + kBase64Suffix] = tls::to_base64(as_text(*bytes));
   }
 }
 

@@ -40,6 +40,5 @@ void append_record(std::string& out, const tools::ReadRecord& record, const Prin
 
 std::string to_hex(std::string_view bytes);
 std::optional<std::string> from_hex(std::string_view text);
-std::string to_base64(std::string_view bytes);
 
 }  // namespace millrace::cli

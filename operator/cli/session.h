@@ -7,6 +7,7 @@
 #include "broker/io/posix/epoll_network.h"
 #include "operator/admin/wire_client.h"
 #include "operator/app/signals.h"
+#include "operator/cli/client_settings.h"
 #include "operator/cli/cluster_command.h"
 #include "operator/cli/world.h"
 #include "operator/tools/cluster.h"
@@ -16,13 +17,15 @@ namespace millrace::cli {
 // The cluster that a verb works with. Nothing connects before the first request.
 class Session {
  public:
-  // `bootstrap` is the text of ClusterCommand. Errors with complete messages: invalid_argument (bad addresses), io.
+  // `bootstrap` is the text of ClusterCommand. Errors with complete messages: invalid_argument (bad addresses),
+  // invalid_config (bad settings), io.
   static Result<std::unique_ptr<Session>> open(World& world, const ClusterCommand& command,
-                                               const std::string& bootstrap);
+                                               const std::string& bootstrap, ClientSettings settings);
   ~Session();
 
   World& world() { return world_; }
   bool is_json() const { return is_json_; }
+  const ClientSettings& settings() const { return settings_; }
   // For changes. It has its own connection.
   admin::Client& admin() { return *admin_; }
   // For questions, records and groups.
@@ -38,6 +41,7 @@ class Session {
 
   World& world_;
   const bool is_json_;
+  ClientSettings settings_;
   std::unique_ptr<app::Signals> signals_;
   int signals_seen_ = 0;
   int forgiven_ = 0;
@@ -48,10 +52,11 @@ class Session {
 };
 
 // The addresses of the cluster: those of the command line; else those of the local cluster in the directory that the
-// command line names; else those in the environment variable MILLRACE_BOOTSTRAP; else those of the local cluster in
+// command line names; else bootstrap.servers of the settings; else those in the environment variable
+// MILLRACE_BOOTSTRAP; else those of the local cluster in
 // ./millrace-local, if it runs; else localhost:9092. Error: not_found, with a complete message, if the named directory
 // has no running cluster.
-Result<std::string> find_bootstrap(World& world, const ClusterCommand& command);
+Result<std::string> find_bootstrap(World& world, const ClusterCommand& command, const ClientSettings& settings);
 
 // Runs the verb and returns its exit code. Leaves threads behind: end the process with std::_Exit.
 int run(World& world, const ClusterCommand& command);

@@ -56,4 +56,10 @@ nlohmann::json summary_json(const admin::TopicDescription& topic) {
           {"notInSync", health.lagging}};
 }
 
+std::string ids_text(const std::vector<BrokerId>& brokers) {
+  std::string words;
+  for (const BrokerId id : brokers) words += (words.empty() ? "" : ",") + std::to_string(id.value());
+  return words;
+}
+
 }  // namespace millrace::cli

@@ -2,6 +2,7 @@
 
 #include <nlohmann/json_fwd.hpp>
 #include <string>
+#include <vector>
 
 #include "operator/cli/session.h"
 
@@ -17,6 +18,8 @@ std::string replica_words(const admin::TopicDescription& topic);
 // "ok", or the number of partitions without a leader or with replicas that are not in sync.
 std::string health_of(const admin::TopicDescription& topic);
 nlohmann::json summary_json(const admin::TopicDescription& topic);
+// "0,2,1".
+std::string ids_text(const std::vector<BrokerId>& brokers);
 
 // The verb `topic describe`.
 void add_describe_topic(CLI::App& topic, ClusterCommand& command);

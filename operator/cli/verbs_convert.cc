@@ -6,6 +6,7 @@
 
 #include "broker/io/posix/input_stream.h"
 #include "operator/api/yaml_json.h"
+#include "operator/cli/line_reader.h"
 #include "operator/cli/manifests.h"
 #include "operator/cli/outcomes.h"
 #include "operator/cli/text.h"
@@ -17,7 +18,6 @@ namespace millrace::cli {
 namespace {
 
 constexpr const char* kStandardInput = "-";
-constexpr Duration kInputPatience = std::chrono::milliseconds(100);  // between looks for Ctrl-C
 
 // Enough for `kubectl get -o yaml` of 10,000 topics.
 constexpr api::YamlLimits kLimits{.mebibytes = 16, .values = 500'000};
@@ -39,9 +39,9 @@ Result<std::string> read_standard_input(app::Signals& signals) {
 
 kube::Object in_namespace(const kube::Object& object, const CommandLine& line) {
   if (!line.is_name_space_given || !object.has({"metadata", "name"})) return object;
-  kube::Json json = object.json();
-  json["metadata"]["namespace"] = line.name_space;
-  return kube::Object(std::move(json));
+  kube::Json copy = object.json();
+  copy["metadata"]["namespace"] = line.name_space;
+  return kube::Object(std::move(copy));
 }
 
 Status add_documents(const std::string& name, const std::string& text, const CommandLine& line,
@@ -49,6 +49,7 @@ Status add_documents(const std::string& name, const std::string& text, const Com
   TRY_ASSIGN(const std::vector<api::YamlDocument> documents, api::read_documents(name, text, kLimits));
   for (const api::YamlDocument& one : documents) {
     into.push_back({in_namespace(one.object, line), name, one.line_of("/kind")});
+    if (line.is_name_space_given) into.back().former_namespace = one.object.name_space();
   }
   return ok();
 }

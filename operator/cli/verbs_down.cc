@@ -12,7 +12,7 @@ namespace millrace::cli {
 
 namespace {
 
-constexpr std::chrono::milliseconds kLookInterval{100};
+constexpr std::chrono::milliseconds kStopLookInterval{100};
 constexpr std::chrono::seconds kOwnerWaitMax{5};   // for up.json to name the process that holds the lock
 constexpr std::chrono::seconds kDownWaitMax{120};  // a broker may use its whole grace period to flush
 
@@ -43,7 +43,7 @@ Result<bool> stop_owner(World& world, app::Signals& signals, StateDir& dir) {
                                         std::to_string(told) + "; logs are in " + dir.log_path() + " and " +
                                         dir.broker_logs()};
     }
-    if (signals.wait(kLookInterval)) {
+    if (signals.wait(kStopLookInterval)) {
       return Error{Errc::shutting_down, "no longer waiting for the end of process " + std::to_string(told)};
     }
   }

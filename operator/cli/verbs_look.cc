@@ -32,9 +32,9 @@ void print(World& world, Output output, const Json& value) {
 }
 
 Json shown(const kube::Object& object) {
-  Json json = object.json();
-  json["metadata"].erase("managedFields");  // long, and not useful to people
-  return json;
+  Json copy = object.json();
+  copy["metadata"].erase("managedFields");  // long, and not useful to people
+  return copy;
 }
 
 int print_list(World& world, Output output, kube::Client& kube, std::string_view kind, const std::string& name_space) {

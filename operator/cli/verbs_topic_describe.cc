@@ -34,12 +34,6 @@ Facts ask_leaders(tools::Cluster& cluster, const std::vector<admin::TopicDescrip
           .sizes = tools::sizes_of(cluster, partitions)};
 }
 
-std::string list_of(const std::vector<BrokerId>& brokers) {
-  std::string words;
-  for (const BrokerId id : brokers) words += (words.empty() ? "" : ",") + std::to_string(id.value());
-  return words;
-}
-
 json ids_json(const std::vector<BrokerId>& brokers) {
   json ids = json::array();
   for (const BrokerId id : brokers) ids.push_back(id.value());
@@ -67,7 +61,7 @@ void print(std::ostream& out, const admin::TopicDescription& topic, const std::v
     const auto size = facts.sizes.find(key);
     table.add({std::to_string(partition.index.value()),
                partition.leader == kNoBroker ? "none" : std::to_string(partition.leader.value()),
-               list_of(partition.replicas), list_of(partition.in_sync), offset(facts.begins), offset(facts.ends),
+               ids_text(partition.replicas), ids_text(partition.in_sync), offset(facts.begins), offset(facts.ends),
                size == facts.sizes.end() ? "" : std::to_string(size->second)});
   }
   table.print(out, "  ");

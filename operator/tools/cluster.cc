@@ -56,6 +56,7 @@ Result<Connection*> Cluster::any() {
   for (const io::Endpoint& address : addresses) {
     Result<Connection*> opened = open(address, Purpose::questions);
     if (opened || opened.error().code == Errc::shutting_down) return opened;
+    if (opened.error().code == Errc::permission_denied) return opened;  // other brokers would refuse the login, too
     if (tried.find(opened.error().context) == std::string::npos) {
       tried += (tried.empty() ? "" : ", and ") + opened.error().context;
     }

@@ -4,6 +4,8 @@
 #include <atomic>
 
 #include "broker/protocol/messages/api_versions.h"
+#include "broker/protocol/messages/metadata.h"
+#include "broker/tls/tls_stream.h"
 #include "operator/admin/error_words.h"
 
 namespace millrace::tools {
@@ -45,12 +47,24 @@ Result<std::unique_ptr<Connection>> Connection::open(const Wires& wires, const i
   std::unique_ptr<Connection> made(new Connection(wires, to));
   TRY(made->connect());
   TRY(made->learn_versions());
+  if (wires.login) TRY(made->log_in());
   return made;
+}
+
+Result<std::shared_ptr<admin::Link>> Connection::open_link(const Wires& wires, const io::Endpoint& to) {
+  TRY_ASSIGN(const std::unique_ptr<Connection> made, open(wires, to));
+  if (made->unproven_ != Unproven::nothing) {
+    protocol::MetadataRequest no_topics;
+    no_topics.topics.emplace();
+    TRY(made->call(no_topics));
+  }
+  return std::exchange(made->link_, nullptr);
 }
 
 Connection::~Connection() { close(); }
 
 bool Connection::is_open() {
+  if (renew_at_ && !is_busy() && wires_.arrivals->clock().now() >= *renew_at_) close();
   if (!link_ || is_busy() || wires_.arrivals->clock().now() - used_at_ < kIdleMin) return link_ != nullptr;
   const auto has_ended = std::make_shared<std::optional<bool>>();
   wires_.loop->post([link = link_, arrivals = wires_.arrivals, has_ended] {
@@ -75,17 +89,19 @@ void Connection::close() {
 Status Connection::connect() {
   using Outcome = std::optional<Result<std::shared_ptr<admin::Link>>>;
   const auto outcome = std::make_shared<Outcome>();
-  wires_.network->connect(
-      *wires_.loop, address_, wires_.connect_timeout,
-      [loop = wires_.loop, arrivals = wires_.arrivals, outcome](Result<std::unique_ptr<io::Stream>> stream) {
-        arrivals->arrive([&] {
-          if (stream) {
-            outcome->emplace(std::make_shared<admin::Link>(*loop, std::move(*stream)));
-          } else {
-            outcome->emplace(stream.error());
-          }
-        });
-      });
+  wires_.network->connect(*wires_.loop, address_, wires_.connect_timeout,
+                          [loop = wires_.loop, arrivals = wires_.arrivals, encryption = wires_.encryption,
+                           host = address_.host, outcome](Result<std::unique_ptr<io::Stream>> stream) {
+                            if (stream && encryption)
+                              *stream = tls::TlsStream::connect(*encryption, std::move(*stream), host);
+                            arrivals->arrive([&] {
+                              if (stream) {
+                                outcome->emplace(std::make_shared<admin::Link>(*loop, std::move(*stream)));
+                              } else {
+                                outcome->emplace(stream.error());
+                              }
+                            });
+                          });
   // The network ends the attempt after its timeout.
   const Result<bool> ended = wires_.arrivals->wait(kForever, [&] { return outcome->has_value(); });
   if (!ended) {
@@ -101,13 +117,7 @@ Status Connection::connect() {
 Status Connection::learn_versions() {
   versions_[static_cast<int16_t>(protocol::ApiKey::api_versions)] = {0, 0};
   const Result<protocol::ApiVersionsResponse> response = call(protocol::ApiVersionsRequest{}, 0);
-  if (!response) {
-    Error why = response.error();
-    if (why.code == Errc::connection_closed || why.code == Errc::malformed) {
-      why.context += "; if this listener expects TLS or SASL, use one that does not";
-    }
-    return why;
-  }
+  TRY(response);
   if (response->error_code != 0) {
     return Error{Errc::unsupported_version, address_.to_string() + ": " + admin::words_of(response->error_code)};
   }
@@ -157,10 +167,13 @@ Result<Bytes> Connection::take_frame() {
   ENSURE(has_reply());
   const std::shared_ptr<Reply> reply = std::exchange(reply_, nullptr);
   used_at_ = wires_.arrivals->clock().now();
-  if (*reply->frame) return std::move(**reply->frame);
-  const Error& why = reply->frame->error();
-  close();
-  return Error{why.code, words_for(why, address_)};
+  if (!*reply->frame) {
+    close();
+    return explained(reply->frame->error());
+  }
+  // Listeners with SASL answer ApiVersions before the login.
+  unproven_ = unproven_ == Unproven::encryption ? Unproven::login : Unproven::nothing;
+  return std::move(**reply->frame);
 }
 
 Error Connection::unreadable(const Error& why) {

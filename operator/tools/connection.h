@@ -10,9 +10,11 @@
 
 #include "broker/io/network.h"
 #include "broker/protocol/api_key.h"
+#include "broker/tls/context.h"
 #include "operator/admin/link.h"
 #include "operator/admin/wire_call.h"
 #include "operator/tools/arrivals.h"
+#include "operator/tools/sasl.h"
 
 namespace millrace::tools {
 
@@ -24,6 +26,8 @@ struct Wires {
   std::string client_id = "millrace";
   Duration connect_timeout = std::chrono::seconds(5);
   Duration request_timeout = std::chrono::seconds(15);
+  std::shared_ptr<const tls::Context> encryption{};  // null: plain text
+  std::optional<Login> login{};                      // nothing: no SASL
 };
 
 struct VersionRange {
@@ -36,16 +40,20 @@ struct VersionRange {
 // no more use. The context of each error is a complete message that names the address:
 //   connection_refused, timed_out, connection_closed, not_found, io   the broker cannot be reached
 //   malformed             the other side does not speak Kafka's protocol
+//   permission_denied     TLS or the login has failed
 //   unsupported_version   the broker does not support the request; the connection stays open
 //   shutting_down         interrupted
 class Connection {
  public:
   static Result<std::unique_ptr<Connection>> open(const Wires& wires, const io::Endpoint& to);
+  // Opens a connection, and gives it away once the broker has served a request on it.
+  static Result<std::shared_ptr<admin::Link>> open_link(const Wires& wires, const io::Endpoint& to);
   ~Connection();
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
 
   // Between requests, also notices that the broker has closed the connection, as brokers do after some idle minutes.
+  // A connection whose login ends soon closes, so that the next one logs in again.
   bool is_open();
   const io::Endpoint& address() const { return address_; }
   // The versions of each API that the broker supports, by key.
@@ -89,6 +97,11 @@ class Connection {
   Connection(const Wires& wires, io::Endpoint to) : wires_(wires), address_(std::move(to)) {}
   Status connect();
   Status learn_versions();
+  // connection_login.cc has these three.
+  Status log_in();
+  Status choose_mechanism();
+  // A complete message for a failed exchange. It names the setting that does not fit the listener, if that is likely.
+  Error explained(const Error& why) const;
   Result<int16_t> version_for(protocol::ApiKey api, VersionRange ours) const;
   Status send_frame(OutputChain frame, Duration patience);
   Status wait_for_reply();
@@ -102,6 +115,9 @@ class Connection {
   std::map<int16_t, VersionRange> versions_;
   int16_t version_ = 0;  // of the last request
   int32_t correlation_id_ = 0;
+  // What the next reply would prove: that TLS fits the listener, or that the listener needs no SASL.
+  enum class Unproven : uint8_t { encryption, login, nothing } unproven_ = Unproven::encryption;
+  std::optional<TimePoint> renew_at_;  // of the login
   TimePoint used_at_;
   Duration throttle_{};  // of the last response: a quota may delay the next request by this time
   std::shared_ptr<Reply> reply_;

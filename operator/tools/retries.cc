@@ -34,7 +34,7 @@ Result<Failures> Retries::later(const Failures& failures) {
   for (const auto& [partition, why] : failures) {
     if (why.code == Errc::shutting_down) return why;
     const TimePoint since = failing_since_.try_emplace(partition, now).first->second;
-    if (now - since > failure_max_) lasting.emplace(partition, why);
+    if (now - since > failure_max_ || why.code == Errc::permission_denied) lasting.emplace(partition, why);
   }
   TRY(arrivals.pause());
   const Result<ClusterView> seen = cluster_.view(topics_);

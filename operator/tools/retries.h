@@ -26,7 +26,8 @@ class Retries {
       : cluster_(cluster), topics_(std::move(topics)), failure_max_(failure_max) {}
 
   // Call it after failures that may pass. Waits a moment and looks for new leaders. Returns the failures of partitions
-  // for which nothing has worked for `failure_max`. Error: shutting_down after an interruption.
+  // for which nothing has worked for `failure_max`, or whose leader refuses the login. Error: shutting_down after an
+  // interruption.
   Result<Failures> later(const Failures& failures);
   // Call it after a success.
   void worked(const TopicPartition& partition) { failing_since_.erase(partition); }
