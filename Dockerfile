@@ -14,9 +14,9 @@ FROM ${BINARIES} AS binaries
 
 FROM debian:bookworm-slim AS system
 RUN apt-get update \
- && apt-get install -y --no-install-recommends ca-certificates libcpp-httplib0.11 libgrpc++1.51 libisal2 liblz4-1 libprometheus-cpp-core1.0 \
-      libprotobuf32 libre2-9 libsnappy1v5 libspdlog1.10 libssl3 libyaml-cpp0.7 libzstd1 netcat-openbsd \
- && cd /usr/lib/*-linux-gnu && rm -rf libgrpc_unsecure.* libgrpc++_*.* libgrpcpp_channelz.* libgrpc_plugin_support.* libprotoc.* engines-3 /usr/bin/openssl /usr/share/grpc /usr/share/ca-certificates \
+ && apt-get install -y --no-install-recommends ca-certificates libc-ares2 libcpp-httplib0.11 libisal2 liblz4-1 libprometheus-cpp-core1.0 \
+      libre2-9 libsnappy1v5 libspdlog1.10 libssl3 libyaml-cpp0.7 libzstd1 netcat-openbsd \
+ && cd /usr/lib/*-linux-gnu && rm -rf engines-3 /usr/bin/openssl /usr/share/ca-certificates \
  && rm -rf /var/lib/apt /var/lib/dpkg/info/*.symbols /var/lib/dpkg/*-old /var/cache/* /var/log/*
 # A running container installs nothing: the package manager and Perl are a quarter of the image.
 RUN dpkg --purge --force-all adduser apt debconf debian-archive-keyring e2fsprogs gpgv libapt-pkg6.0 libdb5.3 libext2fs2 libgnutls30 libhogweed6 \
@@ -42,6 +42,7 @@ LABEL org.opencontainers.image.title="Millrace" \
       org.opencontainers.image.version="${VERSION}"
 COPY --from=system / /
 COPY --from=binaries /out/ /usr/local/bin/
+COPY LICENSE deploy/package/copyright /usr/share/doc/millrace/
 # Fails the build if a library is missing above.
 RUN millrace-broker --version && millrace-operator --version && millrace --help >/dev/null
 ENV PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/opt/kafka/bin

@@ -1,4 +1,4 @@
-# Health checks of KafkaCluster and KafkaTopic for Argo CD. Merge `data` into the ConfigMap argocd-cm:
+# Health checks of KafkaCluster, KafkaTopic and KafkaUser for Argo CD. Merge `data` into the ConfigMap argocd-cm:
 #
 #   kubectl -n argocd patch configmap argocd-cm --patch-file argocd-health.yaml
 #
@@ -28,3 +28,4 @@ data:
     end
     return health
   resource.customizations.health.millrace.dev_KafkaTopic: *health
+  resource.customizations.health.millrace.dev_KafkaUser: *health

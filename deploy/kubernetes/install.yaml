@@ -84,7 +84,7 @@ spec:
                   deleteClaim: {type: boolean, default: false, description: "Whether a volume is deleted when its broker or the cluster is removed."}
                   replaceLostAfterSeconds: {type: integer, format: int32, minimum: 60, maximum: 86400, description: "Seconds after which a broker gets an empty volume, if its volume is on the disk of a node that is gone. The other brokers must have all its data. Default: never."}
               listeners:
-                description: "Listeners for Kafka clients. The operator connects through the first one."
+                description: "Listeners for Kafka clients. In a cluster without TLS, authentication and authorization, the operator connects through the first one."
                 type: array
                 maxItems: 16
                 default: [{name: plain, port: 9092, type: internal, tls: false}]
@@ -103,12 +103,49 @@ spec:
                   - {rule: "self.type == 'loadbalancer' || !has(self.service) || !(has(self.service.loadBalancerClass) || has(self.service.loadBalancerSourceRanges) || has(self.service.allocateLoadBalancerNodePorts))", message: "loadBalancerClass, loadBalancerSourceRanges and allocateLoadBalancerNodePorts need type loadbalancer"}
                   - {rule: "self.type != 'clusterip' || !(has(self.service) && (has(self.service.externalTrafficPolicy) || has(self.service.nodePort)) || has(self.bootstrap) && has(self.bootstrap.nodePort))", message: "externalTrafficPolicy and nodePort need type nodeport or loadbalancer"}
                   - {rule: "self.type == 'nodeport' || !has(self.advertised) || !has(self.advertised.nodeAddress)", message: "advertised.nodeAddress needs type nodeport"}
+                  - {rule: "self.tls || !has(self.certificate)", message: "certificate needs tls: true"}
+                  - {rule: "self.tls || !has(self.authentication) || self.authentication.all(a, a.type == 'scram-sha-512')", message: "authentication needs tls: true for the types tls and service-account"}
                   - {rule: "!has(self.service) || !self.service.externalDNS || has(self.advertised) && has(self.advertised.host)", message: "service.externalDNS needs advertised.host"}
                   properties:
                     name: {type: string, pattern: '^[a-z0-9]{1,11}$', description: "Name of the listener. The names of its ports and Services contain it."}
                     port: {type: integer, format: int32, minimum: 1024, maximum: 65535, description: "Port on the brokers' pods. For clients outside the Kubernetes cluster, status.listeners has the addresses and ports."}
                     type: {type: string, enum: [internal, clusterip, nodeport, loadbalancer], description: "internal: for clients inside the Kubernetes cluster. nodeport, loadbalancer: for clients outside it. clusterip: one Service per broker, for proxies that forward clients."}
-                    tls: {type: boolean, default: false, description: "TLS is not supported in this version. Leave it false."}
+                    tls: {type: boolean, default: false, description: "Whether connections are encrypted."}
+                    certificate:
+                      description: "Certificate of the listener. Default: one from the operator's own authority, which is in the Secret CLUSTER-cluster-ca-cert."
+                      type: object
+                      properties:
+                        secretRef:
+                          description: "Secret of type kubernetes.io/tls in this namespace, such as one from cert-manager. Brokers take a new certificate without a restart."
+                          type: object
+                          required: [name]
+                          properties:
+                            name: {type: string, minLength: 1, maxLength: 253, description: "Name of the Secret."}
+                        dnsNames:
+                          description: "More host names for the operator's own certificate. It always has the addresses that clients are told."
+                          type: array
+                          maxItems: 100
+                          x-kubernetes-list-type: set
+                          items: {type: string, maxLength: 253, pattern: '^(\*\.)?[a-z0-9]([-a-z0-9.]*[a-z0-9])?$'}
+                    authentication:
+                      description: "Ways in which KafkaUsers log in. A client needs one of them. Default: all clients get in, as user ANONYMOUS."
+                      type: array
+                      maxItems: 3
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys: [type]
+                      items:
+                        type: object
+                        required: [type]
+                        x-kubernetes-validations:
+                        - {rule: "!has(self.caSecretRef) || self.type == 'tls'", message: "caSecretRef needs type tls"}
+                        properties:
+                          type: {type: string, maxLength: 20, enum: [scram-sha-512, tls, service-account], description: "scram-sha-512: a password. tls: a certificate. service-account: the token of a Kubernetes service account."}
+                          caSecretRef:
+                            description: "Secret in this namespace with more authorities of client certificates. It has the key ca.crt, and may have revocation lists in ca.crl."
+                            type: object
+                            required: [name]
+                            properties:
+                              name: {type: string, minLength: 1, maxLength: 253, description: "Name of the Secret."}
                     service:
                       description: "Settings of the Services for clients outside the Kubernetes cluster. In the values of annotations and labels and in nodePort, {id} stands for the broker's id, and {id+9100} for the sum of the id and 9100."
                       type: object
@@ -220,6 +257,35 @@ spec:
                 x-kubernetes-list-type: set
                 description: "Other namespaces whose KafkaTopics may refer to this cluster. '*' allows all namespaces."
                 items: {type: string, minLength: 1, maxLength: 63}
+              userNamespaces:
+                type: array
+                maxItems: 100
+                x-kubernetes-list-type: set
+                description: "Other namespaces whose KafkaUsers may refer to this cluster. '*' allows all namespaces. A KafkaUser can give itself any right."
+                items: {type: string, minLength: 1, maxLength: 63}
+              authorization:
+                description: "Limits users to the rights that their ACLs give them."
+                type: object
+                required: [enabled]
+                properties:
+                  enabled: {type: boolean, description: "Whether the brokers enforce ACLs."}
+                  superUsers:
+                    description: "Names of users that ACLs do not limit. ANONYMOUS stands for the clients of listeners without authentication."
+                    type: array
+                    maxItems: 100
+                    x-kubernetes-list-type: set
+                    items: {type: string, maxLength: 253, pattern: '^[a-zA-Z0-9._@-]+$'}
+                  allowIfNoAcl: {type: boolean, default: false, description: "Whether all users may do everything with a resource that has no ACL."}
+              brokerTls:
+                type: boolean
+                description: "Whether brokers and the operator use mutual TLS among themselves. Without this field, a running cluster stays as it is. A change restarts each broker three times. Listeners with tls or authentication, and authorization, always need it."
+              certificates:
+                description: "Times for the operator's own certificates. It renews each after two thirds of its life, without a restart."
+                type: object
+                properties:
+                  authorityDays: {type: integer, format: int32, minimum: 30, maximum: 7300, default: 1825, description: "Life of a certificate authority in days."}
+                  days: {type: integer, format: int32, minimum: 1, maximum: 3650, default: 365, description: "Life of the certificates of brokers and KafkaUsers in days."}
+                  overlapSeconds: {type: integer, format: int32, minimum: 0, maximum: 31536000, default: 604800, description: "Seconds that applications have to load their changed Secrets, in each of the two stages in which a new authority replaces the old one."}
               template:
                 type: object
                 description: "Fields to merge into the objects that the operator creates."
@@ -415,6 +481,145 @@ spec:
                 description: "Properties that the operator set from spec.config and has not removed since."
                 items: {type: string}
 ---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: kafkausers.millrace.dev
+  annotations:
+    helm.sh/resource-policy: keep
+spec:
+  group: millrace.dev
+  scope: Namespaced
+  names: {kind: KafkaUser, listKind: KafkaUserList, plural: kafkausers, singular: kafkauser, shortNames: [kfu], categories: [millrace]}
+  versions:
+  - name: v1alpha1
+    served: true
+    storage: true
+    subresources:
+      status: {}
+    additionalPrinterColumns:
+    - {name: Cluster, type: string, jsonPath: .spec.clusterRef.name}
+    - {name: Ready, type: string, jsonPath: '.status.conditions[?(@.type=="Ready")].status'}
+    - {name: Reason, type: string, jsonPath: '.status.conditions[?(@.type=="Ready")].reason'}
+    - {name: Secret, type: string, jsonPath: .status.secretName}
+    - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
+    schema:
+      openAPIV3Schema:
+        type: object
+        description: "A user of a Kafka cluster: its ways to log in, its rights and its quotas."
+        required: [spec]
+        properties:
+          apiVersion: {type: string}
+          kind: {type: string}
+          metadata: {type: object}
+          spec:
+            description: "Desired state of the user."
+            type: object
+            required: [clusterRef]
+            x-kubernetes-validations:
+            - {rule: "has(self.username) == has(oldSelf.username) && (!has(self.username) || self.username == oldSelf.username)", message: "username cannot change: create a new KafkaUser"}
+            - {rule: "has(self.secretName) == has(oldSelf.secretName) && (!has(self.secretName) || self.secretName == oldSelf.secretName)", message: "secretName cannot change: create a new KafkaUser"}
+            properties:
+              clusterRef:
+                description: "KafkaCluster that the user belongs to."
+                type: object
+                required: [name]
+                x-kubernetes-validations:
+                - {rule: "self.name == oldSelf.name", message: "clusterRef.name cannot change: create a new KafkaUser"}
+                - {rule: "has(self.__namespace__) == has(oldSelf.__namespace__) && (!has(self.__namespace__) || self.__namespace__ == oldSelf.__namespace__)", message: "clusterRef.namespace cannot change: create a new KafkaUser"}
+                properties:
+                  name: {type: string, minLength: 1, maxLength: 253, description: "Name of the KafkaCluster."}
+                  namespace: {type: string, minLength: 1, maxLength: 63, description: "Namespace of the KafkaCluster. Default: the KafkaUser's own namespace. For another namespace, userNamespaces of the KafkaCluster must allow the KafkaUser's."}
+              username: {type: string, minLength: 1, maxLength: 253, pattern: '^[a-zA-Z0-9._@-]+$', description: "Name of the user in Kafka, without User:. Default: metadata.name."}
+              authentication:
+                description: "Ways to log in. All of them lead to the same user. Without any, the KafkaUser sets only rights and quotas."
+                type: array
+                maxItems: 3
+                x-kubernetes-list-type: map
+                x-kubernetes-list-map-keys: [type]
+                items:
+                  type: object
+                  required: [type]
+                  x-kubernetes-validations:
+                  - {rule: "!has(self.secretRef) || self.type == 'scram-sha-512'", message: "secretRef needs type scram-sha-512"}
+                  - {rule: "!has(self.subject) || self.type == 'tls'", message: "subject needs type tls"}
+                  - {rule: "has(self.name) == (self.type == 'service-account')", message: "type service-account needs a name, and the other types have none"}
+                  properties:
+                    type: {type: string, enum: [scram-sha-512, tls, service-account], description: "scram-sha-512: a password. tls: a certificate. service-account: the token of a Kubernetes service account."}
+                    secretRef:
+                      description: "Secret in this namespace with the password. Default: the operator makes a password."
+                      type: object
+                      required: [name]
+                      properties:
+                        name: {type: string, minLength: 1, maxLength: 253, description: "Name of the Secret."}
+                        key: {type: string, minLength: 1, maxLength: 253, default: password, description: "Key of the password in the Secret."}
+                    subject: {type: string, minLength: 1, maxLength: 900, description: "Subject of a certificate from another authority, such as CN=billing,O=shop. The listener's caSecretRef must name that authority. Default: the operator issues a certificate."}
+                    name: {type: string, minLength: 1, maxLength: 253, pattern: '^[a-z0-9.-]+$', description: "Name of a service account in this namespace."}
+              acls:
+                description: "Rights of the user. They have an effect if the KafkaCluster has authorization."
+                type: array
+                maxItems: 400
+                x-kubernetes-list-type: atomic
+                items:
+                  type: object
+                  required: [resource, operations]
+                  properties:
+                    resource:
+                      description: "Topics, groups or transactional ids by name, or the cluster."
+                      type: object
+                      required: [type]
+                      x-kubernetes-validations:
+                      - {rule: "has(self.name) || self.type == 'cluster'", message: "a resource needs a name; '*' stands for all names"}
+                      properties:
+                        type: {type: string, enum: [topic, group, cluster, transactionalId], description: "Type of the resource."}
+                        name: {type: string, minLength: 1, maxLength: 1024, description: "Name of the resource. '*' stands for all names."}
+                        patternType: {type: string, enum: [literal, prefix], default: literal, description: "literal: the resource has this name. prefix: its name begins with this name."}
+                    operations:
+                      description: "Operations that the rule is about."
+                      type: array
+                      minItems: 1
+                      maxItems: 11
+                      x-kubernetes-list-type: atomic
+                      items: {type: string, enum: [All, Read, Write, Create, Delete, Alter, Describe, ClusterAction, DescribeConfigs, AlterConfigs, IdempotentWrite]}
+                    host: {type: string, minLength: 1, maxLength: 49, default: "*", description: "IP address of clients, or a range such as 10.0.0.0/8. '*' stands for all addresses."}
+                    type: {type: string, enum: [allow, deny], default: allow, description: "Whether the rule allows or denies the operations. A denial wins."}
+              quotas:
+                description: "Limits of the user on each broker."
+                type: object
+                properties:
+                  producerByteRate: {type: integer, format: int64, minimum: 1, description: "Bytes per second that the user may produce."}
+                  consumerByteRate: {type: integer, format: int64, minimum: 1, description: "Bytes per second that the user may fetch."}
+                  requestPercentage: {type: integer, format: int64, minimum: 1, description: "Time that the user's requests may take, in percent of one thread."}
+                  controllerMutationRate: {type: integer, format: int64, minimum: 1, description: "Partitions per second that the user may create or delete."}
+              listener: {type: string, pattern: '^[a-z0-9]{1,11}$', description: "Listener whose address is in the Secret. Default: the first listener that offers one of the user's ways to log in."}
+              secretName: {type: string, minLength: 1, maxLength: 253, description: "Name of the Secret with the settings for clients. Default: metadata.name, followed by -kafka."}
+              previousPasswordSeconds: {type: integer, format: int32, minimum: 0, maximum: 2000000, default: 3600, description: "Seconds for which the previous password still works after a change. 0 ends it at once."}
+              deletionPolicy: {type: string, enum: [Delete, Retain], default: Delete, description: "What happens when the KafkaUser is deleted. Delete: its credentials, rights, quotas and Secret are deleted. Retain: they stay."}
+          status:
+            description: "Observed state of the user."
+            type: object
+            default: {observedGeneration: -1}  # tells GitOps tools that the operator has not seen the object yet
+            properties:
+              observedGeneration: {type: integer, format: int64, description: "Generation of the specification that this status describes."}
+              conditions:
+                description: "Ready: the brokers know the user, and its Secret is current. Reconciling: the user waits for something. Stalled: the user cannot be as specified until you change something."
+                type: array
+                x-kubernetes-list-type: map
+                x-kubernetes-list-map-keys: [type]
+                items:
+                  type: object
+                  required: [type, status]
+                  properties:
+                    type: {type: string, description: "Type of the condition."}
+                    status: {type: string, enum: ["True", "False", Unknown], description: "Whether the condition holds."}
+                    reason: {type: string, description: "Reason for the status, in one word."}
+                    message: {type: string, description: "Explanation of the status, and what to do about it."}
+                    lastTransitionTime: {type: string, format: date-time, description: "Time when the condition's status last changed."}
+                    observedGeneration: {type: integer, format: int64, description: "Generation of the specification that the condition describes."}
+              username: {type: string, description: "Name of the user in Kafka."}
+              secretName: {type: string, description: "Name of the Secret with the settings for clients."}
+              certificateExpires: {type: string, format: date-time, description: "End of the user's certificate. The operator renews it after two thirds of its life."}
+---
 # Kubernetes adds these rights to its roles admin, edit and view.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -428,7 +633,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
 rules:
 - apiGroups: [millrace.dev]
-  resources: [kafkaclusters, kafkaclusters/scale, kafkatopics]
+  resources: [kafkaclusters, kafkaclusters/scale, kafkatopics, kafkausers]
   verbs: [get, list, watch, create, update, patch, delete, deletecollection]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -441,7 +646,7 @@ metadata:
     app.kubernetes.io/version: 0.1.0
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
-- {apiGroups: [millrace.dev], resources: [kafkaclusters, kafkaclusters/scale, kafkatopics], verbs: [get, list, watch]}
+- {apiGroups: [millrace.dev], resources: [kafkaclusters, kafkaclusters/scale, kafkatopics, kafkausers], verbs: [get, list, watch]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -458,6 +663,9 @@ rules:
   - {apiGroups: [millrace.dev], resources: [kafkaclusters/finalizers], verbs: [update]}
   - {apiGroups: [millrace.dev], resources: [kafkatopics], verbs: [get, list, watch, update]}
   - {apiGroups: [millrace.dev], resources: [kafkatopics/status], verbs: [update]}
+  - {apiGroups: [millrace.dev], resources: [kafkausers], verbs: [get, list, watch, update]}
+  - {apiGroups: [millrace.dev], resources: [kafkausers/status], verbs: [update]}
+  - {apiGroups: [""], resources: [secrets], verbs: [get, create, patch]}
   - {apiGroups: [apps], resources: [statefulsets], verbs: [get, list, watch, create, patch, delete]}
   - {apiGroups: [""], resources: [pods], verbs: [get, list, watch, patch, delete]}
   - {apiGroups: [""], resources: [pods/eviction], verbs: [create]}
@@ -483,7 +691,7 @@ metadata:
 rules:
 - {apiGroups: [""], resources: [nodes], verbs: [get, list]}
 - {apiGroups: [""], resources: [persistentvolumes], verbs: [get]}
-- {apiGroups: [apiextensions.k8s.io], resources: [customresourcedefinitions], verbs: [get], resourceNames: [kafkatopics.millrace.dev]}
+- {apiGroups: [apiextensions.k8s.io], resources: [customresourcedefinitions], verbs: [get], resourceNames: [kafkatopics.millrace.dev, kafkausers.millrace.dev]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

@@ -59,8 +59,26 @@ spec:
       labels: {severity: warning}
       annotations:
         summary: 'Broker {{ $labels.namespace }}/{{ $labels.pod }} cannot reach a controller'
+    - alert: MillraceCertificateExpires
+      expr: millrace_security_certificate_expiry_timestamp_seconds - time() < 7 * 86400
+      for: 1h
+      labels: {severity: warning}
+      annotations:
+        summary: 'The certificate of listener {{ $labels.listener }} on broker {{ $labels.namespace }}/{{ $labels.pod }} expires within a week'
+    - alert: MillraceKeysUnusable
+      expr: millrace_security_unusable_sources > 0
+      for: 15m
+      labels: {severity: warning}
+      annotations:
+        summary: 'Broker {{ $labels.namespace }}/{{ $labels.pod }} cannot use a changed file or the signing keys of tokens, and keeps the previous ones; it logs the reason'
   - name: millrace-operator
     rules:
+    - alert: MillraceUserCertificateExpires
+      expr: millrace_operator_user_certificate_expiry_timestamp_seconds - time() < 7 * 86400
+      for: 1h
+      labels: {severity: warning}
+      annotations:
+        summary: 'The certificate of KafkaUser {{ $labels.user_namespace }}/{{ $labels.user }} expires within a week'
     - alert: MillraceOperatorFails
       expr: sum by (kind) (rate(millrace_operator_reconciliations_total{outcome="failed"}[10m])) > 0
       for: 30m

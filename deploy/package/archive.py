@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Adds to an installed tree the shared libraries that its programs load, so that it needs only glibc.
 
-usage: archive.py TREE
+usage: archive.py TREE BUILD_FOLDER
 
 The libraries are those of this machine, which must run Debian. Their notices go to share/doc/millrace/libraries.
 """
@@ -14,9 +14,9 @@ import sys
 import debian
 
 LICENCES = pathlib.Path("/usr/share/common-licenses")
-HEAD = """# Libraries in lib/
+HEAD = """# Libraries in lib/ and in the programs
 
-They are unchanged files of these Debian packages. The file with a package's name has its copyright notice and licence.
+They come unchanged from these Debian packages. The file with a package's name has its copyright notice and licence.
 The folder `licences` has the licences that these files only name.
 
 | package | version | licence | source |
@@ -37,7 +37,7 @@ def main():
     notices = tree / "share/doc/millrace/libraries"
     (notices / "licences").mkdir(parents=True)
     (tree / "lib").mkdir()
-    inside = set()
+    inside = debian.static_packages(pathlib.Path(sys.argv[2]))
     for name, file in libraries.items():
         if packages[file].source != "glibc":  # belongs to the loader of the machine that runs the programs
             shutil.copy(file, tree / "lib" / name)

@@ -65,6 +65,11 @@ def packages_of(files):
     return {names[path]: package(owner.split(", ")[0]) for owner, path in owners}
 
 
+def static_packages(build):
+    """The packages whose static libraries the programs of a build folder contain."""
+    return set(packages_of((build / "static-libraries.txt").read_text().splitlines()).values())
+
+
 def library(name):
     """The shared library that programs of this machine load by this name."""
     known = output("ldconfig", "-p")

@@ -3,9 +3,9 @@
 
 usage: sbom.py SYMBOLS PACKAGE...
 
-A package is a .deb or .tar.gz that was made on this machine. The list has its programs, its shared libraries, and the
-libraries whose headers were compiled into the programs. These come from the programs' debug symbols in the folder
-SYMBOLS.
+A package is a .deb or .tar.gz that was made on this machine. The list has its programs, its shared and static
+libraries, and the libraries whose headers were compiled into the programs. These come from the programs' debug symbols in
+SYMBOLS, which is the folder bin of their build.
 """
 import datetime
 import functools
@@ -82,8 +82,10 @@ def bill_of(archive, symbols):
                     raise SystemExit(f"{installed} is not the {file.name} in {archive}")
                 libraries.setdefault(debian.packages_of([installed])[installed], []).append(part)
     components += [library(package, components=parts) for package, parts in sorted(libraries.items())]
+    static = debian.static_packages(symbols.parent)
+    components += [library(package, description="linked into the programs") for package in sorted(static)]
     components += [library(package, description="headers, compiled into the programs")
-                   for package in sorted(set(debian.packages_of(headers).values()))]
+                   for package in sorted(set(debian.packages_of(headers).values()) - static)]
     version = re.search(r"millrace[_-]([\d.]+)", archive.name)[1]
     made = datetime.datetime.fromtimestamp(int(os.environ["SOURCE_DATE_EPOCH"]), datetime.timezone.utc)
     digest = hashes(archive)

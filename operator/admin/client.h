@@ -12,6 +12,8 @@
 #include "broker/base/result.h"
 #include "broker/base/strong_id.h"
 #include "broker/base/uuid.h"
+#include "broker/tls/stores.h"
+#include "operator/admin/user.h"
 
 namespace millrace::admin {
 
@@ -144,6 +146,9 @@ class Client {
   virtual Status add_voter(const NewVoter& voter) = 0;
   // Error: voter_not_found.
   virtual Status remove_voter(BrokerId id, const Uuid& directory) = 0;
+
+  // Repeating the call changes nothing.
+  virtual Result<UserAnswer> put_user(const UserChange& change) = 0;
 };
 
 // Creates clients. The controller holds one connector; tests pass the connector of a FakeCluster.
@@ -151,8 +156,9 @@ class Connector {
  public:
   virtual ~Connector() = default;
   // `bootstrap` is "host:port[,host:port…]", as in Kafka clients. Does not connect; the first call of the client does.
-  // Error: invalid_argument.
-  virtual Result<std::unique_ptr<Client>> connect(const std::string& bootstrap) = 0;
+  // With `keys`, connections have mutual TLS. Error: invalid_argument.
+  virtual Result<std::unique_ptr<Client>> connect(const std::string& bootstrap, const tls::Material* keys) = 0;
+  Result<std::unique_ptr<Client>> connect(const std::string& bootstrap) { return connect(bootstrap, nullptr); }
 };
 
 // Whether the error means that the cluster was unreachable, not that it rejected the request.

@@ -9,6 +9,7 @@
 #include "broker/base/result.h"
 #include "broker/base/strong_id.h"
 #include "broker/io/network.h"
+#include "broker/tls/stores.h"
 #include "operator/admin/cluster_state.h"
 
 namespace millrace::admin {
@@ -56,6 +57,7 @@ struct ClusterAdminOptions {
   std::string cluster_id;                            // "": the id that the first responding broker reports
   std::chrono::milliseconds timeout{10'000};         // for a call with all its attempts
   std::chrono::milliseconds attempt_timeout{3'000};  // for one broker, before the next one is asked
+  std::shared_ptr<const tls::Material> keys{};       // for mutual TLS; null: plain text
 };
 
 // Creates clients. The controller holds one connector; tests pass another.

@@ -161,7 +161,8 @@ BrokerSelf decode(const v1::BrokerSelf& from) {
                            .is_log_aside = from.quorum().log_aside(),
                            .voters = {}},
                 .log_bytes = from.log_bytes(),
-                .now_ms = from.now_ms()};
+                .now_ms = from.now_ms(),
+                .keys_digest = from.keys_digest()};
   for (const v1::QuorumVoter& item : from.quorum().voters()) {
     QuorumVoter& voter = to.quorum.voters.emplace_back();
     voter.id = BrokerId{item.id()};

@@ -176,6 +176,7 @@ struct BrokerSelf {
   QuorumSelf quorum;
   uint64_t log_bytes = 0;
   Timestamp now_ms = kNoTimestamp;
+  std::string keys_digest{};  // see admin.proto
 };
 
 }  // namespace millrace::admin

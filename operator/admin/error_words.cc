@@ -45,11 +45,11 @@ std::string_view sentence(ErrorCode code) {
     case ErrorCode::invalid_group_id:
       return "this is not a valid group name";
     case ErrorCode::topic_authorization_failed:
-      return "you are not authorized to access this topic";
+      return "you are not authorized to access this topic: the cluster's ACLs deny it";
     case ErrorCode::group_authorization_failed:
-      return "you are not authorized to access this group";
+      return "you are not authorized to access this group: the cluster's ACLs deny it";
     case ErrorCode::cluster_authorization_failed:
-      return "you are not authorized to do this in the cluster";
+      return "you are not authorized to do this in the cluster: its ACLs deny it";
     case ErrorCode::invalid_timestamp:
       return "the topic does not accept this timestamp";
     case ErrorCode::invalid_partitions:
@@ -78,8 +78,12 @@ std::string_view sentence(ErrorCode code) {
 }  // namespace
 
 std::string words_of(int16_t code, const std::optional<std::string>& message) {
-  if (message && !message->empty()) return *message;
   const auto error = static_cast<ErrorCode>(code);
+  // The brokers' message for these is "Authorization failed."
+  const bool is_denial = error == ErrorCode::topic_authorization_failed ||
+                         error == ErrorCode::group_authorization_failed ||
+                         error == ErrorCode::cluster_authorization_failed;
+  if (message && !message->empty() && !is_denial) return *message;
   if (const std::string_view known = sentence(error); !known.empty()) return std::string(known);
   std::string name(protocol::name(error));
   if (name == "unknown") return "the broker answered with the unknown error " + std::to_string(code);

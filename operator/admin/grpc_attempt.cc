@@ -42,7 +42,7 @@ Failure::Kind kind_of(Errc code) {
 
 }  // namespace
 
-std::shared_ptr<grpc::Channel> channel_to(const io::Endpoint& at) {
+std::shared_ptr<grpc::Channel> channel_to(const io::Endpoint& at, const tls::Material* keys) {
   grpc::ChannelArguments arguments;
   arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, kReconnectMsMin);
   arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, kConnectMs);  // in effect the timeout of an attempt to connect
@@ -53,7 +53,9 @@ std::shared_ptr<grpc::Channel> channel_to(const io::Endpoint& at) {
   arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);  // no limit
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
   arguments.SetMaxReceiveMessageSize(kReplyBytesMax);
-  return grpc::CreateCustomChannel(rpc::target_of(at), grpc::InsecureChannelCredentials(), arguments);
+  return grpc::CreateCustomChannel(
+      rpc::target_of(at), keys == nullptr ? grpc::InsecureChannelCredentials() : rpc::channel_credentials(*keys),
+      arguments);
 }
 
 Deadline Deadline::in(milliseconds time) {

@@ -11,13 +11,15 @@
 
 #include "broker/base/result.h"
 #include "broker/io/network.h"
+#include "broker/rpc/wire/credentials.h"
 #include "broker/rpc/wire/handshake.h"
 
 namespace millrace::admin {
 
 // Parts of GrpcClusterAdmin: a call to one address, and the record of failed calls.
 
-std::shared_ptr<grpc::Channel> channel_to(const io::Endpoint& at);  // does not connect yet
+// Does not connect yet. Without keys, the channel has plain text.
+std::shared_ptr<grpc::Channel> channel_to(const io::Endpoint& at, const tls::Material* keys);
 
 // A deadline on the monotonic clock.
 class Deadline {

@@ -29,7 +29,9 @@ class GrpcClusterAdmin final : public ClusterAdmin {
  public:
   explicit GrpcClusterAdmin(ClusterAdminOptions options)
       : options_(std::move(options)), cluster_id_(options_.cluster_id) {
-    for (const io::Endpoint& at : options_.brokers) brokers_.push_back({at, v1::ClusterAdmin::NewStub(channel_to(at))});
+    for (const io::Endpoint& at : options_.brokers) {
+      brokers_.push_back({at, v1::ClusterAdmin::NewStub(channel_to(at, options_.keys.get()))});
+    }
   }
 
   const std::vector<io::Endpoint>& addresses() const override { return options_.brokers; }

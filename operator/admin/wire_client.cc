@@ -6,6 +6,7 @@
 
 #include "broker/base/host_port.h"
 #include "broker/protocol/messages/api_versions.h"
+#include "broker/tls/tls_stream.h"
 #include "operator/admin/error_words.h"
 #include "operator/admin/wire_call.h"
 #include "operator/admin/wire_wait.h"
@@ -23,11 +24,14 @@ void WireClient::drop_link() {
 }
 
 Result<std::shared_ptr<Link>> WireClient::connect(const io::Endpoint& to) {
+  if (options_.open_link) return options_.open_link(to);
   Waiter<std::shared_ptr<Link>> waiter;
   options_.loop->post([this, to, completion = waiter.completion()] {
     options_.network->connect(*options_.loop, to, options_.connect_timeout,
-                              [loop = options_.loop, completion](Result<std::unique_ptr<io::Stream>> stream) {
+                              [loop = options_.loop, context = options_.encryption, to,
+                               completion](Result<std::unique_ptr<io::Stream>> stream) {
                                 if (!stream) return completion->complete(std::move(stream).error());
+                                if (context) *stream = tls::TlsStream::connect(*context, std::move(*stream), to.host);
                                 completion->complete(std::make_shared<Link>(*loop, std::move(*stream)));
                               });
   });
@@ -41,6 +45,7 @@ Status WireClient::ensure_link() {
     const Status linked = link_to(address);
     if (linked) return ok();
     last = linked.error();
+    if (last.code == Errc::permission_denied) break;  // other brokers would refuse the login, too
   }
   return last;
 }
@@ -51,6 +56,10 @@ Status WireClient::link_to(const io::Endpoint& address) {
   linked_to_ = address;
   Status learned = learn_versions();
   if (!learned) drop_link();
+  // TLS has failed. That passes when the broker has loaded its new files.
+  if (!learned && learned.error().code == Errc::permission_denied) {
+    return Error{Errc::connection_refused, address.to_string() + ": " + learned.error().context};
+  }
   return learned;
 }
 
@@ -85,6 +94,10 @@ Status WireClient::learn_versions() {
 }
 
 Result<int16_t> WireClient::version_for(protocol::ApiKey api, VersionRange ours) const {
+  // Brokers do not announce PutUser. It came together with SaslHandshake.
+  if (api == protocol::ApiKey::put_user && versions_.contains(static_cast<int16_t>(protocol::ApiKey::sasl_handshake))) {
+    return ours.min;
+  }
   const auto theirs = versions_.find(static_cast<int16_t>(api));
   if (theirs == versions_.end()) {
     return Error{Errc::unsupported_version, "the broker does not support " + std::string(protocol::name(api))};
@@ -109,9 +122,13 @@ int32_t WireClient::request_timeout_ms() const {
   return static_cast<int32_t>(std::chrono::duration_cast<std::chrono::milliseconds>(options_.request_timeout).count());
 }
 
-Result<std::unique_ptr<Client>> WireConnector::connect(const std::string& bootstrap) {
+Result<std::unique_ptr<Client>> WireConnector::connect(const std::string& bootstrap, const tls::Material* keys) {
   TRY_ASSIGN(std::vector<io::Endpoint> endpoints, parse_bootstrap(bootstrap));
-  return std::unique_ptr<Client>(std::make_unique<WireClient>(options_, std::move(endpoints)));
+  WireOptions options = options_;
+  if (keys != nullptr) {
+    TRY_ASSIGN(options.encryption, tls::Context::for_client(*keys));
+  }
+  return std::unique_ptr<Client>(std::make_unique<WireClient>(std::move(options), std::move(endpoints)));
 }
 
 Result<std::vector<io::Endpoint>> parse_bootstrap(const std::string& text) {

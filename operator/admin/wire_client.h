@@ -11,6 +11,7 @@
 #include "broker/io/network.h"
 #include "broker/protocol/api_key.h"
 #include "broker/protocol/error_code.h"
+#include "broker/tls/context.h"
 #include "operator/admin/client.h"
 #include "operator/admin/link.h"
 
@@ -24,6 +25,9 @@ struct WireOptions {
   Duration request_timeout = std::chrono::seconds(10);
   // Only for simulations, in which all loops run on the calling thread: called while the client waits for an answer.
   std::function<void()> run_loop;
+  std::shared_ptr<const tls::Context> encryption;  // null: plain text
+  // Opens a link on `loop` in place of the client, for callers that must log in. Runs on the calling thread.
+  std::function<Result<std::shared_ptr<Link>>(const io::Endpoint&)> open_link{};
 };
 
 // Speaks Kafka's protocol over one connection at a time, and keeps the connection between calls. It uses the newest API
@@ -55,6 +59,7 @@ class WireClient final : public Client {
   Result<QuorumDescription> describe_quorum() override;
   Status add_voter(const NewVoter& voter) override;
   Status remove_voter(BrokerId id, const Uuid& directory) override;
+  Result<UserAnswer> put_user(const UserChange& change) override;
 
  private:
   struct VersionRange {
@@ -97,7 +102,8 @@ class WireClient final : public Client {
 class WireConnector final : public Connector {
  public:
   explicit WireConnector(WireOptions options) : options_(std::move(options)) {}
-  Result<std::unique_ptr<Client>> connect(const std::string& bootstrap) override;
+  using Connector::connect;
+  Result<std::unique_ptr<Client>> connect(const std::string& bootstrap, const tls::Material* keys) override;
 
  private:
   const WireOptions options_;

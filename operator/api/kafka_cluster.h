@@ -143,18 +143,24 @@ struct KafkaClusterSpec {
   Companion network_policy;
   std::vector<MaintenanceWindow> maintenance_windows;
   std::optional<std::vector<std::string>> topic_namespaces;
+  std::vector<std::string> user_namespaces;
+  Authorization authorization;
+  Certificates certificates;
+  std::optional<bool> broker_tls;
   Template merged_over;  // merged into the objects that the operator creates
 };
 template <class Visitor, SameBut<KafkaClusterSpec> S>
 void visit_fields(Visitor& visit, S& spec) {
   auto& [replicas, version, image, storage, listeners, config, resources, rack, autoscaling, metrics, pod_monitor,
-         pod_disruption_budget, network_policy, maintenance_windows, topic_namespaces, merged_over] = spec;
+         pod_disruption_budget, network_policy, maintenance_windows, topic_namespaces, user_namespaces, authorization,
+         certificates, broker_tls, merged_over] = spec;
   visit("replicas", replicas), visit("version", version), visit("image", image), visit("storage", storage);
   visit("listeners", listeners), visit("config", config), visit("resources", resources), visit("rack", rack);
   visit("autoscaling", autoscaling), visit("metrics", metrics), visit("topicNamespaces", topic_namespaces);
   visit("podMonitor", pod_monitor), visit("podDisruptionBudget", pod_disruption_budget);
   visit("networkPolicy", network_policy), visit("maintenanceWindows", maintenance_windows);
-  visit("template", merged_over);
+  visit("userNamespaces", user_namespaces), visit("authorization", authorization);
+  visit("certificates", certificates), visit("brokerTls", broker_tls), visit("template", merged_over);
 }
 
 struct KafkaCluster : KafkaClusterSpec {

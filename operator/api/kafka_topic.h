@@ -71,7 +71,7 @@ struct KafkaTopic : KafkaTopicSpec {
   static Result<KafkaTopic> from(const kube::Object& object);
 };
 
-// The KafkaCluster that a KafkaTopic belongs to. The KafkaTopic may be invalid.
+// The KafkaCluster that a KafkaTopic or KafkaUser belongs to. The object may be invalid.
 kube::ObjectKey cluster_of(const kube::Object& topic);
 
 }  // namespace millrace::api

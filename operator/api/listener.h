@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "operator/api/condition.h"
+#include "operator/api/security.h"
 
 // The types for spec.listeners of a KafkaCluster; see kafka_cluster.h.
 namespace millrace::api {
@@ -70,12 +71,15 @@ struct ListenerSpec {
   ListenerService service;
   AdvertisedAddress advertised;
   std::optional<ListenerBootstrap> bootstrap;
+  ListenerCertificate certificate;
+  std::vector<ListenerAuthentication> authentication;  // empty: all clients are User:ANONYMOUS
 };
 template <class Visitor, SameBut<ListenerSpec> S>
 void visit_fields(Visitor& visit, S& listener) {
-  auto& [name, port, type, tls, service, advertised, bootstrap] = listener;
+  auto& [name, port, type, tls, service, advertised, bootstrap, certificate, authentication] = listener;
   visit("name", name), visit("port", port), visit("type", type), visit("tls", tls);
   visit("service", service), visit("advertised", advertised), visit("bootstrap", bootstrap);
+  visit("certificate", certificate), visit("authentication", authentication);
 }
 
 // The Service of a listener's bootstrap address. It is there for types nodeport and loadbalancer.

@@ -76,6 +76,7 @@ class ListenerCheck {
       at_ = "/spec/listeners/" + std::to_string(i);
       const ListenerSpec& listener = spec_.listeners[i];
       check_type(listener);
+      check_security(listener);
       check_service(listener.service);
       check_advertised(listener);
       if (listener.bootstrap) check_bootstrap(listener);
@@ -113,6 +114,15 @@ class ListenerCheck {
     only(!listener.advertised.host.empty(), false, "/advertised/host", outside);
     only(!listener.advertised.port.text.empty(), false, "/advertised/port", outside);
     only(listener.bootstrap.has_value(), false, "/bootstrap", outside);
+  }
+
+  void check_security(const ListenerSpec& listener) {
+    const bool has_certificate = listener.certificate.secret_ref || !listener.certificate.dns_names.empty();
+    if (has_certificate && !listener.tls) report("/certificate", "needs tls: true");
+    for (const ListenerAuthentication& login : listener.authentication) {
+      if (login.type != kByPassword && !listener.tls) report("/authentication", "needs tls: true for " + login.type);
+      if (login.type != kByCertificate && login.ca_secret_ref) report("/authentication", "caSecretRef needs type tls");
+    }
   }
 
   void check_service(const ListenerService& service) {

@@ -73,7 +73,8 @@ Result<std::vector<Manifest>> read_manifests(std::string_view file, std::string_
       all += (all.empty() ? "" : "\n") + place(std::string(file), document.line_of(problem.pointer)) + ": " +
              words_of(problem.pointer) + " " + problem.message;
     }
-    result.push_back({in_namespace(object, name_space), std::string(file), document.line_of("/kind")});
+    // The metadata of an invalid object may be no map.
+    if (all.empty()) result.push_back({in_namespace(object, name_space), std::string(file), document.line_of("/kind")});
   }
   if (!all.empty()) return Error{Errc::invalid_argument, all};
   return result;

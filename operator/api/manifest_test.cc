@@ -89,6 +89,33 @@ TEST(Manifests, refusals_name_field_file_and_line) {
   }
 }
 
+TEST(Manifests, a_value_of_an_odd_shape_is_refused_like_any_mistake) {
+  EXPECT_TRUE(refusal(kTopic + "  config: {cleanup.policy: [compact]}\n")
+                  .starts_with("m.yaml:8: spec.config.cleanup.policy must be a number"));
+  EXPECT_NE(refusal("apiVersion: millrace.dev/v1alpha1\nkind: KafkaTopic\nmetadata: a\n")
+                .find("m.yaml:3: metadata must be an object"),
+            std::string::npos);
+}
+
+TEST(Yaml, a_comma_outside_of_brackets_is_refused) {
+  EXPECT_EQ(refusal("# comment\n, a: b"), "m.yaml:2: a comma or another sign belongs to no value");
+  EXPECT_EQ(refusal("{a: b},\n{c: d}"), "m.yaml:1: a comma or another sign belongs to no value");
+}
+
+TEST(Yaml, keys_and_values_must_be_utf8_and_comments_need_not) {
+  for (const char* const line : {"  topicName: \xe4\n", "  config: {\xe4: 1}\n"}) {
+    EXPECT_EQ(refusal(kTopic + line), "m.yaml:8: the text is not UTF-8: save the file as UTF-8");
+  }
+  EXPECT_EQ(refusal(kTopic + "# \xe4\n"), "");
+}
+
+TEST(Yaml, text_with_control_characters_reads_back_the_same) {
+  const Json written{{"a", "one\r\ntwo\r\n"}, {"b", "one\rtwo"}, {"c\r", std::string("a\0\4\n", 4)}};
+  const auto read = read_yaml("out", to_yaml(written));
+  ASSERT_TRUE(read.has_value()) << read.error().context;
+  EXPECT_EQ(read->at(0).object.json(), written);
+}
+
 TEST(Manifests, a_pod_template_has_the_shape_of_one) {
   const std::string cluster =
       "apiVersion: millrace.dev/v1alpha1\nkind: KafkaCluster\nmetadata: {name: a}\nspec:\n  template: {pod: ";

@@ -114,6 +114,7 @@ class Checker {
     if (schema.contains("maxItems") && value.size() > schema["maxItems"].get<size_t>()) {
       report(at, "must have at most " + schema["maxItems"].dump() + " items");
     }
+    if (!schema.contains("items")) return;  // the field takes any value
     for (size_t i = 0; i < value.size(); ++i) check(value[i], schema["items"], at + "/" + std::to_string(i));
   }
 

@@ -25,6 +25,7 @@ class Reader {
  private:
   static void read(const Json& value, bool& into) { into = value.get<bool>(); }
   static void read(const Json& value, int32_t& into) { into = value.get<int32_t>(); }
+  static void read(const Json& value, int64_t& into) { into = value.get<int64_t>(); }
   static void read(const Json& value, uint16_t& into) { into = value.get<uint16_t>(); }
   static void read(const Json& value, std::string& into) { into = value.get<std::string>(); }
   static void read(const Json& value, IntOrString& into) {
@@ -116,8 +117,10 @@ void read_members(const Json& spec, Spec& into) {
 
 void read_spec(const Json& spec, KafkaClusterSpec& into) { read_members(spec, into); }
 void read_spec(const Json& spec, KafkaTopicSpec& into) { read_members(spec, into); }
+void read_spec(const Json& spec, KafkaUserSpec& into) { read_members(spec, into); }
 Json to_json(const KafkaClusterStatus& status) { return written(status); }
 Json to_json(const KafkaTopicStatus& status) { return written(status); }
+Json to_json(const KafkaUserStatus& status) { return written(status); }
 Json to_json(const Condition& condition) { return written(condition); }
 
 }  // namespace millrace::api

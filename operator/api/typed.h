@@ -6,6 +6,7 @@
 
 #include "operator/api/kafka_cluster.h"
 #include "operator/api/kafka_topic.h"
+#include "operator/api/kafka_user.h"
 #include "operator/api/schema.h"
 #include "operator/kube/object.h"
 
@@ -14,6 +15,7 @@ namespace millrace::api {
 // Fills the struct from the JSON of a valid object. Members that are absent in the JSON stay unchanged.
 void read_spec(const kube::Json& spec, KafkaClusterSpec& into);
 void read_spec(const kube::Json& spec, KafkaTopicSpec& into);
+void read_spec(const kube::Json& spec, KafkaUserSpec& into);
 
 // Converts an object to its type: adds defaults, checks the schema, and reads the fields. Errors: those of the check.
 template <class Resource>

@@ -7,7 +7,9 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <set>
+#include <sstream>
 
+#include <yaml-cpp/eventhandler.h>
 #include <yaml-cpp/yaml.h>
 
 #include "broker/base/text_file.h"
@@ -86,6 +88,44 @@ Json scalar(const YAML::Node& node) {
   return text;
 }
 
+// JSON has no other text, and its library throws if it has to write any.
+void must_be_utf8(const std::string& text, int line) {
+  if (std::all_of(text.begin(), text.end(), [](unsigned char each) { return each < 0x80; })) return;
+  try {
+    static_cast<void>(Json(text).dump());
+  } catch (const Json::type_error&) {
+    throw YamlProblem{line, "the text is not UTF-8: save the file as UTF-8"};
+  }
+}
+
+// At a comma outside of brackets, yaml-cpp finds empty documents without end, and LoadAll() fills the memory with them.
+// This notices two documents at one place.
+class ProgressCheck final : public YAML::EventHandler {
+ public:
+  static void run(const std::string& text) {
+    std::istringstream input(text);
+    YAML::Parser parser(input);
+    for (ProgressCheck check; parser.HandleNextDocument(check);) {
+    }
+  }
+
+  void OnDocumentStart(const YAML::Mark& mark) override {
+    if (mark.pos == position_) throw YamlProblem{mark.line + 1, "a comma or another sign belongs to no value"};
+    position_ = mark.pos;
+  }
+  void OnDocumentEnd() override {}
+  void OnNull(const YAML::Mark&, YAML::anchor_t) override {}
+  void OnAlias(const YAML::Mark&, YAML::anchor_t) override {}
+  void OnScalar(const YAML::Mark&, const std::string&, YAML::anchor_t, const std::string&) override {}
+  void OnSequenceStart(const YAML::Mark&, const std::string&, YAML::anchor_t, YAML::EmitterStyle::value) override {}
+  void OnSequenceEnd() override {}
+  void OnMapStart(const YAML::Mark&, const std::string&, YAML::anchor_t, YAML::EmitterStyle::value) override {}
+  void OnMapEnd() override {}
+
+ private:
+  int position_ = -1;
+};
+
 class Converter {
  public:
   Converter(std::map<std::string, int>& lines, size_t& values, size_t values_max)
@@ -104,7 +144,9 @@ class Converter {
       }
       return result;
     }
-    return node.IsScalar() ? scalar(node) : Json(nullptr);
+    if (!node.IsScalar()) return nullptr;
+    must_be_utf8(node.Scalar(), line);
+    return scalar(node);
   }
 
  private:
@@ -124,6 +166,7 @@ class Converter {
       }
       if (!member.first.IsScalar()) throw YamlProblem{line, "a key must be a string"};
       const std::string& name = member.first.Scalar();
+      must_be_utf8(name, line);
       if (result.contains(name)) throw YamlProblem{line, "duplicate key " + name};
       const std::string at = pointer + "/" + escaped(name);
       lines_.try_emplace(at, line);
@@ -160,10 +203,16 @@ class Converter {
   const size_t values_max_;
 };
 
+// Only escapes in double quotes give these back.
+bool has_controls(const std::string& text) {
+  return std::any_of(text.begin(), text.end(),
+                     [](unsigned char each) { return each < ' ' && each != '\n' && each != '\t'; });
+}
+
 // Whether a literal block (|) gives back exactly this text: a block ends with one line feed, and the first line shows
 // how far it is indented.
 bool is_block(const std::string& text) {
-  return text.size() > 1 && text.ends_with('\n') && !text.ends_with("\n\n") &&
+  return text.size() > 1 && text.ends_with('\n') && !text.ends_with("\n\n") && !has_controls(text) &&
          std::string_view(" \t\n").find(text.front()) == std::string_view::npos;
 }
 
@@ -172,7 +221,7 @@ void emit_text(YAML::Emitter& out, const std::string& text) {
   const YAML::Node plain(text);
   // The emitter quotes text with special characters by itself, but neither text that would be read as another type nor
   // the merge key.
-  if (has_lines || text == "<<" || !scalar(plain).is_string()) out << YAML::DoubleQuoted;
+  if (has_lines || has_controls(text) || text == "<<" || !scalar(plain).is_string()) out << YAML::DoubleQuoted;
   out << text;
 }
 
@@ -225,7 +274,9 @@ Result<std::vector<YamlDocument>> read_yaml(std::string_view file, std::string_v
   std::vector<YamlDocument> result;
   try {
     size_t values = 0;
-    for (const YAML::Node& node : YAML::LoadAll(normalize_text(text))) {
+    const std::string normal = normalize_text(text);
+    ProgressCheck::run(normal);
+    for (const YAML::Node& node : YAML::LoadAll(normal)) {
       if (!node.IsDefined() || node.IsNull()) continue;
       YamlDocument document;
       Json value = Converter(document.lines, values, limits.values).convert(node, "", 0);

@@ -29,8 +29,8 @@ struct YamlLimits {
 };
 
 // Scalars have the same types as in kubectl, and merge keys (<<) are supported. Empty documents are skipped. Error:
-// malformed, with the context "FILE:LINE: problem"; also for duplicate keys, aliases that nest too deep, and documents
-// that are not maps.
+// malformed, with the context "FILE:LINE: problem"; also for duplicate keys, aliases that nest too deep, documents that
+// are not maps, and keys or values that are not UTF-8.
 Result<std::vector<YamlDocument>> read_yaml(std::string_view file, std::string_view text, YamlLimits limits = {});
 // Converts to YAML in block style, as in manifests.
 std::string to_yaml(const kube::Json& value);

@@ -12,7 +12,9 @@ TEST(MetricsText, tells_passes_by_kind_and_outcome) {
   metrics.topic_passes.add(3);
   metrics.topic_failures.add(1);
   metrics.pass_duration.record(std::chrono::milliseconds(3));
-  const std::string text = metrics_text(metrics, std::chrono::milliseconds(2500));
+  const std::string text =
+      metrics_text(metrics, std::chrono::milliseconds(2500), {{{"KafkaUser", "shop", "anna"}, 9000}});
+  EXPECT_NE(text.find("expiry_timestamp_seconds{user_namespace=\"shop\",user=\"anna\"} 9\n"), std::string::npos);
   EXPECT_NE(text.find("millrace_operator_reconciliations_total{kind=\"KafkaTopic\",outcome=\"ok\"} 2"),
             std::string::npos)
       << text;

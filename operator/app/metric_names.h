@@ -19,6 +19,9 @@ inline constexpr MetricName kOldestPass{
     "Running time of the oldest reconciliation in progress, in seconds, or 0 if none is in progress."};
 inline constexpr MetricName kQueueKeys{"millrace_operator_queue_objects",
                                        "Objects that wait for their reconciliation."};
+inline constexpr MetricName kUserCertificateExpiry{
+    "millrace_operator_user_certificate_expiry_timestamp_seconds",
+    "End of the KafkaUser's certificate that expires first, in seconds since 1970."};
 inline constexpr MetricName kQueueDropped{
     "millrace_operator_queue_dropped_total",
     "Objects that the operator did not queue because the queue was full. A later resync finds them."};

@@ -56,13 +56,16 @@ ClientMetric histogram(const DurationHistogram& durations) {
 
 }  // namespace
 
-std::string metrics_text(const controller::ControllerMetrics& metrics, Duration oldest_pass) {
+std::string metrics_text(const controller::ControllerMetrics& metrics, Duration oldest_pass,
+                         const std::optional<controller::UserCertificate>& first_to_expire) {
   MetricFamily passes = family(kReconciliations, MetricType::Counter);
   // Read failures before passes: a pass that ends in between must not make the number of successes negative.
   const uint64_t cluster_failures = metrics.cluster_failures.value();
   const uint64_t topic_failures = metrics.topic_failures.value();
+  const uint64_t user_failures = metrics.user_failures.value();
   add_passes(passes, "KafkaCluster", metrics.cluster_passes.value(), cluster_failures);
   add_passes(passes, "KafkaTopic", metrics.topic_passes.value(), topic_failures);
+  add_passes(passes, "KafkaUser", metrics.user_passes.value(), user_failures);
   MetricFamily duration = family(kReconcileSeconds, MetricType::Histogram);
   duration.metric.push_back(histogram(metrics.pass_duration));
   MetricFamily dropped = family(kQueueDropped, MetricType::Counter);
@@ -70,9 +73,15 @@ std::string metrics_text(const controller::ControllerMetrics& metrics, Duration 
   const io::posix::ProcessUsage usage = io::posix::process_usage();
   MetricFamily cpu = family(kCpuSeconds, MetricType::Counter);
   cpu.metric.emplace_back().counter.value = usage.cpu_seconds;
+  MetricFamily expiry = family(kUserCertificateExpiry, MetricType::Gauge);
+  if (first_to_expire) {
+    ClientMetric& metric = expiry.metric.emplace_back();
+    metric.label = {{"user_namespace", first_to_expire->user.name_space}, {"user", first_to_expire->user.name}};
+    metric.gauge.value = static_cast<double>(first_to_expire->expires_ms) / 1000;
+  }
   return prometheus::TextSerializer().Serialize(
       {passes, duration, gauge(kOldestPass, std::chrono::duration<double>(oldest_pass).count()),
-       gauge(kQueueKeys, static_cast<double>(metrics.queue_keys.value())), dropped, cpu,
+       gauge(kQueueKeys, static_cast<double>(metrics.queue_keys.value())), dropped, expiry, cpu,
        gauge(kResidentBytes, static_cast<double>(usage.resident_bytes)),
        gauge(kOpenFiles, static_cast<double>(usage.open_files))});
 }

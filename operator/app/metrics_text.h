@@ -9,6 +9,7 @@ namespace millrace::app {
 
 // The current metrics of the operator and its process, in Prometheus' text format. `oldest_pass` is the age of the
 // oldest running reconciliation.
-std::string metrics_text(const controller::ControllerMetrics& metrics, Duration oldest_pass);
+std::string metrics_text(const controller::ControllerMetrics& metrics, Duration oldest_pass,
+                         const std::optional<controller::UserCertificate>& first_to_expire);
 
 }  // namespace millrace::app

@@ -29,7 +29,7 @@ OperatorRuntime::~OperatorRuntime() {
 }
 
 std::string OperatorRuntime::metrics() const {
-  return metrics_text(controller_->metrics(), controller_->longest_pass());
+  return metrics_text(controller_->metrics(), controller_->longest_pass(), controller_->first_to_expire());
 }
 
 std::string product_version() { return MILLRACE_VERSION; }

@@ -14,6 +14,9 @@ const std::vector<Right>& rights() {
       {"millrace.dev", "kafkaclusters/finalizers", {"update"}},  // for owner references with blockOwnerDeletion
       {"millrace.dev", "kafkatopics", {"get", "list", "watch", "update"}},
       {"millrace.dev", "kafkatopics/status", {"update"}},
+      {"millrace.dev", "kafkausers", {"get", "list", "watch", "update"}, false, true},
+      {"millrace.dev", "kafkausers/status", {"update"}, false, true},
+      {"", "secrets", {"get", "create", "patch"}, false, true},
       {"apps", "statefulsets", {"get", "list", "watch", "create", "patch", "delete"}},
       {"", "pods", {"get", "list", "watch", "patch", "delete"}},
       {"", "pods/eviction", {"create"}},
@@ -56,6 +59,7 @@ Json attributes_of(const Right& right, std::string_view verb, const std::string&
 Result<std::vector<std::string>> missing_rights(const Review& may, const std::string& name_space) {
   std::vector<std::string> missing;
   for (const Right& right : rights()) {
+    if (right.is_optional) continue;
     for (const std::string_view verb : right.verbs) {
       TRY_ASSIGN(const bool allowed, may(attributes_of(right, verb, name_space)));
       if (allowed) continue;

@@ -8,6 +8,7 @@
 #include "operator/controller/logger.h"
 #include "operator/controller/observe.h"
 #include "operator/desired/names.h"
+#include "operator/kube/time.h"
 
 namespace millrace::controller {
 
@@ -52,7 +53,9 @@ Controller::Controller(ControllerOptions options)
       name_spaces_(options_.name_spaces.empty() ? std::vector<std::string>{""} : options_.name_spaces),
       queue_(*options_.clock),
       reconciler_(*options_.kube, {*options_.kafka, *options_.brokers}, *options_.clock, options_.defaults,
-                  name_spaces_) {}
+                  name_spaces_) {
+  reconciler_.on_new_keys([this](const kube::ObjectKey& cluster) { add_users_of(cluster); });
+}
 
 Result<std::unique_ptr<Controller>> Controller::start(ControllerOptions options) {
   std::unique_ptr<Controller> controller(new Controller(std::move(options)));
@@ -75,6 +78,14 @@ void Controller::stop() {
 Status Controller::watch_all() {
   for (const std::string& name_space : name_spaces_) {
     for (const std::string_view kind : kWatchedKinds) watches_.push_back({std::string(kind), name_space});
+    if (options_.defaults.is_local) continue;
+    // An installation that manages its own definitions and rights may lack those for users.
+    const auto users = options_.kube->list("KafkaUser", name_space, {{"millrace.dev/none", "none"}});
+    if (!users && users.error().code != Errc::not_found && users.error().code != Errc::permission_denied) {
+      return users.error();
+    }
+    if (users) watches_.push_back({"KafkaUser", name_space});
+    if (!users) kLog.warn("ignoring KafkaUsers until the next start", {{"why", users.error().to_string()}});
   }
   for (Watched& watched : watches_) TRY(watch(watched));  // their callbacks refer to elements of the vector
   return ok();
@@ -104,6 +115,7 @@ void Controller::on_event(const Watched& watched, const kube::WatchEvent& event)
   if (event.change == kube::Change::lost) return add(lost_key(watched));
   if (watched.kind == "KafkaTopic") return on_topic(event);
   if (watched.kind == "KafkaCluster") return on_cluster(event);
+  if (watched.kind == "KafkaUser") return on_user(event);
   const std::string cluster = event.object.label(desired::kClusterLabel);
   if (cluster.empty()) return;
   const kube::ObjectKey key{"KafkaCluster", event.object.name_space(), cluster};
@@ -150,6 +162,35 @@ void Controller::on_cluster(const kube::WatchEvent& event) {
   reconciler_.clusters().forget(cluster.key());
   reconciler_.steady().forget_all_of(cluster.key());
   add_all(reconciler_.topics().topics_of(cluster.key()));
+  add_users_of(cluster.key());
+}
+
+void Controller::on_user(const kube::WatchEvent& event) {
+  const kube::Object& user = event.object;
+  const MutexLock lock(mutex_);
+  if (event.change == kube::Change::deleted) {
+    seen_users_.erase(user.key());
+    return;
+  }
+  const SeenUser now{api::cluster_of(user), all_but_status(user),
+                     kube::time_of(user.text_at({"status", "certificateExpires"}))};
+  if (std::exchange(seen_users_[user.key()], now).asked_for != now.asked_for) add(user.key());
+}
+
+std::optional<UserCertificate> Controller::first_to_expire() const {
+  std::optional<UserCertificate> first;
+  const MutexLock lock(mutex_);
+  for (const auto& [user, seen] : seen_users_) {
+    if (seen.expires_ms && (!first || *seen.expires_ms < first->expires_ms)) first = {user, *seen.expires_ms};
+  }
+  return first;
+}
+
+void Controller::add_users_of(const kube::ObjectKey& cluster) {
+  const MutexLock lock(mutex_);
+  for (const auto& [user, seen] : seen_users_) {
+    if (seen.cluster == cluster) add(user);
+  }
 }
 
 Status Controller::watch_again(const kube::ObjectKey& key) {
@@ -215,7 +256,8 @@ void Controller::work_on(const kube::ObjectKey& key) {
   const std::optional<Outcome> look = is_cluster ? reconciler_.look_at_brokers(key) : std::nullopt;
   const Result<Outcome> outcome = look ? Result<Outcome>(*look) : reconciler_.reconcile(key);
   metrics_.pass_duration.record(options_.clock->now() - begin);
-  (is_cluster ? metrics_.cluster_passes : metrics_.topic_passes).add();
+  const bool is_user = key.kind == "KafkaUser";
+  (is_cluster ? metrics_.cluster_passes : is_user ? metrics_.user_passes : metrics_.topic_passes).add();
   if (outcome) {
     queue_.forget_failures(key);
     if (outcome->did_steps) {
@@ -226,7 +268,7 @@ void Controller::work_on(const kube::ObjectKey& key) {
   } else if (outcome.error().code == Errc::conflict) {  // somebody else changed the object: try again
     queue_.add_after_failure(key);
   } else {
-    (is_cluster ? metrics_.cluster_failures : metrics_.topic_failures).add();
+    (is_cluster ? metrics_.cluster_failures : is_user ? metrics_.user_failures : metrics_.topic_failures).add();
     kLog.warn("reconciliation failed", {{"object", key.to_string()}, {"error", outcome.error().to_string()}});
     queue_.add_after_failure(key);
   }

@@ -3,6 +3,7 @@
 #include <atomic>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <thread>
 #include <vector>
@@ -28,9 +29,9 @@ struct ControllerOptions {
   int workers = 8;                       // parallel reconciliations; they mostly wait for responses
 };
 
-// Watches KafkaClusters, KafkaTopics and the objects that clusters own, and reconciles them on its own threads. When a
-// watch is lost, the controller starts a new one and reconciles every cluster and topic, because the new watch does not
-// report deletions that it missed. Both backends use this class.
+// Watches KafkaClusters, KafkaTopics, KafkaUsers and the objects that clusters own, and reconciles them on its own
+// threads. When a watch is lost, the controller starts a new one and reconciles every cluster and topic, because the
+// new watch does not report deletions that it missed. Both backends use this class.
 class Controller {
  public:
   // Errors: see kube::Client::watch.
@@ -41,6 +42,8 @@ class Controller {
   const ControllerMetrics& metrics() const { return metrics_; }
   // Age of the oldest running reconciliation; zero if none is running.
   Duration longest_pass() const { return queue_.longest_work(); }
+  // The certificate of a KafkaUser that expires first. Thread-safe.
+  std::optional<UserCertificate> first_to_expire() const;
   // Empty if all watches work and the queue makes progress; otherwise the problem. Thread-safe.
   std::string why_not_ready() const;
 
@@ -63,6 +66,8 @@ class Controller {
   void on_event(const Watched& watched, const kube::WatchEvent& event);
   void on_topic(const kube::WatchEvent& event);
   void on_cluster(const kube::WatchEvent& event);
+  void on_user(const kube::WatchEvent& event);
+  void add_users_of(const kube::ObjectKey& cluster);
   Status watch_again(const kube::ObjectKey& key);
   Status look_at_all(const std::string& name_space);
   void add(const kube::ObjectKey& key, Duration delay = Duration::zero());
@@ -75,13 +80,19 @@ class Controller {
   Reconciler reconciler_;
   // Fixed after the start. Only the worker that holds a watch's lost_key() uses its `watch`.
   std::vector<Watched> watches_;
-  Mutex mutex_;  // lock it before the queue's mutex
+  mutable Mutex mutex_;  // lock it before the queue's mutex
   // The cluster as the last event showed it.
   struct SeenCluster {
     std::string asked_for;  // everything except the status
     std::string to_topics;  // the part that topics depend on
   };
   std::map<kube::ObjectKey, SeenCluster> seen_clusters_ GUARDED_BY(mutex_);
+  struct SeenUser {
+    kube::ObjectKey cluster;
+    std::string asked_for;
+    std::optional<Timestamp> expires_ms;  // its certificate
+  };
+  std::map<kube::ObjectKey, SeenUser> seen_users_ GUARDED_BY(mutex_);
   std::vector<std::thread> workers_;
 };
 

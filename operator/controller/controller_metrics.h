@@ -1,8 +1,15 @@
 #pragma once
 
+#include "broker/base/clock.h"
 #include "broker/base/metrics.h"
+#include "operator/kube/object.h"
 
 namespace millrace::controller {
+
+struct UserCertificate {
+  kube::ObjectKey user;
+  Timestamp expires_ms = kNoTimestamp;
+};
 
 // Counters of the operator's own work. app/ defines the names of the metrics.
 struct ControllerMetrics {
@@ -10,6 +17,8 @@ struct ControllerMetrics {
   Counter cluster_failures;
   Counter topic_passes;
   Counter topic_failures;
+  Counter user_passes;
+  Counter user_failures;
   DurationHistogram pass_duration;
   Gauge queue_keys;      // objects that wait for reconciliation
   Counter dropped_keys;  // objects dropped because the queue was full

@@ -161,6 +161,17 @@ TEST_F(ControllerTest, a_cluster_is_not_looked_at_for_what_a_pass_has_written_ab
   }
 }
 
+TEST_F(ControllerTest, a_deleted_secret_of_the_brokers_returns_within_the_pause_of_looks) {
+  apply(cluster("{brokerTls: true}"));
+  start();
+  run();
+  wait_and_run(plan::kCheckSoon);
+  const kube::ObjectKey keys{"Secret", "default", "orders-kafka-tls"};
+  ASSERT_TRUE(store_->remove(keys, ""));
+  wait_and_run(SecretLooks::kPause);
+  EXPECT_TRUE(store_->get(keys));
+}
+
 // The lease of the operator costs another request every three seconds.
 TEST_F(ControllerTest, a_cluster_whose_pods_do_not_start_costs_the_api_server_less_than_a_request_every_two_seconds) {
   apply(cluster("{replicas: 3}") + topic("a") + topic("b"));

@@ -2,6 +2,7 @@
 
 #include "operator/controller/reconciler_test_support.h"
 #include "operator/controller/volumes_test_support.h"
+#include "operator/desired/keys.h"
 
 namespace millrace::controller {
 namespace {
@@ -96,6 +97,10 @@ class World : public ReconcilerTest {
           for (Json& owner : value["metadata"]["ownerReferences"]) owner.erase("uid");
         }
         if (value.contains("status")) value["status"].erase("topicId");
+        if (kind.name == "Secret") {
+          for (Json& file : value["data"]) file = "random";
+        }
+        if (kind.name == "Pod") value["metadata"]["annotations"].erase(std::string(desired::kKeysHash));
         result[object.key().to_string()] = std::move(value);
       }
     }

@@ -46,15 +46,26 @@ class KafkaClients {
   static constexpr size_t kClustersMax = 1000;  // clusters with idle clients
   static constexpr size_t kIdleMax = 8;         // idle clients of each kind per cluster
 
-  // The connectors must outlive this object.
-  KafkaClients(admin::Connector& kafka, admin::ClusterAdminConnector& brokers) : kafka_(kafka), brokers_(brokers) {}
+  static constexpr std::string_view kWithTls = "SSL://";  // before a list of addresses
+  using ReadKeys = std::function<Result<tls::Material>(const kube::ObjectKey& cluster)>;
+
+  // The connectors must outlive this object. `read_keys` is called for a secure cluster before its set_keys().
+  KafkaClients(admin::Connector& kafka, admin::ClusterAdminConnector& brokers, ReadKeys read_keys = {})
+      : kafka_(kafka), brokers_(brokers), read_keys_(std::move(read_keys)) {}
   Result<LentKafka> of(const kube::ObjectKey& cluster, const std::string& bootstrap);
-  Result<LentBrokers> brokers_of(const kube::ObjectKey& cluster, const admin::ClusterAdminOptions& options);
+  Result<LentBrokers> brokers_of(const kube::ObjectKey& cluster, admin::ClusterAdminOptions options,
+                                 bool has_tls = false);
+  void set_keys(const kube::ObjectKey& cluster, tls::Material keys);
   void forget(const kube::ObjectKey& cluster);
 
  private:
+  Result<std::shared_ptr<const tls::Material>> keys_of(const kube::ObjectKey& cluster);
+
   admin::Connector& kafka_;
   admin::ClusterAdminConnector& brokers_;
+  const ReadKeys read_keys_;
+  Mutex mutex_;  // a leaf
+  std::map<kube::ObjectKey, std::shared_ptr<const tls::Material>> keys_ GUARDED_BY(mutex_);
   ClientPool<admin::Client> kafka_clients_;
   ClientPool<admin::ClusterAdmin> broker_clients_;
 };

@@ -144,6 +144,18 @@ TEST(LocalEffect, every_field_of_the_schema_does_something_is_refused_or_is_name
       {"/listeners/0/port", 9095, "effect"},
       {"/listeners/0/type", "nodeport", "named"},
       {"/listeners/0/tls", true, "refused"},
+      {"/listeners/0/certificate/secretRef/name", "a", "refused"},
+      {"/listeners/0/certificate/dnsNames/0", "example.com", "refused"},
+      {"/listeners/0/authentication/0/type", "scram-sha-512", "refused"},
+      {"/listeners/0/authentication/0/caSecretRef/name", "a", "refused"},
+      {"/authorization/enabled", true, "refused"},
+      {"/authorization/superUsers/0", "a", "refused"},
+      {"/authorization/allowIfNoAcl", true, "refused"},
+      {"/brokerTls", true, "refused"},
+      {"/certificates/authorityDays", 100, "named"},
+      {"/certificates/days", 100, "named"},
+      {"/certificates/overlapSeconds", 100, "named"},
+      {"/userNamespaces/0", "billing", "named"},
       {"/listeners/0/service/annotations", {{"a", "b"}}, "named"},
       {"/listeners/0/service/labels", {{"a", "b"}}, "named"},
       {"/listeners/0/service/loadBalancerClass", "a/b", "named"},
@@ -202,6 +214,9 @@ TEST(LocalEffect, every_field_of_the_schema_does_something_is_refused_or_is_name
       with["maintenanceWindows"][0].emplace("hours", 1);
     }
     if (field == "/storage/autoGrow/atPercent") with["storage"]["autoGrow"]["maxSize"] = "2Gi";
+    if (field.starts_with("/authorization")) with["authorization"]["enabled"] = true;
+    if (field.ends_with("caSecretRef/name")) with["listeners"][0]["authentication"][0]["type"] = "tls";
+    if (field.ends_with("Ref/name") || field.ends_with("dnsNames/0")) with["listeners"][0]["tls"] = true;
     std::string path = "spec" + field;
     if (field.starts_with("/listeners")) {
       path = "spec.listeners[plain]." + field.substr(13);

@@ -60,6 +60,11 @@ struct TopicScope {
 // reachable.
 Result<plan::TopicObserved> observe_topic(kube::Client& kube, TopicIndex& index, const TopicScope& scope,
                                           admin::Client* kafka, const api::KafkaTopic& topic);
+// True if the definition with this name is being deleted. Users who remove a whole installation delete it together with
+// all objects, and want to keep their topics and users. False if there is no definition, as without Kubernetes, or if
+// the operator may not read it.
+Result<bool> is_kind_going(kube::Client& kube, const std::string& name);
+
 plan::TopicFacts topic_facts(const admin::TopicDescription& topic, admin::Config config);
 // The current replicas of `topic`, and the brokers that can take replicas: those with ids below `brokers`, because the
 // others are leaving. Also updates `topic`; it has no value afterwards if the topic no longer exists.

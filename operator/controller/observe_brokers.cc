@@ -185,7 +185,9 @@ Result<LentBrokers> brokers_of(KafkaClients& clients, const api::KafkaCluster& c
     if (pod.is_ready && !address.host.empty()) options.brokers.push_back(address);
   }
   if (options.brokers.empty()) return Error{Errc::connection_refused, "no broker is ready yet"};
-  return clients.brokers_of({"KafkaCluster", cluster.name_space, cluster.name}, options);
+  // Beside a broker without TLS, all brokers accept plain text.
+  const bool has_tls = std::none_of(pods.begin(), pods.end(), [](const auto& pod) { return pod.broker_tls.empty(); });
+  return clients.brokers_of({"KafkaCluster", cluster.name_space, cluster.name}, options, has_tls);
 }
 
 plan::KafkaFacts kafka_facts(KafkaClients& clients, const api::KafkaCluster& cluster,

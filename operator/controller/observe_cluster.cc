@@ -8,7 +8,9 @@
 #include "operator/controller/claim_growth.h"
 #include "operator/controller/claims.h"
 #include "operator/controller/observe.h"
+#include "operator/desired/keys.h"
 #include "operator/desired/names.h"
+#include "operator/desired/security.h"
 #include "operator/kube/time.h"
 #include "operator/plan/cluster_data.h"
 #include "operator/plan/cluster_plan.h"
@@ -88,6 +90,9 @@ plan::PodFacts facts_of(const kube::Object& pod) {
                        .restart = pod.annotation(desired::kRestart),
                        .default_replicas = pod.annotation(desired::kDefaultReplicas),
                        .log_from = pod.annotation(desired::kLogFrom),
+                       .broker_tls = pod.annotation(desired::kBrokerTls),
+                       .has_operator_listener = desired::has_operator_listener(pod),
+                       .keys_hash = pod.annotation(desired::kKeysHash),
                        .is_ready = is_ready(pod),
                        .is_deleting = pod.is_deleting(),
                        .is_held = pod.has_finalizer(desired::kHeld),
@@ -228,6 +233,17 @@ std::string bootstrap_of(const api::KafkaCluster& cluster, const std::vector<pla
   std::vector<plan::PodFacts> ready;
   std::copy_if(pods.begin(), pods.end(), std::back_inserter(ready),
                [](const plan::PodFacts& pod) { return pod.is_ready; });
+  // Pods without the listener come first in a cluster that is no longer secure, because its network policy has changed.
+  const auto has_listener = [](const plan::PodFacts& pod) { return pod.has_operator_listener; };
+  if (!desired::is_secure(cluster) && !std::all_of(ready.begin(), ready.end(), has_listener))
+    std::erase_if(ready, has_listener);
+  std::string secure;
+  for (const plan::PodFacts& pod : ready) {
+    if (!has_listener(pod)) continue;
+    secure.append(secure.empty() ? KafkaClients::kWithTls : ",").append(desired::pod_host(cluster, pod.ordinal));
+    secure.append(":").append(std::to_string(desired::kOperatorPort));
+  }
+  if (!secure.empty()) return secure;
   return ready.empty() ? std::string() : plan::bootstrap_of(cluster, cluster.listeners.front(), ready);
 }
 

@@ -62,18 +62,15 @@ Result<std::string> heir_of(kube::Client& kube, TopicIndex& index, const TopicSc
   return std::string();
 }
 
-// True if the definition of KafkaTopic is being deleted. Users who remove a whole installation delete it together with
-// all objects, and want to keep their topics. False if there is no definition, as without Kubernetes, or if the
-// operator may not read it.
-Result<bool> is_kind_going(kube::Client& kube) {
-  const Result<kube::Object> definition = kube.get({"CustomResourceDefinition", "", "kafkatopics.millrace.dev"});
+}  // namespace
+
+Result<bool> is_kind_going(kube::Client& kube, const std::string& name) {
+  const Result<kube::Object> definition = kube.get({"CustomResourceDefinition", "", name});
   if (definition) return definition->is_deleting();
   const bool is_known =
       definition.error().code == Errc::not_found || definition.error().code == Errc::permission_denied;
   return is_known ? Result<bool>(false) : definition.error();
 }
-
-}  // namespace
 
 plan::TopicFacts topic_facts(const admin::TopicDescription& topic, admin::Config config) {
   const auto count = [&](auto is_so) {
@@ -132,7 +129,7 @@ Result<plan::TopicObserved> observe_topic(kube::Client& kube, TopicIndex& index,
     TRY_ASSIGN(result.rival, heir_of(kube, index, scope, topic));
   }
   if (*described && topic.is_deleting && topic.deletion_policy == api::DeletionPolicy::remove) {
-    TRY_ASSIGN(result.is_kind_going, is_kind_going(kube));
+    TRY_ASSIGN(result.is_kind_going, is_kind_going(kube, "kafkatopics.millrace.dev"));
   }
   if (*described) result.topic = topic_facts(**described, std::move(config));
   if (*described && topic.is_deleting && plan::is_protected(topic)) {

@@ -8,8 +8,13 @@
 #include "operator/controller/events.h"
 #include "operator/controller/observe.h"
 #include "operator/controller/status.h"
+#include "operator/controller/user_pass.h"
+#include "operator/desired/keys.h"
+#include "operator/desired/names.h"
+#include "operator/desired/security.h"
 #include "operator/plan/cluster_offline_growth.h"
 #include "operator/plan/cluster_plan.h"
+#include "operator/plan/cluster_security.h"
 #include "operator/plan/topic_plan.h"
 
 namespace millrace::controller {
@@ -19,8 +24,9 @@ using kube::Json;
 namespace {
 
 constexpr std::chrono::seconds kAnnounceTimeMax{2};
-constexpr int kRoundsMax = 3;                        // rounds of steps in one pass over a topic
-constexpr std::chrono::milliseconds kNewsTime{100};  // until all brokers know a change of the controller
+constexpr std::chrono::milliseconds kRenewalLook{10'000};  // while new certificate authorities replace the old ones
+constexpr int kRoundsMax = 3;                              // rounds of steps in one pass over a topic
+constexpr std::chrono::milliseconds kNewsTime{100};        // until all brokers know a change of the controller
 
 // The topic is ready, and no step or answer is pending.
 bool is_steady(const plan::Plan& plan) {
@@ -59,6 +65,10 @@ Result<Outcome> Reconciler::reconcile(const kube::ObjectKey& key) {
     steady_.forget(key);
     return Outcome{.exists = false};
   }
+  if (key.kind == "KafkaUser") {
+    TRY_ASSIGN(const auto next, reconcile_user({kube_, clients_, clusters_, clock_.wall_ms()}, *object));
+    return Outcome{.check_again = next};
+  }
   return key.kind == "KafkaCluster" ? reconcile_cluster(*object, read) : reconcile_topic(*std::move(object));
 }
 
@@ -96,6 +106,21 @@ Status Reconciler::let_pods_go(const kube::ObjectKey& cluster) {
   return execute(plan, {.kube = kube_}, gone);
 }
 
+// The Secrets of a cluster whose clients have no security matter only to new pods, and once in months.
+Result<KeptKeys> Reconciler::keep_keys_in_time(const api::KafkaCluster& cluster, const plan::ClusterObserved& objects) {
+  std::string facts = cluster.uid + " " + std::to_string(cluster.generation) + " " +
+                      desired::to_string(plan::broker_tls_stage(cluster, objects));
+  for (const std::string_view name : {desired::kRenewAuthorities, desired::kPaused})
+    facts += " " + cluster.object.annotation(name);
+  for (const plan::PodFacts& pod : objects.pods) facts += " " + pod.uid;
+  if (secret_looks_.is_recent(cluster.object.key(), facts, clock_.now())) return KeptKeys();
+  TRY_ASSIGN(KeptKeys keys, keep_keys(kube_, clients_, cluster, objects, defaults_, clock_.wall_ms()));
+  if (!desired::is_secure(cluster) && !keys.are_renewed && keys.problems.empty()) {
+    secret_looks_.note(cluster.object.key(), std::move(facts), clock_.now());
+  }
+  return keys;
+}
+
 Result<Outcome> Reconciler::reconcile_cluster(const kube::Object& object, uint64_t read) {
   const Result<api::KafkaCluster> cluster = api::KafkaCluster::from(object);
   if (!cluster) return refuse_spec(object, cluster.error());
@@ -103,9 +128,15 @@ Result<Outcome> Reconciler::reconcile_cluster(const kube::Object& object, uint64
     TRY(let_pods_go(object.key()));
     return Outcome{.check_again = plan::kResync};
   }
-  TRY_ASSIGN(const plan::ClusterObserved objects, observe_objects(kube_, *cluster));
+  TRY_ASSIGN(plan::ClusterObserved objects, observe_objects(kube_, *cluster));
+  const Result<KeptKeys> keys = keep_keys_in_time(*cluster, objects);
+  if (!keys && admin::is_unreachable(keys.error().code)) return keys.error();
+  if (!keys) return refuse_spec(object, keys.error(), "NoSecrets");
+  if (keys->have_changed && on_new_keys_) on_new_keys_(object.key());
+  objects.key_problems = keys->problems;
   plan::ClusterObserved observed = objects;
   plan::Plan plan = plan_for(*cluster, observed);
+  if (keys->are_renewed) plan.check_again = std::min(plan.check_again, kRenewalLook);
   if (!plan.steps.empty()) memory_.forget(object.key());
   LentKafka kafka;
   LentBrokers brokers;
@@ -135,7 +166,7 @@ Result<Outcome> Reconciler::reconcile_cluster(const kube::Object& object, uint64
   if (!plan.steps.empty()) return Outcome{.did_steps = true};
   TRY_ASSIGN(const kube::Object written,
              write(object, plan::cluster_status(*cluster, observed, plan, defaults_), plan));
-  memory_.keep({written, objects}, read);
+  if (!keys->are_renewed) memory_.keep({written, objects}, read);
   return Outcome{.check_again = plan.check_again};
 }
 
@@ -197,10 +228,11 @@ Result<Outcome> Reconciler::reconcile_topic(kube::Object object) {
   return Outcome{.did_steps = true};
 }
 
-// The API server accepted this object under another version of the schema.
-Result<Outcome> Reconciler::refuse_spec(const kube::Object& object, const Error& error) {
+// The operator takes no step. With the default reason, the API server has accepted the object under another version of
+// the schema.
+Result<Outcome> Reconciler::refuse_spec(const kube::Object& object, const Error& error, const char* reason) {
   plan::Plan plan{.check_again = plan::kResync};
-  plan.conditions.push_back({std::string(plan::kReady), plan::ConditionStatus::no, "InvalidSpec", error.context, true});
+  plan.conditions.push_back({std::string(plan::kReady), plan::ConditionStatus::no, reason, error.context, true});
   TRY(write(object, object.has({"status"}) ? object.json()["status"] : Json::object(), plan));
   return Outcome{.check_again = plan.check_again};
 }

@@ -4,11 +4,13 @@
 
 #include "broker/base/clock.h"
 #include "operator/admin/client.h"
+#include "operator/controller/cluster_keys.h"
 #include "operator/controller/cluster_memory.h"
 #include "operator/controller/cluster_views.h"
 #include "operator/controller/execute.h"
 #include "operator/controller/kafka_clients.h"
 #include "operator/controller/observe.h"
+#include "operator/controller/secret_looks.h"
 #include "operator/controller/steady_topics.h"
 #include "operator/controller/topic_index.h"
 #include "operator/desired/desired.h"
@@ -37,7 +39,8 @@ class Reconciler {
   Reconciler(kube::Client& kube, const Connectors& connectors, const Clock& clock, desired::Defaults defaults,
              std::vector<std::string> name_spaces = {""})
       : kube_(kube),
-        clients_(connectors.kafka, connectors.brokers),
+        clients_(connectors.kafka, connectors.brokers,
+                 [&kube](const kube::ObjectKey& cluster) { return read_operator_keys(kube, cluster); }),
         clusters_(kube, clock),
         memory_(clock),
         topics_(clock),
@@ -61,27 +64,32 @@ class Reconciler {
   ClusterMemory& memory() { return memory_; }
   // Tell it when topics must be checked although no KafkaTopic has changed.
   SteadyTopics& steady() { return steady_; }
+  // `listener` learns of each cluster whose Secrets have changed. Set it before the first reconciliation.
+  void on_new_keys(std::function<void(const kube::ObjectKey&)> listener) { on_new_keys_ = std::move(listener); }
 
  private:
   // Lets the pods of a deleted cluster go that wait for their volumes.
   Status let_pods_go(const kube::ObjectKey& cluster);
+  Result<KeptKeys> keep_keys_in_time(const api::KafkaCluster& cluster, const plan::ClusterObserved& objects);
   Result<Outcome> reconcile_cluster(const kube::Object& object, uint64_t read);
   // Adds the facts from the brokers to `observed`, makes a plan, and asks the question that it may have.
   plan::Plan plan_for(const api::KafkaCluster& cluster, plan::ClusterObserved& observed);
   Result<Outcome> reconcile_topic(kube::Object object);
   Result<LentKafka> kafka_of(const kube::ObjectKey& cluster);
   Result<TopicScope> scope_of(const kube::ObjectKey& cluster);
-  Result<Outcome> refuse_spec(const kube::Object& object, const Error& error);
+  Result<Outcome> refuse_spec(const kube::Object& object, const Error& error, const char* reason = "InvalidSpec");
   Result<kube::Object> write(const kube::Object& object, kube::Json fields, const plan::Plan& plan);
   Status carry_out(const plan::Plan& plan, const ExecutionClients& clients, kube::Object& object);
 
   kube::Client& kube_;
   KafkaClients clients_;
   ClusterViews clusters_;
+  SecretLooks secret_looks_;
   ClusterMemory memory_;
   TopicIndex topics_;
   SteadyTopics steady_;
   AppliedObjects applied_;
+  std::function<void(const kube::ObjectKey&)> on_new_keys_;
   const Clock& clock_;
   const desired::Defaults defaults_;
   const std::vector<std::string> name_spaces_;

@@ -1,5 +1,28 @@
 operator_library(convert
   SRCS broker_template.cc cluster.cc convert.cc field_rules.cc listener.cc listeners.cc marks.cc notes.cc pods.cc properties.cc storage.cc topic.cc
-  TESTS broker_template_test.cc convert_test.cc listeners_test.cc notes_test.cc storage_test.cc
+       user.cc
+  TESTS broker_template_test.cc convert_test.cc listeners_test.cc notes_test.cc storage_test.cc user_test.cc
   DEPS desired
   TEST_DEPS plan)
+
+# libFuzzer program, as those of broker/protocol. It takes its sources one by one, because the library needs most of the
+# broker.
+if(MILLRACE_FUZZ)
+  get_target_property(own operator_convert SOURCES)
+  millrace_batches(tables manifest_fuzz_tables broker
+    SRCS metadata/acl.cc metadata/client_quotas.cc metadata/connection_overrides.cc metadata/effective_config.cc
+         properties/former_properties.cc properties/kafka_demands.cc properties/kafka_properties.cc properties/properties.cc)
+  # The converter needs one function of each. Without sanitizers, the linker drops the others and all that they call.
+  millrace_batches(reserved manifest_fuzz_reserved operator/desired SRCS config_map.cc security.cc)
+  set_source_files_properties(${reserved} PROPERTIES COMPILE_OPTIONS -fno-sanitize=all)
+  set(broker ${CMAKE_SOURCE_DIR}/broker)
+  add_executable(manifest_fuzz manifest_fuzz.cc ${own} ${tables} ${reserved}
+    ${broker}/metadata/idle_config.cc ${broker}/metadata/metadata_config.cc ${broker}/metadata/topic_config.cc
+    ${broker}/security/security_config.cc)
+  target_link_libraries(manifest_fuzz PRIVATE operator_api)
+  target_compile_options(manifest_fuzz PRIVATE -ffunction-sections -fdata-sections)
+  target_link_options(manifest_fuzz PRIVATE -fsanitize=fuzzer LINKER:--gc-sections)
+  file(GLOB seeds ${CMAKE_SOURCE_DIR}/tests/data/manifest_fuzz/* ${CMAKE_SOURCE_DIR}/tests/crds/samples/*.yaml
+       ${CMAKE_SOURCE_DIR}/deploy/local/*.yaml)
+  file(COPY ${seeds} DESTINATION ${CMAKE_BINARY_DIR}/corpus/manifest_fuzz)
+endif()

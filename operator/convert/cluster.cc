@@ -72,10 +72,6 @@ constexpr std::array kPoolRules{
     Rule{"spec.jvmOptions", Fate::unneeded},
 };
 
-// Brokers do not start with this property, so the operator refuses the cluster.
-constexpr const char* kAuthorizer = "authorizer.class.name";
-constexpr const char* kAuthorizerClass = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
-
 bool has_brokers(const Source& pool) {
   const Json& roles = value_at(pool.object.json(), "spec.roles");
   return !roles.is_array() || std::find(roles.begin(), roles.end(), "broker") != roles.end();
@@ -116,20 +112,21 @@ class Cluster {
   }
 
  private:
-  // A setting that Millrace's operator refuses stands for each protection that all clients would lose.
   void add_protected() {
-    Json locks = Json::object();
-    spec_["listeners"] = listeners_of(value_at(kafka_, "spec.kafka.listeners"), source_.object.name(), locks, notes_);
+    spec_["listeners"] = listeners_of(value_at(kafka_, "spec.kafka.listeners"), source_.object.name(), notes_);
     if (!value_at(kafka_, "spec.kafka.authorization").is_null()) {
-      locks[kAuthorizer] = kAuthorizerClass;
+      spec_["authorization"] = {{"enabled", true}};
       notes_.lost("spec.kafka.authorization",
-                  std::string("brokers have no access control, so every client would have full access. The operator "
-                              "refuses the cluster until you accept that: remove ") +
-                      kAuthorizer + " from spec.config");
+                  "brokers enforce ACLs, and clients have only the rights of their KafkaUsers. Write KafkaUsers for "
+                  "rights from other sources, such as kafka-acls");
+    }
+    if (const Json& names = value_at(kafka_, "spec.kafka.authorization.superUsers"); !names.empty()) {
+      notes_.lost("spec.kafka.authorization.superUsers",
+                  "ACLs now limit " + text_of(names) +
+                      ". List the names of their KafkaUsers in spec.authorization.superUsers where needed");
     }
     Json config = broker_properties(value_at(kafka_, "spec.kafka.config"), notes_);
     if (config.is_null()) config = Json::object();
-    if (config.is_object()) config.update(locks);
     if (!config.empty()) spec_["config"] = std::move(config);
   }
 

@@ -20,12 +20,11 @@ constexpr std::string_view kClientStays =
 
 constexpr std::string_view kNoCounterpart = "millrace convert does not know this kind and left it out";
 
-constexpr std::array<std::string_view, 3> kConverted{"Kafka", "KafkaNodePool", "KafkaTopic"};
+constexpr std::array<std::string_view, 4> kConverted{"Kafka", "KafkaNodePool", "KafkaTopic", "KafkaUser"};
 
 // Other kinds of Strimzi; "": Millrace needs none.
-constexpr std::array<std::pair<std::string_view, std::string_view>, 9> kOtherKinds{
-    {{"KafkaUser", "brokers have no users and no access control, so every client has full access"},
-     {"KafkaConnect", kClientStays},
+constexpr std::array<std::pair<std::string_view, std::string_view>, 8> kOtherKinds{
+    {{"KafkaConnect", kClientStays},
      {"KafkaConnector", "it stays with its KafkaConnect"},
      {"KafkaBridge", kClientStays},
      {"KafkaMirrorMaker", kClientStays},
@@ -50,10 +49,12 @@ class Conversion {
   Result<Converted> run() {
     check_names();
     if (!problems_.empty()) return Error{Errc::invalid_argument, problems_};
+    for (const Source* const user : by_kind_["KafkaUser"]) admit(*user);
     for (const Source* const kafka : by_kind_["Kafka"]) add_cluster(*kafka);
     for (const Source* const topic : by_kind_["KafkaTopic"]) add_topic(*topic);
+    add_users();
     if (problems_.empty() && result_.manifests.empty()) {
-      problems_ = "there is nothing to convert: the input has no Kafka and no KafkaTopic of Strimzi";
+      problems_ = "there is nothing to convert: the input has no Kafka, KafkaTopic or KafkaUser that Strimzi manages";
     }
     if (problems_.empty()) {
       const Status together = api::check_manifests_together(result_.manifests);
@@ -101,7 +102,61 @@ class Conversion {
     used_pools_.insert(pools.begin(), pools.end());
     Result<Json> made = cluster_of(kafka, pools, notes_);
     if (!made) return report(kafka, made.error().context);
+    // This gives the namespace full control, so only a converted user is a reason for it.
+    for (const auto& [user, cluster] : users_) {
+      if (cluster != &kafka || are_together(user->object, kafka.object)) continue;
+      (*made)["spec"]["userNamespaces"] = Json::array({user->object.name_space()});
+    }
     add(kafka, *std::move(made));
+  }
+
+  // Whether the user operator of `kafka` sees the user. A manifest without a namespace may have been in any.
+  static bool watches(const Source& kafka, const Source& user) {
+    const auto written = [](const Source& one) { return one.former_namespace.value_or(one.object.name_space()); };
+    std::string watched = kafka.object.text_at({"spec", "entityOperator", "userOperator", "watchedNamespace"});
+    if (watched.empty()) watched = written(kafka);
+    return watched.empty() || written(user).empty() || watched == written(user);
+  }
+
+  // A user that Strimzi ignores has no rights, and must not get them now.
+  void admit(const Source& user) {
+    notes_.begin("KafkaUser", user.object.name());
+    const std::string of = user.object.label(kClusterLabel);
+    if (of.empty()) {
+      return notes_.lost("metadata.labels", "Strimzi's operator ignores a user without the label " +
+                                                std::string(kClusterLabel) + ". Add it to convert the user");
+    }
+    if (user.object.annotation("strimzi.io/pause-reconciliation") == "true") {
+      return notes_.lost("metadata.annotations",
+                         "the user may have other rights than its manifest says. Remove "
+                         "strimzi.io/pause-reconciliation to convert it");
+    }
+    const Source* cluster = nullptr;
+    bool is_named = false;
+    for (const Source* const kafka : by_kind_["Kafka"]) {
+      if (kafka->object.name() != of) continue;
+      is_named = true;
+      if (watches(*kafka, user)) cluster = kafka;
+    }
+    if (is_named && cluster == nullptr) {
+      return notes_.lost("metadata.namespace",
+                         "the user operator of its Kafka does not watch this namespace, so the user is left out. "
+                         "Convert it without the Kafka if another user operator manages it");
+    }
+    if (!is_named && !user.former_namespace.value_or("").empty()) {
+      notes_.lost("",
+                  "its Kafka is not in the input. Check that it had these rights there, and belongs to that cluster");
+    }
+    users_.emplace_back(&user, cluster);
+  }
+
+  void add_users() {
+    std::set<std::string> secrets;
+    for (const auto& [user, cluster] : users_) secrets.insert(text_of(secret_of(*user, cluster)["name"]));
+    for (const auto& [user, cluster] : users_) {
+      Result<Json> made = user_of(*user, cluster, secrets, notes_);
+      made ? add(*user, *std::move(made)) : report(*user, made.error().context);
+    }
   }
 
   void add_topic(const Source& topic) {
@@ -131,8 +186,8 @@ class Conversion {
     }
     for (const auto& [kind, sources] : by_kind_) {
       if (std::find(kConverted.begin(), kConverted.end(), kind) != kConverted.end()) continue;
-      const auto known =
-          std::find_if(kOtherKinds.begin(), kOtherKinds.end(), [&](const auto& one) { return one.first == kind; });
+      const auto known = std::find_if(kOtherKinds.begin(), kOtherKinds.end(),
+                                      [&wanted = kind](const auto& one) { return one.first == wanted; });
       const std::string_view advice = known == kOtherKinds.end() ? kNoCounterpart : known->second;
       for (const Source* const source : sources) {
         notes_.begin(kind, source->object.name());
@@ -143,6 +198,7 @@ class Conversion {
 
   std::map<std::string, std::vector<const Source*>> by_kind_;  // of Strimzi
   std::set<const Source*> used_pools_;
+  std::vector<std::pair<const Source*, const Source*>> users_;  // to convert, each with its Kafka or null
   size_t others_ = 0;
   Notes notes_;
   Converted result_;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -7,7 +8,7 @@
 #include "operator/api/manifest.h"
 #include "operator/kube/object.h"
 
-// Makes KafkaClusters and KafkaTopics of the manifests that Strimzi's operator takes. Pure.
+// Makes KafkaClusters, KafkaTopics and KafkaUsers of the manifests that Strimzi's operator takes. Pure.
 namespace millrace::convert {
 
 // An object of the input, and where it begins.
@@ -15,6 +16,7 @@ struct Source {
   kube::Object object;
   std::string file;
   int line = 1;
+  std::optional<std::string> former_namespace{};  // if the caller has replaced it; "": the object had none
 };
 
 struct Converted {
@@ -22,9 +24,9 @@ struct Converted {
   std::vector<std::string> notes;        // what was not carried over and what to do instead, one line each
 };
 
-// The versions v1beta2 and v1 of Kafka, KafkaNodePool and KafkaTopic are known. Other objects are left out, with a note
-// if they are Strimzi's. A listener with TLS or a login never becomes one without. If a cluster's protection cannot be
-// carried over, its manifest has a setting that Millrace's operator refuses until the user removes it.
+// The versions v1beta2 and v1 of Kafka, KafkaNodePool, KafkaTopic and KafkaUser are known. Other objects are left out,
+// with a note if they are Strimzi's. A listener with TLS or a login never becomes one without, and no user gains a
+// right without a note.
 //
 // Error: invalid_argument with "FILE:LINE: problem" for each object that cannot become a valid manifest, or if there is
 // nothing to convert.

@@ -38,7 +38,7 @@ spec:
     rack: {topologyKey: topology.kubernetes.io/zone}
     jvmOptions: {-Xmx: 4g}
     metricsConfig: {type: jmxPrometheusExporter}
-    config: {log.message.format.version: "3.9", log.retention.hours: 72, super.users: "User:x", num.partitons: 3}
+    config: {log.message.format.version: "3.9", log.retention.hours: 72, principal.builder.class: X, num.partitons: 3}
   zookeeper: {replicas: 3, storage: {type: ephemeral}}
   entityOperator: {topicOperator: {}}
   maintenanceTimeWindows: ["* * 0-1 ? * SUN *"]
@@ -48,7 +48,7 @@ spec:
       "metrics": {"strimziCompatible": true}, "config": {"log.retention.hours": 72},
       "listeners": [{"name": "plain", "port": 9092, "type": "internal"}]})"));
   EXPECT_TRUE(has_note(result, "have no effect on Millrace's brokers: log.message.format.version"));
-  EXPECT_TRUE(has_note(result, "spec.kafka.config: super.users: access control is not supported"));
+  EXPECT_TRUE(has_note(result, "spec.kafka.config: principal.builder.class"));
   EXPECT_TRUE(has_note(result, "did you mean num.partitions?"));
   EXPECT_TRUE(has_note(result, "spec.maintenanceTimeWindows: set spec.maintenanceWindows"));
   EXPECT_TRUE(has_note(result,
@@ -179,14 +179,12 @@ TEST(Input, that_cannot_be_converted_is_refused_with_its_place) {
   }
 }
 
-TEST(Input, that_is_not_a_cluster_or_topic_is_named) {
+TEST(Input, of_other_kinds_is_named) {
   const Converted result = converted(kafka_with(kPlain) +
-                                     "---\napiVersion: kafka.strimzi.io/v1\nkind: KafkaUser\nmetadata: {name: u}\n"
                                      "---\napiVersion: kafka.strimzi.io/v1\nkind: KafkaConnect\nmetadata: {name: c}\n"
                                      "---\napiVersion: kafka.strimzi.io/v1\nkind: KafkaRebalance\nmetadata: {name: r}\n"
                                      "---\napiVersion: v1\nkind: ConfigMap\nmetadata: {name: m}\n" +
                                      pool("stray", "{replicas: 1, roles: [broker], storage: {type: ephemeral}}"));
-  EXPECT_TRUE(has_note(result, "KafkaUser u: brokers have no users"));
   EXPECT_TRUE(has_note(result, "KafkaConnect c: Strimzi's operator can go on running it"));
   EXPECT_TRUE(has_note(result, "KafkaRebalance: not needed: r"));
   EXPECT_TRUE(has_note(result, "KafkaNodePool stray: its Kafka is not in the input"));

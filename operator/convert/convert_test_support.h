@@ -7,6 +7,7 @@
 
 #include <gtest/gtest.h>
 
+#include "operator/api/kafka_user.h"
 #include "operator/api/yaml_json.h"
 #include "operator/convert/convert.h"
 
@@ -22,7 +23,7 @@ inline Result<Converted> convert_text(const std::string& text) {
   return convert(sources);
 }
 
-// Also checks that the result, written as YAML, is one that `millrace apply` takes.
+// Also checks that the result, written as YAML, is one that `millrace apply` takes, or the operator if it is a user.
 inline Converted converted(const std::string& text) {
   Result<Converted> result = convert_text(text);
   if (!result) {
@@ -31,6 +32,11 @@ inline Converted converted(const std::string& text) {
   }
   for (const api::Manifest& one : result->manifests) {
     const std::string yaml = api::to_yaml(one.object.json());
+    if (one.object.kind() == "KafkaUser") {
+      const auto user = api::KafkaUser::from(api::read_yaml("out.yaml", yaml)->at(0).object);
+      EXPECT_TRUE(user.has_value()) << user.error().context << "\n" << yaml;
+      continue;
+    }
     const auto read = api::read_manifests("out.yaml", yaml);
     EXPECT_TRUE(read.has_value()) << read.error().context << "\n" << yaml;
   }

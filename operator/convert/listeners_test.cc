@@ -18,46 +18,30 @@ std::string refused(const Converted& result) {
 }
 
 const std::string kPlainOne = "{name: plain, port: 9092, type: internal, tls: false}";
-const std::string kTlsOne = "{name: tls, port: 9093, type: internal, tls: true}";
 
-TEST(Listeners, one_with_tls_is_left_out_and_named) {
-  const Converted result = with_listeners(kPlainOne + ", " + kTlsOne);
-  EXPECT_EQ(spec_of(result)["listeners"], Json::parse(R"([{"name": "plain", "port": 9092, "type": "internal"}])"));
-  EXPECT_TRUE(has_note(
-      result,
-      "Kafka orders: spec.kafka.listeners[1]: brokers have no TLS, so listener tls on port 9093 is left out. Give "
-      "its clients another listener"));
-  EXPECT_EQ(refused(result), "");
-}
-
-TEST(Listeners, one_with_a_login_is_left_out_also_without_tls) {
-  const Converted result = with_listeners(
-      kPlainOne + ", {name: sasl, port: 9094, type: internal, tls: false, authentication: {type: scram-sha-512}}");
-  EXPECT_EQ(spec_of(result)["listeners"].size(), 1u);
-  EXPECT_TRUE(has_note(result, "brokers have no login, so listener sasl"));
-}
-
-// Each is the only listener, so it cannot be left out.
-TEST(Listeners, a_cluster_with_nothing_but_protected_ones_is_refused_until_the_user_accepts_the_loss) {
-  const std::pair<std::string, std::string> cases[] = {
-      {kTlsOne, "listener tls asks for TLS"},
-      {"{name: tls, port: 9093, type: internal, tls: 'false'}", "listener tls asks for TLS"},
-      {"{name: out, port: 9094, type: route, tls: true}", "listener out asks for TLS"},
-      {"{name: out, port: 9094, type: ingress}", "listener out asks for TLS"},
-      {"{name: sasl, port: 9094, type: internal, tls: false, authentication: {type: scram-sha-512}}",
-       "sasl.enabled.mechanisms"},
-  };
-  for (const auto& [listener, reason] : cases) {
-    const Converted result = with_listeners(listener);
-    EXPECT_NE(refused(result).find(reason), std::string::npos) << listener << ": " << refused(result);
-    EXPECT_TRUE(has_note(result, "refuses the cluster until you accept that"));
+TEST(Listeners, none_loses_its_tls) {
+  for (const char* rest : {"type: internal, tls: true}", "type: internal, tls: 'false'}", "type: ingress}"}) {
+    const Converted result = with_listeners(std::string("{name: a, port: 9093, ") + rest);
+    EXPECT_EQ(spec_of(result)["listeners"][0]["tls"], true) << rest;
+    EXPECT_TRUE(has_note(result, "spec.kafka.listeners[0].tls: the listener gets a new certificate authority"));
+    EXPECT_EQ(refused(result), "");
   }
 }
 
-TEST(Listeners, access_control_is_not_lost_in_silence) {
+TEST(Listeners, none_loses_its_login) {
+  for (const std::string type : {"scram-sha-512", "tls", "oauth"}) {
+    const Converted result =
+        with_listeners("{name: a, port: 9093, type: internal, tls: true, authentication: {type: " + type + "}}");
+    EXPECT_EQ(spec_of(result)["listeners"][0]["authentication"][0]["type"], type == "oauth" ? "scram-sha-512" : type);
+    EXPECT_TRUE(has_note(result, "no client can log in until it has a KafkaUser"));
+    EXPECT_EQ(refused(result), "");
+  }
+}
+
+TEST(Listeners, access_control_stays_on) {
   const Converted result = with_listeners(kPlainOne, "    authorization: {type: simple}\n");
-  EXPECT_NE(refused(result).find("access control is not supported"), std::string::npos) << refused(result);
-  EXPECT_TRUE(has_note(result, "spec.kafka.authorization: brokers have no access control"));
+  EXPECT_EQ(spec_of(result)["authorization"]["enabled"], true);
+  EXPECT_TRUE(has_note(result, "spec.kafka.authorization: brokers enforce ACLs"));
 }
 
 TEST(Listeners, settings_for_clients_outside_the_cluster_are_carried_over) {

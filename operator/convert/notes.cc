@@ -42,7 +42,7 @@ std::vector<std::string> Notes::lines() const {
   for (const auto& [kind, paths] : unneeded_) {
     std::string all;
     for (const std::string& path : paths) all += (all.empty() ? "" : ", ") + path;
-    result.push_back(kind + ": not needed: " + all);
+    result.push_back((kind + ": not needed: ").append(all));
   }
   return result;
 }

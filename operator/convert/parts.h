@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <nlohmann/json.hpp>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -26,14 +27,19 @@ Result<Json> cluster_of(const Source& kafka, const std::vector<const Source*>& p
 // do. `cluster` is the Kafka that the topic belongs to; null if it is not in the input.
 Json topic_of(const Source& topic, const Source* cluster, Notes& notes);
 
+// user.cc: the KafkaUser of a KafkaUser, whose own Secret is none of `secrets`. `cluster` is as for topics. Error:
+// invalid_argument if the meaning of an ACL is unclear.
+Result<Json> user_of(const Source& user, const Source* cluster, const std::set<std::string>& secrets, Notes& notes);
+// The name and the key of the Secret in which a user of Strimzi has its password or certificate.
+Json secret_of(const Source& user, const Source* cluster);
+
 // marks.cc: labels or annotations without those of Strimzi, kubectl and tools that deploy.
 Json marks_of_users(const Json& marks);
 // The metadata of a new object: name, namespace, and the user's labels and annotations.
 Json metadata_of(const kube::Object& source);
 
-// listeners.cc: spec.listeners of a KafkaCluster. A listener with TLS or a login is left out. If all have one, they
-// stay, and the operator refuses the cluster until the user decides; `locks` gets the properties that it refuses.
-Json listeners_of(const Json& listeners, const std::string& cluster, Json& locks, Notes& notes);
+// No listener loses its TLS or its login.
+Json listeners_of(const Json& listeners, const std::string& cluster, Notes& notes);
 // listener.cc: one listener, without its protection. `at` is its path.
 Json listener_of(const Json& given, const std::string& at, const std::string& cluster, Notes& notes);
 

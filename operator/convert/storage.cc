@@ -45,7 +45,12 @@ std::string quantity_of(double bytes) {
   return std::to_string(static_cast<int64_t>(std::ceil(bytes / 0x1p20))) + "Mi";
 }
 
-double bytes_in(const Json& volume) { return api::bytes_of(text_of(value_at(volume, "size"))).value_or(0); }
+// 0 if the size is none.
+double bytes_in(const Json& volume) {
+  constexpr double kVolumeBytesMax = 0x1p62;  // sums in megabytes then fit an int64_t
+  const double bytes = api::bytes_of(text_of(value_at(volume, "size"))).value_or(0);
+  return bytes > 0 && bytes < kVolumeBytesMax ? bytes : 0;
+}
 
 // A broker has one data directory, so its volumes become one. A size that is none stays as it is.
 Json joined(const std::vector<Json>& volumes, const std::string& at, Notes& notes) {

@@ -14,6 +14,14 @@ Json storage(const std::string& yaml, std::vector<std::string>* said = nullptr) 
   return spec;
 }
 
+TEST(Storage, a_size_that_no_disk_has_is_not_added_up) {
+  for (const std::string size : {"99999999999999999999999Pi", "inf", "nan"}) {
+    EXPECT_EQ(storage("{type: jbod, volumes: [{type: persistent-claim, size: 1Gi}, {type: persistent-claim, size: " +
+                      size + "}]}")["size"],
+              size);
+  }
+}
+
 TEST(Storage, one_volume_stays_as_it_is) {
   EXPECT_EQ(storage("{type: persistent-claim, size: 100Gi, class: fast, deleteClaim: true}"),
             Json::parse(R"({"type": "persistent-claim", "size": "100Gi", "class": "fast", "deleteClaim": true})"));

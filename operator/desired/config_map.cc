@@ -9,6 +9,7 @@
 #include "operator/desired/metadata.h"
 #include "operator/desired/names.h"
 #include "operator/desired/quorum.h"
+#include "operator/desired/security.h"
 
 namespace millrace::desired {
 
@@ -80,7 +81,8 @@ int32_t replicas_by_default(int32_t brokers) { return std::min(brokers, kReplica
 
 bool is_reserved_property(std::string_view name) {
   return std::find(kReserved.begin(), kReserved.end(), name) != kReserved.end() ||
-         std::find(kReservedOurs.begin(), kReservedOurs.end(), name) != kReservedOurs.end();
+         std::find(kReservedOurs.begin(), kReservedOurs.end(), name) != kReservedOurs.end() ||
+         is_reserved_for_security(name);
 }
 
 std::string recovery_file(std::string_view log_from) {
@@ -93,7 +95,7 @@ std::string broker_yaml(const api::KafkaCluster& cluster, const std::string& clu
   for (const auto& [name, value] : cluster.config) {
     if (!is_live_property(name)) properties[name] = value;
   }
-  std::string map;
+  std::string map;  // the arguments of a secure pod replace it
   for (const api::ListenerSpec& listener : cluster.listeners) {
     map += (map.empty() ? "" : ",") + variable_part(listener.name) + ":PLAINTEXT";
   }

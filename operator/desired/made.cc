@@ -7,6 +7,7 @@
 #include "operator/desired/metadata.h"
 #include "operator/desired/names.h"
 #include "operator/desired/quorum.h"
+#include "operator/desired/security.h"
 
 namespace millrace::desired {
 
@@ -22,12 +23,12 @@ const std::string kKnowsData = "knowsData";
 Json relevant(const kube::Object& cluster) {
   Json spec = api::with_defaults(cluster).json()["spec"];
   for (const char* member : {"replicas", "autoscaling", "topicNamespaces", "podMonitor", "podDisruptionBudget",
-                             "networkPolicy", "maintenanceWindows"})
+                             "networkPolicy", "maintenanceWindows", "userNamespaces", "certificates", "brokerTls"})
     spec.erase(member);
   spec["storage"] = spec["storage"]["type"];
   if (spec.contains("template")) spec["template"].erase("service");
   for (Json& listener : spec["listeners"]) {
-    for (const char* member : {"service", "advertised", "bootstrap"}) listener.erase(member);
+    for (const char* member : {"service", "advertised", "bootstrap", "certificate"}) listener.erase(member);
   }
   if (spec.contains("template") && spec["template"].empty()) spec.erase("template");
   Json& config = spec["config"];  // null when there is none
@@ -63,6 +64,7 @@ bool keep_what_was_made(const api::KafkaCluster& cluster, const std::string& clu
             {"replicas", replicas_by_default(cluster.replicas)},
             {"restart", cluster.object.annotation(kRestart)}};
   if (const std::string log = cluster.object.annotation(kLogFrom); !log.empty()) from["log"] = log;
+  if (const std::string stage = cluster.object.annotation(kBrokerTls); !stage.empty()) from["brokerTls"] = stage;
   Json made{{kFrom, from}, {kTemplate, set["spec"]["template"]}, {kFile, config_map["data"][kFile]}};
   if (by_us) made[kKnowsData] = true;
   const Json before = present == nullptr ? Json() : Json::parse(present->annotation(kMadeAs), nullptr, false);
@@ -73,6 +75,11 @@ bool keep_what_was_made(const api::KafkaCluster& cluster, const std::string& clu
   config_map["data"][kFile] = made[kFile];
   config_map["metadata"]["annotations"][std::string(kMadeAs)] = made.dump();
   return made.contains(kKnowsData);
+}
+
+std::string made_broker_tls(const kube::Object& config_map) {
+  const Json made = Json::parse(config_map.annotation(kMadeAs), nullptr, false);
+  return made.is_object() ? kube::Object(made).text_at({kFrom, "brokerTls"}) : "";
 }
 
 }  // namespace millrace::desired

@@ -20,4 +20,7 @@ namespace millrace::desired {
 bool keep_what_was_made(const api::KafkaCluster& cluster, const std::string& cluster_id, const kube::Object* present,
                         bool by_us, kube::Json& set, kube::Json& config_map);
 
+// The annotation kBrokerTls of the pods that this ConfigMap records.
+std::string made_broker_tls(const kube::Object& config_map);
+
 }  // namespace millrace::desired

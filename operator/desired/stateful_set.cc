@@ -5,6 +5,7 @@
 #include "operator/desired/metadata.h"
 #include "operator/desired/names.h"
 #include "operator/desired/quorum.h"
+#include "operator/desired/security.h"
 #include "operator/kube/text_hash.h"
 
 namespace millrace::desired {
@@ -163,6 +164,7 @@ Json pod_template(const api::KafkaCluster& cluster, const Defaults& defaults, co
     made["spec"]["serviceAccountName"] = stateful_set_name(cluster.name);
     made["spec"]["topologySpreadConstraints"] = spread(cluster);
   }
+  add_security(cluster, made);
   if (cluster.merged_over.pod) made = merged(std::move(made), cluster.merged_over.pod->json());
   if (const std::string restart = cluster.object.annotation(kRestart); !restart.empty()) {
     made["metadata"]["annotations"][std::string(kRestart)] = restart;

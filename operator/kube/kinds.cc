@@ -11,10 +11,12 @@ namespace {
 constexpr std::array kKinds{
     Kind{"KafkaCluster", "millrace.dev/v1alpha1", "kafkaclusters", "kfc"},
     Kind{"KafkaTopic", "millrace.dev/v1alpha1", "kafkatopics", "kft"},
+    Kind{"KafkaUser", "millrace.dev/v1alpha1", "kafkausers", "kfu"},
     Kind{"StatefulSet", "apps/v1", "statefulsets", "sts"},
     Kind{"Pod", "v1", "pods", "po"},
     Kind{"Service", "v1", "services", "svc"},
     Kind{"ConfigMap", "v1", "configmaps", "cm"},
+    Kind{"Secret", "v1", "secrets", ""},
     Kind{"PersistentVolumeClaim", "v1", "persistentvolumeclaims", "pvc"},
     Kind{"PodDisruptionBudget", "policy/v1", "poddisruptionbudgets", "pdb"},
     Kind{"Event", "events.k8s.io/v1", "events", "ev"},

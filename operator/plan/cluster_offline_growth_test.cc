@@ -8,7 +8,7 @@
 namespace millrace::plan {
 namespace {
 
-constexpr int64_t kMinute = std::chrono::milliseconds(std::chrono::minutes(1)).count();
+constexpr int64_t kMinuteMs = std::chrono::milliseconds(std::chrono::minutes(1)).count();
 
 // Three brokers. The volume of broker 1 has 1 GiB and is to have 2 GiB.
 class OfflineGrowth : public ClusterPlanTest {
@@ -27,7 +27,7 @@ class OfflineGrowth : public ClusterPlanTest {
     }
     seen_.owned.clear();
     settle();
-    seen_.now_ms = 1000 * kMinute;
+    seen_.now_ms = 1000 * kMinuteMs;
   }
   ClaimFacts& claim() { return seen_.claims[1]; }
   PodFacts& pod() { return seen_.pods[1]; }
@@ -35,7 +35,7 @@ class OfflineGrowth : public ClusterPlanTest {
 
 TEST_F(OfflineGrowth, a_broker_restarts_if_the_kubelet_does_not_let_its_file_system_grow_in_time) {
   claim().waits = Waits::for_start;
-  claim().waits_since_ms = seen_.now_ms - 5 * kMinute;
+  claim().waits_since_ms = seen_.now_ms - 5 * kMinuteMs;
   EXPECT_EQ(steps(), Words{});
   ++seen_.now_ms;
   EXPECT_EQ(steps(), (Words{"restart pod orders-kafka-1", "note the restart for claim data-1"}));
@@ -89,7 +89,7 @@ TEST_F(OfflineGrowth, a_broker_comes_back_if_its_volume_does_not_grow_in_time) {
   claim().restarted_for = "2Gi";
   pod().is_held = pod().is_deleting = true;
   pod().is_ready = false;
-  pod().ends_ms = seen_.now_ms - 6 * kMinute;
+  pod().ends_ms = seen_.now_ms - 6 * kMinuteMs;
   EXPECT_EQ(steps(), Words{});
   ++seen_.now_ms;
   EXPECT_EQ(steps(), Words{"let pod orders-kafka-1 go"});

@@ -20,6 +20,7 @@
 #include "operator/plan/cluster_rebalance.h"
 #include "operator/plan/cluster_restart.h"
 #include "operator/plan/cluster_scale.h"
+#include "operator/plan/cluster_security.h"
 #include "operator/plan/cluster_storage.h"
 #include "operator/plan/maintenance.h"
 #include "operator/plan/refusals.h"
@@ -274,6 +275,7 @@ api::KafkaCluster followed(const api::KafkaCluster& cluster, const ClusterObserv
   }
   remember(desired::kLogFrom, log_from(result, observed));
   result.storage.size = volume_size(result, observed);
+  follow_security(observed, result);
   return result;
 }
 
@@ -380,6 +382,7 @@ Plan plan_cluster(const api::KafkaCluster& given, const ClusterObserved& observe
   const bool is_leaving = !brokers || *brokers < now.replicas;  // none: it is not known yet which replicas they have
   plan.conditions.push_back(moves ? *moves : progressing(is_outdated(seen, hash), is_leaving, is_ready));
   postponed.tell(plan, plan.conditions.back());
+  for (const std::string& problem : observed.key_problems) warn("UnusableSecret", problem, plan);
   warn_of_ignored(cluster, defaults, plan);
   if (plan.warning) plan.conditions.push_back(*plan.warning);
   offer_update(now, hash, observed, defaults, plan);

@@ -243,7 +243,7 @@ TEST_F(ClusterPlan, what_cannot_be_done_is_refused_whole_and_says_what_to_change
     const char* word;
   } cases[] = {{R"({"replicas":101})", "at most 100"},
                {R"({"version":"9"})", "spec.version"},
-               {R"({"listeners":[{"name":"a","port":9092,"type":"internal","tls":true}]})", "TLS"},
+               {R"({"listeners":[{"name":"a","port":9090,"type":"internal","tls":true}]})", "reserves"},
                {R"({"config":{"node.id":7}})", "node.id"}};
   seen_ = {};
   for (const auto& one : cases) {

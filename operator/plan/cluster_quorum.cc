@@ -15,7 +15,9 @@ namespace millrace::plan {
 
 namespace {
 
-bool holds(const std::vector<int32_t>& ids, int32_t id) { return std::find(ids.begin(), ids.end(), id) != ids.end(); }
+bool has_voter(const std::vector<int32_t>& ids, int32_t id) {
+  return std::find(ids.begin(), ids.end(), id) != ids.end();
+}
 
 const QuorumMemberFacts* find(const std::vector<QuorumMemberFacts>& members, int32_t id) {
   const auto found =
@@ -82,7 +84,7 @@ void plan_quorum(int32_t wanted, const ClusterObserved& observed, Plan& plan) {
   const int32_t count = desired::voters_of(wanted);
   std::vector<int32_t> missing;
   for (int32_t id = 0; id < count; ++id) {
-    if (!holds(voters, id)) missing.push_back(id);
+    if (!has_voter(voters, id)) missing.push_back(id);
   }
   std::vector<int32_t> able;
   std::copy_if(missing.begin(), missing.end(), std::back_inserter(able),

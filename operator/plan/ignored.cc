@@ -105,6 +105,8 @@ std::vector<std::string> ignored_locally(const api::KafkaCluster& cluster) {
     if (listener.type != "internal") add_external(cluster.object.json()["spec"]["listeners"], listener.name, found);
   }
   if (cluster.resources) found.emplace_back("spec.resources");
+  if (!cluster.user_namespaces.empty()) found.emplace_back("spec.userNamespaces");
+  if (cluster.object.has({"spec", "certificates"})) found.emplace_back("spec.certificates");
   if (cluster.rack) found.emplace_back("spec.rack");
   if (cluster.autoscaling) found.emplace_back("spec.autoscaling");
   if (!cluster.maintenance_windows.empty()) found.emplace_back("spec.maintenanceWindows");

@@ -26,6 +26,9 @@ struct PodFacts {
   std::string restart;           // annotation kRestart
   std::string default_replicas;  // annotation kDefaultReplicas
   std::string log_from;          // annotation kLogFrom: whose metadata log the broker was told to follow
+  std::string broker_tls;        // annotation kBrokerTls
+  bool has_operator_listener = false;
+  std::string keys_hash;  // annotation kKeysHash
   bool is_ready = false;
   bool is_deleting = false;
   bool has_ended = false;         // its process ended, and the next one has not started
@@ -144,8 +147,9 @@ struct ClusterObserved {
   int64_t now_ms = 0;               // wall time
   std::vector<kube::Object> owned;  // objects of the kinds that desired/ creates
   std::map<kube::ObjectKey, Applied> applied;
-  std::vector<PodFacts> pods;  // ascending by ordinal
-  std::string why_no_pod;      // read while pods are missing; "" if unknown
+  std::vector<PodFacts> pods;             // ascending by ordinal
+  std::string why_no_pod;                 // read while pods are missing; "" if unknown
+  std::vector<std::string> key_problems;  // of the Secrets that listeners name
   KafkaFacts kafka;
   std::optional<ControllerReply> answer;  // answer to the question of the previous plan
   std::optional<WidestTopic> widest;      // read if NeededFacts ask for it, like the next three; none: no answer

@@ -5,6 +5,7 @@
 #include "broker/properties/properties.h"
 #include "operator/desired/desired.h"
 #include "operator/plan/cluster_plan.h"
+#include "operator/plan/cluster_security.h"
 
 namespace millrace::plan {
 
@@ -33,11 +34,7 @@ std::vector<SpecFault> faults(const api::KafkaCluster& cluster, const desired::D
     result.push_back({kNotSupported, "spec.version is " + cluster.version + ", but this operator can only run " +
                                          defaults.version + ": leave spec.version empty"});
   }
-  for (const api::ListenerSpec& listener : cluster.listeners) {
-    if (!listener.tls) continue;
-    result.push_back({kNotSupported, "listener " + listener.name +
-                                         " asks for TLS, which this version does not support: set tls to false"});
-  }
+  add_security_faults(cluster, defaults, result);
   for (const auto& [name, value] : cluster.config) {
     if (desired::is_reserved_property(name)) {
       result.push_back({kNotSupported, "spec.config sets " + name + ", which only the operator may set: remove it"});

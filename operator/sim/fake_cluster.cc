@@ -162,6 +162,20 @@ class FakeCluster::FakeClient final : public Client {
     return cluster_.operated_->remove_voter(id.value());
   }
 
+  Result<UserAnswer> put_user(const UserChange& change) override {
+    MutexLock lock(cluster_.mutex_);
+    TRY(cluster_.begin("put_user"));
+    const auto known = cluster_.users_.find(change.name);
+    if (known != cluster_.users_.end() && known->second.owner != change.owner) {
+      if (change.intent != UserChange::Intent::keep) return UserAnswer();
+      if (known->second.owner != change.former_owner) return UserAnswer{.rival = known->second.owner};
+    }
+    if (change.intent == UserChange::Intent::keep) cluster_.users_.insert_or_assign(change.name, change);
+    if (change.intent == UserChange::Intent::remove) cluster_.users_.erase(change.name);
+    TRY(cluster_.end("put_user"));
+    return UserAnswer();
+  }
+
  private:
   FakeCluster& cluster_;
 };
@@ -169,7 +183,7 @@ class FakeCluster::FakeClient final : public Client {
 class FakeCluster::FakeConnector final : public Connector {
  public:
   explicit FakeConnector(FakeCluster& cluster) : cluster_(cluster) {}
-  Result<std::unique_ptr<Client>> connect(const std::string&) override {
+  Result<std::unique_ptr<Client>> connect(const std::string&, const tls::Material*) override {
     return std::unique_ptr<Client>(std::make_unique<FakeClient>(cluster_));
   }
 
@@ -178,6 +192,12 @@ class FakeCluster::FakeConnector final : public Connector {
 };
 
 std::unique_ptr<Connector> FakeCluster::connector() { return std::make_unique<FakeConnector>(*this); }
+
+std::optional<UserChange> FakeCluster::user(const std::string& name) const {
+  MutexLock lock(mutex_);
+  const auto found = users_.find(name);
+  return found == users_.end() ? std::nullopt : std::optional(found->second);
+}
 
 void FakeCluster::share(FakeClusterAdmin& operated) { operated_ = &operated; }
 

@@ -34,6 +34,7 @@ class FakeCluster {
   void write_to(const std::string& topic);  // writes one record
 
   std::optional<TopicDescription> topic(const std::string& name) const;
+  std::optional<UserChange> user(const std::string& name) const;
   Config config(const std::string& topic) const;
   Config broker_config(const std::string& broker) const;  // "": the configuration of all brokers
   // Calls that changed something, in order, such as "create_topic payments".
@@ -65,6 +66,7 @@ class FakeCluster {
   std::function<std::optional<Error>(bool is_done)> hook_ GUARDED_BY(mutex_);
   bool reachable_ GUARDED_BY(mutex_) = true;
   std::map<std::string, Topic> topics_ GUARDED_BY(mutex_);
+  std::map<std::string, UserChange> users_ GUARDED_BY(mutex_);
   std::set<std::string> written_ GUARDED_BY(mutex_);
   std::map<std::string, Config> broker_configs_ GUARDED_BY(mutex_);  // by id; "": all brokers
   std::map<std::string, Fault> faults_ GUARDED_BY(mutex_);

@@ -6,6 +6,9 @@
 - {apiGroups: [millrace.dev], resources: [kafkaclusters/finalizers], verbs: [update]}
 - {apiGroups: [millrace.dev], resources: [kafkatopics], verbs: [get, list, watch, update]}
 - {apiGroups: [millrace.dev], resources: [kafkatopics/status], verbs: [update]}
+- {apiGroups: [millrace.dev], resources: [kafkausers], verbs: [get, list, watch, update]}
+- {apiGroups: [millrace.dev], resources: [kafkausers/status], verbs: [update]}
+- {apiGroups: [""], resources: [secrets], verbs: [get, create, patch]}
 - {apiGroups: [apps], resources: [statefulsets], verbs: [get, list, watch, create, patch, delete]}
 - {apiGroups: [""], resources: [pods], verbs: [get, list, watch, patch, delete]}
 - {apiGroups: [""], resources: [pods/eviction], verbs: [create]}

@@ -1,9 +1,9 @@
 find_package(OpenSSL REQUIRED)
 operator_library(kube/http
-  SRCS access.cc answers.cc api_client.cc api_watch.cc base64.cc certificates.cc credentials.cc http.cc proxy.cc tls.cc
+  SRCS access.cc answers.cc api_client.cc api_watch.cc certificates.cc credentials.cc http.cc proxy.cc tls.cc
        tls_relay.cc tunnel.cc url.cc
   TESTS access_test.cc api_client_test.cc credentials_test.cc proxy_test.cc tls_test.cc
-  DEPS api
+  DEPS api broker/tls
   TEST_DEPS broker/io/sim
   LIBS cpp-httplib OpenSSL::SSL)
 # Those with which Debian built the library: its classes depend on them.

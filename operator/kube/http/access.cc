@@ -4,8 +4,8 @@
 #include <string_view>
 #include <utility>
 
+#include "broker/tls/base64.h"
 #include "operator/api/yaml_json.h"
-#include "operator/kube/http/base64.h"
 #include "operator/kube/http/url.h"
 
 namespace millrace::kube::http {
@@ -99,7 +99,7 @@ class Kubeconfig {
   // The entry contains either NAME-data in base64, or the name of a file in NAME. Sets `path` to the file, if any.
   Result<std::string> content(const Entry& entry, const std::string& name, std::string& path) const {
     if (const std::string data = text(entry, name + "-data"); !data.empty()) {
-      const std::optional<std::string> decoded = from_base64(data);
+      const std::optional<std::string> decoded = tls::from_base64(data);
       if (!decoded) return wrong(entry.words, name + "-data is not base64");
       return *decoded;
     }
@@ -215,7 +215,7 @@ std::string cluster_info(const Entry& cluster, const std::string& ca_pem) {
     if (std::string value = Kubeconfig::text(cluster, name); !value.empty()) info[name] = std::move(value);
   }
   if (Kubeconfig::flag(cluster, "insecure-skip-tls-verify")) info["insecure-skip-tls-verify"] = true;
-  if (!ca_pem.empty()) info["certificate-authority-data"] = to_base64(ca_pem);
+  if (!ca_pem.empty()) info["certificate-authority-data"] = tls::to_base64(ca_pem);
   for (const Json& one : cluster.value.value("extensions", Json::array())) {
     const bool is_for_plugins = word(one, "name") == "client.authentication.k8s.io/exec";
     if (is_for_plugins) info["config"] = one.value("extension", Json());

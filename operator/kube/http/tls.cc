@@ -17,7 +17,7 @@ namespace millrace::kube::http {
 namespace {
 
 // `whose` names the user or the cluster; it may be "".
-Error wrong(const std::string& what, const std::string& whose) {
+Error bad_tls_setting(const std::string& what, const std::string& whose) {
   return Error{Errc::invalid_config, whose.empty() ? what : whose + ": " + what};
 }
 
@@ -57,7 +57,8 @@ Result<std::shared_ptr<httplib::ClientImpl>> make_tls_client(const Access& acces
     chain = certificates_in(identity.certificate_pem);
     key.reset(PEM_read_bio_PrivateKey(reading(identity.key_pem).get(), nullptr, &no_password, nullptr));
     if (chain.empty() || !key) {
-      return wrong("the client certificate or its key cannot be read: " + last_tls_error(), access.user_words);
+      return bad_tls_setting("the client certificate or its key cannot be read: " + last_tls_error(),
+                             access.user_words);
     }
   }
   const std::string& name = access.server_name.empty() ? access.host : access.server_name;
@@ -69,7 +70,7 @@ Result<std::shared_ptr<httplib::ClientImpl>> make_tls_client(const Access& acces
   auto client = std::make_shared<TlsClient>(access, std::move(proxy), name,
                                             chain.empty() ? nullptr : chain.front().get(), key.get());
   if (!client->is_valid()) {
-    return wrong("the client certificate and its key do not fit: " + last_tls_error(), access.user_words);
+    return bad_tls_setting("the client certificate and its key do not fit: " + last_tls_error(), access.user_words);
   }
   // The library's own check would accept the system's authorities as well as the given one. OpenSSL verifies the
   // certificate during the handshake instead.
@@ -82,7 +83,7 @@ Result<std::shared_ptr<httplib::ClientImpl>> make_tls_client(const Access& acces
     SSL_CTX_set_default_verify_paths(context);
   } else {
     Store store = store_of(identity.ca_pem);
-    if (!store) return wrong("the certificate authority contains no PEM certificate", access.cluster_words);
+    if (!store) return bad_tls_setting("the certificate authority contains no PEM certificate", access.cluster_words);
     SSL_CTX_set_cert_store(context, store.release());
   }
   verify_server(*context, name);

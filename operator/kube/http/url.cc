@@ -7,7 +7,7 @@ namespace millrace::kube::http {
 
 namespace {
 
-Error wrong(std::string_view name, const char* what) {
+Error bad_url(std::string_view name, const char* what) {
   return Error{Errc::invalid_config, std::string(name) + " " + what};
 }
 
@@ -30,7 +30,7 @@ std::string decoded(std::string_view text) {
 Result<Url> read_url(std::string_view name, std::string_view text) {
   Url url;
   const size_t scheme = text.find("://");
-  if (scheme == std::string_view::npos || scheme == 0) return wrong(name, "must be a URL");
+  if (scheme == std::string_view::npos || scheme == 0) return bad_url(name, "must be a URL");
   url.scheme = text.substr(0, scheme);
   for (char& c : url.scheme) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
   text.remove_prefix(scheme + 3);
@@ -51,11 +51,11 @@ Result<Url> read_url(std::string_view name, std::string_view text) {
     const std::string_view digits = authority.substr(colon + 1);
     const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), url.port);
     const bool is_number = error == std::errc() && end == digits.data() + digits.size();
-    if (!is_number || url.port == 0) return wrong(name, "has no valid port");
+    if (!is_number || url.port == 0) return bad_url(name, "has no valid port");
     authority = authority.substr(0, colon);
   }
   if (authority.starts_with('[') && authority.ends_with(']')) authority = authority.substr(1, authority.size() - 2);
-  if (authority.empty()) return wrong(name, "has no host");
+  if (authority.empty()) return bad_url(name, "has no host");
   url.host = authority;
   return url;
 }

@@ -1,0 +1,39 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+namespace millrace::admin {
+
+struct UserAcl {
+  int8_t resource_type = 0;  // this and `operation` have the numbers of Kafka's protocol
+  std::string name;
+  bool is_prefix = false;
+  std::string host;
+  int8_t operation = 0;
+  bool allows = true;
+};
+
+// All that one KafkaUser sets. The brokers apply it in one step, and remove the parts that it no longer has.
+struct UserChange {
+  enum class Intent : int8_t { keep, remove, release };  // release: everything stays, without an owner
+  std::string name;
+  std::string owner;
+  std::string former_owner{};  // no longer exists
+  Intent intent = Intent::keep;
+  std::string password{};  // for SCRAM-SHA-512; "": none. It is never sent
+  std::string salt{};
+  int32_t former_password_ms = 0;
+  std::vector<std::string> aliases{};  // see broker/metadata/users.h
+  std::vector<UserAcl> acls{};
+  std::map<std::string, double> quotas{};
+};
+
+struct UserAnswer {
+  std::string rival;  // another owner has the user, and nothing has changed
+  bool has_authorizer = false;
+};
+
+}  // namespace millrace::admin

@@ -1,0 +1,59 @@
+// The part of WireClient that sets users.
+
+#include "broker/protocol/messages/put_user.h"
+#include "broker/tls/crypto.h"
+#include "operator/admin/wire_calls.h"
+
+namespace millrace::admin {
+namespace {
+
+constexpr int8_t kScramSha512 = 2, kLiteral = 3, kPrefixed = 4, kDeny = 2, kAllow = 3;
+constexpr int32_t kIterations = 4096;
+
+protocol::PutUserRequest request_for(const UserChange& change) {
+  protocol::PutUserRequest request;
+  request.name = change.name;
+  request.owner = change.owner;
+  request.former_owner = change.former_owner;
+  request.intent = static_cast<int8_t>(change.intent);
+  request.former_password_ms = change.former_password_ms;
+  request.aliases = change.aliases;
+  if (!change.password.empty()) {
+    auto& credential = request.credentials.emplace_back();
+    credential.mechanism = kScramSha512;
+    credential.iterations = kIterations;
+    credential.salt = Bytes::copy_of(change.salt);
+    credential.salted_password =
+        Bytes::copy_of(tls::salted_password(tls::Hash::sha512, change.password, change.salt, kIterations));
+  }
+  for (const UserAcl& acl : change.acls) {
+    auto& sent = request.acls.emplace_back();
+    sent.resource_type = acl.resource_type;
+    sent.resource_name = acl.name;
+    sent.pattern_type = acl.is_prefix ? kPrefixed : kLiteral;
+    sent.host = acl.host;
+    sent.operation = acl.operation;
+    sent.permission_type = acl.allows ? kAllow : kDeny;
+  }
+  for (const auto& [key, value] : change.quotas) {
+    auto& quota = request.quotas.emplace_back();
+    quota.key = key;
+    quota.value = value;
+  }
+  return request;
+}
+
+}  // namespace
+
+Result<UserAnswer> WireClient::put_user(const UserChange& change) {
+  const protocol::PutUserRequest request = request_for(change);
+  UserAnswer answer;
+  TRY(at_controller([&]() -> Status {
+    TRY_ASSIGN(const protocol::PutUserResponse response, read(request));  // a repetition changes nothing
+    answer = {response.owner, response.has_authorizer};
+    return answer.rival.empty() ? status_of(response.error_code, response.error_message, "user " + change.name) : ok();
+  }));
+  return answer;
+}
+
+}  // namespace millrace::admin

@@ -1,0 +1,25 @@
+#pragma once
+
+#include <chrono>
+#include <optional>
+#include <string_view>
+
+#include "operator/controller/cluster_views.h"
+#include "operator/controller/kafka_clients.h"
+
+namespace millrace::controller {
+
+inline constexpr std::string_view kUserFinalizer = "millrace.dev/user";
+
+struct UserPassContext {
+  kube::Client& kube;
+  KafkaClients& clients;
+  ClusterViews& clusters;
+  Timestamp now_ms = 0;
+};
+
+// Reconciles one KafkaUser: its Secret, and the user in the Kafka cluster. Returns the time until the next pass. A pass
+// can be interrupted at any point: the password in the Secret always works. Errors: those of kube::Client.
+Result<std::chrono::milliseconds> reconcile_user(const UserPassContext& context, const kube::Object& object);
+
+}  // namespace millrace::controller

@@ -1,0 +1,132 @@
+#include "operator/desired/authorities.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include "broker/tls/crypto.h"
+#include "broker/tls/issuing.h"
+
+namespace millrace::desired {
+namespace {
+
+constexpr Timestamp kDayMs = 86'400'000;
+constexpr Timestamp kSkewMs = 3'600'000;  // certificates begin earlier, because clocks differ
+constexpr size_t kHostsMax = 500;         // up to which a certificate keeps the hosts of its predecessor
+
+Authority authority_in(const SecretData& data, const std::string& name) {
+  return {.current = {data.get(name + ".key"), data.get(name + ".crt")},
+          .next = {data.get(name + "-next.key"), data.get(name + "-next.crt")},
+          .former = data.get(name + "-former.crt")};
+}
+
+void put(const Authority& authority, const std::string& name, SecretData& data) {
+  data[name + ".key"] = authority.current.key;
+  data[name + ".crt"] = authority.current.chain;
+  data[name + "-next.key"] = authority.next.key;
+  data[name + "-next.crt"] = authority.next.chain;
+  data[name + "-former.crt"] = authority.former;
+}
+
+tls::Application application(std::string name, int32_t days, Timestamp now_ms) {
+  return {.name = std::move(name),
+          .organization = kOrganization,
+          .begins_ms = now_ms - kSkewMs,
+          .expires_ms = now_ms + days * kDayMs};
+}
+
+Result<tls::KeyPair> new_authority(const std::string& name, const RenewalFacts& facts) {
+  tls::Application wanted = application(name + " " + tls::secret_text(8), facts.settings.authority_days, facts.now_ms);
+  wanted.is_authority = true;
+  return tls::issue(wanted, nullptr);
+}
+
+// Whether less than one of `parts` parts of the certificate's life is left.
+bool is_in_last_part(const std::string& chain, int parts, Timestamp now_ms) {
+  const std::vector<tls::CertificateFacts> facts = tls::facts_of(chain);
+  return facts.empty() || (facts[0].expires_ms - now_ms) * parts < facts[0].expires_ms - facts[0].begins_ms;
+}
+
+std::string chain_in(const std::string& keystore) { return tls::read_keystore(keystore).value_or({}).chain; }
+
+void promote(Authority& authority) {
+  authority.former = std::exchange(authority.current, std::exchange(authority.next, {})).chain;
+}
+
+bool can_sign(const Authority& authority) {
+  return tls::read_keystore(authority.current.key + authority.current.chain).has_value();
+}
+
+}  // namespace
+
+Authorities Authorities::from(const SecretData& data) {
+  Authorities read{.of_brokers = authority_in(data, "brokers"),
+                   .of_clients = authority_in(data, "clients"),
+                   .renewed_for = data.get("renewed-for")};
+  const std::string since = data.get("stage-ms");
+  std::from_chars(since.data(), since.data() + since.size(), read.stage_ms);
+  return read;
+}
+
+SecretData Authorities::data() const {
+  SecretData all{{"renewed-for", renewed_for}, {"stage-ms", std::to_string(stage_ms)}};
+  put(of_brokers, "brokers", all);
+  put(of_clients, "clients", all);
+  return all;
+}
+
+Result<std::string> renew(Authorities& authorities, const RenewalFacts& facts) {
+  Authority &brokers = authorities.of_brokers, &clients = authorities.of_clients;
+  const bool is_new = brokers.current.chain.empty();
+  const bool may_go_on = facts.have_brokers_followed &&
+                         facts.now_ms - authorities.stage_ms >= Timestamp{1000} * facts.settings.overlap_seconds;
+  std::string step;
+  if (!brokers.next.chain.empty()) {
+    const bool is_urgent = facts.have_brokers_followed && is_in_last_part(brokers.current.chain, 6, facts.now_ms);
+    // Without a valid certificate, the operator cannot even ask the brokers whether they have followed.
+    const bool is_stuck = !tls::check_dates(brokers.current.chain, facts.now_ms) ||
+                          (!can_sign(brokers) && is_in_last_part(chain_in(facts.broker_keystore), 6, facts.now_ms));
+    if (!may_go_on && !is_urgent && !is_stuck) return step;
+    promote(brokers), promote(clients);
+    step = "the new certificate authorities sign all certificates; the old ones are still trusted";
+  } else if (!brokers.former.empty() && can_sign(brokers) && !is_in_last_part(brokers.current.chain, 3, facts.now_ms)) {
+    if (!may_go_on) return step;
+    brokers.former = clients.former = "";
+    step = "the old certificate authorities are no longer trusted";
+  } else {
+    const bool is_asked = !facts.asked_for.empty() && facts.asked_for != authorities.renewed_for;
+    const bool is_due = is_in_last_part(brokers.current.chain, 3, facts.now_ms);
+    if (!is_asked && !is_due && can_sign(brokers) && can_sign(clients)) return step;
+    TRY_ASSIGN(brokers.next, new_authority("brokers", facts));
+    TRY_ASSIGN(clients.next, new_authority("clients", facts));
+    if (is_new) promote(brokers), promote(clients);
+    authorities.renewed_for = facts.asked_for;
+    step = is_new ? "created the certificate authorities"
+                  : "created new certificate authorities; clients must load the new ca.crt within " +
+                        std::to_string(facts.settings.overlap_seconds) + " s";
+  }
+  authorities.stage_ms = facts.now_ms;
+  return step;
+}
+
+Result<std::string> certified(const std::string& present, Holder holder, const Authority& authority, int32_t days,
+                              Timestamp now_ms) {
+  if (!can_sign(authority)) return present;
+  if (const Result<tls::KeyPair> keys = tls::read_keystore(present)) {
+    const tls::CertificateFacts facts = tls::facts_of(keys->chain).at(0);
+    const std::set<std::string> hosts(facts.hosts.begin(), facts.hosts.end());
+    const bool is_due = is_in_last_part(keys->chain, 3, now_ms);
+    if (!is_due && facts.subject.find("CN=" + holder.name) != std::string::npos &&
+        std::includes(hosts.begin(), hosts.end(), holder.hosts.begin(), holder.hosts.end()) &&
+        tls::check_issuer(keys->chain, authority.current.chain)) {
+      return present;
+    }
+    // A pod may return to its earlier node.
+    if (!is_due && !holder.hosts.empty() && hosts.size() < kHostsMax) holder.hosts.insert(hosts.begin(), hosts.end());
+  }
+  tls::Application wanted = application(holder.name, days, now_ms);
+  wanted.hosts.assign(holder.hosts.begin(), holder.hosts.end());
+  TRY_ASSIGN(const tls::KeyPair made, tls::issue(wanted, &authority.current));
+  return made.key + made.chain;
+}
+
+}  // namespace millrace::desired

@@ -1,0 +1,118 @@
+#include "operator/desired/keys.h"
+
+#include <array>
+
+#include <arpa/inet.h>
+
+#include "operator/desired/names.h"
+
+namespace millrace::desired {
+namespace {
+
+std::set<std::string> internal_hosts(const api::KafkaCluster& cluster) {
+  const std::string in = "." + cluster.name_space, bootstrap = bootstrap_service_name(cluster.name);
+  const std::string pods = "*." + headless_service_name(cluster.name) + in + ".svc";
+  return {pods,           pods + ".cluster.local", bootstrap,
+          bootstrap + in, bootstrap + in + ".svc", bootstrap + in + ".svc.cluster.local"};
+}
+
+// An address of IPv6 has many spellings, and a certificate keeps none of them.
+std::string in_usual_form(const std::string& host) {
+  in6_addr address{};
+  std::array<char, INET6_ADDRSTRLEN> text{};
+  if (inet_pton(AF_INET6, host.c_str(), &address) != 1) return host;
+  return inet_ntop(AF_INET6, &address, text.data(), text.size());
+}
+
+Holder server_of(const api::KafkaCluster& cluster, const KeyFacts& facts) {
+  Holder holder{"server", internal_hosts(cluster)};
+  for (const std::string& host : facts.external_hosts) holder.hosts.insert(in_usual_form(host));
+  for (const api::ListenerSpec& listener : cluster.listeners) {
+    holder.hosts.insert(listener.certificate.dns_names.begin(), listener.certificate.dns_names.end());
+  }
+  return holder;
+}
+
+Status take_certificate(const api::ListenerSpec& listener, const SecretData& given, Timestamp now_ms,
+                        SecretData& keys) {
+  if (!given.contains("tls.crt")) return Error{Errc::not_found, "it does not exist, or lacks the key tls.crt"};
+  TRY_ASSIGN(const tls::KeyPair pair, tls::read_keystore(given.get("tls.key") + "\n" + given.get("tls.crt")));
+  TRY(tls::check_dates(pair.chain, now_ms));
+  keys[keystore_of(listener)] = pair.key + pair.chain;
+  keys[issuer_of(listener)] = tls::read_truststore(given.get("ca.crt")).value_or("");
+  return ok();
+}
+
+void add_listener(const api::ListenerSpec& listener, const KeyFacts& facts, SecretData& keys,
+                  std::vector<std::string>& problems) {
+  const auto report = [&](const api::SecretRef& secret, const Error& error) {
+    problems.push_back("listener " + listener.name + " cannot use Secret " + secret.name + ": " + error.context);
+  };
+  keys[keystore_of(listener)] = keys[kServerKeystore];
+  keys[issuer_of(listener)] = keys[truststore_of(listener)] = keys[kClientTruststore];
+  if (const auto& secret = listener.certificate.secret_ref) {
+    const Status taken = take_certificate(listener, facts.given.at(secret->name), facts.now_ms, keys);
+    if (!taken) report(*secret, taken.error());
+    // If the last file was the operator's own, the new one of the operator replaces it.
+    const std::string last = facts.present.get(keystore_of(listener));
+    if (!taken && !last.empty() && last != facts.present.get(kServerKeystore)) {
+      keys[keystore_of(listener)] = last;
+      keys[issuer_of(listener)] = facts.present.get(issuer_of(listener));
+    }
+  }
+  const api::ListenerAuthentication* const login = api::find_type(listener.authentication, api::kByCertificate);
+  if (login == nullptr || !login->ca_secret_ref) return;
+  const SecretData& given = facts.given.at(login->ca_secret_ref->name);
+  Result<std::string> trusted = tls::read_truststore(given.get("ca.crt") + "\n" + given.get("ca.crl"));
+  if (!trusted) report(*login->ca_secret_ref, trusted.error());
+  const std::string copy = truststore_of(listener) + ".given";
+  keys[copy] = std::move(trusted).value_or(facts.present.get(copy));
+  keys[truststore_of(listener)] += keys[copy];
+}
+
+}  // namespace
+
+std::set<std::string> given_secrets(const api::KafkaCluster& cluster) {
+  std::set<std::string> names;
+  for (const api::ListenerSpec& listener : cluster.listeners) {
+    if (listener.certificate.secret_ref) names.insert(listener.certificate.secret_ref->name);
+    for (const api::ListenerAuthentication& login : listener.authentication) {
+      if (login.ca_secret_ref) names.insert(login.ca_secret_ref->name);
+    }
+  }
+  return names;
+}
+
+Result<SecretData> broker_keys(const api::KafkaCluster& cluster, const Authorities& authorities, const KeyFacts& facts,
+                               std::vector<std::string>& problems) {
+  SecretData keys = facts.is_rolling ? facts.present : SecretData();
+  const int32_t days = cluster.certificates.days;
+  TRY_ASSIGN(keys[kBrokerKeystore], certified(facts.present.get(kBrokerKeystore), {"broker", internal_hosts(cluster)},
+                                              authorities.of_brokers, days, facts.now_ms));
+  TRY_ASSIGN(keys[kServerKeystore], certified(facts.present.get(kServerKeystore), server_of(cluster, facts),
+                                              authorities.of_clients, days, facts.now_ms));
+  keys[kBrokerTruststore] = authorities.of_brokers.trusted();
+  keys[kClientTruststore] = authorities.of_clients.trusted();
+  for (const api::ListenerSpec& listener : cluster.listeners) {
+    if (listener.tls) add_listener(listener, facts, keys, problems);
+  }
+  std::erase_if(keys, [](const auto& file) { return file.second.empty(); });
+  return keys;
+}
+
+Authorities authorities_of(const SecretData& own, const SecretData& of_brokers) {
+  Authorities authorities = Authorities::from(own);
+  if (!authorities.of_brokers.current.chain.empty()) return authorities;
+  authorities.of_brokers.current.chain = of_brokers.get(kBrokerTruststore);
+  authorities.of_clients.current.chain = of_brokers.get(kClientTruststore);
+  return authorities;
+}
+
+Result<tls::Material> material_of(const SecretData& of_brokers) {
+  tls::Material material;
+  TRY_ASSIGN(material.own, tls::read_keystore(of_brokers.get(kBrokerKeystore)));
+  TRY_ASSIGN(material.trusted, tls::read_truststore(of_brokers.get(kBrokerTruststore)));
+  return material;
+}
+
+}  // namespace millrace::desired

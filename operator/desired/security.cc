@@ -1,0 +1,147 @@
+#include "operator/desired/security.h"
+
+#include <algorithm>
+#include <array>
+#include <nlohmann/json.hpp>
+
+#include "operator/desired/keys.h"
+#include "operator/desired/metadata.h"
+
+namespace millrace::desired {
+namespace {
+
+constexpr std::array<std::string_view, 4> kStages{"", "allow", "prefer", "require"};
+constexpr const char *kKeysPath = "/etc/millrace-keys", *kTokenPath = "/etc/millrace-token";
+constexpr const char* kOperatorUser = "millrace:operator";  // no KafkaUser can have a colon in its name
+
+std::string key_file(const std::string& name) { return std::string(kKeysPath) + "/" + name; }
+
+std::string prefix_of(const api::ListenerSpec& listener) {
+  std::string name = listener.name;
+  std::replace(name.begin(), name.end(), '-', '_');
+  return "listener.name." + name + ".";
+}
+
+bool offers(const api::ListenerSpec& listener, std::string_view type) {
+  return api::find_type(listener.authentication, type) != nullptr;
+}
+
+std::string mechanisms_of(const api::ListenerSpec& listener) {
+  const std::string first = offers(listener, api::kByPassword) ? "SCRAM-SHA-512" : "";
+  return offers(listener, api::kByServiceAccount) ? first + (first.empty() ? "" : ",") + "OAUTHBEARER" : first;
+}
+
+api::Config operator_listener_properties() {
+  return {{"ssl.keystore.location", key_file(kBrokerKeystore)},
+          {"ssl.truststore.location", key_file(kBrokerTruststore)},
+          {"ssl.client.auth", "required"},
+          {"ssl.enabled.protocols", "TLSv1.3"},  // whatever spec.config sets for clients
+          {"ssl.cipher.suites", "TLS_AES_128_GCM_SHA256"},
+          {"ssl.principal.mapping.rules", std::string("RULE:.+/") + kOperatorUser + "/"},
+          {"millrace.ssl.known.users.only", "false"}};
+}
+
+api::Config listener_properties(const api::KafkaCluster& cluster, const api::ListenerSpec& listener) {
+  api::Config config;
+  const std::string mechanisms = mechanisms_of(listener);
+  if (!mechanisms.empty()) config["sasl.enabled.mechanisms"] = mechanisms;
+  if (listener.tls) {
+    config["ssl.keystore.location"] = key_file(keystore_of(listener));
+    config["ssl.client.auth"] = "none";
+  }
+  if (offers(listener, api::kByCertificate)) {
+    config["ssl.truststore.location"] = key_file(truststore_of(listener));
+    config["ssl.client.auth"] = mechanisms.empty() ? "required" : "requested";
+    config["millrace.ssl.known.users.only"] = config["millrace.ssl.certificate.suffices"] = "true";
+  }
+  if (offers(listener, api::kByServiceAccount)) {
+    config["sasl.oauthbearer.jwks.endpoint.url"] = "https://kubernetes.default.svc/openid/v1/jwks";
+    config["sasl.oauthbearer.expected.audience"] = token_audience(cluster);
+    config["millrace.sasl.oauthbearer.jwks.ca.location"] = std::string(kTokenPath) + "/ca.crt";
+    config["millrace.sasl.oauthbearer.jwks.token.location"] = std::string(kTokenPath) + "/token";
+    config["millrace.sasl.oauthbearer.known.users.only"] = "true";
+  }
+  return config;
+}
+
+api::Config security_properties(const api::KafkaCluster& cluster) {
+  api::Config config{{"millrace.rpc.tls.mode", to_string(broker_tls_of(cluster))},
+                     {"millrace.rpc.ssl.keystore.location", key_file(kBrokerKeystore)},
+                     {"millrace.rpc.ssl.truststore.location", key_file(kBrokerTruststore)}};
+  if (!is_secure(cluster)) return config;
+  std::string& protocols = config["listener.security.protocol.map"];
+  for (const api::ListenerSpec& listener : cluster.listeners) {
+    protocols += (protocols.empty() ? "" : ",") + variable_part(listener.name) + ":" + security_protocol(listener);
+    for (const auto& [name, value] :
+         listener.name == kOperatorListener ? operator_listener_properties() : listener_properties(cluster, listener)) {
+      config[prefix_of(listener) + name] = value;
+    }
+  }
+  if (!cluster.authorization.enabled) return config;
+  config["authorizer.class.name"] = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+  config["allow.everyone.if.no.acl.found"] = cluster.authorization.allow_if_no_acl ? "true" : "false";
+  std::string& users = config["super.users"] = std::string("User:") + kOperatorUser;
+  for (const std::string& user : cluster.authorization.super_users) users += ";User:" + user;
+  return config;
+}
+
+void mount(Json volume, const char* path, Json& pod) {
+  pod["spec"]["containers"][0]["volumeMounts"].push_back(
+      {{"name", volume["name"]}, {"mountPath", path}, {"readOnly", true}});
+  pod["spec"]["volumes"].push_back(std::move(volume));
+}
+
+// With this token the brokers read the keys that sign the tokens of clients. Their account has no other right.
+Json token_volume() {
+  return Json::parse(R"({"name": "millrace-token", "projected": {"sources": [
+    {"serviceAccountToken": {"path": "token", "expirationSeconds": 3600}},
+    {"configMap": {"name": "kube-root-ca.crt", "items": [{"key": "ca.crt", "path": "ca.crt"}]}}]}})");
+}
+
+}  // namespace
+
+std::string to_string(BrokerTls stage) { return std::string(kStages[static_cast<size_t>(stage)]); }
+
+BrokerTls broker_tls_of(std::string_view annotation) {
+  const auto found = std::find(kStages.begin(), kStages.end(), annotation);
+  return found == kStages.end() ? BrokerTls::disabled : static_cast<BrokerTls>(found - kStages.begin());
+}
+
+bool is_secure(const api::KafkaCluster& cluster) {
+  return cluster.authorization.enabled ||
+         std::any_of(cluster.listeners.begin(), cluster.listeners.end(), [](const api::ListenerSpec& listener) {
+           return listener.name != kOperatorListener && (listener.tls || !listener.authentication.empty());
+         });
+}
+
+bool has_operator_listener(const kube::Object& pod) {
+  const Json ports = pod.json().value("/spec/containers/0/ports"_json_pointer, Json::array());
+  return std::any_of(ports.begin(), ports.end(),
+                     [](const Json& port) { return port.value("name", "") == kOperatorListener; });
+}
+
+std::string security_protocol(const api::ListenerSpec& listener) {
+  return std::string(mechanisms_of(listener).empty() ? "" : "SASL_") + (listener.tls ? "SSL" : "PLAINTEXT");
+}
+
+bool is_reserved_for_security(std::string_view name) {
+  return name == "millrace.rpc.tls.mode" || name == "millrace.http.tls.enable" || name == "sasl.enabled.mechanisms" ||
+         name.starts_with("millrace.rpc.ssl.") || name.starts_with("listener.name.millrace_op");
+}
+
+// These settings are arguments, not lines of the ConfigMap: a broker that restarts in an older pod lacks the files.
+void add_security(const api::KafkaCluster& followed, Json& pod) {
+  if (broker_tls_of(followed) == BrokerTls::disabled) return;
+  pod["metadata"]["annotations"][std::string(kBrokerTls)] = to_string(broker_tls_of(followed));
+  Json& arguments = pod["spec"]["containers"][0]["args"];
+  for (const auto& [name, value] : security_properties(followed)) {
+    arguments.insert(arguments.end(), {"--set", std::string(name).append("=").append(value)});
+  }
+  mount({{"name", "millrace-keys"}, {"secret", {{"secretName", keys_secret_name(followed.name)}}}}, kKeysPath, pod);
+  if (std::any_of(followed.listeners.begin(), followed.listeners.end(),
+                  [](const api::ListenerSpec& listener) { return offers(listener, api::kByServiceAccount); })) {
+    mount(token_volume(), kTokenPath, pod);
+  }
+}
+
+}  // namespace millrace::desired

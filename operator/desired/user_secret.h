@@ -1,0 +1,39 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "operator/api/kafka_cluster.h"
+#include "operator/api/kafka_user.h"
+#include "operator/desired/secret.h"
+
+// The Secret of a KafkaUser, with all that a client needs. Pure.
+namespace millrace::desired {
+
+// Set by users on a KafkaUser: a new value gives it a new password and a new certificate. Its Secret has the last
+// value.
+inline constexpr std::string_view kRotate = "millrace.dev/rotate";
+// On the Secret: the name of its KafkaUser. The operator changes no other Secret.
+inline constexpr std::string_view kSecretOf = "millrace.dev/user";
+// Where applications mount the token of their service account.
+inline constexpr const char* kClientTokenFile = "/var/run/secrets/kafka/token";
+
+// A listener, and the way in which a user logs in there.
+struct Entrance {
+  const api::ListenerSpec* listener = nullptr;
+  const api::UserAuthentication* login = nullptr;
+};
+// Both are null if no listener offers one of the user's ways to log in.
+Entrance entrance_of(const api::KafkaUser& user, const api::KafkaCluster& cluster);
+
+struct UserCredentials {
+  std::string password;
+  std::string key, certificate;  // PEM
+};
+
+// `authority` is that of the listener's certificate; "": clients use the authorities of their system.
+SecretData user_data(const api::KafkaUser& user, const api::KafkaCluster& cluster, const UserCredentials& credentials,
+                     const std::string& authority);
+kube::Object user_secret(const api::KafkaUser& user, const SecretData& data, const std::string& rotation);
+
+}  // namespace millrace::desired

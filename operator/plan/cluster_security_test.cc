@@ -1,0 +1,75 @@
+#include "operator/plan/cluster_security.h"
+
+#include "operator/plan/cluster_plan_test_support.h"
+
+namespace millrace::plan {
+namespace {
+
+using desired::BrokerTls;
+
+struct ClusterSecurity : ClusterPlanTest {
+  BrokerTls stage() { return broker_tls_stage(cluster(), seen_); }
+  void apply_objects() { seen_.owned = wanted_objects(followed(cluster(), seen_), seen_, defaults_); }
+  void restart(size_t ordinal) {
+    seen_.pods[ordinal].broker_tls =
+        seen_.owned.back().text_at({"spec", "template", "metadata", "annotations", desired::kBrokerTls});
+  }
+};
+
+TEST_F(ClusterSecurity, the_last_pods_of_a_deleted_cluster_do_not_decide_for_a_new_one) {
+  have_brokers(3);
+  seen_.owned.clear();
+  spec()["brokerTls"] = true;
+  for (PodFacts& pod : seen_.pods) pod.is_deleting = true;
+  EXPECT_EQ(stage(), BrokerTls::require);
+}
+
+TEST_F(ClusterSecurity, a_running_cluster_changes_to_tls_only_when_it_is_asked_to) {
+  have_brokers(3);
+  EXPECT_EQ(stage(), BrokerTls::disabled);
+  spec()["brokerTls"] = true;
+  EXPECT_EQ(stage(), BrokerTls::allow);
+}
+
+TEST_F(ClusterSecurity, a_new_cluster_begins_with_tls_between_its_brokers_only_if_it_is_secure) {
+  seen_ = {};
+  EXPECT_EQ(stage(), BrokerTls::disabled);
+  spec()["authorization"] = {{"enabled", true}};
+  EXPECT_EQ(stage(), BrokerTls::require);
+}
+
+TEST_F(ClusterSecurity, running_brokers_are_never_two_stages_apart_in_either_direction) {
+  have_brokers(3);
+  const auto roll_to = [this](BrokerTls wanted) {
+    for (size_t ordinal = 0; ordinal < 3; ++ordinal) {
+      apply_objects();
+      EXPECT_EQ(stage(), wanted);
+      restart(ordinal);
+    }
+  };
+  spec()["authorization"] = {{"enabled", true}};
+  for (const BrokerTls wanted : {BrokerTls::allow, BrokerTls::prefer, BrokerTls::require}) roll_to(wanted);
+  spec().erase("authorization");
+  EXPECT_EQ(stage(), BrokerTls::require);
+  spec()["brokerTls"] = false;
+  for (const BrokerTls wanted : {BrokerTls::prefer, BrokerTls::allow, BrokerTls::disabled}) roll_to(wanted);
+}
+
+TEST_F(ClusterSecurity, a_deleted_stateful_set_does_not_skip_a_stage) {
+  have_brokers(3);
+  spec()["authorization"] = {{"enabled", true}};
+  seen_.owned.clear();
+  EXPECT_EQ(stage(), BrokerTls::allow);
+}
+
+TEST_F(ClusterSecurity, properties_that_would_lock_the_operator_out_are_refused) {
+  for (const auto& [name, value] : api::Config{{"authorizer.class.name", "kafka.security.authorizer.AclAuthorizer"},
+                                               {"millrace.rpc.tls.mode", "require"},
+                                               {"millrace.http.tls.enable", "true"}}) {
+    spec()["config"] = {{name, value}};
+    EXPECT_EQ(faults(cluster(), defaults_).size(), 1u) << name;
+  }
+}
+
+}  // namespace
+}  // namespace millrace::plan
