@@ -8,6 +8,15 @@ if(RDKAFKA_INCLUDE AND RDKAFKA_LIBRARY)
   set_target_properties(load PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 endif()
 
+find_package(OpenSSL REQUIRED)
+add_executable(requests requests.cc)
+target_link_libraries(requests PRIVATE OpenSSL::SSL)
+set_target_properties(requests PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+
 # Prints what the controller's decisions cost with 100,000 partitions: bench_decisions
 add_executable(bench_decisions EXCLUDE_FROM_ALL decisions.cc)
 target_link_libraries(bench_decisions PRIVATE broker_metadata)
+
+# Prints what a check of ACLs costs: bench_acls
+add_executable(bench_acls EXCLUDE_FROM_ALL acls.cc)
+target_link_libraries(bench_acls PRIVATE broker_security broker_io_posix)

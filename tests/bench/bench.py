@@ -2,11 +2,16 @@
 """Measures speed and memory of the release build on this machine. Prints a table and writes build/bench.json.
 
 usage: bench.py BIN_DIRECTORY [--rounds N] [--only PART,...] [--bootstrap HOST:PORT]
+       bench.py BIN_DIRECTORY --versus [OTHER] [--rounds N] [--work TEXT]
 
-The parts start, memory, latency, throughput, image and cluster measure Millrace alone. The parts transactions, overhead
-and joining also start Apache Kafka and measure both.
+The parts start, memory, latency, throughput, image, cluster and partitions measure Millrace alone. The parts transactions,
+overhead, joining and tls also start Apache Kafka and measure both.
 
 --bootstrap measures throughput and latency of another broker, for example Apache Kafka, with the same programs.
+
+--versus compares writes and reads with another broker, and writes build/versus.json. OTHER is `kafka` (the default), the
+path of another millrace-broker, or running brokers on 127.0.0.1 with their processes: HOST:PORT=PID, or with three PIDs
+and commas between them. --work selects the rows whose names contain TEXT.
 """
 
 import argparse
@@ -24,9 +29,13 @@ TESTS = pathlib.Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(TESTS / "conformance"), str(TESTS / "e2e/containers")]
 import beside_kafka  # noqa: E402
 import clusters  # noqa: E402
+import encrypted  # noqa: E402
 import engine  # noqa: E402
 import harness  # noqa: E402
 import image  # noqa: E402
+import partitions  # noqa: E402
+import versus  # noqa: E402
+from programs import cpu_seconds, load, resident_mib  # noqa: E402
 from wire import API_VERSIONS, CREATE_TOPICS, METADATA, PRODUCE, Closed, Wire, batch, metadata, produce, text  # noqa: E402
 
 GIB = 1 << 30
@@ -34,18 +43,6 @@ SIZES = (100, 1024, 10240)
 THROUGHPUT_BYTES = 400_000_000  # payload of one run, which takes seconds
 LATENCY_REQUESTS = 20_000
 RECEIVE_SECONDS_MAX = 30
-
-
-def resident_mib(pid):
-    for line in pathlib.Path(f"/proc/{pid}/status").read_text().splitlines():
-        if line.startswith("VmRSS:"):
-            return int(line.split()[1]) / 1024
-    raise RuntimeError(f"no VmRSS of process {pid}")
-
-
-def cpu_seconds(pid):
-    fields = pathlib.Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()
-    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
 def start_ms():
@@ -87,11 +84,6 @@ def memory():
     finally:
         broker.stop()
         broker.remove()
-
-
-def load(mode, bootstrap, topic, size, records):
-    program = pathlib.Path(os.environ.get("MILLRACE_LOAD", harness.BINARIES.parent / "tests/load"))
-    return json.loads(harness.run(program, mode, bootstrap, topic, size, records, timeout=300).stdout)
 
 
 def throughput(bootstrap, pid, size, round_number):
@@ -173,33 +165,43 @@ def measured_image(arguments):
     yield from image.starts(arguments.starts)
 
 
+def write(name, figures):
+    output = harness.TOP / "build" / name
+    output.parent.mkdir(exist_ok=True)
+    output.write_text(json.dumps(figures, indent=1, ensure_ascii=False) + "\n")
+    print(f"written to {output.relative_to(harness.TOP)}")
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("bin_directory", type=pathlib.Path)
     parser.add_argument("--rounds", type=int, default=3)
-    parser.add_argument("--only", default="start,memory,latency,throughput,image,cluster,transactions,overhead,joining")
+    parser.add_argument("--only", default="start,memory,latency,throughput,image,cluster,partitions,transactions,overhead,joining,tls")
     parser.add_argument("--brokers", type=int, choices=(1, 3), default=1, help="brokers and replicas in the parts with Apache Kafka")
     parser.add_argument("--starts", type=int, default=200, help="containers in the part image")
     parser.add_argument("--kills", type=int, default=20, help="kills of a leader in the part cluster")
     parser.add_argument("--bootstrap")
+    parser.add_argument("--versus", nargs="?", const="kafka", metavar="OTHER")
+    parser.add_argument("--work", default="", metavar="TEXT")
     arguments = parser.parse_args()
     harness.BINARIES = arguments.bin_directory.resolve()
     harness.Broker.program = harness.BINARIES / "millrace-broker"
+    if arguments.versus:
+        return write("versus.json", versus.measured(arguments.versus, arguments.rounds, arguments.work))
     if "cluster" in arguments.only.split(",") and harness.has_newer_clients():
         harness.use_newer_clients()
 
     compared = [] if arguments.bootstrap else beside_kafka.measured(arguments.only.split(","), arguments.rounds, arguments.brokers)
+    with_tls = [] if arguments.bootstrap else encrypted.measured(arguments.only.split(","), arguments.rounds)
+    many = [] if arguments.bootstrap else partitions.measured(arguments.only.split(","), arguments.rounds)
     figures = {}
-    for rows in itertools.chain(measured(arguments), measured_image(arguments), measured_clusters(arguments), compared):
+    for rows in itertools.chain(measured(arguments), measured_image(arguments), measured_clusters(arguments), many, compared, with_tls):
         for name, value in rows.items():
             figures.setdefault(name, []).append(value)
     print(f"{'figure':44} {'median':>10} {'least':>10} {'most':>10}   runs")
     for name, values in figures.items():
         print(f"{name:44} {statistics.median(values):10.2f} {min(values):10.2f} {max(values):10.2f}   {len(values)}")
-    output = harness.TOP / "build/bench.json"
-    output.parent.mkdir(exist_ok=True)
-    output.write_text(json.dumps(figures, indent=1) + "\n")
-    print(f"written to {output.relative_to(harness.TOP)}")
+    write("bench.json", figures)
     if any(figures.get(image.FAULTS, [])):
         sys.exit(f"{figures[image.FAULTS][0]} {image.FAULTS}: their logs are above")
 

@@ -13,7 +13,7 @@ from harness import until
 from messages import ERRORS, Connection
 from wire import text
 
-PARTITIONS = 500  # a multiple of each number of members
+PARTITIONS = 1000  # a multiple of each number of members
 SECONDS_MAX = 120
 SESSION_MS = 45_000
 CLASSIC_HEARTBEAT_SECONDS = 0.1

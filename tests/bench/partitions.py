@@ -1,0 +1,60 @@
+"""How the times and the memory of one broker grow with its partitions, for bench.py."""
+
+import contextlib
+import time
+from collections.abc import Callable, Iterator
+
+import harness
+from messages import Connection
+from programs import resident_mib
+from wire import batch
+
+COUNTS = (100, 2000, 20_000)
+OF_A_TOPIC = 100
+WAIT_SECONDS_MAX = 300
+
+
+def seconds_of(work: Callable[[], object]) -> float:
+    begin = time.monotonic()
+    work()
+    return time.monotonic() - begin
+
+
+def write_to_all(broker: harness.Broker, topics: list[str]) -> None:
+    data = [{"Index": index, "Records": batch([b"x"], int(time.time() * 1000))} for index in range(OF_A_TOPIC)]
+    with Connection(broker.bootstrap) as connection:
+        def is_written(topic: str) -> bool:
+            [answer] = connection.ask("Produce", 8, TransactionalId=None, Acks=1, TimeoutMs=9000, TopicData=[{"Name": topic, "PartitionData": data}])["Responses"]
+            return not any(one["ErrorCode"] for one in answer["PartitionResponses"])
+
+        for topic in topics:
+            harness.until(lambda topic=topic: is_written(topic), broker.log, WAIT_SECONDS_MAX)
+
+
+def fill(broker: harness.Broker, topics: list[str]) -> None:
+    with Connection(broker.bootstrap) as connection:
+        for topic in topics:
+            connection.ask("CreateTopics", 7, Topics=[{"Name": topic, "NumPartitions": OF_A_TOPIC, "ReplicationFactor": 1}], timeoutMs=15_000)
+    write_to_all(broker, topics)
+
+
+def stop(broker: harness.Broker) -> None:
+    broker.process.terminate()
+    assert broker.process.wait(WAIT_SECONDS_MAX) == 0, broker.log()
+
+
+def one_round(count: int) -> dict[str, float]:
+    """Each partition has one record that is not flushed when the broker stops."""
+    topics = [f"t{number}" for number in range(count // OF_A_TOPIC)]
+    with contextlib.ExitStack() as stack:
+        broker = harness.Broker().start()
+        stack.callback(broker.remove)
+        return {"create and write s": seconds_of(lambda: fill(broker, topics)),
+                "MiB": resident_mib(broker.process.pid),
+                "clean stop s": seconds_of(lambda: stop(broker)),
+                "start s": seconds_of(lambda: harness.until(broker.launch().is_ready, broker.log, WAIT_SECONDS_MAX))}
+
+
+def measured(names: list[str], rounds: int) -> Iterator[dict[str, float]]:
+    for count in COUNTS * rounds if "partitions" in names else ():
+        yield {f"{count:,} partitions: {figure}": value for figure, value in one_round(count).items()}

@@ -1,0 +1,39 @@
+"""Runs the load programs of this folder, and reads what processes have used."""
+
+import json
+import os
+import pathlib
+import resource
+import tempfile
+from collections.abc import Iterable
+
+import harness
+
+
+def resident_mib(pid: int) -> float:
+    for line in pathlib.Path(f"/proc/{pid}/status").read_text().splitlines():
+        if line.startswith("VmRSS:"):
+            return int(line.split()[1]) / 1024
+    raise RuntimeError(f"no VmRSS of process {pid}")
+
+
+def cpu_seconds(*pids: int) -> float:
+    all_fields = (pathlib.Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split() for pid in pids)
+    return sum(int(fields[11]) + int(fields[12]) for fields in all_fields) / os.sysconf("SC_CLK_TCK")
+
+
+def load(mode: str, bootstrap: str, topic: str, size: int, records: int) -> dict[str, float]:
+    """See load.cc."""
+    program = pathlib.Path(os.environ.get("MILLRACE_LOAD", harness.BINARIES.parent / "tests/load"))
+    return json.loads(harness.run(program, mode, bootstrap, topic, size, records, timeout=300).stdout)
+
+
+def requests(mode: str, address: str, seconds: int, connections: int, frames: Iterable[bytes]) -> dict[str, float]:
+    """See requests.cc."""
+    _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
+    with tempfile.NamedTemporaryFile() as file:
+        file.writelines(frames)
+        file.flush()
+        program = harness.BINARIES.parent / "tests/requests"
+        return json.loads(harness.run(program, mode, address.split(":")[1], seconds, connections, file.name, timeout=300).stdout)

@@ -1,0 +1,153 @@
+"""Writes and reads of Millrace and of another broker in the same run, for `bench.py --versus`.
+
+The brokers take turns in each round, after a round for warm-up. A ratio above 1 means that Millrace is better."""
+
+import contextlib
+import dataclasses
+import statistics
+import time
+import uuid
+from collections.abc import Callable, Iterator
+from functools import partial
+
+import apache_kafka
+import harness
+from beside_kafka import KAFKA_PROPERTIES
+from messages import Connection
+from programs import cpu_seconds, load, requests
+from wire import PRODUCE, batch, frame, produce
+
+SECONDS, WARM_UP_SECONDS = 3, 8
+BULK_BYTES = 400_000_000
+MORE_IS_BETTER = ("requests/s", "MB/s")
+Figures = dict[str, float]
+
+
+@dataclasses.dataclass
+class Side:
+    bootstrap: str
+    pids: list[int]
+
+    def cpu(self) -> float:
+        return cpu_seconds(*self.pids)
+
+
+@dataclasses.dataclass
+class Topic:
+    name: str
+    leader: str  # HOST:PORT, for all partitions
+    partitions: int
+
+    def ends(self) -> list[int]:
+        """The end of each partition. Empty while the leader does not serve all of them."""
+        asked = [{"PartitionIndex": index, "CurrentLeaderEpoch": -1, "Timestamp": -1} for index in range(self.partitions)]
+        with Connection(self.leader) as connection:
+            [answer] = connection.ask("ListOffsets", 5, ReplicaId=-1, Topics=[{"Name": self.name, "Partitions": asked}])["Topics"]
+        return [] if any(one["ErrorCode"] for one in answer["Partitions"]) else [one["Offset"] for one in answer["Partitions"]]
+
+
+@contextlib.contextmanager
+def new_topic(side: Side, partitions: int, configs: dict[str, str]) -> Iterator[Topic]:
+    """Each broker has a replica, and the first one leads."""
+    with Connection(side.bootstrap.split(",")[0]) as connection:
+        brokers = sorted(connection.ask("Metadata", 12, Topics=[])["Brokers"], key=lambda one: one["NodeId"])
+        topic = Topic(str(uuid.uuid4()), f"{brokers[0]['Host']}:{brokers[0]['Port']}", partitions)
+        places = [{"PartitionIndex": index, "BrokerIds": [one["NodeId"] for one in brokers]} for index in range(partitions)]
+        wanted = {"Name": topic.name, "NumPartitions": -1, "ReplicationFactor": -1, "Assignments": places,
+                  "Configs": [{"Name": name, "Value": value} for name, value in configs.items()]}
+        [created] = connection.ask("CreateTopics", 7, Topics=[wanted], timeoutMs=15_000)["Topics"]
+        assert created["ErrorCode"] == 0, created
+        harness.until(topic.ends, "the new topic has its leader")
+        yield topic
+        connection.ask("DeleteTopics", 5, TopicNames=[topic.name], TimeoutMs=15_000)
+
+
+def small(side: Side, seconds: int, connections: int, partitions: int = 1, flushed: bool = False) -> Figures:
+    """Each connection writes one record of 100 B at a time, with acks=all."""
+    with new_topic(side, partitions, {"flush.messages": "1"} if flushed else {}) as topic:
+        record = batch([b"x" * 100], int(time.time() * 1000))
+        frames = (frame(PRODUCE, 8, produce(topic.name, record, -1, index)) for index in range(partitions))
+        before = side.cpu()
+        done = requests("repeat", topic.leader, seconds, connections, frames)
+        used = side.cpu() - before
+        assert sum(topic.ends()) == done["responses"], "some requests have failed"
+    return {"requests/s": done["per_s"], "p50 µs": done["p50_us"], "p99.9 µs": done["p99.9_us"], "CPU µs a request": used / done["responses"] * 1e6}
+
+
+def bulk(side: Side, _: int, size: int) -> Figures:
+    """librdkafka writes to one partition with acks=all, and then reads it."""
+    figures = {}
+    with new_topic(side, 1, {}) as topic:
+        for mode in ("produce", "consume"):
+            before = side.cpu()
+            figures[f"{mode} MB/s"] = load(mode, side.bootstrap, topic.name, size, BULK_BYTES // size)["mb_per_s"]
+            figures[f"{mode} CPU s a GB"] = (side.cpu() - before) / (BULK_BYTES / 1e9)
+    return figures
+
+
+WORKS: dict[int, dict[str, Callable[[Side, int], Figures]]] = {  # by number of brokers
+    1: {"1 connection": partial(small, connections=1),
+        "8 connections": partial(small, connections=8),
+        "64 connections, 100 partitions": partial(small, connections=64, partitions=100),
+        "1 connection, each record flushed": partial(small, connections=1, flushed=True),
+        "librdkafka, 100 B": partial(bulk, size=100),
+        "librdkafka, 1 KiB": partial(bulk, size=1024),
+        "librdkafka, 10 KiB": partial(bulk, size=10240)},
+    3: {"three replicas, 1 connection": partial(small, connections=1),
+        "three replicas, 8 connections": partial(small, connections=8),
+        "three replicas, librdkafka, 1 KiB": partial(bulk, size=1024)}}
+
+
+def start_ours(stack: contextlib.ExitStack, nodes: int, program: str = "") -> Side:
+    ours = harness.Broker() if nodes == 1 else harness.Cluster()
+    brokers = getattr(ours, "brokers", [ours])
+    for broker in brokers:
+        broker.program = program or broker.program
+    stack.callback(ours.remove)
+    ours.start()
+    return Side(ours.bootstrap, [broker.process.pid for broker in brokers])
+
+
+def start_other(stack: contextlib.ExitStack, nodes: int, other: str) -> Side:
+    if "=" in other:
+        bootstrap, pids = other.split("=")
+        return Side(bootstrap, [int(pid) for pid in pids.split(",")])
+    if other != "kafka":
+        return start_ours(stack, nodes, other)
+    if reason := apache_kafka.missing():
+        harness.skip(reason)
+    kafka = apache_kafka.ApacheKafka(nodes, measured=True, **KAFKA_PROPERTIES)
+    stack.callback(kafka.remove)
+    kafka.start()
+    return Side(kafka.bootstrap, [kafka.pid(node + 1) for node in range(nodes)])
+
+
+def compare(work: Callable[[Side, int], Figures], sides: list[Side], rounds: int) -> dict[str, dict[str, list[float]]]:
+    """For each figure, the values and ratios of all rounds."""
+    for side in sides:
+        work(side, WARM_UP_SECONDS)
+    pairs = [[work(side, SECONDS) for side in sides] for _ in range(rounds)]
+    compared = {}
+    for figure in pairs[0][0]:
+        ours, theirs = ([pair[side][figure] for pair in pairs] for side in (0, 1))
+        ratios = [a / b if figure.endswith(MORE_IS_BETTER) else b / a for a, b in zip(ours, theirs)]
+        compared[figure] = {"Millrace": ours, "other": theirs, "ratios": ratios}
+    return compared
+
+
+def measured(other: str, rounds: int, wanted: str) -> dict[str, dict[str, dict[str, list[float]]]]:
+    """Prints a table in Markdown. Runs the works whose names contain `wanted`."""
+    results = {}
+    print("| work | figure | Millrace | other | ratio | its range |\n|---|---|---|---|---|---|")
+    for nodes, works in WORKS.items():
+        names = [name for name in works if wanted in name]
+        if not names or ("=" in other and other.split("=")[1].count(",") + 1 != nodes):
+            continue
+        with contextlib.ExitStack() as stack:
+            sides = [start_ours(stack, nodes), start_other(stack, nodes, other)]
+            for name in names:
+                results[name] = compare(works[name], sides, rounds)
+                for figure, values in results[name].items():
+                    medians = " | ".join(f"{middle:,.{0 if middle >= 20 else 2}f}" for middle in map(statistics.median, values.values()))
+                    print(f"| {name} | {figure} | {medians} | {min(values['ratios']):.2f} to {max(values['ratios']):.2f} |", flush=True)
+    return results
