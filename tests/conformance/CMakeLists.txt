@@ -28,6 +28,7 @@ endfunction()
 
 conformance_test(kcat 120)
 conformance_test(millrace_command 300)
+conformance_test(millrace_login 120)
 conformance_test(confluent 300)
 conformance_test(java_tools 600)
 conformance_test(bad_input 300)
@@ -54,6 +55,8 @@ conformance_test(slow_requests 120)
 conformance_test(javascript_clients 600)
 conformance_test(aiokafka 300)
 conformance_test(consumer_protocol 600)
+conformance_test(security 600)
+conformance_test(authorization 600)
 # A part of librdkafka's own tests, if ./dev librdkafka has built them. All of them take half an hour.
 add_test(NAME conformance.librdkafka COMMAND ${DEBIAN_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/librdkafka/run.py --quick --built)
 set_tests_properties(conformance.librdkafka PROPERTIES LABELS conformance SKIP_RETURN_CODE 77 TIMEOUT 300

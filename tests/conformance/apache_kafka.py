@@ -2,6 +2,7 @@
 
 import atexit
 import os
+import pathlib
 import random
 import shutil
 import socket
@@ -51,6 +52,16 @@ class ApacheKafka:
         self.arguments = ["--nodes", nodes, "--port", port, *(f"{name.replace('_', '.')}={value}" for name, value in properties.items())]
         if not measured:
             self.arguments += ["--jvm", "-XX:-UseG1GC -XX:+UseSerialGC -XX:TieredStopAtLevel=1"]
+
+    def add_listener(self, protocol):
+        """For a single node, before its start. Returns the address."""
+        address, controller = f"127.0.0.1:{first_port(1)}", int(self.bootstrap.split(":")[1]) + CONTROLLER_PORT_DISTANCE
+        listeners = f"listeners=PLAINTEXT://{self.bootstrap},CONTROLLER://127.0.0.1:{controller},{protocol}://{address}"
+        self.arguments += [listeners, "advertised." + listeners, f"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,{protocol}:{protocol}"]
+        return address
+
+    def pid(self, node=1):
+        return int(pathlib.Path(os.environ.get("MILLRACE_PEER_DIR", "/tmp/millrace-peers"), "kafka/run", self.name, f"node{node}/pid").read_text())
 
     def start(self):
         atexit.register(self.remove)

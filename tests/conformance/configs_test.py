@@ -4,12 +4,14 @@ import csv
 import gzip
 import pathlib
 import re
+import socket
 import struct
 import unittest
 
 import wire
 from admin_wire import BROKER, DELETE, DESCRIBE_CONFIGS, GROUP, SUBTRACT, TOPIC, Admin, array, text
-from harness import TOP, BrokerTest, Cluster, until
+from harness import TOP, BrokerTest, Cluster, free_ports, run, until
+from messages import Connection
 
 TABLES = TOP.parent / "shared/protocol"
 UNKNOWN_TOPIC_OR_PARTITION, REPLICA_NOT_AVAILABLE, INVALID_TOPIC, UNSUPPORTED_VERSION = 3, 9, 17, 35
@@ -86,6 +88,8 @@ class Definitions(AdminTest):
             # Kafka, too, describes the broker's first assignor in place of the only null.
             expected = {name: (row["type"], row["default"].replace("null", "sticky"), DEFAULT)
                         for name, row in rows.items() if row["internal"] == "false"}
+            if kind == GROUP:  # docs/compatibility.md has the reason
+                expected["consumer.assignment.interval.ms"] = ("INT", "100", DEFAULT)
             found = {name: (one.type, one.value, one.source) for name, one in self.described(kind, resource).items()}
             self.assertEqual(found, expected)
 
@@ -240,6 +244,11 @@ class Quotas(AdminTest):
         self.assertEqual(self.admin.alter_quotas({"user": "u"}, {"producer_byte_rate": -1}).code, INVALID_REQUEST)
 
 
+def is_open(port):
+    with socket.socket() as probe:
+        return probe.connect_ex(("127.0.0.1", port)) == 0
+
+
 class ThreeBrokers(unittest.TestCase):
     def setUp(self):
         self.cluster = Cluster()
@@ -261,6 +270,41 @@ class ThreeBrokers(unittest.TestCase):
         for admin in self.admins():
             self.assertEqual(admin.quotas()[1], [({"user": str(i)}, {"request_percentage": i + 0.5}) for i in range(3)])
             self.assertEqual([admin.describe(GROUP, i)[1]["consumer.session.timeout.ms"].value for i in range(3)], ["50000", "50001", "50002"])
+
+    def add_listener(self, node, port):
+        broker = self.cluster.brokers[node]
+        values = {"listeners": f"PLAINTEXT://{broker.bootstrap},NEW://127.0.0.1:{port}", "listener.security.protocol.map": "NEW:PLAINTEXT"}
+        with Admin(broker.bootstrap) as admin:
+            until(lambda: admin.alter(BROKER, node, values).code == 0, "the listener is added")
+
+    def test_added_listeners_serve_clients_and_survive_a_crash(self):
+        ports = free_ports(3)
+        for node, port in enumerate(ports):
+            self.add_listener(node, port)
+        until(lambda: all(map(is_open, ports)), "the listeners are open")
+        run("kcat", "-b", f"127.0.0.1:{ports[0]}", "-P", "-t", "t", input=b"hello")
+        for broker in self.cluster.brokers:
+            broker.kill()
+        self.cluster.start()
+        until(lambda: all(map(is_open, ports)), "the listeners are open again")
+        self.assertEqual(run("kcat", "-b", f"127.0.0.1:{ports[1]}", "-G", "g", "-o", "beginning", "-c", 1, "t").stdout, b"hello\n")
+        with Connection(f"127.0.0.1:{ports[2]}") as client:
+            until(lambda: [one["Port"] for one in client.ask("Metadata", 9, Topics=[])["Brokers"]] == ports, "clients get the new ports")
+
+    def test_an_added_listener_waits_for_its_port_and_closes_its_connections_when_it_is_removed(self):
+        broker = self.cluster.brokers[0]
+        with socket.create_server(("127.0.0.1", 0)) as other:
+            port = other.getsockname()[1]
+            self.add_listener(0, port)
+            until(lambda: "cannot open an added listener" in broker.log(), "the log names the cause")
+        until(lambda: is_open(port), "the listener is open")
+        with Connection(f"127.0.0.1:{port}") as client, Admin(broker.bootstrap) as admin:
+            client.ask("Metadata", 9, Topics=[])
+            self.assertEqual(admin.alter(BROKER, 0, {"listeners": None}, DELETE).code, 0)
+            self.assertEqual(client.socket.recv(1), b"")
+            self.assertFalse(is_open(port))
+            self.assertEqual(admin.describe(BROKER, 0)[1]["listeners"].value, f"PLAINTEXT://{broker.bootstrap}")
+        self.assertEqual(broker.stop(), 0)
 
     def test_a_replica_can_move_only_to_the_directory_that_has_it(self):
         def answers(directory, partition):

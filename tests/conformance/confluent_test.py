@@ -1,11 +1,13 @@
-"""confluent-kafka for Python against the broker: admin, groups, idempotent producer."""
+"""confluent-kafka for Python against the broker: admin, groups, idempotent producer, logins."""
 
 import pathlib
 import struct
 import threading
+import time
 import unittest
 
-from harness import BrokerTest, skip
+from harness import BrokerTest, skip, until
+from logins import RECORDS, Logins
 
 try:
     from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition, OFFSET_BEGINNING
@@ -158,6 +160,41 @@ class Confluent(BrokerTest):
         found = consumer.offsets_for_times([TopicPartition(topic, 0, 1)], WAIT_SECONDS_MAX)
         self.assertEqual(found[0].offset, 0)
         consumer.close()
+
+
+class ConfluentLogins(Logins, unittest.TestCase):
+    wrong_password = wrong_token = "code=_AUTHENTICATION,"
+    wrong_certificate = "code=_(SSL|TRANSPORT),.*alert"
+    topic_denied, group_denied = "code=TOPIC_AUTHORIZATION_FAILED,", "code=GROUP_AUTHORIZATION_FAILED,"
+
+    def write_and_read(self, login, topic):
+        errors, read, sent = [], [], [b"%d " % i * 100 for i in range(RECORDS)]
+        settings = {**login.for_librdkafka(), "error_cb": errors.append, "log_level": 0}
+        if login.way == "OAUTHBEARER":
+            settings["oauth_cb"] = lambda _: (login.secret, time.time() + 600)
+        producer = Producer(settings)
+        for value in sent:
+            producer.produce(topic, value, on_delivery=lambda error, _: error and errors.append(error))
+        until(lambda: producer.flush(0.05) == 0 or errors, "each record is answered")
+        if errors:
+            return repr(errors[0])
+        consumer = Consumer({**settings, "group.id": topic, "auto.offset.reset": "earliest", "enable.auto.commit": False, "fetch.wait.max.ms": 50})
+
+        def has_all():
+            for message in consumer.consume(RECORDS, 0.05):
+                (errors if message.error() else read).append(message.error() or message.value())
+            return errors or len(read) >= RECORDS
+
+        try:
+            consumer.subscribe([topic])
+            until(has_all, "the group reads everything")
+            if errors:
+                return repr(errors[0])
+            self.assertEqual(read, sent)
+            consumer.commit(asynchronous=False)
+            return None
+        finally:
+            consumer.close()
 
 
 if __name__ == "__main__":

@@ -9,6 +9,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 from harness import TOP, BrokerTest, Cluster, run, skip
+from logins import Logins
 
 if not shutil.which("go"):
     skip("go is missing: install Go 1.26 or newer")
@@ -103,6 +104,38 @@ class ThreeBrokers(Scenarios, unittest.TestCase):
             for program in programs.values():
                 program.kill()
                 program.wait()
+
+
+class GoLogins(Logins):
+    def write_and_read(self, login, topic):
+        return login.failure_of(PROGRAM, self.client, "login", login.bootstrap, 1, topic=topic)
+
+
+class FranzGoLogins(GoLogins, unittest.TestCase):
+    client = "franz-go"
+    wrong_password = "SASL_AUTHENTICATION_FAILED"
+    wrong_token = wrong_password if RELEASES == "go" else "unexpected data in oauth response"  # it gives up at the broker's explanation
+    wrong_certificate = "remote error: tls"
+    topic_denied, group_denied = "TOPIC_AUTHORIZATION_FAILED", "GROUP_AUTHORIZATION_FAILED"
+
+
+class SaramaLogins(GoLogins, unittest.TestCase):
+    client = "sarama"
+    wrong_password = wrong_token = "kafka server: SASL Authentication failed"
+    wrong_certificate = "remote error: tls"
+    topic_denied, group_denied = "not authorized to access this topic", "not authorized to access this group"
+
+
+class NewestSaramaLogins(SaramaLogins):
+    client = "sarama-newest"
+
+
+class KafkaGoLogins(GoLogins, unittest.TestCase):
+    client = "kafka-go"
+    ways = [way for way in Logins.ways if way != "OAUTHBEARER"]  # the library lacks it
+    wrong_password = r"\[58\] SASL Authentication Failed"
+    wrong_certificate = "remote error: tls"
+    topic_denied, group_denied = r"\[29\] Topic Authorization Failed", r"\[30\] Group Authorization Failed"
 
 
 if __name__ == "__main__":

@@ -7,6 +7,7 @@ import unittest
 
 import npm
 from harness import BrokerTest
+from logins import Logins
 
 SOURCES = pathlib.Path(__file__).parent / "javascript"
 SCENARIO_SECONDS_MAX = 150
@@ -60,6 +61,17 @@ class KafkaJs(BrokerTest):
         if self.broker is None:
             self.skipTest("MILLRACE_BOOTSTRAP names a broker that this test must not kill")
         self.play("restart")
+
+
+class KafkaJsLogins(Logins, unittest.TestCase):
+    installed = KafkaJs.installed
+    wrong_password = "KafkaJSSASLAuthenticationError"
+    wrong_token = "ILLEGAL_SASL_STATE"  # as with Apache Kafka: kafkajs overlooks the refusal, and sends its next request
+    wrong_certificate = "Connection error: .*alert"
+    topic_denied, group_denied = "type: 'TOPIC_AUTHORIZATION_FAILED'", "Not authorized to access group"
+
+    def write_and_read(self, login, topic):
+        return login.failure_of("env", "-C", self.installed, "node", SOURCES.resolve() / "kafkajs.mjs", "login", login.bootstrap, topic=topic)
 
 
 if __name__ == "__main__":

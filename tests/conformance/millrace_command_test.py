@@ -389,12 +389,12 @@ class KafkaScripts(Command):
         self.millrace("kafka-topics", "--list", "--zookeeper", "z:2181", code=USAGE)
         self.assertIn("--zookeeper is not supported; use --bootstrap-server", self.errors)
 
-    def test_a_client_file_that_demands_tls_is_refused(self):
+    def test_a_client_file_that_demands_kerberos_is_refused(self):
         with tempfile.NamedTemporaryFile("w") as file:
-            file.write("# client\r\nsecurity.protocol = SASL_SSL\r\n")
+            file.write("# client\r\nsecurity.protocol = SASL_SSL\r\nsasl.mechanism = GSSAPI\r\n")
             file.flush()
             self.millrace("kafka-topics", "--list", "--command-config", file.name, code=USAGE)
-        self.assertIn("neither TLS nor SASL", self.errors)
+        self.assertIn("GSSAPI is not supported", self.errors)
 
 
 if __name__ == "__main__":

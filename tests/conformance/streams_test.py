@@ -64,6 +64,9 @@ class Streams(unittest.TestCase):
     def start_brokers(self):
         return [Broker().start()]
 
+    def settings(self, brokers):
+        return {"bootstrap.servers": ",".join(broker.bootstrap for broker in brokers), **SETTINGS}
+
     def disturb(self, brokers):
         brokers[0].kill()
         brokers[0].start()
@@ -88,7 +91,7 @@ class Streams(unittest.TestCase):
         self.producer = Producer({**client, "enable.idempotence": True})
 
         self.write(range(TOTAL // 2))
-        application, results = JavaProgram(LIBRARIES, SOURCES / "Words.java", {**client, **SETTINGS}), Results(client["bootstrap.servers"])
+        application, results = JavaProgram(LIBRARIES, SOURCES / "Words.java", self.settings(brokers)), Results(client["bootstrap.servers"])
         self.addCleanup(application.remove)
         until(lambda: results.total() > 0, lambda: f"the application counts {application.log()}", WAIT_SECONDS_MAX)
         application.kill()

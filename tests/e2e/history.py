@@ -7,6 +7,8 @@ fault in words.
 
 import collections
 import contextlib
+import itertools
+import math
 import threading
 import time
 
@@ -21,11 +23,16 @@ END_SECONDS_MAX = 60
 # A suspended broker keeps its connections open. Applications choose how long they wait for it.
 RECONNECT = {"log_level": 0, "reconnect.backoff.ms": 10, "reconnect.backoff.max.ms": 100, "socket.timeout.ms": 5000}
 WRONG_MAX = 20
+# An idempotent librdkafka producer sends nothing more to a partition that has 5 records in flight. While more records
+# wait, its thread for that broker spins (rd_kafka_toppar_producer_serve). Such threads take the CPU from the brokers on
+# a small machine, so that the records wait for ever.
+UNACKNOWLEDGED_WITHOUT_SPIN_MAX = 5
 
 
 class History:
-    def __init__(self, topic, partitions):
-        self.topic, self.partitions = topic, partitions
+    def __init__(self, topic, partitions, login=None, group_id="followers"):
+        """`login` has settings for all clients."""
+        self.topic, self.partitions, self.login, self.group_id = topic, partitions, login or {}, group_id
         self.lock = threading.Lock()
         self.acked = [{} for _ in range(partitions)]  # offset: value
         self.acked_somewhere = [set() for _ in range(partitions)]
@@ -108,30 +115,30 @@ class Client:
 
 
 class Writer(Client):
-    def __init__(self, history, bootstrap, name, per_second, timeout_ms=120000):
+    def __init__(self, history, bootstrap, name, per_second, timeout_ms=120000, unacknowledged_max=math.inf):
+        """`unacknowledged_max` is for each partition."""
         super().__init__(history, bootstrap)
-        self.name, self.pause = name, 1 / per_second
-        self.next = [0] * history.partitions
-        self.producer = Producer({"bootstrap.servers": bootstrap, "enable.idempotence": True, "linger.ms": 1, "message.timeout.ms": timeout_ms,
-                                  "partitioner": "consistent", **RECONNECT})
+        self.name, self.pause, self.unacknowledged_max = name, 1 / per_second, unacknowledged_max
+        self.next, self.answered = [0] * history.partitions, [0] * history.partitions
+        self.producer = Producer({"bootstrap.servers": bootstrap, "enable.idempotence": True, "linger.ms": 0, "message.timeout.ms": timeout_ms,
+                                  "partitioner": "consistent", **RECONNECT, **history.login})
 
     def delivered(self, error, message):
+        self.answered[message.partition()] += 1
         if error:
             self.history.add_wrong(f"writer {self.name} was told: {error}")
         else:
             self.history.add_ack(message.partition(), message.offset(), message.value().decode())
 
     def run(self):
-        turn = 0
-        while not self.ended.is_set():
-            partition = turn % self.history.partitions
-            try:
-                self.producer.produce(self.history.topic, f"{self.name} {partition} {self.next[partition]}".encode(), partition=partition,
-                                      on_delivery=self.delivered)
-                self.next[partition] += 1
-                turn += 1
-            except BufferError:
-                pass
+        for partition in itertools.cycle(range(self.history.partitions)):
+            if self.ended.is_set():
+                break
+            if self.next[partition] - self.answered[partition] < self.unacknowledged_max:
+                with contextlib.suppress(BufferError):
+                    self.producer.produce(self.history.topic, f"{self.name} {partition} {self.next[partition]}".encode(), partition=partition,
+                                          on_delivery=self.delivered)
+                    self.next[partition] += 1
             self.producer.poll(self.pause)
         left = self.producer.flush(END_SECONDS_MAX)
         if left:
@@ -145,7 +152,7 @@ class Reader(Client):
 
     def run(self):
         consumer = Consumer({"bootstrap.servers": self.bootstrap, "group.id": f"reader-{self.name}", "enable.auto.commit": False,
-                             "auto.offset.reset": "error", **RECONNECT})
+                             "auto.offset.reset": "error", **RECONNECT, **self.history.login})
         try:
             consumer.assign([TopicPartition(self.history.topic, p, OFFSET_BEGINNING) for p in range(self.history.partitions)])
             last = [-1] * self.history.partitions
@@ -170,7 +177,7 @@ class GroupReader(group_reader.GroupReader):
     news = {KafkaError._TRANSPORT, KafkaError._TIMED_OUT, KafkaError._ALL_BROKERS_DOWN}
 
     def __init__(self, history, bootstrap):
-        super().__init__(bootstrap, history.topic, history.partitions, "followers", **RECONNECT)
+        super().__init__(bootstrap, history.topic, history.partitions, history.group_id, **RECONNECT, **history.login)
         self.history, self.wrong = history, history.wrong
 
     def add_wrong(self, what):
@@ -180,9 +187,9 @@ class GroupReader(group_reader.GroupReader):
         self.history.add_error(f"the group's reader {what}")
 
 
-def read_all(bootstrap, topic, partitions):
+def read_all(bootstrap, topic, partitions, **login):
     """The records that a new consumer reads from each partition: {offset: value}."""
-    consumer = Consumer({"bootstrap.servers": bootstrap, "group.id": "last", "enable.auto.commit": False, "auto.offset.reset": "error"})
+    consumer = Consumer({"bootstrap.servers": bootstrap, "group.id": "last", "enable.auto.commit": False, "auto.offset.reset": "error", **login})
     try:
         ends = [consumer.get_watermark_offsets(TopicPartition(topic, p), END_SECONDS_MAX)[1] for p in range(partitions)]
         consumer.assign([TopicPartition(topic, p, OFFSET_BEGINNING) for p in range(partitions)])
@@ -208,7 +215,7 @@ def twice(records):
 
 def judge(history, bootstrap, group, explain):
     """All faults, in words. Empty if there are none."""
-    found = read_all(bootstrap, history.topic, history.partitions)
+    found = read_all(bootstrap, history.topic, history.partitions, **history.login)
     group.catch_up([len(records) for records in found], explain)
     group.end()
     for partition, records in enumerate(group.records):
@@ -234,7 +241,7 @@ def judge(history, bootstrap, group, explain):
                 history.add_wrong(f"DUPLICATED: {name} has records of writer {writer} twice: {doubled}")
             elif of_writer != sorted(of_writer):
                 history.add_wrong(f"REORDERED: {name}: the records of writer {writer} are not in their order")
-    consumer = Consumer({"bootstrap.servers": bootstrap, "group.id": "followers"})
+    consumer = Consumer({"bootstrap.servers": bootstrap, "group.id": history.group_id, **history.login})
     try:
         for kept in consumer.committed([TopicPartition(history.topic, p) for p in range(history.partitions)], END_SECONDS_MAX):
             if kept.offset != group.confirmed[kept.partition]:
@@ -245,13 +252,13 @@ def judge(history, bootstrap, group, explain):
 
 
 @contextlib.contextmanager
-def traffic(topic, partitions, bootstrap, explain, **writer):
+def traffic(topic, partitions, bootstrap, explain, login=None, group_id="followers", **writer):
     """Clients of a new topic that run meanwhile, and must not see an error. `bootstrap` returns the present addresses."""
-    admin = AdminClient({"bootstrap.servers": bootstrap()})  # lives until the topic is there
+    admin = AdminClient({"bootstrap.servers": bootstrap(), **(login or {})})  # lives until the topic is there
     admin.create_topics([NewTopic(topic, partitions, 3)])[topic].result(30)
     del admin
-    told = History(topic, partitions)
-    clients = [Writer(told, bootstrap(), "w0", 200, **writer), Reader(told, bootstrap(), "r0")]
+    told = History(topic, partitions, login, group_id)
+    clients = [Writer(told, bootstrap(), "w0", 200, unacknowledged_max=UNACKNOWLEDGED_WITHOUT_SPIN_MAX, **writer), Reader(told, bootstrap(), "r0")]
     group = told.group = GroupReader(told, bootstrap())
     for client in [*clients, group]:
         client.start()

@@ -2,7 +2,7 @@
 if(MILLRACE_FUZZ OR MILLRACE_SANITIZE)
   return()
 endif()
-set(fuzzers protocol_fuzz record_batch_fuzz client_batch_fuzz)
+set(fuzzers protocol_fuzz record_batch_fuzz client_batch_fuzz login_fuzz http_fuzz manifest_fuzz)
 add_test(NAME fuzz.build COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/fuzz build ${fuzzers})
 set_tests_properties(fuzz.build PROPERTIES FIXTURES_SETUP fuzzers PROCESSORS 2 TIMEOUT 1500)
 foreach(fuzzer IN LISTS fuzzers)

@@ -196,10 +196,11 @@ class Chart(unittest.TestCase):
         for version in ("1.28.0", "v1.28.9-gke.1000", "1.34.1"):
             template("--kube-version", version)
 
-    def test_its_notes_show_a_cluster_that_keeps_its_data_where_the_operator_sees_it(self):
+    def test_its_notes_show_a_secure_cluster_that_keeps_its_data_where_the_operator_sees_it(self):
         for words, namespace in ((), None), (("--set", "watchNamespaces={shop,b}"), "shop"):
             text = notes(*words)
-            manifest = yaml.safe_load(re.search(r"<<'YAML'\n(.*?)\n *YAML\n", text, re.DOTALL)[1])
+            manifest, user = yaml.safe_load_all(re.search(r"<<'YAML'\n(.*?)\nYAML\n", text, re.DOTALL)[1])
+            self.assertEqual(manifest["spec"]["authorization"], {"enabled": True, "superUsers": [user["metadata"]["name"]]})
             self.assertEqual(manifest["spec"]["storage"]["type"], "persistent-claim")
             self.assertEqual(manifest["metadata"].get("namespace"), namespace)
             commands = re.findall(r"kubectl (?:wait|get) .*", text)

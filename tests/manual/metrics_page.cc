@@ -190,8 +190,9 @@ std::string metrics_page() {
   const std::vector<Family> own = families_of(broker_page(false));
   std::vector<Family> strimzi = families_of(broker_page(true));
   strimzi.erase(strimzi.begin(), strimzi.begin() + static_cast<std::ptrdiff_t>(own.size()));  // they are at the end
-  const std::vector<Family> operators = families_of(app::metrics_text(controller::ControllerMetrics(), Duration(0)) +
-                                                    app::metrics_text(kube::http::ApiMetrics(), true));
+  const std::vector<Family> operators =
+      families_of(app::metrics_text(controller::ControllerMetrics(), Duration(0), controller::UserCertificate()) +
+                  app::metrics_text(kube::http::ApiMetrics(), true));
   return std::string(kHead) + broker_metrics(own) + std::string(kStrimziHead) + metrics_table(strimzi) +
          "## Operator\n\n" + metrics_table(operators);
 }

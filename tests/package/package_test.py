@@ -157,7 +157,7 @@ class Packages(unittest.TestCase):
                         if part["type"] == "file":
                             listed[part["name"]] = part["hashes"][0]["content"]
                 self.assertEqual(listed, self.programs_in(archive))
-                self.assertIn("nlohmann-json3-dev", {component["name"] for component in bill["components"]})
+                self.assertLessEqual({"nlohmann-json3-dev", "libgrpc-dev", "libabsl-dev"}, {component["name"] for component in bill["components"]})
 
     def programs_in(self, archive):
         """{name: SHA-256} of all ELF files."""

@@ -24,7 +24,7 @@ constexpr Part kParts[] = {
     {"--few-replicas", &Scope::has_few_replicas, "topics with one replica, or fewer than min.insync.replicas"},
     {"--own-files", &Scope::has_own_files, "brokers whose configuration files differ"},
     {"--transactions", &Scope::has_transactions, "transactions over several partitions and the offsets of groups"},
-    {"--consumer-protocol", &Scope::has_consumer_protocol, "a group of KIP-848 (only with this option)", true},
+    {"--consumer-protocol", &Scope::has_consumer_protocol, "a group whose coordinator assigns partitions (KIP-848)"},
 };
 
 // Parts that no run has together.
@@ -64,7 +64,7 @@ Scope scope_of(uint64_t seed, Scope asked) {
   for (const Part& part : kParts) scope.*part.is_on = asked.*part.is_on && may_have(scope, part);
   io::sim::SimRandom random(seed * 16);
   for (const Part& part : kParts) {
-    if (!part.needs_option && random.chance(kOneIn) && may_have(scope, part)) scope.*part.is_on = true;
+    if (random.chance(kOneIn) && may_have(scope, part)) scope.*part.is_on = true;
   }
   return scope;
 }

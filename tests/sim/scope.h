@@ -30,7 +30,6 @@ struct Part {
   std::string_view option;
   bool Scope::*is_on;
   std::string_view what;
-  bool needs_option = false;  // no seed has it by chance
 };
 std::span<const Part> parts();
 std::string options_of(const Scope& scope);

@@ -14,6 +14,7 @@ type franz struct{ admin *kadm.Client }
 func newFranz() franz { return franz{kadm.NewClient(openFranz())} }
 
 func openFranz(options ...kgo.Opt) *kgo.Client {
+	options = append(options, franzLogin()...)
 	opened, err := kgo.NewClient(append(options, kgo.SeedBrokers(bootstrap...), kgo.RecordPartitioner(kgo.ManualPartitioner()))...)
 	check(err)
 	return opened

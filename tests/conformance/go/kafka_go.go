@@ -79,7 +79,7 @@ func (s segment) write(topic, codec string, records []record) {
 	}
 	toItsPartition := kafka.BalancerFunc(func(message kafka.Message, _ ...int) int { return message.WriterData.(int) })
 	writer := kafka.Writer{Addr: kafka.TCP(bootstrap...), Topic: topic, Balancer: toItsPartition, Compression: compression,
-		RequiredAcks: kafka.RequireAll, BatchSize: 100, BatchTimeout: 10 * time.Millisecond}
+		RequiredAcks: kafka.RequireAll, BatchSize: 100, BatchTimeout: 10 * time.Millisecond, Transport: segmentTransport()}
 	var messages []kafka.Message
 	for _, r := range records {
 		one := kafka.Message{WriterData: r.partition, Time: r.at, Key: r.key, Value: r.value}
@@ -125,8 +125,8 @@ type segmentMember struct {
 }
 
 func (s segment) join(group, topic string) member {
-	return &segmentMember{Reader: kafka.NewReader(kafka.ReaderConfig{Brokers: bootstrap, GroupID: group, Topic: topic,
-		StartOffset: kafka.FirstOffset, MaxWait: 100 * time.Millisecond})}
+	return &segmentMember{Reader: kafka.NewReader(withSegmentLogin(kafka.ReaderConfig{Brokers: bootstrap, GroupID: group, Topic: topic,
+		StartOffset: kafka.FirstOffset, MaxWait: 100 * time.Millisecond}))}
 }
 
 func (m *segmentMember) next(wait time.Duration) (record, bool) {

@@ -3,7 +3,7 @@
 //
 // usage: go-clients CLIENT SCENARIO BOOTSTRAP REPLICAS
 //
-// The clients are in a file each, and the scenarios in scenarios.go.
+// The clients are in a file each, their logins in login.go, and the scenarios in scenarios.go.
 package main
 
 import (

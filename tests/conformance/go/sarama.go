@@ -32,6 +32,7 @@ func (s ibm) settings() *sarama.Config {
 	config.Consumer.Offsets.Initial = sarama.OffsetOldest
 	config.Consumer.Offsets.AutoCommit.Enable = false
 	config.Consumer.IsolationLevel = sarama.ReadCommitted
+	addSaramaLogin(config)
 	return config
 }
 

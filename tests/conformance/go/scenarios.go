@@ -26,6 +26,7 @@ var scenarios = map[string]func(c client, name string, replicas int){
 	"transactions": transactions,
 	"copy":         exactlyOnceCopy,
 	"outages":      outages,
+	"login":        login,
 }
 
 // sample returns records with all that a record can have: no key, an empty key, no value, and several headers of one
@@ -171,6 +172,18 @@ func groups(c client, name string, replicas int) {
 	expect("the group is listed", slices.Contains(c.groups(), group), true)
 	check(c.removeGroup(group))
 	expect("the removed group is listed", slices.Contains(c.groups(), group), false)
+}
+
+// login needs only the rights to write and read a topic that exists, and to join the group of that name.
+func login(c client, _ string, _ int) {
+	topic, sent := os.Getenv("LOGIN_TOPIC"), sample(200, 1)
+	if _, triesForEver := c.(franz); triesForEver { // its producer does so with Apache Kafka too, and reports no failed login
+		check(openFranz().Ping(ctx))
+	}
+	c.write(topic, "none", sent)
+	reader := c.join(topic, topic)
+	expect("records", values(take(len(sent), reader)), values(sent))
+	reader.leave()
 }
 
 func topics(c client, name string, replicas int) {

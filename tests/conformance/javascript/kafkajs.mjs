@@ -1,6 +1,7 @@
 // What javascript_clients_test.py does with kafkajs. It exits 0 if everything was as expected.
 // usage, in the folder that has node_modules: node kafkajs.mjs SCENARIO BOOTSTRAP
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import readline from "node:readline";
 
@@ -10,9 +11,19 @@ const IS_VERSION_1 = require("kafkajs/package.json").version.startsWith("1.");
 const REPEATED_HEADER = IS_VERSION_1 ? {} : { twice: ["a", "ü"] };
 const [scenario, bootstrap] = process.argv.slice(2);
 const WAIT_MS_MAX = 60_000;
+
+/** The settings for the login that ../logins.py gives, if it gives one. */
+function login({ LOGIN_AUTHORITY, LOGIN_WAY: way, LOGIN_USER: username, LOGIN_SECRET: secret }) {
+  if (!way) return {};
+  const [ca, retry] = [readFileSync(LOGIN_AUTHORITY), { initialRetryTime: 100, retries: 2 }];
+  if (way === "certificate") return { retry, ssl: { ca, key: readFileSync(secret), cert: readFileSync(secret) } };
+  const proof = way === "OAUTHBEARER" ? { oauthBearerProvider: async () => ({ value: secret }) } : { username, password: secret };
+  return { retry, ssl: { ca }, sasl: { mechanism: way.toLowerCase(), ...proof } };
+}
+
 const kafka = new Kafka({
   clientId: "conformance", brokers: [bootstrap], logLevel: logLevel.ERROR,
-  retry: { initialRetryTime: 100, maxRetryTime: 500, retries: 60 },
+  retry: { initialRetryTime: 100, maxRetryTime: 500, retries: 60 }, ...login(process.env),
 });
 const admin = kafka.admin();
 const clients = [admin];
@@ -272,6 +283,18 @@ const scenarios = {
     assert.ok(aborted > 0);
     assert.deepEqual(await valuesOf(target), numbers(0, 100).map((value) => `copy of ${value}`));
     assert.equal((await valuesOf(target, 1, { readUncommitted: true })).length, 100 + aborted);
+  },
+
+  async login() {
+    const [topic, sent] = [process.env.LOGIN_TOPIC, numbers(0, 200).map((i) => `${i} `.repeat(100))];
+    await (await producer()).send({ topic, messages: sent.map((value) => ({ value })) });
+    const reader = new Member(topic);
+    let crash;
+    reader.consumer.on(reader.consumer.events.CRASH, ({ payload }) => { crash = payload.error; });
+    await reader.run(topic);
+    await until(() => crash || reader.records.length >= sent.length, "the group reads everything");
+    if (crash) throw crash;
+    assert.deepEqual(reader.values(), sent);
   },
 
   async restart() {

@@ -4,6 +4,7 @@
 Every numbered test that needs a broker is run by itself with a time limit, in the scenario it is written for: "default" (topics are
 created on first use) or "noautocreate". Tests that wait for an API which the brokers do not have are in waiting.txt and are run only when
 they are named; a line there whose APIs all exist is a failure. The source is got and built in build/librdkafka by source.py.
+Tests of TLS, SASL and ACLs get brokers of their own from protection.py.
 """
 
 import argparse
@@ -19,6 +20,7 @@ from dataclasses import dataclass
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE), str(HERE.parent)]
+import protection  # noqa: E402
 import source  # noqa: E402
 from harness import TOP, Cluster, skip  # noqa: E402
 from wire import API_VERSIONS, Wire  # noqa: E402
@@ -29,7 +31,8 @@ SECONDS_MAX = 400  # for one test, or part of one
 WHAT_MAX = 200  # characters of an error message
 # Another test with this number waits for an API, so only this subtest runs. It is the whole test.
 ALL_OF = {"0045_subscribe_update_non_exist_and_partchange": "do_test_non_exist_and_partchange"}
-NEED_KAFKA_TOOLS = {"0045_subscribe_update_non_exist_and_partchange"}  # as do many of the waiting tests
+# Many of the waiting tests need them too.
+NEED_KAFKA_TOOLS = {"0045_subscribe_update_non_exist_and_partchange", "0109_auto_create_topics", "0115_producer_auth", "0119_consumer_auth"}
 QUICK = ["0001", "0002", "0005", "0007", "0008", "0011", "0012", "0013", "0014", "0017", "0022", "0031", "0034", "0036", "0044", "0048",
          "0054", "0057", "0059", "0060", "0063", "0070", "0073", "0085", "0099", "0101", "0112", "0130", "0111"]
 
@@ -42,6 +45,11 @@ class Test:
     @property
     def number(self):
         return self.name[:4]
+
+    @property
+    def brokers(self):
+        """The arguments of Brokers."""
+        return self.scenario, protection.BY_NUMBER.get(self.number, protection.Unprotected)
 
 
 @dataclass
@@ -86,21 +94,23 @@ class Brokers:
     """Three brokers with the defaults of Apache Kafka that the tests expect, three racks, and the settings of the
     scenario."""
 
-    def __init__(self, scenario):
+    def __init__(self, scenario, protect):
         self.cluster = Cluster(num_partitions="4", auto_create_topics_enable="false" if scenario == "noautocreate" else "true",
                                min_insync_replicas="1", group_initial_rebalance_delay_ms="3000",
                                replica_selector_class="org.apache.kafka.common.replica.RackAwareReplicaSelector")
-        self.scenario, self.bootstrap = scenario, self.cluster.bootstrap
+        self.name, self.bootstrap, self.protection = f"{scenario}-{protect.__name__.lower()}", self.cluster.bootstrap, protect(self.cluster)
 
     def __enter__(self):
         self.cluster.start()
+        self.protection.started()
         return self
 
     def __exit__(self, *_):
         for i, broker in enumerate(self.cluster.brokers):
             log = pathlib.Path(broker.log_path)
-            (LOGS / f"broker-{self.scenario}-{i}.log").write_text(log.read_text(errors="replace"))
+            (LOGS / f"broker-{self.name}-{i}.log").write_text(log.read_text(errors="replace"))
         self.cluster.remove()
+        self.protection.close()
 
     def dead(self):
         return [i for i, broker in enumerate(self.cluster.brokers) if broker.process.poll() is not None]
@@ -113,11 +123,12 @@ class Runner:
         self.brokers, self.kafka, self.quick = brokers, kafka, quick
         self.ended = {}  # by log file: how the program ended, and its seconds
         self.conf = pathlib.Path(brokers.cluster.brokers[0].directory) / "test.conf"  # removed together with the brokers
-        self.conf.write_text(f"bootstrap.servers={brokers.bootstrap}\nbroker.address.family=v4\ntest.timeout.multiplier=2\n")
+        settings = {**brokers.protection.settings, "broker.address.family": "v4", "test.timeout.multiplier": 2}
+        self.conf.write_text("".join(f"{name}={value}\n" for name, value in settings.items()))
 
     def run(self, test, part=None):
         environment = {**os.environ, "TESTS": test.number, "TEST_SCENARIO": test.scenario, "TEST_KAFKA_VERSION": APPEAR_AS,
-                       "RDKAFKA_TEST_CONF": str(self.conf), "BROKERS": self.brokers.bootstrap,
+                       "RDKAFKA_TEST_CONF": str(self.conf), "BROKERS": self.brokers.bootstrap, **self.brokers.protection.variables,
                        "LD_LIBRARY_PATH": f"{source.SOURCE}/src:{source.SOURCE}/src-cpp"}
         environment.pop("CI", None)  # with CI set, the tests skip some measurements
         older = part and re.fullmatch(r"as ([\d.]+)", part)  # the tests then skip what brokers of that version lack
@@ -209,13 +220,15 @@ def run_all(chosen, waits, also_waiting, kafka, quick):
         results.append(result)
         print(f"{result.name:50} {result.state:8} {result.seconds:8.1f} {result.what}", flush=True)
 
-    for scenario in dict.fromkeys(t.scenario for t in chosen):
-        with Brokers(scenario) as brokers:
+    for kind in dict.fromkeys(t.brokers for t in chosen):
+        with Brokers(*kind) as brokers:
             runner, stale = Runner(brokers, kafka, quick), needless(waits, brokers.bootstrap)
-            for test in (t for t in chosen if t.scenario == scenario):
+            for test in (t for t in chosen if t.brokers == kind):
                 wait = waits.get(test.name)
                 if test.name in NEED_KAFKA_TOOLS and not kafka:
                     add(Result(test.name, "SKIPPED", 0, "Apache Kafka's tools are not here"))
+                elif brokers.protection.missing:
+                    add(Result(test.name, "SKIPPED", 0, brokers.protection.missing))
                 elif not wait or also_waiting:
                     add(runner.run(test, ALL_OF.get(test.name)))
                 else:

@@ -105,7 +105,7 @@ def build(jobs):
         print(f"getting the source of librdkafka {VERSION}", flush=True)
         fetch()
     print(f"building librdkafka and its tests with {jobs} jobs (minutes)", flush=True)
-    # Both options are for Kerberos and token servers, which these brokers do not support.
+    # The brokers have no Kerberos. The one test that needs curl, for a token server, runs with another build: see protection.py.
     leave_out = ["--disable-gssapi", "--disable-curl"]
     for step, command in (("configure", ["./configure", "--no-download", "--disable-optimization", "--disable-debug-symbols", *leave_out]),
                           ("libs", ["make", f"-j{jobs}", "libs"]),

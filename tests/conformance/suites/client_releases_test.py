@@ -19,6 +19,10 @@ class OlderKafkaJs(javascript_clients_test.KafkaJs):
     installed = npm.install(HERE / "older_kafkajs")
 
 
+class OlderKafkaJsLogins(javascript_clients_test.KafkaJsLogins):
+    installed = OlderKafkaJs.installed
+
+
 class OtherReleases(unittest.TestCase):
     def passes(self, python, file, **environment):
         code = subprocess.run([python, "-B", HERE.parent / file], env={**os.environ, **environment}, timeout=FILE_SECONDS_MAX).returncode

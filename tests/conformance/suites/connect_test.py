@@ -29,10 +29,10 @@ JSON = "org.apache.kafka.connect.json.JsonConverter"
 
 
 class Worker(JavaProgram):
-    def __init__(self, bootstrap):
+    def __init__(self, settings):
         self.address = f"127.0.0.1:{free_ports(1)[0]}"
         super().__init__(LIBRARIES, "org.apache.kafka.connect.cli.ConnectDistributed", {
-            "bootstrap.servers": bootstrap, "group.id": "connect", "listeners": f"http://{self.address}", "plugin.discovery": "service_load",
+            **settings, "group.id": "connect", "listeners": f"http://{self.address}", "plugin.discovery": "service_load",
             "exactly.once.source.support": "enabled", "scheduled.rebalance.max.delay.ms": 0,
             "key.converter": JSON, "value.converter": JSON, "key.converter.schemas.enable": "false", "value.converter.schemas.enable": "false",
             **{f"{store}.storage.topic": f"connect-{store}" for store in ("config", "offset", "status")},
@@ -55,11 +55,15 @@ class Worker(JavaProgram):
         return status and status["tasks"] and status["tasks"][0]
 
 
-class EachRowArrivesOnce(unittest.TestCase):
+class CopiedTable(unittest.TestCase):
+    def worker_settings(self, brokers):
+        return {"bootstrap.servers": brokers.bootstrap}
+
     def start(self, brokers):
         self.addCleanup(brokers.remove)
         client = {"bootstrap.servers": brokers.start().bootstrap, "log_level": 0}
-        self.workers = [Worker(brokers.bootstrap), Worker(brokers.bootstrap)]
+        settings = self.worker_settings(brokers)
+        self.workers = [Worker(settings), Worker(settings)]
         for worker in self.workers:
             self.addCleanup(worker.remove)
         self.database = postgres.Postgres()
@@ -119,6 +123,8 @@ class EachRowArrivesOnce(unittest.TestCase):
         self.assertEqual(until(self.workers[0].task, "the task has a status")["state"], "RUNNING")
         print(f"{len(self.rows)} rows", flush=True)
 
+
+class EachRowArrivesOnce(CopiedTable):
     def test_on_three_brokers_through_a_rolling_restart_and_kills_of_each_broker_and_a_worker(self):
         cluster = Cluster()
         self.start(cluster)

@@ -97,7 +97,7 @@ class Image(ContainerTest):
         self.assertIn("remove this node", self.refusal("-e", "KAFKA_PROCESS_ROLES=controller", "-e", "KAFKA_LISTENERS=CONTROLLER://:9093"))
         self.assertIn("whose node.id is 1: correct one of them",
                       self.refusal("-e", "KAFKA_NODE_ID=1", "-e", "KAFKA_PROCESS_ROLES=broker,controller", "-e", "KAFKA_CONTROLLER_QUORUM_VOTERS=2@a:9093"))
-        self.assertIn("TLS is not supported", self.refusal("-e", "KAFKA_SSL_KEYSTORE_FILENAME=kafka.jks"))
+        self.assertIn("StandardAuthorizer", self.refusal("-e", "KAFKA_AUTHORIZER_CLASS_NAME=com.example.Authorizer"))
 
 
 if __name__ == "__main__":

@@ -11,6 +11,7 @@ NAME = "large"
 BROKERS = 10
 READY_SECONDS_MAX = 180
 ROLL_SECONDS_MAX = 240  # on a busy machine; the test prints the time
+LOOK_PAUSE_SECONDS = 1  # kubectl in a loop takes a third of a core from the brokers
 
 
 def change(**config):
@@ -29,12 +30,19 @@ def bootstrap():
 
 
 def explain():
-    return kubectl("get", "kafkacluster", NAME, "-o", "yaml") + kubectl("get", "pods", "-o", "wide") + kubectl(
-        "-n", "millrace", "logs", "deploy/millrace", "--tail=50", check=False)
+    """What the restart waits for. The most useful part is first, because reports of tests get cut."""
+    now = cluster()
+    lines = [f"{one['rule']} since {one.get('since')}: {one['message']}" for one in now["status"].get("rollout", {}).get("blockedBy", [])]
+    lines += [str(now["status"].get("rollout", {}).get("progress")), condition(now, "Ready").get("message", "")]
+    for pod in get("pods"):
+        if "deletionTimestamp" in pod["metadata"] or condition(pod, "Ready").get("status") != "True":
+            lines += [pod["metadata"]["name"], kubectl("logs", pod["metadata"]["name"], "--tail=5", check=False)]
+    return "\n".join([*lines, kubectl("-n", "millrace", "logs", "deploy/millrace", "--tail=10", check=False), kubectl("get", "pods")])
 
 
 def settle(seconds_max):
     def is_settled():
+        time.sleep(LOOK_PAUSE_SECONDS)
         now = cluster()
         ready = condition(now, "Ready")
         return ready.get("status") == "True" and ready.get("observedGeneration") == now["metadata"]["generation"]
