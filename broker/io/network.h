@@ -21,6 +21,13 @@ struct Endpoint {
   friend bool operator==(const Endpoint&, const Endpoint&) = default;
 };
 
+// The state of TLS 1.3 with AES-GCM in one direction.
+struct RecordKeys {
+  std::span<const unsigned char> key;  // 16 or 32 bytes
+  std::span<const unsigned char, 12> iv;
+  uint64_t sequence = 0;  // of the next record
+};
+
 // A connected TCP stream with TCP_NODELAY. Belongs to one EventLoop; all calls happen on its thread. Never blocks: try
 // an operation, and after would_block request a callback. The destructor closes the stream and drops pending callbacks.
 class Stream {
@@ -39,6 +46,9 @@ class Stream {
   virtual void close() = 0;
   virtual const Endpoint& peer() const = 0;
   virtual const Endpoint& local() const = 0;
+  // Asks the kernel to send all further bytes as TLS records; close() then tries to send TLS's close_notify. Returns
+  // false, and changes nothing, if the kernel cannot.
+  virtual bool encrypt_writes(const RecordKeys&) { return false; }
 };
 
 // Accepts connections until its destruction.

@@ -50,6 +50,9 @@ constexpr std::array kKeys{
     choice("ssl.principal.mapping.rules", "DEFAULT", "",
            "Rules that turn the subject of a client certificate into a user's name. Regular expressions have the "
            "syntax of RE2, which lacks Java's look-ahead and back references."),
+    flag("millrace.ssl.kernel.enable",
+         "Whether Linux encrypts the records that consumers fetch, so that the broker sends them without a copy. It "
+         "needs the kernel module tls, and TLS 1.3 with AES-GCM. The broker itself encrypts in all other cases."),
     flag("millrace.ssl.known.users.only",
          "Whether only certificates of KafkaUsers log in. Their KafkaUser then gives the name, not the mapping rules."),
     flag("millrace.ssl.certificate.suffices",

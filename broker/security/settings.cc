@@ -102,7 +102,8 @@ Result<KeySettings> read_keys(const Scope& scope, const std::string& port, const
                 .cipher_suites = scope.list("ssl.cipher.suites"),
                 .client_auth = client_auth == "required"    ? tls::ClientAuth::required
                                : client_auth == "requested" ? tls::ClientAuth::requested
-                                                            : tls::ClientAuth::none};
+                                                            : tls::ClientAuth::none,
+                .uses_kernel = scope.flag("millrace.ssl.kernel.enable")};
   if (keys.rules.client_auth == tls::ClientAuth::none) {
     keys.truststore_file = keys.truststore_text = "";
   } else if (keys.truststore_file.empty() && keys.truststore_text.empty()) {

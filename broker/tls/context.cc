@@ -6,6 +6,7 @@
 
 #include "broker/tls/openssl.h"
 #include "broker/tls/pem.h"
+#include "broker/tls/tls_stream.h"
 
 namespace millrace::tls {
 namespace {
@@ -107,6 +108,7 @@ Result<std::shared_ptr<const Context>> make_context(bool is_server, const Materi
   SSL_CTX_set_default_read_buffer_len(context, kReadAheadBytes);
   SSL_CTX_set_max_cert_list(context, kPeerChainBytesMax);
   SSL_CTX_set_dh_auto(context, 1);
+  if (is_server && rules.uses_kernel) SSL_CTX_set_keylog_callback(context, TlsStream::note_secret);
   TRY(set_versions_and_suites(context, rules));
   if (is_server || !material.own.key.empty()) TRY(use_pair(context, material.own));
   if (is_server && rules.client_auth == ClientAuth::none) return owner;

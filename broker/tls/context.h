@@ -20,6 +20,7 @@ struct Rules {
   // IANA's names, for both versions. Empty: AES-GCM and ChaCha20 with forward secrecy.
   std::vector<std::string> cipher_suites{};
   ClientAuth client_auth = ClientAuth::none;
+  bool uses_kernel = false;  // see TlsStream
 };
 
 // The keys and rules for new connections. Immutable and thread-safe. A connection keeps the context of its start.

@@ -60,8 +60,21 @@ TlsStream::TlsStream(const Context& context, std::unique_ptr<io::Stream> stream)
 }
 
 void TlsStream::note_message(int is_sent, int, int type, const void* message, size_t size, SSL*, void* self) {
-  if (is_sent != 0 || type != SSL3_RT_HANDSHAKE || size == 0) return;
-  if (*static_cast<const unsigned char*>(message) == SSL3_MT_KEY_UPDATE) ++static_cast<TlsStream*>(self)->key_updates_;
+  TlsStream& stream = *static_cast<TlsStream*>(self);
+  if (is_sent != 0 && type == SSL3_RT_HEADER && stream.for_kernel_) stream.for_kernel_->count_record();
+  const auto* const bytes = static_cast<const unsigned char*>(message);
+  if (is_sent != 0 || type != SSL3_RT_HANDSHAKE || size == 0 || bytes[0] != SSL3_MT_KEY_UPDATE) return;
+  ++stream.key_updates_;
+  if (bytes[size - 1] != SSL_KEY_UPDATE_REQUESTED) return;
+  stream.for_kernel_.reset();
+  if (stream.is_encrypted_by_kernel_) {
+    stream.failure_ = Error{Errc::connection_closed, "TLS: the peer asks for new keys, which the kernel cannot take"};
+  }
+}
+
+void TlsStream::note_secret(const SSL* ssl, const char* line) {
+  auto& self = *static_cast<TlsStream*>(BIO_get_data(SSL_get_rbio(ssl)));
+  if (std::unique_ptr<SendingState> state = SendingState::of_server(line)) self.for_kernel_ = std::move(state);
 }
 
 TlsStream::~TlsStream() {
@@ -122,13 +135,14 @@ int TlsStream::give_input(BIO* bio, char* into, size_t size, size_t* given) {
 int TlsStream::take_output(BIO* bio, const char* from, size_t size, size_t* taken) {
   auto& self = *static_cast<TlsStream*>(BIO_get_data(bio));
   if (self.output_.size() > kUnsentBytesMax) return 0;
+  *taken = size;
+  if (self.is_encrypted_by_kernel_) return 1;  // an alert, whose sequence number the kernel has used
   if (self.block_filled_ + size > self.block_.size()) {
     self.seal_output();
     self.block_ = Bytes::uninitialized(std::max(size, std::exchange(self.block_bytes_, 0)));
   }
   if (size != 0) std::memcpy(self.block_.mutable_data() + self.block_filled_, from, size);
   self.block_filled_ += size;
-  *taken = size;
   return 1;
 }
 
@@ -148,7 +162,7 @@ Status TlsStream::flush() {
 // Explains a call of OpenSSL that has not succeeded.
 Error TlsStream::outcome_of(int result) {
   const int kind = SSL_get_error(ssl_, result);
-  if (kind == SSL_ERROR_WANT_READ) return {Errc::would_block, {}};
+  if (kind == SSL_ERROR_WANT_READ) return failure_.value_or(Error{Errc::would_block, {}});
   if (input_error_ || kind == SSL_ERROR_ZERO_RETURN) {
     ERR_clear_error();
     return *(failure_ = input_error_.value_or(Error{Errc::connection_closed, peer().to_string()}));
@@ -205,8 +219,17 @@ Status TlsStream::encrypt(const OutputChain& chain) {
   return result == 1 ? ok() : outcome_of(result);
 }
 
+// Short replies are cheaper in OpenSSL, so the connections of producers stay there.
+void TlsStream::offer_to_kernel(const OutputChain& chain) {
+  const bool has_file = chain.size() > chain.memory_size();
+  if (!has_file || encrypted_ != 0 || block_filled_ != 0 || !output_.empty()) return;
+  is_encrypted_by_kernel_ = std::exchange(for_kernel_, nullptr)->hand_to(*stream_, *ssl_);
+}
+
 Result<size_t> TlsStream::write_some(OutputChain& chain) {
   TRY(shake_hands());
+  if (for_kernel_) offer_to_kernel(chain);
+  if (is_encrypted_by_kernel_) return stream_->write_some(chain);
   if (encrypted_ == 0) TRY(encrypt(chain));
   TRY(flush());
   chain.remove_front(encrypted_);

@@ -8,6 +8,7 @@
 
 #include "broker/io/network.h"
 #include "broker/tls/context.h"
+#include "broker/tls/sending_state.h"
 
 struct ssl_st;
 struct bio_st;
@@ -19,6 +20,9 @@ namespace millrace::tls {
 //
 // write_some() removes bytes from its chain only once the socket has taken their records. So the caller must pass the
 // same chain again after would_block, and may only append to it. An idle connection holds no buffer.
+//
+// With Rules::uses_kernel, a server asks the stream below to encrypt once it has a file range to send. OpenSSL then
+// only reads. Most kernels cannot change their keys, so such a connection ends if its peer asks for new ones.
 class TlsStream final : public io::Stream {
  public:
   static constexpr size_t kBatchBytes = 128 << 10;     // encrypted at once, and sent with one system call
@@ -35,6 +39,10 @@ class TlsStream final : public io::Stream {
   TlsStream(const TlsStream&) = delete;
   TlsStream& operator=(const TlsStream&) = delete;
 
+  // OpenSSL's callback for the key log, which is its only interface to the secrets of a connection.
+  static void note_secret(const ssl_st* ssl, const char* line);
+
+  bool is_encrypted_by_kernel() const { return is_encrypted_by_kernel_; }
   bool has_received() const { return first_byte_.has_value(); }
   bool is_established() const { return is_established_; }
   // The subject of the peer's verified certificate (subject.h). Nothing without one, or before the handshake has ended.
@@ -57,6 +65,7 @@ class TlsStream final : public io::Stream {
   Error outcome_of(int result);
   Status encrypt(const OutputChain& chain);
   Status flush();
+  void offer_to_kernel(const OutputChain& chain);
   void seal_output();
   void await_input();
   void await_room();
@@ -78,6 +87,9 @@ class TlsStream final : public io::Stream {
   size_t block_bytes_ = 0;  // size of the next block, at least
   OutputChain output_;      // complete blocks that the socket has not taken
   size_t encrypted_ = 0;    // bytes of the caller's chain whose records are in output_
+
+  std::unique_ptr<SendingState> for_kernel_;  // while the kernel may still take over
+  bool is_encrypted_by_kernel_ = false;
 
   std::function<void()> on_readable_, on_writable_;
   bool awaits_input_ = false, awaits_room_ = false;

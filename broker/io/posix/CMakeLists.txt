@@ -4,9 +4,11 @@ broker_library(io/posix
     epoll_connect.cc
     epoll_event_loop.cc
     epoll_network.cc
-    epoll_stream.cc first_byte_listener.cc
+    epoll_stream.cc
+    first_byte_listener.cc
     input_stream.cc
     kernel_random.cc
+    kernel_tls.cc
     posix_file.cc
     posix_file_system.cc
     posix_loopback_ports.cc

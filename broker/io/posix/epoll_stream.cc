@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "broker/base/ensure.h"
+#include "broker/io/posix/kernel_tls.h"
 #include "broker/io/posix/posix_file.h"
 #include "broker/io/posix/socket_address.h"
 
@@ -63,7 +64,15 @@ EpollStream::EpollStream(EpollEventLoop& loop, int fd, Endpoint peer)
 EpollStream::~EpollStream() { close(); }
 
 void EpollStream::close() {
-  if (const int fd = release(); fd >= 0) ::close(fd);
+  const int fd = release();
+  if (fd < 0) return;
+  if (encrypts_) send_close_notify(fd);
+  ::close(fd);
+}
+
+bool EpollStream::encrypt_writes(const RecordKeys& keys) {
+  ENSURE(!encrypts_);
+  return encrypts_ = start_kernel_tls(fd_, keys);
 }
 
 int EpollStream::release() {

@@ -21,6 +21,7 @@ class EpollStream final : public Stream, private Watched {
   void when_readable(std::function<void()> callback) override;
   void when_writable(std::function<void()> callback) override;
   void close() override;
+  bool encrypt_writes(const RecordKeys& keys) override;
   // Call for a socket that is still connecting: it is not writable until the kernel says so.
   void expect_writable_edge() { writable_ = false; }
   // Like read_some() for one byte, which stays unread.
@@ -43,6 +44,7 @@ class EpollStream final : public Stream, private Watched {
   int fd_;
   bool readable_ = true;  // true until a read has returned would_block since the last edge
   bool writable_ = true;
+  bool encrypts_ = false;
   bool ended_ = false;  // an edge reported the peer's end or an error; reads may still return data before it
   std::function<void()> on_readable_;
   std::function<void()> on_writable_;
