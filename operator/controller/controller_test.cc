@@ -162,7 +162,7 @@ TEST_F(ControllerTest, a_cluster_is_not_looked_at_for_what_a_pass_has_written_ab
 }
 
 TEST_F(ControllerTest, a_deleted_secret_of_the_brokers_returns_within_the_pause_of_looks) {
-  apply(cluster("{brokerTls: true}"));
+  apply(cluster());
   start();
   run();
   wait_and_run(plan::kCheckSoon);

@@ -129,8 +129,9 @@ Result<Outcome> Reconciler::reconcile_cluster(const kube::Object& object, uint64
     return Outcome{.check_again = plan::kResync};
   }
   TRY_ASSIGN(plan::ClusterObserved objects, observe_objects(kube_, *cluster));
+  objects.supports_tls = !defaults_.is_local && (cluster->image.empty() || cluster->image == defaults_.image);
   const Result<KeptKeys> keys = keep_keys_in_time(*cluster, objects);
-  if (!keys && admin::is_unreachable(keys.error().code)) return keys.error();
+  if (!keys && (admin::is_unreachable(keys.error().code) || keys.error().code == Errc::conflict)) return keys.error();
   if (!keys) return refuse_spec(object, keys.error(), "NoSecrets");
   if (keys->have_changed && on_new_keys_) on_new_keys_(object.key());
   objects.key_problems = keys->problems;

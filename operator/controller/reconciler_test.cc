@@ -20,7 +20,7 @@ TEST_F(ReconcilerTest, a_cluster_and_its_topics_become_ready) {
 }
 
 TEST_F(ReconcilerTest, ready_says_which_step_cannot_be_done) {
-  apply(cluster());
+  apply(cluster("{brokerTls: false}"));  // Secrets are written before the steps
   api_->fault_at_write(1, kube::FaultyClient::Fault::fails);
   const kube::ObjectKey key{"KafkaCluster", "default", "orders"};
   const Result<Outcome> failed = reconciler_->reconcile(key);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <nlohmann/json.hpp>
+#include <optional>
 
 #include "broker/base/host_port.h"
 #include "operator/desired/external.h"
@@ -12,9 +13,11 @@
 #include "operator/plan/cluster_objects.h"
 
 namespace millrace::plan {
+namespace {
 
 using desired::BrokerTls;
 
+// The stage of TLS between brokers that the cluster has reached; nothing for a new cluster.
 std::optional<BrokerTls> present_broker_tls(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
   if (const auto* set =
           find_owned(observed, {"StatefulSet", cluster.name_space, desired::stateful_set_name(cluster.name)})) {
@@ -28,9 +31,11 @@ std::optional<BrokerTls> present_broker_tls(const api::KafkaCluster& cluster, co
   return map == nullptr ? std::nullopt : std::optional(desired::broker_tls_of(desired::made_broker_tls(*map)));
 }
 
+}  // namespace
+
 BrokerTls broker_tls_stage(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
   const std::optional<BrokerTls> known = present_broker_tls(cluster, observed);
-  const bool by_default = known && known != BrokerTls::disabled;
+  const bool by_default = known ? known != BrokerTls::disabled : observed.supports_tls;
   const BrokerTls goal =
       desired::is_secure(cluster) || cluster.broker_tls.value_or(by_default) ? BrokerTls::require : BrokerTls::disabled;
   if (!known) return goal;

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -9,9 +8,6 @@
 #include "operator/plan/cluster_plan.h"
 
 namespace millrace::plan {
-
-// The stage of TLS between brokers that the cluster has reached; nothing for a new cluster.
-std::optional<desired::BrokerTls> present_broker_tls(const api::KafkaCluster& cluster, const ClusterObserved& observed);
 
 // The stage of TLS between brokers that new pods get. It moves towards `require` or `disabled`, as the description
 // of spec.brokerTls says, but never further than one stage from any pod.

@@ -26,12 +26,21 @@ TEST_F(ClusterSecurity, the_last_pods_of_a_deleted_cluster_do_not_decide_for_a_n
 
 TEST_F(ClusterSecurity, a_running_cluster_changes_to_tls_only_when_it_is_asked_to) {
   have_brokers(3);
+  seen_.supports_tls = true;
   EXPECT_EQ(stage(), BrokerTls::disabled);
   spec()["brokerTls"] = true;
   EXPECT_EQ(stage(), BrokerTls::allow);
 }
 
-TEST_F(ClusterSecurity, a_new_cluster_begins_with_tls_between_its_brokers_only_if_it_is_secure) {
+TEST_F(ClusterSecurity, a_new_cluster_begins_with_tls_between_its_brokers_unless_it_declines) {
+  seen_ = {};
+  seen_.supports_tls = true;
+  EXPECT_EQ(stage(), BrokerTls::require);
+  spec()["brokerTls"] = false;
+  EXPECT_EQ(stage(), BrokerTls::disabled);
+}
+
+TEST_F(ClusterSecurity, a_new_cluster_with_an_unknown_image_begins_with_tls_only_if_it_is_secure) {
   seen_ = {};
   EXPECT_EQ(stage(), BrokerTls::disabled);
   spec()["authorization"] = {{"enabled", true}};
