@@ -78,7 +78,10 @@ func (s segment) write(topic, codec string, records []record) {
 		check(compression.UnmarshalText([]byte(codec)))
 	}
 	toItsPartition := kafka.BalancerFunc(func(message kafka.Message, _ ...int) int { return message.WriterData.(int) })
-	writer := kafka.Writer{Addr: kafka.TCP(bootstrap...), Topic: topic, Balancer: toItsPartition, Compression: compression,
+	// The library reads metadata only by its timer, up to 6 s apart, and its default of 10 attempts ends after 7.4 s. So
+	// it may give up before it has learned of a new leader.
+	const attempts = 30
+	writer := kafka.Writer{Addr: kafka.TCP(bootstrap...), Topic: topic, Balancer: toItsPartition, Compression: compression, MaxAttempts: attempts,
 		RequiredAcks: kafka.RequireAll, BatchSize: 100, BatchTimeout: 10 * time.Millisecond, Transport: segmentTransport()}
 	var messages []kafka.Message
 	for _, r := range records {
