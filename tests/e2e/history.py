@@ -263,6 +263,8 @@ def traffic(topic, partitions, bootstrap, explain, login=None, group_id="followe
     for client in [*clients, group]:
         client.start()
     told.wait_for_acks(50, explain)
+    # librdkafka reports an error if its coordinator changes between the join and the reading of committed offsets.
+    until(lambda: told.wrong or all(group.confirmed), lambda: f"the group has committed (now {group.confirmed})\n{explain()}")
     told.begin_gap()
     try:
         yield told
