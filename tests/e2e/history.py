@@ -258,7 +258,10 @@ def traffic(topic, partitions, bootstrap, explain, login=None, group_id="followe
     admin.create_topics([NewTopic(topic, partitions, 3)])[topic].result(30)
     del admin
     told = History(topic, partitions, login, group_id)
-    clients = [Writer(told, bootstrap(), "w0", 200, unacknowledged_max=UNACKNOWLEDGED_WITHOUT_SPIN_MAX, **writer), Reader(told, bootstrap(), "r0")]
+    # librdkafka's thread for a new leader sleeps for a second if requests to the former one are still in flight. The second
+    # writer has only one, so that the gaps between acknowledgements are those of the brokers.
+    clients = [Writer(told, bootstrap(), "w0", 100, unacknowledged_max=UNACKNOWLEDGED_WITHOUT_SPIN_MAX, **writer),
+               Writer(told, bootstrap(), "w1", 100, unacknowledged_max=1, **writer), Reader(told, bootstrap(), "r0")]
     group = told.group = GroupReader(told, bootstrap())
     for client in [*clients, group]:
         client.start()

@@ -22,6 +22,8 @@ for program in ("kubectl", "helm"):
 use_newer_clients()
 
 IMAGE = os.environ.get("MILLRACE_TEST_IMAGE", "millrace:dev")  # must be on the nodes already
+# A pod without a request has the least weight. It then waits whenever the operator on its node computes.
+RESOURCES = {"requests": {"cpu": "100m"}}
 
 
 def run(*words, text=None, check=True):
@@ -32,7 +34,8 @@ def run(*words, text=None, check=True):
 
 
 def kubectl(*words, **options):
-    return run("kubectl", *words, **options)
+    """Has a low priority, because tests call it in loops on the cores of the brokers."""
+    return run("nice", "-n", 10, "kubectl", *words, **options)
 
 
 def get(kind, name="", namespace="default"):

@@ -3,7 +3,7 @@
 import time
 import unittest
 
-from kubectl import apply, condition, get, install_operator, kubectl, until
+from kubectl import RESOURCES, apply, condition, get, install_operator, kubectl, until
 
 import history
 
@@ -17,7 +17,7 @@ LOOK_PAUSE_SECONDS = 1  # kubectl in a loop takes a third of a core from the bro
 def change(**config):
     listeners = [{"name": "plain", "port": 9092, "type": "internal"}, {"name": "public", "port": 9094, "type": "nodeport"}]
     spec = {"replicas": BROKERS, "storage": {"type": "persistent-claim", "size": "1Gi"}, "listeners": listeners,
-            "rack": {"topologyKey": "topology.kubernetes.io/zone"}, "config": config}
+            "rack": {"topologyKey": "topology.kubernetes.io/zone"}, "resources": RESOURCES, "config": config}
     apply({"apiVersion": "millrace.dev/v1alpha1", "kind": "KafkaCluster", "metadata": {"name": NAME}, "spec": spec})
 
 

@@ -6,7 +6,7 @@ import os
 import time
 import unittest
 
-from kubectl import IMAGE, TOP, apply, condition, get, install_operator, kubectl, power, run, until
+from kubectl import IMAGE, RESOURCES, TOP, apply, condition, get, install_operator, kubectl, power, run, until
 
 import history
 from confluent_kafka.admin import AdminClient, ConfigResource
@@ -20,7 +20,7 @@ NEEDS_NODES = unittest.skipIf(len(get("nodes")) < 3, "needs three nodes")
 def manifest(**spec):
     listeners = [{"name": "plain", "port": 9092, "type": "internal"}, {"name": "public", "port": 9094, "type": "nodeport"}]
     whole = {"replicas": 3, "storage": {"type": "persistent-claim", "size": "1Gi"}, "listeners": listeners,
-             "rack": {"topologyKey": "kubernetes.io/hostname"}, **spec}
+             "rack": {"topologyKey": "kubernetes.io/hostname"}, "resources": RESOURCES, **spec}
     return {"apiVersion": "millrace.dev/v1alpha1", "kind": "KafkaCluster", "metadata": {"name": NAME}, "spec": whole}
 
 
