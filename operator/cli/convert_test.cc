@@ -54,8 +54,8 @@ TEST_F(ConvertTest, the_new_namespace_brings_no_ignored_user_to_life) {
            ", namespace: " + name_space + ", labels: {strimzi.io/cluster: a}}\n";
   };
   file("/m/a.yaml",
-       "apiVersion: kafka.strimzi.io/v1beta2\nkind: Kafka\nmetadata: {name: a, namespace: old}\nspec: {kafka: "
-       "{replicas: 1, "
+       "apiVersion: kafka.strimzi.io/v1beta2\nkind: Kafka\nmetadata: {name: a, namespace: old}\n"
+       "spec: {entityOperator: {userOperator: {}}, kafka: {replicas: 1, "
        "storage: {type: ephemeral}, listeners: [{name: plain, port: 9092, type: internal}]}}\n" +
            user("old") + user("other"));
   EXPECT_EQ(convert(world_, {.name_space = "new", .is_name_space_given = true, .paths = {"/m/a.yaml"}}, signals_),

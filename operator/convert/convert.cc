@@ -112,6 +112,7 @@ class Conversion {
 
   // Whether the user operator of `kafka` sees the user. A manifest without a namespace may have been in any.
   static bool watches(const Source& kafka, const Source& user) {
+    if (!kafka.object.has({"spec", "entityOperator", "userOperator"})) return false;
     const auto written = [](const Source& one) { return one.former_namespace.value_or(one.object.name_space()); };
     std::string watched = kafka.object.text_at({"spec", "entityOperator", "userOperator", "watchedNamespace"});
     if (watched.empty()) watched = written(kafka);
@@ -140,7 +141,7 @@ class Conversion {
     }
     if (is_named && cluster == nullptr) {
       return notes_.lost("metadata.namespace",
-                         "the user operator of its Kafka does not watch this namespace, so the user is left out. "
+                         "its Kafka has no user operator that watches this namespace, so the user is left out. "
                          "Convert it without the Kafka if another user operator manages it");
     }
     if (!is_named && !user.former_namespace.value_or("").empty()) {

@@ -2,6 +2,7 @@
 #include <array>
 #include <cmath>
 #include <nlohmann/json.hpp>
+#include <sstream>
 #include <utility>
 
 #include "broker/metadata/acl.h"
@@ -11,6 +12,17 @@
 namespace millrace::convert {
 
 namespace {
+
+// Whether InetAddress.getHostAddress() gives this text for its address.
+bool is_spelled_as_in_java(const std::string& host) {
+  if (host.find(':') == std::string::npos) return true;
+  const std::optional<metadata::HostRange::Address> address = metadata::HostRange::address_of(host);
+  if (!address || host.starts_with("0:0:0:0:0:ffff:")) return false;  // Java writes those as IPv4
+  std::ostringstream text;
+  for (size_t i = 0; i < address->size(); i += 2)
+    text << (i == 0 ? "" : ":") << std::hex << (*address)[i] * 256 + (*address)[i + 1];
+  return text.str() == host;
+}
 
 constexpr std::string_view kLifeOfCertificates = "spec.certificates of the KafkaCluster sets the life of certificates";
 
@@ -140,6 +152,12 @@ class UserConversion {
       notes_.lost(at,
                   "the rule is left out, because its host is a range. Older releases of Kafka match no client with it, "
                   "and Millrace would. Add the rule if you want that");
+      return ok();
+    }
+    if (host.is_string() && !is_spelled_as_in_java(text_of(host)) && value_at(rule, "type") != "deny") {
+      notes_.lost(at,
+                  "the rule is left out, because Kafka compares the text of its host with eight groups of lower-case "
+                  "digits. Millrace compares addresses. Add the rule if you want that");
       return ok();
     }
     spec_["acls"].push_back(std::move(rule));

@@ -88,6 +88,24 @@ TEST(Users, keep_a_limit_that_is_no_whole_number) {
   EXPECT_TRUE(has_note(result, "spec.quotas.controllerMutationRate: quotas are whole numbers from 1 on, so it is 2"));
 }
 
+TEST(Users, keep_a_right_for_an_ipv6_host_only_if_kafka_has_matched_its_spelling) {
+  const auto has_rule = [](const std::string& host) {
+    return !spec_of(converted(with_acls(kReadsPayments + ", host: '" + host + "'}")))["acls"].empty();
+  };
+  EXPECT_TRUE(has_rule("2001:db8:0:0:0:0:0:1"));
+  for (const char* host : {"2001:db8::1", "2001:0db8:0:0:0:0:0:1", "2001:DB8:0:0:0:0:0:1", "::ffff:10.0.0.1"}) {
+    EXPECT_FALSE(has_rule(host)) << host;
+  }
+}
+
+TEST(Users, of_a_kafka_without_a_user_operator_are_left_out) {
+  std::string cluster = old_cluster("{type: simple}");
+  cluster.replace(cluster.find("userOperator"), 4, "topic");
+  const Converted result = converted(cluster + with_acls(kReadsPayments + "}"));
+  EXPECT_EQ(result.manifests.size(), 1u);
+  EXPECT_TRUE(has_note(result, "its Kafka has no user operator"));
+}
+
 TEST(Users, get_no_right_from_a_rule_that_had_no_effect) {
   const Converted hosts =
       converted(with_acls(kReadsPayments + ", host: 10.0.0.0/8}, " + kReadsPayments + ", host: example.com}, " +
@@ -135,7 +153,7 @@ TEST(Users, that_strimzi_ignores_are_left_out) {
                 user("{}", "b", ", annotations: {strimzi.io/pause-reconciliation: 'true'}") +
                 "---\napiVersion: kafka.strimzi.io/v1\nkind: KafkaUser\nmetadata: {name: c}\nspec: {}\n");
   EXPECT_EQ(result.manifests.size(), 1u);
-  EXPECT_TRUE(has_note(result, "KafkaUser a: metadata.namespace: the user operator of its Kafka does not watch"));
+  EXPECT_TRUE(has_note(result, "KafkaUser a: metadata.namespace: its Kafka has no user operator that watches"));
   EXPECT_TRUE(has_note(result, "KafkaUser b: metadata.annotations: "));
   EXPECT_TRUE(has_note(result, "KafkaUser c: metadata.labels: "));
 }
