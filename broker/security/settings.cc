@@ -234,6 +234,7 @@ Status read_rpc_keys(const ConfigValues& values, const std::vector<ListenerProto
   }
   TRY_ASSIGN(settings.rpc_keys, read_keys(scope, "rpc", "required"));
   settings.rpc_keys->trusts_itself = true;
+  settings.rpc_keys->rules = {.client_auth = tls::ClientAuth::required};  // gRPC chooses versions and suites itself
   return ok();
 }
 

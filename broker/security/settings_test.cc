@@ -55,6 +55,14 @@ TEST(SettingsTest, settings_that_protect_less_than_they_say_are_refused_with_the
   }
 }
 
+TEST(SettingsTest, the_cipher_suites_for_clients_do_not_concern_the_port_between_brokers) {
+  const ConfigValues values{{"millrace.rpc.tls.mode", "require"},
+                            {"millrace.rpc.ssl.keystore.location", "k"},
+                            {"millrace.rpc.ssl.truststore.location", "t"},
+                            {"ssl.cipher.suites", "TLS_RSA_WITH_RC4_128_MD5"}};
+  EXPECT_THAT(settings_of("PLAINTEXT", values).value().rpc_keys->rules.cipher_suites, testing::IsEmpty());
+}
+
 TEST(SettingsTest, semicolons_separate_super_users_because_subjects_have_commas) {
   ConfigValues values{{"authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"},
                       {"super.users", "User:a ; User:CN=b,O=c;"}};
