@@ -278,7 +278,7 @@ spec:
                   allowIfNoAcl: {type: boolean, default: false, description: "Whether all users may do everything with a resource that has no ACL."}
               brokerTls:
                 type: boolean
-                description: "Whether brokers and the operator use mutual TLS among themselves. Without this field, a new cluster uses it unless spec.image is set, and a running cluster stays as it is. A change restarts each broker three times. Listeners with tls or authentication, and authorization, always need it."
+                description: "Whether brokers and the operator use mutual TLS among themselves. Without this field, a new cluster uses it if its brokers have the operator's image, and a running cluster stays as it is. A change restarts each broker three times. Listeners with tls or authentication, and authorization, always need it."
               certificates:
                 description: "Times for the operator's own certificates. It renews each after two thirds of its life, without a restart."
                 type: object

@@ -114,7 +114,8 @@ Status OperatorProcess::work() {
                                                        .version = app::product_version(),
                                                        .name_space = name_space_,
                                                        .image_pull_secrets = options_.image_pull_secrets,
-                                                       .assigns_ids = is_openshift && *is_openshift},
+                                                       .assigns_ids = is_openshift && *is_openshift,
+                                                       .is_image_foreign = options_.is_image_foreign},
                                           .name_spaces = options_.name_spaces}));
   const MutexLock lock(mutex_);
   runtime_ = std::move(runtime);

@@ -68,6 +68,9 @@ std::variant<Options, int> parse_options(int argc, const char* const* argv, std:
       ->type_name("[HOST]:PORT");
   command.add_option("--image", options.image, "Image of the brokers, unless their KafkaCluster sets spec.image")
       ->capture_default_str();
+  command.add_flag(
+      "--foreign-image", options.is_image_foreign,
+      "The brokers' image may be of an older release, so new clusters get TLS between brokers only on request");
   command
       .add_option("--image-pull-secret", options.image_pull_secrets,
                   "Secret in the brokers' namespace for pulling their image; can be repeated")

@@ -26,7 +26,8 @@ struct Options {
   std::string deployment;         // Deployment of this process; "": none
   io::Endpoint http{"::", 8080};  // all addresses
   std::optional<io::Endpoint> external_metrics;
-  std::string image;                            // image of the brokers, unless their KafkaCluster sets spec.image
+  std::string image;  // image of the brokers, unless their KafkaCluster sets spec.image
+  bool is_image_foreign = false;
   std::vector<std::string> image_pull_secrets;  // of the brokers' pods
   LogLevel log_level = LogLevel::info;
   LogFormat log_format = LogFormat::json;

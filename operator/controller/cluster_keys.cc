@@ -28,7 +28,7 @@ class Keeper {
     TRY_ASSIGN(const std::optional<kube::Object> secret, find_secret(kube_, cluster_.name_space, name));
     if (!secret) return SecretData();
     if (secret->label(desired::kClusterLabel) != cluster_.name) {
-      return Error{Errc::already_exists, "Secret " + name + " has another owner: delete it"};
+      return Error{Errc::already_exists, "Secret " + name + " has another owner"};
     }
     stored_[name] = *secret;
     return desired::data_of(*secret);
@@ -137,10 +137,9 @@ Result<KeptKeys> keep_keys(kube::Client& kube, KafkaClients& clients, const api:
   const bool has_such_pods = std::any_of(observed.pods.begin(), observed.pods.end(), has_tls);
   if (!has_such_pods && plan::broker_tls_stage(cluster, observed) == desired::BrokerTls::disabled) return KeptKeys();
   Result<KeptKeys> kept = write_keys(kube, clients, cluster, observed, defaults, now_ms);
-  if (kept || admin::is_unreachable(kept.error().code) || desired::is_secure(cluster)) return kept;
+  if (kept || admin::is_unreachable(kept.error().code) || desired::is_secure(cluster) || !has_such_pods) return kept;
   // Running brokers need no new file, so the other work goes on.
-  if (has_such_pods) return KeptKeys{.problems = {kept.error().to_string()}};
-  return Error{kept.error().code, kept.error().context + "; with spec.brokerTls: false the cluster needs no Secrets"};
+  return KeptKeys{.problems = {kept.error().to_string()}};
 }
 
 Result<tls::Material> read_operator_keys(kube::Client& kube, const kube::ObjectKey& cluster) {

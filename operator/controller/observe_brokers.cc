@@ -5,6 +5,7 @@
 
 #include "operator/controller/observe.h"
 #include "operator/desired/names.h"
+#include "operator/desired/security.h"
 #include "operator/plan/cluster_plan.h"
 #include "operator/plan/cluster_restart.h"
 
@@ -185,8 +186,13 @@ Result<LentBrokers> brokers_of(KafkaClients& clients, const api::KafkaCluster& c
     if (pod.is_ready && !address.host.empty()) options.brokers.push_back(address);
   }
   if (options.brokers.empty()) return Error{Errc::connection_refused, "no broker is ready yet"};
-  // Beside a broker without TLS, all brokers accept plain text.
-  const bool has_tls = std::none_of(pods.begin(), pods.end(), [](const auto& pod) { return pod.broker_tls.empty(); });
+  // Beside a broker without TLS, all brokers accept plain text. But its pod may be left over from a deleted cluster.
+  const auto is_plain = [](const plan::PodFacts& pod) { return pod.broker_tls.empty(); };
+  const auto needs_tls = [](const plan::PodFacts& pod) {
+    return pod.is_ready && desired::broker_tls_of(pod.broker_tls) == desired::BrokerTls::require;
+  };
+  const bool has_tls =
+      std::none_of(pods.begin(), pods.end(), is_plain) || std::any_of(pods.begin(), pods.end(), needs_tls);
   return clients.brokers_of({"KafkaCluster", cluster.name_space, cluster.name}, options, has_tls);
 }
 

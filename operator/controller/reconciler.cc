@@ -121,6 +121,20 @@ Result<KeptKeys> Reconciler::keep_keys_in_time(const api::KafkaCluster& cluster,
   return keys;
 }
 
+// A manifest that asks for no TLS must also work where the operator cannot have the Secrets.
+Result<KeptKeys> Reconciler::choose_and_keep_keys(const api::KafkaCluster& cluster, plan::ClusterObserved& objects) {
+  const bool needs_keys = plan::broker_tls_stage(cluster, objects) != desired::BrokerTls::disabled;
+  objects.supports_tls = plan::supports_tls(cluster, defaults_);
+  Result<KeptKeys> keys = keep_keys_in_time(cluster, objects);
+  if (keys || needs_keys) return keys;
+  const Errc code = keys.error().code;
+  if (code != Errc::already_exists && code != Errc::permission_denied) return keys;
+  objects.supports_tls = false;
+  const std::string words = "The brokers begin without TLS between them: " + keys.error().context;
+  write_event(kube_, cluster.object, {true, "NoBrokerTls", words}, clock_.wall_ms());
+  return KeptKeys();
+}
+
 Result<Outcome> Reconciler::reconcile_cluster(const kube::Object& object, uint64_t read) {
   const Result<api::KafkaCluster> cluster = api::KafkaCluster::from(object);
   if (!cluster) return refuse_spec(object, cluster.error());
@@ -129,8 +143,7 @@ Result<Outcome> Reconciler::reconcile_cluster(const kube::Object& object, uint64
     return Outcome{.check_again = plan::kResync};
   }
   TRY_ASSIGN(plan::ClusterObserved objects, observe_objects(kube_, *cluster));
-  objects.supports_tls = !defaults_.is_local && (cluster->image.empty() || cluster->image == defaults_.image);
-  const Result<KeptKeys> keys = keep_keys_in_time(*cluster, objects);
+  const Result<KeptKeys> keys = choose_and_keep_keys(*cluster, objects);
   if (!keys && (admin::is_unreachable(keys.error().code) || keys.error().code == Errc::conflict)) return keys.error();
   if (!keys) return refuse_spec(object, keys.error(), "NoSecrets");
   if (keys->have_changed && on_new_keys_) on_new_keys_(object.key());

@@ -70,6 +70,7 @@ class Reconciler {
  private:
   // Lets the pods of a deleted cluster go that wait for their volumes.
   Status let_pods_go(const kube::ObjectKey& cluster);
+  Result<KeptKeys> choose_and_keep_keys(const api::KafkaCluster& cluster, plan::ClusterObserved& objects);
   Result<KeptKeys> keep_keys_in_time(const api::KafkaCluster& cluster, const plan::ClusterObserved& objects);
   Result<Outcome> reconcile_cluster(const kube::Object& object, uint64_t read);
   // Adds the facts from the brokers to `observed`, makes a plan, and asks the question that it may have.

@@ -31,6 +31,18 @@ TEST_F(ReconcilerTest, ready_says_which_step_cannot_be_done) {
   EXPECT_EQ(state("KafkaCluster", "orders"), "ready");
 }
 
+TEST_F(ReconcilerTest, a_foreign_secret_stops_only_a_cluster_that_asks_for_tls) {
+  const Json metadata{{"name", "orders-cluster-ca-cert"}, {"namespace", "default"}};
+  ASSERT_TRUE(store_->create(kube::Object(Json{{"apiVersion", "v1"}, {"kind", "Secret"}, {"metadata", metadata}})));
+  apply(cluster());
+  settle();
+  EXPECT_EQ(state("KafkaCluster", "orders"), "ready");
+  EXPECT_EQ(all("Event").at(0).text_at({"reason"}), "NoBrokerTls");
+  apply(cluster("{brokerTls: true}"));
+  settle();
+  EXPECT_EQ(state("KafkaCluster", "orders"), "NoSecrets");
+}
+
 TEST_F(ReconcilerTest, what_is_at_rest_is_not_written_again) {
   apply(cluster() + topic("a"));
   settle();

@@ -23,6 +23,7 @@ struct Defaults {
   bool is_local = false;
   // The platform assigns users and groups to pods, and refuses pods that name others: OpenShift.
   bool assigns_ids = false;
+  bool is_image_foreign = false;  // `image` may be of an older release than the operator
 };
 
 // The address that clients are told for a broker.

@@ -47,6 +47,17 @@ BrokerTls broker_tls_stage(const api::KafkaCluster& cluster, const ClusterObserv
   return is_near_all ? static_cast<BrokerTls>(next) : present;
 }
 
+bool supports_tls(const api::KafkaCluster& cluster, const desired::Defaults& defaults) {
+  std::string image = cluster.image.empty() ? defaults.image : cluster.image;
+  if (const auto& pod = cluster.merged_over.pod) {
+    for (const kube::Json& container : pod->json().value("/spec/containers"_json_pointer, kube::Json::array())) {
+      const kube::Object named(container);
+      if (named.text_at({"name"}) == desired::kContainer && named.has({"image"})) image = named.text_at({"image"});
+    }
+  }
+  return !defaults.is_local && !defaults.is_image_foreign && image == defaults.image;
+}
+
 void follow_security(const ClusterObserved& observed, api::KafkaCluster& followed) {
   const BrokerTls stage = broker_tls_stage(followed, observed);
   if (followed.object.annotation(desired::kBrokerTls) != desired::to_string(stage)) {

@@ -13,6 +13,9 @@ namespace millrace::plan {
 // of spec.brokerTls says, but never further than one stage from any pod.
 desired::BrokerTls broker_tls_stage(const api::KafkaCluster& cluster, const ClusterObserved& observed);
 
+// Whether pods can mount Secrets, and have the operator's own image. Another image may lack TLS.
+bool supports_tls(const api::KafkaCluster& cluster, const desired::Defaults& defaults);
+
 // Gives `followed` its stage, and the operator's listener if it is secure.
 void follow_security(const ClusterObserved& observed, api::KafkaCluster& followed);
 

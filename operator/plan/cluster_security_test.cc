@@ -47,6 +47,19 @@ TEST_F(ClusterSecurity, a_new_cluster_with_an_unknown_image_begins_with_tls_only
   EXPECT_EQ(stage(), BrokerTls::require);
 }
 
+TEST_F(ClusterSecurity, only_the_image_of_the_operator_is_known_to_have_tls) {
+  EXPECT_TRUE(supports_tls(cluster(), {}));
+  EXPECT_FALSE(supports_tls(cluster(), {.is_image_foreign = true}));
+  spec()["image"] = "millrace:old";
+  EXPECT_FALSE(supports_tls(cluster(), {}));
+  spec().erase("image");
+  spec()["template"] =
+      kube::Json::parse(R"({"pod": {"spec": {"containers": [{"name": "sidecar", "image": "other"}]}}})");
+  EXPECT_TRUE(supports_tls(cluster(), {}));
+  spec()["template"]["pod"]["spec"]["containers"][0]["name"] = "kafka";
+  EXPECT_FALSE(supports_tls(cluster(), {}));
+}
+
 TEST_F(ClusterSecurity, running_brokers_are_never_two_stages_apart_in_either_direction) {
   have_brokers(3);
   const auto roll_to = [this](BrokerTls wanted) {

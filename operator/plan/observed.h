@@ -161,7 +161,7 @@ struct ClusterObserved {
   // The cluster-wide dynamic configuration of the brokers. Read if NeededFacts ask for it; none: no answer.
   std::optional<std::map<std::string, std::string>> live;
   std::set<std::string> missing_kinds;  // kinds that this Kubernetes cluster does not have
-  bool supports_tls = false;            // pods can mount Secrets, and their image is known to have TLS
+  bool supports_tls = false;            // see cluster_security.h
 
   const ClaimFacts* find_claim(int32_t ordinal) const {
     for (const ClaimFacts& claim : claims) {

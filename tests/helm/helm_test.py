@@ -212,6 +212,10 @@ class Chart(unittest.TestCase):
         self.assertEqual(pod["imagePullSecrets"], [{"name": "a"}, {"name": "b"}])
         self.assertLessEqual({"--image-pull-secret=a", "--image-pull-secret=b"}, set(pod["containers"][0]["args"]))
 
+    def test_the_operator_is_told_if_brokers_have_another_image(self):
+        for options, is_told in ([], False), (["--set", "brokerImage=millrace:old"], True):
+            self.assertEqual("--foreign-image" in deployment(*options)["spec"]["template"]["spec"]["containers"][0]["args"], is_told)
+
     def test_another_chart_can_contain_it(self):
         with tempfile.TemporaryDirectory() as folder:
             parent = pathlib.Path(folder)

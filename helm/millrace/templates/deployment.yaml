@@ -33,6 +33,9 @@ spec:
         command: [millrace-operator]
         args:
         - --image={{ .Values.brokerImage | default (include "millrace.image" .) }}
+        {{- if and .Values.brokerImage (ne .Values.brokerImage (include "millrace.image" .)) }}
+        - --foreign-image
+        {{- end }}
         - --deployment={{ include "millrace.name" . }}
         {{- if .Values.watchNamespaces }}
         - --lease={{ .Release.Name }}-millrace-operator
