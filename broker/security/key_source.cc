@@ -39,7 +39,7 @@ Status KeySource::take(const FileWatch::Contents& contents, bool is_first) {
   }
   if (settings_.trusts_itself) TRY(tls::check_issuer(keys.material.own.chain, keys.material.trusted));
   // A broker still starts, because its other listeners and its replicas work. A new truststore counts, too.
-  if (const Status dates = tls::check_dates(keys.material.own.chain, clock_.wall_ms()); !dates) {
+  if (Status dates = tls::check_dates(keys.material.own.chain, clock_.wall_ms()); !dates) {
     if (!is_first && keys.material.own != current()->material.own) return dates;
     kLog.error("clients will refuse the certificate", {{"listener", settings_.port}, {"why", dates.error().context}});
   }

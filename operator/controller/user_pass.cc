@@ -42,7 +42,7 @@ class UserPass {
     if (!object_.has_finalizer(kUserFinalizer)) {
       TRY_ASSIGN(object_, kube_.update(object_.with_finalizer(kUserFinalizer)));
     }
-    const Result<milliseconds> next = keep();
+    Result<milliseconds> next = keep();
     if (next || next.error().code == Errc::conflict) return next;
     if (admin::is_unreachable(next.error().code)) return wait("KafkaUnreachable", next.error().to_string());
     return stall(next.error().code == Errc::already_exists ? "NameTaken" : "Refused", next.error().context);

@@ -51,8 +51,8 @@ std::vector<std::string> requests_in(const char* path) {
   std::ifstream file(path, std::ios::binary);
   const std::string all(std::istreambuf_iterator<char>(file), {});
   std::vector<std::string> requests;
-  for (std::string_view rest = all; const size_t size = frame_bytes(rest); rest.remove_prefix(size)) {
-    requests.emplace_back(rest.substr(0, size));
+  for (std::string_view rest = all; frame_bytes(rest) != 0; rest.remove_prefix(requests.back().size())) {
+    requests.emplace_back(rest.substr(0, frame_bytes(rest)));
   }
   require(!requests.empty(), "the file has no request");
   return requests;
