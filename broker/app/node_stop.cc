@@ -56,13 +56,11 @@ void Node::State::stop_serving() {
   purgatory->shut_down();
   if (transactions) transactions->stop();
   if (groups) groups->stop();
+  std::promise<void> drained;
+  if (server) server->stop(kStopGrace, [&drained] { drained.set_value(); });
+  // Only now, because a broker that has never served has no partitions for the requests that wait behind the gate.
   accepting.reset();
-  if (server) {
-    std::promise<void> drained;
-    auto all = drained.get_future();
-    server->stop(kStopGrace, [&drained] { drained.set_value(); });
-    all.wait();
-  }
+  if (server) drained.get_future().wait();
   if (groups) groups->stop();
   for (auto& loop : reactors) loop->stop();
 }

@@ -15,6 +15,7 @@ namespace millrace::server {
 struct Server::Handle {
   Mutex mutex;  // locked before all other mutexes, while a connection is accepted
   Server* server GUARDED_BY(mutex) = nullptr;
+  bool admits GUARDED_BY(mutex) = true;
   io::EventLoop* any_loop = nullptr;
   bool is_stopping = false;  // used on the first loop; the server exists as long as it is false
 
@@ -24,7 +25,15 @@ struct Server::Handle {
   }
   void accepted(std::unique_ptr<io::Stream> stream, const ListenerOptions& listener) {
     MutexLock lock(mutex);
-    if (server != nullptr) server->accepted(std::move(stream), listener);
+    if (server == nullptr) return;
+    if (admits) return server->accepted(std::move(stream), listener);
+    for (const std::unique_ptr<Reactor>& reactor : server->reactors_) {
+      if (reactor->loop().is_current()) reactor->uncount();
+    }
+  }
+  void stop_admitting() {
+    MutexLock lock(mutex);
+    admits = false;
   }
   void close() {
     MutexLock lock(mutex);
@@ -181,6 +190,7 @@ void Server::accepted(std::unique_ptr<io::Stream> stream, const ListenerOptions&
 }
 
 void Server::stop(Duration grace, std::function<void()> done) {
+  handle_->stop_admitting();
   listeners_.clear();
   // Each reactor reports once it has drained. The last one calls `done`.
   struct Stopping {

@@ -12,11 +12,13 @@ import urllib.request
 
 from harness import CLUSTER_ID, TOP, Broker, Cluster, free_ports, until
 from three_brokers_test import PARTITIONS, WAIT_SECONDS_MAX, Writer
+from wire import API_VERSIONS, Closed, Wire
 from confluent_kafka.admin import AdminClient, NewTopic
 
 OTHER_CLUSTER_ID = "BBBBBBBBBBBBBBBBBBBBBB"
 OTHER_RELEASE = os.environ.get("MILLRACE_OTHER_RELEASE", str(TOP / "build/release/tests/other_release"))
 END_SECONDS_MAX = 30
+STOPS = 30
 REFUSED = "millrace-broker: the cluster refuses this broker: "
 REFUSES = r" warn .*(?:refused a connection|refused a broker that cannot join the cluster)"
 
@@ -158,6 +160,19 @@ class Refusal(unittest.TestCase):
         except OSError:
             pass
         return ""
+
+
+class NeverServed(unittest.TestCase):
+    def test_a_broker_that_stops_before_it_has_served_handles_no_waiting_request(self):
+        for _ in range(STOPS):  # the stop races with the requests
+            cluster = Cluster()
+            self.addCleanup(cluster.remove)
+            broker = cluster.brokers[0].launch()  # alone, it has no quorum
+            until(lambda broker=broker: 'listener="rpc"' in broker.log(), broker.log)
+            with Wire(broker.bootstrap) as client:
+                client.send(API_VERSIONS, 0, b"")
+                self.assertEqual(broker.stop(), 0, broker.log())
+                self.assertRaises(Closed, client.receive)
 
 
 if __name__ == "__main__":
