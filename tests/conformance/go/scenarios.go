@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/segmentio/kafka-go"
 )
 
 const (
@@ -102,7 +104,7 @@ func writeAndRead(c client, name string, replicas int, write func(topic, codec s
 	exact := newFranz()
 	for _, codec := range codecs {
 		topic, sent := name+"-"+codec, sample(1000, partitions)
-		check(c.create(topic, partitions, replicas, nil))
+		create(c, topic, partitions, replicas, nil)
 		write(topic, codec, sent[:300])
 		write(topic, codec, sent[300:])
 		finish(c, topic, partitions)
@@ -139,7 +141,7 @@ func take(count int, members ...member) []record {
 func groups(c client, name string, replicas int) {
 	const partitions = 4
 	topic, group := name, name+"-readers"
-	check(c.create(topic, partitions, replicas, nil))
+	create(c, topic, partitions, replicas, nil)
 	sent := 0
 	step := func(what string, members ...member) {
 		c.write(topic, "none", numbered(sent, sent+100, partitions))
@@ -186,8 +188,22 @@ func login(c client, _ string, _ int) {
 	reader.leave()
 }
 
+// create returns when every broker knows the topic. As with Apache Kafka, some learn of it only after the response.
+func create(c client, topic string, partitions, replicas int, configs map[string]string) {
+	check(c.create(topic, partitions, replicas, configs))
+	for _, broker := range bootstrap {
+		connection, err := kafka.DialContext(ctx, "tcp", broker)
+		check(err)
+		until("every broker knows the topic", func() bool {
+			known, err := connection.ReadPartitions()
+			return err == nil && slices.ContainsFunc(known, func(one kafka.Partition) bool { return one.Topic == topic })
+		})
+		check(connection.Close())
+	}
+}
+
 func topics(c client, name string, replicas int) {
-	check(c.create(name, 3, replicas, map[string]string{"retention.ms": "123456789"}))
+	create(c, name, 3, replicas, map[string]string{"retention.ms": "123456789"})
 	expect("the topic", c.topics()[name], topicText(3, replicas, replicas))
 	expect("retention.ms", c.config(name, "retention.ms"), "123456789")
 	expect("cleanup.policy", c.config(name, "cleanup.policy"), "delete")
@@ -198,7 +214,7 @@ func topics(c client, name string, replicas int) {
 }
 
 func deletion(c client, name string, replicas int) {
-	check(c.create(name, 1, replicas, nil))
+	create(c, name, 1, replicas, nil)
 	c.write(name, "none", numbered(0, 10, 1))
 	c.(recordDeleter).deleteRecords(name, 0, 4)
 	expect("first offset", c.offsets(name, 1, firstOffset), []int64{4})
@@ -208,7 +224,7 @@ func deletion(c client, name string, replicas int) {
 }
 
 func transactions(c client, name string, replicas int) {
-	check(c.create(name, 1, replicas, nil))
+	create(c, name, 1, replicas, nil)
 	writer := c.(transactor).transact(name)
 	for number, commits := range []bool{true, false, true} {
 		writer.begin()
@@ -246,8 +262,8 @@ func transactions(c client, name string, replicas int) {
 func exactlyOnceCopy(c client, name string, replicas int) {
 	const partitions = 3
 	from, to, group := name+"-from", name+"-to", name
-	check(c.create(from, partitions, replicas, nil))
-	check(c.create(to, partitions, replicas, nil))
+	create(c, from, partitions, replicas, nil)
+	create(c, to, partitions, replicas, nil)
 	copier := c.(transactor)
 	c.write(from, "none", numbered(0, 60, partitions))
 	copier.copyOnce(group, from, to, 60, false)
@@ -273,7 +289,7 @@ func exactlyOnceCopy(c client, name string, replicas int) {
 // nor duplicate records. Other producers and members of groups may duplicate them.
 func outages(c client, name string, replicas int) {
 	const partitions = 3
-	check(c.create(name, partitions, replicas, nil))
+	create(c, name, partitions, replicas, nil)
 	restarting.Store(true)
 	over := make(chan error)
 	go func() {
