@@ -2,16 +2,21 @@
 """Measures speed and memory of the release build on this machine. Prints a table and writes build/bench.json.
 
 usage: bench.py BIN_DIRECTORY [--rounds N] [--only PART,...] [--bootstrap HOST:PORT]
-       bench.py BIN_DIRECTORY --versus [OTHER] [--rounds N] [--work TEXT]
+       bench.py BIN_DIRECTORY --versus [OTHER] [--tuned] [--rounds N] [--work TEXT]
+       bench.py BIN_DIRECTORY --curves [--rounds N] [--work TEXT]
 
-The parts start, memory, latency, throughput, image, cluster and partitions measure Millrace alone. The parts transactions,
-overhead, joining and tls also start Apache Kafka and measure both.
+The parts start, memory, latency, throughput, image, cluster, partitions and upkeep measure Millrace alone. The parts
+transactions, overhead, joining and tls also start Apache Kafka and measure both.
 
 --bootstrap measures throughput and latency of another broker, for example Apache Kafka, with the same programs.
 
 --versus compares writes and reads with another broker, and writes build/versus.json. OTHER is `kafka` (the default), the
 path of another millrace-broker, or running brokers on 127.0.0.1 with their processes: HOST:PORT=PID, or with three PIDs
-and commas between them. --work selects the rows whose names contain TEXT.
+and commas between them. --tuned starts Apache Kafka with settings for two cores.
+
+--curves varies the connections, groups, record bytes, brokers and partitions, and writes build/curves.json.
+
+--work selects the rows or curves whose names contain TEXT. Both --versus and --curves draw plots in build/plots.
 """
 
 import argparse
@@ -29,15 +34,18 @@ TESTS = pathlib.Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(TESTS / "conformance"), str(TESTS / "e2e/containers")]
 import beside_kafka  # noqa: E402
 import clusters  # noqa: E402
+import curves  # noqa: E402
 import encrypted  # noqa: E402
 import engine  # noqa: E402
 import harness  # noqa: E402
 import image  # noqa: E402
 import partitions  # noqa: E402
+import upkeep  # noqa: E402
 import versus  # noqa: E402
 from programs import cpu_seconds, load, resident_mib  # noqa: E402
 from wire import API_VERSIONS, CREATE_TOPICS, METADATA, PRODUCE, Closed, Wire, batch, metadata, produce, text  # noqa: E402
 
+PLOTS = harness.TOP / "build/plots"
 GIB = 1 << 30
 SIZES = (100, 1024, 10240)
 THROUGHPUT_BYTES = 400_000_000  # payload of one run, which takes seconds
@@ -172,30 +180,47 @@ def write(name, figures):
     print(f"written to {output.relative_to(harness.TOP)}")
 
 
+def plotted(arguments: argparse.Namespace) -> None:
+    import plots  # other parts run with the newer clients, whose environment lacks Matplotlib
+    if arguments.versus:
+        name = "versus-tuned" if arguments.tuned else "versus"
+        results = versus.measured(arguments.versus, arguments.rounds, arguments.work, arguments.tuned)
+        write(f"{name}.json", results)
+        plots.draw_ratios(results, PLOTS / f"{name}.svg")
+    else:
+        all_curves = curves.measured(arguments.rounds, arguments.work)
+        write("curves.json", all_curves)
+        for name, curve in all_curves.items():
+            plots.draw_curve(name, curve, PLOTS / f"{name.replace(' ', '-')}.svg")
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("bin_directory", type=pathlib.Path)
     parser.add_argument("--rounds", type=int, default=3)
-    parser.add_argument("--only", default="start,memory,latency,throughput,image,cluster,partitions,transactions,overhead,joining,tls")
+    parser.add_argument("--only", default="start,memory,latency,throughput,image,cluster,partitions,upkeep,transactions,overhead,joining,tls")
     parser.add_argument("--brokers", type=int, choices=(1, 3), default=1, help="brokers and replicas in the parts with Apache Kafka")
     parser.add_argument("--starts", type=int, default=200, help="containers in the part image")
     parser.add_argument("--kills", type=int, default=20, help="kills of a leader in the part cluster")
     parser.add_argument("--bootstrap")
     parser.add_argument("--versus", nargs="?", const="kafka", metavar="OTHER")
+    parser.add_argument("--tuned", action="store_true")
+    parser.add_argument("--curves", action="store_true")
     parser.add_argument("--work", default="", metavar="TEXT")
     arguments = parser.parse_args()
     harness.BINARIES = arguments.bin_directory.resolve()
     harness.Broker.program = harness.BINARIES / "millrace-broker"
-    if arguments.versus:
-        return write("versus.json", versus.measured(arguments.versus, arguments.rounds, arguments.work))
+    if arguments.versus or arguments.curves:
+        return plotted(arguments)
     if "cluster" in arguments.only.split(",") and harness.has_newer_clients():
         harness.use_newer_clients()
 
     compared = [] if arguments.bootstrap else beside_kafka.measured(arguments.only.split(","), arguments.rounds, arguments.brokers)
     with_tls = [] if arguments.bootstrap else encrypted.measured(arguments.only.split(","), arguments.rounds)
     many = [] if arguments.bootstrap else partitions.measured(arguments.only.split(","), arguments.rounds)
+    disturbed = [] if arguments.bootstrap else upkeep.measured(arguments.only.split(","), arguments.rounds)
     figures = {}
-    for rows in itertools.chain(measured(arguments), measured_image(arguments), measured_clusters(arguments), many, compared, with_tls):
+    for rows in itertools.chain(measured(arguments), measured_image(arguments), measured_clusters(arguments), many, disturbed, compared, with_tls):
         for name, value in rows.items():
             figures.setdefault(name, []).append(value)
     print(f"{'figure':44} {'median':>10} {'least':>10} {'most':>10}   runs")

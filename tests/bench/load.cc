@@ -78,10 +78,12 @@ void report(const char* what, int64_t records, size_t bytes, double seconds) {
 }
 
 void produce(const std::string& bootstrap, const std::string& topic, size_t bytes, int64_t records) {
-  rd_kafka_t* client = open_client(RD_KAFKA_PRODUCER, {{"bootstrap.servers", bootstrap},
-                                                       {"acks", "all"},
-                                                       {"linger.ms", "5"},
-                                                       {"queue.buffering.max.messages", "500000"}});
+  rd_kafka_t* client =
+      open_client(RD_KAFKA_PRODUCER, {{"bootstrap.servers", bootstrap},
+                                      {"acks", "all"},
+                                      {"linger.ms", "5"},
+                                      {"message.max.bytes", std::to_string(std::max<size_t>(1'000'000, bytes + 1000))},
+                                      {"queue.buffering.max.messages", "500000"}});
   // Text-like bytes that do not repeat within a record; no codec is used, so compressibility does not matter.
   std::string value(bytes, ' ');
   for (size_t i = 0; i < bytes; ++i) value[i] = static_cast<char>('a' + (i * 7 + i / 26) % 26);

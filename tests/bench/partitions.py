@@ -10,7 +10,7 @@ from programs import resident_mib
 from wire import batch
 
 COUNTS = (100, 2000, 20_000)
-OF_A_TOPIC = 100
+OF_A_TOPIC_MAX = 100
 WAIT_SECONDS_MAX = 300
 
 
@@ -20,8 +20,8 @@ def seconds_of(work: Callable[[], object]) -> float:
     return time.monotonic() - begin
 
 
-def write_to_all(broker: harness.Broker, topics: list[str]) -> None:
-    data = [{"Index": index, "Records": batch([b"x"], int(time.time() * 1000))} for index in range(OF_A_TOPIC)]
+def write_to_all(broker: harness.Broker, topics: list[str], of_a_topic: int) -> None:
+    data = [{"Index": index, "Records": batch([b"x"], int(time.time() * 1000))} for index in range(of_a_topic)]
     with Connection(broker.bootstrap) as connection:
         def is_written(topic: str) -> bool:
             [answer] = connection.ask("Produce", 8, TransactionalId=None, Acks=1, TimeoutMs=9000, TopicData=[{"Name": topic, "PartitionData": data}])["Responses"]
@@ -31,11 +31,13 @@ def write_to_all(broker: harness.Broker, topics: list[str]) -> None:
             harness.until(lambda topic=topic: is_written(topic), broker.log, WAIT_SECONDS_MAX)
 
 
-def fill(broker: harness.Broker, topics: list[str]) -> None:
+def fill(broker: harness.Broker, count: int) -> None:
+    of_a_topic = min(count, OF_A_TOPIC_MAX)
+    topics = [f"t{number}" for number in range(count // of_a_topic)]
     with Connection(broker.bootstrap) as connection:
         for topic in topics:
-            connection.ask("CreateTopics", 7, Topics=[{"Name": topic, "NumPartitions": OF_A_TOPIC, "ReplicationFactor": 1}], timeoutMs=15_000)
-    write_to_all(broker, topics)
+            connection.ask("CreateTopics", 7, Topics=[{"Name": topic, "NumPartitions": of_a_topic, "ReplicationFactor": 1}], timeoutMs=15_000)
+    write_to_all(broker, topics, of_a_topic)
 
 
 def stop(broker: harness.Broker) -> None:
@@ -45,11 +47,10 @@ def stop(broker: harness.Broker) -> None:
 
 def one_round(count: int) -> dict[str, float]:
     """Each partition has one record that is not flushed when the broker stops."""
-    topics = [f"t{number}" for number in range(count // OF_A_TOPIC)]
     with contextlib.ExitStack() as stack:
         broker = harness.Broker().start()
         stack.callback(broker.remove)
-        return {"create and write s": seconds_of(lambda: fill(broker, topics)),
+        return {"create and write s": seconds_of(lambda: fill(broker, count)),
                 "MiB": resident_mib(broker.process.pid),
                 "clean stop s": seconds_of(lambda: stop(broker)),
                 "start s": seconds_of(lambda: harness.until(broker.launch().is_ready, broker.log, WAIT_SECONDS_MAX))}

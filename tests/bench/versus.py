@@ -17,7 +17,11 @@ from messages import Connection
 from programs import cpu_seconds, load, requests
 from wire import PRODUCE, batch, frame, produce
 
-SECONDS, WARM_UP_SECONDS = 3, 8
+SECONDS, WARM_UP_SECONDS = 3, 4
+JVM_WARM_UP_SECONDS = {1: 15, 3: 60}  # by number of brokers, whose compilers share the cores
+# Fewer threads than the defaults, which are for larger machines, and socket buffers that the kernel sizes.
+TUNED = {"num_network_threads": 2, "num_io_threads": 2, "socket_send_buffer_bytes": -1, "socket_receive_buffer_bytes": -1,
+         "replica_socket_receive_buffer_bytes": -1, "replica_fetch_max_bytes": 8 << 20}
 BULK_BYTES = 400_000_000
 MORE_IS_BETTER = ("requests/s", "MB/s")
 Figures = dict[str, float]
@@ -99,7 +103,7 @@ WORKS: dict[int, dict[str, Callable[[Side, int], Figures]]] = {  # by number of 
 
 
 def start_ours(stack: contextlib.ExitStack, nodes: int, program: str = "") -> Side:
-    ours = harness.Broker() if nodes == 1 else harness.Cluster()
+    ours = harness.Broker(**KAFKA_PROPERTIES) if nodes == 1 else harness.Cluster(nodes, **KAFKA_PROPERTIES)
     brokers = getattr(ours, "brokers", [ours])
     for broker in brokers:
         broker.program = program or broker.program
@@ -108,7 +112,7 @@ def start_ours(stack: contextlib.ExitStack, nodes: int, program: str = "") -> Si
     return Side(ours.bootstrap, [broker.process.pid for broker in brokers])
 
 
-def start_other(stack: contextlib.ExitStack, nodes: int, other: str) -> Side:
+def start_other(stack: contextlib.ExitStack, nodes: int, other: str, tuned: bool = False) -> Side:
     if "=" in other:
         bootstrap, pids = other.split("=")
         return Side(bootstrap, [int(pid) for pid in pids.split(",")])
@@ -116,7 +120,7 @@ def start_other(stack: contextlib.ExitStack, nodes: int, other: str) -> Side:
         return start_ours(stack, nodes, other)
     if reason := apache_kafka.missing():
         harness.skip(reason)
-    kafka = apache_kafka.ApacheKafka(nodes, measured=True, **KAFKA_PROPERTIES)
+    kafka = apache_kafka.ApacheKafka(nodes, measured=True, **KAFKA_PROPERTIES, **(TUNED if tuned else {}))
     stack.callback(kafka.remove)
     kafka.start()
     return Side(kafka.bootstrap, [kafka.pid(node + 1) for node in range(nodes)])
@@ -135,7 +139,7 @@ def compare(work: Callable[[Side, int], Figures], sides: list[Side], rounds: int
     return compared
 
 
-def measured(other: str, rounds: int, wanted: str) -> dict[str, dict[str, dict[str, list[float]]]]:
+def measured(other: str, rounds: int, wanted: str, tuned: bool) -> dict[str, dict[str, dict[str, list[float]]]]:
     """Prints a table in Markdown. Runs the works whose names contain `wanted`."""
     results = {}
     print("| work | figure | Millrace | other | ratio | its range |\n|---|---|---|---|---|---|")
@@ -144,7 +148,9 @@ def measured(other: str, rounds: int, wanted: str) -> dict[str, dict[str, dict[s
         if not names or ("=" in other and other.split("=")[1].count(",") + 1 != nodes):
             continue
         with contextlib.ExitStack() as stack:
-            sides = [start_ours(stack, nodes), start_other(stack, nodes, other)]
+            sides = [start_ours(stack, nodes), start_other(stack, nodes, other, tuned)]
+            if other == "kafka":
+                small(sides[1], JVM_WARM_UP_SECONDS[nodes], connections=8)
             for name in names:
                 results[name] = compare(works[name], sides, rounds)
                 for figure, values in results[name].items():

@@ -1,0 +1,87 @@
+"""The latency of a steady producer while three brokers do their upkeep, for bench.py."""
+
+import contextlib
+import os
+import re
+import time
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+
+import clusters
+import harness
+from messages import Connection
+from programs import load
+
+RATE, RECORD_BYTES = 5000, 1024
+BULK_RECORDS, KEYS = 500_000, 50_000  # the topic on which the upkeep works
+BEGIN_SECONDS = 3.5  # load.cc does not count its first 3 s
+PROPERTIES = {"log_retention_check_interval_ms": 500, "log_cleaner_backoff_ms": 500, "log_segment_delete_delay_ms": 0, "log_segment_bytes": 32 << 20}
+TOPIC = 2  # the type of resource
+
+
+class Upkeep:
+    """Each method causes one kind of upkeep for a topic whose only replica is on broker 0, and waits for its end."""
+
+    def __init__(self, cluster: harness.Cluster, connection: Connection, topic: str) -> None:
+        self.cluster, self.connection, self.topic = cluster, connection, topic
+
+    def metric(self, name: str) -> float:
+        return float(re.search(rf"^{name} (\S+)$", self.cluster.brokers[0].get("/metrics"), re.MULTILINE)[1])
+
+    def configure(self, name: str, value: object) -> None:
+        change = {"ResourceType": TOPIC, "ResourceName": self.topic, "Configs": [{"Name": name, "ConfigOperation": 0, "Value": str(value)}]}
+        assert self.connection.ask("IncrementalAlterConfigs", 1, Resources=[change])["Responses"][0]["ErrorCode"] == 0
+
+    def wait(self, condition: Callable[[], object]) -> None:
+        harness.until(lambda: time.sleep(0.2) or condition(), "the upkeep ends", clusters.SETTLE_SECONDS_MAX)
+
+    def place(self, replicas: list[int]) -> None:
+        self.connection.ask("AlterPartitionReassignments", 0, TimeoutMs=9000, Topics=[{"Name": self.topic, "Partitions": [{"PartitionIndex": 0, "Replicas": replicas}]}])
+        self.wait(lambda: sorted(clusters.partitions_of(self.cluster, self.topic)[0].in_sync) == replicas)
+
+    def none(self) -> None:
+        pass
+
+    def retention(self) -> None:
+        self.configure("retention.ms", 1)
+        asked = [{"Name": self.topic, "Partitions": [{"PartitionIndex": 0, "CurrentLeaderEpoch": -1, "Timestamp": -2}]}]
+        self.wait(lambda: self.connection.ask("ListOffsets", 5, ReplicaId=-1, Topics=asked)["Topics"][0]["Partitions"][0]["Offset"] == BULK_RECORDS)
+
+    def compaction(self) -> None:
+        before = self.metric("millrace_storage_compactions_total")
+        self.configure("cleanup.policy", "compact")
+        self.wait(lambda: self.metric("millrace_storage_compactions_total") > before)
+
+    def catching_up(self) -> None:
+        self.place([0, 1, 2])
+
+    def move(self) -> None:
+        self.place([1])
+
+
+KINDS = (Upkeep.none, Upkeep.retention, Upkeep.compaction, Upkeep.catching_up, Upkeep.move)
+
+
+def one_round(kind: Callable[[Upkeep], None]) -> dict[str, float]:
+    with contextlib.ExitStack() as stack:
+        cluster = harness.Cluster(**PROPERTIES).start()
+        stack.callback(cluster.remove)
+        connection = stack.enter_context(Connection(cluster.brokers[0].bootstrap))
+        bulk = {"Name": "bulk", "NumPartitions": -1, "ReplicationFactor": -1, "Assignments": [{"PartitionIndex": 0, "BrokerIds": [0]}]}
+        connection.ask("CreateTopics", 7, Topics=[bulk], timeoutMs=15_000)
+        records = b"".join(b"%d:%s\n" % (number % KEYS, b"x" * RECORD_BYTES) for number in range(BULK_RECORDS))
+        harness.run("kcat", "-P", "-b", cluster.bootstrap, "-t", "bulk", "-K", ":", input=records)
+        clusters.create(cluster.bootstrap, ["steady"], clusters.RATE_PARTITIONS, 3)
+        clusters.wait_in_sync(cluster, "steady", 3)
+        os.sync()  # so that the kernel does not write the bulk meanwhile
+        steady = stack.enter_context(ThreadPoolExecutor()).submit(load, "rate", cluster.bootstrap, "steady", RECORD_BYTES, RATE)
+        time.sleep(BEGIN_SECONDS)
+        begin = time.monotonic()
+        kind(Upkeep(cluster, connection, "bulk"))
+        seconds = time.monotonic() - begin
+        return {**{f"{label} ms": steady.result()[f"{label}_us"] / 1000 for label in ("p99", "p99.9")}, "duration s": seconds}
+
+
+def measured(names: list[str], rounds: int) -> Iterator[dict[str, float]]:
+    for kind in KINDS * rounds if "upkeep" in names else ():
+        yield {f"upkeep {kind.__name__.replace('_', ' ')}: {figure}": value for figure, value in one_round(kind).items()}
