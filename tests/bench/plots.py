@@ -10,6 +10,7 @@ from matplotlib.ticker import EngFormatter, FormatStrFormatter, NullFormatter
 from curves import Curve
 
 COLOURS = {"Millrace": "#0b6fa4", "Apache Kafka": "#c4560c"}
+LINEAR = ("brokers", "partitions")  # their cost should be proportional to their number
 matplotlib.rcParams.update({"svg.fonttype": "none", "svg.hashsalt": "millrace", "font.size": 9, "axes.spines.top": False, "axes.spines.right": False})
 
 
@@ -24,8 +25,7 @@ def draw_curve(name: str, curve: Curve, path: pathlib.Path) -> None:
     for panel, (title, brokers) in zip(figure.subplots(1, len(curve)), curve.items()):
         for broker, points in brokers.items():
             panel.plot(list(points), list(points.values()), marker="o", label=broker, color=COLOURS[broker])
-        sizes = list(brokers["Millrace"])
-        panel.set(title=title, xlabel=name, xscale="log" if sizes[-1] > 10 * sizes[0] else "linear", ylim=(0, None))
+        panel.set(title=title, xlabel=name, xscale="linear" if name in LINEAR else "log", ylim=(0, None))
         panel.xaxis.set_major_formatter(EngFormatter())
         panel.grid(alpha=0.3)
     figure.axes[0].legend()
