@@ -15,9 +15,8 @@ namespace millrace::server {
 struct Server::Handle {
   Mutex mutex;  // locked before all other mutexes, while a connection is accepted
   Server* server GUARDED_BY(mutex) = nullptr;
-  bool admits GUARDED_BY(mutex) = true;
   io::EventLoop* any_loop = nullptr;
-  bool is_stopping = false;  // used on the first loop; the server exists as long as it is false
+  std::atomic<bool> is_stopping{false};  // a task of the first loop that finds it false may use the server
 
   io::EventLoop& choose_loop() {
     MutexLock lock(mutex);
@@ -25,15 +24,7 @@ struct Server::Handle {
   }
   void accepted(std::unique_ptr<io::Stream> stream, const ListenerOptions& listener) {
     MutexLock lock(mutex);
-    if (server == nullptr) return;
-    if (admits) return server->accepted(std::move(stream), listener);
-    for (const std::unique_ptr<Reactor>& reactor : server->reactors_) {
-      if (reactor->loop().is_current()) reactor->uncount();
-    }
-  }
-  void stop_admitting() {
-    MutexLock lock(mutex);
-    admits = false;
+    if (server != nullptr) server->accepted(std::move(stream), listener);
   }
   void close() {
     MutexLock lock(mutex);
@@ -156,6 +147,7 @@ void Server::accepted(std::unique_ptr<io::Stream> stream, const ListenerOptions&
                                   [](const auto& reactor) { return reactor->loop().is_current(); });
   ENSURE(found != reactors_.end());
   Reactor& reactor = **found;
+  if (handle_->is_stopping) return reactor.uncount();
   shared_.metrics.accepted.add();
   const auto refuse = [&](std::string_view why) {
     shared_.metrics.closed[static_cast<size_t>(CloseReason::limit)].add();
@@ -190,7 +182,7 @@ void Server::accepted(std::unique_ptr<io::Stream> stream, const ListenerOptions&
 }
 
 void Server::stop(Duration grace, std::function<void()> done) {
-  handle_->stop_admitting();
+  handle_->is_stopping = true;
   listeners_.clear();
   // Each reactor reports once it has drained. The last one calls `done`.
   struct Stopping {
@@ -202,7 +194,6 @@ void Server::stop(Duration grace, std::function<void()> done) {
   stopping->done = std::move(done);
   // Posts through the accepting loop, so that connections which it has handed over reach their reactors first.
   options_.loops.front()->post([this, stopping, grace] {
-    handle_->is_stopping = true;
     options_.loops.front()->cancel(bind_timer_);
     added_.clear();
     for (const std::unique_ptr<Reactor>& reactor : reactors_) {

@@ -15,6 +15,7 @@ from programs import load
 RATE, RECORD_BYTES = 5000, 1024
 BULK_RECORDS, KEYS = 500_000, 50_000  # the topic on which the upkeep works
 BEGIN_SECONDS = 3.5  # load.cc does not count its first 3 s
+LOOK_PAUSE_SECONDS = 0.2  # faster polling would add to the latency that is measured
 PROPERTIES = {"log_retention_check_interval_ms": 500, "log_cleaner_backoff_ms": 500, "log_segment_delete_delay_ms": 0, "log_segment_bytes": 32 << 20}
 TOPIC = 2  # the type of resource
 
@@ -33,7 +34,11 @@ class Upkeep:
         assert self.connection.ask("IncrementalAlterConfigs", 1, Resources=[change])["Responses"][0]["ErrorCode"] == 0
 
     def wait(self, condition: Callable[[], object]) -> None:
-        harness.until(lambda: time.sleep(0.2) or condition(), "the upkeep ends", clusters.SETTLE_SECONDS_MAX)
+        def has_ended() -> object:
+            time.sleep(LOOK_PAUSE_SECONDS)
+            return condition()
+
+        harness.until(has_ended, "the upkeep ends", clusters.SETTLE_SECONDS_MAX)
 
     def place(self, replicas: list[int]) -> None:
         self.connection.ask("AlterPartitionReassignments", 0, TimeoutMs=9000, Topics=[{"Name": self.topic, "Partitions": [{"PartitionIndex": 0, "Replicas": replicas}]}])
