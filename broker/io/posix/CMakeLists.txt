@@ -18,6 +18,7 @@ broker_library(io/posix
     real_clock.cc
     socket_address.cc
   TESTS
+    core_sharing_test.cc
     epoll_network_test.cc
     input_stream_test.cc
     posix_file_system_test.cc

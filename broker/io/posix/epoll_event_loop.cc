@@ -7,12 +7,14 @@
 #include <system_error>
 
 #include <pthread.h>
+#include <sched.h>
 #include <signal.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
 #include "broker/base/ensure.h"
+#include "broker/io/posix/core_sharing.h"
 #include "broker/io/posix/posix_file.h"
 
 namespace millrace::io::posix {
@@ -134,9 +136,15 @@ void EpollEventLoop::stop() {
 void EpollEventLoop::run() {
   owner_.store(std::this_thread::get_id());
   std::array<epoll_event, kEventsMax> events;
+  CoreSharing core;
   while (!stopping_.load(std::memory_order_relaxed)) {
-    const int count = ::epoll_wait(epoll_fd_, events.data(), kEventsMax, wait_ms());
+    const TimePoint wait_began = monotonic_now();
+    const int count = ::epoll_wait(epoll_fd_, events.data(), kEventsMax, wait_ms(wait_began));
     ENSURE(count >= 0 || errno == EINTR);
+    if (const TimePoint now = monotonic_now(); core.should_yield(wait_began, now)) {
+      ::sched_yield();
+      core.has_yielded(now, monotonic_now());
+    }
     handling_events_ = true;
     for (int i = 0; i < count; ++i) {
       auto* watched = static_cast<Watched*>(events[static_cast<size_t>(i)].data.ptr);
@@ -170,14 +178,14 @@ void EpollEventLoop::run_timers() {
   while (std::function<void()> task = timers_.pop_due(now)) task();
 }
 
-int EpollEventLoop::wait_ms() const {
+int EpollEventLoop::wait_ms(TimePoint now) const {
   {
     MutexLock lock(mutex_);
     if (!posted_.empty()) return 0;
   }
   const std::optional<TimePoint> next = timers_.next();
   if (!next) return -1;
-  const Duration left = *next - monotonic_now();
+  const Duration left = *next - now;
   if (left <= Duration::zero()) return 0;
   const auto ms = std::chrono::ceil<std::chrono::milliseconds>(left).count();
   return static_cast<int>(std::min<int64_t>(ms, std::numeric_limits<int>::max()));

@@ -62,7 +62,7 @@ class EpollEventLoop final : public EventLoop {
   void run();
   void run_posted();
   void run_timers();
-  int wait_ms() const;
+  int wait_ms(TimePoint now) const;
   void wake();
 
   const int epoll_fd_;
