@@ -11,6 +11,7 @@ namespace {
 
 constexpr std::chrono::seconds kRegistrationTimeout{5};       // of one call; it is repeated
 constexpr std::chrono::milliseconds kRegistrationPause{200};  // before the next attempt
+constexpr std::chrono::milliseconds kFencedHeartbeat{20};     // until the controller unfences the broker
 constexpr std::chrono::milliseconds kShutdownHeartbeat{20};   // while leadership is handed over
 constexpr std::chrono::milliseconds kNeededHeartbeat{100};    // while the controller does not let the broker stop yet
 
@@ -139,7 +140,7 @@ void BrokerLifecycle::on_heartbeat(const Result<ControllerAnswer>& answer) {
   hand_over_if_writes_fail(now);
   // A broker that is fenced because it is behind sends heartbeats faster. So it is unfenced once it has caught up.
   if (std::exchange(hurried_, false)) return next_beat({});
-  next_beat(reply.is_fenced ? Duration(kRetryMin) : options_.heartbeat);
+  next_beat(reply.is_fenced ? Duration(kFencedHeartbeat) : options_.heartbeat);
 }
 
 void BrokerLifecycle::hand_over_if_writes_fail(TimePoint now) {

@@ -10,7 +10,7 @@
 namespace millrace::control {
 
 // Pause between attempts to reach a controller. It doubles from the minimum to the maximum.
-inline constexpr std::chrono::milliseconds kRetryMin{20};
+inline constexpr std::chrono::milliseconds kRetryMin{1};  // a broker that starts alone is the controller after a few ms
 inline constexpr std::chrono::milliseconds kRetryMax{200};
 
 // All pointers are borrowed and outlive the client and its calls.
