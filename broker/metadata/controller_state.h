@@ -24,7 +24,7 @@ class Liveness {
     std::optional<Offset> handed_over;  // end of the metadata log when a stopping broker had nothing left to hand over
     bool wants_shutdown = false;        // from its last heartbeat
     BrokerLoad load;                    // from its last heartbeat
-    bool is_gone = false;               // BrokerGone was reported since its last heartbeat
+    bool is_gone = false;               // BrokerGone, or a successor, came after its last heartbeat
     std::optional<TimePoint> was_not_gone{};  // when a heartbeat last disproved such a report
     TimePoint let_in{};                       // when this controller unfenced it
     bool tells_log_ends = false;              // BrokerHeartbeat::tells_log_ends

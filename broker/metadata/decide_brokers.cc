@@ -177,6 +177,10 @@ Decision<Result<RegisterBrokerReply>> decide(const ControllerState& state, const
   if (!changes.depart({command.id}, lost)) {
     decision.records = changes.take_records();
     decision.reply = Error{Errc::overloaded, name_of(command.id) + " has more partitions than one command can change"};
+    // Otherwise the next tick would elect the former process again, for the partitions that it has just lost.
+    if (known != nullptr && !known->fenced) {
+      decision.also = [id = command.id](ControllerState& after) { after.liveness.of(id).is_gone = true; };
+    }
     return decision;
   }
   const RegisterBrokerRecord record = record_of(image, command, context.now.wall_ms);

@@ -109,6 +109,17 @@ TEST_F(HeartbeatTest, what_is_left_of_a_broker_that_is_gone_moves_with_the_ticks
   EXPECT_EQ(cluster(Tick{}).fenced, brokers({0}));
 }
 
+TEST_F(HeartbeatTest, a_tick_does_not_elect_a_former_process_while_its_successor_registers_in_steps) {
+  for (const char* topic : {"a", "b", "c", "d"}) {
+    ASSERT_TRUE(cluster.create({.name = topic, .partitions = 9'000, .replication_factor = 1}));
+  }
+  RegisterBroker again = cluster.registration(0);
+  again.clean_start = true;
+  EXPECT_EQ(TestCluster::code(cluster(again)), Errc::overloaded);
+  cluster(Tick{});
+  EXPECT_TRUE(cluster(again));
+}
+
 TEST_F(HeartbeatTest, a_broker_that_was_said_to_be_gone_and_was_not_is_fenced_for_silence_alone_for_a_while) {
   ASSERT_TRUE(cluster(BrokerGone{.id = BrokerId{1}, .epoch = cluster.epoch(1)}));
   EXPECT_FALSE(cluster.beat(1).is_fenced);
