@@ -11,19 +11,41 @@ namespace {
 constexpr int kVarint32BytesMax = 5, kVarint64BytesMax = 10;
 constexpr size_t kDecompressedPieceBytes = size_t{64} << 10;
 
+// The pieces of uncompressed records, which have only the first one.
+struct NoPieces {
+  static BytesView next() { return {}; }
+  static const Error* failure() { return nullptr; }
+};
+
+class DecompressedPieces {
+ public:
+  explicit DecompressedPieces(protocol::Decompressor& source) : source_(&source) {}
+
+  BytesView next() {  // empty at the end
+    if (source_ == nullptr) return {};
+    const Result<size_t> got = source_->read({piece_.get(), kDecompressedPieceBytes});
+    if (got && *got != 0) return {piece_.get(), *got};
+    if (!got) failure_ = got.error();
+    source_ = nullptr;
+    return {};
+  }
+  const Error* failure() const { return failure_ ? &*failure_ : nullptr; }
+
+ private:
+  protocol::Decompressor* source_;
+  std::unique_ptr<std::byte[]> piece_ = std::make_unique_for_overwrite<std::byte[]>(kDecompressedPieceBytes);
+  std::optional<Error> failure_;
+};
+
 // A cursor over record bytes, which may come in pieces. It becomes bad, and stays so, if a read passes the end or a
-// number does not end.
+// number does not end. Without pieces and with all calls inlined, it fits in registers.
+template <class Pieces>
 class Cursor {
  public:
-  explicit Cursor(BytesView bytes) : begin_(bytes.data()), at_(begin_), end_(begin_ + bytes.size()) {}
-  explicit Cursor(protocol::Decompressor& source)
-      : source_(&source), piece_(std::make_unique_for_overwrite<std::byte[]>(kDecompressedPieceBytes)) {}
+  explicit Cursor(BytesView bytes) : at_(bytes.data()), end_(at_ + bytes.size()), end_position_(end_ - at_) {}
+  explicit Cursor(protocol::Decompressor& source) : pieces_(source) {}
 
-  int64_t zigzag(int bytes_max) {
-    if (at_ < end_ && static_cast<uint8_t>(*at_) < 0x80) {  // nearly always
-      const auto byte = static_cast<uint8_t>(*at_++);
-      return static_cast<int64_t>(byte >> 1) ^ -static_cast<int64_t>(byte & 1);
-    }
+  [[gnu::always_inline]] int64_t zigzag(int bytes_max) {
     uint64_t value = 0;
     for (int i = 0; i < bytes_max && (at_ < end_ || next_piece()); ++i) {
       const auto byte = static_cast<uint8_t>(*at_++);
@@ -33,9 +55,9 @@ class Cursor {
     good_ = false;
     return 0;
   }
-  int64_t zigzag32() { return zigzag(kVarint32BytesMax); }
-  int64_t zigzag64() { return zigzag(kVarint64BytesMax); }
-  void skip(int64_t size) {
+  [[gnu::always_inline]] int64_t zigzag32() { return zigzag(kVarint32BytesMax); }
+  [[gnu::always_inline]] int64_t zigzag64() { return zigzag(kVarint64BytesMax); }
+  [[gnu::always_inline]] void skip(int64_t size) {
     if (size < 0) good_ = false;
     while (good_ && size > end_ - at_) {
       size -= end_ - at_;
@@ -44,40 +66,35 @@ class Cursor {
     }
     if (good_) at_ += size;
   }
-  bool skip_nullable() {  // a length, -1 for null, and that many bytes; false: null
+  [[gnu::always_inline]] bool skip_nullable() {  // a length, -1 for null, and that many bytes; false: null
     const int64_t size = zigzag32();
     if (size != -1) skip(size);
     return size != -1;
   }
   bool good() const { return good_; }
   bool at_end() { return at_ == end_ && !next_piece(); }
-  int64_t position() const { return before_ + (at_ - begin_); }
-  const std::optional<Error>& failure() const { return failure_; }  // of the decompression
+  int64_t position() const { return end_position_ - (end_ - at_); }
+  const Error* failure() const { return pieces_.failure(); }  // of the decompression
 
  private:
   bool next_piece() {
-    if (source_ == nullptr) return false;
-    const Result<size_t> got = source_->read({piece_.get(), kDecompressedPieceBytes});
-    if (!got) failure_ = got.error();
-    if (!got || *got == 0) {
-      source_ = nullptr;
-      return false;
-    }
-    before_ += end_ - begin_;
-    begin_ = at_ = piece_.get();
-    end_ = begin_ + *got;
+    const BytesView piece = pieces_.next();
+    if (piece.empty()) return false;
+    at_ = piece.data();
+    end_ = at_ + piece.size();
+    end_position_ += end_ - at_;
     return true;
   }
 
-  const std::byte* begin_ = nullptr;
   const std::byte* at_ = nullptr;
   const std::byte* end_ = nullptr;
+  int64_t end_position_ = 0;  // of end_, counted over all pieces
   bool good_ = true;
-  int64_t before_ = 0;  // bytes of earlier pieces
-  protocol::Decompressor* source_ = nullptr;
-  std::unique_ptr<std::byte[]> piece_;
-  std::optional<Error> failure_;
+  Pieces pieces_;
 };
+
+auto cursor_over(BytesView records) { return Cursor<NoPieces>(records); }
+auto cursor_over(protocol::Decompressor& records) { return Cursor<DecompressedPieces>(records); }
 
 struct Record {
   Timestamp timestamp_delta = 0;
@@ -87,7 +104,7 @@ struct Record {
 };
 
 // Reads one record and moves behind it. The cursor becomes bad if the record's lengths contradict each other.
-Record read_record(Cursor& cursor) {
+[[gnu::always_inline]] inline Record read_record(auto& cursor) {
   const int64_t size = cursor.zigzag32();
   const int64_t start = cursor.position();
   cursor.skip(1);  // attributes
@@ -108,7 +125,7 @@ Error broken(int32_t index) {
   return {Errc::invalid_record, "record " + std::to_string(index) + " of the batch is malformed"};
 }
 
-Result<RecordFacts> walk(Cursor& cursor, int32_t count, Timestamp base_timestamp) {
+Result<RecordFacts> walk(auto cursor, int32_t count, Timestamp base_timestamp) {
   RecordFacts facts;
   for (int32_t i = 0; i < count; ++i) {
     const Record record = read_record(cursor);
@@ -134,18 +151,16 @@ Result<RecordFacts> walk(Cursor& cursor, int32_t count, Timestamp base_timestamp
 }  // namespace
 
 Result<RecordFacts> walk_records(BytesView records, int32_t count, Timestamp base_timestamp) {
-  Cursor cursor(records);
-  return walk(cursor, count, base_timestamp);
+  return walk(cursor_over(records), count, base_timestamp);
 }
 
 Result<RecordFacts> walk_records(protocol::Decompressor& records, int32_t count, Timestamp base_timestamp) {
-  Cursor cursor(records);
-  return walk(cursor, count, base_timestamp);
+  return walk(cursor_over(records), count, base_timestamp);
 }
 
 Result<std::optional<RecordAt>> find_record(BytesView records, int32_t count, Timestamp base_timestamp, Timestamp time,
                                             int32_t delta_min) {
-  Cursor cursor(records);
+  auto cursor = cursor_over(records);
   for (int32_t i = 0; i < count; ++i) {
     const Record record = read_record(cursor);
     if (!cursor.good()) return broken(i);
@@ -159,7 +174,7 @@ Result<std::optional<RecordAt>> find_record(BytesView records, int32_t count, Ti
 
 namespace {
 
-std::vector<int32_t> find_bad(Cursor& cursor, int32_t count, Timestamp base_timestamp, size_t max,
+std::vector<int32_t> find_bad(auto& cursor, int32_t count, Timestamp base_timestamp, size_t max,
                               const std::function<bool(const RecordSeen&)>& is_bad) {
   std::vector<int32_t> found;
   for (int32_t i = 0; i < count && found.size() < max; ++i) {
@@ -177,13 +192,13 @@ std::vector<int32_t> find_bad(Cursor& cursor, int32_t count, Timestamp base_time
 
 std::vector<int32_t> find_bad_records(BytesView records, int32_t count, Timestamp base_timestamp, size_t max,
                                       const std::function<bool(const RecordSeen&)>& is_bad) {
-  Cursor cursor(records);
+  auto cursor = cursor_over(records);
   return find_bad(cursor, count, base_timestamp, max, is_bad);
 }
 
 std::vector<int32_t> find_bad_records(protocol::Decompressor& records, int32_t count, Timestamp base_timestamp,
                                       size_t max, const std::function<bool(const RecordSeen&)>& is_bad) {
-  Cursor cursor(records);
+  auto cursor = cursor_over(records);
   return find_bad(cursor, count, base_timestamp, max, is_bad);
 }
 
