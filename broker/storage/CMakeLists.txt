@@ -45,6 +45,7 @@ broker_library(storage
     log_backlog_test.cc
     log_cleaner_crash_test.cc
     log_cleaner_test.cc
+    log_close_test.cc
     log_compression_test.cc
     log_dir_test.cc
     log_fuzz_test.cc

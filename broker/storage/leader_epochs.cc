@@ -26,12 +26,15 @@ Result<LeaderEpochs> LeaderEpochs::parse(std::string_view text) {
   return result;
 }
 
-std::string LeaderEpochs::format() const {
-  std::string text = "0\n" + std::to_string(entries_.size()) + "\n";
+std::string LeaderEpochs::format(Offset log_end) const {
+  std::string lines;
+  size_t count = 0;
   for (const Entry& entry : entries_) {
-    text += std::to_string(entry.epoch.value()) + " " + std::to_string(entry.start.value()) + "\n";
+    if (entry.start >= log_end) break;
+    lines += std::to_string(entry.epoch.value()) + " " + std::to_string(entry.start.value()) + "\n";
+    ++count;
   }
-  return text;
+  return "0\n" + std::to_string(count) + "\n" + lines;
 }
 
 bool LeaderEpochs::assign(LeaderEpoch epoch, Offset start) {
@@ -80,9 +83,18 @@ EpochEndOffset LeaderEpochs::end_offset(LeaderEpoch epoch, Offset log_end) const
 Status EpochsFile::write(io::FileSystem& fs, const std::string& content, uint64_t changes) {
   MutexLock lock(mutex_);
   if (changes <= written_) return ok();
-  TRY(io::write_file_atomically(fs, path_, content));
+  if (content != durable_) {
+    durable_.clear();  // a write that fails may have replaced the file
+    TRY(io::write_file_atomically(fs, path_, content));
+    durable_ = content;
+  }
   written_ = changes;
   return ok();
+}
+
+void EpochsFile::set_durable(std::string content) {
+  MutexLock lock(mutex_);
+  durable_ = std::move(content);
 }
 
 void EpochsFile::close() {

@@ -22,7 +22,11 @@ class LeaderEpochs {
   };
 
   static Result<LeaderEpochs> parse(std::string_view text);  // malformed; the message names the line
-  std::string format() const;
+  // Leaves out an epoch that has no records yet, which a start would drop. So an election alone changes no file.
+  std::string format(Offset log_end) const;
+  bool begins_at(Offset offset) const {
+    return !entries_.empty() && entries_.back().start == offset;
+  }  // the latest epoch
 
   // Adds an epoch that is newer than the latest one, and returns whether it did. Replaces entries that start at or
   // after `start`, because their epochs have no records.
@@ -47,6 +51,8 @@ class EpochsFile {
   explicit EpochsFile(std::string path) : path_(std::move(path)) {}
   // `changes`: the number of changes that `content` reflects.
   Status write(io::FileSystem& fs, const std::string& content, uint64_t changes) EXCLUDES(mutex_);
+  // Records that the file has `content` on disk. write() then skips the same content.
+  void set_durable(std::string content) EXCLUDES(mutex_);
   // Prevents further writes, because the directory may get another log.
   void close() EXCLUDES(mutex_);
 
@@ -54,6 +60,7 @@ class EpochsFile {
   const std::string path_;
   Mutex mutex_;  // held during a write; taken after the partition's mutex
   uint64_t written_ GUARDED_BY(mutex_) = 0;
+  std::string durable_ GUARDED_BY(mutex_);  // empty: unknown
 };
 
 }  // namespace millrace::storage

@@ -81,6 +81,14 @@ Status Log::close_cleanly() {
   return with_space(state_->options.reserve, DiskReserve::Part::half, 0, [this] { return state_->close(); });
 }
 
+// True for a log that has been idle since its start, whose stop then writes nothing.
+bool Log::State::has_current_snapshot() const {
+  if (!options.clean_shutdown || snapshots.empty() || snapshots.back().at != end()) return false;
+  if (snapshots.back().name > snapshots_flushed) return false;  // an earlier attempt may have failed to flush it
+  const Result<std::string> stored = io::read_small_file(fs, segment_path(place, end(), kSnapshotSuffix));
+  return stored && *stored == format_snapshot(end());
+}
+
 Status Log::State::close() {
   if (offline) return offline_error();
   TRY(read_ends_again());
@@ -95,7 +103,7 @@ Status Log::State::close() {
     ++names;  // the index files may be new
   }
   if (epochs_written != epochs_changes) TRY(write_epochs());
-  if (end() > Offset(0)) TRY(write_snapshot(end()));
+  if (end() > Offset(0) && !has_current_snapshot()) TRY(write_snapshot(end()));
   if (!producers.empty()) {
     TRY_ASSIGN(const auto unflushed, unflushed_snapshots());
     for (const auto& file : unflushed) TRY(file->flush());

@@ -70,11 +70,15 @@ Status Log::begin_segment() {
   return state_->active().is_empty() ? ok() : state_->roll();
 }
 
+std::string Log::State::format_snapshot(Offset at) const {
+  return producers.format(segments[segment_of(at.previous())]->base());
+}
+
 Status Log::State::write_snapshot(Offset at) {
   const std::string path = segment_path(place, at, kSnapshotSuffix);
   TRY_ASSIGN(const auto file, fs.open(path, io::OpenMode::create));
   TRY(file->truncate(0));
-  const std::string content = producers.format(segments[segment_of(at.previous())]->base());
+  const std::string content = format_snapshot(at);
   const std::array<BytesView, 1> pieces{as_bytes(content)};
   TRY(file->write_at(0, pieces));
   drop_snapshots_above(at);
@@ -123,6 +127,7 @@ void Log::State::added(const protocol::BatchHeader& header, BytesView batch, Tim
   if (end() == flushing) unflushed_since = options.clock->now();
   active().add_batch(header, options.config.index_interval_bytes);
   assign_epoch(header.leader_epoch, header.base_offset);
+  if (epochs.begins_at(header.base_offset)) ++epochs_changes;  // the checkpoint lacks an epoch without records
   if (header.has(protocol::kControlBit)) {
     producers.update(header, now_ms, protocol::read_end_marker(batch.subspan(protocol::kBatchHeaderBytes)));
   } else {

@@ -189,7 +189,7 @@ TEST(LeaderEpochs, answer_where_an_epoch_ends) {
   EXPECT_EQ(epochs.end_offset(LeaderEpoch(3), Offset(20)).epoch, LeaderEpoch(1));
   EXPECT_EQ(epochs.end_offset(LeaderEpoch(5), Offset(20)).end_offset, Offset(20));
   EXPECT_EQ(epochs.end_offset(LeaderEpoch(6), Offset(20)).end_offset, kNoOffset);
-  EXPECT_EQ(LeaderEpochs::parse(epochs.format()).value().entries(), epochs.entries());
+  EXPECT_EQ(LeaderEpochs::parse(epochs.format(Offset(INT64_MAX))).value().entries(), epochs.entries());
   EXPECT_TRUE(epochs.truncate_start(Offset(7)));
   EXPECT_EQ(epochs.at(Offset(8)), LeaderEpoch(1));
   EXPECT_FALSE(epochs.truncate_start(Offset(7)));

@@ -51,7 +51,7 @@ FlushPlan Log::begin_flush() {
   add_all(state.unflushed_snapshots());
   if (state.epochs_written != state.epochs_changes) {
     plan.epochs_file = state.epochs_file;
-    plan.epochs_content = state.epochs.format();
+    plan.epochs_content = state.epochs.format(state.end());
   }
   if (state.names_flushed != state.names) {
     if (!state.parent_flushed) plan.directories.push_back(io::parent_path(state.options.directory));

@@ -107,6 +107,7 @@ Status Log::State::load_epochs() {
   if (parsed) {
     epochs = *std::move(parsed);
     has_flushed_epochs = true;
+    if (options.clean_shutdown) epochs_file->set_durable(*std::move(text));
     return ok();
   }
   // Rebuilds the checkpoint from the batches, because each batch has its epoch.

@@ -216,7 +216,7 @@ Status Log::State::load_producers(bool complete) {
 }
 
 Status Log::State::write_epochs() {
-  TRY(epochs_file->write(fs, epochs.format(), epochs_changes));
+  TRY(epochs_file->write(fs, epochs.format(end()), epochs_changes));
   epochs_written = epochs_changes;
   return ok();
 }

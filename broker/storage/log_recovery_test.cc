@@ -281,7 +281,8 @@ TEST_F(LogRecovery, a_flush_for_whose_checkpoint_the_disk_has_no_room_is_put_off
   open();
   ASSERT_TRUE(append_next() && flush());
   EXPECT_EQ(log().flush_due(), std::nullopt);
-  ASSERT_TRUE(append_next() && log().assign_epoch_start(LeaderEpoch(9), log().log_end()));
+  ASSERT_TRUE(log().append_as_leader(
+      make_batch({.values = {value(2), value(3)}, .producer = 7, .epoch = 0, .sequence = 2}), LeaderEpoch(9)));
   disk_.set_capacity(1);
   EXPECT_FALSE(flush());
   EXPECT_FALSE(log().is_offline());

@@ -97,7 +97,9 @@ struct Log::State {
   void go_offline(std::string_view what, const Error& why);  // after `what` happened; only a restart ends it
   Error offline_error() const { return {Errc::storage_offline, name() + " failed earlier; restart the broker"}; }
 
-  Status close();  // log.cc
+  // log.cc
+  Status close();
+  bool has_current_snapshot() const;
 
   // log_open.cc, log_recovery.cc
   static Result<std::unique_ptr<Log>> open(io::FileSystem& fs, const LogOptions& options);
@@ -130,6 +132,7 @@ struct Log::State {
   int64_t roll_ms();  // the age at which the active segment is sealed
   Status roll_if_due(size_t bytes, Offset last_offset, Timestamp max_timestamp);
   Status roll();
+  std::string format_snapshot(Offset at) const;
   Status write_snapshot(Offset at);
   Status check_space() const;
   Status write_run(BytesView batches);

@@ -262,7 +262,13 @@ std::string ProducerState::format(Offset aborted_from) const {
     store_big_endian(at + kEntryTransactionAt, producer.open_from.value());
     at += kEntryBytes;
   };
-  for (const auto& [id, producer] : producers_) {
+  // Sorted, so that equal states have equal snapshots.
+  std::vector<std::pair<ProducerId, const Producer*>> sorted;
+  sorted.reserve(producers_.size());
+  for (const auto& [id, producer] : producers_) sorted.emplace_back(id, &producer);
+  std::sort(sorted.begin(), sorted.end());
+  for (const auto& [id, pointer] : sorted) {
+    const Producer& producer = *pointer;
     for (size_t i = 0; i < producer.count; ++i) put(id, producer, producer.batches[i]);
     if (producer.count == 0) put(id, producer, {kNoSequence, kNoSequence, producer.marker_at, 0, producer.seen_ms});
   }
