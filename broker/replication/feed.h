@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "broker/base/bytes.h"
+#include "broker/base/clock.h"
 #include "broker/base/strong_id.h"
 #include "broker/replication/link_pulse.h"
 #include "broker/replication/peer_messages.h"
@@ -44,14 +45,17 @@ struct Feed final : Queueable<Feed> {
   LeaderEpoch epoch;  // leader epoch in which the feed began
 
   // Used only by the link.
-  enum class Line : uint8_t { tail, catch_up, throttled };  // the send queue of the link that serves this feed
+  enum class Line : uint8_t { tail, in_sync, catch_up, throttled };  // the link's send queue that serves this feed
   struct Sent {
     Offset end;
     size_t bytes = 0;
     Line line = Line::tail;
+    TimePoint at{};
   };
-  std::vector<Sent> sent;  // sent but not acknowledged
-  size_t in_flight = 0;    // bytes in `sent`
+  std::vector<Sent> sent;             // sent but not acknowledged
+  size_t in_flight = 0;               // bytes in `sent`
+  std::optional<uint64_t> log_bytes;  // FeedData::log_bytes of the last take()
+  size_t unpaced_bytes = 0;           // the log has grown by these while the feed was paced; they may be sent at once
   Offset told_high_watermark = kNoOffset;
   Offset told_log_start = kNoOffset;
   enum class Turn : uint8_t {
@@ -61,7 +65,7 @@ struct Feed final : Queueable<Feed> {
   };
   Turn turn = Turn::none;
   bool reads_log = false;      // the next records are no longer in memory
-  bool is_in_sync = false;     // at the last take(); producers with acks=all then wait for this follower
+  bool is_in_sync = false;     // or about to be, at the last take() or acknowledgement: producers wait for it
   bool is_to_be_told = false;  // needs new watermarks but no records
   bool flushes = false;        // at the last take(); the leader waits until the follower has flushed its records
   bool told_flushes = false;
@@ -77,6 +81,7 @@ struct FeedData {
   std::optional<storage::ReadInfo> stored;  // to be read from the log by the caller, which then calls feed_took()
   Offset end{0};                            // end offset of the taken records
   bool has_more = false;
+  std::optional<uint64_t> log_bytes{};  // size of the whole log; unset for a take() from memory only
 };
 
 // The leader's answer to a new subscription: accepted unless a correction or a refusal is set.

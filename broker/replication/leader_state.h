@@ -55,6 +55,7 @@ class LeaderState {
   void set_image(const metadata::PartitionImage& image, Offset log_end, TimePoint now);
 
   Follower* find(BrokerId broker);
+  bool counts(BrokerId broker) const;  // for the high watermark: it is a member of the in-sync set, or is joining
   std::vector<Follower>& followers() { return followers_; }
   const std::vector<Follower>& followers() const { return followers_; }
 
@@ -117,7 +118,6 @@ class LeaderState {
 
  private:
   bool is_member(BrokerId broker) const;
-  bool counts(BrokerId broker) const;
   bool is_to_leave(const Follower& follower, std::optional<Offset> damaged_at) const;  // because of damage
   bool is_candidate(const Follower& follower, const Level& level) const;
   static bool knows_start(Follower& follower, const Wish& wish);

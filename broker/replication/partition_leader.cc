@@ -35,6 +35,13 @@ LeaderState::Level level_to_join(const storage::Log& log, Offset high_watermark,
   return {.log_start = log.log_start(), .high_watermark = high_watermark, .flushed = flushed};
 }
 
+// Whether producers wait for the follower, or may do so before its next acknowledgement.
+bool is_waited_for(LeaderState& leader, BrokerId broker, Offset high_watermark) {
+  if (leader.counts(broker)) return true;
+  const LeaderState::Follower* follower = leader.find(broker);
+  return follower != nullptr && follower->at.log_end >= high_watermark;
+}
+
 }  // namespace
 
 FeedStart Partition::begin_feed(const std::shared_ptr<Feed>& feed, const Subscribe::Entry& entry,
@@ -91,7 +98,7 @@ Result<FeedData> Partition::take(Feed& feed, size_t bytes_max, bool at_least_one
 
 Result<FeedData> Partition::take_locked(Feed& feed, size_t bytes_max, bool at_least_one, bool memory_only) {
   if (feed.has_ended() || leader_ == nullptr || log_ == nullptr) return Errc::not_leader;
-  feed.is_in_sync = std::find(state_.isr.begin(), state_.isr.end(), feed.follower) != state_.isr.end();
+  feed.is_in_sync = is_waited_for(*leader_, feed.follower, high_watermark_);
   feed.flushes = flushes_every_record();
   FeedData data{.leader_epoch = feed.epoch,
                 .high_watermark = high_watermark_,
@@ -102,6 +109,7 @@ Result<FeedData> Partition::take_locked(Feed& feed, size_t bytes_max, bool at_le
                 .end = feed.taken};
   const Offset log_end = log_->log_end();
   if (feed.taken >= log_end) return data;
+  if (!memory_only) data.log_bytes = log_->size_bytes();
   const TailCache& tail = leader_->tail();
   if (const TailCache::Batch* batch = tail.find(feed.taken)) {
     size_t bytes = 0;
@@ -160,6 +168,7 @@ Status Partition::acknowledge(Feed& feed, const Ack::Entry& ack) {
     leader_->acknowledged(*follower, ack, log_->log_end(), flushes_every_record(), clock_.now());
     const Offset before = high_watermark_;
     advance_high_watermark(after);
+    feed.is_in_sync = is_waited_for(*leader_, feed.follower, high_watermark_);
     if (high_watermark_ != before) changed();
     check_in_sync_set(after);
   }

@@ -60,6 +60,16 @@ inline constexpr ConfigKey kCatchUpBytesPerSecond{
     .doc =
         "Maximum rate, in bytes per second, at which this broker sends records to replicas that are catching up, over "
         "all of them. New records do not count."};
+inline constexpr ConfigKey kCatchUpBytesPerSecondMin{
+    .name = "millrace.replication.catch.up.min.bytes.per.second",
+    .type = ConfigType::int64,
+    .fallback = "33554432",
+    .min = 1 << 20,
+    .dynamic = true,
+    .doc =
+        "The broker slows down replicas that are not in sync while their catching up delays its new records, but not "
+        "below this rate, in bytes per second over all of them. New records do not count. A very large value turns "
+        "this off. Maximum rates take precedence."};
 inline constexpr ConfigKey kLeaderThrottledRate{
     .name = "leader.replication.throttled.rate",
     .type = ConfigType::int64,
@@ -115,6 +125,7 @@ inline constexpr std::array kReplicationConfig{kRetentionCheckIntervalMs,
                                                kHighWatermarkCheckpointIntervalMs,
                                                kReplicaLagTimeMaxMs,
                                                kCatchUpBytesPerSecond,
+                                               kCatchUpBytesPerSecondMin,
                                                kLeaderThrottledRate,
                                                kFollowerThrottledRate,
                                                kCleanerEnable,

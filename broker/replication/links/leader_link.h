@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <deque>
 #include <functional>
 #include <memory>
@@ -18,12 +19,13 @@ namespace millrace::replication {
 // For a new high watermark that has no records to travel with.
 inline constexpr Duration kProgressDelay = std::chrono::milliseconds(10);
 inline constexpr Duration kPumpPauseMax = std::chrono::seconds(1);  // the rate may change during a longer pause
+inline constexpr size_t kUnpacedBytesMax = 64 << 20;                // of one feed; see Feed::unpaced_bytes
 
 // The leader's end of the stream to one follower, with a feed for each partition that the follower subscribed to. It
 // sends new records as they are appended, those of many partitions in one message. Feeds that are behind and need the
-// log wait in a separate line with its own window and rate; the link sends one of their messages at a time, and only
-// while no new records wait. Throttled partitions among them have a third line. Each line serves its feeds in turn. The
-// bytes sent but not acknowledged are bounded for each link and for each partition.
+// log wait in separate lines with their own windows and rates: replicas in sync, replicas that catch up, and throttled
+// ones. The link sends one of their messages at a time, and only while no new records wait. Each line serves its feeds
+// in turn. The bytes sent but not acknowledged are bounded for each link and for each partition.
 //
 // Lives on one loop: construction, destruction and all calls happen there. Partitions push into its queue from any
 // thread.
@@ -46,6 +48,7 @@ class LeaderLink final : public PeerLinkEvents {
     std::deque<FeedPointer> feeds{};
     size_t in_flight = 0;  // bytes
     bool memory_only() const { return kind == Feed::Line::tail; }
+    bool is_paced() const { return kind == Feed::Line::catch_up || kind == Feed::Line::throttled; }
   };
 
   void receive(const Hello& hello);
@@ -67,16 +70,19 @@ class LeaderLink final : public PeerLinkEvents {
   void drop(const FeedPointer& feed, Leaves leaves = Leaves::no);
   void refuse(const FeedPointer& feed, Refusal::Reason reason);
   void skip_to_start(const FeedPointer& feed);
+  void time_round_trip(const Feed& feed, Offset log_end);
   void acknowledged(Feed& feed, Offset log_end);
 
   void pump();
   bool has_room() const;
+  size_t message_bytes_max(const Line& line) const;
   // Sends at most one message; returns true if it did.
   bool send_from(Line& line);
   void send_behind(Line& line);
   enum class Filled : uint8_t { added, nothing, message_full };
-  Filled fill(const FeedPointer& feed, Line& line, Data& message, size_t& bytes);
+  Filled fill(const FeedPointer& feed, Line& line, Data& message, size_t& bytes, size_t bytes_max);
   Result<FeedData> take(Feed& feed, Line& line, size_t bytes_max, bool at_least_one);
+  void pay_pace(Feed& feed, const Line& line, const FeedData& taken, size_t bytes);
   void pump_later(Duration delay);
   void tell_progress_later(const FeedPointer& feed);
   void tell_progress();
@@ -94,9 +100,14 @@ class LeaderLink final : public PeerLinkEvents {
   SubscriptionNumber last_number_{0};
   std::unordered_map<SubscriptionNumber, FeedPointer> feeds_;
   Line tail_{.kind = Feed::Line::tail, .message_bytes_max = kMessageBatchBytesMax};
+  Line in_sync_{.kind = Feed::Line::in_sync, .message_bytes_max = kMessageBatchBytesMax / 2};
   Line catch_up_{.kind = Feed::Line::catch_up, .message_bytes_max = kMessageBatchBytesMax / 2};
   Line throttled_;
-  size_t in_flight_ = 0;  // bytes
+  // These lines share rates. The one that has sent last asks last.
+  std::array<Line*, 3> behind_{&in_sync_, &catch_up_, &throttled_};
+  size_t in_flight_ = 0;                 // bytes
+  std::optional<TimePoint> paced_turn_;  // when the next paced message may leave
+  UsualRoundTrip usual_round_trip_;
   std::vector<FeedPointer> to_be_told_;
   Refusal refused_;  // sent at the end of pump()
   io::TimerId progress_timer_ = 0;

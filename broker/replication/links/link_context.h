@@ -6,6 +6,7 @@
 #include "broker/base/clock.h"
 #include "broker/io/random.h"
 #include "broker/replication/links/catch_up_budget.h"
+#include "broker/replication/links/catch_up_pace.h"
 #include "broker/replication/partition_manager.h"
 #include "broker/replication/peer_messages.h"
 #include "broker/replication/replication_metrics.h"
@@ -19,6 +20,7 @@ struct LinkContext {
   io::Random& random;
   ReplicationMetrics& metrics;
   CatchUpBudget& catch_up;
+  CatchUpPace& pace;                 // for replicas that are not in sync
   CatchUpBudget& leader_throttle;    // for partitions whose throttle() slows the leader
   CatchUpBudget& follower_throttle;  // for partitions whose throttle() slows the follower
   const Hello& self;                 // without the broker's epoch

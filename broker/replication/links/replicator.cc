@@ -14,6 +14,7 @@ struct Replicator::State {
       : options(std::move(given)),
         self{.cluster_id = options.cluster_id, .broker = options.self, .incarnation = options.incarnation},
         catch_up(config_double(*options.config.static_values, kCatchUpBytesPerSecond)),
+        pace(static_cast<double>(config_int(*options.config.static_values, kCatchUpBytesPerSecondMin))),
         leader_throttle(static_cast<double>(config_int(*options.config.static_values, kLeaderThrottledRate))),
         follower_throttle(static_cast<double>(config_int(*options.config.static_values, kFollowerThrottledRate))),
         context{.partitions = *options.partitions,
@@ -21,6 +22,7 @@ struct Replicator::State {
                 .random = *options.random,
                 .metrics = *options.metrics,
                 .catch_up = catch_up,
+                .pace = pace,
                 .leader_throttle = leader_throttle,
                 .follower_throttle = follower_throttle,
                 .self = self,
@@ -39,6 +41,7 @@ struct Replicator::State {
   const Hello self;
   metadata::ImagePointer configured;  // the image whose rates are in use; null: the static ones
   CatchUpBudget catch_up;
+  CatchUpPace pace;
   CatchUpBudget leader_throttle, follower_throttle;
   const LinkContext context;
   LeaderLinks leader_links;
@@ -56,6 +59,7 @@ void Replicator::State::set_rates(const metadata::ClusterImage& image) {
   };
   const std::string rate = metadata::effective_broker_config(image, kCatchUpBytesPerSecond, options.config);
   catch_up.set_rate(config_double({{std::string(kCatchUpBytesPerSecond.name), rate}}, kCatchUpBytesPerSecond));
+  pace.set_minimum(number(kCatchUpBytesPerSecondMin));
   leader_throttle.set_rate(number(kLeaderThrottledRate));
   follower_throttle.set_rate(number(kFollowerThrottledRate));
 }

@@ -92,6 +92,39 @@ TEST_F(ThrottleTest, those_in_sync_are_not_slowed_down) {
   EXPECT_TRUE(steps_.run_until([&] { return *a_.find("t")->is_acknowledged(last); }, seconds(2)));
 }
 
+class PaceTest : public ThrottleTest {
+ protected:
+  void SetUp() override {
+    controller_.configure_broker(kA, "millrace.replication.catch.up.min.bytes.per.second", "1048576");
+    ThrottleTest::SetUp();
+  }
+  Duration until_in_sync_while_writing(size_t bytes, Duration every = milliseconds(50)) {
+    while (state().isr.size() < 3 && clock_.now() - began_at_ < seconds(15)) {
+      append(a_, {std::string(bytes, 'x')});
+      run(every);
+    }
+    return clock_.now() - began_at_;
+  }
+};
+
+TEST_F(PaceTest, a_replica_catches_up_slowly_at_first_while_its_leader_replicates_new_records) {
+  leave_c_behind();
+  const Duration taken = until_in_sync_while_writing(10);
+  EXPECT_GT(taken, milliseconds(1500));
+  EXPECT_LT(taken, seconds(10));
+}
+
+TEST_F(PaceTest, a_replica_gains_on_a_producer_that_is_faster_than_the_pace) {
+  leave_c_behind();
+  EXPECT_LT(until_in_sync_while_writing(500'000), seconds(4));
+}
+
+TEST_F(PaceTest, a_distant_replica_gains_although_each_batch_is_larger_than_a_paced_message) {
+  leave_c_behind();
+  network_.set_delay_max(milliseconds(40));
+  EXPECT_LT(until_in_sync_while_writing(kBatchBytes, milliseconds(10)), seconds(10));
+}
+
 TEST_F(ThrottleTest, another_rate_counts_within_a_second) {
   controller_.configure_broker(kA, "leader.replication.throttled.rate", "20000");
   create();
