@@ -11,7 +11,12 @@ endif()
 find_package(OpenSSL REQUIRED)
 add_executable(requests requests.cc)
 target_link_libraries(requests PRIVATE OpenSSL::SSL)
-set_target_properties(requests PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+add_executable(floor floor.cc)
+target_link_options(floor PRIVATE -pthread)
+set_target_properties(requests floor PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+
+# Prints what several ways of appending to a file cost: bench_appends DIRECTORY
+add_executable(bench_appends EXCLUDE_FROM_ALL appends.cc)
 
 # Prints what the controller's decisions cost with 100,000 partitions: bench_decisions
 add_executable(bench_decisions EXCLUDE_FROM_ALL decisions.cc)

@@ -4,6 +4,7 @@
 usage: bench.py BIN_DIRECTORY [--rounds N] [--only PART,...] [--bootstrap HOST:PORT]
        bench.py BIN_DIRECTORY --versus [OTHER] [--tuned] [--rounds N] [--work TEXT]
        bench.py BIN_DIRECTORY --curves [--rounds N] [--work TEXT]
+       bench.py BIN_DIRECTORY --costs [--rounds N] [--work TEXT]
 
 The parts start, memory, latency, throughput, image, cluster, partitions and upkeep measure Millrace alone. The parts
 transactions, overhead, joining and tls also start Apache Kafka and measure both.
@@ -15,6 +16,8 @@ path of another millrace-broker, or running brokers on 127.0.0.1 with their proc
 and commas between them. --tuned starts Apache Kafka with settings for two cores.
 
 --curves varies the connections, groups, record bytes, brokers and partitions, and writes build/curves.json.
+
+--costs compares the small writes of --versus with the least that a server must do, and profiles all its writes with perf.
 
 --work selects the rows or curves whose names contain TEXT. Both --versus and --curves draw plots in build/plots.
 """
@@ -34,6 +37,7 @@ TESTS = pathlib.Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(TESTS / "conformance"), str(TESTS / "e2e/containers")]
 import beside_kafka  # noqa: E402
 import clusters  # noqa: E402
+import costs  # noqa: E402
 import curves  # noqa: E402
 import encrypted  # noqa: E402
 import engine  # noqa: E402
@@ -206,10 +210,13 @@ def main():
     parser.add_argument("--versus", nargs="?", const="kafka", metavar="OTHER")
     parser.add_argument("--tuned", action="store_true")
     parser.add_argument("--curves", action="store_true")
+    parser.add_argument("--costs", action="store_true")
     parser.add_argument("--work", default="", metavar="TEXT")
     arguments = parser.parse_args()
     harness.BINARIES = arguments.bin_directory.resolve()
     harness.Broker.program = harness.BINARIES / "millrace-broker"
+    if arguments.costs:
+        return costs.print_tables(arguments.rounds, arguments.work)
     if arguments.versus or arguments.curves:
         return plotted(arguments)
     if "cluster" in arguments.only.split(",") and harness.has_newer_clients():

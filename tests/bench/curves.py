@@ -11,7 +11,7 @@ import harness
 import partitions
 import versus
 from messages import Connection, Layout
-from programs import load, requests
+from programs import load, requests, warm_memory
 from versus import Figures, Side
 from wire import frame
 
@@ -55,6 +55,7 @@ def groups(side: Side, count: int) -> Figures:
 def record_bytes(side: Side, size: int) -> Figures:
     records = min(BULK_BYTES // size, BULK_RECORDS_MAX)
     with versus.new_topic(side, 1, {"max.message.bytes": str(2 * RECORD_BYTES[-1])}) as topic:
+        warm_memory(4 * BULK_BYTES)
         before = side.cpu()
         speed = load("produce", side.bootstrap, topic.name, size, records)["mb_per_s"]
         return {"MB/s": speed, "CPU s a GB": (side.cpu() - before) / (records * size / 1e9)}

@@ -45,15 +45,23 @@ def stop(broker: harness.Broker) -> None:
     assert broker.process.wait(WAIT_SECONDS_MAX) == 0, broker.log()
 
 
+def leads_all(broker: harness.Broker) -> bool:
+    with Connection(broker.bootstrap) as connection:
+        topics = connection.ask("Metadata", 12, Topics=None)["Topics"]
+    return all(partition["LeaderId"] >= 0 for topic in topics for partition in topic["Partitions"])
+
+
 def one_round(count: int) -> dict[str, float]:
-    """Each partition has one record that is not flushed when the broker stops."""
+    """Each partition has one record that is not flushed when the broker stops. The second stop follows a start without writes."""
     with contextlib.ExitStack() as stack:
         broker = harness.Broker().start()
         stack.callback(broker.remove)
-        return {"create and write s": seconds_of(lambda: fill(broker, count)),
-                "MiB": resident_mib(broker.process.pid),
-                "clean stop s": seconds_of(lambda: stop(broker)),
-                "start s": seconds_of(lambda: harness.until(broker.launch().is_ready, broker.log, WAIT_SECONDS_MAX))}
+        figures = {"create and write s": seconds_of(lambda: fill(broker, count)),
+                   "MiB": resident_mib(broker.process.pid),
+                   "clean stop s": seconds_of(lambda: stop(broker)),
+                   "start s": seconds_of(lambda: harness.until(broker.launch().is_ready, broker.log, WAIT_SECONDS_MAX))}
+        harness.until(lambda: leads_all(broker), broker.log, WAIT_SECONDS_MAX)
+        return figures | {"idle stop s": seconds_of(lambda: stop(broker))}
 
 
 def measured(names: list[str], rounds: int) -> Iterator[dict[str, float]]:

@@ -22,6 +22,15 @@ def cpu_seconds(*pids: int) -> float:
     return sum(int(fields[11]) + int(fields[12]) for fields in all_fields) / os.sysconf("SC_CLK_TCK")
 
 
+def warm_memory(size: int) -> None:
+    """A virtual machine may return free memory to its host within seconds. The first use of such a page then costs several
+    times as much as a write to it. This uses the pages that the next files will get."""
+    with tempfile.TemporaryFile() as file:
+        piece = bytes(1 << 20)
+        for _ in range(size // len(piece)):
+            file.write(piece)
+
+
 def load(mode: str, bootstrap: str, topic: str, size: int, records: int) -> dict[str, float]:
     """See load.cc."""
     program = pathlib.Path(os.environ.get("MILLRACE_LOAD", harness.BINARIES.parent / "tests/load"))

@@ -14,7 +14,7 @@ import apache_kafka
 import harness
 from beside_kafka import KAFKA_PROPERTIES
 from messages import Connection
-from programs import cpu_seconds, load, requests
+from programs import cpu_seconds, load, requests, warm_memory
 from wire import PRODUCE, batch, frame, produce
 
 SECONDS, WARM_UP_SECONDS = 3, 4
@@ -66,30 +66,37 @@ def new_topic(side: Side, partitions: int, configs: dict[str, str]) -> Iterator[
         connection.ask("DeleteTopics", 5, TopicNames=[topic.name], TimeoutMs=15_000)
 
 
+def repeat(side: Side, topic: Topic, seconds: int, connections: int) -> tuple[Figures, float]:
+    """Returns the number of responses, too."""
+    record = batch([b"x" * 100], int(time.time() * 1000))
+    frames = (frame(PRODUCE, 8, produce(topic.name, record, -1, index)) for index in range(topic.partitions))
+    before = side.cpu()
+    done = requests("repeat", topic.leader, seconds, connections, frames)
+    used = (side.cpu() - before) / done["responses"] * 1e6
+    return {"requests/s": done["per_s"], "p50 µs": done["p50_us"], "p99.9 µs": done["p99.9_us"], "CPU µs a request": used}, done["responses"]
+
+
 def small(side: Side, seconds: int, connections: int, partitions: int = 1, flushed: bool = False) -> Figures:
     """Each connection writes one record of 100 B at a time, with acks=all."""
     with new_topic(side, partitions, {"flush.messages": "1"} if flushed else {}) as topic:
-        record = batch([b"x" * 100], int(time.time() * 1000))
-        frames = (frame(PRODUCE, 8, produce(topic.name, record, -1, index)) for index in range(partitions))
-        before = side.cpu()
-        done = requests("repeat", topic.leader, seconds, connections, frames)
-        used = side.cpu() - before
-        assert sum(topic.ends()) == done["responses"], "some requests have failed"
-    return {"requests/s": done["per_s"], "p50 µs": done["p50_us"], "p99.9 µs": done["p99.9_us"], "CPU µs a request": used / done["responses"] * 1e6}
+        figures, responses = repeat(side, topic, seconds, connections)
+        assert sum(topic.ends()) == responses, "some requests have failed"
+    return figures
 
 
-def bulk(side: Side, _: int, size: int) -> Figures:
+def bulk(side: Side, _: int, size: int, modes: tuple[str, ...] = ("produce", "consume")) -> Figures:
     """librdkafka writes to one partition with acks=all, and then reads it."""
     figures = {}
     with new_topic(side, 1, {}) as topic:
-        for mode in ("produce", "consume"):
+        warm_memory(BULK_BYTES * (len(side.pids) + 2))  # the client needs memory, too
+        for mode in modes:
             before = side.cpu()
             figures[f"{mode} MB/s"] = load(mode, side.bootstrap, topic.name, size, BULK_BYTES // size)["mb_per_s"]
             figures[f"{mode} CPU s a GB"] = (side.cpu() - before) / (BULK_BYTES / 1e9)
     return figures
 
 
-WORKS: dict[int, dict[str, Callable[[Side, int], Figures]]] = {  # by number of brokers
+WORKS: dict[int, dict[str, partial[Figures]]] = {  # by number of brokers
     1: {"1 connection": partial(small, connections=1),
         "8 connections": partial(small, connections=8),
         "64 connections, 100 partitions": partial(small, connections=64, partitions=100),
