@@ -20,7 +20,7 @@ LOOK_PAUSE_SECONDS = 0.2  # faster polling would add to the latency that is meas
 PROPERTIES = {"log_retention_check_interval_ms": 500, "log_cleaner_backoff_ms": 500, "log_segment_delete_delay_ms": 0, "log_segment_bytes": 32 << 20}
 SNAPSHOT_ENTRIES, LAST_ENTRIES = 10_000, 20  # see snapshot_entries in broker/raft/node/node.h
 IDLE_PARTITIONS = 5000
-TOPIC = 2  # the type of resource
+TOPIC, BROKER = 2, 4  # types of resources
 
 
 class Upkeep:
@@ -32,8 +32,9 @@ class Upkeep:
     def metric(self, name: str) -> float:
         return float(re.search(rf"^{name} (\S+)$", self.cluster.brokers[0].get("/metrics"), re.MULTILINE)[1])
 
-    def configure(self, name: str, value: object) -> None:
-        change = {"ResourceType": TOPIC, "ResourceName": self.topic, "Configs": [{"Name": name, "ConfigOperation": 0, "Value": str(value)}]}
+    def configure(self, name: str, value: object, resource: tuple[int, str] | None = None) -> None:
+        kind, of = resource or (TOPIC, self.topic)
+        change = {"ResourceType": kind, "ResourceName": of, "Configs": [{"Name": name, "ConfigOperation": 0, "Value": str(value)}]}
         assert self.connection.ask("IncrementalAlterConfigs", 1, Resources=[change])["Responses"][0]["ErrorCode"] == 0
 
     def wait(self, condition: Callable[[], object]) -> None:
@@ -79,11 +80,15 @@ class Upkeep:
     def catching_up(self) -> None:
         self.place([0, 1, 2])
 
+    def catching_up_without_pace(self) -> None:
+        self.configure("millrace.replication.catch.up.min.bytes.per.second", 10**12, (BROKER, "0"))
+        self.catching_up()
+
     def move(self) -> None:
         self.place([1])
 
 
-KINDS = (Upkeep.none, Upkeep.retention, Upkeep.compaction, Upkeep.snapshot, Upkeep.catching_up, Upkeep.move)
+KINDS = (Upkeep.none, Upkeep.retention, Upkeep.compaction, Upkeep.snapshot, Upkeep.catching_up, Upkeep.catching_up_without_pace, Upkeep.move)
 
 
 def one_round(kind: Callable[[Upkeep], None]) -> dict[str, float]:
