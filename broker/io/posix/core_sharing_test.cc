@@ -31,7 +31,7 @@ TEST_F(CoreSharingTest, a_loop_that_sleeps_between_its_tasks_never_yields) {
 }
 
 TEST_F(CoreSharingTest, two_busy_loops_take_short_turns) {
-  EXPECT_NEAR(yields(microseconds(1), microseconds(49), microseconds(300)), 1'000'000 / 600, 2);
+  EXPECT_NEAR(yields(microseconds(1), microseconds(49), microseconds(300)), 1666, 2);
 }
 
 TEST_F(CoreSharingTest, a_busy_loop_rarely_yields_to_a_thread_that_keeps_the_core) {
