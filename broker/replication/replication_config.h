@@ -59,7 +59,7 @@ inline constexpr ConfigKey kCatchUpBytesPerSecond{
     .dynamic = true,
     .doc =
         "Maximum rate, in bytes per second, at which this broker sends records to replicas that are catching up, over "
-        "all of them. New records do not count."};
+        "all of them. Replicas in sync do not count."};
 inline constexpr ConfigKey kCatchUpBytesPerSecondMin{
     .name = "millrace.replication.catch.up.min.bytes.per.second",
     .type = ConfigType::int64,

@@ -73,6 +73,7 @@ void CatchUpPace::spend(TimePoint now, size_t bytes) {
   }
   const auto cost = std::chrono::duration_cast<Duration>(Seconds(static_cast<double>(bytes) / rate_));
   free_at_ = now < replicates_until_ ? std::max(free_at_, now - kTimerSlack) + cost : now;
+  free_at_ = std::min(free_at_, now + kIdleAfter);  // no pause is longer, so later replicas would pay the rest
   catches_up_until_ = std::max(now, free_at_) + kIdleAfter;
 }
 

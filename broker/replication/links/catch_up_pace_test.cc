@@ -85,6 +85,12 @@ TEST_F(CatchUpPaceTest, messages_are_small_at_a_low_rate) {
   EXPECT_EQ(pace_.message_bytes(now_, 500'000), 20'000u);
 }
 
+TEST_F(CatchUpPaceTest, huge_batches_leave_no_debt_for_later_replicas) {
+  replicate(always(1));
+  pace_.spend(now_, 1'000'000'000);
+  EXPECT_GT(catch_up(3, always(1)), kMinimum / 2);
+}
+
 TEST_F(CatchUpPaceTest, a_very_large_minimum_turns_the_pace_off) {
   replicate(always(1));
   pace_.set_minimum(static_cast<double>(INT64_MAX));

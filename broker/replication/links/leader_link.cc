@@ -139,6 +139,7 @@ void LeaderLink::receive(const Ack& ack) {
 // Only replicas in sync count, because producers wait for them.
 void LeaderLink::time_round_trip(const Feed& feed, Offset log_end) {
   if (!feed.is_in_sync || feed.sent.empty() || feed.sent.front().end > log_end) return;
+  if (line_of(feed.sent.front().line).is_paced()) return;  // the last message of a replica that has caught up
   const TimePoint now = context_.clock.now();
   context_.pace.observe(now, now - feed.sent.front().at, usual_round_trip_);
 }

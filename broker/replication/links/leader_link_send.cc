@@ -21,12 +21,11 @@ void LeaderLink::pump() {
 void LeaderLink::send_behind(Line& line) {
   if (is_closed_ || line.feeds.empty() || !has_room() || line.in_flight >= kCatchUpWindowBytes) return;
   const TimePoint now = context_.clock.now();
-  Duration pause = context_.catch_up.pause(now);
-  if (line.budget != nullptr) pause = std::max(pause, line.budget->pause(now));
+  Duration pause = line.budget != nullptr ? line.budget->pause(now) : Duration();
   if (line.is_paced()) {
     // The link keeps its turn, even if a link that wakes more often has sent meanwhile.
     if (!paced_turn_) paced_turn_ = now + context_.pace.pause(now);
-    pause = std::max(pause, *paced_turn_ - now);
+    pause = std::max({pause, context_.catch_up.pause(now), *paced_turn_ - now});
   }
   if (pause > Duration()) return pump_later(std::min(pause, kPumpPauseMax));
   if (send_from(line)) {
@@ -72,8 +71,8 @@ bool LeaderLink::send_from(Line& line) {
   context_.metrics.sent_messages.add();
   context_.metrics.sent_bytes.add(bytes);
   traffic_->sent_bytes.add(bytes);
-  if (!line.memory_only()) {
-    context_.metrics.sent_catch_up_bytes.add(bytes);
+  if (!line.memory_only()) context_.metrics.sent_catch_up_bytes.add(bytes);
+  if (line.is_paced()) {
     context_.catch_up.spend(context_.clock.now(), bytes);
     if (line.budget != nullptr) line.budget->spend(context_.clock.now(), bytes);
   }
@@ -88,8 +87,8 @@ LeaderLink::Filled LeaderLink::fill(const FeedPointer& feed, Line& line, Data& m
     feed->turn = Feed::Turn::blocked;
     return Filled::nothing;
   }
-  // A paced message may be smaller than any batch. One batch for each round trip would be too few.
-  const bool at_least_one = bytes == 0 && (feed->in_flight == 0 || line.is_paced());
+  // A message from the log may be smaller than any batch. One batch for each round trip would be too few.
+  const bool at_least_one = bytes == 0 && (feed->in_flight == 0 || !line.memory_only());
   Result<FeedData> taken = take(*feed, line, std::min(bytes_max - bytes, window), at_least_one);
   if (!taken) {
     if (taken.error().code == Errc::would_block) {

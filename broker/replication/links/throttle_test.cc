@@ -13,8 +13,11 @@ class ThrottleTest : public ReplicationClusterTest {
   static constexpr int kBatches = 160;
   static constexpr size_t kBatchBytes = 50'000;
 
-  void append_much() {
-    for (int i = 0; i < kBatches; ++i) append(a_, {std::string(kBatchBytes, 'x')}, Acks::leader);
+  void append_much(const std::string& topic = "t") {
+    for (int i = 0; i < kBatches; ++i) append(a_, {std::string(kBatchBytes, 'x')}, Acks::leader, topic);
+  }
+  bool has_all(SimBroker& follower, const std::string& topic) {
+    return follower.find(topic) != nullptr && at(follower, topic).log_end == at(a_, topic).log_end;
   }
   void leave_c_behind() {
     if (a_.find("t") == nullptr) create();
@@ -116,13 +119,62 @@ TEST_F(PaceTest, a_replica_catches_up_slowly_at_first_while_its_leader_replicate
 
 TEST_F(PaceTest, a_replica_gains_on_a_producer_that_is_faster_than_the_pace) {
   leave_c_behind();
-  EXPECT_LT(until_in_sync_while_writing(500'000), seconds(4));
+  EXPECT_LT(until_in_sync_while_writing(500'000), seconds(10));  // the lowest rate needs 8 s for what C lacks
 }
 
 TEST_F(PaceTest, a_distant_replica_gains_although_each_batch_is_larger_than_a_paced_message) {
   leave_c_behind();
   network_.set_delay_max(milliseconds(40));
   EXPECT_LT(until_in_sync_while_writing(kBatchBytes, milliseconds(10)), seconds(10));
+}
+
+TEST_F(PaceTest, a_leader_without_producers_is_not_slowed_down_by_the_partitions_that_have_caught_up) {
+  create({kA, kB, kC}, "small");
+  create();
+  c_.crash();
+  for (int i = 0; i < 3; ++i) append(a_, {std::string(900'000, 'x')}, Acks::leader, "small");
+  for (int i = 0; i < 2; ++i) append_much();
+  ASSERT_TRUE(run_until([&] { return state().isr.size() == 2; }));
+  run(seconds(2));
+  c_.start();
+  began_at_ = clock_.now();
+  EXPECT_LT(until_level(), milliseconds(900));
+}
+
+TEST_F(ThrottleTest, throttled_and_other_replicas_take_turns_at_the_maximum_rate) {
+  controller_.configure_broker(kA, "millrace.replication.catch.up.max.bytes.per.second", "2000000");
+  controller_.configure_broker(kA, "leader.replication.throttled.rate", "100000000");
+  create({kA, kB, kC}, "large");
+  create();
+  configure("leader.replication.throttled.replicas", "*");
+  c_.crash();
+  for (const char* topic : {"t", "large", "large", "large"}) append_much(topic);
+  run(seconds(5));
+  c_.start();
+  ASSERT_TRUE(run_until([&] { return has_all(c_, "t"); }));
+  EXPECT_LT(at(c_, "large").log_end, Offset(2 * kBatches));
+}
+
+TEST_F(ThrottleTest, a_throttled_replica_that_reaches_the_high_watermark_does_not_wait_for_its_turn) {
+  controller_.configure_broker(kA, "leader.replication.throttled.rate", "1000");
+  create();
+  configure("leader.replication.throttled.replicas", "*");
+  c_.crash();
+  const Appended first = append(a_, {"first"});
+  ASSERT_TRUE(run_until([&] { return *a_.find("t")->is_acknowledged(first); }));
+  configure("min.insync.replicas", "3");  // the high watermark now stands still
+  run(milliseconds(200));
+  append_much();
+  c_.start();
+  EXPECT_TRUE(steps_.run_until([&] { return has_all(c_, "t"); }, seconds(3)));
+}
+
+TEST_F(ThrottleTest, the_maximum_rate_does_not_slow_down_replicas_in_sync_that_read_the_log) {
+  controller_.configure_broker(kA, "millrace.replication.catch.up.max.bytes.per.second", "1000");
+  create();
+  append_much();
+  const Appended last = append(a_, {"last"});
+  EXPECT_TRUE(steps_.run_until([&] { return *a_.find("t")->is_acknowledged(last); }, seconds(2)));
 }
 
 TEST_F(ThrottleTest, another_rate_counts_within_a_second) {
