@@ -4,6 +4,7 @@
 #include <CLI/CLI.hpp>
 #include <chrono>
 #include <cstdio>
+#include <cstdlib>
 #include <optional>
 #include <utility>
 
@@ -28,6 +29,17 @@ enum ExitCode : int { kClean = 0, kStartFailed = 1, kUsage = 2, kDiskFailed = 3 
 
 // Limits malloc's arenas: reactors allocate little and free on other threads, and each arena retains memory.
 constexpr int kMallocArenas = 2;
+// malloc keeps blocks up to this size in an arena, and twice as many free bytes at its end. With less, it returns the
+// buffers of replicated batches to the kernel, which must clear new pages for the next ones.
+constexpr size_t kMallocBlockBytes = 4 << 20;
+
+void tune_malloc() {
+  mallopt(M_ARENA_MAX, kMallocArenas);
+  // A freed block raises both thresholds (mallopt(3)). Setting them would keep larger batches from raising them
+  // further.
+  void* volatile block = std::malloc(kMallocBlockBytes);
+  std::free(block);
+}
 
 int fail(ExitCode code, const Error& error) {
   Logger::say_last("millrace-broker: " + (error.context.empty() ? error.to_string() : error.context));
@@ -190,7 +202,7 @@ int run(const ConfigSources& sources) {
 
 int main(int argc, char** argv) {
   using namespace millrace;
-  mallopt(M_ARENA_MAX, app::kMallocArenas);
+  app::tune_malloc();
   CLI::App command(
       "Kafka-compatible broker. By default, it listens on 127.0.0.1:9092 and keeps its data in ./millrace-data.",
       "millrace-broker");
