@@ -6,8 +6,10 @@ Apache Kafka.
 """
 
 import atexit
+import contextlib
 import os
 import pathlib
+import random
 import shutil
 import signal
 import socket
@@ -19,6 +21,7 @@ import time
 import unittest
 import urllib.error
 import urllib.request
+from collections.abc import Iterator
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
 BINARIES = pathlib.Path(os.environ.get("MILLRACE_BIN", TOP / "build/release/bin"))
@@ -27,6 +30,8 @@ SKIPPED = 77  # ctest's SKIP_RETURN_CODE
 READY_SECONDS_MAX = 20
 STOP_SECONDS_MAX = 20
 WAIT_SECONDS_MAX = 60
+# Linux gives lower ports to outgoing connections and to listeners on port 0, which could take one before its broker starts.
+PORTS, PORTS_OF_A_BLOCK = range(61_440, 65_536), 32
 CLUSTER_ID = "AAAAAAAAAAAAAAAAAAAAAA"  # of clusters with several brokers
 
 
@@ -68,24 +73,31 @@ def need_kafka_tools():
         skip("Apache Kafka's tools could not be resolved from Maven Central")
 
 
-_given_ports = set()
+def _own_ports() -> Iterator[int]:
+    """Claims blocks of ports until this process ends, so that tests beside it use others."""
+    blocks = PORTS[::PORTS_OF_A_BLOCK]
+    with contextlib.ExitStack() as claims:
+        for first in random.Random().sample(blocks, len(blocks)):
+            with contextlib.suppress(OSError):
+                claims.enter_context(socket.socket(socket.AF_UNIX)).bind(f"\0millrace-test-ports-{first}")
+                yield from range(first, first + PORTS_OF_A_BLOCK)
+    raise RuntimeError(f"all ports from {PORTS.start} to {PORTS.stop - 1} are used or claimed")
 
 
-def free_ports(count):
+def _is_free(port: int) -> bool:
+    with socket.socket() as probe, contextlib.suppress(OSError):
+        probe.bind(("127.0.0.1", port))
+        return True
+    return False
+
+
+_free_ports, _ports_lock = filter(_is_free, _own_ports()), threading.Lock()
+
+
+def free_ports(count: int) -> list[int]:
     """Ports that are free now, and that this process has not used before."""
-    sockets, ports = [], []
-    try:
-        while len(ports) < count:  # keeps all open, so that they differ
-            sockets.append(socket.socket())
-            sockets[-1].bind(("127.0.0.1", 0))
-            port = sockets[-1].getsockname()[1]
-            if port not in _given_ports:
-                ports.append(port)
-        _given_ports.update(ports)
-        return ports
-    finally:
-        for s in sockets:
-            s.close()
+    with _ports_lock:
+        return [next(_free_ports) for _ in range(count)]
 
 
 def until(condition, what, seconds_max=WAIT_SECONDS_MAX):
