@@ -16,10 +16,10 @@ class FeedSource {
   virtual ~FeedSource() = default;
   virtual FeedStart begin_feed(const std::shared_ptr<Feed>& feed, const Subscribe::Entry& entry,
                                int64_t broker_epoch) = 0;
-  // Returns the next records, from memory or, unless `memory_only`, from the log. Without `at_least_one`, returns no
-  // batch if the first one is larger than `bytes_max`. Errors: would_block if the next records are not in memory,
-  // not_leader if the feed has ended.
-  virtual Result<FeedData> take(Feed& feed, size_t bytes_max, bool at_least_one, bool memory_only) = 0;
+  // Returns the next records, from memory or the log. Without `at_least_one`, returns no batch if the first one is
+  // larger than `bytes_max`. Errors: not_leader if the feed has ended, would_block if it needs another line. The tail
+  // line does not read the log, and the in-sync line serves only replicas that producers wait for.
+  virtual Result<FeedData> take(Feed& feed, size_t bytes_max, bool at_least_one, Feed::Line line) = 0;
   // Checks `batches`, which the caller read from the log, and returns their end offset. Error: corrupt if some are
   // damaged.
   virtual Result<Offset> feed_took(Feed& feed, BytesView batches, Offset first) = 0;

@@ -91,7 +91,7 @@ class Partition final : public storage::Flushable,
   void set_config(const PartitionConfig& config) { set(&config, nullptr); }
   // FeedSource: partition_leader.cc
   FeedStart begin_feed(const std::shared_ptr<Feed>& feed, const Subscribe::Entry& entry, int64_t broker_epoch) override;
-  Result<FeedData> take(Feed& feed, size_t bytes_max, bool at_least_one, bool memory_only) override;
+  Result<FeedData> take(Feed& feed, size_t bytes_max, bool at_least_one, Feed::Line line) override;
   Result<Offset> feed_took(Feed& feed, BytesView batches, Offset first) override;
   Status acknowledge(Feed& feed, const Ack::Entry& ack) override;
   void end_feed(Feed& feed, TimePoint heard, Leaves leaves) override;
@@ -155,7 +155,7 @@ class Partition final : public storage::Flushable,
   Offset mends_from() const REQUIRES(mutex_);  // kNoOffset if nothing is damaged
   Result<bool> drop_damage() REQUIRES(mutex_);
   void let_mend(Aftermath& after) REQUIRES(mutex_);  // wakes the followers that wait for permission
-  Result<FeedData> take_locked(Feed& feed, size_t bytes_max, bool at_least_one, bool memory_only) REQUIRES(mutex_);
+  Result<FeedData> take_locked(Feed& feed, size_t bytes_max, bool at_least_one, Feed::Line line) REQUIRES(mutex_);
   Result<FetchResult> fetch_locked(Offset from, size_t bytes_max, bool at_least_one, IsolationLevel isolation,
                                    LeaderEpoch expected, size_t copied_bytes_max, ReadFrom whom) REQUIRES(mutex_);
   void changed() REQUIRES(mutex_);

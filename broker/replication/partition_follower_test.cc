@@ -345,7 +345,7 @@ TEST_F(PartitionFollowerTest, acknowledgements_of_what_was_not_sent_break_the_ru
   ASSERT_TRUE(subscribe(stands_at(0, -1)).is_accepted());
   const std::shared_ptr<Feed> first = feed_;
   EXPECT_EQ(partition_->acknowledge(*first, {.log_end = Offset{2}}).error().code, Errc::malformed);
-  ASSERT_TRUE(partition_->take(*first, 1 << 20, true, false));
+  ASSERT_TRUE(partition_->take(*first, 1 << 20, true, Feed::Line::catch_up));
   EXPECT_TRUE(partition_->acknowledge(*first, {.log_end = Offset{1}}));
   EXPECT_EQ(at().high_watermark, Offset{1});
   ASSERT_TRUE(subscribe(stands_at(1, 1)).is_accepted());
@@ -356,13 +356,22 @@ TEST_F(PartitionFollowerTest, acknowledgements_of_what_was_not_sent_break_the_ru
 TEST_F(PartitionFollowerTest, new_records_come_from_memory_and_older_ones_from_the_log) {
   lead_and_append(1, 2);
   ASSERT_TRUE(subscribe(stands_at(0, -1)).is_accepted());
-  EXPECT_EQ(partition_->take(*feed_, 1 << 20, true, true).error().code, Errc::would_block);
-  EXPECT_TRUE(partition_->take(*feed_, 1 << 20, true, false)->stored);
+  EXPECT_EQ(partition_->take(*feed_, 1 << 20, true, Feed::Line::tail).error().code, Errc::would_block);
+  EXPECT_TRUE(partition_->take(*feed_, 1 << 20, true, Feed::Line::catch_up)->stored);
   ASSERT_TRUE(partition_->append(make_batch({"new"}), Acks::leader));
-  const Result<FeedData> taken = partition_->take(*feed_, 1 << 20, true, true);
+  const Result<FeedData> taken = partition_->take(*feed_, 1 << 20, true, Feed::Line::tail);
   ASSERT_TRUE(taken);
   EXPECT_EQ(values_of(taken->batches.front()), Values({"new"}));
   EXPECT_EQ(budget_.used(), 0u) << "nobody else waits for it";
+}
+
+TEST_F(PartitionFollowerTest, the_line_without_a_rate_serves_a_replica_only_while_producers_wait_for_it) {
+  lead_and_append(1, 2);
+  ASSERT_TRUE(subscribe(stands_at(0, -1)).is_accepted());
+  EXPECT_TRUE(partition_->take(*feed_, 1, false, Feed::Line::in_sync));
+  image(kSelf, 1, {kSelf});
+  EXPECT_EQ(partition_->take(*feed_, 1, false, Feed::Line::in_sync).error().code, Errc::would_block);
+  EXPECT_FALSE(feed_->is_in_sync);
 }
 
 }  // namespace

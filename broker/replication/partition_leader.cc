@@ -84,11 +84,11 @@ FeedStart Partition::begin_feed(const std::shared_ptr<Feed>& feed, const Subscri
   return start;
 }
 
-Result<FeedData> Partition::take(Feed& feed, size_t bytes_max, bool at_least_one, bool memory_only) {
+Result<FeedData> Partition::take(Feed& feed, size_t bytes_max, bool at_least_one, Feed::Line line) {
   Aftermath after;
   Result<FeedData> taken = [&]() -> Result<FeedData> {
     MutexLock lock(mutex_);
-    Result<FeedData> data = take_locked(feed, bytes_max, at_least_one, memory_only);
+    Result<FeedData> data = take_locked(feed, bytes_max, at_least_one, line);
     if (!data && data.error().code == Errc::corrupt) note_damage(feed.taken, after);
     return data;
   }();
@@ -96,7 +96,7 @@ Result<FeedData> Partition::take(Feed& feed, size_t bytes_max, bool at_least_one
   return taken;
 }
 
-Result<FeedData> Partition::take_locked(Feed& feed, size_t bytes_max, bool at_least_one, bool memory_only) {
+Result<FeedData> Partition::take_locked(Feed& feed, size_t bytes_max, bool at_least_one, Feed::Line line) {
   if (feed.has_ended() || leader_ == nullptr || log_ == nullptr) return Errc::not_leader;
   feed.is_in_sync = is_waited_for(*leader_, feed.follower, high_watermark_);
   feed.flushes = flushes_every_record();
@@ -109,6 +109,8 @@ Result<FeedData> Partition::take_locked(Feed& feed, size_t bytes_max, bool at_le
                 .end = feed.taken};
   const Offset log_end = log_->log_end();
   if (feed.taken >= log_end) return data;
+  if (line == Feed::Line::in_sync && !feed.is_in_sync) return Errc::would_block;
+  const bool memory_only = line == Feed::Line::tail;
   if (!memory_only) data.log_bytes = log_->size_bytes();
   const TailCache& tail = leader_->tail();
   if (const TailCache::Batch* batch = tail.find(feed.taken)) {

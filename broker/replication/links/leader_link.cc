@@ -133,7 +133,7 @@ void LeaderLink::receive(const Ack& ack) {
     }
   }
   pump();
-  if (in_flight_ == 0) link_->rest();
+  if (tail_.in_flight + in_sync_.in_flight + catch_up_.in_flight + throttled_.in_flight == 0) link_->rest();
 }
 
 // Only replicas in sync count, because producers wait for them.
@@ -148,7 +148,6 @@ void LeaderLink::acknowledged(Feed& feed, Offset log_end) {
   auto first = feed.sent.begin();
   for (; first != feed.sent.end() && first->end <= log_end; ++first) {
     feed.in_flight -= first->bytes;
-    in_flight_ -= first->bytes;
     line_of(first->line).in_flight -= first->bytes;
   }
   feed.sent.erase(feed.sent.begin(), first);

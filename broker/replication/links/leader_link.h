@@ -103,9 +103,8 @@ class LeaderLink final : public PeerLinkEvents {
   Line in_sync_{.kind = Feed::Line::in_sync, .message_bytes_max = kMessageBatchBytesMax / 2};
   Line catch_up_{.kind = Feed::Line::catch_up, .message_bytes_max = kMessageBatchBytesMax / 2};
   Line throttled_;
-  // These lines share the window of the link, and two of them rates. The one that has sent last asks last.
+  // These lines share the stream, and two of them rates. The one that has sent last asks last.
   std::array<Line*, 3> behind_{&in_sync_, &catch_up_, &throttled_};
-  size_t in_flight_ = 0;                 // bytes
   std::optional<TimePoint> paced_turn_;  // when the next paced message may leave
   UsualRoundTrip usual_round_trip_;
   std::vector<FeedPointer> to_be_told_;

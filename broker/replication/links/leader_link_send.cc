@@ -8,7 +8,10 @@
 
 namespace millrace::replication {
 
-bool LeaderLink::has_room() const { return in_flight_ < kLinkWindowBytes && link_->unsent_bytes() < kUnsentBytesMax; }
+// The paced lines do not count, because a throttled follower delays their acknowledgements.
+bool LeaderLink::has_room() const {
+  return tail_.in_flight + in_sync_.in_flight < kLinkWindowBytes && link_->unsent_bytes() < kUnsentBytesMax;
+}
 
 void LeaderLink::pump() {
   while (!is_closed_ && has_room() && send_from(tail_)) {
@@ -92,7 +95,7 @@ LeaderLink::Filled LeaderLink::fill(const FeedPointer& feed, Line& line, Data& m
   Result<FeedData> taken = take(*feed, line, std::min(bytes_max - bytes, window), at_least_one);
   if (!taken) {
     if (taken.error().code == Errc::would_block) {
-      context_.metrics.tail_misses.add();
+      if (line.memory_only()) context_.metrics.tail_misses.add();
       feed->reads_log = true;
       line_up(feed);
     } else if (taken.error().code == Errc::not_leader) {
@@ -134,7 +137,6 @@ LeaderLink::Filled LeaderLink::fill(const FeedPointer& feed, Line& line, Data& m
   pay_pace(*feed, line, *taken, size);
   feed->sent.push_back({taken->end, size, line.kind, context_.clock.now()});
   feed->in_flight += size;
-  in_flight_ += size;
   line.in_flight += size;
   feed->told_high_watermark = taken->high_watermark;
   feed->told_log_start = taken->log_start;
@@ -156,7 +158,7 @@ void LeaderLink::pay_pace(Feed& feed, const Line& line, const FeedData& taken, s
 }
 
 Result<FeedData> LeaderLink::take(Feed& feed, Line& line, size_t bytes_max, bool at_least_one) {
-  TRY_ASSIGN(FeedData data, feed.partition->take(feed, bytes_max, at_least_one, line.memory_only()));
+  TRY_ASSIGN(FeedData data, feed.partition->take(feed, bytes_max, at_least_one, line.kind));
   if (!data.stored) return data;
   TRY_ASSIGN(Bytes bytes, storage::load(*data.stored));
   if (bytes.empty()) return data;

@@ -169,6 +169,23 @@ TEST_F(ThrottleTest, a_throttled_replica_that_reaches_the_high_watermark_does_no
   EXPECT_TRUE(steps_.run_until([&] { return has_all(c_, "t"); }, seconds(3)));
 }
 
+TEST_F(ThrottleTest, a_huge_batch_for_a_throttled_follower_does_not_stop_its_other_partitions) {
+  controller_.configure_broker(kC, "follower.replication.throttled.rate", "100000");
+  create({kA, kC}, "live");
+  create();
+  configure("follower.replication.throttled.replicas", "*");
+  configure("max.message.bytes", "10000000");
+  c_.crash();
+  run(milliseconds(200));
+  for (int i = 0; i < 2; ++i) append(a_, {std::string(kLinkWindowBytes, 'x')}, Acks::leader);
+  run(seconds(5));
+  c_.start();
+  run(seconds(1));
+  append(a_, {"new"}, Acks::leader, "live");
+  EXPECT_TRUE(steps_.run_until([&] { return has_all(c_, "live"); }, seconds(1)));
+  EXPECT_FALSE(has_all(c_, "t"));
+}
+
 TEST_F(ThrottleTest, the_maximum_rate_does_not_slow_down_replicas_in_sync_that_read_the_log) {
   controller_.configure_broker(kA, "millrace.replication.catch.up.max.bytes.per.second", "1000");
   create();
