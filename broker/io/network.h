@@ -30,6 +30,7 @@ struct RecordKeys {
 
 // A connected TCP stream with TCP_NODELAY. Belongs to one EventLoop; all calls happen on its thread. Never blocks: try
 // an operation, and after would_block request a callback. The destructor closes the stream and drops pending callbacks.
+// Any thread may destroy a closed stream, even before the callback that closed it has returned.
 class Stream {
  public:
   virtual ~Stream() = default;

@@ -78,7 +78,7 @@ void TlsStream::note_secret(const SSL* ssl, const char* line) {
 }
 
 TlsStream::~TlsStream() {
-  *exists_ = false;
+  if (*is_open_) *is_open_ = false;  // no write once closed, because the loop may be reading it
   SSL_free(ssl_);
 }
 
@@ -250,7 +250,7 @@ void TlsStream::when_writable(std::function<void()> callback) {
 
 // The callbacks need no owner, because the stream below ends with this one.
 void TlsStream::await_input() {
-  if (is_closed_ || std::exchange(awaits_input_, true)) return;
+  if (!*is_open_ || std::exchange(awaits_input_, true)) return;
   stream_->when_readable([this] {
     awaits_input_ = false;
     call_back(true);
@@ -258,7 +258,7 @@ void TlsStream::await_input() {
 }
 
 void TlsStream::await_room() {
-  if (is_closed_ || std::exchange(awaits_room_, true)) return;
+  if (!*is_open_ || std::exchange(awaits_room_, true)) return;
   stream_->when_writable([this] {
     awaits_room_ = false;
     const Status flushed = flush();
@@ -267,14 +267,14 @@ void TlsStream::await_room() {
 }
 
 void TlsStream::call_back(bool has_input) {
-  const std::shared_ptr<bool> exists = exists_;
+  const std::shared_ptr<bool> is_open = is_open_;
   const bool may_write = !has_input || !awaits_room_;  // a write may have waited for the handshake
   if (has_input && on_readable_) std::exchange(on_readable_, nullptr)();
-  if (*exists && may_write && on_writable_) std::exchange(on_writable_, nullptr)();
+  if (*is_open && may_write && on_writable_) std::exchange(on_writable_, nullptr)();
 }
 
 void TlsStream::close() {
-  if (std::exchange(is_closed_, true)) return;
+  if (!std::exchange(*is_open_, false)) return;
   const std::pair dropped(std::exchange(on_readable_, nullptr), std::exchange(on_writable_, nullptr));
   if (is_established_ && !failure_) {
     SSL_shutdown(ssl_);

@@ -74,7 +74,6 @@ class TlsStream final : public io::Stream {
   const std::unique_ptr<io::Stream> stream_;
   ssl_st* const ssl_;
   bool is_established_ = false;
-  bool is_closed_ = false;
   std::optional<Error> failure_;  // repeated for every later call
 
   std::optional<char> first_byte_;
@@ -93,7 +92,7 @@ class TlsStream final : public io::Stream {
 
   std::function<void()> on_readable_, on_writable_;
   bool awaits_input_ = false, awaits_room_ = false;
-  const std::shared_ptr<bool> exists_ = std::make_shared<bool>(true);  // a callback may destroy this stream
+  const std::shared_ptr<bool> is_open_ = std::make_shared<bool>(true);  // a callback may destroy this stream
 };
 
 }  // namespace millrace::tls

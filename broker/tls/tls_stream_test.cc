@@ -1,5 +1,7 @@
 #include "broker/tls/tls_stream.h"
 
+#include <thread>
+
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -83,6 +85,20 @@ TEST_P(TlsStreamTest, bytes_arrive_once_and_in_order_in_both_directions) {
   client.stream->close();
   ASSERT_TRUE(scheduler.run_until([&] { return server.error.has_value(); }));
   EXPECT_EQ(server.error->code, Errc::connection_closed);
+}
+
+// The thread sanitizer checks that the destructor writes nothing that the loop reads after the callback.
+TEST_P(TlsStreamTest, another_thread_may_destroy_a_stream_that_its_callback_has_closed) {
+  connect();
+  client.start("hello");
+  std::thread destroyer;
+  server.stream->when_readable([&] {
+    server.stream->close();
+    destroyer = std::thread([closed = std::move(server.stream)] {});
+  });
+  EXPECT_TRUE(scheduler.run_until([&] { return destroyer.joinable(); }));
+  destroyer.join();
+  EXPECT_TRUE(scheduler.run_until([&] { return client.error.has_value(); }));
 }
 
 TEST_P(TlsStreamTest, the_server_learns_the_subject_of_a_trusted_client) {

@@ -1,6 +1,7 @@
 #include "broker/io/posix/epoll_network.h"
 
 #include <future>
+#include <thread>
 
 #include <gtest/gtest.h>
 #include <linux/filter.h>
@@ -130,6 +131,21 @@ TEST_F(EpollNetworkTest, a_closed_peer_is_seen_after_its_last_bytes) {
   chain->append(Bytes::copy_of("bye"));
   on(*client_loop_, [&] { send(*client_, chain), client_.reset(); });
   EXPECT_EQ(receive_all(*loop_, *server_), "bye");
+}
+
+// The thread sanitizer checks that the destructor writes nothing that the loop reads after the callback.
+TEST_F(EpollNetworkTest, another_thread_may_destroy_a_stream_that_its_callback_has_closed) {
+  connect();
+  std::promise<std::thread> destroyer;
+  on(*loop_, [&] {
+    server_->when_readable([&] {
+      server_->close();
+      destroyer.set_value(std::thread([closed = std::move(server_)] {}));
+    });
+  });
+  on(*client_loop_, [this] { client_.reset(); });
+  destroyer.get_future().get().join();
+  EXPECT_EQ(server_, nullptr);
 }
 
 TEST_F(EpollNetworkTest, a_taken_port_an_unknown_address_and_nobody_listening_are_told_apart) {

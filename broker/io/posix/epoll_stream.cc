@@ -76,7 +76,7 @@ bool EpollStream::encrypt_writes(const RecordKeys& keys) {
 }
 
 int EpollStream::release() {
-  *self_ = nullptr;
+  if (fd_ >= 0) *self_ = nullptr;  // only once: the loop may read it while another thread destroys this
   on_readable_ = nullptr;
   on_writable_ = nullptr;
   if (fd_ >= 0) loop_.unwatch(fd_, *this);
