@@ -225,7 +225,7 @@ class ThreeBrokers(unittest.TestCase):
 
     def test_a_group_keeps_its_offsets_when_its_coordinator_is_lost(self):
         self.make_topic(self.cluster.brokers[0], "grouped")
-        producer = Producer({"bootstrap.servers": self.cluster.bootstrap})
+        producer = Producer({"bootstrap.servers": self.cluster.bootstrap, "enable.idempotence": True})  # a retry must add no record
         for i in range(100):
             producer.produce("grouped", b"%d" % i, partition=i % PARTITIONS)
         self.assertEqual(producer.flush(WAIT_SECONDS_MAX), 0)
