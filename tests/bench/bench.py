@@ -13,7 +13,8 @@ transactions, overhead, joining and tls also start Apache Kafka and measure both
 
 --versus compares writes and reads with another broker, and writes build/versus.json. OTHER is `kafka` (the default), the
 path of another millrace-broker, or running brokers on 127.0.0.1 with their processes: HOST:PORT=PID, or with three PIDs
-and commas between them. --tuned starts Apache Kafka with settings for two cores.
+and commas between them. --tuned starts Apache Kafka with settings for two cores. A run with its defaults also lists the
+ratios that disagree with those of docs/performance.md.
 
 --curves varies the connections, groups, record bytes, brokers and partitions, and writes build/curves.json.
 
@@ -50,6 +51,7 @@ from programs import cpu_seconds, load, resident_mib  # noqa: E402
 from wire import API_VERSIONS, CREATE_TOPICS, METADATA, PRODUCE, Closed, Wire, batch, metadata, produce, text  # noqa: E402
 
 PLOTS = harness.TOP / "build/plots"
+RECORDED = harness.TOP / "docs/plots/versus.json"
 GIB = 1 << 30
 SIZES = (100, 1024, 10240)
 THROUGHPUT_BYTES = 400_000_000  # payload of one run, which takes seconds
@@ -191,6 +193,8 @@ def plotted(arguments: argparse.Namespace) -> None:
         results = versus.measured(arguments.versus, arguments.rounds, arguments.work, arguments.tuned)
         write(f"{name}.json", results)
         plots.draw_ratios(results, PLOTS / f"{name}.svg")
+        if arguments.versus == "kafka" and not arguments.tuned:
+            versus.print_agreement(results, json.loads(RECORDED.read_text()))
     else:
         all_curves = curves.measured(arguments.rounds, arguments.work)
         write("curves.json", all_curves)

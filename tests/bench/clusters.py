@@ -7,6 +7,7 @@ import threading
 import time
 
 import harness
+from programs import warm_memory
 from wire import (ALTER_PARTITION_REASSIGNMENTS, CREATE_TOPICS, ELECT_LEADERS, METADATA, PRODUCE, Wire, batch, described, elect_preferred, metadata,
                   produce, reassign, text)
 
@@ -64,6 +65,7 @@ def throughput(cluster, load, cpu_seconds):
         name, records = f"throughput-{replicas}", PRODUCE_BYTES // 1024
         create(cluster.bootstrap, [name], 1, replicas)
         wait_in_sync(cluster, name, replicas)
+        warm_memory(PRODUCE_BYTES * (replicas + 2))
         before = sum(cpu_seconds(broker.process.pid) for broker in cluster.brokers)
         done = load("produce", cluster.bootstrap, name, 1024, records)
         spent = sum(cpu_seconds(broker.process.pid) for broker in cluster.brokers) - before

@@ -8,6 +8,7 @@ from matplotlib.figure import Figure
 from matplotlib.ticker import EngFormatter, FormatStrFormatter, NullFormatter
 
 from curves import Curve
+from versus import Results
 
 COLOURS = {"Millrace": "#0b6fa4", "Apache Kafka": "#c4560c"}
 LINEAR = ("brokers", "partitions")  # their cost should be proportional to their number
@@ -32,7 +33,7 @@ def draw_curve(name: str, curve: Curve, path: pathlib.Path) -> None:
     save(figure, path)
 
 
-def draw_ratios(results: dict[str, dict[str, dict[str, list[float]]]], path: pathlib.Path) -> None:
+def draw_ratios(results: Results, path: pathlib.Path) -> None:
     """The median and the range of each ratio of versus.py."""
     rows = {f"{work}: {name}": values["ratios"] for work, figures in results.items() for name, values in figures.items()}
     figure = Figure(figsize=(8, 0.8 + 0.17 * len(rows)), layout="constrained")

@@ -25,6 +25,7 @@ TUNED = {"num_network_threads": 2, "num_io_threads": 2, "socket_send_buffer_byte
 BULK_BYTES = 400_000_000
 MORE_IS_BETTER = ("requests/s", "MB/s")
 Figures = dict[str, float]
+Results = dict[str, dict[str, dict[str, list[float]]]]  # by work and figure, as compare() returns them
 
 
 @dataclasses.dataclass
@@ -146,7 +147,7 @@ def compare(work: Callable[[Side, int], Figures], sides: list[Side], rounds: int
     return compared
 
 
-def measured(other: str, rounds: int, wanted: str, tuned: bool) -> dict[str, dict[str, dict[str, list[float]]]]:
+def measured(other: str, rounds: int, wanted: str, tuned: bool) -> Results:
     """Prints a table in Markdown. Runs the works whose names contain `wanted`."""
     results = {}
     print("| work | figure | Millrace | other | ratio | its range |\n|---|---|---|---|---|---|")
@@ -164,3 +165,13 @@ def measured(other: str, rounds: int, wanted: str, tuned: bool) -> dict[str, dic
                     medians = " | ".join(f"{middle:,.{0 if middle >= 20 else 2}f}" for middle in map(statistics.median, values.values()))
                     print(f"| {name} | {figure} | {medians} | {min(values['ratios']):.2f} to {max(values['ratios']):.2f} |", flush=True)
     return results
+
+
+def print_agreement(results: Results, recorded: Results) -> None:
+    """Two runs agree in a figure if the ranges of their ratios overlap."""
+    pairs = {f"{work}: {figure}": (values["ratios"], recorded[work][figure]["ratios"])
+             for work, figures in results.items() for figure, values in figures.items() if figure in recorded.get(work, {})}
+    apart = {name: (now, then) for name, (now, then) in pairs.items() if min(now) > max(then) or min(then) > max(now)}
+    print(f"{len(pairs) - len(apart)} of {len(pairs)} ratios agree with the run in docs/performance.md")
+    for name, (now, then) in apart.items():
+        print(f"  {name}: {min(now):.2f} to {max(now):.2f} here, {min(then):.2f} to {max(then):.2f} there")
