@@ -152,7 +152,7 @@ TEST_F(ThrottleTest, throttled_and_other_replicas_take_turns_at_the_maximum_rate
   run(seconds(5));
   c_.start();
   ASSERT_TRUE(run_until([&] { return has_all(c_, "t"); }));
-  EXPECT_LT(at(c_, "large").log_end, Offset(2 * kBatches));
+  EXPECT_LT(at(c_, "large").log_end, Offset(int64_t{2} * kBatches));
 }
 
 TEST_F(ThrottleTest, a_throttled_replica_that_reaches_the_high_watermark_does_not_wait_for_its_turn) {
