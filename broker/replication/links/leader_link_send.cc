@@ -95,7 +95,11 @@ LeaderLink::Filled LeaderLink::fill(const FeedPointer& feed, Line& line, Data& m
   Result<FeedData> taken = take(*feed, line, std::min(bytes_max - bytes, window), at_least_one);
   if (!taken) {
     if (taken.error().code == Errc::would_block) {
-      if (line.memory_only()) context_.metrics.tail_misses.add();
+      if (line.memory_only()) {
+        context_.metrics.tail_misses.add();
+      } else {
+        pump_later(Duration());  // the feed's new line may have had its turn, and no acknowledgement need follow
+      }
       feed->reads_log = true;
       line_up(feed);
     } else if (taken.error().code == Errc::not_leader) {
