@@ -5,9 +5,8 @@ import os
 import pathlib
 import random
 import shutil
-import socket
 
-from harness import KAFKA_TOOL, run
+from harness import KAFKA_TOOL, is_free, run
 
 SCRIPTS = KAFKA_TOOL.parent
 CONTROLLER_PORT_DISTANCE = 10000  # as the start script has it
@@ -23,15 +22,6 @@ def missing():
     if not shutil.which("java") or not shutil.which("mvn"):
         return "java or mvn is missing: install openjdk-17-jdk-headless and maven"
     return None
-
-
-def is_free(port):
-    with socket.socket() as probe:
-        try:
-            probe.bind(("127.0.0.1", port))
-        except OSError:
-            return False
-    return True
 
 
 def first_port(nodes):

@@ -84,14 +84,14 @@ def _own_ports() -> Iterator[int]:
     raise RuntimeError(f"all ports from {PORTS.start} to {PORTS.stop - 1} are used or claimed")
 
 
-def _is_free(port: int) -> bool:
+def is_free(port: int) -> bool:
     with socket.socket() as probe, contextlib.suppress(OSError):
         probe.bind(("127.0.0.1", port))
         return True
     return False
 
 
-_free_ports, _ports_lock = filter(_is_free, _own_ports()), threading.Lock()
+_free_ports, _ports_lock = filter(is_free, _own_ports()), threading.Lock()
 
 
 def free_ports(count: int) -> list[int]:

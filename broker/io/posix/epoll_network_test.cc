@@ -143,9 +143,11 @@ TEST_F(EpollNetworkTest, another_thread_may_destroy_a_stream_that_its_callback_h
       destroyer.set_value(std::thread([closed = std::move(server_)] {}));
     });
   });
-  on(*client_loop_, [this] { client_.reset(); });
+  auto chain = std::make_shared<OutputChain>();
+  chain->append(Bytes::copy_of("x"));
+  on(*client_loop_, [&] { send(*client_, chain); });
   destroyer.get_future().get().join();
-  EXPECT_EQ(server_, nullptr);
+  EXPECT_EQ(receive_all(*client_loop_, *client_), "");
 }
 
 TEST_F(EpollNetworkTest, a_taken_port_an_unknown_address_and_nobody_listening_are_told_apart) {
