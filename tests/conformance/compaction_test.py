@@ -3,10 +3,10 @@
 import os
 import pathlib
 import random
-import subprocess
 import unittest
 
-from harness import KAFKA_TOOL, WAIT_SECONDS_MAX, Broker, BrokerTest, run, skip, until
+from harness import KAFKA_TOOL, WAIT_SECONDS_MAX, Broker, BrokerTest, need_kafka_tools, run, skip, until
+from skips import require
 
 try:
     from confluent_kafka import Consumer, KafkaError, Producer, TopicPartition, OFFSET_BEGINNING
@@ -81,8 +81,7 @@ class Compaction(BrokerTest):
         self.assertEqual(self.read(topic)[-1], (len(sent), b"key-0", b"after"))
 
     def test_javas_consumer_reads_on_over_what_is_gone(self):
-        if not KAFKA_TOOL.exists() or subprocess.run([str(KAFKA_TOOL.parent / "fetch")], capture_output=True).returncode != 0:
-            self.skipTest("Apache Kafka's tools are not beside this checkout")
+        require(need_kafka_tools)
         topic = self.create()
         self.assertEqual(self.produce(topic, [(b"k%d" % (turn % 20), b"%d-" % turn + b"x" * 1000) for turn in range(4000)]), [])
         left = self.compacted(topic, 2500)

@@ -6,6 +6,7 @@ import tempfile
 import unittest
 
 from harness import KAFKA_TOOL, BrokerTest, Cluster, need_kafka_tools, run, until, use_newer_clients
+from skips import require
 
 use_newer_clients()
 from confluent_kafka import Consumer, ConsumerGroupState, ConsumerGroupType, KafkaError, KafkaException, Producer, TopicPartition
@@ -106,10 +107,7 @@ class Group:
         self.assertEqual(sorted(self.read), list(range(self.sent)))
 
     def share_with_java(self):
-        try:
-            need_kafka_tools()
-        except SystemExit:
-            self.skipTest("Apache Kafka's tools are not available")
+        require(need_kafka_tools)
         member = self.join()
         self.settle(6)
         self.flow()

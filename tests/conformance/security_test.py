@@ -13,6 +13,7 @@ import unittest
 
 from harness import KAFKA_TOOL, Cluster, need, need_kafka_tools, run, until
 from secure import AUTHORIZER, Client, Issuer, Keys, Refused, acl, add_listeners, error_codes, key_set, new_file, replace, secure_broker
+from skips import require
 from wire import Closed, Wire, batch
 
 need("kcat", "kcat")
@@ -89,7 +90,7 @@ class Clients(SecureTest):
                 self.assertIn(b"uthorization failed", self.kcat(listener, settings, "-P", "-t", "foreign", input=b"x\n", check=False).stderr)
 
     def test_kafkas_tools_manage_users_acls_and_tokens(self):
-        need_kafka_tools()
+        require(need_kafka_tools)
         self.start({"ssl.keystore.location": SERVER.pkcs12("store pass"), "ssl.keystore.password": "store pass"})
 
         def login(module, mechanism, options):

@@ -5,7 +5,8 @@ import re
 import threading
 import unittest
 
-from harness import KAFKA_TOOL, Broker, BrokerTest, Cluster, run, skip, until
+from harness import KAFKA_TOOL, Broker, BrokerTest, Cluster, need_kafka_tools, run, skip, until
+from skips import require
 
 try:
     from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition, OFFSET_BEGINNING
@@ -147,8 +148,12 @@ class Transactions(BrokerTest):
         until(lambda: read_all(self.bootstrap, topic) == [b"committed", b"open"], "the transaction is there after its commit")
 
 
-@unittest.skipUnless(KAFKA_TOOL.exists(), "../shared/peers/kafka, which runs Apache Kafka's tools, is not beside this checkout")
 class JavaTransactions(BrokerTest):
+    @classmethod
+    def setUpClass(cls):
+        require(need_kafka_tools)
+        super().setUpClass()
+
     def tool(self, name, *arguments):
         return run(KAFKA_TOOL, name, "--bootstrap-server", self.bootstrap, *arguments).stdout.decode()
 
