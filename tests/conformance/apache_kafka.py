@@ -1,34 +1,47 @@
 """Starts Apache Kafka on 127.0.0.1, for tests and measurements that need it beside Millrace."""
 
 import atexit
+import base64
 import os
 import pathlib
-import random
 import shutil
+import socket
+import struct
+import subprocess
+import tempfile
 
-from harness import KAFKA_TOOL, is_free, run
+from harness import KAFKA_FETCH_SECONDS_MAX, KAFKA_TOOL, STOP_SECONDS_MAX, free_ports, run, until
+from java import OPTIONS
 
 SCRIPTS = KAFKA_TOOL.parent
-CONTROLLER_PORT_DISTANCE = 10000  # as the start script has it
-PORTS = range(12000, 22000)  # with the controllers' ports, these lie below the ports that Linux gives to clients
-PORT_ATTEMPTS_MAX = 100
 START_SECONDS_MAX = 400
+LOG_END = 4000  # characters
+# These are the options of Apache Kafka's own start script.
+MEASURED_OPTIONS = ["-Xms1G", "-server", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20", "-XX:InitiatingHeapOccupancyPercent=35",
+                    "-XX:+ExplicitGCInvokesConcurrent", "-XX:MaxInlineLevel=15"]
 
 
 def missing():
     """The reason why Apache Kafka cannot run here, or None."""
-    if not SCRIPTS.exists():
-        return "../shared/peers/kafka, which runs Apache Kafka, is not beside this checkout"
     if not shutil.which("java") or not shutil.which("mvn"):
-        return "java or mvn is missing: install openjdk-17-jdk-headless and maven"
+        return "java or mvn is missing: install default-jdk-headless and maven"
     return None
 
 
-def first_port(nodes):
-    for port in random.sample(PORTS, PORT_ATTEMPTS_MAX):
-        if all(is_free(port + node + distance) for node in range(nodes) for distance in (0, CONTROLLER_PORT_DISTANCE)):
-            return port
-    raise AssertionError("no free ports for Apache Kafka")
+def random_id() -> str:
+    """Returns an id in Kafka's format. It starts with a letter, so that no command takes it for an option."""
+    return base64.urlsafe_b64encode(b"M" + os.urandom(15)).decode().rstrip("=")
+
+
+def brokers_known_at(port: int) -> int:
+    """Returns the number of brokers in the node's response to Metadata, or 0 if the node does not respond."""
+    request = struct.pack(">hhihi", 3, 1, 0, -1, 0)  # Version 1, without a client id and without topics.
+    try:
+        with socket.create_connection(("127.0.0.1", port), timeout=2) as connection, connection.makefile("rb") as response:
+            connection.sendall(struct.pack(">i", len(request)) + request)
+            return int.from_bytes(response.read(12)[8:], "big")
+    except OSError:
+        return 0
 
 
 class ApacheKafka:
@@ -36,28 +49,68 @@ class ApacheKafka:
     Otherwise it has options that save CPU in a short run."""
 
     def __init__(self, nodes=1, measured=False, **properties):
-        port = first_port(nodes)
-        self.name = f"test-{os.getpid()}-{port}"
-        self.bootstrap = ",".join(f"127.0.0.1:{port + node}" for node in range(nodes))
-        self.arguments = ["--nodes", nodes, "--port", port, *(f"{name.replace('_', '.')}={value}" for name, value in properties.items())]
-        if not measured:
-            self.arguments += ["--jvm", "-XX:-UseG1GC -XX:+UseSerialGC -XX:TieredStopAtLevel=1"]
+        self.ports, self.controller_ports = free_ports(nodes), free_ports(nodes)
+        self.bootstrap = ",".join(f"127.0.0.1:{port}" for port in self.ports)
+        self.properties = {name.replace("_", "."): value for name, value in properties.items()}
+        self.options = MEASURED_OPTIONS if measured else OPTIONS
+        self.more_listeners = []
+        self.processes = []
+        self.directory = None
 
     def add_listener(self, protocol):
         """For a single node, before its start. Returns the address."""
-        address, controller = f"127.0.0.1:{first_port(1)}", int(self.bootstrap.split(":")[1]) + CONTROLLER_PORT_DISTANCE
-        listeners = f"listeners=PLAINTEXT://{self.bootstrap},CONTROLLER://127.0.0.1:{controller},{protocol}://{address}"
-        self.arguments += [listeners, "advertised." + listeners, f"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,{protocol}:{protocol}"]
+        address = f"127.0.0.1:{free_ports(1)[0]}"
+        self.more_listeners.append(f"{protocol}://{address}")
         return address
 
     def pid(self, node=1):
-        return int(pathlib.Path(os.environ.get("MILLRACE_PEER_DIR", "/tmp/millrace-peers"), "kafka/run", self.name, f"node{node}/pid").read_text())
+        return self.processes[node - 1].pid
+
+    def settings(self, node: int) -> dict[str, object]:
+        replicas, in_sync = (3, 2) if len(self.ports) >= 3 else (1, 1)
+        listeners = ",".join([f"PLAINTEXT://127.0.0.1:{self.ports[node - 1]}", f"CONTROLLER://127.0.0.1:{self.controller_ports[node - 1]}",
+                              *self.more_listeners])
+        return {"process.roles": "broker,controller", "node.id": node, "log.dirs": f"{self.directory}/{node}",
+                "controller.quorum.bootstrap.servers": ",".join(f"127.0.0.1:{port}" for port in self.controller_ports),
+                "listeners": listeners, "advertised.listeners": listeners,
+                "listener.security.protocol.map": "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL",
+                "inter.broker.listener.name": "PLAINTEXT", "controller.listener.names": "CONTROLLER",
+                "default.replication.factor": replicas, "min.insync.replicas": in_sync, "offsets.topic.replication.factor": replicas,
+                "transaction.state.log.replication.factor": replicas, "transaction.state.log.min.isr": in_sync,
+                "share.coordinator.state.topic.replication.factor": replicas, "share.coordinator.state.topic.min.isr": in_sync,
+                **self.properties}
 
     def start(self):
+        jars = run(SCRIPTS / "fetch", "broker", timeout=KAFKA_FETCH_SECONDS_MAX).stdout.decode().strip()
+        common = ["-Xmx1G", "-Djava.awt.headless=true", f"-Dlog4j2.configurationFile={SCRIPTS}/log4j2.properties", "-cp", f"{jars}/*"]
+        self.directory = pathlib.Path(tempfile.mkdtemp(prefix="millrace-kafka-"))
         atexit.register(self.remove)
-        run(SCRIPTS / "start", "--name", self.name, *self.arguments, timeout=START_SECONDS_MAX)
+        cluster = random_id()
+        voters = ",".join(f"{node}@127.0.0.1:{port}:{random_id()}" for node, port in enumerate(self.controller_ports, 1))
+        files = [self.directory / f"{node}.properties" for node in range(1, len(self.ports) + 1)]
+        for node, file in enumerate(files, 1):
+            file.write_text("".join(f"{name}={value}\n" for name, value in self.settings(node).items()))
+            run("java", *OPTIONS, *common, "kafka.tools.StorageTool", "format", "-t", cluster, "-c", file, "--initial-controllers", voters)
+        for file in files:
+            with open(file.with_suffix(".log"), "wb") as log:
+                self.processes.append(subprocess.Popen(["java", *self.options, *common, "-Dkafka.log.level=info", "kafka.Kafka", file],
+                                                       stdin=subprocess.DEVNULL, stdout=log, stderr=log))
+        until(self.is_ready, lambda: f"Apache Kafka is ready\n{self.logs()}", START_SECONDS_MAX)
         return self
+
+    def is_ready(self) -> bool:
+        if any(process.poll() is not None for process in self.processes):
+            raise AssertionError(f"Apache Kafka exited before it was ready\n{self.logs()}")
+        return all(brokers_known_at(port) == len(self.ports) for port in self.ports)
+
+    def logs(self) -> str:
+        return "".join(f"---- node {log.stem}\n{log.read_text(errors='replace')[-LOG_END:]}" for log in sorted(self.directory.glob("*.log")))
 
     def remove(self):
         atexit.unregister(self.remove)
-        run(SCRIPTS / "stop", "--name", self.name, "--kill9", "--wipe")
+        for process in self.processes:
+            process.kill()
+            process.wait(STOP_SECONDS_MAX)
+        self.processes = []
+        if self.directory:
+            shutil.rmtree(self.directory, ignore_errors=True)

@@ -25,7 +25,8 @@ from collections.abc import Iterator
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
 BINARIES = pathlib.Path(os.environ.get("MILLRACE_BIN", TOP / "build/release/bin"))
-KAFKA_TOOL = TOP.parent / "shared/peers/kafka/tool"
+KAFKA_TOOL = TOP / "tests/apache_kafka/tool"
+KAFKA_FETCH_SECONDS_MAX = 1260  # The script may wait for another download before it starts its own.
 SKIPPED = 77  # ctest's SKIP_RETURN_CODE
 READY_SECONDS_MAX = 20
 STOP_SECONDS_MAX = 20
@@ -65,11 +66,11 @@ def need(command, package):
 
 def need_kafka_tools():
     """Skips the whole file if Apache Kafka's tools cannot run here."""
-    if not KAFKA_TOOL.exists():
-        skip("../shared/peers/kafka, which runs Apache Kafka's tools, is not beside this checkout")
     if not shutil.which("java") or not shutil.which("mvn"):
-        skip("java or mvn is missing: install openjdk-17-jdk-headless and maven")
-    if subprocess.run([str(KAFKA_TOOL.parent / "fetch")], capture_output=True).returncode != 0:
+        skip("java or mvn is missing: install default-jdk-headless and maven")
+    fetched = run(KAFKA_TOOL.parent / "fetch", "tools", timeout=KAFKA_FETCH_SECONDS_MAX, check=False)
+    if fetched.returncode != 0:
+        show(fetched.stderr.decode(errors="replace")[-2000:])
         skip("Apache Kafka's tools could not be resolved from Maven Central")
 
 

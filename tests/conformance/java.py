@@ -1,10 +1,12 @@
 """Resolves Java libraries with Maven, and runs Java programs in the background."""
 
+import contextlib
 import os
 import pathlib
 import shutil
 import subprocess
 import tempfile
+from collections.abc import Iterator
 
 from harness import TOP, need, show, skip
 
@@ -13,19 +15,35 @@ INSTALL_SECONDS_MAX = 300
 LOG_END = 8000  # characters
 
 
+@contextlib.contextmanager
+def maven_lock() -> Iterator[None]:
+    """Lets one Maven process at a time use the local repository. tests/apache_kafka/fetch takes the same lock."""
+    (TOP / "build").mkdir(exist_ok=True)
+    with open(TOP / "build/maven.lock", "w") as lock:
+        subprocess.run(["flock", "-w", str(2 * INSTALL_SECONDS_MAX), "0"], stdin=lock, check=True)
+        yield
+
+
 def class_path(folder):
     """Installs the dependencies of the folder's pom.xml in build/, unless they are there already."""
-    need("javac", "openjdk-17-jdk-headless")
+    need("javac", "default-jdk-headless")
     need("mvn", "maven")
     pom, into = folder / "pom.xml", TOP / "build" / folder.name
     done = into / pom.name
-    if not done.exists() or done.read_bytes() != pom.read_bytes():
-        shutil.rmtree(into, ignore_errors=True)
-        maven = subprocess.run(["mvn", "-q", "-B", "-f", pom, "dependency:copy-dependencies", "-DincludeScope=runtime", f"-DoutputDirectory={into}"],
-                               capture_output=True, text=True, timeout=INSTALL_SECONDS_MAX, env={"MAVEN_OPTS": " ".join(OPTIONS), **os.environ})
-        if maven.returncode != 0:
-            skip(f"the libraries of {pom} could not be resolved from Maven Central: {maven.stdout[-300:]}")
-        shutil.copy(pom, done)
+
+    def is_current() -> bool:
+        return done.exists() and done.read_bytes() == pom.read_bytes()
+
+    if is_current():
+        return f"{into}/*"
+    with maven_lock():
+        if not is_current():
+            shutil.rmtree(into, ignore_errors=True)
+            maven = subprocess.run(["mvn", "-q", "-B", "-f", pom, "dependency:copy-dependencies", "-DincludeScope=runtime", f"-DoutputDirectory={into}"],
+                                   capture_output=True, text=True, timeout=INSTALL_SECONDS_MAX, env={"MAVEN_OPTS": " ".join(OPTIONS), **os.environ})
+            if maven.returncode != 0:
+                skip(f"the libraries of {pom} could not be resolved from Maven Central: {maven.stdout[-300:]}")
+            shutil.copy(pom, done)
     return f"{into}/*"
 
 

@@ -9,7 +9,7 @@ import subprocess
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
-from harness import KAFKA_TOOL, TOP, skip  # noqa: E402
+from harness import KAFKA_FETCH_SECONDS_MAX, KAFKA_TOOL, TOP, skip  # noqa: E402
 
 VERSION = "2.0.2-1"
 PLACE = TOP / "build/librdkafka"
@@ -78,15 +78,13 @@ def fetch():
 def offer_kafka_tools():
     """Creates a directory like an installation of Apache Kafka, which the tests need for their Java programs. Returns
     None if that is not possible."""
-    if not KAFKA_TOOL.exists():
-        return None
-    fetched = subprocess.run([str(KAFKA_TOOL.parent / "fetch")], capture_output=True, text=True)
+    fetched = subprocess.run([str(KAFKA_TOOL.parent / "fetch"), "tools"], capture_output=True, text=True, timeout=KAFKA_FETCH_SECONDS_MAX)
     if fetched.returncode != 0:
         return None
     path = PLACE / "kafka"
     (path / "bin").mkdir(parents=True, exist_ok=True)
     (path / "libs").unlink(missing_ok=True)
-    (path / "libs").symlink_to(pathlib.Path(fetched.stdout.split()[-1]) / "lib-tools")
+    (path / "libs").symlink_to(fetched.stdout.strip())
     scripts = {name: f'exec "{KAFKA_TOOL}" {name} "$@"' for name in ("kafka-topics", "kafka-acls")}
     scripts["kafka-run-class"] = f'exec java -Xmx256M -cp "$CLASSPATH:{path}/libs/*" "$@"'
     for name, command in scripts.items():
