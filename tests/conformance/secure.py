@@ -38,7 +38,7 @@ def replace(path, content):
 
 
 class Keys:
-    """A key and its certificate. Without an issuer, it is an authority."""
+    """A key and its certificate. Without an issuer, it is an authority. With 0 days, it has expired."""
 
     def __init__(self, subject, issuer=None, hosts="IP:127.0.0.1,DNS:localhost", days=2, kind="ec"):
         self.key, self.certificate = new_file(), new_file()
@@ -47,7 +47,10 @@ class Keys:
             run("openssl", "x509", "-req", "-CA", issuer.certificate, "-CAkey", issuer.key, "-days", days, "-out", self.certificate,
                 "-extfile", new_file(f"subjectAltName={hosts}"), input=run("openssl", "req", *new_key).stdout)
         else:
-            run("openssl", "req", "-x509", *new_key, "-days", days, "-out", self.certificate)
+            run("openssl", "req", "-x509", *new_key, "-days", days, "-out", self.certificate,
+                "-addext", "keyUsage=critical,digitalSignature,keyCertSign,cRLSign")
+        if days == 0:
+            time.sleep(1)  # Certificates count whole seconds.
         self.pem = self.key.read_text() + self.certificate.read_text()
         self.store = new_file(self.pem)
 
@@ -107,6 +110,7 @@ class Client(Connection):
         super().__init__(bootstrap)
         if authority:
             context = ssl.create_default_context(cafile=authority.certificate)
+            context.verify_flags |= ssl.VERIFY_X509_STRICT  # This is the default since Python 3.13.
             if keys:
                 context.load_cert_chain(keys.store)
             adjust(context)

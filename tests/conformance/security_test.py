@@ -165,7 +165,8 @@ class Logins(SecureTest):
         self.start({"millrace.login.failures.per.second": "1"})
         for client in [self.connect("SECURE") for _ in range(20)]:
             client.socket.close()
-        time.sleep(0.5)  # a further attempt would count, too
+        # The test watches the metric, because a further attempt would count, too.
+        until(lambda: "\nmillrace_server_connections 1\n" in self.broker.get("/metrics"), "only the administrator is connected")
         self.assertRaises(BROKEN, self.connect, "SECURE")
 
     def test_metadata_in_the_middle_of_a_login_gets_an_error_and_nothing_else(self):
@@ -293,7 +294,7 @@ class Certificates(SecureTest):
         revoked = Keys("/O=shop/CN=revoked", AUTHORITY)
         self.start({"ssl.truststore.location": new_file(AUTHORITY.certificate.read_text() + AUTHORITY.revocation_of(revoked))})
         self.assertTrue(self.is_served("MUTUAL", ANNA))
-        bad = {"none": None, "revoked": revoked, "expired": Keys("/O=shop/CN=anna", AUTHORITY, days=-1),
+        bad = {"none": None, "revoked": revoked, "expired": Keys("/O=shop/CN=anna", AUTHORITY, days=0),
                "foreign": Keys("/O=shop/CN=anna", Keys("/CN=authority")), "no rule": Keys("/O=other/CN=anna", AUTHORITY)}
         self.assertEqual([name for name, keys in bad.items() if self.is_served("MUTUAL", keys)], [])
         self.audit(event="login_failed", detail="revoked")
@@ -347,7 +348,7 @@ class Certificates(SecureTest):
                 self.start({"ssl.keystore.location": new_file(content)})
 
     def test_an_expired_certificate_is_in_the_log_and_does_not_stop_the_other_listeners(self):
-        self.start({"ssl.keystore.location": Keys("/CN=broker", AUTHORITY, days=-1).store})
+        self.start({"ssl.keystore.location": Keys("/CN=broker", AUTHORITY, days=0).store})
         self.assertRegex(self.broker.log(), "clients will refuse the certificate.*expired")
 
 
