@@ -5,41 +5,33 @@ with the words in their first line.
 Each document of a sample is applied in turn. Only the last one may be refused. Tests of operator/api read the same
 samples, so the local API server and the real one agree.
 
-Needs ../shared/kube. Without it, the exit code is 77 (skipped).
+Needs etcd, kube-apiserver and kubectl, which cmake/install-tools installs. Without them, the exit code is 77 (skipped).
 """
 import json
 import os
 import pathlib
 import re
 import subprocess
-import sys
-import tempfile
 import unittest
 
+from api_server import api_server, need_programs
+
 TOP = pathlib.Path(__file__).resolve().parents[2]
-KUBE = TOP.parent / "shared" / "kube"
 SAMPLES = sorted((TOP / "tests/crds/samples").glob("*.yaml"))
 
-if not (KUBE / "up").exists():
-    print(f"skipped: {KUBE}/up is missing, so there is no API server to ask")
-    sys.exit(77)
+need_programs()
 
 
 class Crds(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.state = tempfile.TemporaryDirectory(prefix="millrace-crds-")
-        cls.environment = dict(os.environ, MILLRACE_KUBE_DIR=cls.state.name)
-        cls.addClassCleanup(cls.state.cleanup)
-        cls.addClassCleanup(subprocess.run, [KUBE / "down"], env=cls.environment, check=False, capture_output=True)
-        up = subprocess.run([KUBE / "up", "--apiserver-only"], env=cls.environment, check=True, capture_output=True, text=True)
-        cls.environment["KUBECONFIG"] = up.stdout.strip().splitlines()[-1]
+        cls.environment = dict(os.environ, KUBECONFIG=str(cls.enterClassContext(api_server())))
         cls.kubectl("apply", "-f", TOP / "crds")
         cls.kubectl("wait", "--for=condition=Established", "--timeout=30s", "crd/kafkaclusters.millrace.dev", "crd/kafkatopics.millrace.dev")
 
     @classmethod
     def kubectl(cls, *words, text=None, check=True):
-        done = subprocess.run([KUBE / "bin/kubectl", *map(str, words)], env=cls.environment, input=text, capture_output=True, text=True)
+        done = subprocess.run(["kubectl", *map(str, words)], env=cls.environment, input=text, capture_output=True, text=True)
         if check and done.returncode != 0:
             raise AssertionError(f"kubectl {' '.join(map(str, words))}: {done.stdout}{done.stderr}")
         return done

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """The operator's Services for clients, as a real API server accepts them. No broker runs.
 
-Needs ../shared/kube and the program millrace-operator. Without them, the exit code is 77 (skipped).
+Needs millrace-operator, and etcd, kube-apiserver and kubectl, which cmake/install-tools installs. Without them, the
+exit code is 77 (skipped).
 """
 import json
 import os
@@ -13,13 +14,13 @@ import unittest
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(TOP / "tests/conformance"))
+from api_server import api_server, need_programs  # noqa: E402
 from harness import BINARIES, free_ports, skip, until  # noqa: E402
 
-KUBE = TOP.parent / "shared/kube"
 OPERATOR = BINARIES / "millrace-operator"
-for needed in (KUBE / "up", OPERATOR):
-    if not needed.exists():
-        skip(f"{needed} is missing")
+if not OPERATOR.exists():
+    skip(f"{OPERATOR} is missing")
+need_programs()
 
 LISTENERS = [
     {"name": "plain", "port": 9092, "type": "internal"},
@@ -37,10 +38,7 @@ class Services(unittest.TestCase):
     def setUpClass(cls):
         state = tempfile.TemporaryDirectory(prefix="millrace-services-")
         cls.addClassCleanup(state.cleanup)
-        cls.environment = dict(os.environ, MILLRACE_KUBE_DIR=state.name)
-        cls.addClassCleanup(subprocess.run, [KUBE / "down"], env=cls.environment, check=False, capture_output=True)
-        up = subprocess.run([KUBE / "up", "--apiserver-only"], env=cls.environment, check=True, capture_output=True, text=True)
-        cls.environment["KUBECONFIG"] = up.stdout.strip().splitlines()[-1]
+        cls.environment = dict(os.environ, KUBECONFIG=str(cls.enterClassContext(api_server())))
         cls.kubectl("apply", "-f", TOP / "crds")
         cls.kubectl("wait", "--for=condition=Established", "--timeout=30s", "crd/kafkaclusters.millrace.dev", "crd/kafkatopics.millrace.dev")
         cls.log = open(os.path.join(state.name, "operator.log"), "w+")
@@ -52,7 +50,7 @@ class Services(unittest.TestCase):
 
     @classmethod
     def kubectl(cls, *words, text=None):
-        done = subprocess.run([KUBE / "bin/kubectl", *map(str, words)], env=cls.environment, input=text, capture_output=True, text=True)
+        done = subprocess.run(["kubectl", *map(str, words)], env=cls.environment, input=text, capture_output=True, text=True)
         if done.returncode != 0:
             raise AssertionError(f"kubectl {' '.join(map(str, words))}: {done.stdout}{done.stderr}")
         return done.stdout

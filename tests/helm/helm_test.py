@@ -5,8 +5,8 @@
 - deploy/kubernetes/install.yaml is the output of the chart, and its README describes its values.
 - Dashboards and alerts only use metrics that exist.
 
-`helm_test.py --write` updates the copies, install.yaml and the README. Needs helm on PATH or ../shared/kube. Without
-them, the exit code is 77 (skipped).
+`helm_test.py --write` updates the copies, install.yaml and the README. Needs helm, which cmake/install-tools
+installs. Without it, the exit code is 77 (skipped).
 """
 import json
 import pathlib
@@ -22,7 +22,7 @@ import yaml
 TOP = pathlib.Path(__file__).resolve().parents[2]
 CHART = TOP / "helm/millrace"
 INSTALL = TOP / "deploy/kubernetes/install.yaml"
-HELM = shutil.which("helm") or shutil.which("helm", path=str(TOP.parent / "shared/kube/bin"))
+HELM = shutil.which("helm") or shutil.which("helm", path=str(TOP / "build/tools/bin"))
 HEAD = "# Generated from helm/millrace by tests/helm/helm_test.py --write. Installs the operator in namespace millrace; it manages clusters in all namespaces.\n"
 
 COPIES = {"crds": "crds", "deploy/monitoring": "monitoring"}  # source: folder in the chart, which can only read its own files
@@ -42,7 +42,7 @@ creates a cluster with it. `helm uninstall` keeps the definitions, all clusters 
 """
 
 if HELM is None:
-    print("skipped: there is no helm")
+    print("SKIPPED: helm is missing: run cmake/install-tools")
     sys.exit(77)
 
 
@@ -74,7 +74,8 @@ def install():
     namespace = "apiVersion: v1\nkind: Namespace\nmetadata:\n  name: millrace\n"
     lines = [line for line in template().splitlines() if not line.startswith("# Source:") and "helm.sh/chart" not in line
              and "managed-by: Helm" not in line]
-    return HEAD + namespace + "\n".join(lines) + "\n"
+    # Helm 4 keeps the empty lines at the end of a document, and Helm 3 does not.
+    return HEAD + namespace + re.sub(r"\n+(?=\n---\n|\Z)", "", "\n".join(lines)) + "\n"
 
 
 def copies():
