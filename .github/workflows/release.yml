@@ -8,31 +8,39 @@ env:
   REGISTRY: ${{ vars.REGISTRY || format('ghcr.io/{0}', github.repository_owner) }}
 
 jobs:
+  test:
+    uses: ./.github/workflows/test.yml
+
+  # .github/collect-release says which files come from which release of Debian.
   build:
     strategy:
       matrix:
+        architecture: [amd64, arm64]
+        debian: [12, 13]
         include:
           - {architecture: amd64, machine: ubuntu-24.04}
           - {architecture: arm64, machine: ubuntu-24.04-arm}
     runs-on: ${{ matrix.machine }}
-    container: {image: "debian:12", options: --privileged}  # buildah mounts file systems
+    container: {image: "debian:${{ matrix.debian }}", options: --init --privileged}  # buildah mounts file systems
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends buildah ca-certificates git
       - uses: actions/checkout@v4
+        with: {fetch-depth: 0}
       - run: git config --global --add safe.directory "$PWD"  # belongs to the user outside the container
       - run: deploy/release/check-version "$GITHUB_REF_NAME"
       - run: ./dev test
       - run: ./dev package
       - run: ./dev image
+        if: matrix.debian == 13
       - uses: actions/upload-artifact@v4
         with:
-          name: ${{ matrix.architecture }}
+          name: ${{ matrix.architecture }}-${{ matrix.debian }}
           path: |
             build/millrace-image.tar
             build/packages
 
   publish:
-    needs: build
+    needs: [test, build]
     runs-on: ubuntu-24.04
     permissions: {contents: write, packages: write}
     env: {GH_TOKEN: "${{ github.token }}"}
@@ -40,6 +48,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/download-artifact@v4
         with: {path: build/built}
+      - run: for a in amd64 arm64; do .github/collect-release "build/built/$a-12" "build/built/$a-13" "build/collected/$a"; done
       - run: echo "$GH_TOKEN" | docker login "${REGISTRY%%/*}" --username "$GITHUB_ACTOR" --password-stdin
-      - run: deploy/release/publish "${REGISTRY,,}" "${GITHUB_REF_NAME#v}" build/built/*
+      - run: deploy/release/publish "${REGISTRY,,}" "${GITHUB_REF_NAME#v}" build/collected/*
       - run: gh release create "$GITHUB_REF_NAME" --verify-tag --notes-file build/release-page.md build/release-page/*

@@ -9,7 +9,7 @@ from kubectl import apply, condition, get, install_operator, kubectl, until
 SECONDS_MAX = 120
 AWAY_SECONDS = 5  # Kubernetes would have created the next pod by then
 NAME = "growing"
-# Of ../shared/kube. It changes only the volumes of claims that name it, so this test can play the part of another driver.
+# This provisioner changes only the volumes of claims that name it, so this test can play the part of another driver.
 PROVISIONER = "millrace.dev/directory"
 PROVISIONED_BY = ("volume.kubernetes.io/storage-provisioner", "volume.beta.kubernetes.io/storage-provisioner")
 
@@ -53,6 +53,8 @@ class Growth(unittest.TestCase):
         self.addCleanup(kubectl, "delete", "kafkacluster", NAME, "--cascade=foreground", "--ignore-not-found", "--timeout=120s")
 
     def test_volumes_grow_up_to_the_largest_size_and_the_specification_stays(self):
+        if not get("storageclass", "standard").get("allowVolumeExpansion"):
+            self.skipTest("the default storage class does not allow volume expansion")
         apply(manifest(autoGrow={"maxSize": "2Gi", "atPercent": 1}))
         before = until(pod, explain, SECONDS_MAX)["metadata"]["uid"]
         until(lambda: capacity() == "2Gi", explain, SECONDS_MAX)
