@@ -35,26 +35,23 @@ std::string from_base64(const std::string& text) {
   return bytes;
 }
 
-// Returns records of Kafka's own coordinators, as bytes; empty if the data are not available.
+// Returns records of Kafka's own coordinators, as bytes; empty if the file cannot be read.
 std::vector<json> vectors() {
-  for (const char* directory : {"/tests/data/vectors", "/../shared/protocol/vectors"}) {
-    const std::string path = source_dir() + directory + "/coordinator-records.jsonl.gz";
-    gzFile file = gzopen(path.c_str(), "rb");
-    if (file == nullptr) continue;
-    std::string text;
-    std::array<char, 1 << 16> block;
-    for (int n = 0; (n = gzread(file, block.data(), block.size())) > 0;)
-      text.append(block.data(), static_cast<size_t>(n));
-    gzclose(file);
-    std::vector<json> lines;
-    for (size_t at = 0; at < text.size();) {
-      const size_t end = text.find('\n', at);
-      lines.push_back(json::parse(text.substr(at, end - at)));
-      at = end == std::string::npos ? text.size() : end + 1;
-    }
-    return lines;
+  const std::string path = source_dir() + "/tests/data/vectors/coordinator-records.jsonl.gz";
+  gzFile file = gzopen(path.c_str(), "rb");
+  if (file == nullptr) return {};
+  std::string text;
+  std::array<char, 1 << 16> block;
+  for (int n = 0; (n = gzread(file, block.data(), block.size())) > 0;)
+    text.append(block.data(), static_cast<size_t>(n));
+  gzclose(file);
+  std::vector<json> lines;
+  for (size_t at = 0; at < text.size();) {
+    const size_t end = text.find('\n', at);
+    lines.push_back(json::parse(text.substr(at, end - at)));
+    at = end == std::string::npos ? text.size() : end + 1;
   }
-  return {};
+  return lines;
 }
 
 Bytes prefixed(const json& line) { return Bytes::copy_of(from_base64(line["prefixed"])); }
@@ -75,9 +72,7 @@ bool is_sorted(const json& members) {
 
 struct RecordVectors : testing::Test {
   std::vector<json> lines = vectors();
-  void SetUp() override {
-    if (lines.empty()) GTEST_SKIP() << "no coordinator-records.jsonl.gz in tests/data/vectors or ../shared";
-  }
+  void SetUp() override { ASSERT_FALSE(lines.empty()) << "cannot read coordinator-records.jsonl.gz"; }
 };
 
 TEST_F(RecordVectors, keys_are_read_and_written_as_kafka_does) {

@@ -1,5 +1,5 @@
-// Replays recorded conversations of real clients with Apache Kafka, if the recordings are available. Every frame must
-// decode, and encode to the same bytes.
+// Replays recorded conversations of real clients with Apache Kafka. Every frame must decode, and encode to the same
+// bytes.
 #include <filesystem>
 #include <iostream>
 
@@ -19,8 +19,7 @@ size_t response_body_at(int16_t key, int16_t version) {
 }
 
 TEST(Dialogues, every_frame_of_real_clients_decodes_and_encodes_to_the_same_bytes) {
-  const std::filesystem::path dir = std::filesystem::path(source_dir()).parent_path() / "shared/protocol/dialogues";
-  if (!std::filesystem::exists(dir)) GTEST_SKIP() << "no recorded dialogues at " << dir;
+  const std::filesystem::path dir = std::filesystem::path(source_dir()) / "tests/data/dialogues";
   size_t frames = 0;
   for (const auto& entry : std::filesystem::recursive_directory_iterator(dir)) {
     if (!entry.path().string().ends_with(".jsonl.gz")) continue;

@@ -1,4 +1,4 @@
-"""Checks each row of ../shared/protocol/authorization.tsv, in each version of its request."""
+"""Checks each row of tests/data/tables/authorization.tsv, in each version of its request."""
 
 import collections
 import csv
@@ -6,14 +6,12 @@ import itertools
 import unittest
 import uuid
 
-from harness import TOP, skip, until
+from harness import TOP, until
 from messages import SCHEMAS, as_sent
 from secure import AUTHORIZER, OPERATIONS, RESOURCES, Client, acl, error_codes, new_file, secure_broker
 from wire import Closed, batch
 
-TABLE = TOP.parent / "shared/protocol/authorization.tsv"
-if not TABLE.exists():
-    skip("../shared/protocol/authorization.tsv is not beside this checkout")
+TABLE = TOP / "tests/data/tables/authorization.tsv"
 Row = collections.namedtuple("Row", "key api versions step condition resource name operation allowed_by code scope at deny_logged notes")
 ROWS = [Row(**row) for row in csv.DictReader(TABLE.open(), delimiter="\t", quoting=csv.QUOTE_NONE)]
 Names = collections.namedtuple("Names", "topic topic_id group transaction")

@@ -13,7 +13,7 @@ from admin_wire import BROKER, DELETE, DESCRIBE_CONFIGS, GROUP, SUBTRACT, TOPIC,
 from harness import TOP, BrokerTest, Cluster, free_ports, run, until
 from messages import Connection
 
-TABLES = TOP.parent / "shared/protocol"
+TABLES = TOP / "tests/data/tables"
 UNKNOWN_TOPIC_OR_PARTITION, REPLICA_NOT_AVAILABLE, INVALID_TOPIC, UNSUPPORTED_VERSION = 3, 9, 17, 35
 INVALID_CONFIG, INVALID_REQUEST, INVALID_PRODUCER_ID_MAPPING, LOG_DIR_NOT_FOUND, INVALID_RECORD = 40, 42, 49, 57, 87
 OF_TOPIC, OF_BROKER, OF_ALL_BROKERS, STATIC, DEFAULT, OF_GROUP = 1, 2, 3, 4, 5, 8
@@ -70,7 +70,6 @@ class AdminTest(BrokerTest):
         return configs
 
 
-@unittest.skipUnless(TABLES.exists(), f"{TABLES} is missing: it has Apache Kafka's definitions of properties")
 class Definitions(AdminTest):
     def check_values(self, kind, resource, source, name, valid, invalid):
         for value in invalid:

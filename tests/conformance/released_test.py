@@ -1,6 +1,6 @@
 """Data directories and names of released versions still work.
 
-The tests read ../shared/released, which has a folder for each released commit.
+The tests read tests/data/released, which has a folder for each released commit.
 """
 
 import re
@@ -10,12 +10,10 @@ import unittest
 
 import yaml
 from confluent_kafka.admin import AdminClient, ConfigResource, NewTopic
-from harness import BINARIES, NEWER_CLIENTS, NO_NEWER_CLIENTS, TOP, Broker, has_newer_clients, skip
+from harness import BINARIES, NEWER_CLIENTS, NO_NEWER_CLIENTS, TOP, Broker, has_newer_clients
 from wire import API_VERSIONS, Wire
 
-RELEASED = TOP.parent / "shared/released"
-if not RELEASED.exists():
-    skip(f"{RELEASED} is missing: released data and names cannot be compared")
+RELEASED = TOP / "tests/data/released"
 RELEASES = sorted(file.parent for file in RELEASED.glob("*/names"))
 # Words in the list of properties that are values or topic configurations.
 NO_PROPERTIES = {"cleanup.policy", "flush.ms", "retention.ms", "x.y"}
@@ -89,8 +87,8 @@ class Released(unittest.TestCase):
 
     @unittest.skipUnless(has_newer_clients(), NO_NEWER_CLIENTS)
     def test_the_data_of_released_versions_opens_whole(self):
-        done = subprocess.run([RELEASED / "check", BINARIES], capture_output=True, text=True, timeout=250,
-                              env={"PATH": "/usr/bin:/bin", "PYTHON": str(NEWER_CLIENTS / "bin/python")})
+        done = subprocess.run([NEWER_CLIENTS / "bin/python", "-B", TOP / "tests/conformance/released_data.py", "check", *RELEASES],
+                              capture_output=True, text=True, timeout=250)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
     def test_a_broker_offers_every_property_api_and_metric(self):
