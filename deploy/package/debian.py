@@ -15,6 +15,7 @@ LICENCES = {
     "cpp-httplib": "MIT",
     "fmtlib": "MIT",
     "gcc-12": "GPL-3.0-or-later WITH GCC-exception-3.1",
+    "gcc-14": "GPL-3.0-or-later WITH GCC-exception-3.1",
     "glibc": "LGPL-2.1-or-later",
     "grpc": "Apache-2.0",
     "libisal": "BSD-3-Clause",
@@ -27,6 +28,7 @@ LICENCES = {
     "re2": "BSD-3-Clause",
     "snappy": "BSD-3-Clause",
     "spdlog": "MIT",
+    "xxhash": "BSD-2-Clause",
     "yaml-cpp": "MIT",
     "zlib": "Zlib",
 }

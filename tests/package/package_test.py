@@ -1,8 +1,8 @@
-"""The packages work on a bare Debian 12 as a user installs them.
+"""The packages work on a bare Debian system as a user installs them.
 
 The test makes them with deploy/package/make, and MILLRACE_PACKAGES names a folder with others. They are installed in a
-root file system of ../shared/bare, which has neither compilers nor libraries. Without ../shared, or if the user may
-not mount file systems, the exit code is 77 (skipped).
+root file system of this machine's Debian release, which has neither compilers nor libraries. On other systems, or if
+the user may not mount file systems, the exit code is 77 (skipped).
 """
 
 import hashlib
@@ -17,15 +17,16 @@ import tarfile
 import unittest
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "conformance"))
+import bare  # noqa: E402
 from harness import TOP, need, skip  # noqa: E402
 
-BARE = TOP.parent / "shared/bare/run"
-if not BARE.exists():
-    skip(f"{BARE}, which makes a bare Debian system, is missing")
+if reason := bare.missing():
+    skip(reason)
 if subprocess.run(["unshare", "--mount", "--propagation", "private", "true"], capture_output=True).returncode != 0:
     skip("a bare Debian system needs root, and the test itself must not run in such a system")
 need("patchelf", "patchelf")
 need("file", "file")
+need("mmdebstrap", "mmdebstrap")
 
 READY = """(for _ in $(seq 100); do
   : </dev/tcp/127.0.0.1/9092 && exit
@@ -53,14 +54,15 @@ class Machine:
     """A shell in a new, bare Debian root file system. Its files and processes are gone after close()."""
 
     def __init__(self, *files):
-        self.shell = subprocess.Popen([BARE, "--dir", TOP, "--", "bash"], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+        self.root = bare.new_root()
+        self.shell = subprocess.Popen(bare.shell_command(self.root.name), stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                                       stderr=subprocess.STDOUT)
         archive = io.BytesIO()
         with tarfile.open(fileobj=archive, mode="w") as tar:
             for file in files:
                 tar.add(file, file.name)
         content = archive.getvalue()
-        self.write(f"rm -r /src/millrace; mkdir /install; cd /install; head -c {len(content)} | tar -x\n".encode())
+        self.write(f"mkdir /install; cd /install; head -c {len(content)} | tar -x\n".encode())
         self.write(content)
         self.run("ls")
 
@@ -90,6 +92,7 @@ class Machine:
         self.shell.stdin.close()
         self.shell.wait(60)
         self.shell.stdout.close()
+        self.root.cleanup()
 
 
 class Packages(unittest.TestCase):
