@@ -95,7 +95,7 @@ class Confluent(BrokerTest):
         self.assertEqual(self.read_to_end(consumer, 1), sent)
         consumer.close()
         if not self.broker:
-            return  # the files of an external broker are not available
+            self.skipTest("MILLRACE_BOOTSTRAP names a broker whose files are not available")
         stored = pathlib.Path(self.broker.directory, "data", f"{topic}-0", f"{0:020}.log").read_bytes()
         found = []
         while stored:

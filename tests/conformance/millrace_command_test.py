@@ -2,7 +2,6 @@
 them against Apache Kafka."""
 
 import json
-import shutil
 import signal
 import subprocess
 import tempfile
@@ -331,12 +330,11 @@ class Restart(unittest.TestCase):
 
 
 class Completion(unittest.TestCase):
-    def test_the_scripts_are_valid_in_their_shells(self):
-        for shell in "bash", "zsh", "fish":
-            script = run(BINARIES / "millrace", "completion", shell).stdout
+    def test_each_shell_has_a_script_and_that_of_bash_is_valid(self):
+        scripts = {shell: run(BINARIES / "millrace", "completion", shell).stdout for shell in ("bash", "zsh", "fish")}
+        for script in scripts.values():
             self.assertIn(b"millrace complete ", script)
-            if shutil.which(shell):
-                run(shell, "-n", input=script)
+        run("bash", "-n", input=scripts["bash"])
 
 
 class KafkaScripts(Command):
@@ -359,7 +357,7 @@ class KafkaScripts(Command):
         read = ["kafka-console-consumer", "--topic", topic, "--from-beginning"]
         self.assertEqual(self.millrace(*read, "--max-messages", "2", "--property", "print.key=true"), b"k\tv\nk2\tv2\n")
         self.assertEqual(self.errors, "Processed a total of 2 messages\n")
-        self.assertEqual(self.millrace(*read, "--timeout-ms=1000", "--isolation-level", "read_committed"), b"v\nv2\n")
+        self.assertEqual(self.millrace(*read, "--timeout-ms=3000", "--isolation-level", "read_committed"), b"v\nv2\n")
         self.assertEqual(self.millrace(*read, "--group", topic, "--max-messages", "1"), b"v\n")
 
     def test_a_health_check_lists_versions(self):

@@ -208,16 +208,13 @@ class Chaos(unittest.TestCase):
 
     def half_cut(self, broker):
         if not self.network.has_one_way_cuts:
-            return print("left out: a proxy does not lose what goes one way only", flush=True)
+            self.skipTest("without namespaces, a proxy does not lose what goes one way only")
         others = [other.id for other in self.brokers if other is not broker]
         sender, receiver = self.dice.choice([(broker.id, others[0]), (others[1], broker.id)])
         self.suffer(f"what broker {sender} sends to broker {receiver} is lost", lambda: self.network.cut_one_way(sender, receiver),
                     SESSION_SECONDS * 2, self.network.heal)
 
     def full_disk(self, broker):
-        if not broker.has_disk:
-            return print("left out: brokers have no disks of their own to fill without namespaces", flush=True)
-
         def end():
             self.assertIsNone(broker.process.poll(), f"a full disk has ended the broker\n{broker.log()}")
             broker.empty_disk()
@@ -271,7 +268,8 @@ class Chaos(unittest.TestCase):
     def test_brokers_are_cut_off_from_each_other(self):
         for broker in self.dice.sample(self.brokers, BROKERS):
             self.cut_off(broker)
-        self.half_cut(self.dice.choice(self.brokers))
+        with self.subTest("one way"):
+            self.half_cut(self.dice.choice(self.brokers))
         self.judge()
 
     def test_disks_are_full(self):
@@ -293,7 +291,8 @@ class Chaos(unittest.TestCase):
         self.judge()
 
     def test_everything_happens_in_any_order(self):
-        faults = [self.leaders_moved, self.killed_while_replicas_come, self.killed, self.stopped, self.paused, self.cut_off, self.half_cut, self.full_disk]
+        faults = [self.leaders_moved, self.killed_while_replicas_come, self.killed, self.stopped, self.paused, self.cut_off]
+        faults += [self.half_cut] * self.network.has_one_way_cuts + [self.full_disk] * self.brokers[0].has_disk
         deadline = time.monotonic() + float(os.environ.get("MILLRACE_CHAOS_SECONDS", "40"))
         while time.monotonic() < deadline:
             self.dice.choice(faults)(self.dice.choice(self.brokers))
