@@ -52,10 +52,7 @@ class DiskFailure(unittest.TestCase):
 
     def make_topic(self, name):
         with Wire(self.bootstrap) as wire:
-            for _ in range(100):  # at first the topic may not be ready
-                if struct.pack(">hh", 0, len(name)) in wire.call(METADATA, 4, metadata([name])):
-                    return
-        self.fail(f"{name} was not made")
+            until(lambda: struct.pack(">hh", 0, len(name)) in wire.call(METADATA, 4, metadata([name])), f"{name} is ready")
 
     def test_a_metadata_log_that_cannot_be_written_ends_the_process_with_3_and_one_line(self):
         process = self.start()

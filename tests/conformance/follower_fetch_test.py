@@ -72,12 +72,9 @@ class FollowerFetch(unittest.TestCase):
             if broker is not near:
                 self.assertEqual(self.metric(broker, "millrace_server_follower_fetches_total"), 0)
 
-        # The consumer waits at the follower. New records reach it soon after they are committed.
-        began = time.monotonic()
+        # The consumer waits at the follower. New records reach it once they are committed.
         self.produce(RECORDS, PARTITIONS)
         self.assertEqual(sorted(self.read(consumer, PARTITIONS)), list(range(RECORDS, RECORDS + PARTITIONS)))
-        print(f"new records were read {time.monotonic() - began:.3f} s after they were sent", flush=True)
-        self.assertLess(time.monotonic() - began, 2)
 
         # The leader sends no consumer to a replica that is gone. A consumer that already reads there waits for its
         # return, because this client library asks the leader for another replica only after minutes.

@@ -119,7 +119,7 @@ class IpFamilies(unittest.TestCase):
                 new_network(**families)
                 operator = subprocess.Popen([BINARIES / "millrace-operator", "--kubeconfig", kubeconfig.name], stdout=subprocess.DEVNULL)
                 try:
-                    until(lambda: answers(f"http://{host}:8080/healthz"), f"/healthz answers on {host}", 10)
+                    until(lambda: answers(f"http://{host}:8080/healthz"), f"/healthz answers on {host}")
                 finally:
                     operator.terminate()
                     operator.wait(10)

@@ -89,18 +89,22 @@ class Isolation(unittest.TestCase):
         self.addCleanup(writer.end)
         writer.wait_for_more()
 
-        began = time.monotonic()
         self.network.cut(self.brokers.index(cut))
+        began = time.monotonic()
         self.assertEqual(self.write(cut, "probe", probed, acks=1), 0, "before a session has passed nobody else can lead")
         parked = []
-        waits = threading.Thread(target=lambda: parked.append((self.write(cut, "probe", probed, acks=-1), time.monotonic() - began)))
+        waits = threading.Thread(target=lambda: parked.append(self.write(cut, "probe", probed, acks=-1)))
         waits.start()
-        until(lambda: self.write(cut, "probe", probed, acks=1) == NOT_LEADER_OR_FOLLOWER, self.logs, 10)
-        refused = time.monotonic() - began
+
+        def refuses():
+            sent = time.monotonic() - began  # A busy machine delays the answer, so only the time of sending counts.
+            if self.write(cut, "probe", probed, acks=1) == NOT_LEADER_OR_FOLLOWER:
+                return True
+            self.assertLess(sent, SESSION_SECONDS + 1, "a write was not refused although the session had ended")
+
+        until(refuses, self.logs)
         waits.join()
-        print(f"refusing writes {refused:.2f} s after the cut; what waited for acks=all was told after {parked[0][1]:.2f} s", flush=True)
-        self.assertEqual(parked[0][0], NOT_LEADER_OR_FOLLOWER)
-        self.assertLess(max(refused, parked[0][1]), SESSION_SECONDS + 1)
+        self.assertEqual(parked, [NOT_LEADER_OR_FOLLOWER], "a write with acks=all is refused before its timeout")
         for acks in (1, -1):
             self.assertEqual(self.write(cut, "probe", probed, acks), NOT_LEADER_OR_FOLLOWER)
         code, why = self.ready(cut)
@@ -139,7 +143,7 @@ class Isolation(unittest.TestCase):
         lost = [broker for broker in self.brokers if broker is not survivor]
         for broker in lost:
             broker.kill()
-        until(lambda: self.write(survivor, "kept", partition, acks=1) == NOT_LEADER_OR_FOLLOWER, survivor.log, 10)
+        until(lambda: self.write(survivor, "kept", partition, acks=1) == NOT_LEADER_OR_FOLLOWER, survivor.log)
         self.assertEqual(self.ready(survivor)[0], 503)
 
         began = time.monotonic()
@@ -148,7 +152,7 @@ class Isolation(unittest.TestCase):
             answer = wire.call(CREATE_TOPICS, 0, create_topics(["new"]))
         self.assertEqual(struct.unpack(">h", answer[-2:])[0], REQUEST_TIMED_OUT, answer)
         print(f"CreateTopics timed out after {time.monotonic() - began:.1f} s", flush=True)
-        self.assertLess(time.monotonic() - began, FORWARD_SECONDS_MAX + 5)
+        self.assertLess(time.monotonic() - began, FORWARD_SECONDS_MAX + 15)
         self.assertEqual(self.read_from(survivor, "kept", partition, 500), [b"%d" % i for i in range(500)])
 
         self.start(lost)

@@ -4,7 +4,7 @@ import re
 import struct
 import unittest
 
-from harness import KAFKA_TOOL, BrokerTest, need_kafka_tools, real_text, run
+from harness import BINARIES, KAFKA_TOOL, BrokerTest, need_kafka_tools, real_text, run
 from wire import FETCH, Wire, fetch
 
 need_kafka_tools()
@@ -16,12 +16,13 @@ class JavaTools(BrokerTest):
     def tool(self, name, *arguments, **options):
         return run(KAFKA_TOOL, name, "--bootstrap-server", self.bootstrap, *arguments, **options).stdout.decode()
 
-    def create(self, partitions=1):
-        self.tool("kafka-topics", "--create", "--topic", self.name(), "--partitions", partitions)
+    def create(self):
+        run(BINARIES / "millrace", "topic", "create", self.name(), "-p", 1, "-b", self.bootstrap)  # saves the start of a JVM
         return self.name()
 
     def test_kafka_topics_creates_describes_grows_and_deletes(self):
-        topic = self.create(3)
+        topic = self.name()
+        self.tool("kafka-topics", "--create", "--topic", topic, "--partitions", 3)
         self.assertIn(topic, self.tool("kafka-topics", "--list").split())
         described = self.tool("kafka-topics", "--describe", "--topic", topic)
         self.assertIn("PartitionCount: 3", described)

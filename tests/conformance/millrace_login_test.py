@@ -7,7 +7,7 @@ import subprocess
 import time
 import unittest
 
-from harness import BINARIES
+from harness import BINARIES, until
 from secure import AUTHORIZER, Client, Issuer, Keys, acl, key_set, new_file, secure_broker
 
 DONE, FAILED, USAGE = 0, 1, 2
@@ -16,7 +16,7 @@ SERVER = Keys("/CN=broker", AUTHORITY, hosts="IP:127.0.0.1")
 ANNA = Keys("/CN=anna", AUTHORITY)
 ISSUER = Issuer("ES256")
 LISTENERS = {"MUTUAL": "SSL", "SECURE": "SASL_SSL", "SASL": "SASL_PLAINTEXT", "BRIEF": "SASL_SSL"}
-SESSION_SECONDS = 1  # on the listener BRIEF
+SESSION_SECONDS = 3  # on the listener BRIEF
 
 
 def inline(path):
@@ -116,7 +116,9 @@ class Logins(LoginTest):
         text = properties("SECURE", {**password("sam"), "bootstrap.servers": BROKER.at["SASL"]})
         self.millrace("--command-config", "/dev/stdin", "topic", "create", "piped", "-b", BROKER.at["SECURE"], input=text.encode())
         file = new_file(properties("SECURE", password("sam")))
-        self.assertEqual(self.millrace("complete", "topic", "describe", "--command-config", file, "pip"), "piped\n")
+        # A completion offers nothing if the broker takes longer than 300 ms.
+        offered = until(lambda: self.millrace("complete", "topic", "describe", "--command-config", file, "pip"), "a topic is offered")
+        self.assertEqual(offered, "piped\n")
 
     def test_without_a_truststore_the_authorities_of_the_machine_count(self):
         millrace = self.using(properties("SECURE", {**password("sam"), "ssl.truststore.certificates": None}))

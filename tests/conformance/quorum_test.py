@@ -6,7 +6,7 @@ import re
 import shutil
 import unittest
 
-from harness import KAFKA_TOOL, Cluster, need_kafka_tools, run, until
+from harness import BINARIES, KAFKA_TOOL, Cluster, need_kafka_tools, run, until
 
 need_kafka_tools()
 
@@ -64,7 +64,7 @@ class Quorum(unittest.TestCase):
     def make_topic(self, through):
         """Creates a topic, which proves that the metadata log accepts entries."""
         self.topics += 1
-        self.tool("kafka-topics", "--create", "--topic", f"t{self.topics}", "--partitions", 1, through=through)
+        run(BINARIES / "millrace", "topic", "create", f"t{self.topics}", "-b", self.brokers[through].bootstrap)
 
     def expect_voters(self, voters, through):
         until(lambda: self.voters(through=through) == voters, lambda: f"the voters are {voters}\n{self.cluster.logs()}")

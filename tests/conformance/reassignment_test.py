@@ -53,7 +53,7 @@ class Reassignment(unittest.TestCase):
         self.fill(topic)
         plan = self.plan((topic, 0, [2, 1]), (topic, 1, [0, 1, 2]))
         self.assertIn("Successfully started", self.reassign("execute", plan))
-        until(lambda: "is completed" in self.reassign("verify", plan) and "still in progress" not in self.reassign("verify", plan),
+        until(lambda: "is completed" in (told := self.reassign("verify", plan)) and "still in progress" not in told,
               lambda: f"the move is through\n{self.cluster.logs()}")
         now = self.described(topic)
         self.assertEqual((now[0]["replicas"], now[0]["isr"], now[0]["leader"]), ("2,1", ["1", "2"], "2"))
@@ -66,7 +66,7 @@ class Reassignment(unittest.TestCase):
         topic = self.make("0:1")
         self.fill(topic)
         plan = self.plan((topic, 0, [0, 2]))
-        output = self.reassign("execute", plan, "--throttle", 1000000)  # 20 MB: about twenty seconds
+        output = self.reassign("execute", plan, "--throttle", 100000)  # 20 MB take minutes, so the move outlasts the next tools.
         self.assertIn("Successfully started", output)
         self.assertRegex(self.tool("kafka-reassign-partitions", "--list"), rf"{topic}-0: replicas: 0,2,1\. adding: 2\. removing: 1\.")
         self.assertIn("still in progress", self.reassign("verify", plan))

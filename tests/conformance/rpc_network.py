@@ -8,20 +8,27 @@ receive nothing, as with lost packets.
 import os
 import selectors
 import socket
+import struct
 import threading
 
 CHUNK = 1 << 18
+NETLINK_SOCK_DIAG, SOCK_DIAG_BY_FAMILY, NLM_F_REQUEST = 4, 20, 1
+NETLINK_HEADER = struct.Struct("=IHH8x")  # length, type and flags
+INODE_OFFSET = NETLINK_HEADER.size + 68  # of idiag_inode in inet_diag_msg
+ANSWER_SECONDS_MAX = 10
 
 
 def socket_inode(port, peer_port):
-    """The inode of the socket of 127.0.0.1:port that is connected to 127.0.0.1:peer_port."""
-    local, remote = f"0100007F:{port:04X}", f"0100007F:{peer_port:04X}"
-    with open("/proc/net/tcp") as table:
-        for line in table:
-            fields = line.split()
-            if fields[1] == local and fields[2] == remote:
-                return fields[9]
-    return None
+    """The inode of the socket of 127.0.0.1:port that is connected to 127.0.0.1:peer_port, or None. It asks for this one
+    socket, as sock_diag(7) describes, because reading /proc/net/tcp stalls the proxy while other tests have many sockets."""
+    loopback, any_state, no_cookie = socket.inet_aton("127.0.0.1"), 0xFFFFFFFF, b"\xff" * 8
+    request = struct.pack("=BBxxI", socket.AF_INET, socket.IPPROTO_TCP, any_state) + struct.pack(">HH16s16s4x8s", port, peer_port, loopback, loopback, no_cookie)
+    with socket.socket(socket.AF_NETLINK, socket.SOCK_DGRAM, NETLINK_SOCK_DIAG) as kernel:
+        kernel.settimeout(ANSWER_SECONDS_MAX)
+        kernel.send(NETLINK_HEADER.pack(NETLINK_HEADER.size + len(request), SOCK_DIAG_BY_FAMILY, NLM_F_REQUEST) + request)
+        answer = kernel.recv(CHUNK)
+    is_found = NETLINK_HEADER.unpack_from(answer)[1] == SOCK_DIAG_BY_FAMILY
+    return struct.unpack_from("=I", answer, INODE_OFFSET)[0] if is_found else None
 
 
 def holds(pid, inode):

@@ -20,7 +20,7 @@ BATCH = 50
 
 
 def producer(bootstrap, name, **properties):
-    made = Producer({"bootstrap.servers": bootstrap, "transactional.id": name, "transaction.timeout.ms": 10000, **properties})
+    made = Producer({"bootstrap.servers": bootstrap, "transactional.id": name, **properties})
     made.init_transactions(WAIT_SECONDS_MAX)
     return made
 
@@ -79,13 +79,15 @@ class ExactlyOnceCopy:
         consumer = Consumer({"bootstrap.servers": self.bootstrap, "group.id": "copy", "auto.offset.reset": "earliest", "session.timeout.ms": 6000,
                              "enable.auto.commit": False, "isolation.level": "read_committed"})
         try:
-            writer = producer(self.bootstrap, "copy")
+            writer = producer(self.bootstrap, "copy", **{"transaction.timeout.ms": 10000})
             consumer.subscribe([self.source])
             idle = 0
             while idle < 10:
                 messages = [message for message in consumer.consume(BATCH, 1) if not message.error()]
                 idle = 0 if messages else idle + 1
                 if not messages:
+                    if self.is_done(total):
+                        return
                     continue
                 writer.begin_transaction()
                 for message in messages:

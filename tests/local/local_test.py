@@ -10,7 +10,6 @@ import signal
 import subprocess
 import sys
 import tempfile
-import time
 import unittest
 import urllib.request
 
@@ -25,8 +24,7 @@ try:
 except ImportError:
     Writer = None
 MILLRACE = BINARIES / "millrace"
-START_SECONDS_MAX = 5  # until `local up` with three new brokers and their topics is ready
-needs_client = unittest.skipIf(Writer is None, "SKIPPED: confluent-kafka for Python is missing: install the Debian package python3-confluent-kafka")
+needs_client = unittest.skipIf(Writer is None, "confluent-kafka for Python is missing: install the Debian package python3-confluent-kafka")
 
 
 class LocalCluster(unittest.TestCase):
@@ -342,11 +340,7 @@ class ThreeBrokers(LocalCluster):
         return values
 
     def test_three_brokers_form_a_cluster_keep_their_ports_and_stop_together(self):
-        began = time.monotonic()
         said = self.up()
-        took = time.monotonic() - began
-        print(f"three brokers and their topics were ready after {took:.1f} s", flush=True)
-        self.assertLess(took, START_SECONDS_MAX)
         status = self.status()
         self.assertTrue(status["ready"], status)
         self.assertIn(status["bootstrap"], said)

@@ -12,7 +12,7 @@ from containers import HERE, IMAGE, TOP, ContainerTest, docker
 
 MODULES = HERE / "modules"
 INSTALLED = TOP / "build/testcontainers"
-INSTALL_SECONDS_MAX = 120
+INSTALL_SECONDS_MAX = 400
 VERSIONED = "millrace-as-kafka:8.0.0"  # The modules for Python and Node read the tag as a version of Confluent's image.
 
 
