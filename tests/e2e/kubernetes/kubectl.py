@@ -1,5 +1,6 @@
 """Calls of Kubernetes through the programs that users have."""
 
+import fcntl
 import json
 import os
 import pathlib
@@ -24,6 +25,7 @@ use_newer_clients()
 IMAGE = os.environ.get("MILLRACE_TEST_IMAGE", "millrace:dev")  # must be on the nodes already
 # A pod without a request has the least weight. It then waits whenever the operator on its node computes.
 RESOURCES = {"requests": {"cpu": "100m"}}
+INSTALL_SECONDS_MAX = 200
 
 
 def run(*words, text=None, check=True):
@@ -74,12 +76,22 @@ def operator_metric(name):
     raise AssertionError("no operator works")
 
 
+def try_to_lock(file):
+    try:
+        fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+    except BlockingIOError:
+        return False
+    return True
+
+
 def install_operator(**values):
     """Installs the operator like a user."""
     repository, _, tag = IMAGE.rpartition(":")
     settings = {"image.repository": repository, "image.tag": tag, **values}
-    run("helm", "upgrade", "--install", "millrace", TOP / "helm/millrace", "--namespace", "millrace", "--create-namespace", "--wait", "--timeout", "2m",
-        *(word for name, value in settings.items() for word in ("--set", f"{name}={value}")))
-    # An operator of an earlier run may still use an older image with this name.
-    kubectl("-n", "millrace", "rollout", "restart", "deploy/millrace")
-    kubectl("-n", "millrace", "rollout", "status", "deploy/millrace", "--timeout=60s")
+    with open(__file__) as lock:  # Helm refuses to change a release while another test changes it.
+        until(lambda: try_to_lock(lock), "no other test installs the operator", INSTALL_SECONDS_MAX)
+        run("helm", "upgrade", "--install", "millrace", TOP / "helm/millrace", "--namespace", "millrace", "--create-namespace", "--wait", "--timeout", "2m",
+            *(word for name, value in settings.items() for word in ("--set", f"{name}={value}")))
+        # An operator of an earlier run may still use an older image with this name.
+        kubectl("-n", "millrace", "rollout", "restart", "deploy/millrace")
+        kubectl("-n", "millrace", "rollout", "status", "deploy/millrace", "--timeout=60s")

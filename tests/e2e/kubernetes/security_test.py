@@ -120,6 +120,9 @@ class Secure(unittest.TestCase):
         cls.change()
         settle("kafkacluster", cls.NAME)
 
+    def pods(self):
+        return {pod["metadata"]["uid"] for pod in get("pods") if pod["metadata"]["labels"].get("millrace.dev/cluster") == self.NAME}
+
     def test_each_way_to_log_in_leads_to_the_rights_of_the_user_until_its_deletion(self):
         kubectl("create", "serviceaccount", "anna")
         self.addCleanup(kubectl, "delete", "serviceaccount", "anna")
@@ -161,7 +164,7 @@ class Secure(unittest.TestCase):
     def test_new_authorities_and_a_new_password_restart_no_broker_and_fail_no_write(self):
         resource("KafkaTopic", "steady", clusterRef={"name": self.NAME}, partitions=3)
         settle("kafkatopic", "steady")
-        before, pods = user("bert", self.NAME, ALL_WAYS[:2]), {pod["metadata"]["uid"] for pod in get("pods")}
+        before, pods = user("bert", self.NAME, ALL_WAYS[:2]), self.pods()
         outcomes = []
         producer = Producer({"bootstrap.servers": before["bootstrap.servers"], "security.protocol": "SASL_SSL", "ssl.ca.pem": before["ca.crt"],
                              "sasl.mechanism": "SCRAM-SHA-512", "sasl.username": "bert", "sasl.password": before["password"], **history.RECONNECT})
@@ -184,7 +187,7 @@ class Secure(unittest.TestCase):
         self.assertTrue(may_create(connect(after, with_certificate=True), "new"))
         for password in (before["password"], after["password"]):
             self.assertTrue(may_create(connect(after).scram("bert", password), "new"))
-        self.assertEqual({pod["metadata"]["uid"] for pod in get("pods")} & pods, {pod["metadata"]["uid"] for pod in get("pods")})
+        self.assertEqual(self.pods(), pods)
         # The brokers find each other with the new certificates.
         kubectl("delete", "pod", f"{self.NAME}-kafka-1")
         until(lambda: condition(get("pod", f"{self.NAME}-kafka-1"), "Ready").get("status") == "True", explain, READY_SECONDS_MAX)
