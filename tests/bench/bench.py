@@ -6,8 +6,9 @@ usage: bench.py BIN_DIRECTORY [--rounds N] [--only PART,...] [--bootstrap HOST:P
        bench.py BIN_DIRECTORY --curves [--rounds N] [--work TEXT]
        bench.py BIN_DIRECTORY --costs [--rounds N] [--work TEXT]
 
-The parts start, memory, latency, throughput, image, cluster, partitions and upkeep measure Millrace alone. The parts
-transactions, overhead, joining and tls also start Apache Kafka and measure both.
+The parts start, memory, latency, throughput, image, cluster, partitions, upkeep and reactions measure Millrace alone. The
+parts transactions, overhead, joining and tls also start Apache Kafka and measure both. A reaction that takes longer than
+its limit fails the run.
 
 --bootstrap measures throughput and latency of another broker, for example Apache Kafka, with the same programs.
 
@@ -45,6 +46,7 @@ import engine  # noqa: E402
 import harness  # noqa: E402
 import image  # noqa: E402
 import partitions  # noqa: E402
+import reactions  # noqa: E402
 import upkeep  # noqa: E402
 import versus  # noqa: E402
 from programs import cpu_seconds, load, resident_mib  # noqa: E402
@@ -206,7 +208,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("bin_directory", type=pathlib.Path)
     parser.add_argument("--rounds", type=int, default=3)
-    parser.add_argument("--only", default="start,memory,latency,throughput,image,cluster,partitions,upkeep,transactions,overhead,joining,tls")
+    parser.add_argument("--only", default="start,memory,latency,throughput,image,cluster,partitions,upkeep,reactions,transactions,overhead,joining,tls")
     parser.add_argument("--brokers", type=int, choices=(1, 3), default=1, help="brokers and replicas in the parts with Apache Kafka")
     parser.add_argument("--starts", type=int, default=200, help="containers in the part image")
     parser.add_argument("--kills", type=int, default=20, help="kills of a leader in the part cluster")
@@ -230,8 +232,9 @@ def main():
     with_tls = [] if arguments.bootstrap else encrypted.measured(arguments.only.split(","), arguments.rounds)
     many = [] if arguments.bootstrap else partitions.measured(arguments.only.split(","), arguments.rounds)
     disturbed = [] if arguments.bootstrap else upkeep.measured(arguments.only.split(","), arguments.rounds)
+    reacted = [] if arguments.bootstrap else reactions.measured(arguments.only.split(","), arguments.rounds)
     figures = {}
-    for rows in itertools.chain(measured(arguments), measured_image(arguments), measured_clusters(arguments), many, disturbed, compared, with_tls):
+    for rows in itertools.chain(measured(arguments), measured_image(arguments), measured_clusters(arguments), many, disturbed, reacted, compared, with_tls):
         for name, value in rows.items():
             figures.setdefault(name, []).append(value)
     print(f"{'figure':44} {'median':>10} {'least':>10} {'most':>10}   runs")
@@ -240,6 +243,8 @@ def main():
     write("bench.json", figures)
     if any(figures.get(image.FAULTS, [])):
         sys.exit(f"{figures[image.FAULTS][0]} {image.FAULTS}: their logs are above")
+    if slow := reactions.too_slow(figures):
+        sys.exit("\n".join(slow))
 
 
 main()
