@@ -25,6 +25,7 @@ class GroupReader:
         self.confirmed = [0] * partitions  # by the last successful commit
         self.repeated = 0  # records received again without a confirmed commit, which rebalances may cause
         self.joined = 0  # number of assignments
+        self.commits = 0  # number of commits that have ended
         self.longest_commit = 0.0          # seconds
         self.wrong = []
         self.ended = threading.Event()
@@ -92,6 +93,7 @@ class GroupReader:
                     self.confirmed[done.partition] = done.offset
         except KafkaException as error:
             self.add_error(f"could not commit: {error!r}")
+        self.commits += 1
         self.longest_commit = max(self.longest_commit, time.monotonic() - began)
 
     def read_from_all(self, bootstrap, explain):
@@ -105,16 +107,23 @@ class GroupReader:
         until(lambda: self.wrong or all(confirmed > end for confirmed, end in zip(self.confirmed, ends)),
               lambda: f"the group has read on from {ends} (now {self.confirmed})\n{explain()}")
 
+    def commit_again(self, explain):
+        """Waits for two more commits, of which the second has begun after this call. Call it before a killed broker returns.
+        librdkafka defers a commit only once, so that commit fails if it reaches a former coordinator that is back already."""
+        for _ in range(2):
+            before = self.commits
+            until(lambda before=before: self.wrong or self.commits > before, lambda: f"the group commits again\n{explain()}")
+
     def end_of(self, partition, explain):
         """The end of the partition. The client asks the leader that it knows, and only once. After an election that may
-        be the former leader."""
+        be the former leader, or a new one whose high watermark has not caught up yet."""
         found = []
 
         def ask():
             try:
                 found.append(self.consumer.get_watermark_offsets(TopicPartition(self.topic, partition), WAIT_SECONDS_MAX)[1])
             except KafkaException as error:
-                if error.args[0].code() != KafkaError.NOT_LEADER_FOR_PARTITION:
+                if error.args[0].code() not in (KafkaError.NOT_LEADER_FOR_PARTITION, KafkaError.OFFSET_NOT_AVAILABLE):
                     raise
             return found
 

@@ -147,6 +147,7 @@ class ThreeBrokers(unittest.TestCase):
             reader.read_from_all(victim.bootstrap, self.logs)
             gap = writer.gap_during(victim.kill)
             print(f"longest time without an acknowledgement after kill -9: {gap:.2f} s", flush=True)
+            reader.commit_again(self.logs)
             victim.start()
             until(lambda: self.all_in_sync("killed"), lambda: f"the broker that came back is in sync again\n{self.logs()}")
         reader.check(self.check(writer, "killed"), self.logs)

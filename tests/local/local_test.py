@@ -401,12 +401,18 @@ class ThreeBrokers(LocalCluster):
         writer = Writer(self.status()["bootstrap"], "events", self.logs)
         reader = GroupReader(self.status()["bootstrap"], "events", PARTITIONS).start()
         self.addCleanup(reader.end)
+        operator = json.loads(pathlib.Path(self.data, "up.json").read_text())["pid"]
         try:
             writer.wait_for_more()
             for broker in range(3):
                 reader.read_from_all(self.status()["brokers"][broker]["kafka"], self.logs)
                 pid = self.pids()[broker]
-                os.kill(pid, signal.SIGKILL)
+                os.kill(operator, signal.SIGSTOP)  # It would restart the broker before the group has found a new coordinator.
+                try:
+                    os.kill(pid, signal.SIGKILL)
+                    reader.commit_again(self.logs)
+                finally:
+                    os.kill(operator, signal.SIGCONT)
                 self.wait_for("the loss is seen", lambda: not self.status()["ready"])
                 self.assertFalse(self.status()["brokers"][broker]["ready"] and self.pids()[broker] == pid, "it looks as if it lived")
                 self.wait_for("a new process", lambda: self.pids()[broker] not in (None, pid))
