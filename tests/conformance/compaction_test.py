@@ -65,6 +65,11 @@ class Compaction(BrokerTest):
             return records if len(records) <= at_most else None
         return until(look, f"{topic} is compacted to {at_most} records")
 
+    def wholly_compacted(self, topic, keys):
+        """The records once compaction can remove no more. Two large records push all others out of the active segment."""
+        self.assertEqual(self.produce(topic, [(key, b"x" * (SEGMENT_BYTES * 2 // 3)) for key in (b"large-1", b"large-2")]), [])
+        return self.compacted(topic, keys + 2)
+
     def test_each_key_keeps_its_newest_value_with_every_codec(self):
         topic = self.create()
         sent = []
@@ -84,7 +89,7 @@ class Compaction(BrokerTest):
         require(need_kafka_tools)
         topic = self.create()
         self.assertEqual(self.produce(topic, [(b"k%d" % (turn % 20), b"%d-" % turn + b"x" * 1000) for turn in range(4000)]), [])
-        left = self.compacted(topic, 2500)
+        left = self.wholly_compacted(topic, 20)
         printed = run(KAFKA_TOOL, "kafka-console-consumer", "--bootstrap-server", self.bootstrap, "--topic", topic, "--from-beginning",
                       "--max-messages", len(left)).stdout
         self.assertEqual(printed.splitlines(), [value for _, _, value in left])
@@ -108,7 +113,7 @@ class Compaction(BrokerTest):
     def test_offsets_by_time_are_those_of_records_that_are_left(self):
         topic = self.create()
         self.assertEqual(self.produce(topic, self.rounds(20, 200)), [])
-        records = self.compacted(topic, 2500)
+        records = self.wholly_compacted(topic, 20)
         consumer = Consumer({"bootstrap.servers": self.bootstrap, "group.id": topic})
         found = consumer.offsets_for_times([TopicPartition(topic, 0, 1)], WAIT_SECONDS_MAX)[0].offset
         consumer.close()
