@@ -40,8 +40,11 @@ TEST_P(RecordBatchOfCodec, a_flipped_bit_is_found) {
   }
 }
 
-TEST_P(RecordBatchOfCodec, decompression_stops_at_the_limit) {
-  if (GetParam() == Codec::none) GTEST_SKIP() << "nothing is decompressed";
+class Decompression : public testing::TestWithParam<Codec> {};
+INSTANTIATE_TEST_SUITE_P(AllCodecs, Decompression, testing::Values(Codec::gzip, Codec::snappy, Codec::lz4, Codec::zstd),
+                         [](const auto& codec) { return std::string(name(codec.param)); });
+
+TEST_P(Decompression, decompression_stops_at_the_limit) {
   const std::string large(4 << 20, 'a');
   const auto compressed = compress(GetParam(), as_bytes(large));
   ASSERT_TRUE(compressed);
@@ -49,8 +52,7 @@ TEST_P(RecordBatchOfCodec, decompression_stops_at_the_limit) {
   EXPECT_EQ(decompress(GetParam(), compressed->view(), 4 << 20)->text(), large);
 }
 
-TEST_P(RecordBatchOfCodec, compressed_data_cut_anywhere_is_refused) {
-  if (GetParam() == Codec::none) GTEST_SKIP() << "nothing is decompressed";
+TEST_P(Decompression, compressed_data_cut_anywhere_is_refused) {
   const auto whole = compress(GetParam(), as_bytes("some text that is compressed and then cut somewhere"));
   for (size_t size = 0; size < whole->size(); ++size) {
     const auto plain = decompress(GetParam(), whole->view().first(size), 1 << 20);

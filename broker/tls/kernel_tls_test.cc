@@ -213,8 +213,10 @@ TEST_P(KernelTls, a_client_may_change_its_own_keys_but_its_connection_ends_if_it
   EXPECT_FALSE(asks());
 }
 
-TEST_P(KernelTls, a_client_is_told_that_the_connection_ends_in_order) {
-  if (GetParam() == Kernel::imitated) GTEST_SKIP() << "the imitation sends no alerts";
+class KernelTlsAlerts : public KernelTls {};  // the imitation sends no alerts
+INSTANTIATE_TEST_SUITE_P(kernels, KernelTlsAlerts, testing::Values(Kernel::real));
+
+TEST_P(KernelTlsAlerts, a_client_is_told_that_the_connection_ends_in_order) {
   connect({.uses_kernel = true});
   ASSERT_TRUE(asks() && sends_file());
   on_loop([this](auto done) { SSL_clear_options(client_ssl, SSL_OP_IGNORE_UNEXPECTED_EOF), server_->close(), done(); });

@@ -40,6 +40,10 @@ class LogOfFailures : public testing::EmptyTestEventListener {
   }
   void OnTestEnd(const testing::TestInfo& test) override {
     if (test.result()->Failed()) print_and_forget();
+    for (int i = 0; i < test.result()->total_part_count(); ++i) {  // tests/report.py reads these lines
+      const testing::TestPartResult& part = test.result()->GetTestPartResult(i);
+      if (part.skipped()) std::cout << "SKIPPED: " << part.message() << " (" << test.name() << ")\n";
+    }
   }
 };
 
