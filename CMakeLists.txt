@@ -4,6 +4,7 @@ project(millrace VERSION 0.1.0 LANGUAGES C CXX DESCRIPTION "Kafka-wire broker an
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_POSITION_INDEPENDENT_CODE OFF)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g1")
@@ -17,8 +18,13 @@ enable_testing()
 find_package(Threads REQUIRED)
 find_package(GTest REQUIRED)
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
+find_package(PkgConfig REQUIRED)
+# Its classes depend on the definitions with which the distribution built it, and pkg-config knows them.
+pkg_check_modules(httplib REQUIRED IMPORTED_TARGET cpp-httplib)
+add_custom_target(generated)  # generated code and precompiled headers, which clang-tidy needs
 include(MillraceCompiler)
 include(MillraceLibrary)
+include(MillraceFuzzer)
 include(MillraceProto)
 include(MillraceSymbols)
 

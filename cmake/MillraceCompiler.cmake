@@ -1,16 +1,35 @@
 # Flags, sanitizers and the compiler cache, for every target of the project.
-add_compile_options(-Wall -Wextra -Wpedantic -Wconversion -Wshadow -Wnon-virtual-dtor -Wimplicit-fallthrough -Werror=switch
-                    -Werror -Wno-missing-field-initializers -fno-omit-frame-pointer)
+add_compile_options(-Wall -Wextra -Wpedantic -Wconversion -Wshadow -Wnon-virtual-dtor -Wimplicit-fallthrough
+                    -Wno-missing-field-initializers -fno-omit-frame-pointer)
+# Each new compiler has new warnings, and they must not stop a user's build.
+if("$ENV{CI}" STREQUAL "true")
+  add_compile_options(-Werror)
+endif()
 add_compile_options(-pthread)  # gRPC's targets use it, and precompiled headers need equal flags
 if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   add_compile_options(-Wthread-safety -Wno-unused-command-line-argument)
 elseif(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # False positives of GCC 12 at -O2 in its own <string> and <variant> (GCC bugs 105329, 105651, 105562).
   add_compile_options(-Wno-restrict -Wno-stringop-overflow -Wno-array-bounds -Wno-maybe-uninitialized)
+  # The compiler collects its garbage only above this size in KiB, which few units reach.
+  add_compile_options(--param=ggc-min-heapsize=700000)
 endif()
+
+# There are three levels of optimization. Hot code, which runs for each request or record, has that of the build type.
+# Cold code and tests compile in half of that time. Tests also have no debug information, except under sanitizers.
+set(millrace_hot_options "")
+set(millrace_cold_options -O1 $<$<CXX_COMPILER_ID:GNU>:-fno-inline-functions-called-once>)
+set(millrace_test_options -Og)
+if(MILLRACE_SANITIZE)
+  set(millrace_hot_options -Og)
+  set(millrace_cold_options -Og)
+elseif(NOT MILLRACE_FUZZ)
+  list(APPEND millrace_test_options -g0)
+endif()
+
 # Hardening. The sanitizers have their own checks. Debian's compilers make position-independent programs by default.
 if(NOT MILLRACE_SANITIZE AND NOT MILLRACE_FUZZ)
-  add_compile_options(-fstack-protector-strong -fstack-clash-protection -D_FORTIFY_SOURCE=2)
+  add_compile_options(-fstack-protector-strong -fstack-clash-protection -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)
   add_link_options(LINKER:-z,relro,-z,now,-z,noexecstack)
 endif()
 if(MILLRACE_SANITIZE)
@@ -18,7 +37,7 @@ if(MILLRACE_SANITIZE)
   add_link_options(-fsanitize=${MILLRACE_SANITIZE})
   add_compile_definitions(MILLRACE_SANITIZED=1)
   if(MILLRACE_SANITIZE MATCHES "thread")
-    add_compile_options(-Wno-tsan)
+    add_compile_options($<$<CXX_COMPILER_ID:GNU>:-Wno-tsan>)
   endif()
 endif()
 if(MILLRACE_FUZZ)

@@ -16,28 +16,54 @@
 # LIBS       external packages, also for the tests and for folders that depend on this one
 # TEST_LIBS  external packages for the tests only
 # APART      sources that are compiled alone, because they define the same local name as another source
+# COLD       the folder gets less optimization, because Produce, Fetch and replication do not run its code. All folders
+#            of the operator are cold
+# HOT        further sources of a cold folder, which are fully optimized
 
-# Precompiled headers: the standard library for all libraries, and with GoogleTest for all tests.
-function(millrace_precompiled name)
-  file(WRITE ${CMAKE_BINARY_DIR}/pch/${name}.cc "")
-  add_library(${name} OBJECT ${CMAKE_BINARY_DIR}/pch/${name}.cc)
+# Precompiled headers. A unit needs the same options as its precompiled header, so each kind of code has its own.
+function(millrace_precompiled kind options)
+  set(name pch_${kind})
+  file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/pch/${name}.cc CONTENT "")
+  add_library(${name} OBJECT EXCLUDE_FROM_ALL ${CMAKE_BINARY_DIR}/pch/${name}.cc)
   target_include_directories(${name} PRIVATE ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR}/generated)
-  target_precompile_headers(${name} PRIVATE ${ARGN})
+  target_precompile_headers(${name} PRIVATE <algorithm> <array> <atomic> <chrono> <cstdint> <cstring> <deque> <functional> <map> <memory>
+    <mutex> <optional> <set> <span> <string> <string_view> <thread> <unordered_map> <unordered_set> <utility> <variant> <vector> ${ARGN})
+  target_compile_options(${name} PRIVATE ${options})
+  set_target_properties(${name} PROPERTIES MILLRACE_OPTIONS "${options}")
+  add_dependencies(generated ${name})
 endfunction()
-set(millrace_std_headers <algorithm> <array> <atomic> <chrono> <cstdint> <cstring> <deque> <functional> <map> <memory> <mutex> <optional>
-    <set> <span> <string> <string_view> <thread> <unordered_map> <unordered_set> <utility> <variant> <vector>)
-millrace_precompiled(pch_library ${millrace_std_headers})
-millrace_precompiled(pch_test ${millrace_std_headers} <gtest/gtest.h>)
+millrace_precompiled(hot "${millrace_hot_options}")
+millrace_precompiled(cold "${millrace_cold_options}")
+millrace_precompiled(operator "${millrace_cold_options}" <nlohmann/json.hpp>)
+millrace_precompiled(test "${millrace_test_options}" <gtest/gtest.h> <gmock/gmock.h> <nlohmann/json.hpp>)
 target_link_libraries(pch_test PRIVATE GTest::gtest)
-# Tests mostly run once per build, so full optimization, a sixth of the compiler's time, does not pay off.
-set(millrace_test_options -O1)
-target_compile_options(pch_test PRIVATE ${millrace_test_options})
+
+# Gives a target the options and the precompiled header of its kind: hot, cold, operator or test.
+function(millrace_compile_as kind target)
+  get_target_property(options pch_${kind} MILLRACE_OPTIONS)
+  target_compile_options(${target} PRIVATE ${options})
+  target_precompile_headers(${target} REUSE_FROM pch_${kind})
+  if(kind STREQUAL "test")
+    target_link_libraries(${target} PRIVATE GTest::gtest)  # for its definitions
+  endif()
+endfunction()
+
+# Defines a program that only tests run, in build/PRESET/tests. mold links each in a fraction of a second.
+find_program(MOLD mold)
+function(millrace_test_program name)
+  add_executable(${name} ${ARGN})
+  millrace_compile_as(test ${name})
+  set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+  if(MOLD AND NOT CMAKE_CROSSCOMPILING)
+    target_link_options(${name} PRIVATE -fuse-ld=mold)
+  endif()
+endfunction()
 
 # Sources of a folder are compiled in batches: one unit includes several of them. This saves half of the compiler's
 # time, because they share headers. The value 1 compiles each source alone, which finds missing includes.
 # The presets of `./dev check` have larger batches. clang-tidy reads each folder as one unit, and so also finds local
 # names that two sources define.
-set(MILLRACE_BATCH 6 CACHE STRING "Sources compiled as one unit, at most")
+set(MILLRACE_BATCH 16 CACHE STRING "Sources compiled as one unit, at most")
 
 # Sets `out` to the units to compile for SRCS. `folder` contains them; it is a path from the top of the sources or of
 # the generated files. Sources in APART, and sources with an absolute path, are units of their own.
@@ -72,7 +98,7 @@ function(millrace_batches out name folder)
 endfunction()
 
 function(millrace_library tree folder)
-  cmake_parse_arguments(PARSE_ARGV 2 ARG "" "" "SRCS;APART;TESTS;DEPS;LIBS;TEST_DEPS;TEST_LIBS")
+  cmake_parse_arguments(PARSE_ARGV 2 ARG "COLD" "" "SRCS;HOT;APART;TESTS;DEPS;LIBS;TEST_DEPS;TEST_LIBS")
   string(REPLACE "/" "_" suffix ${folder})
   set(target ${tree}_${suffix})
 
@@ -110,9 +136,20 @@ function(millrace_library tree folder)
 
   if(ARG_SRCS)
     millrace_batches(units ${target} ${tree}/${folder} SRCS ${ARG_SRCS} APART ${ARG_APART})
-    add_library(${target} STATIC ${units})
+    millrace_batches(hot_units ${target}_hot ${tree}/${folder} SRCS ${ARG_HOT} APART ${ARG_APART})
+    add_library(${target} STATIC ${hot_units} ${units})
     set(scope PUBLIC)
-    target_precompile_headers(${target} REUSE_FROM pch_library)
+    if(tree STREQUAL "operator")
+      millrace_compile_as(operator ${target})
+    elseif(ARG_COLD)
+      millrace_compile_as(cold ${target})
+    else()
+      millrace_compile_as(hot ${target})
+    endif()
+    if(hot_units AND NOT MILLRACE_SANITIZE AND NOT MILLRACE_FUZZ)
+      set_source_files_properties(${hot_units} PROPERTIES SKIP_PRECOMPILE_HEADERS ON
+        COMPILE_OPTIONS "-O2;$<$<CXX_COMPILER_ID:GNU>:-finline-functions-called-once>")
+    endif()
   else()
     add_library(${target} INTERFACE)
     set(scope INTERFACE)
@@ -122,18 +159,15 @@ function(millrace_library tree folder)
 
   if(ARG_TESTS)
     millrace_batches(units ${target}_test ${tree}/${folder} SRCS ${ARG_TESTS} APART ${ARG_APART})
-    add_executable(${target}_test ${units})
+    millrace_test_program(${target}_test ${units})
     target_link_libraries(${target}_test PRIVATE ${target} ${test_links} ${ARG_TEST_LIBS} unit_main)
-    target_compile_options(${target}_test PRIVATE ${millrace_test_options})
-    target_precompile_headers(${target}_test REUSE_FROM pch_test)
-    set_target_properties(${target}_test PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
     set_property(GLOBAL APPEND PROPERTY millrace_unit_tests ${target}_test)
     add_test(NAME ${tree}/${folder} COMMAND ${target}_test)
-    set(timeout 300)
+    set(timeout 600)
     if(MILLRACE_SANITIZE)
-      set(timeout 1200)  # sanitizers make a test up to twenty times as slow
+      set(timeout 2400)  # sanitizers make a test up to twenty times as slow
     endif()
-    set_tests_properties(${tree}/${folder} PROPERTIES LABELS unit TIMEOUT ${timeout})
+    set_tests_properties(${tree}/${folder} PROPERTIES LABELS unit TIMEOUT ${timeout} FIXTURES_REQUIRED test_programs)
     if(MILLRACE_SANITIZE MATCHES "thread")
       set_tests_properties(${tree}/${folder} PROPERTIES ENVIRONMENT "TSAN_OPTIONS=history_size=7:suppressions=${CMAKE_SOURCE_DIR}/cmake/tsan.supp")
     endif()

@@ -2,20 +2,23 @@ find_package(Protobuf REQUIRED)
 find_package(gRPC CONFIG REQUIRED)
 find_program(GRPC_CPP_PLUGIN grpc_cpp_plugin REQUIRED)
 
-# gRPC, Abseil and Protobuf are linked statically, which saves the look-ups of thread-local variables and of calls between
-# them, and the loading of fifty libraries at each start. All of them or none: two copies of Abseil break a process. The
-# suppressions of the thread sanitizer need the names of shared libraries.
+# gRPC, Abseil, RE2 and Protobuf are linked statically, which saves the look-ups of thread-local variables and of calls
+# between them, and the loading of fifty libraries at each start. All of them or none: two copies of Abseil break a process,
+# and newer releases of RE2 use it. The suppressions of the thread sanitizer need the names of shared libraries.
 add_library(millrace_grpc INTERFACE)
+add_library(millrace_re2 INTERFACE)
 if(MILLRACE_SANITIZE)
   target_link_libraries(millrace_grpc INTERFACE gRPC::grpc++ protobuf::libprotobuf absl::synchronization)
+  target_link_libraries(millrace_re2 INTERFACE re2)
 else()
   find_library(GRPC_ARCHIVE libgrpc.a REQUIRED)
   cmake_path(GET GRPC_ARCHIVE PARENT_PATH folder)
   file(GLOB archives ${folder}/libabsl_*.a)
-  foreach(name protobuf upb address_sorting gpr grpc grpc++)
+  foreach(name re2 protobuf upb address_sorting gpr grpc grpc++)
     list(PREPEND archives ${folder}/lib${name}.a)
   endforeach()
-  target_link_libraries(millrace_grpc INTERFACE "$<LINK_GROUP:RESCAN,${archives};${folder}/libre2.so>" cares ssl crypto z)
+  target_link_libraries(millrace_grpc INTERFACE "$<LINK_GROUP:RESCAN,${archives}>" cares ssl crypto z)
+  target_link_libraries(millrace_re2 INTERFACE millrace_grpc)
   list(JOIN archives "\n" lines)
   file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/static-libraries.txt CONTENT "${lines}\n")  # for deploy/package
 endif()
@@ -23,8 +26,8 @@ endif()
 #   millrace_proto(TARGET FOLDER MESSAGES… SERVICES SERVICES… DEPS TARGETS…)
 #
 # defines the library TARGET with the C++ code that protoc generates from the files MESSAGES.proto in FOLDER. Files that
-# SERVICES names also get gRPC's classes. DEPS are other targets of this function, whose messages these files may
-# import. Warnings are off, because the code is generated.
+# SERVICES names also get gRPC's classes, and are cold code. DEPS are other targets of this function, whose messages
+# these files may import. Warnings are off, because the code is generated.
 function(millrace_proto target folder)
   cmake_parse_arguments(PARSE_ARGV 2 ARG "" "" "SERVICES;DEPS")
   set(source ${CMAKE_SOURCE_DIR}/${folder})
@@ -47,9 +50,16 @@ function(millrace_proto target folder)
       DEPENDS ${source}/${proto}.proto COMMENT "Generating ${proto}.proto" VERBATIM)
     list(APPEND all ${out})
   endforeach()
+  add_custom_target(${target}_sources DEPENDS ${all})
+  add_dependencies(generated ${target}_sources)
   add_library(${target} STATIC ${all})
+  add_dependencies(${target} ${target}_sources)
   set_target_properties(${target} PROPERTIES MILLRACE_PROTO_DIR ${source})
   target_compile_options(${target} PRIVATE -w)
+  foreach(proto IN LISTS ARG_SERVICES)
+    set_source_files_properties(${generated}/${proto}.pb.cc ${generated}/${proto}.grpc.pb.cc PROPERTIES
+      COMPILE_OPTIONS "${millrace_cold_options}")
+  endforeach()
   target_include_directories(${target} SYSTEM PUBLIC ${CMAKE_BINARY_DIR}/generated ${generated})
   target_link_libraries(${target} PUBLIC ${ARG_DEPS} millrace_grpc)
 endfunction()

@@ -1,25 +1,27 @@
 # Tests of several processes or folders. Unit tests are in the folder of the code that they test.
+# `./dev test` leaves out the tests with the label `slow`, and `./dev test --all` includes them.
+
+# The clients are packages of Debian's Python. Another Python that is first in PATH does not find them.
+find_program(DEBIAN_PYTHON python3 PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
+
+# Defines a slow test that keeps all cores busy. Such tests run one at a time and at the lowest priority, so they use
+# the time for which other tests wait.
+function(compiling_test name label)
+  add_test(NAME ${name} COMMAND nice -n 19 ${ARGN})
+  set_tests_properties(${name} PROPERTIES LABELS "${label};slow" SKIP_RETURN_CODE 77 TIMEOUT 7200 RESOURCE_LOCK compiler COST 5000)
+endfunction()
+
+# Tests across processes need little more than the product. The other test programs are built while those tests run.
+add_test(NAME build COMMAND nice -n 19 ${CMAKE_COMMAND} --build ${CMAKE_BINARY_DIR})
+set_tests_properties(build PROPERTIES LABELS build TIMEOUT 7200 RESOURCE_LOCK compiler COST 10000)
+if(NOT MILLRACE_SANITIZE AND NOT CMAKE_CROSSCOMPILING)  # these builds make only the chosen programs
+  set_tests_properties(build PROPERTIES FIXTURES_SETUP test_programs)
+endif()
+
 add_test(NAME tidy COMMAND ${Python3_EXECUTABLE} ${CMAKE_SOURCE_DIR}/cmake/check_tree.py ${CMAKE_SOURCE_DIR})
-add_test(NAME format COMMAND sh -c "git ls-files -z '*.h' '*.cc' | xargs -0 clang-format-14 --dry-run --Werror"
-         WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
-set_tests_properties(tidy format PROPERTIES LABELS tidy)
+add_test(NAME report COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/report_test.py)
+set_tests_properties(tidy report PROPERTIES LABELS tidy)
 
-add_subdirectory(unit)
-add_subdirectory(crds)
-add_subdirectory(gitops)
-add_subdirectory(helm)
-add_subdirectory(fuzz)
-
-if(TARGET broker_app)
-  add_subdirectory(sim)
-endif()
-if(TARGET millrace-broker)
-  add_subdirectory(conformance)
-  add_subdirectory(e2e)
-  add_subdirectory(bench)
-endif()
-if(TARGET millrace-broker AND TARGET millrace)
-  add_subdirectory(manual)
-  add_subdirectory(local)
-  add_subdirectory(package)
-endif()
+foreach(folder unit lint crds gitops helm fuzz sim conformance e2e bench manual local package)
+  add_subdirectory(${folder})
+endforeach()

@@ -1,4 +1,4 @@
-broker_library(control
+broker_library(control COLD
   SRCS
     broker_lifecycle.cc
     controller_client.cc

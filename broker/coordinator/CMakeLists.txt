@@ -1,6 +1,6 @@
 find_package(ZLIB REQUIRED)
 
-broker_library(coordinator
+broker_library(coordinator COLD
   SRCS
     coordinator_config.cc
     decide_admin.cc
@@ -49,6 +49,6 @@ broker_library(coordinator
     consumer_random_test.cc
     migration_test.cc
   DEPS machine protocol
-  LIBS re2
+  LIBS millrace_re2
   TEST_DEPS io/sim
   TEST_LIBS ZLIB::ZLIB)

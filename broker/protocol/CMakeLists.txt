@@ -33,35 +33,43 @@ add_custom_command(OUTPUT ${values_sources}
   COMMENT "Generating values of messages for tests"
   VERBATIM)
 
+# Only tests compile the messages that no program uses. Remove a message from this list when you serve it.
+set(unused_sources
+  alter_share_group_offsets.cc control_records.cc delete_share_group_offsets.cc delete_share_group_state.cc describe_share_group_offsets.cc
+  get_telemetry_subscriptions.cc initialize_share_group_state.cc push_telemetry.cc read_share_group_state.cc
+  read_share_group_state_summary.cc share_acknowledge.cc share_coordinator_records.cc share_fetch.cc share_group_describe.cc
+  share_group_heartbeat.cc streams_group_describe.cc streams_group_heartbeat.cc streams_group_topology_description_update.cc
+  unregister_controller.cc write_share_group_state.cc)
+set(hot_sources fetch.cc produce.cc)
+list(REMOVE_ITEM message_sources ${unused_sources} ${hot_sources})
+millrace_batches(unused_messages unused_messages broker/protocol/messages SRCS ${unused_sources})
+millrace_batches(hot_messages hot_messages broker/protocol/messages SRCS ${hot_sources})
 millrace_batches(messages messages broker/protocol/messages SRCS ${message_sources})
-broker_library(protocol
-  SRCS api_key.cc compression.cc decompression.cc end_marker.cc frame.cc hash.cc reader.cc record_batch.cc writer.cc ${messages}
+broker_library(protocol COLD
+  SRCS ${messages}
+  HOT api_key.cc compression.cc decompression.cc end_marker.cc frame.cc hash.cc reader.cc record_batch.cc writer.cc ${hot_messages}
   TESTS decoded_memory_test.cc dialogues_test.cc end_marker_test.cc mutation_test.cc old_versions_test.cc reader_writer_test.cc record_batch_test.cc record_batch_vectors_test.cc vectors_test.cc
   APART decompression.cc
   DEPS base
   LIBS ZLIB::ZLIB lz4 snappy zstd
   TEST_LIBS protocol_values nlohmann_json::nlohmann_json)
 add_dependencies(broker_protocol protocol_messages)
+add_dependencies(generated protocol_messages)
 
-add_library(protocol_values STATIC EXCLUDE_FROM_ALL ${values_sources})
+add_library(protocol_values STATIC EXCLUDE_FROM_ALL ${values_sources} ${unused_messages})
 target_link_libraries(protocol_values PUBLIC broker_protocol)
-target_precompile_headers(protocol_values REUSE_FROM pch_library)
+millrace_compile_as(test protocol_values)
 
 add_test(NAME broker/protocol/generator COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/generator/generate_test.py)
 set_tests_properties(broker/protocol/generator PROPERTIES LABELS unit)
 
-# libFuzzer programs, built by the preset fuzz only; tests/fuzz runs them, from a corpus made of the vectors.
-if(MILLRACE_FUZZ)
-  add_executable(protocol_fuzz protocol_fuzz.cc)
-  add_executable(record_batch_fuzz record_batch_fuzz.cc)
-  set(corpus ${CMAKE_BINARY_DIR}/corpus)
-  add_custom_target(protocol_corpus
-    COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/generator/make_corpus.py ${CMAKE_SOURCE_DIR}/tests/data/vectors
-            ${values_dir}/message_types.txt ${corpus}
-    DEPENDS ${values_sources} VERBATIM)
-  foreach(fuzzer protocol_fuzz record_batch_fuzz)
-    target_link_libraries(${fuzzer} PRIVATE protocol_values)
-    target_link_options(${fuzzer} PRIVATE -fsanitize=fuzzer)
-    add_dependencies(${fuzzer} protocol_corpus)
-  endforeach()
-endif()
+# The corpus of these fuzzers is made of the vectors.
+add_custom_target(protocol_corpus
+  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/generator/make_corpus.py ${CMAKE_SOURCE_DIR}/tests/data/vectors
+          ${values_dir}/message_types.txt ${CMAKE_BINARY_DIR}/corpus
+  VERBATIM)
+add_dependencies(protocol_corpus protocol_values)
+millrace_fuzzer(protocol_fuzz SRCS protocol_fuzz.cc LIBS protocol_values)
+millrace_fuzzer(record_batch_fuzz SRCS record_batch_fuzz.cc LIBS protocol_values)
+add_dependencies(protocol_fuzz protocol_corpus)
+add_dependencies(record_batch_fuzz protocol_corpus)

@@ -1,20 +1,19 @@
 find_package(nlohmann_json REQUIRED)
-broker_library(security
-  SRCS access.cc acl_index.cc audit.cc failed_logins.cc file_watch.cc guard.cc jaas.cc jwt.cc key_source.cc oauth.cc plain.cc
-       principal_rules.cc scram.cc security.cc security_config.cc session.cc settings.cc signing_keys.cc web_page.cc
+broker_library(security COLD
+  SRCS audit.cc failed_logins.cc file_watch.cc jaas.cc jwt.cc key_source.cc oauth.cc plain.cc
+       principal_rules.cc scram.cc security_config.cc settings.cc signing_keys.cc web_page.cc
+  HOT access.cc acl_index.cc guard.cc security.cc session.cc
   TESTS acl_index_test.cc audit_test.cc jaas_test.cc principal_rules_test.cc scram_test.cc settings_test.cc
   APART security_config.cc web_page.cc
   DEPS metadata server tls
   TEST_DEPS io/sim
-  LIBS nlohmann_json::nlohmann_json re2 cpp-httplib)
-# Those with which Debian built the library: its classes depend on them.
-set_source_files_properties(web_page.cc PROPERTIES SKIP_PRECOMPILE_HEADERS ON
-  COMPILE_DEFINITIONS "CPPHTTPLIB_OPENSSL_SUPPORT;CPPHTTPLIB_ZLIB_SUPPORT;CPPHTTPLIB_BROTLI_SUPPORT")
+  LIBS nlohmann_json::nlohmann_json millrace_re2 PkgConfig::httplib)
 
-# libFuzzer program, as those of broker/protocol. It takes its sources one by one, because the library needs the whole server.
+# With libFuzzer it takes its sources one by one, because the library needs the whole server.
+file(GLOB seeds ${CMAKE_SOURCE_DIR}/tests/data/login_fuzz/*)
 if(MILLRACE_FUZZ)
-  add_executable(login_fuzz login_fuzz.cc jaas.cc jwt.cc plain.cc principal_rules.cc scram.cc)
-  target_link_libraries(login_fuzz PRIVATE broker_tls nlohmann_json::nlohmann_json re2)
-  target_link_options(login_fuzz PRIVATE -fsanitize=fuzzer)
-  file(COPY ${CMAKE_SOURCE_DIR}/tests/data/login_fuzz DESTINATION ${CMAKE_BINARY_DIR}/corpus)
+  millrace_fuzzer(login_fuzz SRCS login_fuzz.cc jaas.cc jwt.cc plain.cc principal_rules.cc scram.cc
+    LIBS broker_tls nlohmann_json::nlohmann_json millrace_re2 SEEDS ${seeds})
+else()
+  millrace_fuzzer(login_fuzz SRCS login_fuzz.cc LIBS broker_security SEEDS ${seeds})
 endif()

@@ -68,10 +68,5 @@ broker_library(storage
 add_executable(log_bench EXCLUDE_FROM_ALL log_bench.cc)
 target_link_libraries(log_bench PRIVATE broker_storage broker_io_posix)
 
-# libFuzzer program, as those of broker/protocol.
-if(MILLRACE_FUZZ)
-  add_executable(client_batch_fuzz client_batch_fuzz.cc)
-  target_link_libraries(client_batch_fuzz PRIVATE broker_storage)
-  target_link_options(client_batch_fuzz PRIVATE -fsanitize=fuzzer)
-  add_dependencies(client_batch_fuzz protocol_corpus)
-endif()
+millrace_fuzzer(client_batch_fuzz SRCS client_batch_fuzz.cc LIBS broker_storage)
+add_dependencies(client_batch_fuzz protocol_corpus)

@@ -6,3 +6,9 @@ broker_library(tls
   DEPS io
   TEST_DEPS io/posix io/sim
   LIBS OpenSSL::SSL)
+
+# One case needs the kernel's module tls, which not every machine has. So it is not among the quick tests.
+set(with_module "*a_client_may_change_its_own_keys*/0")
+set_property(TEST broker/tls APPEND PROPERTY ENVIRONMENT "GTEST_FILTER=-${with_module}")
+add_test(NAME kernel_tls COMMAND broker_tls_test --gtest_filter=${with_module})
+set_tests_properties(kernel_tls PROPERTIES LABELS slow TIMEOUT 120 FIXTURES_REQUIRED test_programs)

@@ -1,4 +1,4 @@
-broker_library(transactions
+broker_library(transactions COLD
   SRCS
     decide_add.cc
     decide_admin.cc

@@ -1,12 +1,9 @@
 find_package(prometheus-cpp REQUIRED)
-find_library(HTTPLIB cpp-httplib REQUIRED)
 operator_library(app
   SRCS api_metrics.cc http_endpoint.cc leadership.cc metrics_api.cc metrics_text.cc operator_main.cc operator_process.cc operator_runtime.cc options.cc
        plugin.cc rights.cc server.cc signals.cc
   TESTS api_requests_test.cc app_test.cc leadership_test.cc options_test.cc plugin_test.cc rights_test.cc
   DEPS controller lag kube/http broker/io/posix
   TEST_DEPS local sim broker/io/sim
-  LIBS prometheus-cpp::core ${HTTPLIB})
+  LIBS prometheus-cpp::core PkgConfig::httplib)
 target_compile_definitions(operator_app PRIVATE MILLRACE_VERSION="${PROJECT_VERSION}")
-# Those with which Debian built the library: its classes depend on them.
-target_compile_definitions(operator_app PUBLIC CPPHTTPLIB_OPENSSL_SUPPORT CPPHTTPLIB_ZLIB_SUPPORT CPPHTTPLIB_BROTLI_SUPPORT)

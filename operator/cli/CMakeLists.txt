@@ -8,10 +8,11 @@ operator_library(cli
   TESTS changes_test.cc cli_test.cc command_line_test.cc completion_test.cc convert_test.cc kafka_options_test.cc record_text_test.cc
     text_test.cc client_settings_test.cc
   DEPS app convert local tools
-  LIBS cpp-httplib
+  LIBS PkgConfig::httplib
   TEST_DEPS sim broker/io/sim)
 add_executable(millrace main.cc)
 target_link_libraries(millrace PRIVATE operator_cli)
+millrace_compile_as(operator millrace)
 millrace_split_symbols(millrace)
 # The operator and the plugin of kubectl are the same file by other names (main.cc, command_line.cc).
 add_custom_command(TARGET millrace POST_BUILD VERBATIM

@@ -5,8 +5,9 @@ operator_library(convert
   DEPS desired
   TEST_DEPS plan)
 
-# libFuzzer program, as those of broker/protocol. It takes its sources one by one, because the library needs most of the
-# broker.
+file(GLOB seeds ${CMAKE_SOURCE_DIR}/tests/data/manifest_fuzz/* ${CMAKE_SOURCE_DIR}/tests/crds/samples/*.yaml
+     ${CMAKE_SOURCE_DIR}/deploy/local/*.yaml)
+# With libFuzzer it takes its sources one by one, because the library needs most of the broker.
 if(MILLRACE_FUZZ)
   get_target_property(own operator_convert SOURCES)
   millrace_batches(tables manifest_fuzz_tables broker
@@ -16,13 +17,12 @@ if(MILLRACE_FUZZ)
   millrace_batches(reserved manifest_fuzz_reserved operator/desired SRCS config_map.cc security.cc)
   set_source_files_properties(${reserved} PROPERTIES COMPILE_OPTIONS -fno-sanitize=all)
   set(broker ${CMAKE_SOURCE_DIR}/broker)
-  add_executable(manifest_fuzz manifest_fuzz.cc ${own} ${tables} ${reserved}
+  millrace_fuzzer(manifest_fuzz SRCS manifest_fuzz.cc ${own} ${tables} ${reserved}
     ${broker}/metadata/idle_config.cc ${broker}/metadata/metadata_config.cc ${broker}/metadata/topic_config.cc
-    ${broker}/security/security_config.cc)
-  target_link_libraries(manifest_fuzz PRIVATE operator_api)
+    ${broker}/security/security_config.cc
+    LIBS operator_api SEEDS ${seeds})
   target_compile_options(manifest_fuzz PRIVATE -ffunction-sections -fdata-sections)
-  target_link_options(manifest_fuzz PRIVATE -fsanitize=fuzzer LINKER:--gc-sections)
-  file(GLOB seeds ${CMAKE_SOURCE_DIR}/tests/data/manifest_fuzz/* ${CMAKE_SOURCE_DIR}/tests/crds/samples/*.yaml
-       ${CMAKE_SOURCE_DIR}/deploy/local/*.yaml)
-  file(COPY ${seeds} DESTINATION ${CMAKE_BINARY_DIR}/corpus/manifest_fuzz)
+  target_link_options(manifest_fuzz PRIVATE LINKER:--gc-sections)
+else()
+  millrace_fuzzer(manifest_fuzz SRCS manifest_fuzz.cc LIBS operator_convert SEEDS ${seeds})
 endif()

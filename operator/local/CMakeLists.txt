@@ -26,6 +26,4 @@ operator_library(local
   APART stateful_sets.cc
   DEPS kube
   TEST_DEPS broker/io/sim broker/io/posix api
-  LIBS cpp-httplib)
-# Those with which Debian built the library: its classes depend on them.
-target_compile_definitions(operator_local PRIVATE CPPHTTPLIB_OPENSSL_SUPPORT CPPHTTPLIB_ZLIB_SUPPORT CPPHTTPLIB_BROTLI_SUPPORT)
+  LIBS PkgConfig::httplib)

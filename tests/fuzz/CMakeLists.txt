@@ -1,13 +1,12 @@
-# A minute of fuzzing as part of every test run. libFuzzer needs clang, so the fuzzers have a build directory of their own.
-if(MILLRACE_FUZZ OR MILLRACE_SANITIZE)
-  return()
-endif()
-set(fuzzers protocol_fuzz record_batch_fuzz client_batch_fuzz login_fuzz http_fuzz manifest_fuzz)
-add_test(NAME fuzz.build COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/fuzz build ${fuzzers})
-set_tests_properties(fuzz.build PROPERTIES FIXTURES_SETUP fuzzers PROCESSORS 2 TIMEOUT 1500)
+add_library(fuzz_replay STATIC EXCLUDE_FROM_ALL replay.cc)
+target_compile_options(fuzz_replay PRIVATE ${millrace_test_options})
+
+# Each fuzzer runs for 20 seconds. libFuzzer needs clang, so the fuzzers have a build directory of their own.
+get_property(fuzzers GLOBAL PROPERTY millrace_fuzzers)
+compiling_test(fuzz.build fuzz ${CMAKE_CURRENT_SOURCE_DIR}/fuzz build ${fuzzers})
+set_tests_properties(fuzz.build PROPERTIES FIXTURES_SETUP fuzzers)
 foreach(fuzzer IN LISTS fuzzers)
-  add_test(NAME fuzz.${fuzzer} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/fuzz run ${fuzzer})
-  set_tests_properties(fuzz.${fuzzer} PROPERTIES FIXTURES_REQUIRED fuzzers TIMEOUT 120)
-  list(APPEND tests fuzz.${fuzzer})
+  add_test(NAME fuzz.${fuzzer} COMMAND nice -n 10 ${CMAKE_CURRENT_SOURCE_DIR}/fuzz run ${fuzzer})
+  set_tests_properties(fuzz.${fuzzer} PROPERTIES LABELS "fuzz;slow" SKIP_RETURN_CODE 77 FIXTURES_REQUIRED fuzzers TIMEOUT 120
+    RESOURCE_LOCK compiler)
 endforeach()
-set_tests_properties(fuzz.build ${tests} PROPERTIES LABELS fuzz SKIP_RETURN_CODE 77)

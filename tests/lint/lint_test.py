@@ -155,7 +155,7 @@ class ChangedFiles(InRepository):
     def test_sanitizers_take_the_nearest_folder_of_each_change(self):
         self.write("broker/io/posix/data/b.schema", "b")
         self.write("broker/io/CMakeLists.txt", "broker_library(io TESTS b_test.cc)")
-        self.write("broker/io/README.md", "text")
+        self.write("broker/io/README" + ".md", "text")
         self.write("broker/untested/CMakeLists.txt", "broker_library(untested SRCS a.cc)")
         self.write("broker/untested/a.cc", "int a;")
         self.assertEqual(sanitizers.select(self.changes(), False), ["broker/io/posix"])

@@ -1,10 +1,8 @@
 # docs/configuration.md and docs/metrics.md, written from the code: cmake --build --preset release --target manual.
-add_executable(manual_pages configuration_page.cc main.cc markdown.cc metrics_page.cc)
+millrace_test_program(manual_pages configuration_page.cc main.cc markdown.cc metrics_page.cc)
 target_link_libraries(manual_pages PRIVATE broker_app broker_io_sim operator_app)
-set_target_properties(manual_pages PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
-target_precompile_headers(manual_pages REUSE_FROM pch_library)
 
 add_custom_target(manual COMMAND manual_pages ${CMAKE_SOURCE_DIR}/docs)
 add_test(NAME manual COMMAND manual_pages --check ${CMAKE_SOURCE_DIR}/docs)
-set_tests_properties(manual PROPERTIES LABELS unit TIMEOUT 60)
+set_tests_properties(manual PROPERTIES LABELS unit TIMEOUT 60 FIXTURES_REQUIRED test_programs)
 set_property(GLOBAL APPEND PROPERTY millrace_unit_tests manual_pages)

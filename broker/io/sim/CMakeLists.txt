@@ -11,10 +11,5 @@ broker_library(io/sim
     sim_network_test.cc
   DEPS io)
 
-# libFuzzer program, as those of broker/protocol.
-if(MILLRACE_FUZZ)
-  add_executable(http_fuzz http_fuzz.cc)
-  target_link_libraries(http_fuzz PRIVATE broker_io_sim)
-  target_link_options(http_fuzz PRIVATE -fsanitize=fuzzer)
-  file(COPY ${CMAKE_SOURCE_DIR}/tests/data/http_fuzz DESTINATION ${CMAKE_BINARY_DIR}/corpus)
-endif()
+file(GLOB seeds ${CMAKE_SOURCE_DIR}/tests/data/http_fuzz/*)
+millrace_fuzzer(http_fuzz SRCS http_fuzz.cc LIBS broker_io_sim SEEDS ${seeds})

@@ -1,4 +1,4 @@
-broker_library(raft/core
+broker_library(raft/core COLD
   SRCS
     configuration.cc
     core.cc

@@ -1,4 +1,4 @@
-broker_library(raft/node
+broker_library(raft/node COLD
   SRCS
     applier.cc
     disk.cc

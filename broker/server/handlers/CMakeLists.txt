@@ -1,4 +1,4 @@
-broker_library(server/handlers
+broker_library(server/handlers COLD
   SRCS
     add_offsets_to_txn.cc
     add_partitions_to_txn.cc
@@ -22,11 +22,7 @@ broker_library(server/handlers
     describe_transactions.cc
     elect_leaders.cc
     end_txn.cc
-    fetch.cc
-    fetch_operation.cc
-    fetch_session.cc
     find_coordinator.cc
-    handlers.cc
     heartbeat.cc
     incremental_alter_configs.cc
     init_producer_id.cc
@@ -43,11 +39,7 @@ broker_library(server/handlers
     offset_delete.cc
     offset_fetch.cc
     offset_for_leader_epoch.cc
-    partition_lookup.cc
-    produce.cc
-    produce_transaction.cc
     producer_ids.cc
-    replica_selector.cc
     remove_raft_voter.cc
     sync_group.cc
     txn_offset_commit.cc
@@ -71,6 +63,7 @@ broker_library(server/handlers
     renew_delegation_token.cc
     expire_delegation_token.cc
     describe_delegation_token.cc
+  HOT fetch.cc fetch_operation.cc fetch_session.cc handlers.cc partition_lookup.cc produce.cc produce_transaction.cc replica_selector.cc
   TESTS
     admin_test.cc
     api_versions_test.cc

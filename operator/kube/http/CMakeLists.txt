@@ -5,6 +5,4 @@ operator_library(kube/http
   TESTS access_test.cc api_client_test.cc credentials_test.cc proxy_test.cc tls_test.cc
   DEPS api broker/tls
   TEST_DEPS broker/io/sim
-  LIBS cpp-httplib OpenSSL::SSL)
-# Those with which Debian built the library: its classes depend on them.
-target_compile_definitions(operator_kube_http PUBLIC CPPHTTPLIB_OPENSSL_SUPPORT CPPHTTPLIB_ZLIB_SUPPORT CPPHTTPLIB_BROTLI_SUPPORT)
+  LIBS PkgConfig::httplib OpenSSL::SSL)
