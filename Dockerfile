@@ -1,9 +1,11 @@
-# An image with the three programs on Debian 12. Build it with `./dev image` or `docker build -t millrace:dev .`.
-# BINARIES=built-here copies the binaries of build/release/bin instead of compiling them, if they were built on Debian
-# 12.
+# An image with the three programs. Build it with `./dev image` or `docker build -t millrace:dev .`.
+# DEBIAN_RELEASE is trixie (Debian 13) or bookworm (Debian 12).
+# BINARIES=built-here copies the binaries of build/release/bin instead of compiling them. They must have been built on
+# that release.
+ARG DEBIAN_RELEASE=trixie
 ARG BINARIES=compiled
 
-FROM debian:bookworm-slim AS compiled
+FROM debian:${DEBIAN_RELEASE}-slim AS compiled
 COPY . /src
 RUN cd /src && ./dev build && mkdir -p /out && cp build/release/bin/millrace build/release/bin/millrace-broker /out
 
@@ -12,15 +14,24 @@ COPY build/release/bin/millrace build/release/bin/millrace-broker /out/
 
 FROM ${BINARIES} AS binaries
 
-FROM debian:bookworm-slim AS system
-RUN apt-get update \
- && apt-get install -y --no-install-recommends ca-certificates libc-ares2 libcpp-httplib0.11 libisal2 liblz4-1 libprometheus-cpp-core1.0 \
-      libre2-9 libsnappy1v5 libspdlog1.10 libssl3 libyaml-cpp0.7 libzstd1 netcat-openbsd \
+FROM debian:${DEBIAN_RELEASE}-slim AS system
+RUN . /etc/os-release && case $VERSION_CODENAME in \
+      bookworm) libraries="libc-ares2 libcpp-httplib0.11 libspdlog1.10 libssl3 libyaml-cpp0.7" ;; \
+      trixie) libraries="libcares2 libcpp-httplib0.18 libspdlog1.15 libssl3t64 libyaml-cpp0.8" ;; \
+      *) echo "DEBIAN_RELEASE must be trixie or bookworm" >&2; exit 1 ;; \
+    esac \
+ && apt-get update \
+ && apt-get install -y --no-install-recommends $libraries ca-certificates libisal2 liblz4-1 libprometheus-cpp-core1.0 libsnappy1v5 libzstd1 \
+      netcat-openbsd \
  && cd /usr/lib/*-linux-gnu && rm -rf engines-3 /usr/bin/openssl /usr/share/ca-certificates \
  && rm -rf /var/lib/apt /var/lib/dpkg/info/*.symbols /var/lib/dpkg/*-old /var/cache/* /var/log/*
 # A running container installs nothing: the package manager and Perl are a quarter of the image.
-RUN dpkg --purge --force-all adduser apt debconf debian-archive-keyring e2fsprogs gpgv libapt-pkg6.0 libdb5.3 libext2fs2 libgnutls30 libhogweed6 \
-      libidn2-0 libnettle8 libp11-kit0 libss2 libtasn1-6 libunistring2 logsave perl-base 2>/dev/null \
+RUN . /etc/os-release && case $VERSION_CODENAME in \
+      bookworm) unused="adduser e2fsprogs gpgv libapt-pkg6.0 libdb5.3 libext2fs2 libgnutls30 libhogweed6 libidn2-0 libnettle8 libp11-kit0 \
+                        libss2 libtasn1-6 libunistring2 logsave" ;; \
+      trixie) unused="libapt-pkg7.0 libdb5.3t64 libhogweed6t64 libnettle8t64 sqv" ;; \
+    esac \
+ && dpkg --purge --force-all apt debconf debian-archive-keyring perl-base $unused 2>/dev/null \
  && rm -rf /var/lib/dpkg/*-old /var/log/* /etc/apt
 COPY deploy/image/ /
 # Containers may run as any user. Start scripts of test libraries edit /etc/confluent/docker and write into /opt/kafka.
