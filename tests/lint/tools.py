@@ -49,7 +49,7 @@ def output_of(top: Path, *command: str) -> str:
 def build(top: Path, preset: str, targets: list[str]) -> None:
     cmake = system_tool("cmake")
     output_of(top, cmake, "--preset", preset)
-    output_of(top, cmake, "--build", "--preset", preset, "-j", str(JOBS), "--target", *targets)
+    output_of(top, "nice", "-n", "19", cmake, "--build", "--preset", preset, "-j", str(JOBS), "--target", *targets)
 
 
 def exit_status(name: str, check: Callable[[Changes], bool]) -> int:
