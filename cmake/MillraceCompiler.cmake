@@ -11,6 +11,9 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
 elseif(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # False positives of GCC 12 at -O2 in its own <string> and <variant> (GCC bugs 105329, 105651, 105562).
   add_compile_options(-Wno-restrict -Wno-stringop-overflow -Wno-array-bounds -Wno-maybe-uninitialized)
+  if(CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
+    add_compile_options(-Wno-stringop-overread)  # GCC 14 reports it falsely for a string that moves into a variant
+  endif()
   # The compiler collects its garbage only above this size in KiB, which few units reach.
   add_compile_options(--param=ggc-min-heapsize=700000)
 endif()
