@@ -1,5 +1,6 @@
 // The main() of a fuzzer that is built without libFuzzer. It runs each file of a folder once.
 #include <cstdint>
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <iostream>
@@ -8,6 +9,9 @@
 #include <vector>
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size);
+
+// The custom mutator of a fuzzer refers to this function of libFuzzer. A replay mutates nothing.
+extern "C" size_t LLVMFuzzerMutate(uint8_t* /*data*/, size_t /*size*/, size_t /*size_max*/) { std::abort(); }
 
 int main(int argc, char** argv) {
   if (argc != 2 || !std::filesystem::is_directory(argv[1])) {
