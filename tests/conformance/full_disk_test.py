@@ -1,4 +1,4 @@
-"""A broker on a small file system that fills up. These tests need the right to mount."""
+"""A broker on a small file system that fills up. These tests need permission to mount."""
 
 import os
 import struct
@@ -20,7 +20,7 @@ class FullDisk(unittest.TestCase):
         self.data = os.path.join(self.broker.directory, "data")
         os.mkdir(self.data)
         if subprocess.run(["mount", "-t", "tmpfs", "-o", "size=8m", "tmpfs", self.data], capture_output=True, check=False).returncode != 0:
-            self.skipTest("a small file system could not be mounted: this needs root and the right to mount")
+            self.skipTest("a small file system could not be mounted: this needs root and permission to mount")
         self.addCleanup(run, "umount", "-l", self.data)
         self.broker.start()
 

@@ -1,4 +1,4 @@
-"""A client that vanishes without closing its connection. This test needs the right to administer the network."""
+"""A client that vanishes without closing its connection. This test needs permission to administer the network."""
 
 import socket
 import unittest
@@ -19,7 +19,7 @@ class VanishedPeer(unittest.TestCase):
             try:
                 wire.socket.setsockopt(socket.IPPROTO_TCP, TCP_REPAIR, 1)
             except OSError as error:
-                self.skipTest(f"TCP_REPAIR: {error}: this needs the right to administer the network")
+                self.skipTest(f"TCP_REPAIR: {error}: this needs permission to administer the network")
         self.assertEqual(connections(broker), 1)
         until(lambda: connections(broker) == 0, "the vanished peer is forgotten")
         self.assertEqual(broker.stop(), 0)
