@@ -87,11 +87,11 @@ TEST_F(RecordVectors, keys_are_read_and_written_as_kafka_does) {
     ASSERT_TRUE(read) << read.error().to_string();
     if (type == 2) {
       ++seen;
-      EXPECT_EQ(std::get<GroupRecord>(*read).group, value["group"]);
+      EXPECT_EQ(value["group"], std::get<GroupRecord>(*read).group);
       EXPECT_EQ(group_tombstone(value["group"]).key, record.key);
     } else if (type == 0 || type == 1) {
       ++seen;
-      EXPECT_EQ(std::get<OffsetRecord>(*read).topic, value["topic"]);
+      EXPECT_EQ(value["topic"], std::get<OffsetRecord>(*read).topic);
       EXPECT_EQ(std::get<OffsetRecord>(*read).partition.value(), value["partition"]);
       if (type == 1) {
         EXPECT_EQ(offset_tombstone(value["group"], value["topic"], PartitionIndex{value["partition"]}).key, record.key);
@@ -141,7 +141,7 @@ TEST_F(RecordVectors, offsets_of_every_version_are_read_and_written_as_kafka_doe
     const CommittedOffset& offset = *std::get<OffsetRecord>(*read).value;
     read_versions.insert(line["version"].get<int>());
     EXPECT_EQ(offset.offset.value(), value["offset"].get<int64_t>());
-    EXPECT_EQ(offset.metadata, value["metadata"]);
+    EXPECT_EQ(value["metadata"], offset.metadata);
     EXPECT_EQ(offset.committed_at, value["commitTimestamp"].get<int64_t>());
     if (value.contains("leaderEpoch")) {
       EXPECT_EQ(offset.leader_epoch.value(), value["leaderEpoch"]);
@@ -179,7 +179,7 @@ TEST_F(RecordVectors, groups_of_every_version_are_read_and_written_as_kafka_does
       if (source.contains("groupInstanceId")) {
         EXPECT_EQ(member->instance_id, text_or_null(source["groupInstanceId"]));
       }
-      EXPECT_EQ(member->client_host, source["clientHost"]);
+      EXPECT_EQ(source["clientHost"], member->client_host);
     }
     if (line["version"] != 3 || !group.protocol || !is_sorted(value["members"])) continue;
     bool has_odd_timeout = false;  // this library replaces it

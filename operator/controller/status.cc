@@ -40,7 +40,7 @@ void keep_since(const kube::Object& object, const plan::Plan& plan, Json& blocke
     }
     block["since"] = now;
     for (const Json& old : before) {
-      if (old.value("rule", "") == block["rule"] && old.value("object", "") == block["object"]) {
+      if (block["rule"] == old.value("rule", "") && block["object"] == old.value("object", "")) {
         block["since"] = old.value("since", now);
       }
     }

@@ -116,10 +116,9 @@ Moves FakeClusterAdmin::planned(std::optional<int32_t> leaving, int32_t moves_ma
   std::map<int32_t, int32_t> load;
   for (const auto& [id, broker] : brokers_) {
     if (!takes_replicas(id)) continue;
-    load[id] =
-        static_cast<int32_t>(std::count_if(partitions_.begin(), partitions_.end(), [&, id = id](const auto& one) {
-          return one.second.has(id) && one.second.leaves != id;
-        }));
+    load[id] = static_cast<int32_t>(std::count_if(
+        partitions_.begin(), partitions_.end(),
+        [&, broker_id = id](const auto& one) { return one.second.has(broker_id) && one.second.leaves != broker_id; }));
   }
   for (auto& [name, partition] : partitions_) {
     std::optional<int32_t> from = leaving;

@@ -139,7 +139,7 @@ bool Faults::may_go_down(How how, const SimNode& node) {
   const auto& known = cluster_.topics();
   for (const auto& [name, topic] : cluster_.image().topics()) {
     if (std::any_of(known.begin(), known.end(),
-                    [&name = name](const auto& at) { return at.name == name && at.flushed; }))
+                    [&wanted = name](const auto& at) { return at.name == wanted && at.flushed; }))
       continue;
     for (size_t p = 0; p < topic->partitions.size(); ++p) {
       const Place place{name, static_cast<int32_t>(p)};

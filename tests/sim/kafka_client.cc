@@ -93,8 +93,8 @@ void KafkaClient::close(BrokerId to, const ConnectionPointer& connection, Errc w
   // A callback of the stream may be running now.
   world_.timers->post([connection] { connection->stream.reset(); });
   connection->out = OutputChain();
-  for (auto& [id, done] : std::exchange(connection->waiting, {})) {
-    world_.timers->post([done = std::move(done), why] { done(Error{why, "broker"}); });
+  for (auto& [id, waiting] : std::exchange(connection->waiting, {})) {
+    world_.timers->post([done = std::move(waiting), why] { done(Error{why, "broker"}); });
   }
 }
 

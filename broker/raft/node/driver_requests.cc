@@ -79,8 +79,8 @@ void Driver::change(ChangeMembers::Kind kind, const Member& member, Node::Change
 // Completes all waiting requests with `Outcome::unknown`.
 void Driver::refuse_all() {
   parts_.requests.fetch_sub(waiting_.size(), std::memory_order_relaxed);
-  for (auto& [request, done] : std::exchange(waiting_, {})) {
-    parts_.options.apply_loop->post([done = std::move(done)] { done(Outcome::unknown, Index{}); });
+  for (auto& [request, waiting] : std::exchange(waiting_, {})) {
+    parts_.options.apply_loop->post([done = std::move(waiting)] { done(Outcome::unknown, Index{}); });
   }
 }
 

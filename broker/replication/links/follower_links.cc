@@ -36,13 +36,13 @@ void FollowerLinks::apply(metadata::ImagePointer image) {
                changes);
     }
   }
-  for (auto& [leader, slots] : changes.removed) {
+  for (auto& [leader, removed] : changes.removed) {
     const std::shared_ptr<FollowerLink>& link = link_to(leader);
-    link->loop().post([link, slots = std::move(slots)] { link->remove(slots); });
+    link->loop().post([link, slots = std::move(removed)] { link->remove(slots); });
   }
-  for (auto& [leader, slots] : changes.added) {
+  for (auto& [leader, added] : changes.added) {
     const std::shared_ptr<FollowerLink>& link = link_to(leader);
-    link->loop().post([link, slots = std::move(slots)]() mutable { link->add(std::move(slots)); });
+    link->loop().post([link, slots = std::move(added)]() mutable { link->add(std::move(slots)); });
   }
 }
 
