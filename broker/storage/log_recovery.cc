@@ -40,6 +40,7 @@ Status Log::State::open_segments(std::vector<Offset> bases) {
     // This process must flush the files that the previous process did not flush.
     ++names;
     parent_flushed = false;
+    cut_unflushed = true;  // it may have removed segments, which must not come back behind new records
     for (Snapshot& snapshot : snapshots) {
       if (snapshot.at >= options.recovery_point) snapshot.name = names;
     }
@@ -50,6 +51,7 @@ Status Log::State::open_segments(std::vector<Offset> bases) {
   if (log_start > end()) {
     kLog.warn("the log ends before its start offset; continuing with an empty log",
               {{"log", name()}, {"start", log_start}, {"end", end()}});
+    if (log_start >= options.recovery_point) damaged_at.reset();  // no flushed record belongs to the log
     return start_over_at(log_start);
   }
   if (epochs.truncate_end(end())) ++epochs_changes;

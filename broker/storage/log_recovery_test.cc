@@ -143,6 +143,18 @@ TEST_F(LogRecovery, damage_in_the_middle_of_flushed_records_keeps_what_follows) 
   EXPECT_EQ(before.size(), 2u);
 }
 
+TEST_F(LogRecovery, damage_in_records_that_a_reset_has_dropped_does_not_count) {
+  config_.segment_bytes_max = 1 << 20;
+  open();
+  for (int i = 0; i < 30; ++i) ASSERT_TRUE(append_next());
+  log_.reset();
+  disk_.flip_bit(path("00000000000000000000.log"), uint64_t{8} * 300);
+  log_start_ = recovery_point_ = Offset(100);  // the checkpoints have survived a power loss, but the reset has not
+  open();
+  EXPECT_EQ(log().log_end(), Offset(100));
+  EXPECT_FALSE(log().damaged_at());
+}
+
 TEST_F(LogRecovery, a_tail_of_zeros_or_garbage_is_cut) {
   open();
   ASSERT_TRUE(append_next() && append_next());

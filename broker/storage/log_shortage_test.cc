@@ -82,6 +82,24 @@ TEST_F(LogShortage, a_segment_that_is_begun_in_vain_does_not_end_the_log) {
   }
 }
 
+TEST_F(LogShortage, segments_of_an_unfinished_truncation_do_not_come_back_behind_newer_records) {
+  for (uint64_t seed = 1; seed <= 50; ++seed) {
+    fresh_disk(seed);
+    open();
+    fill(7);  // in segments that start at 0, 3 and 6
+    ASSERT_TRUE(flush());
+    disk_.leave_descriptors(0);
+    ASSERT_FALSE(log().truncate_to(Offset(2)));
+    end_shortage();
+    recovery_point_ = log().flushed_offset();
+    crash();
+    ASSERT_EQ(log().log_end(), Offset(3));
+    fill(3);
+    lose_power();
+    ASSERT_LE(log().log_end(), Offset(6)) << seed;
+  }
+}
+
 // Operations of leaders and followers. Each may run out of descriptors or space.
 class LogShortageFuzz : public LogShortage {
  protected:
@@ -89,6 +107,7 @@ class LogShortageFuzz : public LogShortage {
     fresh_disk(seed);
     random_ = std::make_unique<io::sim::SimRandom>(seed);
     records_.clear();
+    before_cut_.clear();
     start_ = flushed_ = 0;
     open();
     for (int step = 0; step < 120; ++step) {
@@ -102,6 +121,7 @@ class LogShortageFuzz : public LogShortage {
       if (HasFatalFailure()) return;
     }
     end_shortage();
+    ASSERT_TRUE(log().truncate_to(log().log_end()));  // repeats a failed truncation
     ASSERT_TRUE(flush());
     flushed_ = end();
     compare();
@@ -116,7 +136,9 @@ class LogShortageFuzz : public LogShortage {
     switch (below(8)) {
       default: {
         const std::string value = std::to_string(below(1'000'000)) + std::string(below(300), '.');
-        if (try_append(BatchSpec{.values = {value}})) records_.push_back(value);
+        if (!try_append(BatchSpec{.values = {value}})) return;
+        records_.push_back(value);
+        before_cut_.clear();
         return;
       }
       case 4:
@@ -140,7 +162,9 @@ class LogShortageFuzz : public LogShortage {
     const int64_t to = start_ + static_cast<int64_t>(below(records_.size() + 1));
     if (log().truncate_to(Offset(to))) {
       ASSERT_EQ(log().log_end().value(), to);
+      before_cut_.clear();
     } else {
+      if (before_cut_.empty()) before_cut_ = records_;
       ASSERT_GE(log().log_end().value(), to);
     }
     lost_some();
@@ -165,6 +189,7 @@ class LogShortageFuzz : public LogShortage {
       ASSERT_EQ(log().log_end().value(), end());
     } else {
       lose_power();
+      if (!before_cut_.empty()) records_ = std::exchange(before_cut_, {});
       ASSERT_GE(log().log_end().value(), flushed_);
       ASSERT_LE(log().log_end().value(), end());
       records_.resize(static_cast<size_t>(log().log_end().value() - start_));
@@ -179,7 +204,8 @@ class LogShortageFuzz : public LogShortage {
   }
 
   std::unique_ptr<io::sim::SimRandom> random_;
-  std::vector<std::string> records_;  // from start_ on
+  std::vector<std::string> records_;     // from start_ on
+  std::vector<std::string> before_cut_;  // after a failed truncation, a power loss may bring these back
   int64_t start_ = 0;
   int64_t flushed_ = 0;
 };
