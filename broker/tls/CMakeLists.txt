@@ -9,6 +9,8 @@ broker_library(tls
 
 # One case needs the kernel's module tls, which not every machine has. So it is not among the quick tests.
 set(with_module "*a_client_may_change_its_own_keys*/0")
-set_property(TEST broker/tls APPEND PROPERTY ENVIRONMENT "GTEST_FILTER=-${with_module}")
+if(NOT MILLRACE_SANITIZE)
+  set_property(TEST broker/tls APPEND PROPERTY ENVIRONMENT "GTEST_FILTER=-${with_module}")
+endif()
 add_test(NAME kernel_tls COMMAND broker_tls_test --gtest_filter=${with_module})
 set_tests_properties(kernel_tls PROPERTIES LABELS slow TIMEOUT 120 FIXTURES_REQUIRED test_programs)

@@ -51,5 +51,22 @@ TEST(HttpEndpoint, a_taken_port_is_in_use) {
   EXPECT_EQ(second.error().code, Errc::in_use);
 }
 
+TEST(HttpEndpoint, listens_with_ipv4_where_it_cannot_use_ipv6) {
+  // Takes the port for IPv6 only. On a machine without IPv6 these calls fail, with the same effect.
+  const int blocker = ::socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  const int yes = 1;
+  ::setsockopt(blocker, IPPROTO_IPV6, IPV6_V6ONLY, &yes, sizeof yes);
+  HttpOptions options{.metrics = [] { return std::string(); }, .why_not_ready = [] { return std::string(); }};
+  options.port = (*HttpEndpoint::start(options))->port();
+  const sockaddr_in6 address{.sin6_family = AF_INET6, .sin6_port = htons(options.port)};
+  if (::bind(blocker, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0) ::listen(blocker, 1);
+
+  options.host = "::";
+  const auto endpoint = HttpEndpoint::start(options);
+  ::close(blocker);
+  ASSERT_TRUE(endpoint.has_value()) << endpoint.error().to_string();
+  EXPECT_TRUE(httplib::Client("127.0.0.1", options.port).Get("/healthz"));
+}
+
 }  // namespace
 }  // namespace millrace::app

@@ -59,7 +59,10 @@ Result<std::unique_ptr<HttpEndpoint>> HttpEndpoint::serve(std::unique_ptr<httpli
                                                           const std::string& host, uint16_t port, size_t threads) {
   std::unique_ptr<HttpEndpoint> endpoint(new HttpEndpoint(std::move(server), threads));
   int bound = bind_to(host, port, *endpoint->server_);
-  if (bound < 0 && host == "::") bound = bind_to("0.0.0.0", port, *endpoint->server_);  // without IPv6
+  if (bound < 0 && host == "::") {  // without IPv6
+    endpoint->server_->stop();      // after a failed bind, httplib 0.18 refuses another one until this call
+    bound = bind_to("0.0.0.0", port, *endpoint->server_);
+  }
   if (bound < 0) return Error{Errc::in_use, host_port(host, port)};
   endpoint->port_ = static_cast<uint16_t>(bound);
   endpoint->thread_ = std::thread([self = endpoint.get()] {

@@ -80,6 +80,7 @@ bool AggregatorTls::secure(SSL_CTX& context) {
   };
   SSL_CTX_set_app_data(&context, this);
   SSL_CTX_set_info_callback(&context, limit_time);
+  SSL_CTX_set_quiet_shutdown(&context, 1);  // httplib 0.18 would wait up to a second for the client's close
   SSL_CTX_set_min_proto_version(&context, TLS1_2_VERSION);
   SSL_CTX_set_verify(&context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
   SSL_CTX_set_cert_verify_callback(&context, verify, this);

@@ -17,6 +17,7 @@ operator_library(local
     store_watch.cc
     store_write.cc
   TESTS
+    http_probe_test.cc
     pod_command_test.cc
     pod_names_test.cc
     pods_test.cc

@@ -9,7 +9,7 @@ bool probe_http(const Probe& probe) {
   client.set_connection_timeout(probe.timeout);
   client.set_read_timeout(probe.timeout);
   client.set_write_timeout(probe.timeout);
-  const httplib::Result answer = client.Get(probe.path);
+  const httplib::Result answer = client.Get(probe.path, [](const char*, size_t) { return true; });  // drops the body
   return answer && answer->status >= 200 && answer->status < 300;
 }
 

@@ -60,4 +60,12 @@ Result<std::vector<SocketAddress>> resolve(const Endpoint& endpoint, Resolve how
   return addresses;
 }
 
+std::vector<std::string> addresses_of(const std::string& host) {
+  std::vector<std::string> numeric;
+  if (const auto addresses = resolve({host, 0}, Resolve::names)) {
+    for (const SocketAddress& address : *addresses) numeric.push_back(to_endpoint(address).host);
+  }
+  return numeric;
+}
+
 }  // namespace millrace::io::posix

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <string>
 #include <vector>
 
 #include <sys/socket.h>
@@ -26,5 +27,9 @@ enum class Resolve : uint8_t { numbers_only, names };
 // Returns the addresses of a host in the order to try them. Fails with not_found if there are none. The resolution of
 // names may block for seconds.
 Result<std::vector<SocketAddress>> resolve(const Endpoint& endpoint, Resolve how);
+
+// The same in numeric form. Returns none if the host is unknown.
+std::vector<std::string> addresses_of(const std::string& host);
+using AddressesOf = std::vector<std::string> (*)(const std::string& host);
 
 }  // namespace millrace::io::posix

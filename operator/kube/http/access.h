@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "broker/io/file_system.h"
+#include "broker/io/posix/socket_address.h"
 #include "operator/kube/http/proxy.h"
 
 namespace millrace::kube::http {
@@ -43,6 +44,7 @@ struct Access {
   std::string ca_pem;       // "": the system's certificate authorities
   std::string ca_file;      // where ca_pem comes from; "": it does not change
   std::optional<Proxy> proxy;
+  io::posix::AddressesOf addresses_of = &io::posix::addresses_of;
 
   // The client certificate can be combined with a token or password. The first of token_file, token and user_name
   // that is set counts. The plugin counts if nothing else is set.

@@ -23,7 +23,7 @@ Result<const kube::Kind*> kind_of(std::string_view name) {
 
 ApiClient::ApiClient(ApiClientOptions options)
     : credentials_(options.access, *options.fs, *options.clock, std::move(options.run_plugin)),
-      http_(std::move(options.access), credentials_) {}
+      http_(std::move(options.access), credentials_, *options.clock) {}
 ApiClient::~ApiClient() = default;
 
 Result<Object> ApiClient::exchange(const HttpRequest& request, const std::string& about) {

@@ -3,6 +3,7 @@
 #include <deque>
 #include <map>
 #include <nlohmann/json.hpp>
+#include <set>
 #include <thread>
 
 #include <gtest/gtest.h>
@@ -41,6 +42,7 @@ class ApiClientTest : public testing::Test {
   };
   struct Asked {
     std::string method, path, query, body, type, token, as;
+    int port;  // of the client
   };
 
   ApiClientTest() {
@@ -75,7 +77,7 @@ class ApiClientTest : public testing::Test {
     asked_.push_back({request.method, request.path,
                       mark == std::string::npos ? std::string() : request.target.substr(mark + 1), request.body,
                       request.get_header_value("Content-Type"), request.get_header_value("Authorization"),
-                      impersonation(request)});
+                      impersonation(request), request.remote_port});
     changed_.notify_all();
     if (says_.empty()) {
       response.status = 500;
@@ -95,7 +97,8 @@ class ApiClientTest : public testing::Test {
   }
   static std::string impersonation(const httplib::Request& request) {
     std::string result;
-    for (const auto& [name, value] : request.headers) {
+    using Sorted = std::set<std::pair<std::string, std::string>>;  // the order of httplib differs between versions
+    for (const auto& [name, value] : Sorted(request.headers.begin(), request.headers.end())) {
       if (name.starts_with("Impersonate-")) result.append(name).append("=").append(value).append(" ");
     }
     return result;
@@ -160,6 +163,16 @@ TEST_F(ApiClientTest, objects_are_asked_for_where_their_kind_lives) {
   EXPECT_FALSE(got->has({"metadata", "managedFields"}));
   EXPECT_EQ(asked(0).path, std::string(kTopics) + "/a");
   EXPECT_EQ(asked(0).token, "Bearer old");
+}
+
+TEST_F(ApiClientTest, a_connection_is_used_again_unless_it_has_been_idle_for_long) {
+  for (const Duration pause : {Duration(0), Duration(Http::kIdleTimeMax), Duration(2 * Http::kIdleTimeMax)}) {
+    clock_.advance(pause);
+    say({.body = topic("a", "1").dump()});
+    ASSERT_TRUE(client_->get({"KafkaTopic", "shop", "a"}).has_value());
+  }
+  EXPECT_EQ(asked(1).port, asked(0).port);
+  EXPECT_NE(asked(2).port, asked(1).port);
 }
 
 TEST_F(ApiClientTest, a_long_list_comes_in_pages_and_all_at_once_when_the_server_forgets_them) {

@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <charconv>
+#include <csignal>
 #include <optional>
 
 #include <httplib.h>
 #include <netinet/tcp.h>
 
 #include "broker/base/host_port.h"
+#include "broker/io/posix/any_address.h"
 #include "operator/kube/http/answers.h"
 #include "operator/kube/http/tls.h"
 #include "operator/kube/http/tunnel.h"
@@ -34,9 +36,11 @@ void set_up_socket(socket_t socket) {
 
 Error error_of(httplib::Error error, const Access& access) {
   const std::string server = "the API server at " + host_port(access.host, access.port);
-  if (const std::string why = take_tunnel_error(); !why.empty()) {
+  std::string of_proxy = take_tunnel_error();
+  if (access.proxy && io::posix::has_failed_to_connect(error)) of_proxy = "cannot connect";
+  if (access.proxy && !of_proxy.empty()) {
     return {error == httplib::Error::ConnectionTimeout ? Errc::timed_out : Errc::connection_refused,
-            server + ", through " + why};
+            server + ", through the proxy " + host_port(access.proxy->host, access.proxy->port) + ": " + of_proxy};
   }
   switch (error) {
     case httplib::Error::Connection:
@@ -87,19 +91,63 @@ std::optional<std::chrono::seconds> retry_after(const httplib::Response& respons
 }
 
 // A plain HTTP proxy gets whole URLs, which httplib supports.
+bool sends_whole_urls(const Access& access) {
+  return !access.is_tls && access.proxy && access.proxy->kind == Proxy::Kind::http;
+}
+
 std::shared_ptr<httplib::ClientImpl> make_plain_client(const Access& access) {
-  if (!access.proxy || access.proxy->kind != Proxy::Kind::http) {
-    return std::make_shared<Tunnelled<httplib::ClientImpl>>(access.proxy, access.host, access.port);
+  if (access.proxy && !sends_whole_urls(access)) {
+    return make_tunnelled_client(*access.proxy, access.host, access.port);
   }
   auto client = std::make_shared<httplib::ClientImpl>(access.host, access.port);
+  if (!access.proxy) return client;
   client->set_proxy(access.proxy->host, access.proxy->port);
   client->set_proxy_basic_auth(access.proxy->user, access.proxy->password);
   return client;
 }
 
+// While it lives, a write of this thread to a closed connection fails instead of ending the program.
+class WithoutSigpipe {
+ public:
+  WithoutSigpipe() {
+    sigemptyset(&sigpipe_);
+    sigaddset(&sigpipe_, SIGPIPE);
+    ::pthread_sigmask(SIG_BLOCK, &sigpipe_, &before_);
+  }
+  WithoutSigpipe(const WithoutSigpipe&) = delete;
+  WithoutSigpipe& operator=(const WithoutSigpipe&) = delete;
+  ~WithoutSigpipe() {
+    const timespec no_wait{};
+    ::sigtimedwait(&sigpipe_, nullptr, &no_wait);
+    ::pthread_sigmask(SIG_SETMASK, &before_, nullptr);
+  }
+
+ private:
+  sigset_t sigpipe_{};
+  sigset_t before_{};
+};
+
+// httplib 0.18 sends a request again if the server closes its TLS connection instead of answering. The server may have
+// made the change, so the body is available only once. `body` must outlive the request.
+void set_body(httplib::Request& request, const std::string& body) {
+  request.content_length_ = body.size();
+  request.content_provider_ = [&body, is_used = std::make_shared<bool>(false)](size_t /*offset*/, size_t /*size*/,
+                                                                               httplib::DataSink& sink) {
+    return !std::exchange(*is_used, true) && sink.write(body.data(), body.size());
+  };
+}
+
+httplib::Result send(httplib::ClientImpl& client, const Access& access, const httplib::Request& request) {
+  const WithoutSigpipe guard;
+  if (sends_whole_urls(access)) return client.send(request);  // httplib resolves the name of its proxy itself
+  return io::posix::send_to_any_address(client, access.proxy ? access.proxy->host : access.host, access.addresses_of,
+                                        [&] { return client.send(request); });
+}
+
 }  // namespace
 
-Http::Http(Access access, Credentials& credentials) : access_(std::move(access)), credentials_(credentials) {}
+Http::Http(Access access, Credentials& credentials, const Clock& clock)
+    : access_(std::move(access)), credentials_(credentials), clock_(clock) {}
 Http::~Http() = default;
 
 Result<Http::Connection> Http::connect(const Identity& identity) const {
@@ -122,12 +170,13 @@ Result<Http::Connection> Http::connect(const Identity& identity) const {
 Result<Http::Connection> Http::take_idle(const Identity& identity) {
   {
     const MutexLock lock(mutex_);
-    const auto found = std::find_if(idle_.rbegin(), idle_.rend(), [&](const auto& one) {
-      return one.first.certificate_pem == identity.certificate_pem && one.first.key_pem == identity.key_pem &&
-             one.first.ca_pem == identity.ca_pem;
+    std::erase_if(idle_, [now = clock_.now()](const Idle& one) { return now - one.since > kIdleTimeMax; });
+    const auto found = std::find_if(idle_.rbegin(), idle_.rend(), [&](const Idle& one) {
+      return one.identity.certificate_pem == identity.certificate_pem && one.identity.key_pem == identity.key_pem &&
+             one.identity.ca_pem == identity.ca_pem;
     });
     if (found != idle_.rend()) {
-      Connection connection = std::move(found->second);
+      Connection connection = std::move(found->connection);
       idle_.erase(std::next(found).base());
       return connection;
     }
@@ -137,7 +186,7 @@ Result<Http::Connection> Http::take_idle(const Identity& identity) {
 
 void Http::give_back(const Identity& identity, Connection connection) {
   const MutexLock lock(mutex_);
-  idle_.emplace_back(identity, std::move(connection));
+  idle_.push_back({identity, std::move(connection), clock_.now()});
   if (idle_.size() > kIdleConnectionsMax) idle_.erase(idle_.begin());
 }
 
@@ -162,20 +211,25 @@ Result<HttpAnswer> Http::call_once(const HttpRequest& request) {
     sent.path = access_.path + request.target;
     sent.headers = headers_of(access_, identity);
     if (!request.body.empty()) {
-      sent.body = request.body;
+      set_body(sent, request.body);
       sent.headers.emplace("Content-Type", request.content_type);
     }
-    const httplib::Result answer = connection->send(sent);
+    std::string body;  // httplib 0.18 would allocate whatever Content-Length says
+    sent.content_receiver = [&body](const char* data, size_t size, uint64_t /*offset*/, uint64_t /*total*/) {
+      return body.append(data, size).size() <= kAnswerBytesMax;
+    };
+    const httplib::Result answer = send(*connection, access_, sent);
     if (!answer) {
       Error error = error_of(answer.error(), access_);
+      if (body.size() > kAnswerBytesMax) error.context += ": the response is too large";
       error.context += credentials_.explain(identity);
       // Its certificate authority may have been replaced.
       if (error.code == Errc::permission_denied && !is_second && credentials_.reread(identity)) continue;
       return error;
     }
     give_back(identity, std::move(connection));
-    if (answer->status != kUnauthorized) return HttpAnswer{answer->status, answer->body, retry_after(*answer)};
-    if (is_second) return HttpAnswer{answer->status, answer->body, {}, credentials_.explain(identity)};
+    if (answer->status != kUnauthorized) return HttpAnswer{answer->status, std::move(body), retry_after(*answer)};
+    if (is_second) return HttpAnswer{answer->status, std::move(body), {}, credentials_.explain(identity)};
     credentials_.refused(identity);
   }
 }
@@ -191,18 +245,21 @@ Result<HttpAnswer> Http::Stream::get(const std::string& target, const std::funct
     client_ = connection;
   }
   HttpAnswer result;
-  const httplib::Result answer = connection->Get(
-      http_.access_.path + target, headers_of(http_.access_, identity),
-      [&](const httplib::Response& response) {
-        result.status = response.status;
-        result.retry_after = retry_after(response);
-        return true;
-      },
-      [&](const char* data, size_t size) {
-        if (result.status == 200) return take({data, size});
-        result.body.append(data, size);
-        return result.body.size() < io::kSmallFileBytesMax;
-      });
+  httplib::Request sent;
+  sent.method = "GET";
+  sent.path = http_.access_.path + target;
+  sent.headers = headers_of(http_.access_, identity);
+  sent.response_handler = [&](const httplib::Response& response) {
+    result.status = response.status;
+    result.retry_after = retry_after(response);
+    return true;
+  };
+  sent.content_receiver = [&](const char* data, size_t size, uint64_t /*offset*/, uint64_t /*total*/) {
+    if (result.status == 200) return take({data, size});
+    result.body.append(data, size);
+    return result.body.size() < io::kSmallFileBytesMax;
+  };
+  const httplib::Result answer = send(*connection, http_.access_, sent);
   {
     const MutexLock lock(mutex_);
     client_.reset();

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/base/clock.h"
 #include "broker/base/mutex.h"
 #include "operator/kube/http/access.h"
 #include "operator/kube/http/credentials.h"
@@ -41,14 +42,17 @@ class Http {
  public:
   // More than the number of parallel callers, because each new connection costs a handshake.
   static constexpr size_t kIdleConnectionsMax = 16;
+  // The API server closes idle connections after 90 s. With TLS, httplib 0.11 does not notice that, and the call fails.
+  static constexpr std::chrono::seconds kIdleTimeMax{30};
   static constexpr std::chrono::seconds kConnectTimeout{5};
   static constexpr std::chrono::seconds kCallTimeout{30};  // without receiving any byte
+  static constexpr size_t kAnswerBytesMax = size_t{1} << 30;
   // A call tries again if the server says when (Retry-After), for at most this time and number of attempts.
   static constexpr std::chrono::seconds kPatience{10};
   static constexpr int kAttemptsMax = 10;
 
-  // `credentials` must outlive this object.
-  Http(Access access, Credentials& credentials);
+  // `credentials` and `clock` must outlive this object.
+  Http(Access access, Credentials& credentials, const Clock& clock);
   ~Http();
 
   // A response with any status is a success. May wait for kPatience.
@@ -74,6 +78,11 @@ class Http {
 
  private:
   using Connection = std::shared_ptr<httplib::ClientImpl>;
+  struct Idle {
+    Identity identity;
+    Connection connection;
+    TimePoint since;
+  };
 
   Result<HttpAnswer> call_once(const HttpRequest& request);
 
@@ -83,9 +92,10 @@ class Http {
 
   const Access access_;
   Credentials& credentials_;
+  const Clock& clock_;
   Mutex mutex_;        // a leaf
   Condition waiting_;  // calls wait here for their next attempt
-  std::vector<std::pair<Identity, Connection>> idle_ GUARDED_BY(mutex_);
+  std::vector<Idle> idle_ GUARDED_BY(mutex_);
 };
 
 }  // namespace millrace::kube::http

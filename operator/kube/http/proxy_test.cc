@@ -73,8 +73,10 @@ class TunnelTest : public testing::Test {
     std::string answer;  // then sent
   };
   TunnelTest() {
-    server_.Post("/",
-                 [](const httplib::Request& request, httplib::Response& response) { response.body = request.body; });
+    server_.Post("/", [](const httplib::Request& request, httplib::Response& response) {
+      EXPECT_EQ(request.get_header_value("Host"), "api.example:6443");
+      response.body = request.body;
+    });
     port_ = server_.bind_to_any_port("127.0.0.1");
     serving_ = std::thread([this] { server_.listen_after_bind(); });
     while (!server_.is_running()) std::this_thread::yield();
@@ -105,8 +107,7 @@ class TunnelTest : public testing::Test {
           make_tls_client({.host = "api.example", .port = 6443, .server_name = "api.internal", .proxy = proxy},
                           {.ca_pem = certificate_.pem() + trusted_proxy_.pem()});
       const httplib::Result answer = (*client)->Post("/", text_, "application/octet-stream");
-      const std::string why = take_tunnel_error() + last_tls_error();
-      result = answer ? answer->body : why.substr(why.find(": ") + 2);  // without the proxy's port
+      result = answer ? answer->body : take_tunnel_error();
     }
     thread.join();
     ::close(listener);

@@ -21,28 +21,39 @@ Error bad_tls_setting(const std::string& what, const std::string& whose) {
   return Error{Errc::invalid_config, whose.empty() ? what : whose + ": " + what};
 }
 
-class TlsClient final : public Tunnelled<httplib::SSLClient> {
+// httplib 0.18 allows no subclass of its client, so this class acts in OpenSSL's callback at the start of a handshake.
+class TlsClient {
  public:
   // `server_name`: the name in the server's certificate.
-  TlsClient(const Access& access, std::optional<Proxy> proxy, const std::string& server_name, X509* certificate,
+  TlsClient(const Access& access, const std::optional<Proxy>& proxy, const std::string& server_name, X509* certificate,
             EVP_PKEY* key)
-      : Tunnelled(std::move(proxy), access.host, access.port, certificate, key),
-        sent_name_(is_address(server_name) ? "" : server_name) {
-    if (!is_valid()) return;
-    SSL_CTX_set_app_data(ssl_context(), this);
-    SSL_CTX_set_info_callback(ssl_context(), &begin);
+      : sent_name_(is_address(server_name) ? "" : server_name),
+        client_(proxy ? proxy->host : access.host, proxy ? proxy->port : access.port, certificate, key) {
+    if (!client_.is_valid()) return;
+    constexpr uint16_t kHttpsPort = 443;
+    if (proxy) client_.set_default_headers(tunnel_.emplace(*proxy, access.host, access.port).headers(kHttpsPort));
+    SSL_CTX_set_app_data(client_.ssl_context(), this);
+    SSL_CTX_set_info_callback(client_.ssl_context(), [](const SSL* ssl, int where, int /*value*/) {
+      if (where != SSL_CB_HANDSHAKE_START || SSL_in_before(ssl) == 0) return;
+      static_cast<TlsClient*>(SSL_CTX_get_app_data(SSL_get_SSL_CTX(ssl)))->begin(const_cast<SSL*>(ssl));
+    });
   }
 
+  httplib::SSLClient& client() { return client_; }
+
  private:
-  // Sends the name to the server (SNI), unless it is an address (RFC 6066). httplib would always send the host.
-  static void begin(const SSL* ssl, int where, int /*value*/) {
-    if (where != SSL_CB_HANDSHAKE_START) return;
-    const auto* const self = static_cast<const TlsClient*>(SSL_CTX_get_app_data(SSL_get_SSL_CTX(ssl)));
-    const char* const name = self->sent_name_.empty() ? nullptr : self->sent_name_.c_str();
-    SSL_set_tlsext_host_name(const_cast<SSL*>(ssl), name);
+  void begin(SSL* ssl) {
+    // Sends the name to the server (SNI), unless it is an address (RFC 6066). httplib would always send its host.
+    const char* const name = sent_name_.empty() ? nullptr : sent_name_.c_str();
+    SSL_set_tlsext_host_name(ssl, name);
+    if (!tunnel_ || tunnel_->open(SSL_get_fd(ssl))) return;
+    BIO* const nowhere = BIO_new(BIO_s_null());  // makes the handshake fail, without a further byte to the proxy
+    SSL_set_bio(ssl, nowhere, nowhere);
   }
 
   const std::string sent_name_;  // "": none
+  std::optional<Tunnel> tunnel_;
+  httplib::SSLClient client_;
 };
 
 // OpenSSL would ask for the password of an encrypted key on the terminal.
@@ -67,8 +78,9 @@ Result<std::shared_ptr<httplib::ClientImpl>> make_tls_client(const Access& acces
     proxy->ca_pem = identity.ca_pem;
     proxy->is_verified = access.is_verified;
   }
-  auto client = std::make_shared<TlsClient>(access, std::move(proxy), name,
-                                            chain.empty() ? nullptr : chain.front().get(), key.get());
+  const auto owner =
+      std::make_shared<TlsClient>(access, proxy, name, chain.empty() ? nullptr : chain.front().get(), key.get());
+  std::shared_ptr<httplib::SSLClient> client(owner, &owner->client());
   if (!client->is_valid()) {
     return bad_tls_setting("the client certificate and its key do not fit: " + last_tls_error(), access.user_words);
   }
@@ -77,6 +89,7 @@ Result<std::shared_ptr<httplib::ClientImpl>> make_tls_client(const Access& acces
   client->enable_server_certificate_verification(false);
   SSL_CTX* const context = client->ssl_context();
   SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS);  // saves 34 KiB per idle connection
+  SSL_CTX_set_quiet_shutdown(context, 1);               // httplib 0.18 would wait up to a second for the server's close
   for (size_t i = 1; i < chain.size(); ++i) SSL_CTX_add1_chain_cert(context, chain[i].get());
   if (!access.is_verified) return std::shared_ptr<httplib::ClientImpl>(std::move(client));
   if (identity.ca_pem.empty()) {

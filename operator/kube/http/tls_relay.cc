@@ -66,7 +66,7 @@ class Direction {
 
 }  // namespace
 
-Result<std::unique_ptr<TlsRelay>> TlsRelay::start(int& socket, const Proxy& proxy) {
+Result<std::unique_ptr<TlsRelay>> TlsRelay::start(int socket, const Proxy& proxy) {
   const std::unique_ptr<SSL_CTX, Freed<&SSL_CTX_free>> context(SSL_CTX_new(TLS_client_method()));
   if (!context) return Error{Errc::io, last_tls_error()};
   if (proxy.is_verified) {
@@ -92,7 +92,16 @@ Result<std::unique_ptr<TlsRelay>> TlsRelay::start(int& socket, const Proxy& prox
     ::getsockopt(socket, SOL_SOCKET, option, &time, &size);
     ::setsockopt(pair[0], SOL_SOCKET, option, &time, size);
   }
-  socket = pair[0];
+  const int encrypted = ::fcntl(socket, F_DUPFD_CLOEXEC, 0);
+  const bool is_replaced =
+      encrypted >= 0 && SSL_set_fd(session.get(), encrypted) == 1 && ::dup3(pair[0], socket, O_CLOEXEC) == socket;
+  const int error = errno;
+  ::close(pair[0]);
+  if (!is_replaced) {
+    ::close(pair[1]);
+    if (encrypted >= 0) ::close(encrypted);
+    return Error{Errc::io, std::strerror(error)};
+  }
   return std::unique_ptr<TlsRelay>(new TlsRelay(std::move(session), pair[1]));
 }
 

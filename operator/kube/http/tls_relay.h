@@ -12,9 +12,9 @@ namespace millrace::kube::http {
 // the bytes in both directions until one side closes or the relay is destroyed.
 class TlsRelay {
  public:
-  // `socket` is connected to the proxy. On success the relay takes that socket and replaces it with the plain one. The
-  // context of an error says why the handshake failed.
-  static Result<std::unique_ptr<TlsRelay>> start(int& socket, const Proxy& proxy);
+  // `socket` is connected to the proxy. On success the relay takes that connection, and the same file descriptor is the
+  // plain socket. The context of an error says why the handshake failed.
+  static Result<std::unique_ptr<TlsRelay>> start(int socket, const Proxy& proxy);
   ~TlsRelay();
 
  private:

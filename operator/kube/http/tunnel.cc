@@ -6,6 +6,8 @@
 #include <string_view>
 
 #include <arpa/inet.h>
+#include <fcntl.h>
+#include <openssl/err.h>
 #include <sys/socket.h>
 #include <sys/time.h>
 
@@ -21,7 +23,7 @@ thread_local std::string tunnel_error;
 // Limits how long the socket waits for each byte, until it is destroyed.
 class Patience {
  public:
-  explicit Patience(const int& socket) : socket_(socket) {
+  explicit Patience(int socket) : socket_(socket) {
     socklen_t size = sizeof before_;
     ::getsockopt(socket_, SOL_SOCKET, SO_RCVTIMEO, &before_, &size);
     const timeval time{.tv_sec = kTunnelTimeout.count(), .tv_usec = 0};
@@ -32,7 +34,7 @@ class Patience {
   ~Patience() { ::setsockopt(socket_, SOL_SOCKET, SO_RCVTIMEO, &before_, sizeof before_); }
 
  private:
-  const int& socket_;  // a relay may replace it
+  const int socket_;
   timeval before_{};
 };
 
@@ -125,22 +127,60 @@ std::string connect_by_socks(int socket, const Proxy& proxy, const std::string& 
   return receive(socket, rest + kPortBytes).size() < rest + kPortBytes ? kSilent : "";
 }
 
+// Tunnel comes first, so that it is destroyed last.
+class TunnelledClient final : private Tunnel, public httplib::ClientImpl {
+ public:
+  TunnelledClient(const Proxy& proxy, const std::string& host, uint16_t port)
+      : Tunnel(proxy, host, port), ClientImpl(proxy.host, proxy.port) {
+    constexpr uint16_t kHttpPort = 80;
+    set_default_headers(headers(kHttpPort));
+  }
+
+ private:
+  bool create_and_connect_socket(Socket& socket, httplib::Error& error) override {
+    if (!ClientImpl::create_and_connect_socket(socket, error)) return false;
+    if (open(socket.sock)) return true;
+    shutdown_socket(socket);
+    close_socket(socket);
+    error = httplib::Error::Read;
+    return false;
+  }
+};
+
 }  // namespace
 
-std::string open_tunnel(int& socket, std::unique_ptr<TlsRelay>& relay, const Proxy& proxy, const std::string& host,
-                        uint16_t port) {
-  if (proxy.kind == Proxy::Kind::https) {
-    const Patience patience(socket);
-    Result<std::unique_ptr<TlsRelay>> started = TlsRelay::start(socket, proxy);
-    if (!started) return started.error().context;
-    relay = *std::move(started);
-  }
-  const Patience patience(socket);
-  return proxy.kind == Proxy::Kind::socks5 ? connect_by_socks(socket, proxy, host, port)
-                                           : connect_by_http(socket, proxy, host_port(host, port));
+bool Tunnel::open(int socket) {
+  const int flags = ::fcntl(socket, F_GETFL);
+  ::fcntl(socket, F_SETFL, flags & ~O_NONBLOCK);
+  tunnel_error = connect(socket);
+  ::fcntl(socket, F_SETFL, flags);
+  return tunnel_error.empty();
 }
 
-std::string take_tunnel_error() { return std::exchange(tunnel_error, {}); }
-void set_tunnel_error(std::string why) { tunnel_error = std::move(why); }
+std::string Tunnel::connect(int socket) {
+  const Patience patience(socket);
+  if (proxy_.kind == Proxy::Kind::https) {
+    Result<std::unique_ptr<TlsRelay>> started = TlsRelay::start(socket, proxy_);
+    if (!started) return started.error().context;
+    relay_ = *std::move(started);
+  }
+  return proxy_.kind == Proxy::Kind::socks5 ? connect_by_socks(socket, proxy_, host_, port_)
+                                            : connect_by_http(socket, proxy_, host_port(host_, port_));
+}
+
+httplib::Headers Tunnel::headers(uint16_t default_port) const {
+  std::string host = host_port(host_, port_);
+  if (port_ == default_port) host.erase(host.rfind(':'));
+  return {{"Host", host}};
+}
+
+std::string take_tunnel_error() {
+  if (!tunnel_error.empty()) ERR_clear_error();  // a handshake with the server has failed as a consequence
+  return std::exchange(tunnel_error, {});
+}
+
+std::shared_ptr<httplib::ClientImpl> make_tunnelled_client(const Proxy& proxy, const std::string& host, uint16_t port) {
+  return std::make_shared<TunnelledClient>(proxy, host, port);
+}
 
 }  // namespace millrace::kube::http

@@ -3,6 +3,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <utility>
 
@@ -16,50 +17,34 @@ namespace millrace::kube::http {
 inline constexpr std::chrono::seconds kTunnelTimeout{10};  // without receiving any byte
 inline constexpr size_t kTunnelAnswerBytesMax = 16u << 10;
 
-// Asks the proxy at the other end of `socket` to connect it to a server. Returns why it does not, or "". Afterwards the
-// socket behaves like one of that server. For an https proxy, it is a new socket that works while `relay` lives.
-std::string open_tunnel(int& socket, std::unique_ptr<TlsRelay>& relay, const Proxy& proxy, const std::string& host,
-                        uint16_t port);
-
-// Why the last open_tunnel() of a Tunnelled client on this thread failed, once; "" if it did not.
-std::string take_tunnel_error();
-void set_tunnel_error(std::string why);
-
-// A base class, so that the relay outlives httplib's client, whose destructor writes to the socket.
-struct RelayOwner {
-  std::unique_ptr<TlsRelay> relay_;
-};
-
-// A client of httplib, `Client`, that reaches its server through a proxy if there is one. httplib's own support for
-// proxies lacks TLS and SOCKS, and ignores refusals.
-template <class Client>
-class Tunnelled : private RelayOwner, public Client {
+// Leads the connections of one client of httplib through a proxy. httplib's own support for proxies lacks TLS and
+// SOCKS, and ignores refusals. So the client has the address of the proxy, and calls open() for each new socket. The
+// tunnel must outlive the client, whose destructor uses the socket.
+class Tunnel {
  public:
-  template <class... Given>
-  explicit Tunnelled(std::optional<Proxy> proxy, Given&&... given)
-      : Client(std::forward<Given>(given)...), proxy_(std::move(proxy)) {}
+  // `host` and `port` are those of the server.
+  Tunnel(Proxy proxy, std::string host, uint16_t port)
+      : proxy_(std::move(proxy)), host_(std::move(host)), port_(port) {}
+
+  // Asks the proxy at the other end of `socket` to connect it to the server. Afterwards the socket behaves like one of
+  // that server. Returns false if it fails, and take_tunnel_error() then has the reason.
+  bool open(int socket);
+  // The headers that the client must send with each request.
+  httplib::Headers headers(uint16_t default_port) const;
 
  private:
-  bool create_and_connect_socket(typename Client::Socket& socket, httplib::Error& error) override {
-    if (!proxy_) return httplib::ClientImpl::create_and_connect_socket(socket, error);
-    this->proxy_host_ = proxy_->host;  // httplib connects to this address
-    this->proxy_port_ = proxy_->port;
-    const bool is_connected = httplib::ClientImpl::create_and_connect_socket(socket, error);
-    this->proxy_host_.clear();  // the rest is as without a proxy
-    std::string why = is_connected
-                          ? open_tunnel(socket.sock, relay_, *proxy_, this->host_, static_cast<uint16_t>(this->port_))
-                          : "cannot connect";
-    if (why.empty()) return true;
-    set_tunnel_error("the proxy " + proxy_->host + ":" + std::to_string(proxy_->port) + ": " + why);
-    if (is_connected) {
-      this->shutdown_socket(socket);
-      this->close_socket(socket);
-      error = httplib::Error::Connection;
-    }
-    return false;
-  }
+  std::string connect(int socket);
 
-  const std::optional<Proxy> proxy_;
+  const Proxy proxy_;
+  const std::string host_;
+  const uint16_t port_;
+  std::unique_ptr<TlsRelay> relay_;  // to an https proxy
 };
+
+// Why the last Tunnel::open() on this thread failed, once; "" if it did not.
+std::string take_tunnel_error();
+
+// A client without TLS that reaches its server through a tunnel.
+std::shared_ptr<httplib::ClientImpl> make_tunnelled_client(const Proxy& proxy, const std::string& host, uint16_t port);
 
 }  // namespace millrace::kube::http
