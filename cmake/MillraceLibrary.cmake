@@ -61,8 +61,7 @@ endfunction()
 
 # Sources of a folder are compiled in batches: one unit includes several of them. This saves half of the compiler's
 # time, because they share headers. The value 1 compiles each source alone, which finds missing includes.
-# The presets of `./dev check` have larger batches. clang-tidy reads each folder as one unit, and so also finds local
-# names that two sources define.
+# The presets of `./dev check` have larger batches, and so also find local names that two sources define.
 set(MILLRACE_BATCH 16 CACHE STRING "Sources compiled as one unit, at most")
 
 # Sets `out` to the units to compile for SRCS. `folder` contains them; it is a path from the top of the sources or of

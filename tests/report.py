@@ -83,7 +83,7 @@ def main(build: str, *arguments: str) -> int:
         status, summary = run_ctest(["ctest", "--test-dir", build, "--output-on-failure", "--no-tests=error", "--no-label-summary",
                                      "--output-junit", str(results), "--test-output-size-passed", str(OUTPUT_BYTES_MAX),
                                      "--test-output-size-failed", str(OUTPUT_BYTES_MAX), *arguments])
-        tests = read_results(results) if summary else []  # Without a summary, ctest has only listed tests.
+        tests = read_results(results) if results.exists() else []  # There is none if ctest has only listed tests.
     slowest = sorted(tests, key=lambda test: -test.seconds)[:SLOWEST]
     show("The slowest tests:", [f"{test.seconds:6.0f} s  {test.name}" for test in slowest])
     skips = [f"{test.name}: {reason}" for test in tests for reason in test.skips]
@@ -91,8 +91,8 @@ def main(build: str, *arguments: str) -> int:
     show("Expected skips:", [skip for skip in skips if skip not in unexpected])
     show("Unexpected skips:", unexpected)
     print(summary, end="")
-    if unexpected and os.environ.get("CI") == "true":
-        print("\nThe run fails, because CI=true allows no unexpected skips.")
+    if (unexpected or not tests) and os.environ.get("CI") == "true":
+        print("\nThe run fails, because CI=true allows no unexpected skips." if tests else "\nThe run fails, because no test has run.")
         return status or 1
     return status
 

@@ -19,7 +19,7 @@ unittest.main(verbosity=VERBOSITY)
 """
 
 
-def report(*programs, expected="", ci="true"):
+def report(*programs, expected="", ci="true", arguments=()):
     with tempfile.TemporaryDirectory() as name:
         folder = pathlib.Path(name)
         lines = []
@@ -29,7 +29,7 @@ def report(*programs, expected="", ci="true"):
         (folder / "CTestTestfile.cmake").write_text("\n".join(lines))
         (folder / "expected").write_text(expected)
         environment = {**os.environ, "CI": ci, "MILLRACE_EXPECTED_SKIPS": str(folder / "expected")}
-        done = subprocess.run([sys.executable, REPORT, folder], env=environment, capture_output=True, text=True, timeout=120, check=False)
+        done = subprocess.run([sys.executable, REPORT, folder, *arguments], env=environment, capture_output=True, text=True, timeout=120, check=False)
     return done.returncode, done.stdout + done.stderr
 
 
@@ -55,6 +55,11 @@ class Report(unittest.TestCase):
                 status, output = report(program)
                 self.assertEqual(status, 1, output)
                 self.assertIn(f"Unexpected skips:\n  t0: {reason}", output)
+
+    def test_no_argument_of_ctest_hides_a_skip_in_ci(self):
+        for argument in ("--quiet", "--show-only"):
+            with self.subTest(argument):
+                self.assertEqual(report("print('SKIPPED: no disk'); exit(77)", arguments=[argument])[0], 1)
 
     def test_outside_ci_a_skip_is_only_listed(self):
         status, output = report("print('SKIPPED: no disk'); exit(77)", ci="")

@@ -48,6 +48,7 @@ conformance_test(security 600)
 conformance_test(slow_requests 120)
 conformance_test(three_brokers 300)
 conformance_test(transactions 600)
+set_tests_properties(conformance.released PROPERTIES RESOURCE_LOCK port_9092)  # its local clusters remember their ports
 
 # These take long, or need privileges, Go, Node.js or other shells.
 conformance_test(full_disk 120 slow)

@@ -72,6 +72,6 @@ class GitOpsTest(unittest.TestCase):
 
 if __name__ == "__main__":
     if shutil.which("lua5.4") is None:
-        print("skipped: lua5.4 is not installed")
+        print("SKIPPED: lua5.4 is not installed")
         sys.exit(77)
     unittest.main()

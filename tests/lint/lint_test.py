@@ -158,8 +158,7 @@ class ChangedFiles(InRepository):
         self.write("broker/io/README" + ".md", "text")
         self.write("broker/untested/CMakeLists.txt", "broker_library(untested SRCS a.cc)")
         self.write("broker/untested/a.cc", "int a;")
-        self.assertEqual(sanitizers.select(self.changes(), False), ["broker/io/posix"])
-        self.assertEqual(sanitizers.select(self.changes(), True), ["broker/io", "broker/io/posix"])
+        self.assertEqual(sanitizers.select(self.changes()), ["broker/io/posix"])
 
     def test_sanitizers_build_and_run_only_the_selection(self):
         build = self.enterContext(mock.patch("sanitizers.build"))
@@ -170,6 +169,8 @@ class ChangedFiles(InRepository):
         self.assertFalse(sanitizers.check(self.changes(), "asan", False))
         build.assert_called_once_with(self.top, "asan", ["broker_io_posix_test"])
         self.assertEqual(ctest.call_args.args[-1], "^(broker/io/posix)$")
+        self.assertFalse(sanitizers.check(self.changes(), "asan", True))
+        build.assert_called_with(self.top, "asan", ["unit_tests"])
 
 
 class Scripts(InRepository):

@@ -13,7 +13,7 @@ import sys
 from pathlib import Path
 
 from changes import Changes
-from tools import JOBS, build, exit_status, passes, system_tool
+from tools import JOBS, TOP, build, exit_status, passes
 
 PRESETS = {"address": "asan", "thread": "tsan"}
 
@@ -27,20 +27,22 @@ def unit_test_of(top: Path, name: str) -> str | None:
     return None
 
 
-def select(changes: Changes, everything: bool) -> list[str]:
-    names = changes.repository.files() if everything else changes.changed()
-    tests = {unit_test_of(changes.top, name) for name in names if Path(name).name != "CMakeLists.txt" and not name.endswith(".md")}
-    return sorted(test for test in tests if test)
+def select(changes: Changes) -> list[str]:
+    names = [name for name in changes.changed() if Path(name).name != "CMakeLists.txt" and not name.endswith(".md")]
+    return sorted({test for name in names if (test := unit_test_of(changes.top, name))})
 
 
 def check(changes: Changes, preset: str, everything: bool) -> bool:
-    tests = select(changes, everything)
-    if not tests:
+    if everything:
+        targets, selection = ["unit_tests"], ["-L", "^unit$"]
+    elif tests := select(changes):
+        print(f"{preset}: building and running the unit tests of {', '.join(tests)}", flush=True)
+        targets, selection = [f"{test.replace('/', '_')}_test" for test in tests], ["-R", f"^({'|'.join(tests)})$"]
+    else:
         print(f"{preset}: No folder with unit tests has changed.")
         return True
-    print(f"{preset}: building and running the unit tests of {', '.join(tests)}", flush=True)
-    build(changes.top, preset, [f"{test.replace('/', '_')}_test" for test in tests])
-    return passes(changes.top, system_tool("ctest"), "--preset", preset, "-j", str(JOBS), "--no-tests=error", "-R", f"^({'|'.join(tests)})$")
+    build(changes.top, preset, targets)
+    return passes(changes.top, sys.executable, "-B", str(TOP / "tests/report.py"), f"build/{preset}", "-j", str(JOBS), *selection)
 
 
 def main() -> int:

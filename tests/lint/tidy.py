@@ -110,7 +110,7 @@ def check(changes: Changes, everything: bool = False) -> bool:
     units = read_units(top, top / "build" / PRESET, known)
     work = source_units(units, sources)
     if left_out := sources.difference(*(unit.files for unit in work)):
-        print(f"clang-tidy: These are not checked, because the preset {PRESET} does not compile them: {', '.join(sorted(left_out))}")
+        print(f"SKIPPED: the preset {PRESET} does not compile {', '.join(sorted(left_out))}")
     tidy = Tidy(tool, top, units, new_headers)
     with concurrent.futures.ThreadPoolExecutor(JOBS) as pool:
         work += header_units(units, headers.difference(*pool.map(tidy.inputs, work)))
