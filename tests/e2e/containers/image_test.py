@@ -5,6 +5,7 @@ import tempfile
 import unittest
 
 from containers import ContainerTest, docker
+from engine import IMAGE
 from harness import free_ports, until
 
 STARTED = "Kafka Server started"
@@ -82,7 +83,7 @@ class Image(ContainerTest):
             pathlib.Path(folder).chmod(0o777)
             pathlib.Path(folder, "lost+found").mkdir(mode=0o700)
             self.serving("-v", f"{folder}:/var/lib/kafka/data")
-            docker("run", "--rm", "--user", "0", "-v", f"{folder}:/data", "millrace:dev", "find", "/data", "-mindepth", "1", "-delete")
+            docker("run", "--rm", "--user", "0", "-v", f"{folder}:/data", IMAGE, "find", "/data", "-mindepth", "1", "-delete")
 
     def test_a_volume_that_the_broker_cannot_write_is_named(self):
         with tempfile.TemporaryDirectory() as folder:
