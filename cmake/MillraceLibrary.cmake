@@ -11,6 +11,8 @@
 #
 # SRCS       sources; a folder with headers only has none
 # TESTS      sources of the test program
+# LONG       patterns of gtest for long cases that start no thread. ThreadSanitizer leaves them out: it finds no race in
+#            them, and makes them forty times as slow
 # DEPS       folders that this one may include, with their own DEPS: `io` in the same tree, `broker/io` in another
 # TEST_DEPS  folders that only *_test.cc and *_test_support.h may include, such as io/sim
 # LIBS       external packages, also for the tests and for folders that depend on this one
@@ -97,7 +99,7 @@ function(millrace_batches out name folder)
 endfunction()
 
 function(millrace_library tree folder)
-  cmake_parse_arguments(PARSE_ARGV 2 ARG "COLD" "" "SRCS;HOT;APART;TESTS;DEPS;LIBS;TEST_DEPS;TEST_LIBS")
+  cmake_parse_arguments(PARSE_ARGV 2 ARG "COLD" "" "SRCS;HOT;APART;TESTS;LONG;DEPS;LIBS;TEST_DEPS;TEST_LIBS")
   string(REPLACE "/" "_" suffix ${folder})
   set(target ${tree}_${suffix})
 
@@ -161,7 +163,12 @@ function(millrace_library tree folder)
     millrace_test_program(${target}_test ${units})
     target_link_libraries(${target}_test PRIVATE ${target} ${test_links} ${ARG_TEST_LIBS} unit_main)
     set_property(GLOBAL APPEND PROPERTY millrace_unit_tests ${target}_test)
-    add_test(NAME ${tree}/${folder} COMMAND ${target}_test)
+    set(filter "")
+    if(ARG_LONG AND MILLRACE_SANITIZE MATCHES "thread")
+      list(JOIN ARG_LONG ":" patterns)
+      set(filter --gtest_filter=-${patterns})
+    endif()
+    add_test(NAME ${tree}/${folder} COMMAND ${target}_test ${filter})
     set(timeout 600)
     if(MILLRACE_SANITIZE)
       set(timeout 2400)  # sanitizers make a test up to twenty times as slow

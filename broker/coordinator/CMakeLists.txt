@@ -48,6 +48,7 @@ broker_library(coordinator COLD
     consumer_offsets_test.cc
     consumer_random_test.cc
     migration_test.cc
+  LONG Random*
   DEPS machine protocol
   LIBS millrace_re2
   TEST_DEPS io/sim

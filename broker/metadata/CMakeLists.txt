@@ -12,4 +12,5 @@ broker_library(metadata COLD
         decide_reassignment_test.cc decide_rebalance_test.cc decide_topics_test.cc image_builder_test.cc log_search_test.cc partition_rules_test.cc
         placement_test.cc records_test.cc decide_quotas_test.cc group_config_test.cc added_listeners_test.cc decide_access_test.cc
   APART group_config_table.cc idle_config.cc metadata_config.cc spread.cc topic_config.cc
+  LONG ClusterHistory.*
   DEPS machine)

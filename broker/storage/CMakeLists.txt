@@ -60,6 +60,7 @@ broker_library(storage
     producer_state_test.cc
     recompression_test.cc
     tombstones_test.cc
+  LONG LogCleanerCrash.* *Fuzz.*
   DEPS io protocol
   TEST_DEPS io/sim io/posix
   TEST_LIBS nlohmann_json::nlohmann_json)

@@ -176,6 +176,13 @@ class World : public ReconcilerTest {
   }
 };
 
+// Sanitizers slow these tests down many times, so those builds try only some of the writes.
+#if defined(MILLRACE_SANITIZED)
+constexpr int64_t kWriteStep = 7;
+#else
+constexpr int64_t kWriteStep = 1;
+#endif
+
 // Calls `prepare` and `act` once for each kind of fault at each write during `act`. The final state must stay the same.
 void expect_the_same_end(const std::function<void(World&)>& prepare, const std::function<void(World&)>& act,
                          int64_t writes_min) {
@@ -187,7 +194,7 @@ void expect_the_same_end(const std::function<void(World&)>& prepare, const std::
   const int64_t writes = undisturbed.writes() - before;
   EXPECT_GE(writes, writes_min) << "the test has lost its object";
   for (const auto& [fault, words] : kFaults) {
-    for (int64_t n = 0; n < writes; ++n) {
+    for (int64_t n = 0; n < writes; n += kWriteStep) {
       World world;
       prepare(world);
       world.fault_at(n, fault);

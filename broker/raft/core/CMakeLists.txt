@@ -22,4 +22,5 @@ broker_library(raft/core COLD
     world_disk_test_support.cc
     world_run_test_support.cc
     world_test_support.cc
+  LONG Simulation.*
   DEPS base)

@@ -26,6 +26,7 @@ broker_library(raft/node COLD
     store_recovery_test.cc
     store_test.cc
   APART snapshot_file.cc
+  LONG NodeChaos.* Store*Test.*
   DEPS raft/core storage
   TEST_DEPS io/sim io/posix)
 

@@ -3,6 +3,7 @@ broker_library(replication/links
        leader_link_send.cc leader_links.cc replicator.cc
   TESTS catch_up_pace_test.cc damage_test.cc isolation_guard_test.cc replication_cluster_test.cc replication_sim_test.cc throttle_test.cc
   APART replication_sim_test.cc
+  LONG ReplicationSim.* PaceTest.*
   DEPS replication
   TEST_DEPS io/posix io/sim)
 
