@@ -7,6 +7,10 @@ find_program(GRPC_CPP_PLUGIN grpc_cpp_plugin REQUIRED)
 # and newer releases of RE2 use it. The suppressions of the thread sanitizer need the names of shared libraries.
 add_library(millrace_grpc INTERFACE)
 add_library(millrace_re2 INTERFACE)
+add_library(tsan_abseil OBJECT EXCLUDE_FROM_ALL ${CMAKE_CURRENT_LIST_DIR}/tsan_abseil.cc)  # every preset has it, for clang-tidy
+if(MILLRACE_SANITIZE MATCHES "thread")
+  target_link_libraries(millrace_grpc INTERFACE tsan_abseil $<TARGET_OBJECTS:tsan_abseil>)
+endif()
 if(MILLRACE_SANITIZE)
   target_link_libraries(millrace_grpc INTERFACE gRPC::grpc++ protobuf::libprotobuf absl::synchronization)
   target_link_libraries(millrace_re2 INTERFACE re2)
