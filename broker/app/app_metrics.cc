@@ -166,7 +166,7 @@ std::string metrics_page(const MetricSources& sources) {
   page.gauge("millrace_partitions", "Partition replicas on this broker.",
              static_cast<double>(sources.partitions.replicas));
   page.gauge("millrace_offline_partitions",
-             "Partition replicas on this broker that are offline because their log failed.",
+             "Partition replicas on this broker that are offline because their log failed or cannot be opened.",
              static_cast<double>(sources.partitions.offline));
   page.gauge(
       "millrace_damaged_partitions",

@@ -201,10 +201,10 @@ void add_replication(Page& page, const MetricSources& sources) {
       m.refused_truncations);
   page.counter("millrace_replication_damaged_messages_total",
                "Replication messages whose records were corrupted on the way to this broker.", m.damaged_messages);
-  page.counter(
-      "millrace_replication_refetches_total",
-      "Number of times that this broker dropped corrupt records from a log to fetch them again from the leader.",
-      m.refetches);
+  page.counter("millrace_replication_refetches_total",
+               "Number of times that this broker dropped corrupt or outdated records from a log to fetch them again "
+               "from the leader.",
+               m.refetches);
   page.counter("millrace_replication_broken_links_total",
                "Replication connections to and from other brokers that broke.", m.broken_links);
 }

@@ -7,10 +7,17 @@ namespace millrace::app {
 
 void AuditTopic::write(const std::vector<std::string>& lines) {
   for (const std::string& line : lines) {
-    waiting_.size() < kLinesMax ? waiting_.push_back(line) : dropped_.add();
+    if (waiting_bytes_ >= kWaitingBytesMax) {
+      dropped_.add();
+      continue;
+    }
+    waiting_bytes_ += waiting_.emplace_back(line).size();
   }
   if (is_sending_.load(std::memory_order_acquire)) return;
-  waiting_.erase(waiting_.begin(), waiting_.begin() + static_cast<std::ptrdiff_t>(written_.exchange(0)));
+  for (size_t written = written_.exchange(0); written > 0; --written) {
+    waiting_bytes_ -= waiting_.front().size();
+    waiting_.pop_front();
+  }
   const metadata::ImagePointer image = images_.load();
   const metadata::TopicImage* const topic = image->find_topic(topic_);
   if (!waiting_.empty() && topic != nullptr && !topic->partitions.empty()) send(*topic);

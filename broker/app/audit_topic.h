@@ -16,8 +16,8 @@ namespace millrace::app {
 // the topic is missing or has no leader. Used on one thread. Outlives its calls.
 class AuditTopic {
  public:
-  static constexpr size_t kLinesMax = 10'000;          // that wait; then the newest are dropped
-  static constexpr size_t kBatchBytesMax = 512 << 10;  // below the default limit of a topic
+  static constexpr size_t kWaitingBytesMax = 48 << 20;  // then the newest lines are dropped
+  static constexpr size_t kBatchBytesMax = 512 << 10;   // below the default limit of a topic
   static constexpr std::chrono::seconds kWriteTimeout{5};
 
   AuditTopic(std::string topic, BrokerId self, const metadata::ImageStore& images, server::PeerChannel& channel,
@@ -37,6 +37,7 @@ class AuditTopic {
   const Clock& clock_;
   Counter& dropped_;
   std::deque<std::string> waiting_;
+  size_t waiting_bytes_ = 0;
   std::atomic<bool> is_sending_{false};
   std::atomic<size_t> written_{0};  // lines at the front of waiting_
 };

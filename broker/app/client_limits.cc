@@ -38,10 +38,18 @@ void ClientLimits::apply(const metadata::ClusterImage& image, const metadata::Br
   };
   // The controller and the broker's start refuse a value that does not parse.
   const auto overrides = metadata::parse_connection_overrides(
-      metadata::effective_broker_config(image, server::kConnectionsPerIpOverrides, broker));
-  to.limit_connections({.connections_max = number(server::kConnectionsMax),
-                        .connections_per_ip_max = number(server::kConnectionsPerIpMax),
-                        .connections_by_address = overrides ? *overrides : server::AddressLimits(),
+                             metadata::effective_broker_config(image, server::kConnectionsPerIpOverrides, broker))
+                             .value_or({});
+  int32_t all_max = number(server::kConnectionsMax);
+  int32_t per_ip_max = number(server::kConnectionsPerIpMax);
+  // Controllers refuse such values, but the metadata may have them. The file's values leave a way to remove them.
+  if (metadata::admits_no_client(all_max, per_ip_max, overrides)) {
+    all_max = static_cast<int32_t>(config_int(*broker.static_values, server::kConnectionsMax));
+    per_ip_max = static_cast<int32_t>(config_int(*broker.static_values, server::kConnectionsPerIpMax));
+  }
+  to.limit_connections({.connections_max = all_max,
+                        .connections_per_ip_max = per_ip_max,
+                        .connections_by_address = overrides,
                         .connection_rate_max = number(server::kConnectionRateMax),
                         .reactors = number(server::kNetworkThreads)});
 }

@@ -21,7 +21,7 @@ Result<std::string> with_variables(const std::string& text) {
   size_t at = 0;
   for (size_t found; (found = text.find(kBegin, at)) != std::string::npos;) {
     const size_t end = text.find('}', found);
-    if (end == std::string::npos) return wrong("'" + text.substr(found) + "' has no closing brace");
+    if (end == std::string::npos) return wrong("${env: has no closing brace");
     const std::string name = text.substr(found + kBegin.size(), end - found - kBegin.size());
     const char* const value = std::getenv(name.c_str());
     if (value == nullptr) return wrong("environment variable " + name + " is not set");
@@ -47,15 +47,18 @@ Result<std::vector<Setting>> read_yaml(const std::string& path, const std::strin
   std::vector<Setting> settings;
   try {
     const YAML::Node root = YAML::Load(text);
-    if (!root.IsMap() && !root.IsNull()) return wrong(path + ": is not a list of properties: write each as key: value");
+    if (!root.IsMap() && !root.IsNull())
+      return wrong(path + ": is not a list of properties: write each as key: value" + yaml_hint(text));
     for (const auto& entry : root) {
       const std::string source = path + ":" + std::to_string(entry.first.Mark().line + 1);
       if (!entry.second.IsScalar())
-        return wrong(source + ": the value of " + entry.first.Scalar() + " is not a scalar");
+        return wrong(source + ": the value of " + entry.first.Scalar() + " is not a scalar" + yaml_hint(text));
+      if (entry.first.Scalar().find("\xc2\xa0") != std::string::npos)
+        return wrong(source + ": invalid name" + yaml_hint(text));
       settings.push_back({entry.first.Scalar(), without_exponent(entry.second), source});
     }
   } catch (const YAML::Exception& broken) {
-    return wrong(path + ":" + std::to_string(broken.mark.line + 1) + ": " + broken.msg);
+    return wrong(path + ":" + std::to_string(broken.mark.line + 1) + ": " + broken.msg + yaml_hint(text));
   }
   return settings;
 }

@@ -96,7 +96,9 @@ TEST_F(ConfigFileTest, brokers_reach_each_other_at_the_controllers_listener_of_a
   EXPECT_EQ(elsewhere->rpc.to_string(), "127.0.0.1:7");
   EXPECT_EQ(elsewhere->rpc_advertised.to_string(), "127.0.0.1:7");
   EXPECT_EQ(elsewhere->warnings.size(), 3u);
-  EXPECT_FALSE(configure(kraft + "listener.security.protocol.map=CONTROLLER:SSL\n"));
+  const std::string with_tls = kraft + "listener.security.protocol.map=CONTROLLER:SSL\n";
+  EXPECT_EQ(configure(with_tls).value().rpc.to_string(), "127.0.0.1:9093") << "a single node needs no TLS to itself";
+  EXPECT_FALSE(configure(with_tls + "controller.quorum.voters=1@a:9093,2@b:9093\n"));
 }
 
 }  // namespace

@@ -10,11 +10,15 @@ constexpr std::chrono::seconds kForwardTimeout{30};  // afterwards the broker th
 }  // namespace
 
 void ForwardingRoute::forward(Bytes frame, const server::RequestContext& context, Done done) {
+  Principal principal = context.connection->principal;
+  if (acls_ && !acls_->super_users.contains(principal.user)) {
+    principal.acl_rule = acls_->is_open_without_acls ? AclRule::open_without_acls : AclRule::closed_without_acls;
+  }
   client_.call(control::ForwardedRequest{.frame = std::move(frame),
                                          .client_host = context.client_host(),
                                          .listener = context.connection->listener,
                                          .repeat_id = context.repeat_id,
-                                         .principal = context.connection->principal},
+                                         .principal = std::move(principal)},
                kForwardTimeout, [done = std::move(done)](const Result<control::ControllerAnswer>& answer) {
                  if (!answer) return done(answer.error());
                  done(std::get<control::ForwardedReply>(*answer).frame);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "broker/control/controller_client.h"
+#include "broker/security/settings.h"
 #include "broker/server/controller_route.h"
 #include "broker/server/forwarded_requests.h"
 
@@ -11,11 +12,13 @@ namespace millrace::app {
 // The sending side. Thread-safe; the client outlives it.
 class ForwardingRoute final : public server::ControllerRoute {
  public:
-  explicit ForwardingRoute(control::ControllerClient& client) : client_(client) {}
+  explicit ForwardingRoute(control::ControllerClient& client, std::optional<security::AuthorizerSettings> acls = {})
+      : client_(client), acls_(std::move(acls)) {}
   void forward(Bytes frame, const server::RequestContext& context, Done done) override;
 
  private:
   control::ControllerClient& client_;
+  const std::optional<security::AuthorizerSettings> acls_;
 };
 
 // The receiving side, for control::ControllerHost::serve_forwarded.

@@ -13,7 +13,6 @@ namespace millrace::app {
 namespace {
 
 constexpr std::string_view kPrefix = "KAFKA_";
-constexpr std::string_view kBitnamiPrefix = "KAFKA_CFG_";
 
 // Properties that start scripts and plug-ins read, and the broker does not. Some resemble properties of the broker.
 constexpr auto kOfOthers =
@@ -38,28 +37,6 @@ std::string property_of(std::string_view variable) {
     }
   }
   return name;
-}
-
-std::string variable_of(std::string_view property) {
-  std::string name(kPrefix);
-  for (const char c : property) {
-    if (c == '.' || c == '_' || c == '-') {
-      name += c == '.' ? "_" : c == '_' ? "__" : "___";
-    } else {
-      name += static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
-    }
-  }
-  return name;
-}
-
-// Removes blanks, the carriage return of a file from Windows, and quotes. `docker run --env-file` passes all of them.
-std::string_view content(std::string_view value) {
-  constexpr std::string_view kSpaces = " \t\r\n";
-  value.remove_prefix(std::min(value.find_first_not_of(kSpaces), value.size()));
-  value = value.substr(0, value.find_last_not_of(kSpaces) + 1);
-  const bool is_quoted =
-      value.size() >= 2 && value.front() == value.back() && (value.front() == '"' || value.front() == '\'');
-  return is_quoted ? value.substr(1, value.size() - 2) : value;
 }
 
 // Kubernetes sets such variables for each Service, and Docker for each linked container.
@@ -95,9 +72,8 @@ bool counts(std::string_view property, std::string_view value) {
          property == "process.roles" || property == "inter.broker.listener.name";
 }
 
-// Returns the correct name of a variable with a typing mistake, or with the prefix of Bitnami's image.
-std::string correct_name(const std::string& variable, std::string_view property) {
-  if (variable.starts_with(kBitnamiPrefix)) return std::string(kPrefix) + variable.substr(kBitnamiPrefix.size());
+// Returns the correct name of a variable with a typing mistake.
+std::string correct_name(std::string_view property) {
   const std::string_view nearest = nearest_property(property);
   return nearest.empty() ? std::string() : variable_of(nearest);
 }
@@ -107,7 +83,7 @@ std::string correct_name(const std::string& variable, std::string_view property)
 bool misses_zookeeper(const Variables& variables) {
   const auto value = [&](const char* name) {
     const auto found = variables.find(name);
-    return found == variables.end() ? std::string_view() : content(found->second);
+    return found == variables.end() ? std::string_view() : variable_content(found->second);
   };
   const auto exceeds_1 = [&](const char* name) { return value(name) > "1"; };  // also "10", as text
   return !value("KAFKA_ZOOKEEPER_CONNECT").empty() && value("KAFKA_CONTROLLER_QUORUM_VOTERS").empty() &&
@@ -121,11 +97,32 @@ std::string unknown_variable(const std::string& variable, const std::string& cor
 
 }  // namespace
 
+std::string variable_of(std::string_view property) {
+  std::string name(kPrefix);
+  for (const char c : property) {
+    if (c == '.' || c == '_' || c == '-') {
+      name += c == '.' ? "_" : c == '_' ? "__" : "___";
+    } else {
+      name += static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
+    }
+  }
+  return name;
+}
+
+std::string_view variable_content(std::string_view value) {
+  constexpr std::string_view kSpaces = " \t\r\n";
+  value.remove_prefix(std::min(value.find_first_not_of(kSpaces), value.size()));
+  value = value.substr(0, value.find_last_not_of(kSpaces) + 1);
+  const bool is_quoted =
+      value.size() >= 2 && value.front() == value.back() && (value.front() == '"' || value.front() == '\'');
+  return is_quoted ? value.substr(1, value.size() - 2) : value;
+}
+
 KafkaEnvironment read_kafka_environment(const Variables& variables) {
   KafkaEnvironment result;
   std::string ignored;
   for (const auto& [variable, text] : variables) {
-    const std::string value(content(text));
+    const std::string value(variable_content(text));
     if (value.empty()) continue;
     if (variable == "CLUSTER_ID") {
       result.settings.push_back({std::string(properties::kClusterId.name), value, variable});
@@ -139,7 +136,7 @@ KafkaEnvironment read_kafka_environment(const Variables& variables) {
     }
     const bool is_known_to_kafka = properties::is_kafka_only_property(property) ||
                                    properties::is_former_property(property) || is_of_others(property);
-    const std::string correct = is_known_to_kafka ? std::string() : correct_name(variable, property);
+    const std::string correct = is_known_to_kafka ? std::string() : correct_name(property);
     if (correct.empty()) {
       ignored += (ignored.empty() ? "" : ", ") + variable;
     } else {

@@ -2,6 +2,7 @@
 
 #include <map>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "broker/app/config_file.h"
@@ -22,5 +23,9 @@ struct KafkaEnvironment {
 // underscore, and "___" for a hyphen. CLUSTER_ID is the cluster's id. Ignores empty variables, and those that
 // Kubernetes sets in the pods of a namespace with a Service named kafka.
 KafkaEnvironment read_kafka_environment(const Variables& variables);
+
+std::string variable_of(std::string_view property);
+// Removes blanks, the carriage return of a file from Windows, and quotes. `docker run --env-file` passes all of them.
+std::string_view variable_content(std::string_view value);
 
 }  // namespace millrace::app

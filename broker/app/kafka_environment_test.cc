@@ -69,11 +69,9 @@ TEST(KafkaEnvironment, all_typing_mistakes_are_named_together) {
   EXPECT_EQ(problems({{"KAFKA_ADVERTISED_LISTENER", "PLAINTEXT://a:9092"},
                       {"KAFKA_AUTO_CREATE_TOPICS_ENABLED", "true"},
                       {"KAFKA_NUM_IO_THREAD", "8"},
-                      {"KAFKA_CFG_NODE_ID", "1"},
                       {"KAFKA_NODE_ID", "1"}}),
             (Texts{"unknown variable KAFKA_ADVERTISED_LISTENER; did you mean KAFKA_ADVERTISED_LISTENERS?",
                    "unknown variable KAFKA_AUTO_CREATE_TOPICS_ENABLED; did you mean KAFKA_AUTO_CREATE_TOPICS_ENABLE?",
-                   "unknown variable KAFKA_CFG_NODE_ID; did you mean KAFKA_NODE_ID?",
                    "unknown variable KAFKA_NUM_IO_THREAD; did you mean KAFKA_NUM_IO_THREADS?"}));
 }
 

@@ -9,6 +9,7 @@
 #include <prometheus/text_serializer.h>
 
 #include "broker/base/metrics.h"
+#include "broker/base/printable.h"
 
 namespace millrace::app {
 
@@ -30,7 +31,7 @@ class Page {
   void info(Labels labels) { row(1, std::move(labels)); }
   void row(double value, Labels labels) {  // adds a row to the current gauge
     prometheus::ClientMetric metric;
-    metric.label = std::move(labels);
+    metric.label = as_text(std::move(labels));
     metric.gauge.value = value;
     families_.back().metric.push_back(std::move(metric));
   }
@@ -39,13 +40,13 @@ class Page {
   }
   void count(uint64_t value, Labels labels = {}) {
     prometheus::ClientMetric metric;
-    metric.label = std::move(labels);
+    metric.label = as_text(std::move(labels));
     metric.counter.value = static_cast<double>(value);
     families_.back().metric.push_back(std::move(metric));
   }
   void amount(double value, Labels labels = {}) {
     prometheus::ClientMetric metric;
-    metric.label = std::move(labels);
+    metric.label = as_text(std::move(labels));
     metric.counter.value = value;
     families_.back().metric.push_back(std::move(metric));
   }
@@ -54,7 +55,7 @@ class Page {
   }
   void histogram_of_all(const std::vector<const DurationHistogram*>& parts, Labels labels) {
     prometheus::ClientMetric metric;
-    metric.label = std::move(labels);
+    metric.label = as_text(std::move(labels));
     uint64_t total = 0;
     for (size_t i = 0; i < DurationHistogram::kBucketCount; ++i) {
       for (const DurationHistogram* part : parts) total += part->bucket(i);
@@ -70,6 +71,12 @@ class Page {
   std::string text() const { return prometheus::TextSerializer().Serialize(families_); }
 
  private:
+  // Prometheus refuses a whole page for one label that is not UTF-8.
+  static Labels as_text(Labels labels) {
+    for (prometheus::ClientMetric::Label& label : labels) label.value = printable_lines(label.value);
+    return labels;
+  }
+
   std::vector<prometheus::MetricFamily> families_;
 };
 

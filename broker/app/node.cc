@@ -133,6 +133,9 @@ std::string Node::State::readiness_note() const {
   std::string notes;
   const auto add = [&notes](const std::string& note) { notes += (notes.empty() ? "" : "; ") + note; };
   if (offline != 0) add(std::to_string(offline) + " partitions are offline: check the disk, then restart the broker");
+  if (const int32_t unopened = partitions->unreadable().unopened; unopened != 0) {
+    add("the logs of " + std::to_string(unopened) + " partitions cannot be opened; the broker's log names the cause");
+  }
   if (damaged != 0) {
     add(std::to_string(damaged) +
         " partitions have corrupt records, which clients cannot read; the broker's log names the partitions");
@@ -169,6 +172,7 @@ std::string Node::State::metrics() const {
   if (is_serving.load(std::memory_order_acquire)) {
     sources.is_isolated = is_isolated.load(std::memory_order_relaxed);
     sources.tail_bytes = partitions->tail_bytes();
+    sources.partitions.offline = partitions->unreadable().unopened;
     sources.stray_bytes = partitions->stray_bytes();
     if (!is_stopping) sources.lags = group_lag->measure();
     if (config_bool(config.values, properties::kStrimziMetrics)) sources.rows.emplace();

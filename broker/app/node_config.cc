@@ -5,7 +5,9 @@
 #include <map>
 
 #include "broker/app/config_file.h"
+#include "broker/app/image_variables.h"
 #include "broker/app/kafka_defaults.h"
+#include "broker/app/single_node.h"
 #include "broker/base/host_port.h"
 #include "broker/metadata/listener.h"
 #include "broker/metadata/metadata_config.h"
@@ -68,8 +70,9 @@ void listen_on_all_addresses(Setting& setting) {
   }
 }
 
-void add_environment(const Variables& variables, std::vector<Setting>& settings, NodeConfig& config,
+void add_environment(io::FileSystem& fs, Variables variables, std::vector<Setting>& settings, NodeConfig& config,
                      Problems& problems) {
+  for (std::string& warning : translate_image_variables(fs, variables)) config.warnings.push_back(std::move(warning));
   KafkaEnvironment environment = read_kafka_environment(variables);
   std::move(environment.settings.begin(), environment.settings.end(), std::back_inserter(settings));
   std::move(environment.warnings.begin(), environment.warnings.end(), std::back_inserter(config.warnings));
@@ -83,10 +86,12 @@ Result<std::vector<Setting>> collect(io::FileSystem& fs, const ConfigSources& so
     TRY(add_file(fs, file, settings));
     TRY(add_optional_file(fs, file, settings, config));
   }
-  if (sources.kafka_environment) add_environment(*sources.kafka_environment, settings, config, problems);
+  if (sources.kafka_environment) add_environment(fs, *sources.kafka_environment, settings, config, problems);
   for (const std::string& set : sources.sets) {
     const size_t equals = set.find('=');
-    if (equals == std::string::npos) return Error{Errc::invalid_config, "--set " + set + ": write it as key=value"};
+    if (equals == std::string::npos)
+      return Error{Errc::invalid_config,
+                   "--set " + set.substr(0, set.find_first_of(" \n")) + ": write it as key=value"};
     settings.push_back({set.substr(0, equals), set.substr(equals + 1), "--set"});
     if (sources.is_pod_of_operator) listen_on_all_addresses(settings.back());
   }
@@ -96,6 +101,8 @@ Result<std::vector<Setting>> collect(io::FileSystem& fs, const ConfigSources& so
     const auto host = sources.kafka_environment->find("HOSTNAME");
     problems.add_all(complete_like_kafka(settings, host == sources.kafka_environment->end() ? "" : host->second));
   }
+  if (std::optional<std::string> warning = keep_rpc_local_if_alone(settings))
+    config.warnings.push_back(std::move(*warning));
   return settings;
 }
 
@@ -302,20 +309,7 @@ Status read_security(NodeConfig& config) {
   return ok();
 }
 
-}  // namespace
-
-io::Endpoint listening(io::Endpoint at) {
-  if (at.host.empty()) at.host = "::";
-  return at;
-}
-
-Result<io::Endpoint> parse_endpoint(std::string_view text) {
-  TRY_ASSIGN(metadata::ListenerEndpoint parsed, metadata::parse_address(text));
-  return io::Endpoint{std::move(parsed.host), parsed.port};
-}
-
-Result<NodeConfig> read_node_config(io::FileSystem& fs, const ConfigSources& sources) {
-  NodeConfig config;
+Status read_all(io::FileSystem& fs, const ConfigSources& sources, NodeConfig& config) {
   Problems problems;
   TRY_ASSIGN(const std::vector<Setting> settings, collect(fs, sources, config, problems));
   take_all(settings, config, problems);
@@ -337,7 +331,28 @@ Result<NodeConfig> read_node_config(io::FileSystem& fs, const ConfigSources& sou
   TRY(read_security(config));
   config.cluster_id = config_string(config.values, properties::kClusterId);
   config.rack = config_string(config.values, metadata::kRack);
-  return config;
+  return ok();
+}
+
+}  // namespace
+
+io::Endpoint listening(io::Endpoint at) {
+  if (at.host.empty()) at.host = "::";
+  return at;
+}
+
+Result<io::Endpoint> parse_endpoint(std::string_view text) {
+  TRY_ASSIGN(metadata::ListenerEndpoint parsed, metadata::parse_address(text));
+  return io::Endpoint{std::move(parsed.host), parsed.port};
+}
+
+Result<NodeConfig> read_node_config(io::FileSystem& fs, const ConfigSources& sources) {
+  NodeConfig config;
+  Status read = read_all(fs, sources, config);
+  if (read) return config;
+  // An ignored variable is often the reason why a setting is missing.
+  for (const std::string& warning : config.warnings) read.error().context += "\nwarning: " + warning;
+  return std::move(read).error();
 }
 
 }  // namespace millrace::app

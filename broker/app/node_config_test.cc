@@ -47,7 +47,7 @@ TEST_F(NodeConfigTest, of_several_files_the_last_one_counts_and_values_may_name_
   EXPECT_EQ(config->advertised[0].host, "10.0.0.7");
   EXPECT_EQ(refusal({}, "broker.rack: ${env:MILLRACE_TEST_NONE}"),
             "server.yaml:1: broker.rack: environment variable MILLRACE_TEST_NONE is not set");
-  EXPECT_EQ(refusal({}, "broker.rack: a${env:X"), "server.yaml:1: broker.rack: '${env:X' has no closing brace");
+  EXPECT_EQ(refusal({}, "broker.rack: a${env:X"), "server.yaml:1: broker.rack: ${env: has no closing brace");
 }
 
 TEST_F(NodeConfigTest, without_voters_a_broker_is_a_quorum_of_its_own) {
@@ -173,10 +173,9 @@ TEST_F(NodeConfigTest, older_names_of_properties_work_and_the_newer_ones_beat_th
 
 TEST_F(NodeConfigTest, what_asks_for_protection_or_a_place_of_data_that_is_not_there_is_refused) {
   EXPECT_NE(refusal({"authorizer.class.name=Mine"}).find("StandardAuthorizer"), std::string::npos);
-  for (const char* wrong :
-       {"principal.builder.class=Mine", "process.roles=controller", "security.inter.broker.protocol=SSL",
-        "metadata.log.dir=/m", "remote.log.storage.system.enable=true", "controller.quorum.bootstrap.servers=a:9093",
-        "client.quota.callback.class=Mine"}) {
+  for (const char* wrong : {"principal.builder.class=Mine", "process.roles=controller", "metadata.log.dir=/m",
+                            "remote.log.storage.system.enable=true", "controller.quorum.bootstrap.servers=a:9093",
+                            "client.quota.callback.class=Mine"}) {
     EXPECT_NE(refusal({wrong}).find("; remove the property to start the broker"), std::string::npos) << wrong;
   }
   for (const char* harmless : {"authorizer.class.name=", "process.roles=broker,controller",
@@ -223,6 +222,30 @@ TEST_F(NodeConfigTest, malformed_addresses_values_and_files_are_refused_by_name)
   EXPECT_NE(refusal({}, "- a list\n").find("server.yaml"), std::string::npos);
   EXPECT_NE(refusal({}, "a: {b: c}\n").find("server.yaml:1"), std::string::npos);
   EXPECT_NE(refusal({}, "a: [\n").find("server.yaml"), std::string::npos);
+}
+
+TEST_F(NodeConfigTest, a_pasted_key_is_one_value_and_never_part_of_a_message) {
+  const std::string line(64, 'Q');
+  const std::string key = "-----BEGIN PRIVATE KEY-----\n" + line + "\n-----END PRIVATE KEY-----\n";
+  const std::string tls = "listeners=SSL://127.0.0.1:9093\nssl.keystore.certificate.chain=\n" + key + key;
+  const auto config = with({}, tls + "ssl.keystore.key=" + key + "node.id=7\n");
+  ASSERT_TRUE(config) << config.error().context;
+  EXPECT_EQ(config->id, BrokerId{7});
+  EXPECT_TRUE(config->security.listeners.at(0).keys->keystore_text.starts_with(key));
+  for (const std::string& broken : {key.substr(0, 95), "\n" + line + "\n"}) {
+    EXPECT_EQ(refusal({}, "ssl.keystore.key=" + broken).find("QQQ"), std::string::npos) << broken;
+  }
+}
+
+TEST_F(NodeConfigTest, messages_name_the_causes_that_people_overlook) {
+  EXPECT_NE(refusal({"retention.ms=1"}).find("log.retention.ms"), std::string::npos);
+  EXPECT_NE(refusal({}, "```yaml\nnode.id: 1\n```\n").find("Markdown fence"), std::string::npos);
+  EXPECT_NE(refusal({}, "node.id:\xc2\xa0z\nbroker.rack: a\n").find("non-breaking space"), std::string::npos);
+}
+
+TEST_F(NodeConfigTest, a_port_without_tls_cannot_demand_certificates) {
+  EXPECT_NE(refusal({"millrace.http.ssl.client.auth=required"}).find("millrace.http.tls.enable"), std::string::npos);
+  EXPECT_NE(refusal({"listener.name.plaintext.ssl.client.auth=required"}).find("has no TLS"), std::string::npos);
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include "broker/metadata/features.h"
 #include "broker/metadata/idle_notices.h"
 #include "broker/metadata/metadata_config.h"
+#include "broker/metadata/recent_deletions.h"
 #include "broker/properties/process_config.h"
 #include "broker/replication/replication_config.h"
 
@@ -155,6 +156,8 @@ Status Node::State::open_rpc() {
   images.subscribe([this](const metadata::ImagePointer& before, const metadata::ImagePointer& now) {
     stay_with_voters(*before, *now);
     on_image(now);
+    // The controller creates a topic of the same name only after all brokers have reported the deletion.
+    if (is_serving && metadata::deletes_topics(*before, *now)) lifecycle->hurry();
   });
   images.subscribe(warns_of_idle_properties(config.id));
   TRY_ASSIGN(quorum, control::MetadataQuorum::open({.node = std::move(node),
@@ -224,7 +227,7 @@ Status Node::State::join() {
   producer_ids = std::make_unique<server::ProducerIds>(*controller, config.id);
   services.controller = controller.get();
   services.quorum = &lost_quorum;
-  route = std::make_unique<ForwardingRoute>(*controller_client);
+  route = std::make_unique<ForwardingRoute>(*controller_client, config.security.authorizer);
   services.route = route.get();
   services.producer_ids = producer_ids.get();
   metadata::RegisterBroker registration{.id = config.id,
@@ -256,7 +259,15 @@ Status Node::State::join() {
           .metrics = &control_metrics,
           .failed_writes =
               [this] { return storage_metrics.append_failures.value() + storage_metrics.flush_failures.value(); },
-          .load = [this] { return load_meter->load(); },
+          .load =
+              [this] {
+                metadata::BrokerLoad load = load_meter->load();
+                if (!is_serving) return load;
+                const replication::UnreadableReplicas unreadable = partitions->unreadable();
+                load.unreadable_replicas = unreadable.all;
+                load.unreadable_leaders = unreadable.led;
+                return load;
+              },
           .log_ends = [this] { return is_serving ? partitions->sought_log_ends() : std::vector<metadata::LogEnd>(); }},
       *this);
   isr_changer = std::make_unique<control::IsrChanger>(*controller_client, *control_loop,

@@ -30,8 +30,17 @@ NodeSecurity::NodeSecurity(const NodeConfig& config, io::FileSystem& fs, const C
 NodeSecurity::~NodeSecurity() = default;
 
 Status NodeSecurity::open() {
-  if (!config_.security.is_used()) return ok();
+  if (!config_.security.is_used() && config_.security.audit_file.empty() && config_.security.audit_topic.empty())
+    return ok();
   TRY_ASSIGN(loop_, io::posix::EpollEventLoop::start("security"));
+  for (const security::ListenerSettings& listener : config_.security.listeners) {
+    if (!listener.oauth) continue;
+    TRY_ASSIGN(auto loop, io::posix::EpollEventLoop::start("issuer"));
+    issuer_loops_.push_back(std::move(loop));
+  }
+  const auto new_loop = [this, taken = std::make_shared<size_t>()]() -> io::EventLoop& {
+    return *issuer_loops_.at((*taken)++);
+  };
   const auto on_audit = [this](const std::vector<std::string>& lines) {
     if (audit_topic_) audit_topic_->write(lines);
   };
@@ -40,6 +49,7 @@ Status NodeSecurity::open() {
                                                                              .fs = &fs_,
                                                                              .clock = &clock_,
                                                                              .loop = loop_.get(),
+                                                                             .new_loop = new_loop,
                                                                              .images = &images_,
                                                                              .on_audit = on_audit});
   if (security::Authorizer* const authorizer = security_->authorizer()) {
@@ -52,6 +62,7 @@ void NodeSecurity::protect(server::ServerOptions& server) const {
   server.services->delegation = &config_.security.delegation;
   if (!security_) return;
   server.services->authorizer = security_->authorizer();
+  server.services->audit = &security_->audit();
   for (server::ListenerOptions& listener : server.listeners) listener.guard = security_->guard_of(listener.name);
 }
 
@@ -104,6 +115,7 @@ void NodeSecurity::stop() {
   if (rpc_loop_) rpc_loop_->stop();
   rpc_listener_.reset();
   if (loop_) loop_->stop();
+  for (const auto& loop : issuer_loops_) loop->stop();
   if (security_) security_->finish();
 }
 

@@ -52,7 +52,8 @@ class NodeSecurity {
   io::FileSystem& fs_;
   const Clock& clock_;
   metadata::ImageStore& images_;
-  std::unique_ptr<io::posix::EpollEventLoop> loop_, rpc_loop_;  // the first one may block
+  std::unique_ptr<io::posix::EpollEventLoop> loop_, rpc_loop_;            // the first one may block
+  std::vector<std::unique_ptr<io::posix::EpollEventLoop>> issuer_loops_;  // one for each listener with OAUTHBEARER
   std::unique_ptr<security::Security> security_;
   std::unique_ptr<AuditTopic> audit_topic_;  // used on loop_
   std::unique_ptr<io::posix::FirstByteListener> rpc_listener_;

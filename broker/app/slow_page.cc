@@ -38,7 +38,8 @@ std::string slow_page(const server::Server& server, BrokerId self, const Clock& 
                         {"stagesMs", std::move(stages)}});
   }
   // A client id need not be UTF-8.
-  return Json{{"requests", std::move(requests)}}.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
+  return Json{{"requests", std::move(requests)}}.dump(2, ' ', /*ensure_ascii=*/true, Json::error_handler_t::replace) +
+         "\n";
 }
 
 }  // namespace millrace::app

@@ -64,6 +64,7 @@ AddPartitionsToTxnRequest::AddPartitionsToTxnTransaction transaction_of(const se
                                     [&wanted = name](const auto& known) { return known.name == wanted; });
     auto& to = topic == transaction.topics.end() ? transaction.topics.emplace_back() : *topic;
     to.name = name;
+    if (const auto id = entry.topic_ids.find(name); id != entry.topic_ids.end()) to.topic_id = id->second;
     to.partitions.push_back(partition.value());
   }
   return transaction;

@@ -9,6 +9,7 @@
 
 #include "broker/base/log_writer.h"
 #include "broker/base/mutex.h"
+#include "broker/base/printable.h"
 
 namespace millrace {
 namespace {
@@ -21,31 +22,21 @@ Mutex g_sink_mutex;                                 // locked last; only the sin
 std::function<void(std::string_view)> g_sink GUARDED_BY(g_sink_mutex);
 
 void append_json_text(std::string& out, std::string_view text) {
+  constexpr std::string_view kEscaped = "\"\\\n\r\t", kLetters = "\"\\nrt";
   out += '"';
-  for (char c : text) {
-    switch (c) {
-      case '"':
-        out += "\\\"";
-        break;
-      case '\\':
-        out += "\\\\";
-        break;
-      case '\n':
-        out += "\\n";
-        break;
-      case '\r':
-        out += "\\r";
-        break;
-      case '\t':
-        out += "\\t";
-        break;
-      default:
-        if (static_cast<unsigned char>(c) < 0x20) {
-          out += fmt::format("\\u{:04x}", static_cast<unsigned>(c));
-        } else {
-          out += c;
-        }
+  while (!text.empty()) {
+    const size_t size = character_bytes(text);
+    const std::string_view character = text.substr(0, size == 0 ? 1 : size);
+    if (const size_t known = kEscaped.find(character.front()); known != std::string_view::npos) {
+      out += {'\\', kLetters[known]};
+    } else if (size == 0) {
+      out += "\\ufffd";
+    } else if (is_control(character)) {
+      out += fmt::format("\\u{:04x}", static_cast<unsigned char>(character.back()));
+    } else {
+      out += character;
     }
+    text.remove_prefix(character.size());
   }
   out += '"';
 }
@@ -87,7 +78,7 @@ std::string format_line(LogLevel level, std::string_view component, std::string_
     }
     line += '}';
   } else {
-    line = fmt::format("{} {:<5} {}: {}", utc_now(), level_name, component, message);
+    line = fmt::format("{} {:<5} {}: {}", utc_now(), level_name, component, printable(message));
     for (const LogField& field : fields) {
       line += ' ';
       line += field.name;
@@ -142,7 +133,7 @@ void Logger::emit(LogLevel level, std::string_view message, std::initializer_lis
 }
 
 void Logger::flush(std::chrono::milliseconds patience) { LogWriter::standard_error().flush(patience); }
-void Logger::say_last(std::string_view line) { LogWriter::say_last(line); }
+void Logger::say_last(std::string_view line) { LogWriter::say_last(printable_lines(line)); }
 uint64_t Logger::dropped_lines() { return LogWriter::standard_error().dropped_lines(); }
 
 }  // namespace millrace

@@ -1,14 +1,20 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
 
 namespace millrace {
 
+// How ACLs limit a client at the broker that it is connected to.
+enum class AclRule : uint8_t { none, closed_without_acls, open_without_acls };
+
 // The user of a connection.
 struct Principal {
-  std::string user = "ANONYMOUS";  // without "User:". Kafka gives this name to clients that have not logged in
-  bool has_logged_in = false;      // with SASL or a certificate
-  bool by_token = false;           // with a delegation token, which does not allow managing tokens
+  std::string user = "ANONYMOUS";    // without "User:". Kafka gives this name to clients that have not logged in
+  bool has_logged_in = false;        // with SASL or a certificate
+  bool by_token = false;             // with a delegation token, which does not allow managing tokens
+  bool is_stored = false;            // the metadata log has the user
+  AclRule acl_rule = AclRule::none;  // set in forwarded requests, because the controller may lack an authorizer
   friend bool operator==(const Principal&, const Principal&) = default;
 };
 

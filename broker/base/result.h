@@ -19,7 +19,9 @@ struct Error {
   // Returns "context: text of the code", for people.
   std::string to_string() const {
     std::string words{millrace::to_string(code)};
-    return context.empty() ? words : context + ": " + words;
+    if (context.empty()) return words;
+    // The context may be the text of an error that another process has sent.
+    return context.ends_with(": " + words) ? context : context + ": " + words;
   }
 };
 

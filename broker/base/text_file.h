@@ -23,4 +23,8 @@ inline std::string normalize_text(std::string_view text) {
   return result;
 }
 
+// Names what makes a YAML text invalid although people do not see it, or do not take it for a part of the text: tabs,
+// non-breaking spaces and Markdown fences. Returns "; " and the first such cause with its line, or "".
+std::string yaml_hint(std::string_view text);
+
 }  // namespace millrace

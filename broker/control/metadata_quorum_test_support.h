@@ -135,6 +135,12 @@ class QuorumTest : public ::testing::TestWithParam<uint64_t> {
   bool make_topic(const std::string& name) {
     for (int tries = 0; tries < 20; ++tries) {
       if (!until([this] { return active() >= 0; })) return false;
+      // A new controller creates topics once the brokers have reported that they know its metadata.
+      const metadata::ImagePointer image = members_[active()].images->load();
+      for (const auto& [id, broker] : image->brokers) {
+        const metadata::BrokerHeartbeat beat{.id = id, .epoch = broker.epoch, .metadata_offset = Offset{INT32_MAX}};
+        members_[active()].quorum->host().serve(id, beat, [](const Result<ControllerAnswer>&) {});
+      }
       auto answer = std::make_shared<std::optional<Errc>>();
       auto made = std::make_shared<bool>(false);
       members_[active()].quorum->host().serve(BrokerId{9}, AutoCreateTopic{name},

@@ -40,7 +40,7 @@ broker_library(coordinator COLD
     group_reload_test.cc
     group_static_test.cc
     group_transactions_random_test.cc
-    group_transactions_test.cc
+    group_transaction_keys_test.cc group_transactions_test.cc
     records_test.cc
     assignors_test.cc
     pattern_test.cc

@@ -105,6 +105,7 @@ struct CommitReply {
 // A commit in a transaction. The offsets are pending until the transaction ends.
 struct TransactionalCommitCommand : CommitCommand {
   Producer producer;
+  bool repeats_keys = false;  // all brokers can read such records; see PendingOffset
   // Asks the transaction's coordinator whether the transaction may write to this partition of __consumer_offsets. Calls
   // `done` once, on any thread, with `none` or the error for the client, and with the coordinator's epoch if it is
   // known.

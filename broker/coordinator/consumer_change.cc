@@ -272,6 +272,7 @@ std::optional<GroupDecision<Unit>> ConsumerChange::as_classic_group() {
   size_t bytes = 0;
   for (const machine::Record& record : decision.records) bytes += batch_bytes(record);
   if (bytes > context_.batch_bytes_max) return std::nullopt;  // the coordinator keeps serving the classic members
+  classic->logged_instances = SharedMap(classic->instances);
   classic->start(now_);
   ++effects_.groups_converted;
   effects_.alarm = classic->next_look();

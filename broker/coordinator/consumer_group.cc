@@ -151,6 +151,16 @@ std::string_view ConsumerGroup::state() const {
   return is_stable ? "Stable" : "Reconciling";
 }
 
+void ConsumerTimers::give_id(const std::string& member, TimePoint until, TimePoint now) {
+  if (given.size() > 2 * given_after_pruning) {
+    for (const auto before = given; const auto& [id, expiry] : before) {
+      if (expiry <= now) given.erase(id);
+    }
+    given_after_pruning = given.size();
+  }
+  given.put(member, until);
+}
+
 void ConsumerTimers::set(const std::string& member, Deadlines deadlines) {
   members.put(member, deadlines);
   if (!next_look || deadlines.first() < *next_look) next_look = deadlines.first();

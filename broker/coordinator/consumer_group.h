@@ -101,7 +101,10 @@ struct ConsumerTimers {
   std::optional<int64_t> matched_version;
   std::optional<std::string> matched_up_to;  // the last expression of an unfinished round of matching
   SharedMap<std::string, bool> confirmed;    // members that have reported partitions that they got within an epoch
+  SharedMap<std::string, TimePoint> given;   // ids that classic members got with error 79, and their expiry
+  size_t given_after_pruning = 0;
 
+  void give_id(const std::string& member, TimePoint until, TimePoint now);
   void set(const std::string& member, Deadlines deadlines);
   void hear(const ConsumerMember& member, const ConsumerTimes& times, TimePoint now);  // starts its session again
   // Start and end the member's rebalance timeout. The member must have been heard.

@@ -48,7 +48,7 @@ bool bury_pending_offsets(const Groups& groups, const std::string& group, Burial
     for (const Producer& producer : producers) {
       if (!is_gone(producer, place)) continue;
       if (burial.is_full()) return false;
-      burial.add(pending_offset_tombstone(producer, place));
+      burial.add(pending_offset_tombstone(producer, place, groups.pending_offsets().at(producer, place)));
     }
   }
   return true;
@@ -82,20 +82,18 @@ size_t count_offsets(const GroupOffsets* offsets) {
 struct Expiry {
   Timestamp now;
   int64_t retention_ms;
-  bool counts_from_commit;  // otherwise from when the group became empty
-  Timestamp empty_since;
+  Timestamp empty_since;  // kNoTimestamp: only the commit counts
   std::optional<std::vector<std::string>> subscribed;
 
   bool is_over(const std::string& topic, const CommittedOffset& offset) const {
     if (subscribed && std::binary_search(subscribed->begin(), subscribed->end(), topic)) return false;
     if (offset.expires_at) return now >= *offset.expires_at;
-    const Timestamp since = counts_from_commit ? offset.committed_at : empty_since;
-    return now - since >= retention_ms;
+    return now - std::max(offset.committed_at, empty_since) >= retention_ms;
   }
 };
 
 std::optional<Expiry> expiry_of(const Groups& groups, const Group& group, Timestamp now) {
-  Expiry expiry{now, groups.config().offsets_retention_ms, true, kNoTimestamp, std::nullopt};
+  Expiry expiry{now, groups.config().offsets_retention_ms, kNoTimestamp, std::nullopt};
   if (const ConsumerGroup* consumers = groups.find_consumers(group.id)) {
     // A short stop of all members must not cost the offsets of quiet partitions.
     if (consumers->members().empty() && now - consumers->assigned.at < expiry.retention_ms) return std::nullopt;
@@ -104,8 +102,7 @@ std::optional<Expiry> expiry_of(const Groups& groups, const Group& group, Timest
   }
   if (group.phase == GroupPhase::empty) {
     // Older records do not say since when the group has been empty. Then retention counts from the commit.
-    expiry.counts_from_commit = !group.protocol_type || group.phase_since == kNoTimestamp;
-    expiry.empty_since = group.phase_since;
+    if (group.protocol_type) expiry.empty_since = group.phase_since;
     return expiry;
   }
   expiry.subscribed = group.subscribed_topics();
@@ -221,7 +218,8 @@ GroupDecision<DeleteOffsetsReply> decide_delete_offsets(const Groups& groups, co
     const auto producers = pending->find(item);
     if (producers == pending->end()) continue;
     for (const Producer& producer : producers->second) {
-      burial.add(pending_offset_tombstone(producer, {command.group, topic, partition}));
+      const OffsetPlace place{command.group, topic, partition};
+      burial.add(pending_offset_tombstone(producer, place, groups.pending_offsets().at(producer, place)));
     }
   }
   return decision;

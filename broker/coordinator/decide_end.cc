@@ -35,7 +35,7 @@ GroupDecision<EndStep> decide_end(const Groups& groups, const protocol::Transact
     // whose end is unknown, and must not count.
     const bool commits = end.marker.commits && at->first.epoch.next() >= end.epoch;
     for (const auto& [place, pending] : at->second) {
-      std::vector<machine::Record> records{pending_offset_tombstone(at->first, place)};
+      std::vector<machine::Record> records{pending_offset_tombstone(at->first, place, pending)};
       const CommittedOffset* committed = groups.offset(place.group, place.topic, place.partition);
       if (commits && (committed == nullptr || committed->position < pending.position)) {
         records.push_back(offset_record(place.group, place.topic, place.partition, pending));
@@ -51,7 +51,7 @@ GroupDecision<EndStep> decide_end(const Groups& groups, const protocol::Transact
   // An end that finds nothing writes, too: only the commit of a record proves that this broker still coordinates the
   // groups. Its successor may have the offsets.
   if (decision.records.empty()) {
-    decision.records.push_back(pending_offset_tombstone({end.producer, end.epoch}, OffsetPlace()));
+    decision.records.push_back(pending_offset_tombstone({end.producer, kNoProducerEpoch}, OffsetPlace(), {}));
   }
   return decision;
 }

@@ -88,8 +88,7 @@ class Join {
     transition_.update_member(command_, id);
     // Unchanged protocols do not change the vote.
     if (group.phase != GroupPhase::stable || (!is_unchanged && group.protocol != group.vote())) {
-      transition_.rebalance();
-      return transition_.finish(Unit{});
+      return rebalance_with_new_id();
     }
     // The member gets its former place without a rebalance, so the others notice nothing.
     Member& member = group.edit(id);
@@ -145,7 +144,15 @@ class Join {
 
   GroupDecision<Unit> admit(const std::string& id) {
     transition_.add_member(command_, id);
+    return rebalance_with_new_id();
+  }
+
+  // The next coordinator would fence a static member whose instance is logged with an earlier member id.
+  GroupDecision<Unit> rebalance_with_new_id() {
     transition_.rebalance();
+    if (command_.instance_id && transition_.group().logged_instances.find(*command_.instance_id) != nullptr) {
+      transition_.log_group();
+    }
     return transition_.finish(Unit{});
   }
 

@@ -33,7 +33,7 @@ GroupErrc check_classic_member(const ConsumerGroup& group, const Command& comman
 
 // `known` is the member that the sender is or replaces.
 GroupErrc check_mixed_join(const GroupConfig& config, const ConsumerChange& change, const JoinCommand& command,
-                           const ConsumerMember* known) {
+                           const ConsumerMember* known, bool has_given_id) {
   if (const GroupErrc error = check_join(config, command); error != GroupErrc::none) return error;
   const bool may_mix = config.consumer.may_upgrade || config.consumer.may_downgrade;
   if ((!may_mix && (known == nullptr || !known->is_classic())) || command.protocol_type != kConsumerProtocolType ||
@@ -43,9 +43,8 @@ GroupErrc check_mixed_join(const GroupConfig& config, const ConsumerChange& chan
   if (known == nullptr && change.is_full()) return GroupErrc::group_max_size_reached;
   if (command.member_id.empty()) return GroupErrc::none;
   if (known != nullptr && known->id != command.member_id) return GroupErrc::fenced_instance_id;
-  // The group does not remember the ids that it sends with error 79, so a dynamic member may bring any id.
-  const bool is_valid =
-      known != nullptr ? known->is_classic() : !command.instance_id && command.member_id.size() <= kTextBytesMax;
+  // An expired member must learn that it has lost its partitions. Otherwise it commits their old offsets.
+  const bool is_valid = known != nullptr ? known->is_classic() : !command.instance_id && has_given_id;
   return is_valid ? GroupErrc::none : GroupErrc::unknown_member_id;
 }
 
@@ -65,14 +64,22 @@ GroupDecision<Unit> decide_mixed_join(const Groups& groups, const JoinCommand& c
   ConsumerChange change(groups, command.group, context);
   const ConsumerMember* known =
       command.instance_id ? change.group().find_instance(command.instance_id) : change.group().find(command.member_id);
-  if (const GroupErrc error = check_mixed_join(groups.config(), change, command, known); error != GroupErrc::none) {
+  const TimePoint now = context.now.monotonic;
+  const TimePoint* given_until = change.timers().given.find(command.member_id);
+  const bool has_given_id = given_until != nullptr && now < *given_until;
+  if (const GroupErrc error = check_mixed_join(groups.config(), change, command, known, has_given_id);
+      error != GroupErrc::none) {
     return refuse(error, command.member_id);
   }
   auto subscription = read_subscription(command.protocols.front().metadata, *context.cluster);
   if (!subscription) return refuse(GroupErrc::inconsistent_group_protocol, command.member_id);
   const bool is_new = command.member_id.empty();
   const std::string& id = is_new ? command.new_member_id : command.member_id;
-  if (is_new && !command.instance_id && command.needs_known_id) return refuse(GroupErrc::member_id_required, id);
+  if (is_new && !command.instance_id && command.needs_known_id) {
+    change.timers().give_id(id, now + std::chrono::milliseconds(command.session_timeout_ms), now);
+    return answered(change.finish(), command.token, JoinReply{.error = GroupErrc::member_id_required, .member_id = id});
+  }
+  change.timers().given.erase(id);
 
   Profile profile{.instance_id = known != nullptr ? known->profile().instance_id : command.instance_id,
                   .rack = std::move(subscription->rack),
@@ -85,7 +92,7 @@ GroupDecision<Unit> decide_mixed_join(const Groups& groups, const JoinCommand& c
   change.put_member(id, std::move(profile));
   change.update_targets();
   change.reconcile(id, std::move(subscription->owned));
-  change.timers().begin_step(change.member(id), context.now.monotonic);  // until its SyncGroup
+  change.timers().begin_step(change.member(id), now);  // until its SyncGroup
   JoinReply reply{.generation = change.member(id).holding().epoch,
                   .protocol_type = command.protocol_type,
                   .protocol = command.protocols.front().name,

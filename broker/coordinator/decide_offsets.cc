@@ -87,7 +87,7 @@ void bury_older(const PendingOffsets& offsets, const Producer& producer, Burial&
   for (; at != producers.end() && at->first < producer; ++at) {
     for (const auto& [place, offset] : at->second) {
       if (burial.is_full()) return;
-      burial.add(pending_offset_tombstone(at->first, place));
+      burial.add(pending_offset_tombstone(at->first, place, offset));
     }
   }
 }
@@ -133,8 +133,12 @@ GroupDecision<TransactionalCommitStep> decide_transactional_commit(const Groups&
   }
   decision.reply.reply.reply =
       write_items(groups.config(), command, error, now.wall_ms, [&](const CommitItem& item, CommittedOffset offset) {
-        decision.records.push_back(pending_offset_record(command.producer, {command.group, item.topic, item.partition},
-                                                         PendingOffset{std::move(offset), coordinator_epoch}));
+        const OffsetPlace place{command.group, item.topic, item.partition};
+        // One tombstone must remove all records of a pending offset, so it keeps its kind of key.
+        const PendingOffset* earlier = groups.pending_offsets().find(command.producer, place);
+        const bool repeats_key = earlier != nullptr ? earlier->repeats_key : command.repeats_keys;
+        decision.records.push_back(
+            pending_offset_record(command.producer, place, {std::move(offset), coordinator_epoch, repeats_key}));
       });
   return decision;
 }

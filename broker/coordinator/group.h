@@ -71,12 +71,13 @@ struct Group {
   SharedMap<std::string, std::string> instances;  // instance id -> member id
 
   // In memory only.
-  SharedMap<std::string, TimePoint> pending;  // ids assigned with error 79, and their expiry
-  std::optional<TimePoint> join_deadline;     // in phase preparing_rebalance
-  bool is_initial_delay = false;              // wait for more members even if all known ones have joined
-  bool member_added = false;                  // since the last extension of the initial delay
-  Duration initial_remaining{};               // by which the initial delay may still be extended
-  std::optional<TimePoint> sync_deadline;     // members that have not requested their assignment by then are removed
+  SharedMap<std::string, std::string> logged_instances;  // as the group's last record has them
+  SharedMap<std::string, TimePoint> pending;             // ids assigned with error 79, and their expiry
+  std::optional<TimePoint> join_deadline;                // in phase preparing_rebalance
+  bool is_initial_delay = false;                         // wait for more members even if all known ones have joined
+  bool member_added = false;                             // since the last extension of the initial delay
+  Duration initial_remaining{};                          // by which the initial delay may still be extended
+  std::optional<TimePoint> sync_deadline;  // members that have not requested their assignment by then are removed
 
   const Member* find(std::string_view member_id) const;
   Member& edit(std::string_view member_id);  // makes a private copy; the member must exist
@@ -84,8 +85,8 @@ struct Group {
   void erase(std::string_view member_id);
   void give_id(const std::string& member_id, TimePoint until);  // adds the id to `pending`
   void hear(std::string_view member_id, TimePoint at);          // ignores unknown members
-  // Starts the sessions of a group that comes from a record. A group that was converted from a ConsumerGroup has no
-  // leader, and rebalances to get one.
+  // Starts the sessions of a group that comes from a record. A group that was converted from a ConsumerGroup, or
+  // logged during a rebalance, has no leader, and rebalances to get one.
   void start(TimePoint now);
   // Set the fields of a member on which the group's counters depend. `member` must come from edit() or add().
   void set_protocols(Member& member, std::vector<JoinProtocol> protocols);

@@ -87,10 +87,12 @@ void GroupCoordinator::sync(SyncCommand command, Done<SyncReply> done) {
 
 void GroupCoordinator::heartbeat(HeartbeatCommand command, Done<GroupErrc> done) {
   if (command.group.empty()) return done(GroupErrc::invalid_group_id);
-  const auto [shard, error] = shards_->find(command.group);
-  if (shard != nullptr) return shard->heartbeat(std::move(command), std::move(done));
-  // A client that rejoined during the load would lose its place. So it keeps its generation, as in Kafka.
-  done(error == GroupErrc::coordinator_load_in_progress ? GroupErrc::none : error);
+  // Java clients fail at COORDINATOR_LOAD_IN_PROGRESS. With the other error, members keep their generation and ask
+  // again.
+  const auto refuse = [](const HeartbeatCommand&, GroupErrc error) {
+    return error == GroupErrc::coordinator_load_in_progress ? GroupErrc::coordinator_not_available : error;
+  };
+  ask<HeartbeatCommand, GroupErrc>(std::move(command), std::move(done), &GroupShard::heartbeat, refuse);
 }
 
 void GroupCoordinator::leave(LeaveCommand command, Done<LeaveReply> done) {

@@ -15,8 +15,10 @@ TEST_F(GroupTest, what_comes_while_a_group_is_loaded_is_served_in_its_order_and_
   const auto fetched = begin_fetch();
   const auto joined = join({.group = "another"});
   EXPECT_TRUE(waits(first) && waits(second) && waits(fetched) && waits(joined));
-  EXPECT_EQ(heartbeat(id, 1), E::none) << "nobody loses its place because we load";
+  const auto of_member = begin_heartbeat(id, 1), of_former_member = begin_heartbeat("replaced", 1);
   groups->finish_load(PartitionIndex{0}, log->replay(config), log->end(), log);
+  EXPECT_EQ(now(of_member), E::none) << "nobody loses its place because we load";
+  EXPECT_EQ(now(of_former_member), E::unknown_member_id);
   EXPECT_EQ(now(first).items.at(0), E::none);
   EXPECT_EQ(now(second).items.at(0), E::none);
   EXPECT_EQ(now(fetched).topics.at(0).second.at(0).second.offset, Offset{2});
@@ -40,6 +42,7 @@ TEST_F(GroupTest, a_load_that_takes_long_is_waited_for_no_more) {
   EXPECT_EQ(commit("t", 1), E::coordinator_not_available);
   EXPECT_EQ(now(join({})).error, E::coordinator_load_in_progress);
   EXPECT_EQ(now(sync(JoinReply{})).error, E::coordinator_load_in_progress);
+  EXPECT_EQ(heartbeat("m", 1), E::coordinator_not_available) << "Java clients fail at 14";
   EXPECT_EQ(describe().error, E::coordinator_load_in_progress);
   load();
   EXPECT_EQ(commit("t", 1), E::none);

@@ -217,6 +217,19 @@ TEST_F(ExpiryTest, a_group_whose_subscriptions_cannot_be_read_loses_nothing) {
   EXPECT_EQ(committed("u"), 1);
 }
 
+TEST_F(ExpiryTest, a_commit_to_a_group_that_has_long_been_empty_gets_the_whole_retention) {
+  const JoinReply member = stable(1).at(0);
+  commit("t", 1, member.member_id, 1);
+  leave(member.member_id);
+  advance(59min);
+  commit("u", 1);
+  advance(59min);
+  EXPECT_EQ(committed("t"), -1);
+  EXPECT_EQ(committed("u"), 1);
+  advance(3min);
+  EXPECT_EQ(committed("u"), -1);
+}
+
 TEST_F(ExpiryTest, a_retention_given_with_the_commit_beats_the_configured_one) {
   CommitCommand command;
   command.group = kG;

@@ -143,9 +143,10 @@ TEST_F(GroupTest, a_failing_log_fails_what_waits_and_the_state_is_rebuilt) {
     EXPECT_EQ(failures.back(), cause);
     const auto next = begin_commit(commit_of("t", 2, members[0].member_id, 1));
     EXPECT_TRUE(waits(next));
-    EXPECT_EQ(heartbeat(members[0].member_id, 1), E::none) << "nobody is thrown out while it is loaded";
+    const auto beat = begin_heartbeat(members[0].member_id, 1);
     log->fails_with.reset();
     load();
+    EXPECT_EQ(now(beat), E::none) << "nobody is thrown out while it is loaded";
     EXPECT_EQ(now(next).items.at(0), E::none);
     EXPECT_EQ(committed("t"), 2);
     EXPECT_EQ(state(), "Stable");

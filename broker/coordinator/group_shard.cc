@@ -68,7 +68,10 @@ void GroupShard::stop() {
   release_all(GroupErrc::not_coordinator, AndThen::close);
 }
 
+// Joins, syncs and heartbeats often write nothing. Their members would keep their partitions here while another
+// coordinator gives these to others.
 void GroupShard::join(JoinCommand command, Done<JoinReply> done) {
+  if (!log_->is_current()) return done(JoinReply{.error = GroupErrc::not_coordinator, .member_id = command.member_id});
   const ReplyToken token = park(std::move(done));
   if (token == 0) return;
   command.token = token;
@@ -89,6 +92,7 @@ void GroupShard::join(JoinCommand command, Done<JoinReply> done) {
 }
 
 void GroupShard::sync(SyncCommand command, Done<SyncReply> done) {
+  if (!log_->is_current()) return done(SyncReply{.error = GroupErrc::not_coordinator});
   const ReplyToken token = park(std::move(done));
   if (token == 0) return;
   command.token = token;
@@ -116,6 +120,7 @@ void GroupShard::sync(SyncCommand command, Done<SyncReply> done) {
 }
 
 void GroupShard::heartbeat(HeartbeatCommand command, Done<GroupErrc> done) {
+  if (!log_->is_current()) return done(GroupErrc::not_coordinator);
   run<GroupErrc>(
       [this, command = std::move(command)](const Groups& groups, machine::Now now) {
         if (groups.has_consumers(command.group)) return decide_mixed_heartbeat(groups, command, context(now));
@@ -126,6 +131,7 @@ void GroupShard::heartbeat(HeartbeatCommand command, Done<GroupErrc> done) {
 
 void GroupShard::leave(LeaveCommand command, Done<LeaveReply> done) {
   const size_t count = command.members.size();
+  if (!log_->is_current()) return done(LeaveReply{std::vector(count, GroupErrc::not_coordinator)});
   run<LeaveReply>(
       [this, command = std::move(command)](const Groups& groups, machine::Now now) {
         if (groups.has_consumers(command.group)) return decide_mixed_leave(groups, command, context(now));
@@ -136,6 +142,8 @@ void GroupShard::leave(LeaveCommand command, Done<LeaveReply> done) {
 
 void GroupShard::commit_offsets(CommitCommand command, Done<CommitReply> done) {
   const size_t count = command.items.size();
+  // With an old image, the offsets may have the id of a topic that was replaced (metadata/recent_deletions.h).
+  if (!log_->is_current()) return done(CommitReply{std::vector(count, GroupErrc::not_coordinator)});
   run<CommitReply>([command = std::move(command)](const Groups& groups,
                                                   machine::Now now) { return decide_commit(groups, command, now); },
                    [count](GroupErrc error) {
@@ -150,7 +158,7 @@ void GroupShard::commit_offsets(CommitCommand command, Done<CommitReply> done) {
                    });
 }
 
-// Refuses to answer with old offsets if another broker coordinates the group by now. Writes detect that by themselves.
+// Refuses to answer with old offsets if another broker coordinates the group by now.
 void GroupShard::fetch_offsets(FetchOffsetsCommand command, Done<FetchOffsetsReply> done) {
   if (!log_->is_current()) return done(FetchOffsetsReply{GroupErrc::not_coordinator, {}});
   run<FetchOffsetsReply>([command = std::move(command)](const Groups& groups,
@@ -201,6 +209,7 @@ void GroupShard::read_commits(Done<AllCommits> done) {
 }
 
 void GroupShard::describe(std::string group, Done<GroupDescription> done) {
+  if (!log_->is_current()) return done(GroupDescription{.error = GroupErrc::not_coordinator, .id = std::move(group)});
   run<GroupDescription>([group](const Groups& groups, machine::Now) { return decide_describe(groups, group); },
                         [group](GroupErrc error) {
                           GroupDescription description;

@@ -25,6 +25,7 @@ void GroupShard::consumer_heartbeat(ConsumerHeartbeat command, Done<ConsumerHear
 }
 
 void GroupShard::describe_consumers(std::string group, Done<ConsumerGroupDescription> done) {
+  if (!log_->is_current()) return done(ConsumerGroupDescription{GroupErrc::not_coordinator, std::move(group)});
   auto decide = [group](const Groups& groups, machine::Now) { return decide_describe_consumers(groups, group); };
   run<ConsumerGroupDescription>(
       std::move(decide),

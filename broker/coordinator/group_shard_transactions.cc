@@ -44,6 +44,7 @@ void GroupShard::void_entries(const protocol::TransactionEnd& end) {
 
 void GroupShard::commit_in_transaction(TransactionalCommitCommand command, Done<CommitReply> done) {
   const auto asked = std::make_shared<const TransactionalCommitCommand>(std::move(command));
+  if (!log_->is_current()) return done(refuse_all(*asked, GroupErrc::not_coordinator));
   const std::optional<Entry> entry = add_entry(asked->producer);
   if (!entry) return done(refuse_all(*asked, GroupErrc::coordinator_not_available));
   asked->enter(partition_, [self = shared_from_this(), asked, entry, done = std::move(done)](

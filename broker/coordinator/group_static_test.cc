@@ -136,5 +136,33 @@ TEST_F(StaticMemberTest, comes_back_after_a_restart_of_the_broker) {
   EXPECT_EQ(heartbeat(members[1].member_id, 1, "i1"), E::fenced_instance_id) << "the replacement was logged";
 }
 
+TEST_F(StaticMemberTest, that_restarts_during_a_rebalance_is_not_fenced_by_the_next_coordinator) {
+  for (const bool has_left : {false, true}) {
+    auto members = two();
+    auto third = join({.instance = "i2"});
+    if (has_left) leave({{members[1].member_id, "i1"}});
+    auto back = join({.instance = "i1"});
+    join({.member_id = members[0].member_id, .instance = "i0"});
+    ASSERT_EQ(now(back).error, E::none);
+    restart();
+    EXPECT_EQ(now(sync(now(back), {}, "i1")).error, E::illegal_generation) << has_left;
+    EXPECT_EQ(state(), "PreparingRebalance") << "the third member has no assignment yet";
+    EXPECT_EQ(heartbeat(members[1].member_id, 1, "i1"), E::fenced_instance_id);
+    log->records.clear();
+    restart();
+  }
+}
+
+TEST_F(StaticMemberTest, a_coordinator_that_may_have_a_successor_confirms_no_membership) {
+  auto members = two();
+  log->current = false;
+  EXPECT_EQ(heartbeat(members[1].member_id, 1, "i1"), E::not_coordinator);
+  EXPECT_EQ(now(join({.member_id = members[1].member_id, .instance = "i1"})).error, E::not_coordinator);
+  EXPECT_EQ(now(sync(members[1], {}, "i1")).error, E::not_coordinator);
+  EXPECT_EQ(commit("t", 1, members[1].member_id, 1), E::not_coordinator);
+  log->current = true;
+  EXPECT_EQ(heartbeat(members[1].member_id, 1, "i1"), E::none);
+}
+
 }  // namespace
 }  // namespace millrace::coordinator

@@ -105,11 +105,15 @@ class GroupTest : public testing::Test {
     for (const auto& [id, bytes] : assignments) command.assignments.emplace_back(id, Bytes::copy_of(bytes));
     return ask<SyncReply>([&](auto done) { groups->sync(std::move(command), done); });
   }
-  GroupErrc heartbeat(const std::string& member, int32_t generation, std::optional<std::string> instance = {}) {
-    return now(ask<GroupErrc>([&](auto done) {
+  Pending<GroupErrc> begin_heartbeat(const std::string& member, int32_t generation,
+                                     std::optional<std::string> instance = {}) {
+    return ask<GroupErrc>([&](auto done) {
       groups->heartbeat(
           {.group = kG, .member_id = member, .instance_id = instance, .generation = Generation{generation}}, done);
-    }));
+    });
+  }
+  GroupErrc heartbeat(const std::string& member, int32_t generation, std::optional<std::string> instance = {}) {
+    return now(begin_heartbeat(member, generation, std::move(instance)));
   }
   std::vector<GroupErrc> leave(std::vector<LeavingMember> members) {
     return now(ask<LeaveReply>([&](auto done) { groups->leave({.group = kG, .members = std::move(members)}, done); }))

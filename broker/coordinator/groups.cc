@@ -53,6 +53,8 @@ void Groups::apply(Offset offset, OffsetRecord change) {
 }
 
 void Groups::apply(Offset offset, PendingOffsetRecord change) {
+  const bool repeats_key = change.value ? change.value->repeats_key : change.producer.epoch == kNoProducerEpoch;
+  if (repeats_key) pending_.erase_repeated(change.producer.id, change.place);
   if (!change.value) return pending_.erase(change.producer, change.place);
   add_simple(change.place.group);
   change.value->position = offset;

@@ -186,5 +186,24 @@ TEST_F(MigrationTest, an_empty_group_takes_the_type_of_its_next_member_and_keeps
   EXPECT_EQ(committed("t"), 5);
 }
 
+TEST_F(MigrationTest, an_expired_classic_member_learns_that_it_has_lost_its_partitions) {
+  mix();
+  for (int i = 0; i < 4; ++i) {
+    advance(4s);
+    beat(fresh);
+  }
+  ASSERT_EQ(consumers().members.size(), 1u);
+  EXPECT_EQ(now(join(classic(old))).error, E::unknown_member_id);
+
+  JoinAs again = classic({});
+  again.v4 = true;
+  const JoinReply named = now(join(again));
+  ASSERT_EQ(named.error, E::member_id_required);
+  again.member_id = named.member_id;
+  EXPECT_EQ(now(join(again)).error, E::none);
+  leave(named.member_id);
+  EXPECT_EQ(now(join(again)).error, E::unknown_member_id) << "an id is valid for one membership";
+}
+
 }  // namespace
 }  // namespace millrace::coordinator

@@ -25,12 +25,26 @@ const PendingOffsets::OfGroup* PendingOffsets::of_group(std::string_view group) 
   return found == by_group_.end() ? nullptr : &found->second;
 }
 
-const PendingOffset& PendingOffsets::at(const Producer& producer, const OffsetPlace& place) const {
+void PendingOffsets::erase_repeated(ProducerId producer, const OffsetPlace& place) {
+  auto next = by_producer_.lower_bound({producer, kNoProducerEpoch});
+  while (next != by_producer_.end() && next->first.id == producer) {
+    const Producer current = (next++)->first;
+    const PendingOffset* offset = find(current, place);
+    if (offset != nullptr && offset->repeats_key) erase(current, place);
+  }
+}
+
+const PendingOffset* PendingOffsets::find(const Producer& producer, const OffsetPlace& place) const {
   const auto offsets = by_producer_.find(producer);
-  ENSURE(offsets != by_producer_.end());
+  if (offsets == by_producer_.end()) return nullptr;
   const auto found = offsets->second.find(place);
-  ENSURE(found != offsets->second.end());
-  return found->second;
+  return found == offsets->second.end() ? nullptr : &found->second;
+}
+
+const PendingOffset& PendingOffsets::at(const Producer& producer, const OffsetPlace& place) const {
+  const PendingOffset* found = find(producer, place);
+  ENSURE(found != nullptr);
+  return *found;
 }
 
 size_t PendingOffsets::size() const {

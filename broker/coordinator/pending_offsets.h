@@ -31,6 +31,9 @@ struct Producer {
 struct PendingOffset : CommittedOffset {
   // The term of the transaction's coordinator when the client committed the offset; none: unknown.
   LeaderEpoch coordinator_epoch = kNoLeaderEpoch;
+  // The key of its record lacks the producer's epoch. Producers of KIP-890 have a new epoch for each transaction, so
+  // compaction could otherwise not remove their tombstones until delete.retention.ms has passed.
+  bool repeats_key = false;
   friend bool operator==(const PendingOffset&, const PendingOffset&) = default;
 };
 
@@ -43,10 +46,12 @@ class PendingOffsets {
 
   void put(const Producer& producer, const OffsetPlace& place, PendingOffset offset);
   void erase(const Producer& producer, const OffsetPlace& place);
+  void erase_repeated(ProducerId producer, const OffsetPlace& place);  // those with repeats_key, of any epoch
 
   const std::map<Producer, OfProducer>& by_producer() const { return by_producer_; }
   const std::map<std::string, OfGroup, std::less<>>& by_group() const { return by_group_; }
-  const OfGroup* of_group(std::string_view group) const;               // null if it has none
+  const OfGroup* of_group(std::string_view group) const;  // null if it has none
+  const PendingOffset* find(const Producer&, const OffsetPlace&) const;
   const PendingOffset& at(const Producer&, const OffsetPlace&) const;  // must exist
   size_t size() const;
 

@@ -22,10 +22,10 @@ Bytes offset_key(const std::string& group, const std::string& topic, PartitionIn
   return prefixed(kOffsetKey, key, 0);
 }
 
-Bytes pending_offset_key(const Producer& producer, const OffsetPlace& place) {
+Bytes pending_offset_key(const Producer& producer, const OffsetPlace& place, const PendingOffset& offset) {
   protocol::PendingOffsetKey key;
   key.producer_id = producer.id.value();
-  key.producer_epoch = producer.epoch.value();
+  key.producer_epoch = (offset.repeats_key ? kNoProducerEpoch : producer.epoch).value();
   key.group = place.group;
   key.topic = place.topic;
   key.partition = place.partition.value();
@@ -38,7 +38,8 @@ Bytes group_key(const std::string& group) {
   return prefixed(kGroupKey, key, 0);
 }
 
-Bytes offset_value(const CommittedOffset& offset, LeaderEpoch coordinator_epoch = kNoLeaderEpoch) {
+Bytes offset_value(const CommittedOffset& offset, LeaderEpoch coordinator_epoch = kNoLeaderEpoch,
+                   ProducerEpoch producer_epoch = kNoProducerEpoch) {
   protocol::RetainedOffsetCommitValue value;
   value.offset = offset.offset.value();
   value.leader_epoch = offset.leader_epoch.value();
@@ -48,6 +49,7 @@ Bytes offset_value(const CommittedOffset& offset, LeaderEpoch coordinator_epoch 
   value.expire_timestamp = offset.expires_at.value_or(kNoTimestamp);
   value.commit_position = offset.position.value();
   value.coordinator_epoch = coordinator_epoch.value();
+  value.producer_epoch = producer_epoch.value();
   return prefixed(kOffsetValueWithTopic, value, kOffsetValueWithTopic);
 }
 
@@ -83,10 +85,13 @@ Result<CommittedOffset> read_offset(const Bytes& bytes) {
   return offset_of(std::move(value));
 }
 
-Result<PendingOffset> read_pending_offset(const Bytes& bytes) {
+// Completes `epoch`, which comes from the key.
+Result<PendingOffset> read_pending_offset(const Bytes& bytes, ProducerEpoch& epoch) {
   TRY_ASSIGN(auto value, read_value<protocol::RetainedOffsetCommitValue>(bytes, "pending offset value"));
   const LeaderEpoch coordinator_epoch{value.coordinator_epoch};
-  return PendingOffset{retained_offset_of(std::move(value)), coordinator_epoch};
+  const bool repeats_key = epoch == kNoProducerEpoch;
+  if (repeats_key) epoch = ProducerEpoch{value.producer_epoch};
+  return PendingOffset{retained_offset_of(std::move(value)), coordinator_epoch, repeats_key};
 }
 
 Result<Group> read_group(std::string id, const Bytes& bytes) {
@@ -115,6 +120,7 @@ Result<Group> read_group(std::string id, const Bytes& bytes) {
     group.erase(member->id);
     group.add(std::move(member));
   }
+  group.logged_instances = SharedMap(group.instances);
   group.phase = group.members.empty() ? GroupPhase::empty : GroupPhase::stable;
   return group;
 }
@@ -131,11 +137,14 @@ machine::Record offset_tombstone(const std::string& group, const std::string& to
 }
 
 machine::Record pending_offset_record(const Producer& producer, const OffsetPlace& place, const PendingOffset& offset) {
-  return {.key = pending_offset_key(producer, place), .value = offset_value(offset, offset.coordinator_epoch)};
+  return {
+      .key = pending_offset_key(producer, place, offset),
+      .value = offset_value(offset, offset.coordinator_epoch, offset.repeats_key ? producer.epoch : kNoProducerEpoch)};
 }
 
-machine::Record pending_offset_tombstone(const Producer& producer, const OffsetPlace& place) {
-  return {.key = pending_offset_key(producer, place), .value = std::nullopt};
+machine::Record pending_offset_tombstone(const Producer& producer, const OffsetPlace& place,
+                                         const PendingOffset& offset) {
+  return {.key = pending_offset_key(producer, place, offset), .value = std::nullopt};
 }
 
 machine::Record group_record(const Group& group) {
@@ -179,7 +188,7 @@ Result<GroupLogRecord> read_record(const machine::Record& record) {
                                 .place = {std::move(key.group), std::move(key.topic), PartitionIndex{key.partition}},
                                 .value = std::nullopt};
     if (record.value) {
-      TRY_ASSIGN(pending.value, read_pending_offset(*record.value));
+      TRY_ASSIGN(pending.value, read_pending_offset(*record.value, pending.producer.epoch));
     }
     return GroupLogRecord(std::move(pending));
   }

@@ -29,7 +29,8 @@ machine::Record offset_record(const std::string& group, const std::string& topic
                               const CommittedOffset& offset);
 machine::Record offset_tombstone(const std::string& group, const std::string& topic, PartitionIndex partition);
 machine::Record pending_offset_record(const Producer& producer, const OffsetPlace& place, const PendingOffset& offset);
-machine::Record pending_offset_tombstone(const Producer& producer, const OffsetPlace& place);
+machine::Record pending_offset_tombstone(const Producer& producer, const OffsetPlace& place,
+                                         const PendingOffset& offset);
 machine::Record group_record(const Group& group);  // the durable state of a group, with only the chosen protocol
 machine::Record group_tombstone(const std::string& group);
 size_t batch_bytes(const machine::Record& record);  // its share of LogWriter::batch_bytes_max()
@@ -41,7 +42,7 @@ struct OffsetRecord {
   std::optional<CommittedOffset> value;  // none: tombstone
 };
 struct PendingOffsetRecord {
-  Producer producer;
+  Producer producer;  // a tombstone has no epoch if its offset had repeats_key
   OffsetPlace place;
   std::optional<PendingOffset> value;  // none: tombstone
 };

@@ -216,7 +216,7 @@ TEST(GroupRecords, pending_offsets_keep_all_fields_and_have_a_type_that_older_br
   EXPECT_EQ(read.producer, producer);
   EXPECT_EQ(read.place, place);
   EXPECT_EQ(read.value, offset);
-  const auto tombstone = std::get<PendingOffsetRecord>(*read_record(pending_offset_tombstone(producer, place)));
+  const auto tombstone = std::get<PendingOffsetRecord>(*read_record(pending_offset_tombstone(producer, place, offset)));
   EXPECT_EQ(tombstone.place, place);
   EXPECT_FALSE(tombstone.value);
 }
@@ -244,7 +244,7 @@ TEST(GroupRecords, tombstones_take_away_what_records_brought) {
   groups.apply(Offset{8}, group_tombstone("g"));
   EXPECT_NE(groups.find("g"), nullptr) << "its pending offset keeps it";
   EXPECT_EQ(groups.live_records(), 2u);
-  groups.apply(Offset{9}, pending_offset_tombstone(producer, place));
+  groups.apply(Offset{9}, pending_offset_tombstone(producer, place, {}));
   groups.apply(Offset{10}, group_tombstone("g"));
   EXPECT_EQ(groups.live_records(), 0u);
   EXPECT_EQ(groups.unreadable_records(), 0u);

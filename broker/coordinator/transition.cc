@@ -246,6 +246,16 @@ void Transition::refuse_syncs(GroupErrc error) {
   }
 }
 
-void Transition::log_group() { records_.push_back(group_record(group_)); }
+void Transition::log_group() {
+  group_.logged_instances = SharedMap(group_.instances);
+  if (group_.phase == GroupPhase::stable || group_.phase == GroupPhase::empty) {
+    return records_.push_back(group_record(group_));
+  }
+  // Without a leader, the next coordinator does not take the earlier assignments for valid ones.
+  Group rebalancing = group_;
+  rebalancing.protocol = group_.vote();
+  rebalancing.leader.reset();
+  records_.push_back(group_record(rebalancing));
+}
 
 }  // namespace millrace::coordinator

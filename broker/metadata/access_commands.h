@@ -54,10 +54,11 @@ struct PutUser {
   AdministratorRule rule{};
 };
 
-// One item. Error: policy_violation.
+// One item. Errors: policy_violation, permission_denied.
 struct CreateToken {
   std::string id;
   DelegationToken token;
+  bool needs_stored_requester = false;  // its connection may outlive the user for a moment
 };
 // Renews or ends a token. One item. Errors: not_found, permission_denied (not the caller's), timed_out (expired).
 struct ChangeToken {

@@ -30,6 +30,17 @@ int32_t under_min_isr(const ControllerState& state, const BrokerConfigView& conf
   return count;
 }
 
+int32_t replicas_being_added(const ControllerState& state) {
+  int32_t count = 0;
+  for (const auto& [id, index] : state.index.moving()) {
+    const PartitionImage& partition = state.image().find_topic(id)->partitions[static_cast<size_t>(index.value())];
+    for (const BrokerId added : partition.adding.get()) {
+      count += std::find(partition.isr.begin(), partition.isr.end(), added) == partition.isr.end() ? 1 : 0;
+    }
+  }
+  return count;
+}
+
 }  // namespace
 
 ClusterReport report_of(const ControllerState& state, machine::Now now, const QuorumView& quorum,
@@ -43,6 +54,7 @@ ClusterReport report_of(const ControllerState& state, machine::Now now, const Qu
                        .partitions = state.index.partitions(),
                        .leaderless = static_cast<int32_t>(state.index.leaderless().size()),
                        .under_min_isr = under_min_isr(state, config),
+                       .replicas_being_added = replicas_being_added(state),
                        .brokers = {},
                        .voters = quorum.voters};
   for (const auto& [id, broker] : image.brokers) {

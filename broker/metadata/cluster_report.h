@@ -36,6 +36,7 @@ struct ClusterReport {
   int32_t partitions = 0;
   int32_t leaderless = 0;
   int32_t under_min_isr = 0;              // partitions with a leader that refuse writes with acks=all
+  int32_t replicas_being_added = 0;       // by reassignments, and not yet in sync
   std::vector<BrokerReport> brokers;      // by id
   std::vector<QuorumView::Voter> voters;  // as the controller sees them
 };

@@ -1,5 +1,7 @@
 #include "broker/metadata/connection_overrides.h"
 
+#include <algorithm>
+
 #include "broker/base/config_table.h"
 #include "broker/metadata/client_quotas.h"
 
@@ -19,6 +21,11 @@ Result<ConnectionOverrides> parse_connection_overrides(std::string_view text) {
     overrides[*ip] = static_cast<int32_t>(config_int({{std::string(kCount.name), count}}, kCount));
   }
   return overrides;
+}
+
+bool admits_no_client(int64_t connections_max, int64_t per_ip_max, const ConnectionOverrides& overrides) {
+  const auto admits = [](const auto& one) { return one.second > 0; };
+  return connections_max == 0 || (per_ip_max == 0 && std::none_of(overrides.begin(), overrides.end(), admits));
 }
 
 }  // namespace millrace::metadata

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "broker/base/mutex.h"
 #include "broker/machine/runner.h"
 #include "broker/metadata/accepted_loss.h"
 #include "broker/metadata/controller_state.h"
@@ -50,8 +51,10 @@ class MachineController final : public LocalController {
         .on_failed = std::move(options.on_failed)});
   }
 
+  ~MachineController() override { MachineController::stop(); }
+
   void create_topics(CreateTopics command, Done<CreateTopicsReply> done) override {
-    submit_growth(std::move(command), std::move(done));
+    create({std::make_shared<const CreateTopics>(std::move(command)), std::move(done)});
   }
   void delete_topics(DeleteTopics command, Done<DeleteTopicsReply> done) override {
     submit(std::move(command), std::move(done));
@@ -75,6 +78,7 @@ class MachineController final : public LocalController {
   void unregister_broker(UnregisterBroker command, Done<Unit> done) override { submit(command, std::move(done)); }
   void broker_heartbeat(BrokerHeartbeat command, Done<BrokerHeartbeatReply> done) override {
     submit(command, std::move(done));
+    create_waiting();
   }
   void alter_partition(AlterPartition command, Done<AlterPartitionReply> done) override {
     submit(std::move(command), std::move(done));
@@ -113,7 +117,10 @@ class MachineController final : public LocalController {
   void allocate_producer_ids(AllocateProducerIds command, Done<ProducerIdBlock> done) override {
     submit_growth(command, std::move(done));
   }
-  void tick(Done<TickReply> done) override { submit(Tick{}, std::move(done)); }
+  void tick(Done<TickReply> done) override {
+    submit(Tick{}, std::move(done));
+    create_waiting();
+  }
   void decommission_progress(BrokerId node, Done<DecommissionProgress> done) override {
     machine_->submit(
         [node](const ControllerState& state, machine::Now now) {
@@ -146,9 +153,53 @@ class MachineController final : public LocalController {
         std::move(done));
   }
 
-  void stop() override { machine_->stop(); }
+  void stop() override {
+    {
+      MutexLock lock(mutex_);
+      is_stopped_ = true;
+    }
+    machine_->stop();
+    create_waiting();  // the stopped machine refuses them
+  }
 
  private:
+  struct Creation {
+    std::shared_ptr<const CreateTopics> command;
+    Done<CreateTopicsReply> done;
+  };
+
+  void create(Creation creation) {
+    submit_growth_with(
+        [this, command = creation.command](const ControllerState& state, machine::Now now) {
+          using Decided = Decision<Result<CreateTopicsReply>>;
+          if (waits_for_deletion(state, *command, context_at(now))) {
+            return Decided{.records = {}, .reply = Errc::would_block, .also = {}};
+          }
+          Decision<CreateTopicsReply> decision = decide(state.image(), *command, context_at(now));
+          return Decided{std::move(decision.records), std::move(decision.reply), std::move(decision.also)};
+        },
+        Done<CreateTopicsReply>([this, creation](Result<CreateTopicsReply> reply) {
+          if (reply || reply.error().code != Errc::would_block) return creation.done(std::move(reply));
+          if (Status waits = put_off(creation); !waits) creation.done(std::move(waits).error());
+        }));
+  }
+  // The next heartbeat or tick tries the creation again.
+  Status put_off(const Creation& creation) {
+    MutexLock lock(mutex_);
+    if (is_stopped_) return Errc::shutting_down;
+    if (waiting_.size() >= kLimits.commands_max) return Errc::overloaded;
+    waiting_.push_back(creation);
+    return ok();
+  }
+  void create_waiting() {
+    std::vector<Creation> waiting;
+    {
+      MutexLock lock(mutex_);
+      waiting.swap(waiting_);
+    }
+    for (Creation& creation : waiting) create(std::move(creation));
+  }
+
   DecisionContext context_at(machine::Now now) const {
     return {.config = config_, .new_uuid = new_uuid_, .now = now, .quorum = quorum_};
   }
@@ -210,6 +261,9 @@ class MachineController final : public LocalController {
   const std::function<QuorumView()> quorum_;
   const std::function<bool()> is_short_of_space_;
   const Clock& clock_;
+  Mutex mutex_;
+  bool is_stopped_ GUARDED_BY(mutex_) = false;
+  std::vector<Creation> waiting_ GUARDED_BY(mutex_);  // for brokers to learn of a deletion
   std::unique_ptr<machine::Runner<ControllerState>> machine_;
 };
 

@@ -10,6 +10,7 @@
 #include "broker/metadata/decisions.h"
 #include "broker/metadata/image_builder.h"
 #include "broker/metadata/log_search.h"
+#include "broker/metadata/recent_deletions.h"
 #include "broker/metadata/replica_index.h"
 
 namespace millrace::metadata {
@@ -75,7 +76,11 @@ struct MovePace {
 struct ControllerState {
   ControllerState() = default;
   ControllerState(ImageBuilder recovered, TimePoint began, FormerController former = {})
-      : builder(std::move(recovered)), index(builder.current()), liveness(began, former), balanced_at(began) {}
+      : builder(std::move(recovered)),
+        index(builder.current()),
+        liveness(began, former),
+        deletions({builder.current().applied, began}),
+        balanced_at(began) {}
 
   const ClusterImage& image() const { return builder.current(); }
   void apply(Offset offset, const machine::Record& record);
@@ -84,6 +89,7 @@ struct ControllerState {
   ImageBuilder builder;
   ReplicaIndex index;
   Liveness liveness;
+  RecentDeletions deletions;
   LogSearches searches;
   uint64_t causes_seen = 0;  // ReplicaIndex::causes() at the last check of waiting partitions
   TimePoint balanced_at{};   // last check of preferred leaders
@@ -91,5 +97,8 @@ struct ControllerState {
   std::map<BrokerId, DrainPace> pace;  // of brokers being decommissioned
   std::optional<MovePace> move_pace;   // none: no recent moves
 };
+
+// Whether a topic of the command has the name of a deleted one that some broker may still have. See RecentDeletions.
+bool waits_for_deletion(const ControllerState& state, const CreateTopics& command, const DecisionContext& context);
 
 }  // namespace millrace::metadata

@@ -114,6 +114,8 @@ TEST_F(ControllerTest, after_a_failed_log_nothing_is_done_and_the_next_controlle
   log.inline_commit = true;
   start();
   create("lost");
+  EXPECT_EQ(seen(), Events{}) << "the broker may not know the last deletions of the former controller";
+  beat(0);
   EXPECT_EQ(seen(), Events{"lost created"});
   EXPECT_NE(images.load()->find_topic("kept"), nullptr);
 }
@@ -245,6 +247,33 @@ TEST_F(ControllerTest, readers_on_other_threads_always_hold_a_whole_image) {
   over = true;
   for (std::thread& reader : readers) reader.join();
   EXPECT_EQ(images.load()->topics().size(), 200u);
+}
+
+TEST_F(ControllerTest, a_topic_is_created_again_when_no_broker_can_take_it_for_the_deleted_one) {
+  bring_up();
+  create("t");
+  const auto remove = [this] { controller->delete_topics({{std::string("t")}}, [](const auto&) {}); };
+  remove();
+  create("t");
+  create("other");
+  EXPECT_EQ(seen(), Events({"t created", "other created"}));
+  beat(0);
+  EXPECT_EQ(seen(), Events({"t created"})) << "the broker has applied the deletion";
+
+  remove();
+  controller->stop();
+  start();
+  create("t");
+  controller->tick([](const auto&) {});
+  EXPECT_EQ(seen(), Events{}) << "the next controller waits, too";
+  clock.passed += std::chrono::seconds(2);
+  controller->tick([](const auto&) {});
+  EXPECT_EQ(seen(), Events({"t created"})) << "after a session, the broker no longer trusts its image";
+
+  remove();
+  create("t");
+  controller->stop();
+  EXPECT_EQ(seen().size(), 1u) << "a controller that stops answers those that wait";
 }
 
 }  // namespace

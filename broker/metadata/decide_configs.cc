@@ -13,6 +13,7 @@
 #include "broker/metadata/metadata_config.h"
 #include "broker/metadata/min_insync.h"
 #include "broker/metadata/topic_name.h"
+#include "broker/metadata/topic_owner.h"
 
 namespace millrace::metadata {
 namespace {
@@ -86,7 +87,11 @@ Result<std::string> normalize(const Subject& subject, const std::string& name, c
   if (subject.type == ConfigResourceType::group) {
     return normalize_group_config(subject.image, name, value, subject.broker);
   }
-  if (subject.type == ConfigResourceType::topic) return normalize_topic_config(name, value);
+  if (subject.type == ConfigResourceType::topic) {
+    if (name != kTopicOwner) return normalize_topic_config(name, value);
+    if (value.size() <= kTopicOwnerBytesMax) return value;
+    return Error{Errc::invalid_config, name + " must be the name of a namespace"};
+  }
   const ConfigKey* key = find_key(subject, name);
   if (key == nullptr && name.starts_with("listener.name.")) {
     return Error{Errc::invalid_argument,
@@ -195,10 +200,27 @@ Status check_advertised(const BrokerImage& broker, const ConfigValues& after) {
   return ok();
 }
 
+// Values of one broker come first, then those of all brokers, then the controller's file.
+Status check_connection_limits(const Subject& subject, const ConfigValues& after) {
+  const auto value = [&](std::string_view name) {
+    const ConfigValues* const of_all = subject.one_broker != nullptr ? &subject.image.cluster_config : nullptr;
+    for (const ConfigValues* values : {&after, of_all, subject.broker.static_values}) {
+      if (values != nullptr && values->contains(name)) return values->find(name)->second;
+    }
+    return std::string();
+  };
+  const auto limit = [&](std::string_view name) { return value(name) == "0" ? 0 : 1; };
+  const ConnectionOverrides overrides = parse_connection_overrides(value(kConnectionOverridesName)).value_or({});
+  if (!admits_no_client(limit("max.connections"), limit("max.connections.per.ip"), overrides)) return ok();
+  return Error{Errc::invalid_config,
+               "with a limit of 0 connections, no client could connect, not even to undo this. For no limit, delete "
+               "the property. To admit only some addresses, list them in max.connections.per.ip.overrides"};
+}
+
 // Returns the resource's whole configuration after the changes. If one change is invalid, none is applied.
 Result<ConfigValues> plan(const Subject& subject, const AlterConfigs::Item& item, bool replace) {
   ConfigValues after = *subject.current;
-  if (replace) std::erase_if(after, [](const auto& one) { return !is_hidden(one.first); });
+  if (replace) std::erase_if(after, [](const auto& one) { return !is_hidden(one.first) && one.first != kTopicOwner; });
   std::set<std::string_view> seen;
   for (const ConfigChange& change : item.changes) {
     if (!seen.insert(change.name).second) {
@@ -215,6 +237,11 @@ Result<ConfigValues> plan(const Subject& subject, const AlterConfigs::Item& item
   }
   if (subject.type == ConfigResourceType::group) TRY(check_group_config(subject.image, after, subject.broker));
   if (subject.type == ConfigResourceType::topic) TRY(check_topic_config(after));
+  const auto limits_connections = [](std::string_view name) { return name.starts_with("max.connections"); };
+  if (subject.type == ConfigResourceType::broker &&
+      (replace || std::any_of(seen.begin(), seen.end(), limits_connections))) {
+    TRY(check_connection_limits(subject, after));
+  }
   if (subject.one_broker == nullptr) return after;
   // A restart with other listeners can outdate these values. That must not block changes of other properties.
   if (seen.contains(kListenersName) || seen.contains(kListenerProtocolsName)) {

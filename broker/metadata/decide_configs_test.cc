@@ -237,5 +237,11 @@ TEST_F(ConfigsTest, tools_can_set_and_remove_the_throttle_of_moves_between_direc
   EXPECT_TRUE(change(ConfigOperation::set));
 }
 
+TEST_F(ConfigsTest, the_owner_of_a_topic_survives_the_replacement_of_its_configuration) {
+  EXPECT_TRUE(topic({{"millrace.owner.namespace", kSet, "shop"}}));
+  EXPECT_TRUE(alter({kTopic, "t"}, {}, /*replace=*/true));
+  EXPECT_EQ(topic_values(), (ConfigValues{{"millrace.owner.namespace", "shop"}}));
+}
+
 }  // namespace
 }  // namespace millrace::metadata

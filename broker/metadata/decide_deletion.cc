@@ -1,5 +1,7 @@
+#include <algorithm>
 #include <set>
 
+#include "broker/metadata/controller_state.h"
 #include "broker/metadata/decisions.h"
 #include "broker/metadata/metadata_config.h"
 
@@ -17,12 +19,39 @@ Error unknown(const std::variant<std::string, Uuid>& which) {
   return Error{Errc::unknown_topic_id, "topic id " + std::get<Uuid>(which).to_string()};
 }
 
+TimePoint session_ago(const ClusterImage& image, const DecisionContext& context) {
+  return context.now.monotonic -
+         std::chrono::milliseconds(effective_broker_int(image, kBrokerSessionTimeoutMs, context.config));
+}
+
 }  // namespace
+
+bool deletes_topics(const ClusterImage& before, const ClusterImage& now) {
+  const auto changes = TopicChanges::between(before, now);
+  return std::any_of(changes.begin(), changes.end(), [](const TopicChange& change) {
+    return change.before != nullptr && (change.now == nullptr || change.now->id != change.before->id);
+  });
+}
+
+bool waits_for_deletion(const ControllerState& state, const CreateTopics& command, const DecisionContext& context) {
+  const ClusterImage& image = state.image();
+  const TimePoint since = session_ago(image, context);
+  Offset needed{-1};
+  for (const NewTopic& topic : command.topics) {
+    if (command.validate_only || image.find_topic(topic.name) != nullptr) continue;
+    needed = std::max(needed, state.deletions.after(since, topic.name).value_or(needed));
+  }
+  return std::any_of(image.brokers.begin(), image.brokers.end(), [&](const auto& each) {
+    const Liveness::Contact* contact = state.liveness.find(each.first);
+    return !each.second.fenced && (contact != nullptr ? contact->metadata_offset : Offset{-1}) < needed;
+  });
+}
 
 Decision<DeleteTopicsReply> decide(const ClusterImage& image, const DeleteTopics& command,
                                    const DecisionContext& context) {
   Decision<DeleteTopicsReply> decision;
   const bool enabled = effective_broker_config(image, kDeleteTopicEnable, context.config) == "true";
+  std::vector<std::string> deleted;
   std::map<Uuid, int> mentions;
   for (const auto& which : command.topics) {
     if (const TopicImage* topic = find(image, which)) ++mentions[topic->id];
@@ -42,8 +71,14 @@ Decision<DeleteTopicsReply> decide(const ClusterImage& image, const DeleteTopics
     } else {
       add(decision.records, RemoveTopicRecord{topic->id});
       replies.emplace_back(DeletedTopic{topic->name, topic->id});
+      deleted.push_back(topic->name);
     }
   }
+  decision.also = [deleted = std::move(deleted), now = context.now.monotonic,
+                   old = session_ago(image, context)](ControllerState& after) {
+    after.deletions.forget_until(old);
+    for (const std::string& name : deleted) after.deletions.add(name, {after.image().applied, now});
+  };
   return decision;
 }
 

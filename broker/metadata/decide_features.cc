@@ -26,6 +26,12 @@ std::string why_no_downgrade(const ClusterImage& image, const UpdateFeatures::It
     return "groups with group.protocol=consumer need level " + std::to_string(kConsumerGroupsLevel) +
            "; request an unsafe downgrade if no client has used that protocol";
   }
+  if (item.level < kRepeatedKeysLevel && version_level(image) >= kRepeatedKeysLevel &&
+      image.find_topic(kOffsetsTopic) && image.find_topic(kTransactionsTopic) &&
+      item.kind != UpdateFeatures::Kind::unsafe_downgrade) {
+    return "the offsets of open transactions need level " + std::to_string(kRepeatedKeysLevel) +
+           "; request an unsafe downgrade, and start an older release only after transaction.max.timeout.ms";
+  }
   return {};
 }
 

@@ -17,6 +17,9 @@ Decision<AccessReply> decide_access(const ClusterImage& image, const CreateToken
   if (wanted.renewers.size() > kRenewersMax || name_bytes > kNameBytesMax) {
     return only_item(Error{Errc::invalid_argument, "too many renewers, or too long a name"});
   }
+  if (command.needs_stored_requester && (!image.users || image.users->by_name.find(wanted.requester) == nullptr)) {
+    return only_item(Error{Errc::permission_denied, "the user has been deleted"});
+  }
   Decision<AccessReply> decision = only_item(ok());
   size_t all = 0, of_requester = 0;
   if (image.users) {

@@ -130,6 +130,23 @@ Status add_owned_quotas(const ClusterImage& image, const User& before, const Put
   return ok();
 }
 
+// A token would keep the access of a deleted user alive, and get that of the next user with its name.
+void end_tokens_of(const ClusterImage& image, const std::set<std::string>& users,
+                   std::vector<machine::Record>& records) {
+  if (!image.users || users.empty()) return;
+  for (const auto& [id, token] : image.users->tokens) {
+    if (users.contains(token.owner) || users.contains(token.requester)) {
+      add(records, DelegationTokenRecord{id, std::nullopt});
+      continue;
+    }
+    const auto is_deleted = [&](const std::string& name) { return users.contains(name); };
+    if (std::none_of(token.renewers.begin(), token.renewers.end(), is_deleted)) continue;
+    DelegationToken rest = token;
+    std::erase_if(rest.renewers, is_deleted);
+    add(records, DelegationTokenRecord{id, std::move(rest)});
+  }
+}
+
 Status put_user(const ClusterImage& image, const PutUser& command, Timestamp now, Decision<AccessReply>& decision) {
   TRY(check_user_text("the user's name", command.name));
   TRY(check_user_text("the owner", command.owner));
@@ -153,6 +170,7 @@ Status put_user(const ClusterImage& image, const PutUser& command, Timestamp now
   TRY(add_owned_acls(image, before, after, command.rule, decision.records));
   TRY(add_owned_quotas(image, before, command, decision.records));
   if (after != before) add(decision.records, UserRecord{command.name, after});
+  if (command.intent == PutUser::Intent::remove) end_tokens_of(image, {command.name}, decision.records);
   return ok();
 }
 
@@ -172,6 +190,7 @@ Decision<AccessReply> decide_access(const ClusterImage& image, const AlterScram&
     if (!user_named(image, name).scram.empty()) keepers.insert(name);
   }
   size_t users = user_count(image);
+  std::set<std::string> deleted;
   const auto alter = [&](const AlterScram::Item& item) -> Status {
     const User before = user_named(image, item.user);
     TRY_ASSIGN(const User after, with_credentials(before, item));
@@ -182,10 +201,12 @@ Decision<AccessReply> decide_access(const ClusterImage& image, const AlterScram&
     }
     if (after.scram.empty()) keepers.erase(item.user);
     if (before.is_empty()) ++users;
+    if (after.is_empty() && !before.is_empty()) deleted.insert(item.user);
     if (after != before) add(decision.records, UserRecord{item.user, after});
     return ok();
   };
   for (const AlterScram::Item& item : command.users) decision.reply.items.push_back(alter(item));
+  end_tokens_of(image, deleted, decision.records);
   return decision;
 }
 

@@ -7,6 +7,7 @@
 #include "broker/coordinator/coordinator_config.h"
 #include "broker/metadata/connection_overrides.h"
 #include "broker/metadata/metadata_config.h"
+#include "broker/metadata/topic_config.h"
 #include "broker/properties/kafka_properties.h"
 #include "broker/properties/process_config.h"
 #include "broker/replication/replication_config.h"
@@ -19,6 +20,15 @@ namespace millrace::properties {
 namespace {
 
 std::string unknown(std::string_view name) {
+  constexpr size_t kWordBytesMax = 20;
+  if (name.size() > kWordBytesMax && name.find_first_of("._") == std::string_view::npos) {
+    return "this is no name of a property; it is not shown, because it may be a part of a key or password";
+  }
+  if (const metadata::TopicConfigKey* of_topic = metadata::find_topic_config(name)) {
+    const std::string_view synonym = of_topic->synonyms.front().name;
+    return "unknown property " + std::string(name) + "; it is a configuration of topics" +
+           (synonym.empty() ? "" : ", and the brokers' default for it is " + std::string(synonym));
+  }
   const std::string_view nearest = nearest_config_name(all_keys(), name);
   std::string words = "unknown property " + std::string(name);
   if (!nearest.empty()) words.append("; did you mean ").append(nearest).append("?");

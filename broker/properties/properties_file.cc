@@ -1,11 +1,12 @@
 #include "broker/properties/properties_file.h"
 
 #include <algorithm>
-#include <array>
 #include <charconv>
 #include <cstdint>
 #include <optional>
 #include <utility>
+
+#include "broker/base/printable.h"
 
 namespace millrace::properties {
 namespace {
@@ -33,13 +34,6 @@ std::optional<char32_t> take_character(std::string_view line, size_t& at) {
   const std::optional<char32_t> second = take_digits(line, at);
   if (!second || *second < kSecondHalves || *second >= kAfterHalves) return std::nullopt;
   return 0x10000 + ((*first - kFirstHalves) << 10) + (*second - kSecondHalves);
-}
-
-void append_utf8(char32_t character, std::string& into) {
-  constexpr std::array<char32_t, 4> kLeads{0, 0xc0, 0xe0, 0xf0};
-  size_t more = character < 0x80 ? 0 : character < 0x800 ? 1 : character < 0x10000 ? 2 : 3;
-  into += static_cast<char>(kLeads[more] | character >> (6 * more));
-  while (more-- > 0) into += static_cast<char>(0x80 | (character >> (6 * more) & 0x3f));
 }
 
 // Parses one property of a Java properties file. `line` has no leading blanks, and its continuation lines are joined.
@@ -73,6 +67,32 @@ Result<Setting> read_property(std::string_view line, const std::string& source) 
   return setting;
 }
 
+constexpr std::string_view kPemBegin = "-----BEGIN ", kPemEnd = "-----END ";
+
+bool ends_within_pem(std::string_view text) {
+  const size_t begin = text.rfind(kPemBegin);
+  return begin != std::string_view::npos && text.find(kPemEnd, begin) == std::string_view::npos;
+}
+
+// People paste PEM text without backslashes at the ends of its lines. The lines must not become properties, whose names
+// messages repeat. Moves them from the front of `text` to the setting.
+Status take_pasted_pem(std::string_view& text, size_t& line_number, Setting& setting) {
+  const auto begins_block = [&text] {
+    return text.substr(std::min(text.find_first_not_of(" \t\f\n"), text.size())).starts_with(kPemBegin);
+  };
+  for (bool is_open = ends_within_pem(setting.value); is_open || begins_block(); is_open = false) {
+    const size_t last_line = text.find(kPemEnd);
+    if (last_line == std::string_view::npos) {
+      return Error{Errc::invalid_config, setting.source + ": the PEM text of " + setting.name + " lacks its END line"};
+    }
+    const std::string_view block = text.substr(0, text.find('\n', last_line));
+    setting.value.append("\n").append(block);
+    line_number += static_cast<size_t>(std::count(block.begin(), block.end(), '\n')) + 1;
+    text.remove_prefix(std::min(block.size() + 1, text.size()));
+  }
+  return ok();
+}
+
 }  // namespace
 
 Result<std::vector<Setting>> parse_properties(const std::string& path, std::string_view text) {
@@ -95,6 +115,7 @@ Result<std::vector<Setting>> parse_properties(const std::string& path, std::stri
       if (!text.empty()) continue;
     }
     TRY_ASSIGN(Setting setting, read_property(joined, path + ":" + std::to_string(first)));
+    TRY(take_pasted_pem(text, number, setting));
     settings.push_back(std::move(setting));
     joined.clear();
   }

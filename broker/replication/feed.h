@@ -45,7 +45,8 @@ struct Feed final : Queueable<Feed> {
   LeaderEpoch epoch;  // leader epoch in which the feed began
 
   // Used only by the link.
-  enum class Line : uint8_t { tail, in_sync, catch_up, throttled };  // the link's send queue that serves this feed
+  // The link's send queue that serves this feed. throttled: by the leader; held: by the follower.
+  enum class Line : uint8_t { tail, in_sync, catch_up, throttled, held };
   struct Sent {
     Offset end;
     size_t bytes = 0;
@@ -66,6 +67,7 @@ struct Feed final : Queueable<Feed> {
   Turn turn = Turn::none;
   bool reads_log = false;      // the next records are no longer in memory
   bool is_in_sync = false;     // or about to be, at the last take() or acknowledgement: producers wait for it
+  bool is_held = false;        // at the last take(): not in sync, and its follower may delay acknowledgements
   bool is_to_be_told = false;  // needs new watermarks but no records
   bool flushes = false;        // at the last take(); the leader waits until the follower has flushed its records
   bool told_flushes = false;

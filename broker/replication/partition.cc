@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/metadata/partition_rules.h"
 #include "broker/replication/logger.h"
 
 namespace millrace::replication {
@@ -32,6 +33,7 @@ Partition::Partition(PartitionOptions options, std::unique_ptr<storage::Log> ope
       listener_(options.listener),
       isr_watch_(options.isr_watch),
       tail_budget_(options.tail_budget),
+      has_seen_damage_(options.has_seen_damage),
       flusher_(*options.flusher),
       clock_(*options.clock),
       log_(std::move(opened)),
@@ -40,7 +42,9 @@ Partition::Partition(PartitionOptions options, std::unique_ptr<storage::Log> ope
   if (log_ == nullptr) return;  // already closed
   // The stored high watermark may lie beyond the records that survived a crash.
   high_watermark_ = std::min(std::max(options.high_watermark, log_->log_start()), log_->log_end());
+  if (options.high_watermark == Offset{0} && log_->log_start() != log_->log_end()) copy_.lose_track();
   damaged_at_ = log_->damaged_at();
+  if (damaged_at_ && has_seen_damage_ != nullptr) *has_seen_damage_ = true;
   kept_start_ = log_->log_start();
 }
 
@@ -120,6 +124,10 @@ Result<Appended> Partition::append(Bytes batch, Acks acks, std::vector<int32_t>*
                                                  : storage::TransactionStart::at_any_sequence;
     }
     Result<storage::AppendInfo> info = log_->append_as_leader(std::move(checked), state_.leader_epoch);
+    if (!info && info.error().code == Errc::invalid_txn_state && transaction != nullptr &&
+        guards_.was_forgotten(transaction->guard)) {
+      return refused(header, Error{Errc::not_enough_replicas, "the transaction must be verified again"});
+    }
     if (!info) return refused(header, std::move(info).error());
     if (transaction != nullptr && !info->duplicate) guards_.drop(header.producer_id);
     appended.info = *info;
@@ -200,7 +208,10 @@ void Partition::set(const PartitionConfig* config, const metadata::PartitionImag
 bool Partition::take_state(const metadata::PartitionImage& state, Aftermath& after) {
   if (state == state_) return false;
   const bool led = leads();
+  const bool was_in_sync = metadata::holds(state_.isr, self_);
   const LeaderEpoch epoch = std::exchange(state_, state).leader_epoch;
+  // Within an epoch, the leader may have removed this replica and let it start over before the image shows that.
+  if (metadata::holds(state_.isr, self_) && (!was_in_sync || state_.leader_epoch > epoch)) copy_.end();
   if (state_.leader_epoch > epoch) {
     unserved_since_ = clock_.now();
     told_replicated_to_ = Offset{0};
@@ -262,24 +273,6 @@ void Partition::finish(const Aftermath& after) {
   if (after.flush_by) flusher_.flush_by(shared_from_this(), *after.flush_by);
   if (after.watch) isr_watch_->watch(shared_from_this());
   if (after.look_soon) isr_watch_->look_soon(shared_from_this());
-}
-
-Result<storage::Log::RetentionWork> Partition::enforce_retention() {
-  storage::Log::RetentionWork work;
-  Aftermath after;
-  {
-    MutexLock lock(mutex_);
-    if (log_ == nullptr) return Errc::unknown_topic_or_partition;
-    using Ages = storage::Log::Ages;
-    TRY_ASSIGN(work, log_->enforce_retention(high_watermark_, leads() ? Ages::count : Ages::left_to_leader));
-    if (work.segments == 0) return work;
-    high_watermark_ = std::max(high_watermark_, log_->log_start());
-    state_changed();
-    if (leader_ != nullptr) push_feeds(after);  // tells followers the log start, even if no record follows
-  }
-  finish(after);
-  notify();
-  return work;
 }
 
 PartitionSummary Partition::summary() const {

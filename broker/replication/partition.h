@@ -6,8 +6,6 @@
 #include <vector>
 
 #include "broker/base/mutex.h"
-#include "broker/base/result.h"
-#include "broker/base/strong_id.h"
 #include "broker/metadata/cluster_image.h"
 #include "broker/replication/aftermath.h"
 #include "broker/replication/commit_marks.h"
@@ -15,6 +13,7 @@
 #include "broker/replication/follower_log.h"
 #include "broker/replication/in_sync_leader.h"
 #include "broker/replication/leader_state.h"
+#include "broker/replication/log_copy.h"
 #include "broker/replication/log_upkeep.h"
 #include "broker/replication/partition_types.h"
 #include "broker/replication/refused_batches.h"
@@ -152,7 +151,7 @@ class Partition final : public storage::Flushable,
   Status cut_log(Offset to, bool& needs_checkpoints) REQUIRES(mutex_);
   bool note_damage(Offset from, Aftermath& after) REQUIRES(mutex_);  // returns whether other replicas have the records
   std::optional<Offset> damage_locked() const REQUIRES(mutex_);
-  Offset mends_from() const REQUIRES(mutex_);  // kNoOffset if nothing is damaged
+  Offset mends_from() const REQUIRES(mutex_);  // kNoOffset if the whole log can be trusted
   Result<bool> drop_damage() REQUIRES(mutex_);
   void let_mend(Aftermath& after) REQUIRES(mutex_);  // wakes the followers that wait for permission
   Result<FeedData> take_locked(Feed& feed, size_t bytes_max, bool at_least_one, Feed::Line line) REQUIRES(mutex_);
@@ -172,6 +171,7 @@ class Partition final : public storage::Flushable,
   PartitionListener* const listener_;
   IsrWatch* const isr_watch_;
   TailBudget* const tail_budget_;
+  std::atomic<bool>* const has_seen_damage_;
   storage::Flusher& flusher_;
   Clock& clock_;
   mutable Mutex mutex_;  // innermost: no other lock is taken under it, except inside io
@@ -184,6 +184,7 @@ class Partition final : public storage::Flushable,
   std::optional<TimePoint> unserved_since_ GUARDED_BY(mutex_);  // as a follower; unset while a leader serves it
   Offset kept_start_ GUARDED_BY(mutex_), told_replicated_to_ GUARDED_BY(mutex_);  // the first: as the checkpoint has it
   std::optional<Offset> damaged_at_ GUARDED_BY(mutex_);  // first unreadable batch; see damage_locked()
+  LogCopy copy_ GUARDED_BY(mutex_);
   Offset high_watermark_ GUARDED_BY(mutex_){0}, stable_ GUARDED_BY(mutex_){0};  // stable_: see stable_bytes_
   bool leader_waits_for_flushes_ GUARDED_BY(mutex_) = false;                    // as a follower
   std::optional<TimePoint> flush_asked_ GUARDED_BY(mutex_);  // due time of the flush that the flusher has not begun

@@ -1,4 +1,4 @@
-// Partition: DeleteRecords. Followers learn the new log start with the next message that they get.
+// Partition: DeleteRecords and retention. Followers learn the new log start with the next message that they get.
 
 #include <algorithm>
 
@@ -34,6 +34,24 @@ Result<Deletion> Partition::delete_records(Offset before) {
   finish(after);
   if (is_new) notify();
   return deletion;
+}
+
+Result<storage::Log::RetentionWork> Partition::enforce_retention() {
+  storage::Log::RetentionWork work;
+  Aftermath after;
+  {
+    MutexLock lock(mutex_);
+    if (log_ == nullptr) return Errc::unknown_topic_or_partition;
+    using Ages = storage::Log::Ages;
+    TRY_ASSIGN(work, log_->enforce_retention(high_watermark_, leads() ? Ages::count : Ages::left_to_leader));
+    if (work.segments == 0) return work;
+    high_watermark_ = std::max(high_watermark_, log_->log_start());
+    state_changed();
+    if (leader_ != nullptr) push_feeds(after);  // tells followers the log start, even if no record follows
+  }
+  finish(after);
+  notify();
+  return work;
 }
 
 }  // namespace millrace::replication

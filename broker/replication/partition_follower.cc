@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/metadata/partition_rules.h"
 #include "broker/replication/logger.h"
 #include "broker/replication/partition.h"
 
@@ -21,6 +22,7 @@ Status Partition::follow(const std::shared_ptr<FollowerSlot>& slot) {
     MutexLock lock(mutex_);
     TRY(check_following(slot->epoch));
     slot_ = slot;
+    if (log_->log_start() == log_->log_end() && !metadata::holds(state_.isr, self_)) copy_.begin(slot->epoch);
     leader_waits_for_flushes_ = false;  // until the first message says otherwise
     log_->forget_epochs_above(slot->epoch);
     log_->forget_empty_epochs();
@@ -103,6 +105,9 @@ Result<Ack::Entry> Partition::append_from_leader(LeaderEpoch epoch, const Data::
     if (data.leader_epoch != epoch) return Errc::fenced_leader_epoch;
     bool flush = false;
     for (const Bytes& piece : data.batches) {
+      if (log_->log_start() != log_->log_end() && !copy_.may_append(state_, self_, piece.view())) {
+        return Error{Errc::offset_out_of_range, "the leader has compacted records that this replica lacks"};
+      }
       const Result<storage::AppendInfo> info = append_replicated(*log_, piece, epoch);
       high_watermark_ = std::min(high_watermark_, log_->log_end());  // if it started over and then failed
       TRY(info);
@@ -142,6 +147,7 @@ Result<Ack::Entry> Partition::learn(const Watermarks::Entry& progress, std::vect
 // The leader may be ahead of this log. Only records that this log has may become readable.
 Status Partition::learn_locked(Offset high_watermark, Offset log_start, std::vector<std::string>& removed) {
   raise_high_watermark(std::min(high_watermark, log_->log_end()));
+  if (copy_.has_begun() && log_->log_end() >= high_watermark && metadata::holds(state_.isr, self_)) copy_.end();
   const Offset to = std::min(log_start, high_watermark_);
   if (to <= log_->log_start()) return ok();
   TRY_ASSIGN(storage::Log::RetentionWork work, log_->advance_log_start(to));
@@ -213,6 +219,7 @@ Result<bool> Partition::correct(LeaderEpoch epoch, const Correction::Entry& answ
     const Status over = log_->start_over(answer.leader_log_start);
     high_watermark_ = std::clamp(high_watermark_, log_->log_start(), log_->log_end());
     TRY(over);
+    copy_.begin(epoch);
     marks_.clear();
     high_watermark_ = std::min(high_watermark_, answer.leader_log_start);
     raise_high_watermark(answer.leader_log_start);
@@ -229,6 +236,7 @@ bool Partition::note_damage(Offset from, Aftermath& after) {
       std::any_of(state_.isr.begin(), state_.isr.end(), [this](BrokerId member) { return member != self_; });
   if (!damage_locked()) {
     damaged_at_ = from;
+    if (has_seen_damage_ != nullptr) *has_seen_damage_ = true;
     kLog.error(is_elsewhere
                    ? "found corrupt records; fetching them again from another replica"
                    : "found corrupt records, and no other replica is in sync: clients cannot read these records",
@@ -256,6 +264,9 @@ std::optional<Offset> Partition::damage() const {
 // A compacted log is dropped as a whole: the leader may no longer have the tombstones and the ends of transactions that
 // the rest of the log needs.
 Offset Partition::mends_from() const {
+  if (log_->log_start() != log_->log_end() && copy_.must_start_over(state_, self_)) {
+    return log_->log_start();
+  }
   const std::optional<Offset> damage = damage_locked();
   if (!damage) return kNoOffset;
   return config_.log.compact ? log_->log_start() : std::max(log_->segment_start(*damage), log_->log_start());
@@ -264,17 +275,24 @@ Offset Partition::mends_from() const {
 Result<bool> Partition::drop_damage() {
   const Offset to = mends_from();
   if (to == kNoOffset) return false;
-  kLog.warn("dropping corrupt records and fetching them again from the leader",
-            {{"topic", id_.topic}, {"partition", id_.partition}, {"damaged_at", *damaged_at_}, {"from", to}});
+  if (const std::optional<Offset> damage = damage_locked()) {
+    kLog.warn("dropping corrupt records and fetching them again from the leader",
+              {{"topic", id_.topic}, {"partition", id_.partition}, {"damaged_at", *damage}, {"from", to}});
+  } else {
+    kLog.info("copying a compacted log from its start, because the leader may have removed tombstones that it lacks",
+              {{"topic", id_.topic}, {"partition", id_.partition}, {"log_end", log_->log_end()}});
+  }
   bool needs_checkpoints = true;
   if (to == log_->log_start()) {
     const Status over = log_->start_over(to);
     high_watermark_ = std::clamp(high_watermark_, log_->log_start(), log_->log_end());
     TRY(over);
+    copy_.begin(state_.leader_epoch);
     marks_.clear();
     state_changed();
   } else {
     TRY(cut_log(to, needs_checkpoints));
+    copy_.lose_track();  // the leader may have compacted what this replica had
   }
   damaged_at_.reset();
   high_watermark_ = std::min(high_watermark_, log_->log_end());

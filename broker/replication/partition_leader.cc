@@ -99,6 +99,8 @@ Result<FeedData> Partition::take(Feed& feed, size_t bytes_max, bool at_least_one
 Result<FeedData> Partition::take_locked(Feed& feed, size_t bytes_max, bool at_least_one, Feed::Line line) {
   if (feed.has_ended() || leader_ == nullptr || log_ == nullptr) return Errc::not_leader;
   feed.is_in_sync = is_waited_for(*leader_, feed.follower, high_watermark_);
+  feed.is_held = !feed.is_in_sync && config_.throttled_followers != nullptr &&
+                 config_.throttled_followers->has(id_.partition, feed.follower);
   feed.flushes = flushes_every_record();
   FeedData data{.leader_epoch = feed.epoch,
                 .high_watermark = high_watermark_,
@@ -110,6 +112,7 @@ Result<FeedData> Partition::take_locked(Feed& feed, size_t bytes_max, bool at_le
   const Offset log_end = log_->log_end();
   if (feed.taken >= log_end) return data;
   if (line == Feed::Line::in_sync && !feed.is_in_sync) return Errc::would_block;
+  if (feed.is_held && (line == Feed::Line::tail || line == Feed::Line::catch_up)) return Errc::would_block;
   const bool memory_only = line == Feed::Line::tail;
   if (!memory_only) data.log_bytes = log_->size_bytes();
   const TailCache& tail = leader_->tail();

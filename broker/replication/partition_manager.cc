@@ -37,6 +37,22 @@ const storage::LogDir& PartitionManager::directory() const { return *state_->opt
 uint64_t PartitionManager::stray_bytes() const { return state_->stray_bytes.load(std::memory_order_relaxed); }
 size_t PartitionManager::tail_bytes() const { return state_->tail_budget.used(); }
 
+std::vector<UnopenedLeader> PartitionManager::unopened_leaders() const {
+  std::vector<UnopenedLeader> leaders;
+  for (const auto& [id, opening] : state_->missing) {
+    if (opening.state.leader != state_->options.config.self) continue;
+    leaders.push_back({opening.topic_id, id.partition, opening.state, opening.high_watermark,
+                       opening.give_up_at.value_or(TimePoint())});
+  }
+  return leaders;
+}
+
+UnreadableReplicas PartitionManager::unreadable() const {
+  const int32_t unopened = state_->unopened_count;
+  return {
+      .all = unopened + state_->failed_count, .led = state_->unopened_led + state_->failed_led, .unopened = unopened};
+}
+
 void PartitionManager::note_truncation() { ++state_->truncations; }
 
 Status PartitionManager::write_checkpoints_after_truncation() {
@@ -219,7 +235,7 @@ Status PartitionManager::close(int64_t broker_epoch) {
       const std::pair key(partition.id().topic, partition.id().partition);
       at_end.recovery_points[key] = offsets->flushed;
       at_end.log_starts[key] = offsets->log_start;
-      if (partition.is_replicated()) at_end.high_watermarks[key] = offsets->high_watermark;
+      if (partition.is_replicated()) at_end.high_watermarks[key] = offsets->kept_high_watermark;
     }
     if (status) status = partition.close_cleanly();
     if (status) return;

@@ -40,6 +40,22 @@ struct PartitionManagerOptions {
   size_t threads = 2;             // open and close logs, at start-up and at the end; 1: only the caller's thread
 };
 
+// A partition that this broker leads, although it could not open the log.
+struct UnopenedLeader {
+  Uuid topic_id;
+  PartitionIndex partition;
+  metadata::PartitionImage state;
+  Offset high_watermark;  // as the checkpoint has it
+  TimePoint give_up_at;   // from then on, another replica should lead
+};
+
+// Counts of replicas whose log could not be opened, has failed, or has corrupt records.
+struct UnreadableReplicas {
+  int32_t all = 0;
+  int32_t led = 0;
+  int32_t unopened = 0;
+};
+
 // The partitions that have a replica on this broker. open() reads them from the image at start-up, and apply() keeps
 // them equal to newer images. Lookups are allowed on any thread, do not contend with each other and allocate nothing.
 // Only the thread that publishes images calls apply(). The owner calls open() and close().
@@ -59,6 +75,8 @@ class PartitionManager {
   // Makes the partitions here, their logs, configuration and leadership equal to `image`. If a log cannot be opened,
   // logs that, leaves the partition out of find() and tries again at the next call.
   void apply(metadata::ImagePointer image);
+  std::vector<UnopenedLeader> unopened_leaders() const;  // only on the thread that calls apply()
+  UnreadableReplicas unreadable() const;                 // any thread; takes no lock, and may be a second old
 
   // Log ends of partitions here for which the controller seeks the longest log. Returns at most
   // kLogEndsPerHeartbeatMax; later calls return the others. Any thread.

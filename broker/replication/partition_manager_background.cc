@@ -68,8 +68,21 @@ void PartitionManager::State::watch_reserve() {
   options.background->run_after(kSpaceInterval, [this] {
     const bool has_space = options.dir->reserve().take_again();
     if ((lacks_room.exchange(false) || has_space) && options.on_space) options.on_space();
+    if (has_seen_failure) count_failed();
     watch_reserve();
   });
+}
+
+void PartitionManager::State::count_failed() {
+  int32_t failed = 0, led = 0;
+  for (const std::shared_ptr<Partition>& partition : table.all()) {
+    const PartitionSummary summary = partition->summary();
+    if (!summary.is_offline && !summary.is_damaged) continue;
+    ++failed;
+    led += summary.leads ? 1 : 0;
+  }
+  failed_count = failed;
+  failed_led = led;
 }
 
 void PartitionManager::State::enforce_retention() {
@@ -176,7 +189,7 @@ Status PartitionManager::State::write_high_watermarks() {
   for (const auto& partition : table.all()) {
     if (!partition->is_replicated()) continue;
     const Result<PartitionOffsets> at = partition->offsets_of_log();
-    if (at) offsets[{partition->id().topic, partition->id().partition}] = at->high_watermark;
+    if (at) offsets[{partition->id().topic, partition->id().partition}] = at->kept_high_watermark;
   }
   if (offsets == written_high_watermarks) return ok();
   Status written = options.dir->write_high_watermarks(offsets);

@@ -13,6 +13,9 @@ namespace millrace::replication {
 
 namespace {
 
+// How long a leader tries to open a log while it lacks disk space or file descriptors, before it hands over.
+constexpr Duration kShortagePatience = std::chrono::seconds(5);
+
 // Renames a directory to `stem` + `suffix`, with a number in between if that name is taken. Returns the new path.
 Result<std::string> rename_to_free_name(const PartitionManagerOptions& options, const std::string& from,
                                         const std::string& stem, std::string_view suffix) {
@@ -137,8 +140,10 @@ void PartitionManager::State::open_all(std::vector<Opening> openings) {
       opened[i] = std::move(*partition);
       return;
     }
-    if (is_shortage(partition.error().code)) lacks_room = true;
-    if (std::exchange(openings[i].has_failed, true)) return;
+    const bool is_transient = is_shortage(partition.error().code);
+    if (is_transient) lacks_room = true;
+    if (openings[i].give_up_at) return;
+    openings[i].give_up_at = options.clock->now() + (is_transient ? kShortagePatience : Duration());
     kLog.error(
         "could not open a log; retrying at the next change of metadata, and every few seconds while disk space or file "
         "descriptors are short",
@@ -160,6 +165,9 @@ void PartitionManager::State::open_all(std::vector<Opening> openings) {
 
 void PartitionManager::State::note_missing() {
   has_noted_missing = !missing.empty();
+  unopened_count = static_cast<int32_t>(missing.size());
+  unopened_led = static_cast<int32_t>(std::count_if(
+      missing.begin(), missing.end(), [&](const auto& one) { return one.second.state.leader == options.config.self; }));
   MutexLock lock(checkpoint_mutex);
   unopened = {};
   for (const auto& [id, opening] : missing) {
@@ -189,7 +197,10 @@ Result<std::shared_ptr<Partition>> PartitionManager::State::open_one(const Openi
          .metrics = options.metrics,
          .reserve = &options.dir->reserve(),
          .producers_max = static_cast<size_t>(config_int(*options.config.static_values, storage::kProducersMax)),
-         .on_offline = [dir = options.dir] { dir->distrust(); }});
+         .on_offline = [this] {
+           options.dir->distrust();
+           has_seen_failure = true;
+         }});
   };
   bool fresh = false;
   Result<std::unique_ptr<storage::Log>> log = open_log(fresh);
@@ -211,6 +222,7 @@ Result<std::shared_ptr<Partition>> PartitionManager::State::open_one(const Openi
                                                    .clock = options.clock,
                                                    .isr_watch = options.isr_watch,
                                                    .tail_budget = &tail_budget,
+                                                   .has_seen_damage = &has_seen_failure,
                                                    .high_watermark = fresh ? Offset{0} : opening.high_watermark,
                                                    .lost_epoch = opening.lost_epoch},
                                   std::move(*log));

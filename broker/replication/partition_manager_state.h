@@ -33,7 +33,7 @@ struct Opening {
   Offset cleaned_to{0};
   Offset high_watermark{0};
   LeaderEpoch lost_epoch = kNoLeaderEpoch;  // see PartitionOptions
-  bool has_failed = false;                  // an earlier attempt failed and was logged
+  std::optional<TimePoint> give_up_at{};    // set by the first attempt that fails; see UnopenedLeader
 };
 
 // The contents of the checkpoint files.
@@ -80,6 +80,9 @@ struct PartitionManager::State {
   TailBudget tail_budget;
   std::atomic<bool> lacks_room{false};  // a log could not be opened for lack of disk space or descriptors: retry soon
   CleanerPace cleaner_pace;
+  std::atomic<int32_t> unopened_count{0}, unopened_led{0};  // of `missing`
+  std::atomic<bool> has_seen_failure{false};                // of an open log; until then, there is nothing to count
+  std::atomic<int32_t> failed_count{0}, failed_led{0};      // open logs that are offline or have corrupt records
 
   Mutex seeking_mutex;  // a leaf lock: no other lock is taken under it
   using Seeking = std::set<std::pair<Uuid, PartitionIndex>>;
@@ -114,6 +117,7 @@ struct PartitionManager::State {
   // On the background loop.
   void schedule_retention();
   void watch_reserve();
+  void count_failed();
   void schedule_recovery_checkpoint();
   void schedule_log_start_checkpoint();
   void schedule_high_watermark_checkpoint();

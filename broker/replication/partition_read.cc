@@ -95,6 +95,7 @@ Result<PartitionOffsets> Partition::offsets_of_log() const {
   if (log_ == nullptr) return Errc::unknown_topic_or_partition;
   PartitionOffsets offsets = offsets_locked();
   offsets.replicated_to = replicated_to();
+  if (!copy_.has_begun()) offsets.kept_high_watermark = high_watermark_;
   return offsets;
 }
 

@@ -14,8 +14,10 @@ uint64_t TransactionGuards::draw(const protocol::BatchHeader& batch, TimePoint n
     return found->second.number;
   }
   if (found == guards_.end() && guards_.size() == kProducersMax) {
-    guards_.erase(std::min_element(guards_.begin(), guards_.end(),
-                                   [](const auto& a, const auto& b) { return a.second.number < b.second.number; }));
+    const auto oldest = std::min_element(
+        guards_.begin(), guards_.end(), [](const auto& a, const auto& b) { return a.second.number < b.second.number; });
+    forgotten_ = oldest->second.number;
+    guards_.erase(oldest);
   }
   guards_[batch.producer_id] = {++last_, batch.producer_epoch, batch.base_sequence, now};
   return last_;
@@ -33,6 +35,11 @@ bool TransactionGuards::is_too_early(const protocol::BatchHeader& batch, TimePoi
 }
 
 void TransactionGuards::drop(ProducerId producer) { guards_.erase(producer); }
+
+void TransactionGuards::clear() {
+  guards_.clear();
+  forgotten_ = last_;
+}
 
 void TransactionGuards::end(ProducerId producer, ProducerEpoch epoch, bool has_own_epoch) {
   const auto found = guards_.find(producer);

@@ -67,6 +67,9 @@ struct PartitionOffsets {
   Offset flushed;
   Offset cleaned_to;        // end of the compacted part of the log
   Offset replicated_to{0};  // see Partition::replicated_to(); only from offsets_of_log()
+  // What the checkpoint keeps; only from offsets_of_log(). It is 0 until a copy is complete, which tells a restarted
+  // broker so; see LogCopy.
+  Offset kept_high_watermark{0};
 };
 
 // The result of an append, with the conditions of its acknowledgement.
@@ -186,9 +189,10 @@ struct PartitionOptions {
   PartitionListener* listener = nullptr;  // may be null; outlives the partition
   storage::Flusher* flusher = nullptr;    // outlives the partition
   Clock* clock = nullptr;
-  IsrWatch* isr_watch = nullptr;      // may be null: in-sync sets never change; outlives the partition
-  TailBudget* tail_budget = nullptr;  // may be null: followers read the log; outlives the partition
-  Offset high_watermark{0};           // last known when the broker stopped
+  IsrWatch* isr_watch = nullptr;                 // may be null: in-sync sets never change; outlives the partition
+  TailBudget* tail_budget = nullptr;             // may be null: followers read the log; outlives the partition
+  std::atomic<bool>* has_seen_damage = nullptr;  // set when corrupt records are found; may be null
+  Offset high_watermark{0};                      // last known when the broker stopped
   // The leader epoch in the image when the previous process stopped uncleanly. The log may lack records that were
   // acknowledged in that epoch, so this broker does not lead in it again if there are other replicas.
   LeaderEpoch lost_epoch = kNoLeaderEpoch;

@@ -31,7 +31,9 @@ class TransactionGuards {
   // Whether an earlier batch of the producer waits, too. The log cannot know that a batch is missing before its first.
   bool is_too_early(const protocol::BatchHeader& batch, TimePoint now) const;
   void drop(ProducerId producer);  // the transaction has begun
-  void clear() { guards_.clear(); }
+  void clear();
+  // Whether the guard may have been dropped although no marker came. Its write should ask the coordinator again.
+  bool was_forgotten(uint64_t guard) const { return guard != 0 && guard <= forgotten_; }
   // A marker of an own epoch (KIP-890) that has the epoch of the waiting write ended the transaction before that write.
   void end(ProducerId producer, ProducerEpoch epoch, bool has_own_epoch);
 
@@ -44,6 +46,7 @@ class TransactionGuards {
   };
   std::unordered_map<ProducerId, Guard> guards_;
   uint64_t last_ = 0;
+  uint64_t forgotten_ = 0;  // no guard up to this number is left
 };
 
 }  // namespace millrace::replication

@@ -313,11 +313,15 @@ void encode(const metadata::BrokerLoad& from, v1::BrokerLoad& to) {
   to.set_cpu_permille(from.cpu_permille);
   to.set_disk_used_bytes(from.disk_used_bytes);
   to.set_disk_free_bytes(from.disk_free_bytes);
+  to.set_unreadable_replicas(from.unreadable_replicas);
+  to.set_unreadable_leaders(from.unreadable_leaders);
 }
 metadata::BrokerLoad decode(const v1::BrokerLoad& from) {
   return {.cpu_permille = from.cpu_permille(),
           .disk_used_bytes = from.disk_used_bytes(),
-          .disk_free_bytes = from.disk_free_bytes()};
+          .disk_free_bytes = from.disk_free_bytes(),
+          .unreadable_replicas = from.unreadable_replicas(),
+          .unreadable_leaders = from.unreadable_leaders()};
 }
 
 void encode(const metadata::ClusterReport& from, v1::ClusterReport& to) {
@@ -329,6 +333,7 @@ void encode(const metadata::ClusterReport& from, v1::ClusterReport& to) {
   to.set_partitions(from.partitions);
   to.set_leaderless(from.leaderless);
   to.set_under_min_isr(from.under_min_isr);
+  to.set_replicas_being_added(from.replicas_being_added);
   for (const metadata::BrokerReport& broker : from.brokers) fill(*to.add_brokers(), broker);
   for (const metadata::QuorumView::Voter& voter : from.voters) {
     v1::VoterReport& item = *to.add_voters();
@@ -345,6 +350,7 @@ Result<metadata::ClusterReport> decode(const v1::ClusterReport& from) {
                              .partitions = from.partitions(),
                              .leaderless = from.leaderless(),
                              .under_min_isr = from.under_min_isr(),
+                             .replicas_being_added = from.replicas_being_added(),
                              .brokers = {},
                              .voters = {}};
   for (const v1::BrokerReport& item : from.brokers()) {

@@ -90,6 +90,9 @@ void fill(v1::ControllerCall& call, const control::ForwardedRequest& from) {
   to.set_repeat_id(to_wire(from.repeat_id));
   if (from.principal.has_logged_in) to.set_user(from.principal.user);
   to.set_by_token(from.principal.by_token);
+  to.set_is_stored(from.principal.is_stored);
+  to.set_has_acls(from.principal.acl_rule != AclRule::none);
+  to.set_is_open_without_acls(from.principal.acl_rule == AclRule::open_without_acls);
 }
 void fill(v1::ControllerCall& call, const metadata::MayStop& from) { encode(from, *call.mutable_may_stop()); }
 void fill(v1::ControllerCall& call, const metadata::ReleasePermit& from) {
@@ -190,7 +193,12 @@ Result<ControllerCall> read(const v1::ForwardedRequest& from) {
   control::ForwardedRequest to{
       .frame = Bytes::copy_of(from.frame()), .client_host = from.client_host(), .listener = from.listener()};
   TRY_ASSIGN(to.repeat_id, uuid_from_wire(from.repeat_id()));
-  if (from.has_user()) to.principal = {.user = from.user(), .has_logged_in = true, .by_token = from.by_token()};
+  if (from.has_user())
+    to.principal = {
+        .user = from.user(), .has_logged_in = true, .by_token = from.by_token(), .is_stored = from.is_stored()};
+  if (from.has_acls()) {
+    to.principal.acl_rule = from.is_open_without_acls() ? AclRule::open_without_acls : AclRule::closed_without_acls;
+  }
   return ControllerCall(std::move(to));
 }
 

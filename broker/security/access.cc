@@ -2,7 +2,9 @@
 
 #include <initializer_list>
 
+#include "broker/metadata/image_store.h"
 #include "broker/protocol/api_key.h"
+#include "broker/security/audit.h"
 #include "broker/security/authorizer.h"
 #include "broker/server/services.h"
 
@@ -48,12 +50,19 @@ Caller caller_of(const server::ConnectionInfo& connection) { return {connection.
 }  // namespace
 
 Access::Access(const server::Services& services, const server::RequestContext& context) {
-  if (services.authorizer == nullptr || context.connection->is_of_broker()) return;
+  const AclRule rule = context.connection->principal.acl_rule;
+  if (services.authorizer == nullptr && services.audit == nullptr && rule == AclRule::none) return;
+  if (context.connection->is_of_broker()) return;
   authorizer_ = services.authorizer;
+  audit_ = services.audit;
   connection_ = context.connection;
   client_id_ = context.client_id;
   api_ = context.api;
-  if (!authorizer_->settings().super_users.contains(connection_->principal.user)) acls_ = authorizer_->index();
+  if (authorizer_ != nullptr) {
+    if (!authorizer_->settings().super_users.contains(connection_->principal.user)) acls_ = authorizer_->index();
+  } else if (rule != AclRule::none) {  // only until all brokers have the same settings
+    acls_ = std::make_shared<const AclIndex>(services.images->load()->acls, rule == AclRule::open_without_acls);
+  }
 }
 
 bool Access::is_allowed(const Need& need) const {
@@ -67,18 +76,19 @@ bool Access::check(const Need& need) const {
 }
 
 void Access::record(bool is_allowed, const Need& need, std::string_view detail) const {
-  if (!is_allowed && denials_recorded_ == kDenialsRecordedMax) return authorizer_->audit().count_denial();
+  if (audit_ == nullptr) return;
+  if (!is_allowed && denials_recorded_ == kDenialsRecordedMax) return audit_->count_denial();
   if (!is_allowed) ++denials_recorded_;
-  authorizer_->audit().record({.kind = is_allowed ? AuditEvent::Kind::administration : AuditEvent::Kind::denied,
-                               .user = connection_->principal.user,
-                               .host = connection_->peer.host,
-                               .listener = connection_->listener,
-                               .client_id = *client_id_,
-                               .api = protocol::name(api_),
-                               .operation = to_string(need.operation),
-                               .resource_type = to_string(need.type),
-                               .resource = need.name,
-                               .detail = detail});
+  audit_->record({.kind = is_allowed ? AuditEvent::Kind::administration : AuditEvent::Kind::denied,
+                  .user = connection_->principal.user,
+                  .host = connection_->peer.host,
+                  .listener = connection_->listener,
+                  .client_id = *client_id_,
+                  .api = protocol::name(api_),
+                  .operation = to_string(need.operation),
+                  .resource_type = to_string(need.type),
+                  .resource = need.name,
+                  .detail = detail});
 }
 
 Denial Access::denial_of(const Need& need) const {
@@ -90,15 +100,20 @@ Denial Access::denial_of(const Need& need) const {
 }
 
 std::optional<Denial> Access::deny_change(const Need& need, std::string_view change) const {
-  if (!is_enforced()) return std::nullopt;
-  const bool allowed = is_allowed(need);
-  record(allowed, need, change);
-  return allowed ? std::nullopt : std::optional(denial_of(need));
+  if (is_allowed(need)) return begin_change(need, change);
+  record(false, need, change);
+  return denial_of(need);
 }
 
-void Access::note_change(const Need& need, std::string_view change) const {
-  if (is_enforced()) record(true, need, change);
+std::optional<Denial> Access::begin_change(const Need& need, std::string_view change) const {
+  if (audit_ != nullptr && audit_->is_full()) {
+    return Denial{protocol::ErrorCode::request_timed_out, "the audit log is full; try again in a moment"};
+  }
+  note_change(need, change);
+  return std::nullopt;
 }
+
+void Access::note_change(const Need& need, std::string_view change) const { record(true, need, change); }
 
 bool Access::may_write_a_topic() const {
   if (!acls_ || acls_->may_write_a_topic(caller_of(*connection_))) return true;
@@ -108,7 +123,7 @@ bool Access::may_write_a_topic() const {
 
 Access Access::with_newest_acls() const {
   Access copy = *this;
-  if (acls_) copy.acls_ = authorizer_->index();
+  if (acls_ && authorizer_ != nullptr) copy.acls_ = authorizer_->index();
   return copy;
 }
 

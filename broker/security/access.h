@@ -20,6 +20,7 @@ using metadata::Operation;
 using metadata::ResourceType;
 
 class AclIndex;
+class Audit;
 class Authorizer;
 
 // An operation on a resource. The name is borrowed.
@@ -56,7 +57,7 @@ struct Denial {
 };
 
 // The rights of one request. All its checks see the same ACLs. A copy may move to another thread. Without an
-// authorizer, and for requests of other brokers, everything is allowed and nothing is copied.
+// authorizer here or at the client's broker, and for requests of other brokers, everything is allowed.
 class Access {
  public:
   Access() = default;
@@ -64,7 +65,7 @@ class Access {
 
   static constexpr uint8_t kDenialsRecordedMax = 20;  // of one request, which may name a million resources
 
-  bool is_enforced() const { return authorizer_ != nullptr; }
+  bool is_enforced() const { return authorizer_ != nullptr || acls_ != nullptr; }
 
   // For filters and alternatives: leaves no trace.
   bool has(const Need& need) const { return !is_enforced() || is_allowed(need); }
@@ -73,9 +74,12 @@ class Access {
   std::optional<Denial> deny(const Need& need) const {
     return may(need) ? std::nullopt : std::optional(denial_of(need));
   }
-  // Like deny(), for administration: the audit log also gets an allowed request, with `change`.
+  // Like deny(), for administration: the audit log also gets an allowed request, with `change`. Also denies it while
+  // the audit log is full.
   std::optional<Denial> deny_change(const Need& need, std::string_view change = {}) const;
-  // Writes a request that a check has allowed to the audit log.
+  // The same for a request that another check has allowed.
+  std::optional<Denial> begin_change(const Need& need, std::string_view change = {}) const;
+  // Writes a change that has been made to the audit log.
   void note_change(const Need& need, std::string_view change = {}) const;
 
   bool may_write_a_topic() const;
@@ -90,6 +94,7 @@ class Access {
   void record(bool is_allowed, const Need& need, std::string_view detail) const;
 
   const Authorizer* authorizer_ = nullptr;
+  Audit* audit_ = nullptr;
   std::shared_ptr<const AclIndex> acls_;  // null for a super user
   std::shared_ptr<const server::ConnectionInfo> connection_;
   std::shared_ptr<const std::string> client_id_;

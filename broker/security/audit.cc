@@ -7,6 +7,8 @@
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 
+#include "broker/base/printable.h"
+
 namespace millrace::security {
 namespace {
 
@@ -16,7 +18,7 @@ void add_field(std::string& fields, const char* name, std::string_view value) {
   if (value.empty()) return;
   const nlohmann::json text = value.substr(0, Audit::kTextBytesMax);
   fields.append(",\"").append(name).append("\":");
-  fields += text.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+  fields += text.dump(-1, ' ', /*ensure_ascii=*/printable(value) != value, nlohmann::json::error_handler_t::replace);
 }
 
 std::string fields_of(const AuditEvent& event) {
@@ -50,7 +52,8 @@ void Audit::record(const AuditEvent& event) {
   const std::string fields = fields_of(event);
   MutexLock lock(mutex_);
   if (event.kind == AuditEvent::Kind::administration) {
-    if (lines_.size() - failure_lines_ >= kLinesMax) return metrics_.dropped_events.add();
+    if (change_bytes_ >= 2 * kChangeBytesMax) return metrics_.dropped_events.add();
+    change_bytes_ += fields.size();
   } else if (const auto known = recent_.find(fields); known != recent_.end()) {
     ++known->second.count;
     return;
@@ -59,7 +62,6 @@ void Audit::record(const AuditEvent& event) {
   } else {
     recent_.emplace(fields, Repeats{.until = clock_.now() + kRepeatWindow, .host = std::string(event.host)});
     ++recent_of_hosts_[std::string(event.host)];
-    ++failure_lines_;
   }
   lines_.push_back(line_of(fields, 0));
 }
@@ -68,7 +70,7 @@ std::vector<std::string> Audit::take(bool is_last) {
   const TimePoint now = clock_.now();
   MutexLock lock(mutex_);
   std::vector<std::string> lines = std::exchange(lines_, {});
-  failure_lines_ = 0;
+  change_bytes_ = 0;
   std::erase_if(recent_, [&](const auto& one) {
     const bool is_over = is_last || one.second.until <= now;
     if (is_over && one.second.count > 0) lines.push_back(line_of(one.first, one.second.count));

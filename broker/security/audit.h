@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <map>
 #include <string>
@@ -30,7 +31,9 @@ struct SecurityMetrics {
 // repeats, because clients retry without end. Thread-safe. record() never waits for a disk.
 class Audit {
  public:
-  static constexpr size_t kLinesMax = 10'000;     // that wait, and likewise that are remembered
+  static constexpr size_t kLinesMax = 10'000;  // of failures that wait, and likewise that are remembered
+  // Of administration that waits. Beyond it brokers refuse administration; changes in progress have as much again.
+  static constexpr size_t kChangeBytesMax = 16 << 20;
   static constexpr size_t kLinesOfHostMax = 500;  // remembered for one address, so that it cannot hide all others
   static constexpr size_t kTextBytesMax = 1024;   // of a field; clients choose most of them
   static constexpr std::chrono::seconds kRepeatWindow{60};
@@ -39,6 +42,7 @@ class Audit {
       : clock_(clock), broker_(broker), metrics_(metrics) {}
 
   void record(const AuditEvent& event);
+  bool is_full() const { return change_bytes_.load(std::memory_order_relaxed) >= kChangeBytesMax; }
   void count_denial() { metrics_.denials.add(); }  // without a line
   // Returns the waiting lines, without line ends. `is_last`: also the repeats that would wait longer.
   std::vector<std::string> take(bool is_last = false);
@@ -56,7 +60,7 @@ class Audit {
   SecurityMetrics& metrics_;
   Mutex mutex_;  // a leaf
   std::vector<std::string> lines_ GUARDED_BY(mutex_);
-  size_t failure_lines_ GUARDED_BY(mutex_) = 0;  // of these. Strangers must not crowd out administration
+  std::atomic<size_t> change_bytes_{0};  // of these. Strangers must not crowd out administration
   std::map<std::string, Repeats> recent_ GUARDED_BY(mutex_);
   std::map<std::string, size_t> recent_of_hosts_ GUARDED_BY(mutex_);
 };

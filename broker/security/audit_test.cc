@@ -46,5 +46,15 @@ TEST_F(AuditTest, a_flood_from_one_address_does_not_hide_others) {
   EXPECT_EQ(nlohmann::json::parse(audit.take().back()).at("host"), "10.0.0.2");
 }
 
+TEST_F(AuditTest, administration_is_complete_or_refused) {
+  size_t recorded = 0;
+  const std::string name(200, 'g');
+  for (; !audit.is_full(); ++recorded) audit.record({.kind = AuditEvent::Kind::administration, .resource = name});
+  EXPECT_GT(recorded, 50'000u);
+  audit.record({.kind = AuditEvent::Kind::administration, .resource = "a change that was in progress"});
+  EXPECT_EQ(audit.take().size(), recorded + 1);
+  EXPECT_FALSE(audit.is_full());
+}
+
 }  // namespace
 }  // namespace millrace::security

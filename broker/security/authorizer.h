@@ -5,7 +5,6 @@
 
 #include "broker/metadata/cluster_image.h"
 #include "broker/security/acl_index.h"
-#include "broker/security/audit.h"
 #include "broker/security/latest.h"
 #include "broker/security/settings.h"
 
@@ -14,7 +13,7 @@ namespace millrace::security {
 // The ACLs that a broker enforces. Requests use them through Access. Thread-safe, except apply().
 class Authorizer {
  public:
-  Authorizer(AuthorizerSettings settings, Audit& audit) : settings_(std::move(settings)), audit_(audit) {
+  explicit Authorizer(AuthorizerSettings settings) : settings_(std::move(settings)) {
     index_.set(AclIndex(nullptr, /*is_open_without_acls=*/false));  // nothing is allowed before the first image
   }
 
@@ -27,11 +26,9 @@ class Authorizer {
 
   const AuthorizerSettings& settings() const { return settings_; }
   std::shared_ptr<const AclIndex> index() const { return index_.get(); }
-  Audit& audit() const { return audit_; }
 
  private:
   const AuthorizerSettings settings_;
-  Audit& audit_;
   Latest<AclIndex> index_;
   bool has_image_ = false;
   std::shared_ptr<const metadata::Acls> applied_;

@@ -21,9 +21,10 @@ class JaasReader {
     rest_.remove_prefix(1);
     return true;
   }
-  std::string word() {
+  std::string_view rest() const { return rest_; }
+  std::string word(std::string_view also_ends = {}) {
     skip_blanks();
-    const std::string_view found = rest_.substr(0, rest_.find_first_of(" \t\r\n=;\"'"));
+    const std::string_view found = rest_.substr(0, rest_.find_first_of(" \t\r\n=;\"'" + std::string(also_ends)));
     rest_.remove_prefix(found.size());
     return std::string(found);
   }
@@ -62,10 +63,7 @@ class JaasReader {
   std::string_view rest_;
 };
 
-}  // namespace
-
-Result<JaasEntry> parse_jaas(std::string_view text) {
-  JaasReader reader(text);
+Result<JaasEntry> read_entry(JaasReader& reader) {
   const std::string module = reader.word();
   std::string flag = reader.word();
   for (char& each : flag) each = static_cast<char>(std::tolower(static_cast<unsigned char>(each)));
@@ -82,8 +80,33 @@ Result<JaasEntry> parse_jaas(std::string_view text) {
     if (key.empty() || !reader.take('=')) return bad_jaas("each option must have the form KEY=\"VALUE\"");
     TRY_ASSIGN(entry.options[key], reader.value());
   }
+  return entry;
+}
+
+}  // namespace
+
+Result<JaasEntry> parse_jaas(std::string_view text) {
+  JaasReader reader(text);
+  TRY_ASSIGN(JaasEntry entry, read_entry(reader));
   if (!reader.is_at_end()) return bad_jaas("text follows the semicolon: there must be exactly one entry");
   return entry;
+}
+
+Result<std::vector<JaasFileEntry>> parse_jaas_file(std::string_view text) {
+  JaasReader reader(text);
+  std::vector<JaasFileEntry> entries;
+  while (!reader.is_at_end()) {
+    const std::string section = reader.word("{");
+    if (section.empty() || !reader.take('{')) return bad_jaas("each section must have the form NAME { ENTRIES };");
+    while (!reader.take('}')) {
+      const std::string_view begin = reader.rest();
+      TRY_ASSIGN(JaasEntry entry, read_entry(reader));
+      entries.push_back(
+          {section, std::move(entry.module), std::string(begin.substr(0, begin.size() - reader.rest().size()))});
+    }
+    reader.take(';');
+  }
+  return entries;
 }
 
 }  // namespace millrace::security

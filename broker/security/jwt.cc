@@ -7,6 +7,7 @@
 #include "broker/base/text_file.h"
 #include "broker/security/exchange.h"
 #include "broker/tls/base64.h"
+#include "broker/tls/crypto.h"
 
 namespace millrace::security {
 namespace {
@@ -40,15 +41,19 @@ std::optional<Timestamp> time_in(const Json& object, const char* name) {
 
 std::optional<tls::PublicKey> public_key_of(const Json& key) {
   const auto number = [&](const char* name) { return from_base64_url(text_in(key, name)); };
-  const std::string kind = text_in(key, "kty"), use = text_in(key, "use");
-  if (!use.empty() && use != "sig") return std::nullopt;
+  const std::string kind = text_in(key, "kty");
+  if (key.contains("use") && !key["use"].is_null() && key["use"] != "sig" && key["use"] != "") return std::nullopt;
+  if (const auto uses = key.find("key_ops"); uses != key.end() && !uses->is_null()) {
+    if (!uses->is_array() || std::find(uses->begin(), uses->end(), "verify") == uses->end()) return std::nullopt;
+  }
   if (kind == "RSA") return tls::PublicKey::rsa(number("n"), number("e"));
   if (kind == "EC") return tls::PublicKey::elliptic(text_in(key, "crv"), number("x"), number("y"));
   return std::nullopt;
 }
 
-Status check_signature(std::string_view token, const std::vector<std::string_view>& parts,
-                       const std::vector<SigningKey>& keys) {
+// Returns the key that has signed the token.
+Result<const SigningKey*> check_signature(std::string_view token, const std::vector<std::string_view>& parts,
+                                          const std::vector<SigningKey>& keys) {
   const Json header = parsed(from_base64_url(parts[0]));
   const std::string algorithm = text_in(header, "alg"), id = text_in(header, "kid");
   const std::string signature = from_base64_url(parts[2]);
@@ -61,7 +66,8 @@ Status check_signature(std::string_view token, const std::vector<std::string_vie
   });
   if (key == keys.end()) return Error{Errc::not_found, "the issuer has no key '" + id + "' for " + algorithm};
   const std::string_view data = token.substr(0, parts[0].size() + 1 + parts[1].size());
-  return key->key.verifies(algorithm, data, signature) ? ok() : bad_token("the signature is wrong");
+  if (!key->key.verifies(algorithm, data, signature)) return bad_token("the signature is wrong");
+  return &*key;
 }
 
 bool has_audience(const Json& claims, const std::vector<std::string>& wanted) {
@@ -81,9 +87,12 @@ Result<std::vector<SigningKey>> parse_key_set(std::string_view json) {
   std::vector<SigningKey> keys;
   for (const Json& one : set["keys"]) {
     if (keys.size() == kSigningKeysMax) break;
-    if (auto key = public_key_of(one)) keys.push_back({text_in(one, "kid"), text_in(one, "alg"), std::move(*key)});
+    std::optional<tls::PublicKey> key = public_key_of(one);
+    if (!key) continue;
+    const std::string numbers = text_in(one, "n") + " " + text_in(one, "x") + " " + text_in(one, "y");
+    keys.push_back(
+        {text_in(one, "kid"), text_in(one, "alg"), std::move(*key), tls::digest(tls::Hash::sha256, numbers)});
   }
-  if (keys.empty()) return Error{Errc::malformed, "the key set has no RSA key of 2048 bits or more, and no EC key"};
   return keys;
 }
 
@@ -91,10 +100,11 @@ Result<Claims> verify_token(std::string_view token, const std::vector<SigningKey
                             Timestamp now_ms) {
   const std::vector<std::string_view> parts = split_at(token, '.');
   if (parts.size() != 3) return bad_token("the token is not a JSON Web Token");
-  TRY(check_signature(token, parts, keys));
+  TRY_ASSIGN(const SigningKey* const key, check_signature(token, parts, keys));
   const Json claims = parsed(from_base64_url(parts[1]));
   const std::optional<Timestamp> expires = time_in(claims, "exp");
   if (!expires || !time_in(claims, "iat")) return bad_token("the token lacks the claim exp or iat");
+  if (claims.contains("nbf") && !time_in(claims, "nbf")) return bad_token("the claim nbf of the token is not a number");
   const auto by_clock = [&](const char* what, Timestamp time) {
     return bad_token(what + std::to_string(std::abs(now_ms - time) / 1000) + " s by the broker's clock");
   };
@@ -111,7 +121,7 @@ Result<Claims> verify_token(std::string_view token, const std::vector<SigningKey
   std::string user = text_in(claims, rules.user_claim);
   if (user.find_first_not_of(" \t") == std::string::npos)
     return bad_token("the token lacks the claim " + rules.user_claim);
-  return Claims{std::move(user), *expires};
+  return Claims{std::move(user), *expires, key->digest};
 }
 
 std::string issuer_of(std::string_view token) {

@@ -15,16 +15,23 @@ struct SigningKey {
   std::string id;         // "": none
   std::string algorithm;  // "": any that fits the key
   tls::PublicKey key;
+  std::string digest;  // of the key's numbers
+};
+
+struct Issuer {
+  std::vector<SigningKey> keys;
+  TokenRules rules;
 };
 
 inline constexpr size_t kSigningKeysMax = 100;
 
-// Leaves out keys of other kinds and for other uses. Error: malformed, also if no key is left.
+// Leaves out keys of other kinds and for other uses. Error: malformed.
 Result<std::vector<SigningKey>> parse_key_set(std::string_view json);
 
 struct Claims {
   std::string user;
   Timestamp expires_ms = 0;
+  std::string key_digest;  // of the key that has signed the token
 };
 
 // Errors: not_found if no key has the token's id, permission_denied for all else.

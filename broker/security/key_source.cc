@@ -23,11 +23,10 @@ KeySource::KeySource(KeySettings settings, io::FileSystem& fs, const Clock& cloc
 
 Status KeySource::take(const FileWatch::Contents& contents, bool is_first) {
   const std::string keystore = contents[0] + contents[1] + settings_.keystore_text;
-  const bool is_pem = keystore.find("-----BEGIN ") != std::string::npos;
   Keys keys;
   TRY_ASSIGN(keys.material.own,
              with_source(settings_.keystore_file, "ssl.keystore.key",
-                         tls::read_keystore(keystore, is_pem ? settings_.key_password : settings_.store_password)));
+                         tls::read_keystore(keystore, settings_.store_password, settings_.key_password)));
   if (settings_.rules.client_auth != tls::ClientAuth::none) {
     const std::string truststore = contents[2] + settings_.truststore_text;
     TRY_ASSIGN(keys.material.trusted, with_source(settings_.truststore_file, "ssl.truststore.certificates",
@@ -37,6 +36,7 @@ Status KeySource::take(const FileWatch::Contents& contents, bool is_first) {
     return Error{Errc::invalid_config,
                  "revocation lists have no effect between brokers: replace the authority instead"};
   }
+  if (check_trust_) TRY(check_trust_(keys.material.trusted));
   if (settings_.trusts_itself) TRY(tls::check_issuer(keys.material.own.chain, keys.material.trusted));
   // A broker still starts, because its other listeners and its replicas work. A new truststore counts, too.
   if (Status dates = tls::check_dates(keys.material.own.chain, clock_.wall_ms()); !dates) {

@@ -17,11 +17,14 @@ struct Keys {
   Timestamp expires_ms = kNoTimestamp;          // of the first certificate of the own chain that does
 };
 
-// The keys of one port. New connections get the newest ones; open connections keep theirs.
+// The keys of one port. New connections get the newest ones; open connections keep theirs while their clients stay
+// trusted.
 class KeySource {
  public:
   KeySource(KeySettings settings, io::FileSystem& fs, const Clock& clock);
 
+  // Refuses truststores for which `check` fails. Call it before load().
+  void check_trust(std::function<Status(const std::string& trusted)> check) { check_trust_ = std::move(check); }
   FileWatch& files() { return files_; }  // call load() before current()
   const std::string& port() const { return settings_.port; }
   std::shared_ptr<const Keys> current() const { return keys_.get(); }  // any thread
@@ -31,6 +34,7 @@ class KeySource {
 
   const KeySettings settings_;
   const Clock& clock_;
+  std::function<Status(const std::string&)> check_trust_;
   FileWatch files_;
   Latest<Keys> keys_;
 };

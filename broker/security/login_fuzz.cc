@@ -59,6 +59,7 @@ void try_input(char kind, std::string_view text) {
   if (kind == 't') try_token(text);
   if (kind == 'r') try_rules(text);
   if (kind == 'j') static_cast<void>(parse_jaas(text));
+  if (kind == 'j') static_cast<void>(parse_jaas_file(text));
   if (kind == 'u') static_cast<void>(parse_passwords(text));
   if (kind == 'p') static_cast<void>(plain_exchange(std::make_shared<Passwords>())->step(text, false));
   if (kind == 'c') static_cast<void>(tls::facts_of(tls::read_truststore(text).value_or("")));

@@ -1,5 +1,7 @@
 #include "broker/security/oauth.h"
 
+#include <algorithm>
+
 #include <strings.h>
 
 namespace millrace::security {
@@ -7,11 +9,18 @@ namespace {
 
 constexpr std::string_view kInvalidToken = R"({"status":"invalid_token"})";
 
+// The user as whom a token's subject logs in; null: none.
+const std::string* user_of_token(const std::string& subject, bool known_users_only, const metadata::Users* users) {
+  // The operator's own user has such a name. Some issuers let people choose theirs.
+  if (!known_users_only) return subject == "millrace:operator" ? nullptr : &subject;
+  return users != nullptr ? users->by_alias.find(std::string(metadata::kTokenAlias) + subject) : nullptr;
+}
+
 class OAuthExchange final : public Exchange {
  public:
   explicit OAuthExchange(OAuthOptions options) : options_(std::move(options)), begun_(options_.clock->now()) {}
 
-  // n,[a=NAME], 1 auth=Bearer TOKEN 1 [KEY=VALUE 1 …] 1
+  // n|y,[a=NAME], 1 auth=Bearer TOKEN 1 [KEY=VALUE 1 …] 1
   Step step(std::string_view message, bool may_wait) override {
     // The client has acknowledged the refusal.
     if (is_refused_) return {.kind = Step::Kind::failed, .token = std::string(kInvalidToken)};
@@ -24,7 +33,10 @@ class OAuthExchange final : public Exchange {
         token = part.substr(kBearer.size());
       }
     }
-    if (token.empty() || !parts[0].starts_with("n,") || !parts[0].ends_with(',')) {
+    token.remove_prefix(std::min(token.find_first_not_of(' '), token.size()));
+    const std::string_view header = parts[0];
+    if (token.empty() || header.size() < 3 || !(header.starts_with("n,") || header.starts_with("y,")) ||
+        !header.ends_with(',')) {
       return Step::failure("the message of OAUTHBEARER is malformed");
     }
     // A client that reads its token from a file may send the file's last line end, too.
@@ -38,21 +50,32 @@ class OAuthExchange final : public Exchange {
       has_looked_ = options_.keys->has_looked_since(begun_);  // then the next step has the new keys
       return wait();
     }
-    if (parts[0] != "n,," && parts[0] != "n,a=" + claims->user + ",") {
+    // Some clients do not escape the name.
+    const std::string_view acts_as = header.substr(2, header.size() - 3);
+    if (!acts_as.empty() && (!acts_as.starts_with("a=") ||
+                             (acts_as.substr(2) != claims->user && sasl_name(acts_as.substr(2)) != claims->user))) {
       return refuse("the client asks to act as another user", claims->user);
     }
-    const std::string* const user = user_of(claims->user);
+    const std::string* const user = user_of_token(claims->user, options_.known_users_only, options_.users.get());
     if (user == nullptr) return refuse("no KafkaUser has this subject", claims->user);
     // A token that only the allowed difference of clocks keeps valid has that much time left.
     const Timestamp ends_ms =
         claims->expires_ms > now ? claims->expires_ms : claims->expires_ms + issuer->rules.skew_ms;
-    return {.kind = Step::Kind::done, .principal = {.user = *user, .has_logged_in = true}, .ends_ms = ends_ms};
+    return {.kind = Step::Kind::done,
+            .principal = {.user = *user, .has_logged_in = true, .is_stored = options_.known_users_only},
+            .ends_ms = ends_ms,
+            .validity = validity_of(*claims, *user)};
   }
 
  private:
-  const std::string* user_of(const std::string& subject) const {
-    if (!options_.known_users_only) return &subject;
-    return options_.users ? options_.users->by_alias.find(std::string(metadata::kTokenAlias) + subject) : nullptr;
+  Validity validity_of(const Claims& claims, const std::string& user) const {
+    return [claims, user, known_users_only = options_.known_users_only](const Credentials& now) {
+      const std::string* const still = user_of_token(claims.user, known_users_only, now.users.get());
+      const bool has_key =
+          now.issuer && std::any_of(now.issuer->keys.begin(), now.issuer->keys.end(),
+                                    [&](const SigningKey& key) { return key.digest == claims.key_digest; });
+      return has_key && still != nullptr && *still == user ? kForGood : kNoTimestamp;
+    };
   }
 
   Step wait() {

@@ -23,7 +23,11 @@ class PlainExchange final : public Exchange {
                                               tls::digest(tls::Hash::sha256, exists ? known->second : user));
     if (!exists || !is_right) return Step::failure(exists ? "wrong password" : "unknown user", user);
     if (!parts[0].empty() && parts[0] != user) return Step::failure("the client asks to act as another user", user);
-    return {.kind = Step::Kind::done, .principal = {.user = user, .has_logged_in = true}};
+    const auto validity = [user, password = known->second](const Credentials& now) {
+      const auto found = now.passwords->find(user);
+      return found != now.passwords->end() && found->second == password ? kForGood : kNoTimestamp;
+    };
+    return {.kind = Step::Kind::done, .principal = {.user = user, .has_logged_in = true}, .validity = validity};
   }
 
  private:

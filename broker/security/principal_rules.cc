@@ -1,9 +1,10 @@
 #include "broker/security/principal_rules.h"
 
 #include <algorithm>
-#include <cctype>
 
 #include <re2/re2.h>
+
+#include "broker/security/letter_case.h"
 
 namespace millrace::security {
 namespace {
@@ -88,10 +89,8 @@ std::optional<std::string> PrincipalRules::user_of(const std::string& subject) c
     if (rule.pattern && !RE2::FullMatch(subject, *rule.pattern)) continue;
     std::string name = subject;
     if (rule.pattern) RE2::GlobalReplace(&name, *rule.pattern, rule.replacement);
-    for (char& each : name) {
-      if (rule.letter_case == 'L') each = static_cast<char>(std::tolower(static_cast<unsigned char>(each)));
-      if (rule.letter_case == 'U') each = static_cast<char>(std::toupper(static_cast<unsigned char>(each)));
-    }
+    if (rule.letter_case != '\0')
+      name = in_case(name, rule.letter_case == 'U' ? Case::upper : Case::lower).value_or("");
     return name.empty() ? std::nullopt : std::optional(std::move(name));
   }
   return std::nullopt;

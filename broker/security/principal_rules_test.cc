@@ -32,5 +32,14 @@ TEST(PrincipalRulesTest, invalid_rules_are_refused) {
   }
 }
 
+TEST(PrincipalRulesTest, letters_beyond_ascii_change_their_case_as_in_java) {
+  const PrincipalRules lower = PrincipalRules::parse("RULE:CN=(.*)/$1/L").value();
+  const PrincipalRules upper = PrincipalRules::parse("RULE:CN=(.*)/$1/U").value();
+  EXPECT_EQ(lower.user_of("CN=MÜLLER ЖУК"), "müller жук");
+  EXPECT_EQ(lower.user_of("CN=ΟΔΥΣΣΕΥΣ İ"), "οδυσσευς i\u0307");
+  EXPECT_EQ(upper.user_of("CN=Größe é"), "GRÖSSE É");
+  EXPECT_EQ(upper.user_of("CN=\xff"), std::nullopt);
+}
+
 }  // namespace
 }  // namespace millrace::security

@@ -20,15 +20,13 @@ tls::Hash hash_of(ScramMechanism mechanism) {
   return mechanism == ScramMechanism::sha256 ? tls::Hash::sha256 : tls::Hash::sha512;
 }
 
-std::optional<std::string> sasl_name(std::string_view text) {
-  std::string name;
-  for (size_t i = 0; i < text.size(); ++i) {
-    const std::string_view escape = text.substr(i, 3);
-    if (text[i] == '=' && escape != "=2C" && escape != "=3D") return std::nullopt;
-    name += escape == "=2C" ? ',' : text[i];
-    if (text[i] == '=') i += 2;
-  }
-  return name.empty() ? std::nullopt : std::optional(name);
+// A user's stored credentials replace the initial ones.
+const metadata::User* find_scram_user(const metadata::Users* stored, const InitialUsers* initial,
+                                      const std::string& name) {
+  const metadata::User* const user = stored != nullptr ? stored->by_name.find(name) : nullptr;
+  if (user != nullptr || initial == nullptr) return user;
+  const auto found = initial->find(name);
+  return found == initial->end() ? nullptr : &found->second;
 }
 
 class ScramExchange final : public Exchange {
@@ -61,13 +59,15 @@ class ScramExchange final : public Exchange {
   }
 
   void find_user() {
-    const metadata::User* const user = options_.users ? options_.users->by_name.find(claimed_) : nullptr;
+    const metadata::User* const user = find_scram_user(options_.users.get(), options_.initial, claimed_);
     if (user == nullptr || !user->scram.contains(options_.mechanism)) {
       missing_ = user == nullptr ? "unknown user" : "the user has no credential for this mechanism";
       return;
     }
     credential_ = user->scram.at(options_.mechanism);
-    principal_ = {.user = claimed_, .has_logged_in = true};
+    principal_ = {.user = claimed_,
+                  .has_logged_in = true,
+                  .is_stored = user == find_scram_user(options_.users.get(), nullptr, claimed_)};
   }
 
   void find_token() {
@@ -135,7 +135,25 @@ class ScramExchange final : public Exchange {
     return {.kind = Step::Kind::done,
             .token = "v=" + tls::to_base64(tls::hmac(hash_, keys.server, signed_)),
             .principal = principal_,
-            .ends_ms = ends_ms_};
+            .ends_ms = ends_ms_,
+            .validity = principal_.by_token ? validity_of_token() : validity_of(keys)};
+  }
+
+  Validity validity_of_token() const {
+    return [id = claimed_](const Credentials& now) {
+      const metadata::DelegationToken* const token = now.users ? now.users->tokens.find(id) : nullptr;
+      return token == nullptr ? kNoTimestamp : token->expires_ms;
+    };
+  }
+
+  Validity validity_of(const ScramKeys& keys) const {
+    return [name = claimed_, mechanism = options_.mechanism, initial = options_.initial, keys](const Credentials& now) {
+      const metadata::User* const user = find_scram_user(now.users.get(), initial, name);
+      if (user == nullptr || !user->scram.contains(mechanism)) return kNoTimestamp;
+      const ScramCredential& credential = user->scram.at(mechanism);
+      if (credential.keys == keys) return kForGood;
+      return credential.former_keys == keys ? credential.former_until_ms : kNoTimestamp;
+    };
   }
 
   // librdkafka before 2.6.1 puts its own nonce in front once more.
@@ -176,12 +194,18 @@ std::string token_digest(std::string_view hmac) { return tls::digest(tls::Hash::
 
 void add_token_credentials(metadata::DelegationToken& token, std::string_view hmac) {
   token.hmac_digest = token_digest(hmac);
+  token.scram = scram_credentials(tls::to_base64(hmac));
+}
+
+metadata::ScramCredentials scram_credentials(const std::string& password) {
+  metadata::ScramCredentials credentials;
   for (const ScramMechanism mechanism : {ScramMechanism::sha256, ScramMechanism::sha512}) {
     const std::string salt = tls::secret_bytes(kUsualSaltBytes);
-    token.scram[mechanism] = scram_credential(
-        mechanism, salt, metadata::kIterationsMin,
-        tls::salted_password(hash_of(mechanism), tls::to_base64(hmac), salt, metadata::kIterationsMin));
+    credentials[mechanism] =
+        scram_credential(mechanism, salt, metadata::kIterationsMin,
+                         tls::salted_password(hash_of(mechanism), password, salt, metadata::kIterationsMin));
   }
+  return credentials;
 }
 
 }  // namespace millrace::security

@@ -9,12 +9,15 @@
 
 namespace millrace::security {
 
+using InitialUsers = std::map<std::string, metadata::User>;  // from the broker's configuration
+
 struct ScramOptions {
   metadata::ScramMechanism mechanism = metadata::ScramMechanism::sha512;
   std::shared_ptr<const metadata::Users> users;  // may be null
   std::string token_secret;                      // delegation.token.secret.key
   Timestamp now_ms = 0;
-  std::string nonce;  // the broker's part
+  std::string nonce;                      // the broker's part
+  const InitialUsers* initial = nullptr;  // outlives the connection
 };
 
 // SASL SCRAM (RFC 5802) without channel binding, also for delegation tokens. An unknown user gets a salt that looks
@@ -23,6 +26,8 @@ std::unique_ptr<Exchange> scram_exchange(ScramOptions options);
 
 metadata::ScramCredential scram_credential(metadata::ScramMechanism mechanism, std::string salt, int32_t iterations,
                                            std::string_view salted_password);
+
+metadata::ScramCredentials scram_credentials(const std::string& password);  // with new salts
 
 // The HMAC of a delegation token. Its base64 form is the password.
 std::string token_hmac(std::string_view secret, std::string_view token_id);

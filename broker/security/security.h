@@ -19,6 +19,8 @@ struct SecurityOptions {
   io::FileSystem* fs = nullptr;
   const Clock* clock = nullptr;
   io::EventLoop* loop = nullptr;  // may block; stop it before this object ends
+  std::function<io::EventLoop&()>
+      new_loop;  // likewise; each issuer of tokens gets one, so that it can delay nothing else
   const metadata::ImageStore* images = nullptr;
   // Called on the loop every kLookEvery, with the new lines of the audit log. May be empty.
   std::function<void(const std::vector<std::string>&)> on_audit{};
@@ -39,6 +41,7 @@ class Security {
   // Null if the settings have none.
   server::ListenerGuard* guard_of(const std::string& listener) const;
   Authorizer* authorizer() { return authorizer_ ? &*authorizer_ : nullptr; }
+  Audit& audit() { return audit_; }
   const KeySource* rpc_keys() const { return rpc_keys_ ? &*rpc_keys_ : nullptr; }
   const KeySource* http_keys() const { return http_keys_ ? &*http_keys_ : nullptr; }
 
@@ -50,6 +53,8 @@ class Security {
   bool is_current() const { return is_current_.load(std::memory_order_acquire); }
 
  private:
+  void keep_clients_from_rpc();
+  Status check_apart(const Guard& guard, const std::string& of_clients, const std::string& of_brokers) const;
   void look();
   void write_audit(const std::vector<std::string>& lines);
   Status append_audit(const std::string& text) const;

@@ -32,12 +32,12 @@ constexpr std::array kKeys{
          "format. The broker reads the file again when it changes. JKS is not supported."),
     text("millrace.ssl.key.location", "PEM file with the private key, if ssl.keystore.location has only certificates."),
     text("ssl.keystore.password", "Password of a PKCS12 keystore."),
-    text("ssl.key.password", "Password of an encrypted PEM key."),
+    text("ssl.key.password", "Password of an encrypted PEM key, or of a key in a PKCS12 keystore if it has its own."),
     text("ssl.keystore.key", "Private key as PEM text, instead of ssl.keystore.location."),
     text("ssl.keystore.certificate.chain", "Certificate chain of ssl.keystore.key as PEM text."),
     text("ssl.truststore.location",
          "File with the certificates of the authorities that sign client certificates, as PEM or PKCS12. A PEM file "
-         "may also have revocation lists. The broker reads the file again when it changes."),
+         "may also have revocation lists, as PEM or DER. The broker reads the file again when it changes."),
     text("ssl.truststore.password", "Password of a PKCS12 truststore."),
     text("ssl.truststore.certificates", "Trusted certificates as PEM text, instead of ssl.truststore.location."),
     choice("ssl.client.auth", "none", "none,requested,required",
@@ -72,6 +72,10 @@ constexpr std::array kKeys{
     text("millrace.sasl.plain.users.location",
          "File with more users for PLAIN, each on a line NAME=PASSWORD. The broker reads the file again when it "
          "changes."),
+    text(
+        "millrace.sasl.scram.initial.users",
+        "First users for SCRAM, as NAME=PASSWORD with commas between them. Such a password works only while the "
+        "cluster stores no user of that name. Remove the property once you have created the users with kafka-configs."),
     number("sasl.server.max.receive.size", "65536", 1024,
            "Maximum size of a request before the client has logged in, in bytes. Apache Kafka's default is 524288."),
     number("connections.max.reauth.ms", "0", 0,
@@ -117,7 +121,7 @@ constexpr std::array kKeys{
     flag("allow.everyone.if.no.acl.found", "Whether all users may do everything with a resource that has no ACL."),
     text("millrace.audit.log.location",
          "File to which the broker appends its audit events as JSON lines. If the property is empty, the events are "
-         "in the broker's log."),
+         "in the broker's log. At 100 MiB the file is renamed to FILE.1, which replaces the previous one."),
     text("millrace.audit.topic", "Topic to which the broker also writes its audit events. You must create it."),
 };
 
@@ -150,8 +154,8 @@ bool may_differ_by_listener(std::string_view general) {
 
 bool is_secret(std::string_view general) {
   return general.ends_with(".password") || general == "ssl.keystore.key" || general == "sasl.jaas.config" ||
-         general == "delegation.token.secret.key" || general == "ssl.keystore.certificate.chain" ||
-         general == "ssl.truststore.certificates";
+         general == "millrace.sasl.scram.initial.users" || general == "delegation.token.secret.key" ||
+         general == "ssl.keystore.certificate.chain" || general == "ssl.truststore.certificates";
 }
 
 bool has_authorizer(const ConfigValues& values) {

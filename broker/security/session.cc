@@ -24,10 +24,36 @@ const Result<Principal>& Session::by_certificate() {
                                      (encrypted_ == nullptr ? "SASL_PLAINTEXT" : "SASL_SSL")});
   }
   if (auto user = guard_.user_of_subject(*subject)) {
-    return by_certificate_.emplace(Principal{.user = std::move(*user), .has_logged_in = true});
+    return by_certificate_.emplace(
+        Principal{.user = std::move(*user), .has_logged_in = true, .is_stored = settings.known_subjects_only});
   }
   const char* const lack = settings.known_subjects_only ? "no KafkaUser has" : "no mapping rule matches";
   return by_certificate_.emplace(Error{Errc::permission_denied, lack + (" the certificate of " + *subject)});
+}
+
+Status Session::check_certificate(const Credentials& now) {
+  if (encrypted_ == nullptr) return ok();
+  if (keys_ != now.keys && keys_->material.trusted != now.keys->material.trusted) {
+    TRY(encrypted_->check_client(*now.keys->context));
+  }
+  keys_ = now.keys;
+  if (!by_certificate_ || !*by_certificate_ || !(*by_certificate_)->is_stored || !mechanism_.empty()) return ok();
+  const std::string subject = encrypted_->peer_subject().value_or("");
+  if (guard_.user_of_subject(subject) == (*by_certificate_)->user) return ok();
+  return Error{Errc::permission_denied,
+               "user " + (*by_certificate_)->user + " no longer has the certificate of " + subject};
+}
+
+Status Session::check_credentials() {
+  if (encrypted_ != nullptr && !encrypted_->is_established()) return ok();
+  if (const uint64_t revision = guard_.revision(); std::exchange(checked_revision_, revision) != revision) {
+    const Credentials now = guard_.credentials();
+    TRY(check_certificate(now));
+    if (validity_) valid_until_ms_ = validity_(now);
+  }
+  if (valid_until_ms_ == kForGood || guard_.clock().wall_ms() < valid_until_ms_) return ok();
+  return Error{Errc::permission_denied,
+               "the credential with which user " + principal_->user + " has logged in is no longer valid"};
 }
 
 bool Session::is_known() {
@@ -63,6 +89,7 @@ Status Session::admit(ApiKey api) {
     return found.error();
   }
   principal_ = *found;
+  checked_revision_ = 0;
   state_ = State::serves;
   if (principal_->has_logged_in) guard_.note_login();
   return ok();
@@ -132,7 +159,8 @@ void Session::authenticate(std::string token, Done done) {
 
 void Session::take_step(const std::string& token, TimePoint wait_until, const Done& done) {
   Step step = exchange_->step(token, guard_.clock().now() < wait_until);
-  if (step.kind == Step::Kind::done && principal_ && *principal_ != step.principal) {
+  if (step.kind == Step::Kind::done && principal_ &&
+      (principal_->user != step.principal.user || principal_->by_token != step.principal.by_token)) {
     step = Step::failure("the connection belongs to user " + principal_->user, step.principal.user);
   }
   if (!step.why.empty()) record_failure(step.why, step.principal.user);
@@ -167,6 +195,8 @@ LoginAnswer Session::log_in(const Step& step) {
   lifetime_ms = std::min(lifetime_ms, kLifetimeMaxMs);
   if (lifetime_ms != 0) ends_at_ = guard_.clock().now() + std::chrono::milliseconds(lifetime_ms);
   principal_ = step.principal;
+  validity_ = step.validity;
+  checked_revision_ = 0;  // the exchange has used the credentials of its begin
   place_.reset();
   state_ = State::serves;
   exchange_.reset();

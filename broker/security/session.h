@@ -25,15 +25,17 @@ class Session final : public server::Login, public std::enable_shared_from_this<
   static constexpr std::chrono::milliseconds kWaitMax{3000}, kWaitStep{20};  // for the keys of a token
   static constexpr std::chrono::seconds kPenaltyMax{5};  // a login that would wait longer is refused
 
-  // `encrypted` is null on a listener without TLS.
-  Session(Guard& guard, io::EventLoop& loop, std::string host, const tls::TlsStream* encrypted)
-      : guard_(guard), loop_(loop), host_(std::move(host)), encrypted_(encrypted) {}
+  // `encrypted` and its `keys` are null on a listener without TLS.
+  Session(Guard& guard, io::EventLoop& loop, std::string host, const tls::TlsStream* encrypted,
+          std::shared_ptr<const Keys> keys)
+      : guard_(guard), loop_(loop), host_(std::move(host)), encrypted_(encrypted), keys_(std::move(keys)) {}
 
   Status admit(protocol::ApiKey api) override;
   const Principal* principal() const override { return principal_ ? &*principal_ : nullptr; }
   bool is_known() override;
   bool may_send(size_t frame_bytes) override;
   bool has_failed() const override { return state_ == State::failed; }
+  Status check_credentials() override;
   void note_failure(const std::string& why) override { record_failure(why, {}); }
   void note_end() override;
   const std::vector<std::string>& mechanisms() const override { return guard_.settings().mechanisms; }
@@ -46,6 +48,7 @@ class Session final : public server::Login, public std::enable_shared_from_this<
   using Done = std::function<void(server::LoginAnswer)>;
 
   const Result<Principal>& by_certificate();
+  Status check_certificate(const Credentials& now);
   void take_step(const std::string& token, TimePoint wait_until, const Done& done);
   server::LoginAnswer log_in(const Step& step);
   server::LoginAnswer refuse(protocol::ErrorCode code, std::string message);
@@ -55,6 +58,10 @@ class Session final : public server::Login, public std::enable_shared_from_this<
   io::EventLoop& loop_;
   const std::string host_;
   const tls::TlsStream* const encrypted_;
+  std::shared_ptr<const Keys> keys_;  // with which the client's certificate was last checked
+  Validity validity_;
+  uint64_t checked_revision_ = 0;        // Guard::revision() at the last check of the credentials
+  Timestamp valid_until_ms_ = kForGood;  // as that check has found
   State state_ = State::stranger;
   int api_versions_ = 0;
   bool is_counted_ = false, has_had_turn_ = false;

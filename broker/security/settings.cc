@@ -159,6 +159,19 @@ Status read_jaas(const Scope& scope, const std::string& mechanism, ListenerSetti
   return ok();
 }
 
+Status read_initial_users(const Scope& scope, ListenerSettings& into) {
+  constexpr std::string_view kKey = "millrace.sasl.scram.initial.users";
+  constexpr size_t kUsersMax = 100;  // each takes milliseconds of the start
+  for (const std::string& item : scope.list(kKey)) {
+    const size_t equals = item.find('=');
+    if (equals == 0 || equals == std::string::npos || equals + 1 == item.size()) {
+      return scope.refuse(kKey, "write each user as NAME=PASSWORD; a password cannot have a comma");
+    }
+    into.initial_users[item.substr(0, equals)] = item.substr(equals + 1);
+  }
+  return into.initial_users.size() <= kUsersMax ? ok() : Status(scope.refuse(kKey, "it has more than 100 users"));
+}
+
 Status read_sasl(const Scope& listener, ListenerSettings& into) {
   constexpr std::string_view kKey = "sasl.enabled.mechanisms";
   const std::string offered = "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER";
@@ -174,11 +187,11 @@ Status read_sasl(const Scope& listener, ListenerSettings& into) {
     if (mechanism == kOAuth) {
       TRY_ASSIGN(into.oauth, read_oauth(scope));
     }
+    if (mechanism == kScram256 || mechanism == kScram512) TRY(read_initial_users(scope, into));
     if (mechanism != kPlain) continue;
     into.passwords_file = scope.text("millrace.sasl.plain.users.location");
     if (into.passwords.empty() && into.passwords_file.empty()) {
-      return Error{Errc::invalid_config, "listener " + into.name +
-                                             " has PLAIN, but no users. The broker reads no JAAS file: set " +
+      return Error{Errc::invalid_config, "listener " + into.name + " has PLAIN, but no users: set " +
                                              std::string(kListenerPrefix) + in_lower_case(into.name) +
                                              ".plain.sasl.jaas.config or millrace.sasl.plain.users.location"};
     }
@@ -205,6 +218,11 @@ Result<ListenerSettings> read_listener(const ConfigValues& values, const Listene
                        prefixes_of(listener).front() + "ssl.client.auth");
   }
   TRY_ASSIGN(settings.keys, read_keys(scope, listener.name, client_auth));
+  if (settings.known_subjects_only && !has_sasl && client_auth != "required") {
+    warnings.push_back("listener " + listener.name +
+                       " admits clients without a certificate as User:ANONYMOUS, although "
+                       "millrace.ssl.known.users.only is set: set ssl.client.auth to required");
+  }
   Result<PrincipalRules> rules = PrincipalRules::parse(scope.text("ssl.principal.mapping.rules"));
   if (!rules) return scope.refuse("ssl.principal.mapping.rules", rules.error().context);
   settings.subjects = std::move(*rules);
@@ -224,7 +242,13 @@ Status read_rpc_keys(const ConfigValues& values, const std::vector<ListenerProto
                                              " is not supported between brokers; use SSL, which is mutual TLS"};
     }
   }
-  if (mode == "disabled") return ok();
+  if (mode == "disabled") {
+    if (values.contains(std::string(kRpcPrefix) + "ssl.truststore.location") && !values.contains(kMode)) {
+      settings.warnings.emplace_back(
+          "millrace.rpc.ssl.truststore.location has no effect without millrace.rpc.tls.mode");
+    }
+    return ok();
+  }
   settings.rpc_mode = mode == "allow" ? RpcTls::allow : mode == "prefer" ? RpcTls::prefer : RpcTls::require;
   const Scope scope(values, std::move(prefixes));
   if (!scope.has_own("ssl.truststore.location") && !scope.has_own("ssl.truststore.certificates")) {
@@ -262,6 +286,13 @@ Status read_authorizer(const Scope& scope, Settings& settings) {
   return ok();
 }
 
+// For a port without TLS, which would admit all clients although its configuration demands certificates.
+Status check_no_client_auth(const Scope& scope, const std::string& why) {
+  constexpr std::string_view kKey = "ssl.client.auth";
+  if (!scope.has_own(kKey) || scope.text(kKey) != "required") return ok();
+  return scope.refuse(kKey, why + ", so clients can show no certificate: turn on TLS, or remove the property");
+}
+
 // A typing mistake in a prefix would leave a listener less protected than its configuration says.
 Status check_prefixes(const ConfigValues& values, const std::vector<ListenerProtocol>& listeners) {
   std::vector<std::string> known;
@@ -290,6 +321,9 @@ Result<Settings> read_settings(const ConfigValues& values, const std::vector<Lis
       return Error{Errc::invalid_config, "listener " + listener.name + ": protocol " + protocol +
                                              " is not supported; use PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL"};
     }
+    if (listener.is_opened && !protocol.ends_with("SSL")) {
+      TRY(check_no_client_auth(Scope(values, prefixes_of(listener)), "listener " + listener.name + " has no TLS"));
+    }
     if (!listener.is_opened || protocol == "PLAINTEXT") continue;
     TRY_ASSIGN(ListenerSettings one, read_listener(values, listener, settings.warnings));
     settings.listeners.push_back(std::move(one));
@@ -300,6 +334,8 @@ Result<Settings> read_settings(const ConfigValues& values, const std::vector<Lis
     const Scope scope(values, {std::string(kHttpPrefix)});
     const std::string client_auth = scope.has_own("ssl.client.auth") ? scope.text("ssl.client.auth") : "none";
     TRY_ASSIGN(settings.http_keys, read_keys(scope, "http", client_auth));
+  } else {
+    TRY(check_no_client_auth(Scope(values, {std::string(kHttpPrefix)}), "millrace.http.tls.enable is false"));
   }
   TRY(read_authorizer(general, settings));
   settings.delegation = {.secret = general.text("delegation.token.secret.key"),

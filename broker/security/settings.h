@@ -52,6 +52,7 @@ struct ListenerSettings {
   std::map<std::string, int64_t> session_ms;  // by mechanism; 0: no end
   Passwords passwords;
   std::string passwords_file;
+  Passwords initial_users;  // for SCRAM
   std::optional<OAuthSettings> oauth;
   size_t frame_bytes_max = 0;
   std::chrono::milliseconds login_time{}, failure_delay{};

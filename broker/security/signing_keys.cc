@@ -26,7 +26,7 @@ void SigningKeys::read_after(Duration pause) {
   timer_ = loop_.run_after(std::max(pause, Duration::zero()), [this] { read(); });
 }
 
-Result<SigningKeys::Issuer> SigningKeys::fetch() const {
+Result<Issuer> SigningKeys::fetch() const {
   Issuer issuer{.keys = {}, .rules = settings_.rules};
   PageRequest request{.url = settings_.url, .ca_file = settings_.ca_file, .bearer_token = {}};
   if (!settings_.token_file.empty()) {
@@ -48,6 +48,10 @@ Result<SigningKeys::Issuer> SigningKeys::fetch() const {
 void SigningKeys::read() {
   const TimePoint begin = clock_.now();
   Result<Issuer> issuer = fetch();
+  if (issuer && issuer->keys.empty()) {  // the issuer has withdrawn its keys
+    issuer_.set(std::move(*issuer));
+    issuer = Error{Errc::malformed, "the key set has no RSA key of 2048 bits or more, and no EC key, for signatures"};
+  }
   const bool had_failed = has_failed_.exchange(!issuer, std::memory_order_relaxed);
   if (issuer) {
     if (had_failed) kLog.info("the keys of tokens can be read again", {{"url", settings_.url}});

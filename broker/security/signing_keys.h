@@ -21,11 +21,6 @@ class SigningKeys {
   static constexpr std::chrono::milliseconds kRetryMin{100}, kRetryMax{10'000};
   static constexpr std::chrono::seconds kHurryPause{1};  // between two readings that logins cause
 
-  struct Issuer {
-    std::vector<SigningKey> keys;
-    TokenRules rules;
-  };
-
   // `loop` may block. Begins to read the keys.
   SigningKeys(OAuthSettings settings, io::FileSystem& fs, const Clock& clock, io::EventLoop& loop);
 

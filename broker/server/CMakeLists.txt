@@ -19,6 +19,7 @@ broker_library(server
     quota_bucket.cc
     quotas.cc
     request_times.cc
+  LONG *BackPressureTest.*
   TESTS
     back_pressure_test.cc
     bad_input_test.cc

@@ -57,6 +57,7 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
   const std::shared_ptr<const ConnectionInfo>& info() const { return info_; }
   // For a connection with a Login: closes it and returns false if the client may not send this request now.
   bool passes_login(protocol::ApiKey api);
+  void check_credentials();  // likewise closes it if they have been revoked
   // Sets the client id and the quotas in `context`. Reuses those of the previous request if they still apply.
   void identify(RequestContext& context, std::string_view client_id);
   // Charges the time of reads and writes to the quota of the latest request, or stops that.

@@ -37,6 +37,12 @@ bool Connection::passes_login(protocol::ApiKey api) {
   return true;
 }
 
+void Connection::check_credentials() {
+  if (!is_open()) return;
+  if (const Status valid = info_->login->check_credentials(); !valid)
+    close(CloseReason::authentication, valid.error().context);
+}
+
 void Connection::fail_to_read(const Error& why) {
   if (why.code != Errc::permission_denied || !info_->login) {
     return close(why.code == Errc::connection_closed ? CloseReason::peer : CloseReason::error);

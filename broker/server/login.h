@@ -39,6 +39,9 @@ class Login {
   // Call before a frame of a stranger gets memory. False: too many strangers send large frames.
   virtual bool may_send(size_t frame_bytes) = 0;
   virtual bool has_failed() const = 0;
+  // Call it regularly. Fails if the credentials of the login have been revoked since; then the connection must close.
+  // Costs little unless credentials have changed.
+  virtual Status check_credentials() = 0;
   // Counts and records a failure that the connection has detected.
   virtual void note_failure(const std::string& why) = 0;
   // Call before the stream closes. A TLS handshake that has led to no login counts against the client's address.

@@ -36,6 +36,7 @@ void Reactor::add(std::shared_ptr<Connection> connection) {
   added.last_active_ = shared_.clock.now();
   shared_.metrics.connections.add(1);
   arm_idle_timer();
+  if (added.info()->login) check_logins_after(kLoginCheckInterval);
   added.start();
   if (drained_) added.drain();
 }
@@ -75,6 +76,34 @@ void Reactor::close_idle() {
       touch(*oldest);  // the client waits for this broker
     }
   }
+}
+
+void Reactor::check_logins_after(Duration pause) {
+  if (std::exchange(checks_logins_, true)) return;
+  loop_.run_after(pause, [this] {
+    checks_logins_ = false;
+    check_logins();
+  });
+}
+
+// After a change of a truststore, each check verifies a certificate. The requests of the loop must not wait for all.
+void Reactor::check_logins() {
+  constexpr size_t kChecksPerReadingOfClock = 16;
+  constexpr std::chrono::milliseconds kTurnMax{5}, kPause{1};
+  const TimePoint until = shared_.clock.now() + kTurnMax;
+  if (unchecked_.empty()) {
+    for (const std::shared_ptr<Connection>& connection : by_activity_) {
+      if (connection->info()->login) unchecked_.push_back(connection);
+    }
+    if (unchecked_.empty()) return;
+  }
+  for (size_t checked = 1; !unchecked_.empty(); ++checked) {
+    const std::shared_ptr<Connection> connection = unchecked_.back().lock();
+    unchecked_.pop_back();
+    if (connection) connection->check_credentials();
+    if (checked % kChecksPerReadingOfClock == 0 && shared_.clock.now() >= until) break;
+  }
+  check_logins_after(unchecked_.empty() ? Duration(kLoginCheckInterval) : kPause);
 }
 
 void Reactor::drain(std::function<void()> drained) {

@@ -7,6 +7,7 @@
 #include <memory>
 #include <span>
 #include <string_view>
+#include <vector>
 
 #include "broker/base/clock.h"
 #include "broker/base/once_each.h"
@@ -43,7 +44,8 @@ struct Shared {
 // loop's thread, except load() and times(). Outlives its connections.
 class Reactor {
  public:
-  static constexpr size_t kRefusedMax = 16;  // see close_after()
+  static constexpr size_t kRefusedMax = 16;                      // see close_after()
+  static constexpr std::chrono::seconds kLoginCheckInterval{1};  // see Login::check_credentials()
 
   // `rows`: the size of the table of handlers.
   Reactor(Shared& shared, io::EventLoop& loop, size_t rows);
@@ -78,6 +80,8 @@ class Reactor {
   static constexpr size_t kScratchBytes = 64 << 10;
   void arm_idle_timer();
   void close_idle();
+  void check_logins_after(Duration pause);
+  void check_logins();
 
   Shared& shared_;
   io::EventLoop& loop_;
@@ -85,7 +89,8 @@ class Reactor {
   bool reading_ = false;
   Order by_activity_;  // longest idle first
   std::atomic<size_t> count_{0};
-  bool idle_timer_armed_ = false;
+  bool idle_timer_armed_ = false, checks_logins_ = false;
+  std::vector<std::weak_ptr<Connection>> unchecked_;  // the rest of the current round of check_logins()
   std::function<void()> drained_;
   bool is_stopping_ = false;
   struct Refused {

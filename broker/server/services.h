@@ -24,6 +24,7 @@ namespace millrace::coordinator {
 class GroupCoordinator;
 }
 namespace millrace::security {
+class Audit;
 class Authorizer;
 struct DelegationSettings;
 }  // namespace millrace::security
@@ -67,6 +68,7 @@ struct Services {
   transactions::TransactionCoordinator* transactions = nullptr;
   TransactionGate* transaction_gate = nullptr;
   const security::Authorizer* authorizer = nullptr;  // null: every client may do everything
+  security::Audit* audit = nullptr;                  // null: there is no audit log
   const security::DelegationSettings* delegation = nullptr;
 };
 

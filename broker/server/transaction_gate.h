@@ -1,11 +1,13 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "broker/base/strong_id.h"
+#include "broker/base/uuid.h"
 #include "broker/protocol/error_code.h"
 
 namespace millrace::server {
@@ -22,6 +24,8 @@ class TransactionGate {
     // and TxnOffsetCommit 5 and later.
     bool joins = false;
     std::vector<std::pair<std::string, PartitionIndex>> partitions;
+    // A coordinator that knows one of these topics by another id would send its marker to the wrong topic.
+    std::map<std::string, Uuid> topic_ids{};
   };
   // One code for each partition, in their order: `none` if the write may go on, otherwise the code for the client.
   using Done = std::function<void(std::vector<protocol::ErrorCode>)>;

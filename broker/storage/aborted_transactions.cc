@@ -1,6 +1,8 @@
 #include "broker/storage/aborted_transactions.h"
 
 #include <algorithm>
+#include <tuple>
+#include <utility>
 
 #include "broker/storage/batch_scanner.h"
 
@@ -39,12 +41,13 @@ std::span<const AbortedTransaction> AbortedTransactions::from(Offset marker) con
   return {all_.data() + (first - all_.begin()), static_cast<size_t>(all_.end() - first)};
 }
 
-const AbortedTransaction* AbortedTransactions::find(ProducerId producer, Offset at) const {
-  for (const AbortedTransaction& one : from(at)) {
-    if (one.producer == producer && one.first <= at) return &one;
-    if (one.rest > at) break;
+std::vector<AbortedTransaction> AbortedTransactions::between(Offset first, Offset end) const {
+  std::vector<AbortedTransaction> found;
+  for (const AbortedTransaction& one : from(first)) {
+    if (one.first < end) found.push_back(one);
+    if (one.rest >= end) break;
   }
-  return nullptr;
+  return found;
 }
 
 Result<std::vector<AbortedTransaction>> AbortedTransactions::in(const ReadInfo& read) const {
@@ -59,19 +62,36 @@ Result<std::vector<AbortedTransaction>> AbortedTransactions::in(const ReadInfo& 
     source = range.source;
     position = range.position;
   }
+  std::vector<std::pair<ProducerId, Offset>> batches;
   BatchScanner scanner(*source, position, position + read.size_bytes(), read.first, BatchScanner::kSmallChunkBytes);
   while (true) {
     TRY_ASSIGN(const BatchScanner::Found next, scanner.next(Verify::header));
     if (next != BatchScanner::Found::batch) break;
     const protocol::BatchHeader& header = scanner.header();
     if (!header.has(protocol::kTransactionalBit) || header.has(protocol::kControlBit)) continue;
-    const AbortedTransaction* one = find(header.producer_id, header.base_offset);
-    if (one == nullptr) continue;
-    const bool is_known = std::any_of(present.rbegin(), present.rend(), [&](const auto& each) { return each == *one; });
-    if (!is_known) present.push_back(*one);
+    batches.emplace_back(header.producer_id, header.base_offset);
+  }
+  if (batches.empty()) return present;
+  const AbortedIndex index(between(batches.front().second, batches.back().second.next()));
+  for (const auto& [producer, at] : batches) {
+    const AbortedTransaction* one = index.find(producer, at);
+    if (one != nullptr && (present.empty() || present.back() != *one)) present.push_back(*one);
   }
   std::sort(present.begin(), present.end(), [](const auto& a, const auto& b) { return a.first < b.first; });
+  present.erase(std::unique(present.begin(), present.end()), present.end());
   return present;
+}
+
+AbortedIndex::AbortedIndex(std::vector<AbortedTransaction> transactions) : sorted_(std::move(transactions)) {
+  std::sort(sorted_.begin(), sorted_.end(),
+            [](const auto& a, const auto& b) { return std::tie(a.producer, a.last) < std::tie(b.producer, b.last); });
+}
+
+const AbortedTransaction* AbortedIndex::find(ProducerId producer, Offset at) const {
+  const auto next = std::partition_point(sorted_.begin(), sorted_.end(), [&](const AbortedTransaction& one) {
+    return std::tie(one.producer, one.last) < std::tie(producer, at);
+  });
+  return next != sorted_.end() && next->producer == producer && next->first <= at ? &*next : nullptr;
 }
 
 }  // namespace millrace::storage

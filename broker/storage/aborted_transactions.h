@@ -31,16 +31,25 @@ class AbortedTransactions {
   bool empty() const { return all_.empty(); }
   const std::vector<AbortedTransaction>& all() const { return all_; }
 
-  // The transaction to which a record of the producer at `at` belongs; null: it was not aborted. The cost grows with
-  // the number of transactions that were open at the same time.
-  const AbortedTransaction* find(ProducerId producer, Offset at) const;
-  std::span<const AbortedTransaction> from(Offset marker) const;  // those that ended there or later
+  std::span<const AbortedTransaction> from(Offset marker) const;            // those that ended there or later
+  std::vector<AbortedTransaction> between(Offset first, Offset end) const;  // those that overlap [first, end)
   // Returns those that have records among the batches of `read`, by their first offsets. kafkajs needs exactly these,
   // in this order: otherwise it delivers aborted records.
   Result<std::vector<AbortedTransaction>> in(const ReadInfo& read) const;
 
  private:
   std::vector<AbortedTransaction> all_;
+};
+
+// Finds the aborted transaction of a record in logarithmic time, however many transactions were open beside it.
+class AbortedIndex {
+ public:
+  explicit AbortedIndex(std::vector<AbortedTransaction> transactions);
+  // The transaction to which a record of the producer at `at` belongs; null: it was not aborted.
+  const AbortedTransaction* find(ProducerId producer, Offset at) const;
+
+ private:
+  std::vector<AbortedTransaction> sorted_;  // by producer and marker
 };
 
 }  // namespace millrace::storage

@@ -30,10 +30,10 @@ struct CleaningPlan {
   // Last offsets, ascending, of the batches from which the state of idempotent producers is rebuilt after a restart.
   // Compaction keeps these batches, if necessary without records, so that sequences continue.
   std::vector<Offset> producer_batches;
-  Offset replicated_to;         // all replicas have the records below it
-  AbortedTransactions aborted;  // those that may have records in the sources
-  Timestamp now_ms = 0;         // when the plan was made
-  uint64_t generation = 0;      // number of truncations of the log before the plan
+  Offset replicated_to;                     // all replicas have the records below it
+  std::vector<AbortedTransaction> aborted;  // those that may have records in the sources
+  Timestamp now_ms = 0;                     // when the plan was made
+  uint64_t generation = 0;                  // number of truncations of the log before the plan
 
   double dirty_ratio() const {
     const uint64_t all = clean_bytes + dirty_bytes;

@@ -158,7 +158,7 @@ bool LogCleaner::is_producer_batch(Offset last) const {
 
 bool LogCleaner::is_aborted(const protocol::BatchHeader& header) const {
   return header.has(protocol::kTransactionalBit) && !header.has(protocol::kControlBit) &&
-         plan_.aborted.find(header.producer_id, header.base_offset) != nullptr;
+         aborted_.find(header.producer_id, header.base_offset) != nullptr;
 }
 
 // Whether the copy has records of the transaction that this control batch ends. True for other control batches.

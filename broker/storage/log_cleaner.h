@@ -76,6 +76,7 @@ class LogCleaner {
 
   io::FileSystem& fs_;
   const CleaningPlan plan_;
+  const AbortedIndex aborted_{plan_.aborted};
   FileCache files_;
   const SegmentPlace place_;
 

@@ -46,7 +46,7 @@ Result<std::optional<CleaningPlan>> Log::plan_cleaning(Offset below, Offset repl
   }
   if (plan.dirty_bytes == 0) return none;
   plan.producer_batches = state.producers.batch_ends();
-  plan.aborted = state.producers.aborted();
+  plan.aborted = state.producers.aborted().between(plan.sources.front().base, plan.sources.back().end);
   plan.replicated_to = replicated_to;
   return std::optional(std::move(plan));
 }

@@ -112,7 +112,7 @@ Status LogDir::load_or_create_meta(io::Random& random, const LogDirOptions& opti
     if (!options.cluster_id.empty() && found->cluster_id != options.cluster_id) {
       return Error{Errc::cluster_mismatch, "data directory " + path_ + " holds data of cluster " + found->cluster_id +
                                                ", but this broker belongs to cluster " + options.cluster_id +
-                                               "; use another directory"};
+                                               "; to keep the data, give the broker the id of that cluster"};
     }
     if (found->node != options.node) {
       return Error{Errc::cluster_mismatch, "data directory " + path_ + " holds data of node " +

@@ -175,15 +175,16 @@ std::optional<ProducerState> Log::State::load_snapshot(Offset at) {
 // Adds the aborted transactions that ended in earlier segments, from the snapshots at their ends. Returns false if one
 // of these is unusable: then the log must be read.
 bool Log::State::load_earlier_aborted(ProducerState& newest, Offset at) {
-  std::vector<ProducerState> earlier;
+  AbortedTransactions earlier;
   for (size_t i = 1; i < segments.size() && segments[i]->base() < at; ++i) {
-    std::optional<ProducerState> one = load_snapshot(segments[i]->base());
-    if (!one) return false;
-    earlier.push_back(*std::move(one));
+    const std::string path = segment_path(place, segments[i]->base(), kSnapshotSuffix);
+    const auto text = io::read_small_file(fs, path);
+    const Status read = text ? ProducerState::parse_aborted(*text, earlier) : Status(text.error());
+    if (read) continue;
+    kLog.warn("ignoring an invalid producer snapshot", {{"path", path}, {"reason", read.error().to_string()}});
+    return false;
   }
-  std::vector<const ProducerState*> pointers;
-  for (const ProducerState& one : earlier) pointers.push_back(&one);
-  newest.add_earlier_aborted(pointers);
+  newest.add_earlier_aborted(std::move(earlier));
   return true;
 }
 
@@ -210,7 +211,9 @@ Status Log::State::load_producers(bool complete) {
       if (!written && written.error().code != Errc::disk_full) return written;
     }
     TRY(segments[i]->for_each_batch(from, [&](const protocol::BatchHeader& header, const auto& marker) {
-      if (header.base_offset >= from) producers.update(header, now, marker);
+      if (header.base_offset < from) return;
+      producers.update(header, now, marker);
+      producers.limit(options.producers_max);
     }));
   }
   producers.limit(options.producers_max);

@@ -275,5 +275,23 @@ TEST_F(LogTransactions, compaction_leaves_what_is_undecided) {
   EXPECT_FALSE(plan) << "the segment has an open transaction";
 }
 
+TEST_F(LogTransactions, many_aborted_transactions_beside_a_long_one_are_each_named_once) {
+  ASSERT_TRUE(write(1, 0));
+  Aborted expected{{1, 0}};
+  for (int32_t round = 0; round < 200; ++round) {
+    const int64_t first = log().log_end().value();
+    ASSERT_TRUE(write(2, 2 * round));
+    ASSERT_TRUE(write(1, round + 1));
+    ASSERT_TRUE(write(2, 2 * round + 1));
+    ASSERT_TRUE(end(2, round % 2 == 0));
+    if (round % 2 != 0) expected.emplace_back(2, first);
+  }
+  ASSERT_TRUE(end(1, false));
+  EXPECT_EQ(stable_below(log().log_end().value() - 1), 0) << "the marker of the long one is not committed";
+  EXPECT_EQ(aborted(), expected);
+  EXPECT_EQ(aborted(5, 1), (Aborted{{2, 5}}));
+  EXPECT_EQ(aborted(1, 1), Aborted{});
+}
+
 }  // namespace
 }  // namespace millrace::storage

@@ -127,6 +127,7 @@ void ProducerState::end(Producer& producer, const protocol::BatchHeader& header,
   if (producer.open_from == kNoOffset) return;
   const Offset first = std::exchange(producer.open_from, kNoOffset);
   open_.erase(first);
+  while (!ended_.empty() && ended_.back().first >= first) ended_.pop_back();
   ended_.push_back({first, header.base_offset});
   if (marker->commits) return;
   const Offset rest = open_.empty() ? header.next_offset() : std::min(*open_.begin(), header.next_offset());
@@ -142,9 +143,8 @@ bool ProducerState::is_open(ProducerId id, ProducerEpoch epoch) const {
 Offset ProducerState::first_undecided(Offset high_watermark) {
   // Drops in the order of the markers. An earlier marker is committed before a later one.
   while (!ended_.empty() && ended_.front().marker < high_watermark) ended_.pop_front();
-  Offset first = open_.empty() ? high_watermark : std::min(high_watermark, *open_.begin());
-  for (const Ended& one : ended_) first = std::min(first, one.first);
-  return first;
+  const Offset first = open_.empty() ? high_watermark : std::min(high_watermark, *open_.begin());
+  return ended_.empty() ? first : std::min(first, ended_.front().first);
 }
 
 void ProducerState::update(const protocol::BatchHeader& header, Timestamp now_ms,
@@ -178,10 +178,12 @@ void ProducerState::expire(Timestamp now_ms, int64_t expiration_ms) {
 
 void ProducerState::limit(size_t producers_max) {
   if (producers_.size() <= producers_max + open_.size()) return;
-  std::vector<std::pair<Timestamp, ProducerId>> silent;
+  // Offsets give the same order on every replica and after a restart. Times of arrival do not.
+  std::vector<std::pair<Offset, ProducerId>> silent;
   silent.reserve(producers_.size());
   for (const auto& [id, producer] : producers_) {
-    if (producer.open_from == kNoOffset) silent.emplace_back(producer.seen_ms, id);
+    if (producer.open_from != kNoOffset) continue;
+    silent.emplace_back(producer.count == 0 ? producer.marker_at : producer.newest()->last_offset, id);
   }
   // An eighth more than needed, so that the search is not repeated for every new producer.
   const size_t excess = std::min(silent.size(), silent.size() - producers_max + producers_max / 8);
@@ -215,13 +217,9 @@ std::vector<Offset> ProducerState::batch_ends() const {
   return ends;
 }
 
-void ProducerState::add_earlier_aborted(const std::vector<const ProducerState*>& snapshots) {
-  AbortedTransactions all;
-  for (const ProducerState* snapshot : snapshots) {
-    for (const AbortedTransaction& one : snapshot->aborted_.all()) all.add(one);
-  }
-  for (const AbortedTransaction& one : aborted_.all()) all.add(one);
-  aborted_ = std::move(all);
+void ProducerState::add_earlier_aborted(AbortedTransactions earlier) {
+  for (const AbortedTransaction& one : aborted_.all()) earlier.add(one);
+  aborted_ = std::move(earlier);
   lacks_aborted_ = false;
 }
 
@@ -290,7 +288,7 @@ std::string ProducerState::format(Offset aborted_from) const {
 namespace {
 
 // Reads the entries of aborted transactions, which fill the rest of the snapshot.
-Result<bool> parse_aborted(BytesView bytes, AbortedTransactions& aborted) {
+Result<bool> read_aborted(BytesView bytes, AbortedTransactions& aborted) {
   if (bytes.empty()) return false;
   const auto count = bytes.size() < kAbortedHeaderBytes ? -1 : load_big_endian<int32_t>(bytes.data() + 1);
   if (count < 0 || bytes.size() != kAbortedHeaderBytes + static_cast<size_t>(count) * kAbortedBytes) {
@@ -304,10 +302,8 @@ Result<bool> parse_aborted(BytesView bytes, AbortedTransactions& aborted) {
   return bytes[0] != std::byte{0};
 }
 
-}  // namespace
-
-Result<ProducerState> ProducerState::parse(std::string_view snapshot, Timestamp now_ms, Offset at_end) {
-  const BytesView bytes = as_bytes(snapshot);
+// Verifies a snapshot, and returns the number of its producers' entries.
+Result<int32_t> count_entries(BytesView bytes) {
   if (bytes.size() < kEntriesAt || load_big_endian<int16_t>(bytes.data() + kVersionAt) != kVersion) {
     return Error{Errc::malformed, "producer snapshot: size or version"};
   }
@@ -318,6 +314,21 @@ Result<ProducerState> ProducerState::parse(std::string_view snapshot, Timestamp 
   if (load_big_endian<uint32_t>(bytes.data() + kSnapshotCrcAt) != crc32c(bytes.subspan(kCountAt))) {
     return Error{Errc::corrupt, "producer snapshot: checksum"};
   }
+  return entries;
+}
+
+}  // namespace
+
+Status ProducerState::parse_aborted(std::string_view snapshot, AbortedTransactions& aborted) {
+  const BytesView bytes = as_bytes(snapshot);
+  TRY_ASSIGN(const int32_t entries, count_entries(bytes));
+  TRY(read_aborted(bytes.subspan(kEntriesAt + static_cast<size_t>(entries) * kEntryBytes), aborted));
+  return ok();
+}
+
+Result<ProducerState> ProducerState::parse(std::string_view snapshot, Timestamp now_ms, Offset at_end) {
+  const BytesView bytes = as_bytes(snapshot);
+  TRY_ASSIGN(const int32_t entries, count_entries(bytes));
   ProducerState state;
   const std::byte* at = bytes.data() + kEntriesAt;
   for (int32_t i = 0; i < entries; ++i, at += kEntryBytes) {
@@ -344,7 +355,7 @@ Result<ProducerState> ProducerState::parse(std::string_view snapshot, Timestamp 
     add(producer, batch);
   }
   const BytesView rest = bytes.subspan(kEntriesAt + static_cast<size_t>(entries) * kEntryBytes);
-  TRY_ASSIGN(state.lacks_aborted_, parse_aborted(rest, state.aborted_));
+  TRY_ASSIGN(state.lacks_aborted_, read_aborted(rest, state.aborted_));
   if (!rest.empty()) state.last_marker_ = at_end.previous();
   return state;
 }

@@ -24,7 +24,7 @@ bool is_idempotent(const protocol::BatchHeader& header);  // whether its sequenc
 
 // What a log knows about its producers: the last five batches of each, by which it recognizes duplicates (KIP-98),
 // their open transactions, and the aborted ones. Keeps at most `producers_max` producers, plus those with open
-// transactions, and drops those that were silent longest. Not thread-safe.
+// transactions, and drops those whose last batch has the lowest offset. Not thread-safe.
 class ProducerState {
  public:
   static constexpr size_t kBatchesPerProducer = 5;
@@ -63,7 +63,7 @@ class ProducerState {
 
   // After parse(): the snapshot lacks the aborted transactions of earlier segments, whose snapshots have them.
   bool lacks_aborted() const { return lacks_aborted_; }
-  void add_earlier_aborted(const std::vector<const ProducerState*>& snapshots);  // by offset
+  void add_earlier_aborted(AbortedTransactions earlier);
 
   void expire(Timestamp now_ms, int64_t expiration_ms);
   void limit(size_t producers_max);
@@ -90,6 +90,8 @@ class ProducerState {
   // time of the snapshot.
   std::string format(Offset aborted_from = Offset(0)) const;
   static Result<ProducerState> parse(std::string_view snapshot, Timestamp now_ms, Offset at = Offset(0));
+  // Adds the aborted transactions of a snapshot to `aborted`, and skips its producers.
+  static Status parse_aborted(std::string_view snapshot, AbortedTransactions& aborted);
 
  private:
   struct Producer {
@@ -110,8 +112,10 @@ class ProducerState {
   void end(Producer& producer, const protocol::BatchHeader& header, const std::optional<protocol::EndMarker>& marker);
 
   std::unordered_map<ProducerId, Producer> producers_;
-  std::set<Offset> open_;    // first offsets of open transactions
-  std::deque<Ended> ended_;  // transactions whose markers may not be committed yet
+  std::set<Offset> open_;  // first offsets of open transactions
+  // Transactions whose markers may not be committed yet, without those that lie within a later one. So both offsets
+  // ascend.
+  std::deque<Ended> ended_;
   AbortedTransactions aborted_;
   bool lacks_aborted_ = false;
   Offset last_marker_ = kNoOffset;  // of any producer, or an offset above it

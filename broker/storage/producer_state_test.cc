@@ -182,5 +182,23 @@ TEST(ProducerState, snapshots_survive_whole_and_damaged_ones_are_refused) {
   }
 }
 
+TEST(ProducerLimit, drops_the_producers_with_the_lowest_offsets_also_after_a_restart) {
+  ProducerState state;
+  for (int64_t offset = 0; offset < 20; ++offset) {
+    protocol::BatchHeader header;
+    header.base_offset = Offset(offset);
+    header.producer_id = ProducerId(100 - offset);  // the oldest id writes last
+    header.producer_epoch = ProducerEpoch(0);
+    header.base_sequence = Sequence(0);
+    state.update(header, offset);
+  }
+  ProducerState restarted = *ProducerState::parse(state.format(), 1'000, Offset(20));
+  state.limit(8);
+  restarted.limit(8);
+  EXPECT_EQ(restarted.format(), state.format());
+  EXPECT_EQ(restarted.next_sequence(ProducerId(81), ProducerEpoch(0)), Sequence(1));
+  EXPECT_EQ(restarted.next_sequence(ProducerId(100), ProducerEpoch(0)), std::nullopt);
+}
+
 }  // namespace
 }  // namespace millrace::storage

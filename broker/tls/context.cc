@@ -6,6 +6,7 @@
 
 #include "broker/tls/openssl.h"
 #include "broker/tls/pem.h"
+#include "broker/tls/revocation.h"
 #include "broker/tls/tls_stream.h"
 
 namespace millrace::tls {
@@ -67,30 +68,20 @@ Status trust(SSL_CTX* context, const std::string& trusted, bool tells_names) {
   X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
   TRY_ASSIGN(const std::vector<PemBlock> blocks, pem_blocks(trusted));
   for (const PemBlock& block : blocks) {
-    const std::string text = block.text();
-    if (block.label == "X509 CRL") {
-      const Owned<X509_CRL, X509_CRL_free> list(
-          PEM_read_bio_X509_CRL(reader_of(text).get(), nullptr, nullptr, nullptr));
-      if (!list || X509_STORE_add_crl(store, list.get()) != 1) return refused_by_openssl("a revocation list");
-      X509_STORE_set_flags(store, X509_V_FLAG_CRL_CHECK | X509_V_FLAG_CRL_CHECK_ALL);
-      continue;
-    }
-    const Certificate one = certificate_in(text);
+    if (block.label == kListLabel) continue;
+    const Certificate one = certificate_in(block.text());
     if (!one || X509_STORE_add_cert(store, one.get()) != 1) return refused_by_openssl("a trusted certificate");
     // Clients that have several certificates choose by these names.
     if (tells_names) SSL_CTX_add_client_CA(context, one.get());
   }
+  for (const PemBlock& block : blocks) {
+    if (block.label != kListLabel) continue;
+    const unsigned char* der = octets(block.der);
+    const RevocationList list(d2i_X509_CRL(nullptr, &der, static_cast<long>(block.der.size())));
+    if (!list) return refused_by_openssl("a revocation list");
+    TRY(add_revocations(*store, *list));
+  }
   return ok();
-}
-
-// An issuer needs no revocation list, and a list needs no renewal. OpenSSL still looks into an old list afterwards.
-int is_acceptable(int is_verified, X509_STORE_CTX* check) {
-  const int error = X509_STORE_CTX_get_error(check);
-  const bool is_about_list = error == X509_V_ERR_UNABLE_TO_GET_CRL || error == X509_V_ERR_CRL_HAS_EXPIRED ||
-                             error == X509_V_ERR_CRL_NOT_YET_VALID;
-  if (is_verified == 1 || !is_about_list) return is_verified;
-  X509_STORE_CTX_set_error(check, X509_V_OK);
-  return 1;
 }
 
 Result<std::shared_ptr<const Context>> make_context(bool is_server, const Material& material, const Rules& rules) {
@@ -114,7 +105,9 @@ Result<std::shared_ptr<const Context>> make_context(bool is_server, const Materi
   if (is_server && rules.client_auth == ClientAuth::none) return owner;
   TRY(trust(context, material.trusted, is_server));
   const int demand = rules.client_auth == ClientAuth::required ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0;
-  SSL_CTX_set_verify(context, SSL_VERIFY_PEER | demand, is_acceptable);
+  SSL_CTX_set_verify(context, SSL_VERIFY_PEER | demand, nullptr);
+  SSL_CTX_set_cert_verify_callback(
+      context, [](X509_STORE_CTX* check, void*) { return verify_unrevoked(*check) ? 1 : 0; }, nullptr);
   return owner;
 }
 

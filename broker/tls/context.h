@@ -26,8 +26,8 @@ struct Rules {
 // The keys and rules for new connections. Immutable and thread-safe. A connection keeps the context of its start.
 //
 // Each trusted certificate is an anchor, also that of an intermediate authority: its siblings are not trusted. A
-// revocation list counts for the certificates of its issuer, even after its own end. There is no resumption of
-// sessions, so every connection has its certificate checked.
+// revocation list counts for the certificates of its issuer, trusted ones included, even after its own end. There is no
+// resumption of sessions, so every connection has its certificate checked.
 class Context {
  public:
   // Error: invalid_config.

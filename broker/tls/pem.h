@@ -8,6 +8,8 @@
 
 namespace millrace::tls {
 
+inline constexpr std::string_view kListLabel = "X509 CRL";  // of a revocation list
+
 struct PemBlock {
   std::string label;  // such as CERTIFICATE
   std::string der;

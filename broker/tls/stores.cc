@@ -2,28 +2,20 @@
 
 #include <algorithm>
 #include <array>
+#include <tuple>
 
 #include <arpa/inet.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
-#include <openssl/pkcs12.h>
 #include <openssl/x509v3.h>
 
 #include "broker/tls/openssl.h"
 #include "broker/tls/pem.h"
+#include "broker/tls/pkcs12.h"
 #include "broker/tls/subject.h"
 
 namespace millrace::tls {
 namespace {
-
-void free_certificates(STACK_OF(X509) * stack) { sk_X509_pop_free(stack, X509_free); }
-using CertificateStack = Owned<STACK_OF(X509), free_certificates>;
-
-struct Store {
-  std::vector<Key> keys;
-  std::vector<Certificate> certificates;
-  std::string revocations;  // PEM
-};
 
 Error bad_store(std::string why) {
   ERR_clear_error();
@@ -36,7 +28,7 @@ Status add_block(const PemBlock& block, const std::string* password, Store& stor
     const unsigned char* der = octets(block.der);
     store.certificates.emplace_back(d2i_X509(nullptr, &der, static_cast<long>(block.der.size())));
     if (!store.certificates.back()) return bad_store("a certificate is damaged");
-  } else if (block.label == "X509 CRL") {
+  } else if (block.label == kListLabel) {
     const Owned<X509_CRL, X509_CRL_free> list(PEM_read_bio_X509_CRL(reader_of(text).get(), nullptr, nullptr, nullptr));
     if (!list) return bad_store("a revocation list is damaged");
     store.revocations += text;
@@ -51,29 +43,29 @@ Status add_block(const PemBlock& block, const std::string* password, Store& stor
   return ok();
 }
 
-Result<Store> read_pkcs12(std::string_view content, const std::string& password) {
-  const Owned<PKCS12, PKCS12_free> file(d2i_PKCS12_bio(reader_of(content).get(), nullptr));
-  if (!file) return bad_store(content.empty() ? "the store is empty" : "the store is neither PEM nor PKCS12");
-  EVP_PKEY* key = nullptr;
-  X509* own = nullptr;
-  STACK_OF(X509)* others = nullptr;
-  if (PKCS12_parse(file.get(), password.c_str(), &key, &own, &others) != 1) {
-    if (PKCS12_mac_present(file.get()) == 1 && PKCS12_verify_mac(file.get(), password.c_str(), -1) != 1) {
-      return bad_store("the password of the PKCS12 store is missing or wrong");
-    }
-    return bad_store(
-        "the PKCS12 store cannot be decrypted. It has an old cipher such as RC2, or its key has another password: "
-        "convert it with openssl pkcs12 -legacy -nodes -in STORE -out STORE.pem");
+// Files named *.crl and *.cer are usually DER, and people append them to PEM text. Their first two bytes cannot be
+// text.
+Status add_der(std::string_view content, Store& store) {
+  for (size_t at = 0; at + 1 < content.size(); ++at) {
+    const auto length = static_cast<unsigned char>(content[at + 1]);
+    if (content[at] != '\x30' || length < 0x81 || length > 0x84) continue;
+    const std::string_view rest = content.substr(at);
+    const unsigned char *list_end = octets(rest), *certificate_end = list_end;
+    const RevocationList list(d2i_X509_CRL(nullptr, &list_end, static_cast<long>(rest.size())));
+    const Certificate certificate(list ? nullptr : d2i_X509(nullptr, &certificate_end, static_cast<long>(rest.size())));
+    if (!list && !certificate)
+      return bad_store("the store has binary data that are neither a certificate nor a revocation list in DER");
+    const auto size = static_cast<size_t>((list ? list_end : certificate_end) - octets(rest));
+    TRY(add_block({list ? std::string(kListLabel) : "CERTIFICATE", std::string(rest.substr(0, size))}, nullptr, store));
+    at += size - 1;
   }
-  const CertificateStack rest(others);
-  Store store;
-  if (key != nullptr) store.keys.emplace_back(key);
-  if (own != nullptr) store.certificates.emplace_back(own);
-  while (sk_X509_num(others) > 0) store.certificates.emplace_back(sk_X509_shift(others));
-  return store;
+  ERR_clear_error();
+  return ok();
 }
 
-Result<Store> read_store(std::string_view content, const std::string& password, bool wants_keys) {
+// `key_password` null: skips the keys.
+Result<Store> read_store(std::string_view content, const std::string& password, const std::string* key_password) {
+  if (content.empty()) return bad_store("the store is empty");
   if (content.starts_with("\xfe\xed\xfe\xed") || content.starts_with("\xce\xce\xce\xce")) {
     return bad_store(
         "the store has Java's format JKS or JCEKS: convert it with keytool -importkeystore -srckeystore OLD "
@@ -83,14 +75,20 @@ Result<Store> read_store(std::string_view content, const std::string& password, 
     return bad_store("the file is UTF-16 text: save it as UTF-8");
   }
   TRY_ASSIGN(const std::vector<PemBlock> blocks, pem_blocks(content));
-  if (blocks.empty()) return read_pkcs12(content, password);
   Store store;
-  for (const PemBlock& block : blocks) TRY(add_block(block, wants_keys ? &password : nullptr, store));
+  if (blocks.empty()) {
+    Result<Store> read = read_pkcs12(content, password, key_password);
+    if (read || read.error().code != Errc::malformed) return read;
+    if (!add_der(content, store) || store.certificates.empty()) return bad_store(read.error().context);
+    return store;
+  }
+  for (const PemBlock& block : blocks) TRY(add_block(block, key_password, store));
+  if (key_password == nullptr) TRY(add_der(content, store));
   return store;
 }
 
 std::vector<Certificate> certificates_in(std::string_view pem) {
-  return read_store(pem, {}, false).value_or({}).certificates;
+  return read_store(pem, {}, nullptr).value_or({}).certificates;
 }
 
 std::vector<std::string> hosts_of(const X509& certificate) {
@@ -110,20 +108,34 @@ std::vector<std::string> hosts_of(const X509& certificate) {
   return hosts;
 }
 
+// Stores of tutorials often have the CA's key beside the server's, and stores of companies a client's or a former one.
+std::tuple<bool, bool, Timestamp> fitness_of(X509& certificate) {
+  return {X509_check_ca(&certificate) == 0, X509_check_purpose(&certificate, X509_PURPOSE_SSL_SERVER, 0) == 1,
+          milliseconds_of(*X509_get0_notAfter(&certificate))};
+}
+
 }  // namespace
 
-Result<KeyPair> read_keystore(std::string_view content, const std::string& password) {
-  TRY_ASSIGN(Store store, read_store(content, password, true));
-  if (store.keys.size() != 1) {
-    return bad_store("the keystore must have one private key, and has " + std::to_string(store.keys.size()));
+Result<KeyPair> read_keystore(std::string_view content, const std::string& password, const std::string& key_password) {
+  constexpr size_t kKeysMax = 100;
+  TRY_ASSIGN(Store store, read_store(content, password, key_password.empty() ? &password : &key_password));
+  if (store.keys.empty() || store.keys.size() > kKeysMax) {
+    return bad_store("the keystore must have 1 to 100 private keys, and has " + std::to_string(store.keys.size()));
   }
   std::vector<Certificate>& left = store.certificates;
   if (left.empty()) return bad_store("the keystore has no certificate");
-  auto next = std::find_if(left.begin(), left.end(), [&](const Certificate& one) {
-    return X509_check_private_key(one.get(), store.keys.front().get()) == 1;
-  });
-  if (next == left.end()) return bad_store("no certificate of the keystore belongs to its private key");
-  KeyPair pair{.key = to_pem(*store.keys.front()), .chain = {}};
+  auto next = left.end();
+  const EVP_PKEY* own = nullptr;
+  for (auto one = left.begin(); one != left.end(); ++one) {
+    for (const Key& key : store.keys) {
+      if (X509_check_private_key(one->get(), key.get()) != 1) continue;
+      if (own != nullptr && (own == key.get() || fitness_of(**one) <= fitness_of(**next))) continue;
+      next = one;
+      own = key.get();
+    }
+  }
+  if (own == nullptr) return bad_store("no certificate of the keystore belongs to its private key");
+  KeyPair pair{.key = to_pem(*own), .chain = {}};
   while (next != left.end()) {
     const Certificate last = std::move(*next);
     left.erase(next);
@@ -137,7 +149,7 @@ Result<KeyPair> read_keystore(std::string_view content, const std::string& passw
 }
 
 Result<std::string> read_truststore(std::string_view content, const std::string& password) {
-  TRY_ASSIGN(const Store store, read_store(content, password, false));
+  TRY_ASSIGN(const Store store, read_store(content, password, nullptr));
   if (store.certificates.empty()) return bad_store("the truststore has no certificate");
   std::string pem;
   for (const Certificate& certificate : store.certificates) pem += to_pem(*certificate);

@@ -25,10 +25,12 @@ struct Material {
   friend bool operator==(const Material&, const Material&) = default;
 };
 
-// The store must have exactly one key, and a certificate for it. Certificates that are not its issuers are left out.
-// `password` opens a PKCS12 store or an encrypted PEM key.
-Result<KeyPair> read_keystore(std::string_view content, const std::string& password = {});
-// The store must have a certificate. Keys are left out.
+// The store must have a key, and a certificate for it. Certificates that are not its issuers are left out. Of several
+// keys, the one counts whose certificate is not that of a CA, suits a server, and expires last. `password` opens a
+// PKCS12 store, and its keys or an encrypted PEM key unless `key_password` does.
+Result<KeyPair> read_keystore(std::string_view content, const std::string& password = {},
+                              const std::string& key_password = {});
+// The store must have a certificate. Keys are left out. Certificates and revocation lists may also be DER.
 Result<std::string> read_truststore(std::string_view content, const std::string& password = {});
 
 struct CertificateFacts {

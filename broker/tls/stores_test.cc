@@ -39,8 +39,12 @@ TEST_F(StoresTest, a_chain_is_put_in_order_and_loses_unrelated_certificates) {
 TEST_F(StoresTest, a_key_without_its_certificate_is_refused) {
   EXPECT_FALSE(read_keystore(server.key + root.chain));
   EXPECT_FALSE(read_keystore(server.chain));
-  EXPECT_FALSE(read_keystore(server.key + root.key + server.chain));
   EXPECT_FALSE(read_keystore(server.key + server.chain.substr(0, 200)));
+}
+
+TEST_F(StoresTest, of_several_keys_that_of_the_server_counts) {
+  EXPECT_EQ(read_keystore(root.key + root.chain + server.key + server.chain).value().key, server.key);
+  EXPECT_EQ(read_keystore(server.key + server.chain + root.key + root.chain).value().key, server.key);
 }
 
 TEST_F(StoresTest, the_error_for_jks_says_how_to_convert_it) {

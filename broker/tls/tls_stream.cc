@@ -11,6 +11,7 @@
 
 #include "broker/base/ensure.h"
 #include "broker/tls/openssl.h"
+#include "broker/tls/revocation.h"
 #include "broker/tls/subject.h"
 
 namespace millrace::tls {
@@ -104,6 +105,23 @@ std::optional<std::string> TlsStream::peer_subject() const {
   const X509* const certificate = is_established_ ? SSL_get0_peer_certificate(ssl_) : nullptr;
   if (certificate == nullptr) return std::nullopt;
   return name_text(*X509_get_subject_name(certificate));
+}
+
+Status TlsStream::check_client(const Context& context) const {
+  X509* const certificate = SSL_get0_peer_certificate(ssl_);
+  if (certificate == nullptr) return ok();
+  const Owned<X509_STORE_CTX, X509_STORE_CTX_free> check(X509_STORE_CTX_new());
+  if (!check || X509_STORE_CTX_init(check.get(), SSL_CTX_get_cert_store(context.native()), certificate,
+                                    SSL_get_peer_cert_chain(ssl_)) != 1) {
+    return Error{Errc::permission_denied, "TLS: " + last_reason()};
+  }
+  X509_STORE_CTX_set_flags(check.get(), X509_V_FLAG_NO_CHECK_TIME);
+  const bool is_trusted = verify_unrevoked(*check);
+  ERR_clear_error();
+  if (is_trusted) return ok();
+  return Error{Errc::permission_denied,
+               "the certificate of " + name_text(*X509_get_subject_name(certificate)) +
+                   " is no longer trusted: " + X509_verify_cert_error_string(X509_STORE_CTX_get_error(check.get()))};
 }
 
 int TlsStream::give_input(BIO* bio, char* into, size_t size, size_t* given) {

@@ -47,6 +47,9 @@ class TlsStream final : public io::Stream {
   bool is_established() const { return is_established_; }
   // The subject of the peer's verified certificate (subject.h). Nothing without one, or before the handshake has ended.
   std::optional<std::string> peer_subject() const;
+  // Checks the client's certificate, if it has shown one, against another context. Ignores dates. Error:
+  // permission_denied.
+  Status check_client(const Context& context) const;
 
   Result<size_t> read_some(std::span<std::byte> into) override;
   Result<size_t> write_some(OutputChain& chain) override;

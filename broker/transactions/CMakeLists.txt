@@ -16,6 +16,6 @@ broker_library(transactions COLD
   TESTS
     transaction_coordinator_test.cc
     transaction_history_test.cc
-    transactions_test.cc
+    transaction_limits_test.cc transactions_test.cc
   DEPS coordinator
   TEST_DEPS io/sim)

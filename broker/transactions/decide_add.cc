@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "broker/machine/log_writer.h"
 #include "broker/transactions/decisions.h"
 
 namespace millrace::transactions {
@@ -18,10 +19,19 @@ TransactionDecision<PartitionsReply> answer(const AddPartitionsCommand& command,
   return just(PartitionsReply(command.partitions.size(), error), next);
 }
 
+// The size of the largest record that can end the transaction: an end fills fields that are left out until then.
+size_t bytes_of_end(const std::string& id, Transaction transaction) {
+  transaction.last_epoch = transaction.epoch;
+  transaction.next_producer = transaction.producer;
+  transaction.client_version = kRaisesEpoch;
+  const machine::Record record = transaction_record(id, transaction);
+  return record.key->size() + record.value->size() + machine::LogWriter::kRecordOverheadMax;
+}
+
 }  // namespace
 
 TransactionDecision<PartitionsReply> decide_add(const Transactions& state, const AddPartitionsCommand& command,
-                                                machine::Now now) {
+                                                machine::Now now, size_t bytes_max) {
   const Transaction* const known = state.find(command.id);
   if (known == nullptr) return answer(command, ErrorCode::invalid_producer_id_mapping);
   // Checked before the producer, because the client may have its next id or epoch already.
@@ -39,6 +49,7 @@ TransactionDecision<PartitionsReply> decide_add(const Transactions& state, const
   next.client_version = command.raises_epoch ? kRaisesEpoch : int16_t{0};
   if (!is_open) next.started_at = now.wall_ms;
   for (const auto& [topic, partition] : command.partitions) next.partitions[topic].insert(partition);
+  if (bytes_of_end(command.id, next) > bytes_max) return answer(command, ErrorCode::unknown_server_error);
   return change_to(command.id, next, PartitionsReply(command.partitions.size(), ErrorCode::none));
 }
 

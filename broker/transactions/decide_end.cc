@@ -44,7 +44,9 @@ TransactionDecision<ProducerReply> end_with_next_epoch(const Transactions& state
   const bool is_complete =
       known.state == TransactionState::complete_commit || known.state == TransactionState::complete_abort;
   if (!is_current) {
-    const bool is_repeat = is_complete && (had_last_id || command.epoch.next() == known.epoch);
+    // The epoch also rises when a successor takes over, whose older client then keeps it at its own ends.
+    const bool has_ended_itself = command.epoch == known.last_epoch && known.client_version >= kRaisesEpoch;
+    const bool is_repeat = is_complete && has_ended_itself;
     if (!is_repeat) return refuse(ErrorCode::producer_fenced);
     return has_ended(known, command.commits) ? repeat(known) : refuse(ErrorCode::invalid_txn_state);
   }

@@ -40,8 +40,9 @@ using TransactionDecision = machine::Decision<Outcome<Reply>>;
 // Next::take_producer_id, or none. decide_<verb>.cc has each function.
 TransactionDecision<ProducerReply> decide_init(const Transactions& state, const InitCommand& command, machine::Now now,
                                                ProducerId unused);
+// Refuses partitions with which the record of the transaction's end would exceed `bytes_max`, counted as in LogWriter.
 TransactionDecision<PartitionsReply> decide_add(const Transactions& state, const AddPartitionsCommand& command,
-                                                machine::Now now);
+                                                machine::Now now, size_t bytes_max);
 TransactionDecision<PartitionsReply> decide_verify(const Transactions& state, const AddPartitionsCommand& command);
 TransactionDecision<ProducerReply> decide_end(const Transactions& state, const EndCommand& command, machine::Now now,
                                               ProducerId unused);

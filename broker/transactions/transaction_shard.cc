@@ -151,8 +151,9 @@ void TransactionShard::add_partitions(AddPartitionsCommand command, Done<Partiti
   const Wait wait = command.is_of_broker() ? Wait::never : Wait::brief;
   run<PartitionsReply>(
       std::move(id),
-      [command = std::move(command)](const Transactions& state, machine::Now now, ProducerId) {
-        return command.only_verifies ? decide_verify(state, command) : decide_add(state, command, now);
+      [command = std::move(command), bytes_max = log_->batch_bytes_max()](const Transactions& state, machine::Now now,
+                                                                          ProducerId) {
+        return command.only_verifies ? decide_verify(state, command) : decide_add(state, command, now, bytes_max);
       },
       [count](ErrorCode error) { return PartitionsReply(count, error); }, std::move(done), wait);
 }

@@ -53,6 +53,7 @@ class GuardedLog final : public machine::LogWriter {
     log->append(std::move(records), std::move(committed));
   }
   Status check_open() const override { return is_open ? ok() : Status(Errc::not_enough_replicas); }
+  size_t batch_bytes_max() const override { return log->batch_bytes_max(); }
   bool is_current() const override { return log->is_current(); }
   const std::shared_ptr<coordinator::MemoryLog> log;
   bool is_open = true;

@@ -118,6 +118,7 @@ class Definitions(AdminTest):
                    "log.cleaner.backoff.ms": (["1"], ["0"]),
                    "num.network.threads": (["1", "2"], ["-1"]),
                    "producer.id.expiration.ms": (["1", "2147483647"], ["0"]),
+                   **{name: (["1", "2147483647"], ["-1", "0"]) for name in ("max.connections", "max.connections.per.ip")},
                    "max.connection.creation.rate": (["1", "2147483647"], ["-1"]),
                    "max.connections.per.ip.overrides": (["127.0.0.2:5", ""], ["127.0.0.2", "127.0.0.2:many"]),
                    **{f"group.{kind}.assignment.interval.ms": (["0", "15000"], ["-1", "15001"]) for kind in ("consumer", "share", "streams")}}

@@ -2,6 +2,7 @@
 them against Apache Kafka."""
 
 import json
+import re
 import signal
 import subprocess
 import tempfile
@@ -327,6 +328,26 @@ class Restart(unittest.TestCase):
         reader.send_signal(signal.SIGINT)
         self.assertEqual(reader.communicate(timeout=20)[0], b"")
         self.assertEqual(reader.returncode, DONE)
+
+
+class SlowReader(unittest.TestCase):
+    def test_a_member_stays_in_its_group_while_its_output_is_blocked_and_commits_afterwards(self):
+        broker = Broker().start()
+        self.addCleanup(broker.remove)
+        millrace, at = str(BINARIES / "millrace"), ("-b", broker.bootstrap)
+        lines = (b"x" * 999 + b"\n") * 2000  # more than a pipe holds
+
+        def heartbeats():
+            found = re.search(r'millrace_server_requests_total\{api="Heartbeat"\} (\d+)', broker.get("/metrics"))
+            return int(found[1]) if found else 0
+
+        run(millrace, "topic", "create", "t", *at)
+        run(millrace, "records", "produce", "t", *at, input=lines)
+        with subprocess.Popen([millrace, "records", "consume", "t", "--group", "g", *at], stdout=subprocess.PIPE) as reader:
+            until(lambda: heartbeats() >= 3, "the member sends heartbeats")
+            self.assertEqual(reader.communicate(timeout=60)[0], lines)
+        self.assertEqual(reader.returncode, DONE)
+        self.assertEqual(run(millrace, "records", "consume", "t", "--group", "g", *at).stdout, b"")
 
 
 class Completion(unittest.TestCase):

@@ -40,12 +40,12 @@ def replace(path, content):
 class Keys:
     """A key and its certificate. Without an issuer, it is an authority. With 0 days, it has expired."""
 
-    def __init__(self, subject, issuer=None, hosts="IP:127.0.0.1,DNS:localhost", days=2, kind="ec"):
+    def __init__(self, subject, issuer=None, hosts="IP:127.0.0.1,DNS:localhost", days=2, kind="ec", is_authority=False):
         self.key, self.certificate = new_file(), new_file()
         new_key = ["-newkey", kind, *["-pkeyopt", "ec_paramgen_curve:P-256"] * (kind == "ec"), "-nodes", "-keyout", self.key, "-subj", subject]
         if issuer:
             run("openssl", "x509", "-req", "-CA", issuer.certificate, "-CAkey", issuer.key, "-days", days, "-out", self.certificate,
-                "-extfile", new_file(f"subjectAltName={hosts}"), input=run("openssl", "req", *new_key).stdout)
+                "-extfile", new_file("basicConstraints=CA:TRUE\nkeyUsage=keyCertSign,cRLSign" if is_authority else f"subjectAltName={hosts}"), input=run("openssl", "req", *new_key).stdout)
         else:
             run("openssl", "req", "-x509", *new_key, "-days", days, "-out", self.certificate,
                 "-addext", "keyUsage=critical,digitalSignature,keyCertSign,cRLSign")

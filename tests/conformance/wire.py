@@ -17,6 +17,8 @@ class Closed(Exception):
 
 
 class Wire:
+    client_id = b"test"
+
     def __init__(self, bootstrap, receive_buffer=None):
         host, port = bootstrap.split(":")
         self.socket = socket.socket()
@@ -33,7 +35,7 @@ class Wire:
         self.socket.close()
 
     def send(self, key, version, body, correlation=7):
-        self.send_raw(frame(key, version, body, correlation))
+        self.send_raw(frame(key, version, body, correlation, self.client_id))
 
     def send_raw(self, data):
         try:

@@ -174,6 +174,7 @@ Result<std::unique_ptr<File>> SimFileSystem::open(const std::string& raw_path, O
   MutexLock lock(mutex_);
   const std::string path = normalize_path(raw_path);
   TRY(take_descriptor("open " + path));  // before the look-up of the path, as in the kernel
+  if (!failing_prefix_.empty() && path.starts_with(failing_prefix_)) return Error{Errc::io, "open " + path};
   auto inode = find(path);
   if (inode && mode == OpenMode::create_new) return Error{Errc::already_exists, path};
   if (!inode) {
@@ -318,6 +319,11 @@ void SimFileSystem::fail_read(uint64_t skip) {
 void SimFileSystem::fail_flushes(bool fail) {
   MutexLock lock(mutex_);
   flushes_fail_ = fail;
+}
+
+void SimFileSystem::fail_opens(std::string prefix) {
+  MutexLock lock(mutex_);
+  failing_prefix_ = std::move(prefix);
 }
 
 void SimFileSystem::leave_descriptors(uint64_t opens) {

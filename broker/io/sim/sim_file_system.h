@@ -45,6 +45,8 @@ class SimFileSystem final : public FileSystem {
   void fail_read(uint64_t skip);
   // Makes all flushes of files and directories fail, or ends that.
   void fail_flushes(bool fail);
+  // Makes open() fail with `io` for all paths that begin with `prefix`. An empty prefix ends that.
+  void fail_opens(std::string prefix);
   // Simulates a lack of file descriptors after `opens` more calls that open a file or a directory. Descriptors that are
   // closed later do not help; open files stay usable. kNever: no lack.
   void leave_descriptors(uint64_t opens);
@@ -92,6 +94,7 @@ class SimFileSystem final : public FileSystem {
   uint64_t die_at_ GUARDED_BY(mutex_) = kNever;
   uint64_t reads_until_failure_ GUARDED_BY(mutex_) = kNever;
   bool flushes_fail_ GUARDED_BY(mutex_) = false;
+  std::string failing_prefix_ GUARDED_BY(mutex_);
   uint64_t opens_left_ GUARDED_BY(mutex_) = kNever;
   uint64_t open_files_max_ GUARDED_BY(mutex_) = kNever;
   uint64_t capacity_ GUARDED_BY(mutex_) = kNever;

@@ -2,6 +2,7 @@
 and the table of all messages."""
 
 GROUPS = 4  # number of sources, which compile in parallel
+OWN_TAGS_FROM = 8192  # fields that Kafka's requests, and so the test vectors, do not have
 
 HEAD = ["// Generated from broker/protocol/schemas; change those instead.", '#include "broker/protocol/message_values_test_support.h"']
 
@@ -20,6 +21,8 @@ def functions(struct, path):
     show = [f"[[maybe_unused]] static void show_fields(ValueOut& out, const {path}& value, [[maybe_unused]] int16_t version) {{"]
     fill = [f"[[maybe_unused]] static void fill_fields(ValueIn& in, {path}& value, [[maybe_unused]] int16_t version) {{"]
     for field in struct.fields:
+        if struct.message.kind == "request" and field.tag is not None and field.tag >= OWN_TAGS_FROM:
+            continue
         test, name = in_version(field, struct.message), json_name(field.name)
         show.append(f'  {test}show_field(out, "{name}", value.{field.cpp}, version);')
         fill.append(f'  {test}fill_field(in, "{name}", value.{field.cpp}, version);')

@@ -118,5 +118,57 @@ TEST_F(DamageTest, a_follower_keeps_damaged_records_while_the_in_sync_set_may_ha
   EXPECT_EQ(read(b_), Values({"a", "b"}));
 }
 
+TEST_F(DamageTest, a_leader_that_cannot_open_its_log_hands_over_and_counts_the_replica) {
+  ASSERT_TRUE(a_.fs().open("/data/t-0", io::OpenMode::create));  // a file in the place of the directory
+  create({kA, kB});
+  ASSERT_TRUE(steps_.run_until([&] { return state().leader == kB; }, seconds(3)));
+  run(milliseconds(200));
+  const Appended appended = append(b_, {"a"});
+  EXPECT_TRUE(run_until([&] { return *b_.find("t")->is_acknowledged(appended); }));
+  EXPECT_EQ(state().isr, std::vector{kB});
+  EXPECT_EQ(a_.manager().unreadable().all, 1);
+  EXPECT_EQ(a_.manager().unreadable().led, 0);
+}
+
+TEST_F(DamageTest, a_leader_without_file_descriptors_hands_over_only_if_the_shortage_lasts) {
+  a_.fs().leave_descriptors(0);
+  create();
+  run(seconds(3));
+  EXPECT_EQ(state().leader, kA);
+  EXPECT_EQ(a_.manager().unreadable().led, 1);
+  EXPECT_TRUE(steps_.run_until([&] { return state().leader != kA; }, seconds(4)));
+}
+
+TEST_F(DamageTest, a_leader_with_corrupt_records_counts_its_partition_as_unreadable) {
+  create({kA});
+  append(a_, {"a"});
+  damage_first_record(a_);
+  EXPECT_EQ(fetch(a_, 0).error().code, Errc::corrupt);
+  EXPECT_TRUE(steps_.run_until([&] { return a_.manager().unreadable().led == 1; }, seconds(2)));
+}
+
+TEST_F(DamageTest, a_leader_without_its_log_does_not_hand_over_to_a_replica_without_one) {
+  for (SimBroker* broker : {&a_, &b_}) ASSERT_TRUE(broker->fs().open("/data/t-0", io::OpenMode::create));
+  create({kA, kB});
+  run(seconds(10));
+  EXPECT_EQ(state().isr, std::vector({kA, kB}));
+}
+
+TEST_F(DamageTest, a_leader_without_its_log_does_not_hand_over_to_a_replica_that_has_lost_records) {
+  create({kA, kB});
+  const Uuid topic_id = a_.find("t")->topic_id();
+  a_.keeper().set_unopened({{topic_id, PartitionIndex{0}, state(), Offset{5}, TimePoint()}});
+  const auto subscribe_at = [&](int64_t log_end) {
+    a_.keeper().hand_over_to({kB, b_.keeper().broker_epoch()}, {.topic_id = topic_id,
+                                                                .partition = PartitionIndex{0},
+                                                                .leader_epoch = state().leader_epoch,
+                                                                .log_end = Offset{log_end}});
+    run(milliseconds(200));
+    return state().leader;
+  };
+  EXPECT_EQ(subscribe_at(4), kA);
+  EXPECT_EQ(subscribe_at(5), kB);
+}
+
 }  // namespace
 }  // namespace millrace::replication

@@ -4,6 +4,7 @@
 #include <unordered_set>
 #include <utility>
 
+#include "broker/metadata/partition_rules.h"
 #include "broker/replication/partition.h"
 
 namespace millrace::replication {
@@ -119,6 +120,48 @@ void IsrKeeper::look(const std::shared_ptr<Partition>& partition) {
                                 if (is_open) look_again(partition);
                               });
                             });
+}
+
+void IsrKeeper::set_unopened(std::vector<UnopenedLeader> partitions) {
+  MutexLock lock(mutex_);
+  unopened_.clear();
+  for (UnopenedLeader& each : partitions) unopened_.emplace(Place(each.topic_id, each.partition), std::move(each));
+}
+
+// The handover gives up this broker's log, so it needs proof that another replica can lead. The log may open while the
+// proposal is in transit. That is safe: the proposal names the partition epoch, and within an epoch every in-sync and
+// every eligible replica has all acknowledged records.
+void IsrKeeper::hand_over_to(IsrChange::Member follower, const Subscribe::Entry& subscription) {
+  if (subscription.mends_from != kNoOffset || broker_epoch_.load(std::memory_order_relaxed) < 0 ||
+      !is_eligible(follower.broker, follower.broker_epoch)) {
+    return;
+  }
+  const Place place(subscription.topic_id, subscription.partition);
+  IsrChange change{
+      .topic_id = place.first, .partition = place.second, .leader_epoch = subscription.leader_epoch, .isr = {follower}};
+  {
+    MutexLock lock(mutex_);
+    const auto found = unopened_.find(place);
+    if (found == unopened_.end() || options_.clock->now() < found->second.give_up_at) return;
+    if (subscription.log_end < found->second.high_watermark) return;  // somebody has removed its files
+    const metadata::PartitionImage& state = found->second.state;
+    const bool has_all = metadata::holds(state.isr, follower.broker) ||
+                         (state.isr.size() == 1 && metadata::holds(state.elr.get(), follower.broker));
+    if (!has_all || state.leader_epoch != change.leader_epoch || !handing_over_.insert(place).second) return;
+    change.partition_epoch = state.partition_epoch;
+    change.damaged = {state.leader};
+    for (const BrokerId member : state.isr) {
+      if (member != state.leader && member != follower.broker) change.isr.push_back({.broker = member});
+    }
+  }
+  // After a failure, the follower's next subscription tries again.
+  options_.changes->propose(std::move(change), [this, handle = loop_handle_, place](IsrOutcome) {
+    handle->post([this, handle, place] {
+      if (!handle->is_open()) return;
+      MutexLock lock(mutex_);
+      handing_over_.erase(place);
+    });
+  });
 }
 
 void IsrKeeper::look_again(std::shared_ptr<Partition> partition) {

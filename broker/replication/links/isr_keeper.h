@@ -2,7 +2,10 @@
 
 #include <atomic>
 #include <functional>
+#include <map>
 #include <memory>
+#include <set>
+#include <utility>
 #include <vector>
 
 #include "broker/base/clock.h"
@@ -11,6 +14,7 @@
 #include "broker/metadata/cluster_image.h"
 #include "broker/replication/isr_changes.h"
 #include "broker/replication/leader_state.h"
+#include "broker/replication/partition_manager.h"
 #include "broker/replication/partition_types.h"
 #include "broker/replication/replication_metrics.h"
 
@@ -40,11 +44,17 @@ class IsrKeeper final : public IsrWatch {
 
   // Takes from the image which brokers the controller would accept into a set.
   void apply(metadata::ImagePointer image);
+  // The partitions that this broker leads without a log, until the next call.
+  void set_unopened(std::vector<UnopenedLeader> partitions);
+  // Call it when a follower, which has therefore opened its log, subscribes to a partition that is not open here. If
+  // this broker leads the partition, and the follower has all acknowledged records, another replica becomes the leader.
+  void hand_over_to(IsrChange::Member follower, const Subscribe::Entry& subscription);
   // The epoch of this broker's registration. The keeper proposes nothing before it is set.
   void set_broker_epoch(int64_t epoch) { broker_epoch_.store(epoch, std::memory_order_relaxed); }
   const std::atomic<int64_t>& broker_epoch() const { return broker_epoch_; }
 
  private:
+  using Place = std::pair<Uuid, PartitionIndex>;
   using Partitions = std::vector<std::shared_ptr<Partition>>;
   // Outlives the keeper in posted tasks and in pending answers.
   struct LoopHandle {
@@ -70,6 +80,8 @@ class IsrKeeper final : public IsrWatch {
   Partitions new_watched_ GUARDED_BY(mutex_);
   Partitions asked_ GUARDED_BY(mutex_);
   metadata::ImagePointer image_ GUARDED_BY(mutex_);
+  std::map<Place, UnopenedLeader> unopened_ GUARDED_BY(mutex_);
+  std::set<Place> handing_over_ GUARDED_BY(mutex_);  // their proposals have no answer yet
 
   // Used only on the loop.
   Partitions watched_;

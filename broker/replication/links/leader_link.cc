@@ -1,5 +1,6 @@
 #include "broker/replication/links/leader_link.h"
 
+#include <algorithm>
 #include <cstdlib>
 #include <utility>
 
@@ -64,9 +65,7 @@ void LeaderLink::end(TimePoint heard) {
   for (const auto& [number, feed] : std::exchange(feeds_, {})) feed->partition->end_feed(*feed, heard, Leaves::no);
   queue_->take();
   tail_.feeds.clear();
-  in_sync_.feeds.clear();
-  catch_up_.feeds.clear();
-  throttled_.feeds.clear();
+  for (Line* line : behind_) line->feeds.clear();
   to_be_told_.clear();
 }
 
@@ -91,6 +90,7 @@ void LeaderLink::receive(const Subscribe& subscribe) {
     last_number_ = entry.number;
     std::shared_ptr<Partition> partition = context_.partitions.find(entry.topic_id, entry.partition);
     if (partition == nullptr) {
+      context_.isr_keeper.hand_over_to({peer_->broker, peer_->broker_epoch}, entry);
       refusal.entries.push_back({entry.number, Refusal::Reason::unknown_partition});
       continue;
     }
@@ -125,15 +125,17 @@ void LeaderLink::receive(const Ack& ack) {
     if (const Status taken = feed->partition->acknowledge(*feed, entry); !taken) return fail(taken.error().context);
     if (&entry == &ack.entries.front()) time_round_trip(*feed, entry.log_end);
     acknowledged(*feed, entry.log_end);
-    const bool leaves_paced_line = feed->turn == Feed::Turn::queued && feed->is_in_sync && !was_in_sync &&
-                                   std::erase(catch_up_.feeds, feed) + std::erase(throttled_.feeds, feed) != 0;
+    const bool leaves_paced_line =
+        feed->turn == Feed::Turn::queued && feed->is_in_sync && !was_in_sync &&
+        std::erase(catch_up_.feeds, feed) + std::erase(throttled_.feeds, feed) + std::erase(held_.feeds, feed) != 0;
     if (leaves_paced_line || (feed->turn == Feed::Turn::blocked && feed->in_flight < kPartitionWindowBytes)) {
       feed->turn = Feed::Turn::none;
       line_up(feed);
     }
   }
   pump();
-  if (tail_.in_flight + in_sync_.in_flight + catch_up_.in_flight + throttled_.in_flight == 0) link_->rest();
+  const auto is_idle = [](const Line* line) { return line->in_flight == 0; };
+  if (is_idle(&tail_) && std::all_of(behind_.begin(), behind_.end(), is_idle)) link_->rest();
 }
 
 // Only replicas in sync count, because producers wait for them.
@@ -204,6 +206,8 @@ LeaderLink::Line& LeaderLink::line_of(Feed::Line kind) {
       return catch_up_;
     case Feed::Line::throttled:
       return throttled_;
+    case Feed::Line::held:
+      return held_;
   }
   std::abort();
 }
@@ -214,7 +218,8 @@ void LeaderLink::line_up(const FeedPointer& feed) {
   if (!feed->reads_log) return tail_.feeds.push_back(feed);
   // A replica that is in sync is neither paced nor throttled, even if it reads from the log: others wait for it.
   if (feed->is_in_sync) return in_sync_.feeds.push_back(feed);
-  (feed->partition->throttle().as_leader() ? throttled_ : catch_up_).feeds.push_back(feed);
+  if (feed->partition->throttle().as_leader()) return throttled_.feeds.push_back(feed);
+  (feed->is_held ? held_ : catch_up_).feeds.push_back(feed);
 }
 
 }  // namespace millrace::replication

@@ -18,14 +18,16 @@ namespace millrace::replication {
 
 // For a new high watermark that has no records to travel with.
 inline constexpr Duration kProgressDelay = std::chrono::milliseconds(10);
-inline constexpr Duration kPumpPauseMax = std::chrono::seconds(1);  // the rate may change during a longer pause
-inline constexpr size_t kUnpacedBytesMax = 64 << 20;                // of one feed; see Feed::unpaced_bytes
+inline constexpr Duration kPumpPauseMax = std::chrono::seconds(1);     // the rate may change during a longer pause
+inline constexpr Duration kUnsentPoll = std::chrono::milliseconds(1);  // a stream does not report that it has drained
+inline constexpr size_t kUnpacedBytesMax = 64 << 20;                   // of one feed; see Feed::unpaced_bytes
 
 // The leader's end of the stream to one follower, with a feed for each partition that the follower subscribed to. It
 // sends new records as they are appended, those of many partitions in one message. Feeds that are behind and need the
-// log wait in separate lines with their own windows and rates: replicas in sync, replicas that catch up, and throttled
-// ones. The link sends one of their messages at a time, and only while no new records wait. Each line serves its feeds
-// in turn. The bytes sent but not acknowledged are bounded for each link and for each partition.
+// log wait in separate lines with their own windows and rates: replicas in sync, replicas that catch up, and those
+// that the leader or the follower throttles. The link sends one of their messages at a time, and only while no new
+// records wait. Each line serves its feeds in turn. The bytes sent but not acknowledged are bounded for each link and
+// for each partition.
 //
 // Lives on one loop: construction, destruction and all calls happen there. Partitions push into its queue from any
 // thread.
@@ -48,7 +50,7 @@ class LeaderLink final : public PeerLinkEvents {
     std::deque<FeedPointer> feeds{};
     size_t in_flight = 0;  // bytes
     bool memory_only() const { return kind == Feed::Line::tail; }
-    bool is_paced() const { return kind == Feed::Line::catch_up || kind == Feed::Line::throttled; }
+    bool is_paced() const { return kind != Feed::Line::tail && kind != Feed::Line::in_sync; }
   };
 
   void receive(const Hello& hello);
@@ -103,8 +105,9 @@ class LeaderLink final : public PeerLinkEvents {
   Line in_sync_{.kind = Feed::Line::in_sync, .message_bytes_max = kMessageBatchBytesMax / 2};
   Line catch_up_{.kind = Feed::Line::catch_up, .message_bytes_max = kMessageBatchBytesMax / 2};
   Line throttled_;
-  // These lines share the stream, and two of them rates. The one that has sent last asks last.
-  std::array<Line*, 3> behind_{&in_sync_, &catch_up_, &throttled_};
+  Line held_{.kind = Feed::Line::held, .message_bytes_max = kMessageBatchBytesMax / 2};
+  // These lines share the stream, and three of them rates. The one that has sent last asks last.
+  std::array<Line*, 4> behind_{&in_sync_, &catch_up_, &throttled_, &held_};
   std::optional<TimePoint> paced_turn_;  // when the next paced message may leave
   UsualRoundTrip usual_round_trip_;
   std::vector<FeedPointer> to_be_told_;

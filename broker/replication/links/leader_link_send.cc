@@ -18,6 +18,8 @@ void LeaderLink::pump() {
   }
   if (!is_closed_ && !refused_.entries.empty()) link_->send(std::exchange(refused_, {}));
   for (Line* line : std::array(behind_)) send_behind(*line);
+  // Acknowledgements need not follow when the stream has drained, because a throttled follower delays them.
+  if (!is_closed_ && link_->unsent_bytes() >= kUnsentBytesMax) pump_later(kUnsentPoll);
 }
 
 // Sends one message. pump() then sends newly appended records before the next message of this line.

@@ -7,6 +7,7 @@
 #include "broker/io/random.h"
 #include "broker/replication/links/catch_up_budget.h"
 #include "broker/replication/links/catch_up_pace.h"
+#include "broker/replication/links/isr_keeper.h"
 #include "broker/replication/partition_manager.h"
 #include "broker/replication/peer_messages.h"
 #include "broker/replication/replication_metrics.h"
@@ -24,11 +25,11 @@ struct LinkContext {
   CatchUpBudget& leader_throttle;    // for partitions whose throttle() slows the leader
   CatchUpBudget& follower_throttle;  // for partitions whose throttle() slows the follower
   const Hello& self;                 // without the broker's epoch
-  const std::atomic<int64_t>& broker_epoch;
+  IsrKeeper& isr_keeper;
 
   Hello hello() const {
     Hello hello = self;
-    hello.broker_epoch = broker_epoch.load(std::memory_order_relaxed);
+    hello.broker_epoch = isr_keeper.broker_epoch().load(std::memory_order_relaxed);
     return hello;
   }
   bool is_compatible(const Hello& peer) const {

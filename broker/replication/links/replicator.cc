@@ -26,7 +26,7 @@ struct Replicator::State {
                 .leader_throttle = leader_throttle,
                 .follower_throttle = follower_throttle,
                 .self = self,
-                .broker_epoch = options.isr_keeper->broker_epoch()},
+                .isr_keeper = *options.isr_keeper},
         leader_links(context, options.loops),
         follower_links(context, *options.transport, options.loops),
         isolation_guard({.loop = options.loops.front(),
@@ -71,6 +71,7 @@ void Replicator::apply(metadata::ImagePointer image) {
   }
   before = image;
   state_->options.isr_keeper->apply(image);
+  state_->options.isr_keeper->set_unopened(state_->options.partitions->unopened_leaders());
   state_->follower_links.apply(std::move(image));
 }
 

@@ -69,6 +69,7 @@ class SimBroker {
   std::shared_ptr<Partition> find(const std::string& topic, int32_t index = 0) const {
     return run_ == nullptr ? nullptr : run_->manager->find(topic, PartitionIndex{index});
   }
+  IsrKeeper& keeper() { return run_->keeper; }
   PartitionManager& manager() { return *run_->manager; }
   ReplicationMetrics& metrics() { return metrics_; }
   io::sim::SimFileSystem& fs() { return fs_; }

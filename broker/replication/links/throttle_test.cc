@@ -206,5 +206,18 @@ TEST_F(ThrottleTest, another_rate_counts_within_a_second) {
   EXPECT_LT(until_level(), seconds(4));
 }
 
+TEST_F(ThrottleTest, a_throttled_follower_copies_its_other_topics_at_full_speed) {
+  controller_.configure_broker(kC, "follower.replication.throttled.rate", "20000");
+  create();
+  create({kA, kB, kC}, "free");
+  configure("follower.replication.throttled.replicas", "*");
+  c_.crash();
+  for (const char* topic : {"t", "free"}) append_much(topic);
+  run(seconds(5));
+  c_.start();
+  EXPECT_TRUE(steps_.run_until([&] { return has_all(c_, "free"); }, seconds(4)));
+  EXPECT_FALSE(has_all(c_, "t"));
+}
+
 }  // namespace
 }  // namespace millrace::replication

@@ -31,8 +31,9 @@ inline Status outcome_at(const AccessResult& result, size_t item) {
 }
 
 // Why a client gets no answer about ACLs; nothing if it does.
-inline std::optional<security::Denial> refuse_acls(const Access& access, Operation on_the_cluster) {
-  if (access.is_enforced()) return access.deny(on_cluster(on_the_cluster));
+inline std::optional<security::Denial> refuse_acls(const Services& services, const Access& access,
+                                                   Operation on_the_cluster) {
+  if (services.authorizer != nullptr && access.is_enforced()) return access.deny(on_cluster(on_the_cluster));
   return security::Denial{protocol::ErrorCode::security_disabled, "ACLs are off: authorizer.class.name is not set"};
 }
 

@@ -1,7 +1,9 @@
 #include "broker/protocol/messages/add_partitions_to_txn.h"
 
 #include <algorithm>
+#include <optional>
 
+#include "broker/protocol/hash.h"
 #include "broker/server/handler.h"
 #include "broker/server/handlers/group_answer.h"
 #include "broker/server/handlers/handlers.h"
@@ -57,6 +59,22 @@ PartitionsReply find_denied(const Access& access, const metadata::ClusterImage& 
   return codes;
 }
 
+// Markers go by the image of the coordinator, so every later coordinator must know the topics that join. That holds if
+// this image has the asking broker's topics, and does not yet name a successor: the successor's election follows it.
+std::optional<ErrorCode> check_image(const metadata::ClusterImage& image, BrokerId self, const std::string& id,
+                                     const TxnTopics& topics) {
+  for (const auto& topic : topics) {
+    if (!topic.topic_id.is_zero() && image.find_topic(topic.topic_id) == nullptr) {
+      return ErrorCode::unknown_topic_or_partition;
+    }
+  }
+  const metadata::TopicImage* const log = image.find_topic(metadata::kTransactionsTopic);
+  if (log == nullptr || log->partitions.empty()) return std::nullopt;
+  const int32_t index = protocol::coordinator_partition(id, static_cast<int32_t>(log->partitions.size()));
+  if (log->partitions[static_cast<size_t>(index)].leader != self) return ErrorCode::not_coordinator;
+  return std::nullopt;
+}
+
 void join_transaction(Services& services, const Access& access, AddPartitionsCommand command, const TxnTopics& topics,
                       std::function<void(PartitionsReply)> done) {
   for (const auto& topic : topics) {
@@ -69,6 +87,9 @@ void join_transaction(Services& services, const Access& access, AddPartitionsCom
   PartitionsReply refused = find_denied(access, *image, command);
   if (refused.empty()) refused = find_missing(*image, command);
   if (!refused.empty()) return done(std::move(refused));
+  if (const std::optional<ErrorCode> error = check_image(*image, services.broker->self, command.id, topics)) {
+    return done(PartitionsReply(command.partitions.size(), *error));
+  }
   services.transactions->add_partitions(std::move(command), std::move(done));
 }
 

@@ -1,9 +1,12 @@
 #pragma once
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
 #include "broker/metadata/controller.h"
+#include "broker/metadata/group_config.h"
+#include "broker/metadata/topic_owner.h"
 #include "broker/security/security_config.h"
 #include "broker/server/handlers/admin_reply.h"
 #include "broker/server/handlers/rights.h"
@@ -11,11 +14,19 @@
 
 namespace millrace::server::handlers {
 
-// For the audit log.
-inline std::string change_words(const metadata::AlterConfigs::Item& item) {
+// Whether the audit log may have the value of a change: only that of a known property that is no secret, if it is
+// valid. A refused value may be a secret that was meant for another property or another system.
+inline bool is_harmless(const Services& services, const metadata::ConfigChange& change) {
+  const ConfigKey* key = find_config_key(services.broker->keys, change.name);
+  if (const metadata::TopicConfigKey* of_topic = metadata::find_topic_config(change.name)) key = &of_topic->key;
+  if (const metadata::GroupConfigKey* of_group = metadata::find_group_config(change.name)) key = &of_group->key;
+  return change.value && key != nullptr && !security::is_secret(change.name) && normalize_config(*key, *change.value);
+}
+
+inline std::string change_words(const Services& services, const metadata::AlterConfigs::Item& item) {
   std::string words;
   for (const metadata::ConfigChange& change : item.changes) {
-    const bool is_told = change.value && !security::is_secret(security::general_name(change.name));
+    const bool is_told = is_harmless(services, change);
     words.append(words.empty() ? "" : ", ").append(change.name).append(is_told ? "=" + *change.value : "");
   }
   return words;
@@ -29,8 +40,12 @@ void change_configs(Services& services, const Access& access, metadata::AlterCon
   Response refused;
   for (auto& item : std::exchange(command.resources, {})) {
     const metadata::ConfigResource& resource = item.resource;
-    const auto need = on_config(Operation::alter_configs, resource.type, resource.name);
-    if (const auto denied = command.validate_only ? access.deny(need) : access.deny_change(need, change_words(item))) {
+    const bool changes_owner = std::any_of(item.changes.begin(), item.changes.end(),
+                                           [](const auto& change) { return change.name == metadata::kTopicOwner; });
+    auto need = on_config(Operation::alter_configs, resource.type, resource.name);
+    if (changes_owner && access.deny(on_cluster(Operation::alter))) need = on_cluster(Operation::alter);
+    if (const auto denied =
+            command.validate_only ? access.deny(need) : access.deny_change(need, change_words(services, item))) {
       refused.responses.push_back({.resource_type = resource.type, .resource_name = resource.name});
       denied->set(refused.responses.back());
       continue;

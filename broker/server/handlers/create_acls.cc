@@ -21,7 +21,7 @@ void note_created(const Access& access, const metadata::AclFields& fields) {
 void handle_create_acls(Services& services, RequestContext context, protocol::CreateAclsRequest request,
                         Reply<protocol::CreateAclsResponse> reply) {
   const Access access(services, context);
-  if (const auto refused = refuse_acls(access, Operation::alter)) {
+  if (const auto refused = refuse_acls(services, access, Operation::alter)) {
     protocol::CreateAclsResponse response;
     for (size_t i = 0; i < request.creations.size(); ++i) refused->set(response.results.emplace_back());
     return reply.send(response);

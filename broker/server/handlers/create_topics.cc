@@ -94,11 +94,12 @@ void handle_create_topics(Services& services, RequestContext context, CreateTopi
   std::map<std::string, security::Denial> denials;
   for (const auto& asked : request.topics) {
     const auto need = on_topic(Operation::create, asked.name);
-    if (auto denied = may_create_all ? std::nullopt : access.deny(need)) {
+    std::optional<security::Denial> denied = may_create_all ? std::nullopt : access.deny(need);
+    if (!denied && !request.validate_only) denied = access.begin_change(need);
+    if (denied) {
       denials.emplace(asked.name, std::move(*denied));
       continue;
     }
-    if (!request.validate_only) access.note_change(need);
     if (!request.validate_only && !charge->admit_new(asked.name, created_partitions(services, *image, asked))) {
       refused.insert(asked.name);
       continue;

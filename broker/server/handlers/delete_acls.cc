@@ -12,7 +12,7 @@ void handle_delete_acls(Services& services, RequestContext context, protocol::De
                         Reply<protocol::DeleteAclsResponse> reply) {
   const Access access(services, context);
   const size_t count = request.filters.size();
-  if (const auto refused = refuse_acls(access, Operation::alter)) {
+  if (const auto refused = refuse_acls(services, access, Operation::alter)) {
     protocol::DeleteAclsResponse response;
     for (size_t i = 0; i < count; ++i) refused->set(response.filter_results.emplace_back());
     return reply.send(response);

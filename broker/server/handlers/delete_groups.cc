@@ -21,7 +21,9 @@ void handle_delete_groups(Services& services, RequestContext context, DeleteGrou
   Gather<GroupErrc>::run(
       names->size(),
       [&](size_t i, std::function<void(GroupErrc)> done) {
-        if (access.deny_change(on_group(Operation::remove, (*names)[i]))) return done(kGroupDenied);
+        if (const auto denied = access.deny_change(on_group(Operation::remove, (*names)[i]))) {
+          return done(static_cast<GroupErrc>(protocol::wire(denied->code)));
+        }
         services.groups->remove((*names)[i], std::move(done));
       },
       [names, shared = share(std::move(reply))](const std::vector<GroupErrc>& errors) {

@@ -54,7 +54,10 @@ void check_rights(const Access& access, const metadata::TopicImage* known, Asked
     }
     if (!topic.denial) topic.denial = access.deny(on_topic(Operation::remove, name));
   }
-  if (!topic.denial) return access.note_change(on_topic(Operation::remove, name));
+  if (!topic.denial) {
+    topic.denial = access.begin_change(on_topic(Operation::remove, name));
+    return;
+  }
   if (topic.name) return;
   if (access.has(on_topic(Operation::describe, name))) {
     topic.name = name;

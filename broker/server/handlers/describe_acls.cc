@@ -11,7 +11,7 @@ namespace {
 
 void handle_describe_acls(Services& services, RequestContext context, protocol::DescribeAclsRequest request,
                           Reply<protocol::DescribeAclsResponse> reply) {
-  if (const auto refused = refuse_acls(Access(services, context), Operation::describe)) {
+  if (const auto refused = refuse_acls(services, Access(services, context), Operation::describe)) {
     return reply.send(refused->as<protocol::DescribeAclsResponse>());
   }
   protocol::DescribeAclsResponse response;

@@ -7,6 +7,7 @@
 #include "broker/metadata/metadata_config.h"
 #include "broker/metadata/topic_config.h"
 #include "broker/metadata/topic_name.h"
+#include "broker/metadata/topic_owner.h"
 #include "broker/security/security_config.h"
 #include "broker/server/handler.h"
 #include "broker/server/handlers/admin_reply.h"
@@ -117,6 +118,17 @@ void add_config(auto& result, const EffectiveConfig& config, const DescribeConfi
   }
 }
 
+void add_owner(auto& result, const metadata::TopicImage& topic) {
+  const auto owner = topic.config.find(metadata::kTopicOwner);
+  const bool is_set = owner != topic.config.end();
+  auto& out = result.configs.emplace_back();
+  out.name = metadata::kTopicOwner;
+  out.value = is_set ? owner->second : "";
+  out.config_source = static_cast<int8_t>(is_set ? metadata::ConfigSource::topic : metadata::ConfigSource::fallback);
+  out.is_default = !is_set;
+  out.config_type = wire_type(ConfigType::string);
+}
+
 void handle_describe_configs(Services& services, RequestContext context, DescribeConfigsRequest request,
                              Reply<DescribeConfigsResponse> reply) {
   const metadata::ImagePointer image = services.images->load();
@@ -148,6 +160,10 @@ void handle_describe_configs(Services& services, RequestContext context, Describ
     for (const EffectiveConfig& config : *configs) {
       const bool wanted = !keys || keys->empty() || std::find(keys->begin(), keys->end(), config.name) != keys->end();
       if (wanted) add_config(result, config, request);
+    }
+    const bool wants_owner = keys && std::find(keys->begin(), keys->end(), metadata::kTopicOwner) != keys->end();
+    if (wants_owner && resource.resource_type == kTopicResource && metadata::keeps_topic_owners(*image)) {
+      add_owner(result, *image->find_topic(resource.resource_name));
     }
   }
   reply.send(response);

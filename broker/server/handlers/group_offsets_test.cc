@@ -130,6 +130,9 @@ struct DeletedTopicTest : GroupsTest {
     controller->delete_topics({{name}}, [](const Result<metadata::DeleteTopicsReply>& done) {
       ENSURE(done && done->topics.front().has_value());
     });
+    const metadata::ImagePointer image = images.load();
+    for (const auto& [id, broker] : image->brokers)
+      fence(id.value(), broker.fenced);  // they report that they know of it
   }
 };
 
@@ -216,6 +219,14 @@ TEST_F(OffsetDeleteTest, offsets_of_a_group_without_members_are_deleted) {
 TEST_F(OffsetDeleteTest, offsets_of_topics_that_members_read_stay) {
   settle("g");  // its subscription cannot be read, so every topic may be in use
   EXPECT_EQ(remove("g"), (std::vector<int16_t>{86, 86, 3}));
+}
+
+TEST_F(GroupsTest, an_offset_whose_topic_is_deleted_during_the_commit_is_not_acknowledged) {
+  offsets_log->holds_commits = true;
+  const auto sink = start(&run_offset_commit, committing("g", 8), 8);
+  controller->delete_topics({{topic}}, [](const auto&) {});
+  offsets_log->commit_held();
+  EXPECT_EQ(reply<protocol::OffsetCommitResponse>(*sink, 8).value().topics.at(0).partitions.at(0).error_code, 3);
 }
 
 }  // namespace

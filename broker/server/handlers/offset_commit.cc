@@ -4,6 +4,7 @@
 #include "broker/metadata/image_store.h"
 #include "broker/protocol/error_code.h"
 #include "broker/server/handler.h"
+#include "broker/server/handlers/committed_topics.h"
 #include "broker/server/handlers/group_answer.h"
 #include "broker/server/handlers/handlers.h"
 #include "broker/server/handlers/rights.h"
@@ -69,9 +70,11 @@ void handle_offset_commit(Services& services, RequestContext context, OffsetComm
     }
   }
   if (command.items.empty()) return reply.send(response);
+  CommittedTopics topics(services, command.items);
   services.groups->commit_offsets(
-      std::move(command), [response = std::move(response), places = std::move(places),
-                           shared = share(std::move(reply))](const coordinator::CommitReply& committed) mutable {
+      std::move(command), [topics = std::move(topics), response = std::move(response), places = std::move(places),
+                           shared = share(std::move(reply))](coordinator::CommitReply committed) mutable {
+        topics.refuse_deleted(committed);
         for (size_t i = 0; i < places.size(); ++i) {
           response.topics[places[i].first].partitions[places[i].second].error_code = wire(committed.items[i]);
         }

@@ -221,6 +221,10 @@ void Produce::append(protocol::Records& records, const Place& place) {
   if (found.partition->is_internal() && *context_.client_id != kAdminClientId) {
     return fail(answer, ErrorCode::invalid_topic_exception, "only brokers can write to internal topics");
   }
+  // Such records change the offsets of any group, and the outcome of any transaction.
+  if (found.partition->is_internal() && !access_.may(on_cluster(Operation::alter))) {
+    return fail(answer, ErrorCode::topic_authorization_failed, "writing to internal topics needs ALTER on the cluster");
+  }
   if (Refusal refusal = refuse(records, context_.version, transaction_ != nullptr); refusal.code != ErrorCode::none) {
     return fail(answer, refusal.code, std::move(refusal.message));
   }

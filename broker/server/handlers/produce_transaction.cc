@@ -60,6 +60,7 @@ void ProduceTransaction::consider(const Services& services, const Access& access
   if (!guard || *guard == 0) return;
   permits_[place].write.guard = *guard;
   entry_.partitions.emplace_back(found.partition->id().topic, found.partition->id().partition);
+  entry_.topic_ids[found.partition->id().topic] = found.partition->topic_id();
   asked_.push_back(place);
 }
 

@@ -200,5 +200,21 @@ TEST_F(ProduceTransactionTest, clusters_of_an_older_level_have_no_transactions) 
   EXPECT_EQ(write({}), ErrorCode::invalid_txn_state);
 }
 
+TEST_F(ProduceTransactionTest, a_first_write_that_meets_a_new_leader_epoch_may_be_sent_again) {
+  gate_.waits = true;
+  const auto first = send_write({});
+  const Uuid id = partition("t")->topic_id();
+  EXPECT_EQ(gate_.asked.at(0).topic_ids.at("t"), id);
+  metadata::PartitionImage state = replication::testing::led_by(testing::kSelf, LeaderEpoch{4});
+  state.partition_epoch = 9;
+  record(metadata::PartitionChangeRecord{.topic = id, .index = PartitionIndex{0}, .state = state});
+  publish();
+  gate_.answer_one();
+  scheduler_.run_for(std::chrono::milliseconds(1));
+  EXPECT_EQ(code(first), ErrorCode::not_enough_replicas);
+  gate_.waits = false;
+  EXPECT_EQ(write({}), ErrorCode::none);
+}
+
 }  // namespace
 }  // namespace millrace::server::handlers

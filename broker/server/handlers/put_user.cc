@@ -3,12 +3,32 @@
 
 #include "broker/protocol/messages/put_user.h"
 
+#include <set>
+
+#include "broker/metadata/image_store.h"
 #include "broker/security/scram.h"
 #include "broker/server/handlers/access_answer.h"
 #include "broker/server/handlers/handlers.h"
 
 namespace millrace::server::handlers {
 namespace {
+
+constexpr int8_t kListOutsiders = 3;
+constexpr size_t kOutsidersMax = 100;  // in one response
+
+protocol::PutUserResponse outsiders_of(const metadata::ClusterImage& image, const std::vector<std::string>& admitted) {
+  protocol::PutUserResponse response;
+  if (!image.users) return response;
+  const std::set<std::string_view> namespaces(admitted.begin(), admitted.end());
+  for (const auto& [name, user] : image.users->by_name) {
+    std::string_view owner = user.owner;
+    if (owner.starts_with(metadata::kReleased)) owner.remove_prefix(metadata::kReleased.size());
+    if (owner.empty() || namespaces.contains(owner.substr(0, owner.find('/')))) continue;
+    response.outsiders.push_back({.name = name, .owner = user.owner});
+    if (response.outsiders.size() == kOutsidersMax) break;
+  }
+  return response;
+}
 
 Result<metadata::PutUser> wanted_by(const protocol::PutUserRequest& request) {
   using metadata::ScramMechanism;
@@ -47,7 +67,9 @@ void handle_put_user(Services& services, RequestContext context, protocol::PutUs
   if (const auto denied = access.deny(on_cluster(Operation::alter))) {
     return reply.send(denied->as<protocol::PutUserResponse>());
   }
-  auto answer = [access, name = request.name, owner = request.owner](const AccessResult& result) {
+  if (request.intent == kListOutsiders) return reply.send(outsiders_of(*services.images->load(), request.namespaces));
+  auto answer = [access, has_authorizer = services.authorizer != nullptr, name = request.name,
+                 owner = request.owner](const AccessResult& result) {
     protocol::PutUserResponse response;
     const Status outcome = outcome_at(result, 0);
     set_outcome(response, outcome);
@@ -55,7 +77,7 @@ void handle_put_user(Services& services, RequestContext context, protocol::PutUs
       response.error_code = protocol::wire(protocol::ErrorCode::duplicate_resource);
       response.error_message = outcome.error().context;
     }
-    response.has_authorizer = access.is_enforced();
+    response.has_authorizer = has_authorizer;
     if (result) response.owner = result->owner;
     if (result && result->has_changed) {
       access.note_change(on_cluster(Operation::alter), "changed user " + name + " for KafkaUser " + owner);
@@ -64,7 +86,7 @@ void handle_put_user(Services& services, RequestContext context, protocol::PutUs
   };
   Result<metadata::PutUser> command = wanted_by(request);
   if (!command) return reply.send(answer(command.error()));
-  if (access.is_enforced()) command->rule = administrator_rule(services);
+  if (services.authorizer != nullptr) command->rule = administrator_rule(services);
   change_access(services, std::move(*command), std::move(reply), std::move(answer));
 }
 

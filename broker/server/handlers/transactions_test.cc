@@ -200,5 +200,22 @@ TEST_F(TransactionsTest, a_cluster_without_transactions_refuses_them) {
   EXPECT_EQ(end(0, 3).error_code, 35);
 }
 
+TEST_F(TransactionsTest, a_partition_does_not_join_while_the_coordinator_knows_an_earlier_topic_of_its_name) {
+  init();
+  listener.clear();  // a broker asks
+  const auto join = [this](const Uuid& topic) {
+    AddPartitionsToTxnRequest request;
+    request.transactions.push_back({.transactional_id = "x",
+                                    .producer_id = 101,
+                                    .producer_epoch = 0,
+                                    .topics = {{.name = "t", .partitions = {0}, .topic_id = topic}}});
+    const auto response = call(&run_add_partitions_to_txn, request, 5);
+    return response.results_by_transaction.at(0).topic_results.at(0).results_by_partition.at(0).partition_error_code;
+  };
+  EXPECT_EQ(join(cluster.uuid()), wire(ErrorCode::unknown_topic_or_partition));
+  EXPECT_EQ(join(images.load()->find_topic("t")->id), 0);
+  EXPECT_EQ(join(Uuid()), 0) << "older brokers send no id";
+}
+
 }  // namespace
 }  // namespace millrace::server::handlers

@@ -13,6 +13,7 @@
 #include "broker/protocol/error_code.h"
 #include "broker/protocol/hash.h"
 #include "broker/server/handler.h"
+#include "broker/server/handlers/committed_topics.h"
 #include "broker/server/handlers/group_answer.h"
 #include "broker/server/handlers/handlers.h"
 #include "broker/server/handlers/rights.h"
@@ -123,6 +124,7 @@ void handle_txn_offset_commit(Services& services, RequestContext context, TxnOff
   command.instance_id = std::move(request.group_instance_id);
   command.generation = coordinator::Generation{request.generation_id_or_member_epoch};
   command.knows_group_not_found = version >= kWithGroupNotFound;
+  command.repeats_keys = metadata::version_level(*image) >= metadata::kRepeatedKeysLevel;
   command.producer = {ProducerId{request.producer_id}, ProducerEpoch{request.producer_epoch}};
   command.enter = [&services, gate, version, id = std::move(request.transactional_id), producer = command.producer](
                       PartitionIndex partition, Command::Entered done) {
@@ -136,9 +138,11 @@ void handle_txn_offset_commit(Services& services, RequestContext context, TxnOff
                        coordinator_epoch(*services.images->load(), id));
                 });
   };
+  CommittedTopics topics(services, command.items);
   services.groups->commit_in_transaction(
-      std::move(command), [version, response = std::move(response), answers,
-                           shared = share(std::move(reply))](const coordinator::CommitReply& committed) mutable {
+      std::move(command), [version, topics = std::move(topics), response = std::move(response), answers,
+                           shared = share(std::move(reply))](coordinator::CommitReply committed) mutable {
+        topics.refuse_deleted(committed);
         for (size_t i = 0; i < answers.size(); ++i) {
           response.topics[answers[i].first].partitions[answers[i].second].error_code =
               translate(committed.items[i], version);

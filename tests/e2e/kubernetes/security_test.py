@@ -153,9 +153,14 @@ class Secure(unittest.TestCase):
             return condition(get("kafkacluster", self.NAME), "Warning").get("message", "")
 
         self.assertIn("cannot use Secret given", warning())
-        keys = Keys("/CN=given", Keys("/CN=authority"))
+        keys = Keys("/CN=given", Keys("/CN=authority"), hosts="DNS:another.example")
         kubectl("create", "secret", "tls", "given", "--key", keys.key, "--cert", keys.certificate)
         self.addCleanup(kubectl, "delete", "secret", "given", "--ignore-not-found")
+        until(lambda: "does not name" in warning(), explain, FOLLOW_SECONDS_MAX)
+        nodes = [f"IP:{one['address']}" for node in get("nodes") for one in node["status"]["addresses"] if one["type"].endswith("IP")]
+        keys = Keys("/CN=given", Keys("/CN=authority"), hosts=",".join(nodes))
+        kubectl("delete", "secret", "given")
+        kubectl("create", "secret", "tls", "given", "--key", keys.key, "--cert", keys.certificate)
         until(lambda: not warning() and served() == keys.certificate.read_text(), explain, FOLLOW_SECONDS_MAX)
         kubectl("delete", "secret", "given")
         until(warning, explain)
