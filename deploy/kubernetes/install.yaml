@@ -104,7 +104,10 @@ spec:
                   - {rule: "self.type != 'clusterip' || !(has(self.service) && (has(self.service.externalTrafficPolicy) || has(self.service.nodePort)) || has(self.bootstrap) && has(self.bootstrap.nodePort))", message: "externalTrafficPolicy and nodePort need type nodeport or loadbalancer"}
                   - {rule: "self.type == 'nodeport' || !has(self.advertised) || !has(self.advertised.nodeAddress)", message: "advertised.nodeAddress needs type nodeport"}
                   - {rule: "self.tls || !has(self.certificate)", message: "certificate needs tls: true"}
-                  - {rule: "self.tls || !has(self.authentication) || self.authentication.all(a, a.type == 'scram-sha-512')", message: "authentication needs tls: true for the types tls and service-account"}
+                  - {rule: "self.tls || !has(self.authentication) || self.authentication.all(a, a.type == 'scram-sha-512')", message: "authentication needs tls: true for the types tls, service-account and oauth"}
+                  - {rule: "!has(self.authentication) || !self.authentication.exists(a, a.type == 'oauth') || !self.authentication.exists(a, a.type == 'service-account')", message: "authentication can have only one of the types oauth and service-account"}
+                  - {rule: "!(has(self.ingress) || has(self.tlsRoute)) || self.type == 'clusterip' && has(self.advertised) && has(self.advertised.host)", message: "ingress and tlsRoute need type clusterip and advertised.host"}
+                  - {rule: "self.tls || !has(self.ingress)", message: "ingress needs tls: true"}
                   - {rule: "!has(self.service) || !self.service.externalDNS || has(self.advertised) && has(self.advertised.host)", message: "service.externalDNS needs advertised.host"}
                   properties:
                     name: {type: string, pattern: '^[a-z0-9]{1,11}$', description: "Name of the listener. The names of its ports and Services contain it."}
@@ -121,6 +124,8 @@ spec:
                           required: [name]
                           properties:
                             name: {type: string, minLength: 1, maxLength: 253, description: "Name of the Secret."}
+                        certificateFile: {type: string, maxLength: 253, pattern: '^[-._a-zA-Z0-9]+$', description: "Key of that Secret which has the certificate. Default: tls.crt."}
+                        keyFile: {type: string, maxLength: 253, pattern: '^[-._a-zA-Z0-9]+$', description: "Key of that Secret which has the private key. Default: tls.key."}
                         dnsNames:
                           description: "More host names for the operator's own certificate. It always has the addresses that clients are told."
                           type: array
@@ -137,11 +142,27 @@ spec:
                         type: object
                         required: [type]
                         x-kubernetes-validations:
-                        - {rule: "!has(self.caSecretRef) || self.type == 'tls'", message: "caSecretRef needs type tls"}
+                        - {rule: "!has(self.caSecretRef) || self.type == 'tls' || self.type == 'oauth'", message: "caSecretRef needs type tls or oauth"}
+                        - {rule: "has(self.oauth) == (self.type == 'oauth')", message: "the field oauth and the type oauth need each other"}
                         properties:
-                          type: {type: string, maxLength: 20, enum: [scram-sha-512, tls, service-account], description: "scram-sha-512: a password. tls: a certificate. service-account: the token of a Kubernetes service account."}
+                          type: {type: string, maxLength: 20, enum: [scram-sha-512, tls, service-account, oauth], description: "scram-sha-512: a password. tls: a certificate. service-account: the token of a Kubernetes service account. oauth: a signed token (JWT) of an OAuth 2.0 or OpenID Connect provider."}
+                          oauth:
+                            description: "For type oauth: the tokens that log in. The name in a token is that of the user, who needs a KafkaUser only for ACLs and quotas."
+                            type: object
+                            required: [issuer, jwksURL, audiences]
+                            properties:
+                              issuer: {type: string, maxLength: 2000, pattern: '^[!-#%-~]+$', description: "Claim iss that tokens must have."}
+                              jwksURL: {type: string, maxLength: 2000, pattern: '^https://[!-#%-~]+$', description: "URL of the provider's public keys, which is jwks_uri in its discovery document."}
+                              audiences:
+                                description: "Tokens must have one of these in their claim aud. '*' accepts tokens for any audience."
+                                type: array
+                                minItems: 1
+                                maxItems: 20
+                                x-kubernetes-list-type: set
+                                items: {type: string, maxLength: 500, pattern: '^[!-#%-+.-~-]+$'}
+                              usernameClaim: {type: string, maxLength: 253, pattern: '^[!-#%-~]+$', description: "Claim that has the user's name. Default: sub."}
                           caSecretRef:
-                            description: "Secret in this namespace with more authorities of client certificates. It has the key ca.crt, and may have revocation lists in ca.crl."
+                            description: "Secret in this namespace with the key ca.crt. For type tls: more authorities of client certificates, and optionally revocation lists in ca.crl. For type oauth: the authorities of jwksURL, instead of those of the system."
                             type: object
                             required: [name]
                             properties:
@@ -181,7 +202,31 @@ spec:
                         host: {type: string, minLength: 1, maxLength: 253, description: "Host name or IP address that status.listeners shows. Default: the address of the Service."}
                         port: {type: integer, format: int32, minimum: 1, maximum: 65535, description: "Port that status.listeners shows, if a proxy or Gateway has another one than the Service."}
                         nodePort: {type: integer, format: int32, minimum: 1, maximum: 65535, description: "Node port. Default: Kubernetes chooses a free port."}
-                        annotations: {type: object, additionalProperties: {type: string}, description: "Annotations of this Service, in addition to those of service.annotations that have no {id}."}
+                        annotations: {type: object, additionalProperties: {type: string}, description: "Annotations of this Service or Ingress, in addition to those of service.annotations that have no {id}."}
+                    ingress:
+                      description: "Makes the operator create an Ingress for each broker's advertised.host, and one for bootstrap.host. The Ingress controller must pass TLS through. Clients are told port 443 by default."
+                      type: object
+                      properties:
+                        className: {type: string, minLength: 1, maxLength: 253, description: "Name of the IngressClass. Default: the Kubernetes cluster's default class."}
+                        annotations: {type: object, additionalProperties: {type: string}, description: "Annotations, in addition to those that ask ingress-nginx and HAProxy to pass TLS through. {id} stands for the broker's id."}
+                    tlsRoute:
+                      description: "Makes the operator create a TLSRoute for each broker's advertised.host, and one for bootstrap.host. Needs Gateway API 1.5 or later. Clients are told port 443 by default."
+                      type: object
+                      required: [parentRefs]
+                      properties:
+                        parentRefs:
+                          description: "Gateways that the routes attach to."
+                          type: array
+                          minItems: 1
+                          maxItems: 32
+                          x-kubernetes-list-type: atomic
+                          items:
+                            type: object
+                            required: [name]
+                            properties:
+                              name: {type: string, minLength: 1, maxLength: 253, description: "Name of the Gateway."}
+                              namespace: {type: string, minLength: 1, maxLength: 63, description: "Namespace of the Gateway. Default: that of the cluster."}
+                              sectionName: {type: string, minLength: 1, maxLength: 253, description: "Listener of the Gateway. Default: all that accept the route."}
               config:
                 type: object
                 description: "Broker properties, by their Kafka names."
@@ -261,8 +306,25 @@ spec:
                 type: array
                 maxItems: 100
                 x-kubernetes-list-type: set
-                description: "Other namespaces whose KafkaUsers may refer to this cluster. '*' allows all namespaces. A KafkaUser can give itself any right."
+                description: "Other namespaces whose KafkaUsers may refer to this cluster. '*' allows all namespaces. Without namespacePrefixes, a KafkaUser can give itself any permission."
                 items: {type: string, minLength: 1, maxLength: 63}
+              namespacePrefixes:
+                description: "Limits the KafkaTopics and KafkaUsers of other namespaces to names with certain prefixes: names of topics, user names, and the resources of ACLs. If the list has entries, a namespace without one can use no name. Default: no limit."
+                type: array
+                maxItems: 100
+                x-kubernetes-list-type: map
+                x-kubernetes-list-map-keys: [namespace]
+                items:
+                  type: object
+                  required: [namespace, prefixes]
+                  properties:
+                    namespace: {type: string, minLength: 1, maxLength: 63, description: "Name of the namespace. '*' stands for all namespaces without an entry of their own."}
+                    prefixes:
+                      description: "Prefixes that the namespace may use. {namespace} stands for its name."
+                      type: array
+                      maxItems: 100
+                      x-kubernetes-list-type: set
+                      items: {type: string, maxLength: 249, pattern: '^([a-zA-Z0-9._-]|[{]namespace[}])+$'}
               authorization:
                 description: "Limits users to the rights that their ACLs give them."
                 type: object
@@ -319,7 +381,7 @@ spec:
             properties:
               observedGeneration: {type: integer, format: int64, description: "Generation of the specification that this status describes."}
               conditions:
-                description: "Ready: all brokers are ready. Available: all partitions serve clients, even while a broker restarts. Progressing: the operator is changing the cluster. Reconciling: the cluster is not as specified yet. Stalled: it stays so until you change something. Warning: a problem that needs attention but blocks nothing. UpdateAvailable: this operator would create the brokers' pods differently."
+                description: "Ready: all brokers are ready, and all partitions can be read and written. Available: all partitions serve clients, even while a broker restarts. Progressing: the operator is changing the cluster. Reconciling: the cluster is not as specified yet. Stalled: it stays so until you change something. Warning: a problem that needs attention but blocks nothing. UpdateAvailable: this operator would create the brokers' pods differently."
                 type: array
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]
@@ -333,6 +395,7 @@ spec:
                     message: {type: string, description: "Explanation of the status, and what to do about it."}
                     lastTransitionTime: {type: string, format: date-time, description: "Time when the condition's status last changed."}
                     observedGeneration: {type: integer, format: int64, description: "Generation of the specification that the condition describes."}
+              checkedAt: {type: string, format: date-time, description: "Time at which the operator last compared this status with the brokers. A running operator renews it every 30 seconds."}
               replicas: {type: integer, format: int32, description: "Number of broker pods."}
               readyReplicas: {type: integer, format: int32, description: "Number of ready brokers."}
               brokersReady: {type: string, description: "Ready brokers out of spec.replicas, such as 2/3."}
@@ -665,7 +728,7 @@ rules:
   - {apiGroups: [millrace.dev], resources: [kafkatopics/status], verbs: [update]}
   - {apiGroups: [millrace.dev], resources: [kafkausers], verbs: [get, list, watch, update]}
   - {apiGroups: [millrace.dev], resources: [kafkausers/status], verbs: [update]}
-  - {apiGroups: [""], resources: [secrets], verbs: [get, create, patch]}
+  - {apiGroups: [""], resources: [secrets], verbs: [get, create, patch, delete]}
   - {apiGroups: [apps], resources: [statefulsets], verbs: [get, list, watch, create, patch, delete]}
   - {apiGroups: [""], resources: [pods], verbs: [get, list, watch, patch, delete]}
   - {apiGroups: [""], resources: [pods/eviction], verbs: [create]}
@@ -675,6 +738,8 @@ rules:
   - {apiGroups: [events.k8s.io], resources: [events], verbs: [get, list, create, update]}
   - {apiGroups: [""], resources: [serviceaccounts], verbs: [list, create, patch, delete]}
   - {apiGroups: [networking.k8s.io], resources: [networkpolicies], verbs: [list, create, patch, delete]}
+  - {apiGroups: [networking.k8s.io], resources: [ingresses], verbs: [list, create, patch, delete]}
+  - {apiGroups: [gateway.networking.k8s.io], resources: [tlsroutes], verbs: [list, create, patch, delete]}
   - {apiGroups: [monitoring.coreos.com], resources: [podmonitors], verbs: [list, create, patch, delete]}
   - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [get, list, watch, create, patch, delete]}
 ---

@@ -125,6 +125,10 @@ class Client {
   virtual Result<std::map<std::string, Config>> describe_configs(
       const std::map<std::string, std::vector<std::string>>& keys_of_topics) = 0;
 
+  // The namespace that owns the topic; "" if none does. Nothing if some brokers are too old to keep it.
+  virtual Result<std::optional<std::string>> describe_owner(const std::string& topic) = 0;
+  virtual Status set_owner(const std::string& topic, const std::string& name_space) = 0;
+
   // Errors: topic_already_exists, invalid_topic, invalid_partitions, invalid_replication_factor, invalid_config.
   virtual Status create_topic(const NewTopic& topic) = 0;
   // `count` is the new total. Error: invalid_partitions if `count` is not higher than the current number.
@@ -149,6 +153,8 @@ class Client {
 
   // Repeating the call changes nothing.
   virtual Result<UserAnswer> put_user(const UserChange& change) = 0;
+  // Some of the users whose KafkaUsers are, or were, in other namespaces than these. Older brokers name none.
+  virtual Result<std::vector<OwnedUser>> describe_users_outside(const std::vector<std::string>& name_spaces) = 0;
 };
 
 // Creates clients. The controller holds one connector; tests pass the connector of a FakeCluster.

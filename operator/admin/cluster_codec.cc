@@ -69,6 +69,8 @@ BrokerState read(const v1::BrokerReport& from) {
                  .cpu_permille = from.has_load() ? from.load().cpu_permille() : -1,
                  .disk_used_bytes = from.load().disk_used_bytes(),
                  .disk_free_bytes = from.load().disk_free_bytes(),
+                 .unreadable_replicas = from.load().unreadable_replicas(),
+                 .unreadable_leaders = from.load().unreadable_leaders(),
                  .permit = {},
                  .decommission = {}};
   for (const v1::Listener& listener : from.listeners()) to.listeners.push_back({listener.name(), read(listener.at())});
@@ -137,6 +139,7 @@ ClusterState decode(const v1::ClusterReport& from) {
                   .partitions = from.partitions(),
                   .leaderless = from.leaderless(),
                   .under_min_isr = from.under_min_isr(),
+                  .replicas_being_added = from.replicas_being_added(),
                   .brokers = {},
                   .voters = {}};
   for (const v1::BrokerReport& broker : from.brokers()) to.brokers.push_back(read(broker));

@@ -110,7 +110,9 @@ struct BrokerState {
   int32_t cpu_permille = -1;     // CPU usage over the last minute, relative to the broker's limit; -1: unknown
   uint64_t disk_used_bytes = 0;  // on the volume with the logs; unknown if used and free are both 0
   uint64_t disk_free_bytes = 0;
-  uint64_t log_bytes = 0;  // size of the broker's partitions; 0 unless the broker itself was asked
+  int32_t unreadable_replicas = 0;  // whose log cannot be opened, has failed, or has corrupt records
+  int32_t unreadable_leaders = 0;   // those of them that the broker leads
+  uint64_t log_bytes = 0;           // size of the broker's partitions; 0 unless the broker itself was asked
   std::optional<StopPermit> permit;
   std::optional<Decommission> decommission;
 
@@ -136,7 +138,8 @@ struct ClusterState {
   int32_t topics = 0;
   int32_t partitions = 0;
   int32_t leaderless = 0;
-  int32_t under_min_isr = 0;  // partitions with a leader that reject writes with acks=all
+  int32_t under_min_isr = 0;         // partitions with a leader that reject writes with acks=all
+  int32_t replicas_being_added = 0;  // by reassignments, and not yet in sync
   std::vector<BrokerState> brokers;
   std::vector<VoterState> voters;  // empty without a controller
 

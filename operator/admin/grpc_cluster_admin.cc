@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include <atomic>
-#include <functional>
+#include <deque>
 #include <utility>
 
 #include "broker/base/mutex.h"
@@ -25,6 +25,10 @@ struct Broker {
   std::unique_ptr<Stub> stub;
 };
 
+Failure not_asked() {
+  return {Failure::Kind::unreachable, {Errc::timed_out, "the time ran out before this broker was asked"}};
+}
+
 class GrpcClusterAdmin final : public ClusterAdmin {
  public:
   explicit GrpcClusterAdmin(ClusterAdminOptions options)
@@ -36,19 +40,7 @@ class GrpcClusterAdmin final : public ClusterAdmin {
 
   const std::vector<io::Endpoint>& addresses() const override { return options_.brokers; }
 
-  Result<ClusterState> describe() override {
-    std::optional<v1::ClusterReport> seen;  // first report of a broker without a controller
-    auto report = ask<v1::ClusterReport>(&Stub::DescribeCluster, v1::DescribeClusterRequest{},
-                                         [&seen](const v1::ClusterReport& reply) -> Status {
-                                           if (reply.no_controller().empty()) return ok();
-                                           if (!seen) seen = reply;
-                                           return Error{Errc::timed_out, reply.no_controller()};
-                                         });
-    if (report) return decode(*report);
-    if (seen) return decode(*seen);
-    return std::move(report).error();
-  }
-
+  Result<ClusterState> describe() override;
   std::vector<Result<BrokerSelf>> ask_each() override;
 
   Result<StopAnswer> may_stop(const StopQuestion& question) override {
@@ -100,7 +92,7 @@ class GrpcClusterAdmin final : public ClusterAdmin {
     v1::UnregisterRequest request;
     request.set_node(node.value());
     Failures before;
-    const auto reply = ask<v1::UnregisterReply>(&Stub::Unregister, request, {}, &before);
+    const auto reply = ask<v1::UnregisterReply>(&Stub::Unregister, request, &before);
     if (reply) return ok();
     // An earlier address may have unregistered the broker although its reply was lost. The next address then does not
     // know the broker any more.
@@ -126,40 +118,38 @@ class GrpcClusterAdmin final : public ClusterAdmin {
     return cluster_id_;
   }
 
-  // Asks the addresses in turn until one serves the call and `accept`, if given, accepts its reply.
+  Status ask_for_cluster_id(Deadline deadline) {
+    if (!cluster_id().empty()) return ok();
+    Failures unknown;
+    TRY_ASSIGN(const auto self,
+               walk<v1::BrokerSelf>(&Stub::DescribeBroker, v1::DescribeBrokerRequest{}, deadline, unknown));
+    learn(self.cluster_id());
+    return ok();
+  }
+
+  // Asks the addresses in turn until one serves the call.
   template <class Reply, class Request>
-  Result<Reply> ask(Method<Request, Reply> method, const Request& request,
-                    const std::function<Status(const Reply&)>& accept = {}, Failures* failures = nullptr) {
+  Result<Reply> ask(Method<Request, Reply> method, const Request& request, Failures* failures = nullptr) {
     const Deadline deadline = Deadline::in(options_.timeout);
-    if (cluster_id().empty()) {
-      Failures unknown;
-      TRY_ASSIGN(const auto self,
-                 walk<v1::BrokerSelf>(&Stub::DescribeBroker, v1::DescribeBrokerRequest{}, {}, deadline, unknown));
-      learn(self.cluster_id());
-    }
+    TRY(ask_for_cluster_id(deadline));
     Failures own;
-    return walk<Reply>(method, request, accept, deadline, failures == nullptr ? own : *failures);
+    return walk<Reply>(method, request, deadline, failures == nullptr ? own : *failures);
   }
 
   template <class Reply, class Request>
-  Result<Reply> walk(Method<Request, Reply> method, const Request& request,
-                     const std::function<Status(const Reply&)>& accept, Deadline deadline, Failures& failures) {
+  Result<Reply> walk(Method<Request, Reply> method, const Request& request, Deadline deadline, Failures& failures) {
     const size_t first = first_.load(std::memory_order_relaxed);
     for (size_t i = 0; i < brokers_.size(); ++i) {
       const size_t at = (first + i) % brokers_.size();
       const Broker& broker = brokers_[at];
       if (deadline.left() <= milliseconds(0)) {
-        failures.add(broker.at,
-                     {Failure::Kind::unreachable, {Errc::timed_out, "the time ran out before this broker was asked"}});
+        failures.add(broker.at, not_asked());
         continue;
       }
       Attempt attempt(cluster_id(), deadline.but_within(options_.attempt_timeout));
       Reply reply;
       const grpc::Status status = ((*broker.stub).*method)(attempt.context(), request, &reply);
-      std::optional<Failure> failure = attempt.failure(status, broker.at);
-      if (!failure && accept) {
-        if (const Status taken = accept(reply); !taken) failure = {Failure::Kind::no_controller, taken.error()};
-      }
+      const std::optional<Failure> failure = attempt.failure(status, broker.at);
       if (failure && failure->kind != Failure::Kind::refusal) {
         failures.add(broker.at, *failure);
         continue;
@@ -177,6 +167,92 @@ class GrpcClusterAdmin final : public ClusterAdmin {
   mutable Mutex mutex_;           // a leaf
   std::string cluster_id_ GUARDED_BY(mutex_);
 };
+
+// ---- the state of the cluster
+
+// A broker that hangs delays the answer by this time, and not by a whole attempt.
+constexpr milliseconds kNextBrokerAfter{100};
+
+// Calls of DescribeCluster that overlap. The destructor cancels those that are left, and waits for them.
+class OverlappingCalls {
+ public:
+  struct Call {
+    Call(size_t broker, const std::string& cluster_id, Deadline deadline) : at(broker), attempt(cluster_id, deadline) {}
+    const size_t at;
+    Attempt attempt;
+    v1::DescribeClusterRequest request;
+    v1::ClusterReport reply;
+    grpc::Status status;
+  };
+
+  ~OverlappingCalls() {
+    for (Call& call : calls_) call.attempt.context()->TryCancel();
+    while (open_ > 0) next(kNextBrokerAfter);
+  }
+  size_t begun() const { return calls_.size(); }
+  bool is_waiting() const { return open_ > 0; }
+
+  void begin(Stub& stub, size_t at, const std::string& cluster_id, Deadline deadline) {
+    Call& call = calls_.emplace_back(at, cluster_id, deadline);
+    ++open_;
+    stub.async()->DescribeCluster(call.attempt.context(), &call.request, &call.reply,
+                                  [this, &call](const grpc::Status& status) {
+                                    MutexLock lock(mutex_);
+                                    call.status = status;
+                                    ended_.push_back(&call);
+                                    has_ended_.notify_all();
+                                  });
+  }
+  // A call that has ended; null if none does in this time.
+  const Call* next(milliseconds patience) {
+    MutexLock lock(mutex_);
+    if (ended_.empty()) has_ended_.wait_for(mutex_, patience);
+    if (ended_.empty()) return nullptr;
+    const Call* const call = ended_.front();
+    ended_.pop_front();
+    --open_;
+    return call;
+  }
+
+ private:
+  std::deque<Call> calls_;
+  size_t open_ = 0;  // calls that next() has not returned
+  Mutex mutex_;      // a leaf
+  Condition has_ended_;
+  std::deque<const Call*> ended_ GUARDED_BY(mutex_);
+};
+
+Result<ClusterState> GrpcClusterAdmin::describe() {
+  const Deadline deadline = Deadline::in(options_.timeout);
+  TRY(ask_for_cluster_id(deadline));
+  const size_t first = first_.load(std::memory_order_relaxed);
+  const auto place = [&](size_t turn) { return (first + turn) % brokers_.size(); };
+  std::optional<ClusterState> last_view;  // of the first broker without a controller
+  Failures failures;
+  OverlappingCalls calls;
+  for (;;) {
+    if (calls.begun() < brokers_.size() && deadline.left() > milliseconds(0)) {
+      const size_t at = place(calls.begun());
+      calls.begin(*brokers_[at].stub, at, cluster_id(), deadline.but_within(options_.attempt_timeout));
+    }
+    if (!calls.is_waiting()) break;
+    const OverlappingCalls::Call* const call = calls.next(kNextBrokerAfter);
+    if (call == nullptr) continue;
+    const std::optional<Failure> failure = call->attempt.failure(call->status, brokers_[call->at].at);
+    if (failure && failure->kind != Failure::Kind::refusal) {
+      failures.add(brokers_[call->at].at, *failure);
+    } else if (!failure && !call->reply.no_controller().empty()) {
+      if (!last_view) last_view = decode(call->reply);
+    } else {
+      first_.store(call->at, std::memory_order_relaxed);
+      if (failure) return failure->why;
+      return decode(call->reply);
+    }
+  }
+  if (last_view) return *std::move(last_view);
+  for (size_t turn = calls.begun(); turn < brokers_.size(); ++turn) failures.add(brokers_[place(turn)].at, not_asked());
+  return failures.error();
+}
 
 // ---- one call to all brokers at once
 

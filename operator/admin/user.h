@@ -31,6 +31,11 @@ struct UserChange {
   std::map<std::string, double> quotas{};
 };
 
+struct OwnedUser {
+  std::string name;
+  std::string owner;
+};
+
 struct UserAnswer {
   std::string rival;  // another owner has the user, and nothing has changed
   bool has_authorizer = false;

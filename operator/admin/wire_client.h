@@ -60,6 +60,9 @@ class WireClient final : public Client {
   Status add_voter(const NewVoter& voter) override;
   Status remove_voter(BrokerId id, const Uuid& directory) override;
   Result<UserAnswer> put_user(const UserChange& change) override;
+  Result<std::vector<OwnedUser>> describe_users_outside(const std::vector<std::string>& name_spaces) override;
+  Result<std::optional<std::string>> describe_owner(const std::string& topic) override;
+  Status set_owner(const std::string& topic, const std::string& name_space) override;
 
  private:
   struct VersionRange {

@@ -14,6 +14,7 @@ namespace {
 constexpr int8_t kSet = 0;  // operations of IncrementalAlterConfigs
 constexpr int8_t kDelete = 1;
 constexpr int16_t kFirstSourceVersion = 1;
+constexpr const char* kOwner = "millrace.owner.namespace";  // see broker/metadata/topic_owner.h
 
 // The `config_source` of DescribeConfigs for a value that was set on this resource itself.
 int8_t own_source(const ConfigResource& resource) {
@@ -82,6 +83,26 @@ Result<std::map<std::string, Config>> WireClient::describe_configs(
     configs.emplace(result.resource_name, own_config(result, topic_resource(result.resource_name)));
   }
   return configs;
+}
+
+Result<std::optional<std::string>> WireClient::describe_owner(const std::string& topic) {
+  protocol::DescribeConfigsRequest request;
+  auto& asked = request.resources.emplace_back();
+  asked.resource_type = static_cast<int8_t>(ConfigResource::Type::topic);
+  asked.resource_name = topic;
+  asked.configuration_keys = std::vector<std::string>{kOwner};
+  TRY_ASSIGN(const protocol::DescribeConfigsResponse response, read(request));
+  if (response.results.size() != 1) return no_answer(topic_resource(topic));
+  const auto& result = response.results.front();
+  TRY(status_of(result.error_code, result.error_message, "topic " + topic));
+  for (const auto& entry : result.configs) {
+    if (entry.name == kOwner) return entry.value;
+  }
+  return std::optional<std::string>();
+}
+
+Status WireClient::set_owner(const std::string& topic, const std::string& name_space) {
+  return alter_config(topic_resource(topic), {{kOwner, name_space}});
 }
 
 Status WireClient::alter_config(const ConfigResource& resource, const std::vector<ConfigChange>& changes) {

@@ -9,6 +9,7 @@ namespace {
 
 constexpr int8_t kScramSha512 = 2, kLiteral = 3, kPrefixed = 4, kDeny = 2, kAllow = 3;
 constexpr int32_t kIterations = 4096;
+constexpr int8_t kListOutsiders = 3;  // an intent
 
 protocol::PutUserRequest request_for(const UserChange& change) {
   protocol::PutUserRequest request;
@@ -54,6 +55,22 @@ Result<UserAnswer> WireClient::put_user(const UserChange& change) {
     return answer.rival.empty() ? status_of(response.error_code, response.error_message, "user " + change.name) : ok();
   }));
   return answer;
+}
+
+Result<std::vector<OwnedUser>> WireClient::describe_users_outside(const std::vector<std::string>& name_spaces) {
+  protocol::PutUserRequest request;
+  request.intent = kListOutsiders;
+  request.namespaces = name_spaces;
+  std::vector<OwnedUser> users;
+  const Result<protocol::PutUserResponse> response = read(request);
+  if (!response)
+    return response.error().code == Errc::unsupported_version ? Result<std::vector<OwnedUser>>(users)
+                                                              : response.error();
+  // Older brokers refuse the intent.
+  if (static_cast<protocol::ErrorCode>(response->error_code) == protocol::ErrorCode::invalid_request) return users;
+  TRY(status_of(response->error_code, response->error_message, "users"));
+  for (const auto& one : response->outsiders) users.push_back({one.name, one.owner});
+  return users;
 }
 
 }  // namespace millrace::admin

@@ -12,6 +12,7 @@
 #include "broker/base/result.h"
 #include "operator/api/condition.h"
 #include "operator/api/listener.h"
+#include "operator/api/namespace_prefixes.h"
 #include "operator/kube/object.h"
 
 // The types for crds/kafkaclusters.yaml. visit_fields() lists the members of each struct for readers and writers. Its
@@ -144,6 +145,7 @@ struct KafkaClusterSpec {
   std::vector<MaintenanceWindow> maintenance_windows;
   std::optional<std::vector<std::string>> topic_namespaces;
   std::vector<std::string> user_namespaces;
+  std::vector<NamespacePrefixes> namespace_prefixes;
   Authorization authorization;
   Certificates certificates;
   std::optional<bool> broker_tls;
@@ -152,14 +154,15 @@ struct KafkaClusterSpec {
 template <class Visitor, SameBut<KafkaClusterSpec> S>
 void visit_fields(Visitor& visit, S& spec) {
   auto& [replicas, version, image, storage, listeners, config, resources, rack, autoscaling, metrics, pod_monitor,
-         pod_disruption_budget, network_policy, maintenance_windows, topic_namespaces, user_namespaces, authorization,
-         certificates, broker_tls, merged_over] = spec;
+         pod_disruption_budget, network_policy, maintenance_windows, topic_namespaces, user_namespaces,
+         namespace_prefixes, authorization, certificates, broker_tls, merged_over] = spec;
   visit("replicas", replicas), visit("version", version), visit("image", image), visit("storage", storage);
   visit("listeners", listeners), visit("config", config), visit("resources", resources), visit("rack", rack);
   visit("autoscaling", autoscaling), visit("metrics", metrics), visit("topicNamespaces", topic_namespaces);
   visit("podMonitor", pod_monitor), visit("podDisruptionBudget", pod_disruption_budget);
   visit("networkPolicy", network_policy), visit("maintenanceWindows", maintenance_windows);
-  visit("userNamespaces", user_namespaces), visit("authorization", authorization);
+  visit("userNamespaces", user_namespaces), visit("namespacePrefixes", namespace_prefixes);
+  visit("authorization", authorization);
   visit("certificates", certificates), visit("brokerTls", broker_tls), visit("template", merged_over);
 }
 

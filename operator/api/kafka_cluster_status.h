@@ -90,16 +90,17 @@ struct KafkaClusterStatus {
   std::vector<BrokerStatus> brokers;
   RolloutStatus rollout;
   std::optional<AutoscalingStatus> autoscaling;
+  std::optional<std::string> checked_at;
 };
 template <class Visitor, SameBut<KafkaClusterStatus> S>
 void visit_fields(Visitor& visit, S& status) {
   auto& [generation, conditions, replicas, ready, brokers_ready, selector, cluster_id, version, listeners, brokers,
-         rollout, autoscaling] = status;
+         rollout, autoscaling, checked_at] = status;
   visit("observedGeneration", generation), visit("conditions", conditions), visit("replicas", replicas);
   visit("readyReplicas", ready), visit("brokersReady", brokers_ready), visit("selector", selector);
   visit("clusterId", cluster_id);
   visit("version", version), visit("listeners", listeners), visit("brokers", brokers), visit("rollout", rollout);
-  visit("autoscaling", autoscaling);
+  visit("autoscaling", autoscaling), visit("checkedAt", checked_at);
 }
 
 kube::Json to_json(const KafkaClusterStatus& status);

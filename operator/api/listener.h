@@ -63,6 +63,36 @@ void visit_fields(Visitor& visit, S& bootstrap) {
   visit("host", host), visit("port", port), visit("nodePort", node_port), visit("annotations", annotations);
 }
 
+struct ListenerIngress {
+  std::string class_name;
+  std::map<std::string, std::string> annotations;
+};
+template <class Visitor, SameBut<ListenerIngress> S>
+void visit_fields(Visitor& visit, S& ingress) {
+  auto& [class_name, annotations] = ingress;
+  visit("className", class_name), visit("annotations", annotations);
+}
+
+struct GatewayRef {
+  std::string name;
+  std::string name_space;
+  std::string section_name;
+};
+template <class Visitor, SameBut<GatewayRef> S>
+void visit_fields(Visitor& visit, S& gateway) {
+  auto& [name, name_space, section_name] = gateway;
+  visit("name", name), visit("namespace", name_space), visit("sectionName", section_name);
+}
+
+struct ListenerTlsRoute {
+  std::vector<GatewayRef> parent_refs;
+};
+template <class Visitor, SameBut<ListenerTlsRoute> S>
+void visit_fields(Visitor& visit, S& route) {
+  auto& [parent_refs] = route;
+  visit("parentRefs", parent_refs);
+}
+
 struct ListenerSpec {
   std::string name;
   uint16_t port = 0;
@@ -73,13 +103,20 @@ struct ListenerSpec {
   std::optional<ListenerBootstrap> bootstrap;
   ListenerCertificate certificate;
   std::vector<ListenerAuthentication> authentication;  // empty: all clients are User:ANONYMOUS
+  std::optional<ListenerIngress> ingress{};
+  std::optional<ListenerTlsRoute> tls_route{};
+
+  // The port that clients are told if neither the specification nor Kubernetes assigns one.
+  uint16_t usual_port() const { return ingress || tls_route ? 443 : port; }
 };
 template <class Visitor, SameBut<ListenerSpec> S>
 void visit_fields(Visitor& visit, S& listener) {
-  auto& [name, port, type, tls, service, advertised, bootstrap, certificate, authentication] = listener;
+  auto& [name, port, type, tls, service, advertised, bootstrap, certificate, authentication, ingress, tls_route] =
+      listener;
   visit("name", name), visit("port", port), visit("type", type), visit("tls", tls);
   visit("service", service), visit("advertised", advertised), visit("bootstrap", bootstrap);
   visit("certificate", certificate), visit("authentication", authentication);
+  visit("ingress", ingress), visit("tlsRoute", tls_route);
 }
 
 // The Service of a listener's bootstrap address. It is there for types nodeport and loadbalancer.

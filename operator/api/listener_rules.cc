@@ -77,6 +77,7 @@ class ListenerCheck {
       const ListenerSpec& listener = spec_.listeners[i];
       check_type(listener);
       check_security(listener);
+      check_routes(listener);
       check_service(listener.service);
       check_advertised(listener);
       if (listener.bootstrap) check_bootstrap(listener);
@@ -121,8 +122,28 @@ class ListenerCheck {
     if (has_certificate && !listener.tls) report("/certificate", "needs tls: true");
     for (const ListenerAuthentication& login : listener.authentication) {
       if (login.type != kByPassword && !listener.tls) report("/authentication", "needs tls: true for " + login.type);
-      if (login.type != kByCertificate && login.ca_secret_ref) report("/authentication", "caSecretRef needs type tls");
+      if (login.type != kByCertificate && login.type != kByOauth && login.ca_secret_ref) {
+        report("/authentication", "caSecretRef needs type tls or oauth");
+      }
+      if (login.oauth.has_value() != (login.type == kByOauth)) {
+        report("/authentication", "needs the field oauth and the type oauth together");
+      }
     }
+    if (find_type(listener.authentication, kByOauth) != nullptr &&
+        find_type(listener.authentication, kByServiceAccount) != nullptr) {
+      report("/authentication", "can have only one of the types oauth and service-account");
+    }
+  }
+
+  // Proxies tell brokers apart by the host name that clients send with TLS.
+  void check_routes(const ListenerSpec& listener) {
+    if (!listener.ingress && !listener.tls_route) return;
+    const char* const field = listener.ingress ? "/ingress" : "/tlsRoute";
+    if (listener.type != "clusterip" || listener.advertised.host.empty()) {
+      return report(field, "needs type clusterip and advertised.host");
+    }
+    if (!names_broker(listener.advertised.host)) report(field, "needs {id} in advertised.host");
+    if (listener.ingress && !listener.tls) report(field, "needs tls: true");
   }
 
   void check_service(const ListenerService& service) {

@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "broker/base/text_file.h"
 #include "operator/api/kafka_topic.h"
 #include "operator/api/rules.h"
 #include "operator/api/schema.h"
@@ -16,6 +17,9 @@ namespace {
 std::string place(const std::string& file, int line) { return file + ":" + std::to_string(line); }
 
 std::vector<Problem> problems_of(const kube::Object& object) {
+  if (object.text_at({"apiVersion"}).starts_with("kafka.strimzi.io/")) {
+    return {{"/apiVersion", "is that of Strimzi; `millrace convert -f FILE` writes manifests for Millrace"}};
+  }
   std::vector<Problem> problems = name_problems(object);
   if (problems.empty() && object.kind() != "KafkaCluster" && object.kind() != "KafkaTopic") {
     problems.push_back({"/kind", "is " + object.kind() + "; it must be KafkaCluster or KafkaTopic"});
@@ -29,6 +33,18 @@ kube::Object in_namespace(const kube::Object& object, std::string_view name_spac
   if (!object.name_space().empty()) return object;
   Json value = object.json();
   value["metadata"]["namespace"] = std::string(name_space);
+  return kube::Object(std::move(value));
+}
+
+// Removes what an API server has added to an object that `kubectl get -o yaml` prints. It holds only in that cluster.
+kube::Object as_written(const kube::Object& object) {
+  if (object.uid().empty() && object.resource_version().empty()) return object;
+  Json value = object.json();
+  value.erase("status");
+  for (const char* name : {"uid", "resourceVersion", "generation", "creationTimestamp", "deletionTimestamp",
+                           "deletionGracePeriodSeconds", "managedFields", "ownerReferences", "finalizers"}) {
+    value["metadata"].erase(name);
+  }
   return kube::Object(std::move(value));
 }
 
@@ -68,7 +84,7 @@ Result<std::vector<Manifest>> read_manifests(std::string_view file, std::string_
   std::vector<Manifest> result;
   std::string all;
   for (const YamlDocument& document : documents) {
-    const kube::Object object = with_defaults(document.object);
+    const kube::Object object = with_defaults(as_written(document.object));
     for (const Problem& problem : problems_of(object)) {
       all += (all.empty() ? "" : "\n") + place(std::string(file), document.line_of(problem.pointer)) + ": " +
              words_of(problem.pointer) + " " + problem.message;
@@ -76,7 +92,7 @@ Result<std::vector<Manifest>> read_manifests(std::string_view file, std::string_
     // The metadata of an invalid object may be no map.
     if (all.empty()) result.push_back({in_namespace(object, name_space), std::string(file), document.line_of("/kind")});
   }
-  if (!all.empty()) return Error{Errc::invalid_argument, all};
+  if (!all.empty()) return Error{Errc::invalid_argument, all + yaml_hint(text)};
   return result;
 }
 

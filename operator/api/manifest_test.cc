@@ -273,5 +273,22 @@ TEST(Yaml, what_is_written_reads_back_the_same) {
   EXPECT_EQ(back->front().object.json(), value) << to_yaml(value);
 }
 
+TEST(Manifests, refusals_name_what_people_overlook) {
+  const auto says = [](const std::string& text, const char* words) {
+    return refusal(text).find(words) != std::string::npos;
+  };
+  EXPECT_TRUE(says("apiVersion: kafka.strimzi.io/v1\nkind: Kafka\nmetadata: {name: a}\n", "millrace convert"));
+  EXPECT_TRUE(says("```yaml\n" + kTopic + "```\n", "Markdown"));
+  EXPECT_TRUE(says(kTopic + "\tconfig: {}\n", "tab"));
+  EXPECT_TRUE(says(kTopic + "\u00a0\u00a0config: {}\n", "non-breaking"));
+}
+
+TEST(Manifests, what_kubectl_prints_applies_to_another_cluster) {
+  std::string printed = kTopic + "status: {topicId: a}\n";
+  printed.insert(printed.find("name: invoices"), "uid: u, resourceVersion: '7', finalizers: [a.b/c], ");
+  const kube::Object read = read_manifests("m.yaml", printed).value().at(0).object;
+  EXPECT_EQ(read.json(), read_manifests("m.yaml", kTopic).value().at(0).object.json());
+}
+
 }  // namespace
 }  // namespace millrace::api

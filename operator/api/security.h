@@ -13,7 +13,7 @@ namespace millrace::api {
 
 // The types of authentication, of listeners and of users.
 inline constexpr std::string_view kByPassword = "scram-sha-512", kByCertificate = "tls",
-                                  kByServiceAccount = "service-account";
+                                  kByServiceAccount = "service-account", kByOauth = "oauth";
 
 struct SecretRef {
   std::string name;
@@ -27,21 +27,38 @@ void visit_fields(Visitor& visit, S& reference) {
 struct ListenerCertificate {
   std::optional<SecretRef> secret_ref;  // none: from the operator's own authority
   std::vector<std::string> dns_names;
+  std::string certificate_file = "tls.crt";  // keys of the Secret
+  std::string key_file = "tls.key";
 };
 template <class Visitor, SameBut<ListenerCertificate> S>
 void visit_fields(Visitor& visit, S& certificate) {
-  auto& [secret_ref, dns_names] = certificate;
+  auto& [secret_ref, dns_names, certificate_file, key_file] = certificate;
   visit("secretRef", secret_ref), visit("dnsNames", dns_names);
+  visit("certificateFile", certificate_file), visit("keyFile", key_file);
+}
+
+struct Oauth {
+  std::string issuer;
+  std::string jwks_url;
+  std::vector<std::string> audiences;  // "*": any
+  std::string username_claim = "sub";
+};
+template <class Visitor, SameBut<Oauth> S>
+void visit_fields(Visitor& visit, S& oauth) {
+  auto& [issuer, jwks_url, audiences, username_claim] = oauth;
+  visit("issuer", issuer), visit("jwksURL", jwks_url), visit("audiences", audiences);
+  visit("usernameClaim", username_claim);
 }
 
 struct ListenerAuthentication {
   std::string type;
   std::optional<SecretRef> ca_secret_ref;
+  std::optional<Oauth> oauth{};
 };
 template <class Visitor, SameBut<ListenerAuthentication> S>
 void visit_fields(Visitor& visit, S& authentication) {
-  auto& [type, ca_secret_ref] = authentication;
-  visit("type", type), visit("caSecretRef", ca_secret_ref);
+  auto& [type, ca_secret_ref, oauth] = authentication;
+  visit("type", type), visit("caSecretRef", ca_secret_ref), visit("oauth", oauth);
 }
 
 struct Authorization {

@@ -280,14 +280,14 @@ Result<std::vector<YamlDocument>> read_yaml(std::string_view file, std::string_v
       if (!node.IsDefined() || node.IsNull()) continue;
       YamlDocument document;
       Json value = Converter(document.lines, values, limits.values).convert(node, "", 0);
-      if (!value.is_object()) return refuse(node.Mark().line + 1, "a manifest must be a map");
+      if (!value.is_object()) return refuse(node.Mark().line + 1, "a manifest must be a map" + yaml_hint(text));
       document.object = kube::Object(std::move(value));
       result.push_back(std::move(document));
     }
   } catch (const YamlProblem& problem) {
     return refuse(problem.line, problem.what);
   } catch (const YAML::Exception& problem) {
-    return refuse(problem.mark.line + 1, problem.msg);
+    return refuse(problem.mark.line + 1, problem.msg + yaml_hint(text));
   }
   return result;
 }

@@ -18,6 +18,21 @@ const std::map<std::string, LogLevel> kLevels{
     {"debug", LogLevel::debug}, {"info", LogLevel::info}, {"warn", LogLevel::warn}, {"error", LogLevel::error}};
 const std::map<std::string, LogFormat> kFormats{{"text", LogFormat::text}, {"json", LogFormat::json}};
 
+// CLI11's own transformer prints these enumerations as control characters, in the help and in its refusals.
+template <class Enum>
+CLI::Validator one_of(const std::map<std::string, Enum>& names) {
+  const auto transform = [&names](std::string& text) -> std::string {
+    if (const auto found = names.find(text); found != names.end()) {
+      text = std::to_string(static_cast<int>(found->second));
+      return {};
+    }
+    std::string all;
+    for (const auto& [name, value] : names) all.append(all.empty() ? "" : ", ").append(name);
+    return text + " is not one of " + all;
+  };
+  return {transform, ""};
+}
+
 // Without a host it listens on all addresses.
 io::Endpoint endpoint_of(const std::string& option, const std::string& text) {
   const std::optional<HostPort> parsed = parse_host_port(text);
@@ -77,11 +92,11 @@ std::variant<Options, int> parse_options(int argc, const char* const* argv, std:
       ->type_name("NAME")
       ->allow_extra_args(false);
   command.add_option("--log-level", options.log_level, "debug, info, warn or error")
-      ->transform(CLI::CheckedTransformer(kLevels))
+      ->transform(one_of(kLevels))
       ->type_name("LEVEL")
       ->default_str("info");
   command.add_option("--log-format", options.log_format, "text or json")
-      ->transform(CLI::CheckedTransformer(kFormats))
+      ->transform(one_of(kFormats))
       ->type_name("FORMAT")
       ->default_str("json");
   try {

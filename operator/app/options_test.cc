@@ -1,5 +1,6 @@
 #include "operator/app/options.h"
 
+#include <algorithm>
 #include <sstream>
 
 #include <gtest/gtest.h>
@@ -49,6 +50,12 @@ TEST(OperatorOptions, what_is_wrong_is_named) {
     EXPECT_EQ(std::get<int>(parsed.result), 2);
     EXPECT_NE(parsed.err.find(complaint), std::string::npos) << parsed.err;
   }
+}
+
+TEST(OperatorOptions, the_help_and_refusals_have_no_control_characters) {
+  const std::string text = parse({"--help"}).out + parse({"--log-level", "loud"}).err;
+  EXPECT_NE(text.find("loud is not one of debug, error, info, warn"), std::string::npos) << text;
+  EXPECT_TRUE(std::all_of(text.begin(), text.end(), [](char c) { return c == '\n' || c >= ' '; })) << text;
 }
 
 }  // namespace

@@ -16,7 +16,8 @@ const std::vector<Right>& rights() {
       {"millrace.dev", "kafkatopics/status", {"update"}},
       {"millrace.dev", "kafkausers", {"get", "list", "watch", "update"}, false, true},
       {"millrace.dev", "kafkausers/status", {"update"}, false, true},
-      {"", "secrets", {"get", "create", "patch"}, false, true},
+      // With the admission plug-in OwnerReferencesPermissionEnforcement, a change of owners needs `delete`.
+      {"", "secrets", {"get", "create", "patch", "delete"}, false, true},
       {"apps", "statefulsets", {"get", "list", "watch", "create", "patch", "delete"}},
       {"", "pods", {"get", "list", "watch", "patch", "delete"}},
       {"", "pods/eviction", {"create"}},
@@ -26,6 +27,8 @@ const std::vector<Right>& rights() {
       {"events.k8s.io", "events", {"get", "list", "create", "update"}},
       {"", "serviceaccounts", {"list", "create", "patch", "delete"}},
       {"networking.k8s.io", "networkpolicies", {"list", "create", "patch", "delete"}},
+      {"networking.k8s.io", "ingresses", {"list", "create", "patch", "delete"}, false, true},
+      {"gateway.networking.k8s.io", "tlsroutes", {"list", "create", "patch", "delete"}, false, true},
       {"monitoring.coreos.com", "podmonitors", {"list", "create", "patch", "delete"}},
       {"policy", "poddisruptionbudgets", {"get", "list", "watch", "create", "patch", "delete"}},
   };

@@ -157,6 +157,19 @@ TEST_F(CliTest, why_names_the_voters_that_are_missing_when_the_quorum_is_lost_an
   EXPECT_EQ(out().find("metadata quorum"), std::string::npos);
 }
 
+TEST_F(CliTest, why_says_that_no_operator_has_renewed_the_status) {
+  ASSERT_EQ(apply_path("/m"), kDone);
+  const auto why_if_checked_at = [&](const std::string& time) {
+    set_status("KafkaCluster", "local", R"({"observedGeneration":1,"checkedAt":")" + time + R"(",
+                   "conditions":[{"type":"Ready","status":"True","reason":"AllBrokersReady"}]})");
+    out();
+    EXPECT_EQ(why(world_, {.name = "local"}, *store_, true), kDone);
+    return out();
+  };
+  EXPECT_EQ(why_if_checked_at("2023-11-14T22:13:00Z").find("StatusOutdated"), std::string::npos);
+  EXPECT_NE(why_if_checked_at("2023-11-14T22:00:00Z").find("StatusOutdated"), std::string::npos);
+}
+
 TEST_F(CliTest, why_names_rule_object_and_since_when) {
   ASSERT_EQ(apply_path("/m"), kDone);
   set_status("KafkaCluster", "local",

@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <future>
 #include <ostream>
 #include <set>
 
 #include "operator/cli/meter.h"
+#include "operator/cli/text.h"
 #include "operator/tools/member.h"
 
 namespace millrace::cli {
@@ -140,9 +142,11 @@ class Consumption {
   Status read_as_member() {
     TRY(view_topics());
     tools::Member member(session_.cluster(), request_.group, request_.topics);
+    member_ = &member;
     Result<bool> again = true;
     while (again && *again) again = read_generation(member);
     session_.finish();
+    member_ = nullptr;
     member.leave();
     return again ? ok() : Status(again.error());
   }
@@ -160,7 +164,7 @@ class Consumption {
     TRY(member.commit(fetcher.positions()));
     Result<bool> ended = read_while_member(member, fetcher);
     session_.finish();
-    const Status committed_now = write() ? member.commit(fetcher.positions()) : ok();
+    const Status committed_now = write() ? commit(member, fetcher) : ok();
     TRY(ended);
     TRY(committed_now);
     return ended;
@@ -178,25 +182,50 @@ class Consumption {
       new_.insert(added.begin(), added.end());
       if (!added.empty()) return true;
       if (session_.world().clock.now() < commit_at) continue;
-      TRY(member.commit(fetcher.positions()));
+      TRY(commit(member, fetcher));
       commit_at = session_.world().clock.now() + kCommitInterval;
     }
+  }
+
+  Status commit(tools::Member& member, const tools::Fetcher& fetcher) {
+    TRY(member.commit(fetcher.positions()));
+    if (member.was_commit_late()) {
+      session_.world().err << "millrace: group " << printable(request_.group)
+                           << " has distributed its partitions anew before the last records were committed; they "
+                              "will be read again"
+                           << std::endl;
+    }
+    return ok();
+  }
+
+  // Returns errno of the failure, if there is one.
+  int write_output() {
+    errno = 0;
+    std::ostream& out = session_.world().out;
+    out.write(output_.data(), static_cast<std::streamsize>(output_.size()));
+    out.flush();
+    return errno;
+  }
+
+  // A slow reader may block the output for longer than the member's session. The next call of stay() after the write
+  // finds again what these calls have found.
+  int write_output_as_member() {
+    std::future<int> written = std::async(std::launch::async, [this] { return write_output(); });
+    while (written.wait_for(kPatience) != std::future_status::ready) static_cast<void>(member_->stay().has_value());
+    return written.get();
   }
 
   // Writes the collected output. Returns false if the reader has gone or the disk is full.
   bool write() {
     if (output_error_.code == Errc::io) return false;
-    errno = 0;
-    std::ostream& out = session_.world().out;
-    out.write(output_.data(), static_cast<std::streamsize>(output_.size()));
-    out.flush();
+    const int failure = member_ != nullptr && !output_.empty() ? write_output_as_member() : write_output();
     output_.clear();
-    if (out) {
+    if (session_.world().out) {
       written_ = taken_;
       meter_.show(written_);
       return true;
     }
-    has_reader_gone_ = errno == EPIPE;
+    has_reader_gone_ = failure == EPIPE;
     output_error_ = {Errc::io, "standard output cannot be written; is the disk full?"};
     return false;
   }
@@ -205,6 +234,7 @@ class Consumption {
   const ConsumeRequest& request_;
   const Append& append_;
   Meter meter_;
+  tools::Member* member_ = nullptr;  // while it reads for a group
   std::string output_;
   Error output_error_{Errc::would_block, ""};  // io after a failure
   bool has_reader_gone_ = false;

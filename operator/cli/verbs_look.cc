@@ -9,6 +9,7 @@
 #include "operator/cli/brokers.h"
 #include "operator/cli/outcomes.h"
 #include "operator/cli/table.h"
+#include "operator/cli/text.h"
 #include "operator/cli/verbs.h"
 #include "operator/cli/views.h"
 #include "operator/controller/status.h"
@@ -152,6 +153,16 @@ Status add_quorum(World& world, const CommandLine& line, kube::Client& kube, std
   return ok();
 }
 
+// An operator renews the time every 30 seconds. Older operators do not write it.
+void add_age(const kube::Object& object, Timestamp now_ms, std::vector<Blocked>& all) {
+  constexpr Timestamp kAgeMaxMs = 90'000;
+  const std::string checked = object.text_at({"status", "checkedAt"});
+  if (now_ms - kube::time_of(checked).value_or(now_ms) <= kAgeMaxMs) return;
+  all.push_back({"KafkaCluster " + object.name(), "StatusOutdated", checked,
+                 "no operator has checked the cluster since then, so its status may be wrong. Check that the operator "
+                 "runs and watches this namespace"});
+}
+
 void add_cluster(const kube::Object& object, std::vector<Blocked>& all) {
   const std::string name = "KafkaCluster " + object.name();
   const std::optional<ConditionView> ready = ready_of(object);
@@ -257,6 +268,7 @@ int why(World& world, const CommandLine& line, kube::Client& kube, bool is_runni
   std::vector<Blocked> all;
   if (is_running) {
     if (const Status asked = add_quorum(world, line, kube, all); !asked) return fail(world, asked.error().to_string());
+    add_age(*object, world.clock.wall_ms(), all);
     add_cluster(*object, all);
     if (const Status listed = add_topics(line, kube, all); !listed) return fail(world, listed.error().to_string());
   }
@@ -275,7 +287,8 @@ int why(World& world, const CommandLine& line, kube::Client& kube, bool is_runni
   }
   for (const ConditionView& one : conditions_of(*object)) {
     if (one.type == plan::kWarning && one.status == "True") {
-      world.out << "Warning: KafkaCluster " << line.name << ", " << one.reason << ": " << one.message << std::endl;
+      world.out << "Warning: KafkaCluster " << line.name << ", " << one.reason << ": " << printable(one.message)
+                << std::endl;
     }
   }
   return kDone;

@@ -105,6 +105,10 @@ Result<KeptKeys> write_keys(kube::Client& kube, KafkaClients& clients, const api
   }
 
   desired::Authorities authorities = desired::authorities_of(own, facts.present);
+  const bool are_lost = authorities.of_clients.current.chain.empty() &&
+                        cluster.object.text_at({"status", "clusterId"}).empty() &&
+                        std::any_of(observed.claims.begin(), observed.claims.end(),
+                                    [](const plan::ClaimFacts& claim) { return claim.has_log; });
   const bool have_followed =
       authorities.is_renewing() && keeper.have_brokers_followed(clients, authorities, facts.present);
   TRY_ASSIGN(const std::string step,
@@ -113,6 +117,7 @@ Result<KeptKeys> write_keys(kube::Client& kube, KafkaClients& clients, const api
                                           .have_brokers_followed = have_followed,
                                           .broker_keystore = facts.present.get(desired::kBrokerKeystore),
                                           .now_ms = now_ms}));
+  if (are_lost && desired::is_secure(cluster)) authorities.replace_lost_ones = true;
   // The other Secrets follow from this one, so it comes first.
   TRY(keeper.write(desired::authorities_secret_name(cluster.name), authorities.data()));
   if (!step.empty() && !observed.pods.empty())
@@ -120,6 +125,8 @@ Result<KeptKeys> write_keys(kube::Client& kube, KafkaClients& clients, const api
   TRY(keeper.write(desired::public_secret_name(cluster.name), {{"ca.crt", authorities.of_clients.trusted()}}));
 
   KeptKeys kept{.are_renewed = authorities.is_renewing()};
+  kept.are_new = authorities.replace_lost_ones &&
+                 now_ms - authorities.stage_ms < Timestamp{1000} * cluster.certificates.overlap_seconds;
   TRY_ASSIGN(const SecretData keys, desired::broker_keys(cluster, authorities, facts, kept.problems));
   TRY_ASSIGN(kept.have_changed, keeper.write(desired::keys_secret_name(cluster.name), keys));
   TRY_ASSIGN(tls::Material material, desired::material_of(keys));

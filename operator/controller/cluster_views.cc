@@ -5,6 +5,7 @@
 
 #include "operator/api/kafka_cluster.h"
 #include "operator/controller/observe.h"
+#include "operator/desired/names.h"
 
 namespace millrace::controller {
 
@@ -12,6 +13,11 @@ bool ClusterView::admits(const kube::ObjectKey& cluster, const std::string& name
   return name_space == cluster.name_space ||
          std::any_of(topic_namespaces.begin(), topic_namespaces.end(),
                      [&](const std::string& one) { return one == "*" || one == name_space; });
+}
+
+std::string ClusterView::why_refused(const kube::ObjectKey& cluster, const std::string& name_space,
+                                     const std::string& topic) const {
+  return name_space == cluster.name_space ? "" : api::why_name_is_refused(prefixes, name_space, topic);
 }
 
 Result<ClusterView> ClusterViews::of(const kube::ObjectKey& cluster) {
@@ -53,6 +59,8 @@ Result<ClusterView> ClusterViews::read(const kube::ObjectKey& key) {
     return view;
   }
   view.brokers = cluster->replicas;
+  view.prefixes = cluster->namespace_prefixes;
+  view.is_paused = object->annotation(desired::kPaused) == "true";
   view.topic_namespaces = cluster->topic_namespaces.value_or(std::vector<std::string>());
   TRY_ASSIGN(const std::vector<plan::PodFacts> pods, observe_pods(kube_, key.name_space, key.name));
   view.ready_brokers = static_cast<int32_t>(std::count_if(

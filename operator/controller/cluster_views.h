@@ -8,6 +8,7 @@
 
 #include "broker/base/clock.h"
 #include "broker/base/mutex.h"
+#include "operator/api/namespace_prefixes.h"
 #include "operator/kube/client.h"
 #include "operator/plan/observed_topic.h"
 
@@ -21,7 +22,12 @@ struct ClusterView {
   int32_t ready_brokers = 0;
   std::string bootstrap;                        // addresses of ready brokers; "" if none is ready
   std::vector<std::string> topic_namespaces{};  // spec.topicNamespaces
+  std::vector<api::NamespacePrefixes> prefixes{};
+  bool is_paused = false;
   bool admits(const kube::ObjectKey& cluster, const std::string& name_space) const;
+  // Why KafkaTopics of an admitted namespace may not have this topic; "" if they may.
+  std::string why_refused(const kube::ObjectKey& cluster, const std::string& name_space,
+                          const std::string& topic) const;
 };
 
 // Reads each cluster once for all its topics, and caches the result. Thread-safe.

@@ -23,6 +23,7 @@ std::string_view label_of(std::string_view kind) { return kind.starts_with("Kafk
 
 // Kind of the keys in the queue that restart a lost watch. Their name is the watched kind.
 constexpr std::string_view kLostWatch = "LostWatch";
+constexpr int kCheckers = 3;  // threads for health checks
 constexpr std::chrono::seconds kCountsDelay{1};
 constexpr std::chrono::seconds kStatusDelay{5};  // after a change of the status only, mostly by the operator
 // Kind of the keys in the queue for topics that changed during their own pass. Mostly the pass changed them.
@@ -39,6 +40,7 @@ std::string all_but_status(const kube::Object& cluster) {
 // The part of a cluster on which its topics depend: whether it exists and is reachable. Never empty.
 std::string what_matters_to_topics(const kube::Object& cluster) {
   std::string result = cluster.uid() + " " + std::to_string(cluster.generation()) + (cluster.is_deleting() ? " x" : "");
+  result += cluster.annotation(desired::kPaused);
   if (!cluster.has({"status"})) return result;
   const kube::Json& status = cluster.json()["status"];
   if (status.contains("listeners")) result += status["listeners"].dump();
@@ -52,6 +54,7 @@ Controller::Controller(ControllerOptions options)
     : options_(std::move(options)),
       name_spaces_(options_.name_spaces.empty() ? std::vector<std::string>{""} : options_.name_spaces),
       queue_(*options_.clock),
+      checks_(*options_.clock),
       reconciler_(*options_.kube, {*options_.kafka, *options_.brokers}, *options_.clock, options_.defaults,
                   name_spaces_) {
   reconciler_.on_new_keys([this](const kube::ObjectKey& cluster) { add_users_of(cluster); });
@@ -63,6 +66,11 @@ Result<std::unique_ptr<Controller>> Controller::start(ControllerOptions options)
   for (int i = 0; i < controller->options_.workers; ++i) {
     controller->workers_.emplace_back([self = controller.get()] { self->run(); });
   }
+  for (int i = 0; i < kCheckers; ++i) {
+    controller->workers_.emplace_back([self = controller.get()] {
+      while (const std::optional<kube::ObjectKey> key = self->checks_.take()) self->check_health(*key);
+    });
+  }
   return controller;
 }
 
@@ -70,6 +78,7 @@ Controller::~Controller() { stop(); }
 
 void Controller::stop() {
   queue_.close();
+  checks_.close();
   for (std::thread& worker : workers_) worker.join();
   workers_.clear();
   watches_.clear();
@@ -155,6 +164,12 @@ void Controller::on_cluster(const kube::WatchEvent& event) {
     if (auto seen = seen_clusters_.extract(cluster.key())) before = std::move(seen.mapped());
     if (!is_gone) seen_clusters_.emplace(cluster.key(), now);
   }
+  if (is_gone) {
+    reconciler_.health().forget(cluster.key());
+  } else {
+    reconciler_.health().note(cluster);
+    checks_.add(cluster.key(), HealthChecks::kInterval);
+  }
   const bool is_status_alone = before && before->asked_for == now.asked_for;
   if (!is_status_alone) reconciler_.memory().forget(cluster.key());
   add(cluster.key(), is_status_alone ? Duration(kStatusDelay) : Duration::zero());
@@ -228,6 +243,16 @@ void Controller::run() {
     work_on(*key);
     metrics_.queue_keys.set(static_cast<int64_t>(queue_.size()));
   }
+}
+
+void Controller::check_health(const kube::ObjectKey& cluster) {
+  const HealthChecks::Found found = reconciler_.health().check(cluster);
+  if (found == HealthChecks::Found::change) {
+    reconciler_.memory().forget(cluster);
+    add(cluster);
+  }
+  if (found != HealthChecks::Found::no_cluster) checks_.add(cluster, HealthChecks::kInterval);
+  checks_.done(cluster);
 }
 
 void Controller::work_on(const kube::ObjectKey& key) {

@@ -53,7 +53,9 @@ class Controller {
   void run();
   // Reconciles `key` once and schedules its next reconciliation.
   void work_on(const kube::ObjectKey& key);
+  void check_health(const kube::ObjectKey& cluster);
   Queue& queue() { return queue_; }
+  Queue& checks() { return checks_; }
 
  private:
   struct Watched {
@@ -77,6 +79,7 @@ class Controller {
   const std::vector<std::string> name_spaces_;  // watched namespaces; "": all
   ControllerMetrics metrics_;
   Queue queue_;
+  Queue checks_;  // clusters for HealthChecks; they have their own threads, because all workers may hang
   Reconciler reconciler_;
   // Fixed after the start. Only the worker that holds a watch's lost_key() uses its `watch`.
   std::vector<Watched> watches_;

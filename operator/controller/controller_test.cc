@@ -9,6 +9,8 @@ namespace {
 class Driven : public Controller {
  public:
   explicit Driven(ControllerOptions options) : Controller(std::move(options)) {}
+  using Controller::check_health;
+  using Controller::checks;
   using Controller::queue;
   using Controller::watch_all;
   using Controller::work_on;
@@ -276,6 +278,36 @@ TEST_F(ControllerTest, a_watch_that_cannot_be_made_again_yet_is_tried_until_it_c
   api_->set_reachable(true);
   wait_and_run(Queue::kRetryMin * 2);
   EXPECT_EQ(topic_state("a"), "ready");
+}
+
+TEST_F(ControllerTest, the_status_is_corrected_while_a_pass_hangs_and_shows_when_it_was_checked) {
+  const kube::ObjectKey key{"KafkaCluster", "default", "orders"};
+  const auto check = [&] {
+    clock_.advance(HealthChecks::kInterval);
+    ASSERT_TRUE(store_->pump());
+    ASSERT_EQ(controller_->checks().take_due(), key);
+    controller_->check_health(key);
+  };
+  start();
+  apply(cluster());
+  run();
+  wait_and_run(plan::kCheckSoon);
+  controller_->queue().add(key);
+  ASSERT_EQ(controller_->queue().take_due(), key);  // the pass begins, and does not end
+  check();
+  EXPECT_TRUE(store_->get(key)->has({"status", "checkedAt"}));
+  const int64_t calls = api_->calls();
+  check();
+  EXPECT_EQ(api_->calls(), calls);
+  EXPECT_EQ(state("KafkaCluster", "orders"), "ready");
+  set_reachable(false);
+  check();
+  EXPECT_EQ(state("KafkaCluster", "orders"), "KafkaUnreachable");
+  set_reachable(true);
+  controller_->queue().done(key);
+  run();
+  EXPECT_EQ(state("KafkaCluster", "orders"), "ready");
+  EXPECT_TRUE(store_->get(key)->has({"status", "checkedAt"}));
 }
 
 }  // namespace

@@ -31,8 +31,12 @@ class Executor {
 
   Status operator()(const plan::ApplyObject& step) {
     ENSURE(clients_.applied != nullptr);
-    TRY_ASSIGN(const kube::Object stored, clients_.kube.apply(step.object, kube::kFieldManager));
-    clients_.applied->note(object_.key(), step.object.key(), plan::applied_as(step.object, stored));
+    const Result<kube::Object> stored = clients_.kube.apply(step.object, kube::kFieldManager);
+    if (!stored && stored.error().context.find("not declared in schema") != std::string::npos) {
+      return Error{stored.error().code, stored.error().context + "; correct the field in spec.template"};
+    }
+    TRY(stored);
+    clients_.applied->note(object_.key(), step.object.key(), plan::applied_as(step.object, *stored));
     return ok();
   }
   Status operator()(const plan::DeleteObject& step) {
@@ -41,7 +45,7 @@ class Executor {
   Status operator()(const plan::RestartPod& step) {
     TRY(check_claim(step));
     const kube::ObjectKey pod{"Pod", object_.name_space(), step.name};
-    const bool is_bound = step.is_ready && !(step.is_joining && has_only_own_budget(pod));
+    const bool is_bound = step.is_ready && !(step.passes_own_budget && has_only_own_budget(pod));
     if (!is_bound) return unless_so(clients_.kube.remove(pod, step.uid), Errc::not_found);
     Status evicted = unless_so(clients_.kube.evict(pod, step.uid), Errc::not_found);
     // The API server refuses with `overloaded` for one disruption budget, and with `io` for several.
@@ -171,6 +175,7 @@ class Executor {
     for (const auto& [key, value] : step.changes) changes.push_back({key, value});
     return kafka().alter_config(admin::topic_resource(step.name), changes);
   }
+  Status operator()(const plan::SetTopicOwner& step) { return kafka().set_owner(step.name, step.name_space); }
   Status operator()(const plan::DeleteTopic& step) {
     TRY_ASSIGN(const Uuid id, Uuid::parse(step.id));
     return unless_so(kafka().delete_topic(step.name, id), Errc::unknown_topic_id);

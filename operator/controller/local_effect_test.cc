@@ -148,6 +148,19 @@ TEST(LocalEffect, every_field_of_the_schema_does_something_is_refused_or_is_name
       {"/listeners/0/certificate/dnsNames/0", "example.com", "refused"},
       {"/listeners/0/authentication/0/type", "scram-sha-512", "refused"},
       {"/listeners/0/authentication/0/caSecretRef/name", "a", "refused"},
+      {"/listeners/0/certificate/certificateFile", "a", "refused"},
+      {"/listeners/0/certificate/keyFile", "a", "refused"},
+      {"/listeners/0/authentication/0/oauth/issuer", "a", "refused"},
+      {"/listeners/0/authentication/0/oauth/jwksURL", "https://a", "refused"},
+      {"/listeners/0/authentication/0/oauth/audiences/0", "a", "refused"},
+      {"/listeners/0/authentication/0/oauth/usernameClaim", "a", "refused"},
+      {"/listeners/0/ingress/className", "a", "refused named"},
+      {"/listeners/0/ingress/annotations", {{"a", "b"}}, "refused named"},
+      {"/listeners/0/tlsRoute/parentRefs/0/name", "a", "named"},
+      {"/listeners/0/tlsRoute/parentRefs/0/namespace", "a", "named"},
+      {"/listeners/0/tlsRoute/parentRefs/0/sectionName", "a", "named"},
+      {"/namespacePrefixes/0/namespace", "a", "ignored in silence"},  // concerns KafkaTopics, not processes
+      {"/namespacePrefixes/0/prefixes/0", "a", "ignored in silence"},
       {"/authorization/enabled", true, "refused"},
       {"/authorization/superUsers/0", "a", "refused"},
       {"/authorization/allowIfNoAcl", true, "refused"},
@@ -217,6 +230,18 @@ TEST(LocalEffect, every_field_of_the_schema_does_something_is_refused_or_is_name
     if (field.starts_with("/authorization")) with["authorization"]["enabled"] = true;
     if (field.ends_with("caSecretRef/name")) with["listeners"][0]["authentication"][0]["type"] = "tls";
     if (field.ends_with("Ref/name") || field.ends_with("dnsNames/0")) with["listeners"][0]["tls"] = true;
+    Json& first = with["listeners"][0];
+    const auto is_in = [&](const char* part) { return field.find(part) != std::string::npos; };
+    if (is_in("File") || is_in("/oauth/") || is_in("/ingress/")) first["tls"] = true;
+    if (is_in("/oauth/")) {
+      first["authentication"][0].update(Json::parse(
+          R"({"type": "oauth", "oauth": {"issuer": "a", "jwksURL": "https://a", "audiences": ["a"], "usernameClaim": "a"}})"));
+    }
+    if (is_in("/ingress/") || is_in("/tlsRoute/"))
+      first.update({{"type", "clusterip"}, {"advertised", {{"host", "b{id}"}}}});
+    if (is_in("/tlsRoute/")) first["tlsRoute"]["parentRefs"][0].emplace("name", "g");
+    if (is_in("/namespacePrefixes/")) with["namespacePrefixes"] = {{{"namespace", "a"}, {"prefixes", {"a"}}}};
+    if (first.is_null()) with.erase("listeners");
     std::string path = "spec" + field;
     if (field.starts_with("/listeners")) {
       path = "spec.listeners[plain]." + field.substr(13);

@@ -56,8 +56,7 @@ void ask_to_stop(admin::ClusterAdmin& brokers, const api::KafkaCluster& cluster,
   }
 }
 
-void ask_to_rebalance(admin::ClusterAdmin& brokers, plan::ControllerReply& answer) {
-  const Result<admin::Moves> begun = brokers.rebalance(/*moves_max=*/0);
+void take_moves(const Result<admin::Moves>& begun, plan::ControllerReply& answer) {
   if (!begun) {
     answer.error = begun.error().to_string();
     return;
@@ -209,7 +208,8 @@ plan::KafkaFacts kafka_facts(KafkaClients& clients, const api::KafkaCluster& clu
                          .brokers = state->brokers,
                          .partitions = state->partitions,
                          .leaderless = state->leaderless,
-                         .under_min_isr = state->under_min_isr};
+                         .under_min_isr = state->under_min_isr,
+                         .replicas_being_added = state->replicas_being_added};
   for (const admin::VoterState& voter : state->voters) {
     facts.voters.push_back(voter.id.value());
     if (!voter.live) facts.silent_voters.push_back(voter.id.value());
@@ -237,7 +237,10 @@ plan::ControllerReply ask(KafkaClients& clients, const api::KafkaCluster& cluste
       if (!answer.error.empty()) ask_it_itself(clients, cluster, observed, answer);
       break;
     case plan::Question::Kind::rebalance:
-      ask_to_rebalance(**client, answer);
+      take_moves((*client)->rebalance(/*moves_max=*/0), answer);
+      break;
+    case plan::Question::Kind::count_moves:
+      take_moves((*client)->plan_rebalance(), answer);
       break;
   }
   return answer;

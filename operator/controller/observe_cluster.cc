@@ -10,6 +10,7 @@
 #include "operator/controller/observe.h"
 #include "operator/desired/keys.h"
 #include "operator/desired/names.h"
+#include "operator/desired/routes.h"
 #include "operator/desired/security.h"
 #include "operator/kube/time.h"
 #include "operator/plan/cluster_data.h"
@@ -256,15 +257,24 @@ Result<LentKafka> client_of(KafkaClients& clients, const api::KafkaCluster& clus
 
 Result<plan::ClusterObserved> observe_objects(kube::Client& kube, const api::KafkaCluster& cluster) {
   plan::ClusterObserved result;
-  for (const std::string_view kind : kOwnedKinds) {
+  const auto add_all = [&](std::string_view kind, Errc also_missing) -> Status {
     Result<std::vector<kube::Object>> objects = kube.list(kind, cluster.name_space, desired::selector(cluster.name));
-    if (!objects && objects.error().code == Errc::not_found) {  // its extension is not installed
+    // not_found: its extension is not installed.
+    if (!objects && (objects.error().code == Errc::not_found || objects.error().code == also_missing)) {
       result.missing_kinds.emplace(kind);
-      continue;
+      return ok();
     }
     TRY(objects);
     for (const kube::Object& object : *objects) TRY(check_owner(object, cluster));
     std::move(objects->begin(), objects->end(), std::back_inserter(result.owned));
+    return ok();
+  };
+  for (const std::string_view kind : kOwnedKinds) TRY(add_all(kind, Errc::not_found));
+  std::string routes;
+  for (const kube::Object& object : result.owned) routes += object.annotation(desired::kRoutes);
+  for (const std::string& kind : desired::route_kinds(cluster)) routes += kind;
+  for (const std::string_view kind : desired::kRouteKinds) {
+    if (routes.find(kind) != std::string::npos) TRY(add_all(kind, Errc::permission_denied));
   }
   TRY_ASSIGN(result.pods, observe_pods(kube, cluster.name_space, cluster.name));
   Claims claims(kube, cluster);

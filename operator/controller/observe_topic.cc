@@ -20,11 +20,19 @@ std::string name_of(const kube::ObjectKey& rival, const api::KafkaTopic& topic) 
   return rival.name_space == topic.name_space ? rival.name : rival.name_space + "/" + rival.name;
 }
 
+// Whether KafkaTopics of this namespace may describe the topic.
+bool counts(const std::string& name_space, const TopicScope& scope, const api::KafkaTopic& topic,
+            const std::string& owner) {
+  return scope.cluster.admits(topic.cluster, name_space) &&
+         scope.cluster.why_refused(topic.cluster, name_space, topic.topic).empty() &&
+         plan::may_manage(name_space, owner, topic.cluster);
+}
+
 // Finds an older object that describes the same topic. Ignores objects that are being deleted, and objects in
-// namespaces from which the cluster accepts no topics. The index names candidates and the API server confirms them,
+// namespaces that may not describe it. The index names candidates and the API server confirms them,
 // which costs one request instead of a list of all objects.
 Result<std::string> older_rival(kube::Client& kube, TopicIndex& index, const TopicScope& scope,
-                                const api::KafkaTopic& topic) {
+                                const api::KafkaTopic& topic, const std::string& owner) {
   TRY(list_where_needed(kube, index, scope, Duration::max()));
   index.put(topic.object);
   size_t rank = 0;
@@ -38,8 +46,7 @@ Result<std::string> older_rival(kube::Client& kube, TopicIndex& index, const Top
     index.put(*object);  // a new object with this name may describe another topic
     const std::optional<kube::ObjectKey> now = index.older_than(topic, rank);
     if (now != key) continue;
-    if (!object->is_deleting() && scope.cluster.admits(topic.cluster, key->name_space) &&
-        api::KafkaTopic::from(*object)) {
+    if (!object->is_deleting() && counts(key->name_space, scope, topic, owner) && api::KafkaTopic::from(*object)) {
       return name_of(*key, topic);
     }
     ++rank;
@@ -47,14 +54,30 @@ Result<std::string> older_rival(kube::Client& kube, TopicIndex& index, const Top
   return std::string();
 }
 
-// Another object that describes the same topic and is not being deleted. Without one the topic is deleted, which is
+// The namespace of a KafkaTopic that manages the topic with this id; "" if none does. Under older releases, and with
+// older brokers, topics record no owner.
+Result<std::string> presumed_owner(kube::Client& kube, TopicIndex& index, const TopicScope& scope,
+                                   const api::KafkaTopic& topic, const std::string& id) {
+  if (topic.object.text_at({"status", "topicId"}) == id) return topic.name_space;
+  TRY(list_where_needed(kube, index, scope, Duration::max()));
+  for (const kube::ObjectKey& key : index.claims_like(topic.object)) {
+    if (key.name_space == topic.name_space) continue;
+    const Result<kube::Object> object = kube.get(key);
+    if (!object && object.error().code != Errc::not_found) return object.error();
+    if (object && object->text_at({"status", "topicId"}) == id) return key.name_space;
+  }
+  return std::string();
+}
+
+// Another object that describes the same topic and is not being deleted, even one that may not manage it: somebody may
+// be moving the KafkaTopic to that namespace. Without one the topic is deleted, which is
 // final. The event of a new object may still be on its way, so this lists all objects again: once for many deletions.
 Result<std::string> heir_of(kube::Client& kube, TopicIndex& index, const TopicScope& scope,
                             const api::KafkaTopic& topic) {
   constexpr std::chrono::seconds kListKept{5};
   TRY(list_where_needed(kube, index, scope, kListKept));
   for (const kube::ObjectKey& key : index.claims_like(topic.object)) {
-    if (key == topic.object.key() || !scope.cluster.admits(topic.cluster, key.name_space)) continue;
+    if (key == topic.object.key() || !counts(key.name_space, scope, topic, "")) continue;
     const Result<kube::Object> object = kube.get(key);
     if (!object && object.error().code != Errc::not_found) return object.error();
     if (object && !object->is_deleting() && api::KafkaTopic::from(*object)) return name_of(key, topic);
@@ -100,20 +123,40 @@ Result<plan::TopicObserved> observe_topic(kube::Client& kube, TopicIndex& index,
   plan::TopicObserved result{.cluster = cluster.state,
                              .cluster_trouble = cluster.trouble,
                              .brokers = cluster.brokers,
-                             .ready_brokers = cluster.ready_brokers};
+                             .ready_brokers = cluster.ready_brokers,
+                             .is_paused = cluster.is_paused};
   if (cluster.state != plan::ClusterState::absent && !cluster.admits(topic.cluster, topic.name_space)) {
     result.cluster = plan::ClusterState::closed;
+    result.cluster_trouble.clear();
     return result;
   }
-  TRY_ASSIGN(result.rival, older_rival(kube, index, scope, topic));
-  if (kafka == nullptr) return result;
+  if (std::string why = cluster.why_refused(topic.cluster, topic.name_space, topic.topic); !why.empty()) {
+    result.cluster = plan::ClusterState::closed;
+    result.cluster_trouble = std::move(why);
+    return result;
+  }
+  // While the owner is unknown, the topic may well belong to this namespace.
+  const auto without_brokers = [&]() -> Result<plan::TopicObserved> {
+    TRY_ASSIGN(result.rival, older_rival(kube, index, scope, topic, topic.name_space));
+    return result;
+  };
+  if (kafka == nullptr) return without_brokers();
   const auto unreachable = [&](const Error& error) {
     result.cluster = plan::ClusterState::unreachable;
     result.cluster_trouble = error.to_string();
-    return result;
+    return without_brokers();
   };
   Result<std::optional<admin::TopicDescription>> described = kafka->describe_topic(topic.topic);
   if (!described) return unreachable(described.error());
+  if (*described) {
+    Result<std::optional<std::string>> recorded = kafka->describe_owner(topic.topic);
+    if (!recorded) return unreachable(recorded.error());
+    result.owner = *std::move(recorded);
+  }
+  if (*described && result.known_owner().empty()) {
+    TRY_ASSIGN(result.presumed_owner, presumed_owner(kube, index, scope, topic, (*described)->id.to_string()));
+  }
+  TRY_ASSIGN(result.rival, older_rival(kube, index, scope, topic, result.known_owner()));
   if (*described && topic.replicas && (*described)->replica_count() != topic.replicas && !topic.is_deleting) {
     Result<plan::ReplicaPlaces> places = places_of(*kafka, cluster.brokers, *described);
     if (!places) return unreachable(places.error());

@@ -6,6 +6,7 @@
 
 #include "operator/api/kafka_topic.h"
 #include "operator/controller/events.h"
+#include "operator/controller/logger.h"
 #include "operator/controller/observe.h"
 #include "operator/controller/status.h"
 #include "operator/controller/user_pass.h"
@@ -25,7 +26,8 @@ namespace {
 
 constexpr std::chrono::seconds kAnnounceTimeMax{2};
 constexpr std::chrono::milliseconds kRenewalLook{10'000};  // while new certificate authorities replace the old ones
-constexpr int kRoundsMax = 3;                              // rounds of steps in one pass over a topic
+constexpr std::chrono::milliseconds kRepeatPause{2'000};   // between steps that have no effect
+constexpr int kRoundsMax = 4;                              // rounds of steps in one pass over a topic
 constexpr std::chrono::milliseconds kNewsTime{100};        // until all brokers know a change of the controller
 
 // The topic is ready, and no step or answer is pending.
@@ -34,6 +36,18 @@ bool is_steady(const plan::Plan& plan) {
          std::any_of(plan.conditions.begin(), plan.conditions.end(), [](const plan::Condition& one) {
            return one.type == plan::kReady && one.status == plan::ConditionStatus::yes;
          });
+}
+
+// Reports why the steps of a plan do not bring the cluster further.
+void add_block(const plan::Block& block, plan::Plan& plan) {
+  plan.blocked_by.push_back(block);
+  for (plan::Condition& condition : plan.conditions) {
+    if (condition.type == plan::kProgressing && condition.status == plan::ConditionStatus::no) {
+      condition = {condition.type, plan::ConditionStatus::yes, block.rule, block.message};
+    }
+    const bool is_kept_from_it = condition.type == plan::kReady && condition.status == plan::ConditionStatus::no;
+    if (is_kept_from_it) condition.message.append("; ").append(block.message);
+  }
 }
 
 // Whether the status of the cluster has this reason already.
@@ -58,6 +72,8 @@ Result<Outcome> Reconciler::reconcile(const kube::ObjectKey& key) {
     if (key.kind == "KafkaCluster") {
       TRY(let_pods_go(key));
       memory_.drop(key);
+      health_.forget(key);
+      repeated_.note(key, "");
       clients_.forget(key);
       applied_.forget(key);
     }
@@ -135,6 +151,28 @@ Result<KeptKeys> Reconciler::choose_and_keep_keys(const api::KafkaCluster& clust
   return KeptKeys();
 }
 
+bool Reconciler::remove_users_in_time(const api::KafkaCluster& cluster, const plan::ClusterObserved& observed) {
+  std::string facts = cluster.uid + " " + std::to_string(cluster.generation);
+  if (defaults_.is_local || !observed.kafka.is_certain() || cluster.object.annotation(desired::kPaused) == "true" ||
+      user_looks_.is_recent(cluster.object.key(), facts, clock_.now())) {
+    return false;
+  }
+  const Result<LentKafka> kafka = client_of(clients_, cluster, observed.pods);
+  const Result<bool> has_found = kafka ? remove_outside_users(**kafka, cluster) : kafka.error();
+  if (!has_found) {
+    kLog.warn("cannot remove the users of namespaces that are not admitted",
+              {{"object", cluster.object.key().to_string()}, {"error", has_found.error().to_string()}});
+    return false;  // the next resync tries again
+  }
+  if (*has_found) {
+    write_event(kube_, cluster.object,
+                {true, "UsersRemoved", "removed users of namespaces that spec.userNamespaces does not list"},
+                clock_.wall_ms());
+  }
+  if (!*has_found) user_looks_.note(cluster.object.key(), std::move(facts), clock_.now());
+  return *has_found;
+}
+
 Result<Outcome> Reconciler::reconcile_cluster(const kube::Object& object, uint64_t read) {
   const Result<api::KafkaCluster> cluster = api::KafkaCluster::from(object);
   if (!cluster) return refuse_spec(object, cluster.error());
@@ -143,14 +181,18 @@ Result<Outcome> Reconciler::reconcile_cluster(const kube::Object& object, uint64
     return Outcome{.check_again = plan::kResync};
   }
   TRY_ASSIGN(plan::ClusterObserved objects, observe_objects(kube_, *cluster));
+  health_.note(object, objects.pods);
   const Result<KeptKeys> keys = choose_and_keep_keys(*cluster, objects);
   if (!keys && (admin::is_unreachable(keys.error().code) || keys.error().code == Errc::conflict)) return keys.error();
   if (!keys) return refuse_spec(object, keys.error(), "NoSecrets");
   if (keys->have_changed && on_new_keys_) on_new_keys_(object.key());
   objects.key_problems = keys->problems;
+  objects.has_new_authorities = keys->are_new;
   plan::ClusterObserved observed = objects;
   plan::Plan plan = plan_for(*cluster, observed);
   if (keys->are_renewed) plan.check_again = std::min(plan.check_again, kRenewalLook);
+  const bool has_users_left = remove_users_in_time(*cluster, observed);
+  if (has_users_left) plan.check_again = std::min(plan.check_again, plan::kCheckMoves);
   if (!plan.steps.empty()) memory_.forget(object.key());
   LentKafka kafka;
   LentBrokers brokers;
@@ -163,24 +205,25 @@ Result<Outcome> Reconciler::reconcile_cluster(const kube::Object& object, uint64
     if (done.error().code == Errc::conflict) return done.error();  // the next pass makes a new plan
     const char* const rule = done.error().code == Errc::overloaded ? "AskedToWait" : "StepFailed";
     const std::string words = done.error().to_string();
-    plan.blocked_by.push_back({rule, object.key().to_string(), words});
+    add_block({rule, object.key().to_string(), words}, plan);
     if (done.error().code == Errc::permission_denied && !is_told(object, words)) {
       write_event(kube_, object, {true, "StepRefused", words}, clock_.wall_ms());
-    }
-    for (plan::Condition& condition : plan.conditions) {
-      if (condition.type == plan::kProgressing && condition.status == plan::ConditionStatus::no) {
-        condition = {condition.type, plan::ConditionStatus::yes, rule, words};
-      }
-      const bool is_kept_from_it = condition.type == plan::kReady && condition.status == plan::ConditionStatus::no;
-      if (is_kept_from_it) condition.message.append("; ").append(words);
     }
     TRY(write(object, plan::cluster_status(*cluster, observed, plan, defaults_), plan));
     return done.error();
   }
+  std::string steps;
+  for (const plan::Step& step : plan.steps) steps.append(steps.empty() ? "" : ", ").append(plan::to_string(step));
+  if (repeated_.note(object.key(), steps.empty() ? steps : steps + std::to_string(object.generation()))) {
+    add_block({"StepRepeats", object.key().to_string(), "these steps succeed, but have no effect so far: " + steps},
+              plan);
+    TRY(write(object, plan::cluster_status(*cluster, observed, plan, defaults_), plan));
+    return Outcome{.check_again = kRepeatPause};
+  }
   if (!plan.steps.empty()) return Outcome{.did_steps = true};
   TRY_ASSIGN(const kube::Object written,
              write(object, plan::cluster_status(*cluster, observed, plan, defaults_), plan));
-  if (!keys->are_renewed) memory_.keep({written, objects}, read);
+  if (!keys->are_renewed && !has_users_left) memory_.keep({written, objects}, read);
   return Outcome{.check_again = plan.check_again};
 }
 

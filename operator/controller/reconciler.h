@@ -8,8 +8,10 @@
 #include "operator/controller/cluster_memory.h"
 #include "operator/controller/cluster_views.h"
 #include "operator/controller/execute.h"
+#include "operator/controller/health_checks.h"
 #include "operator/controller/kafka_clients.h"
 #include "operator/controller/observe.h"
+#include "operator/controller/repeated_steps.h"
 #include "operator/controller/secret_looks.h"
 #include "operator/controller/steady_topics.h"
 #include "operator/controller/topic_index.h"
@@ -45,6 +47,7 @@ class Reconciler {
         memory_(clock),
         topics_(clock),
         steady_(clock),
+        health_(kube, clients_, clock),
         clock_(clock),
         defaults_(std::move(defaults)),
         name_spaces_(std::move(name_spaces)) {}
@@ -64,6 +67,8 @@ class Reconciler {
   ClusterMemory& memory() { return memory_; }
   // Tell it when topics must be checked although no KafkaTopic has changed.
   SteadyTopics& steady() { return steady_; }
+  // Tell it about every change of a KafkaCluster.
+  HealthChecks& health() { return health_; }
   // `listener` learns of each cluster whose Secrets have changed. Set it before the first reconciliation.
   void on_new_keys(std::function<void(const kube::ObjectKey&)> listener) { on_new_keys_ = std::move(listener); }
 
@@ -73,6 +78,8 @@ class Reconciler {
   Result<KeptKeys> choose_and_keep_keys(const api::KafkaCluster& cluster, plan::ClusterObserved& objects);
   Result<KeptKeys> keep_keys_in_time(const api::KafkaCluster& cluster, const plan::ClusterObserved& objects);
   Result<Outcome> reconcile_cluster(const kube::Object& object, uint64_t read);
+  // Returns whether users may be left.
+  bool remove_users_in_time(const api::KafkaCluster& cluster, const plan::ClusterObserved& observed);
   // Adds the facts from the brokers to `observed`, makes a plan, and asks the question that it may have.
   plan::Plan plan_for(const api::KafkaCluster& cluster, plan::ClusterObserved& observed);
   Result<Outcome> reconcile_topic(kube::Object object);
@@ -89,6 +96,9 @@ class Reconciler {
   ClusterMemory memory_;
   TopicIndex topics_;
   SteadyTopics steady_;
+  HealthChecks health_;
+  SecretLooks user_looks_;  // the same for users from namespaces that are not admitted
+  RepeatedSteps repeated_;
   AppliedObjects applied_;
   std::function<void(const kube::ObjectKey&)> on_new_keys_;
   const Clock& clock_;

@@ -3,6 +3,7 @@
 #include "operator/controller/events.h"
 #include "operator/controller/execute.h"
 #include "operator/controller/reconciler_test_support.h"
+#include "operator/controller/volumes_test_support.h"
 
 namespace millrace::controller {
 namespace {
@@ -182,24 +183,6 @@ TEST_F(ReconcilerTest, the_older_of_two_objects_for_one_topic_has_it_and_the_oth
   EXPECT_EQ(topic_state("second"), "ready");
 }
 
-TEST_F(ReconcilerTest, a_cluster_takes_topics_from_the_namespaces_that_it_names) {
-  apply(cluster() + topic_from("billing", "t") + topic_from("stranger", "own"));
-  clock_.advance(std::chrono::seconds(5));
-  apply(topic("t", "partitions: 1") + topic("own"));
-  settle();
-  EXPECT_EQ(state("KafkaTopic", "t", "billing"), "NamespaceNotAllowed");
-  EXPECT_EQ(topic_state("t"), "ready");
-  apply(cluster("{topicNamespaces: [billing]}"));
-  settle();
-  EXPECT_EQ(state("KafkaTopic", "t", "billing"), "ready") << "it is the older one";
-  EXPECT_EQ(topic_state("t"), "TopicNameTaken");
-  EXPECT_EQ(state("KafkaTopic", "own", "stranger"), "NamespaceNotAllowed");
-  EXPECT_EQ(topic_state("own"), "ready") << "who is not let in takes no name";
-  ASSERT_TRUE(store_->remove({"KafkaTopic", "stranger", "own"}, "").has_value());
-  settle();
-  EXPECT_TRUE(kafka_.topic("own").has_value());
-}
-
 TEST_F(ReconcilerTest, a_protected_topic_outlives_its_object_while_it_has_records) {
   apply(cluster() + topic("empty") + topic("full"));
   settle();
@@ -347,6 +330,54 @@ TEST_F(ReconcilerTest, a_topic_removed_behind_our_back_is_made_again) {
   settle();
   EXPECT_TRUE(kafka_.topic("a").has_value());
   EXPECT_EQ(topic_state("a"), "ready");
+}
+
+TEST_F(ReconcilerTest, steps_without_effect_are_reported_and_repeated_slowly) {
+  apply(cluster());
+  settle();
+  const kube::ObjectKey key{"KafkaCluster", "default", "orders"};
+  int passes = 0;
+  for (bool is_due = true; is_due && passes < 20; ++passes) {
+    ASSERT_TRUE(store_->remove({"Service", "default", "orders-kafka-bootstrap"}, ""));
+    is_due = reconciler_->reconcile(key).value().did_steps;
+  }
+  EXPECT_LT(passes, 10);
+  EXPECT_EQ(store_->get(key)->condition("Progressing")->value("reason", ""), "StepRepeats");
+}
+
+TEST_F(ReconcilerTest, a_cluster_on_used_volumes_warns_of_its_new_certificate_authority_for_the_overlap) {
+  Json claim = claim_object(0, "volume").json();
+  claim["metadata"]["annotations"] = {{desired::kHasLog, "true"},
+                                      {desired::kClusterIdAnnotation, "AAAAAAAAAAAAAAAAAAAAAQ"}};
+  ASSERT_TRUE(store_->create(kube::Object(claim)).has_value());
+  apply(cluster("{replicas: 1, listeners: [{name: tls, port: 9093, type: internal, tls: true}]}"));
+  const auto is_warned = [&] {
+    settle();
+    return all("KafkaCluster")[0].json()["status"].dump().find("NewCertificateAuthority") != std::string::npos;
+  };
+  EXPECT_TRUE(is_warned());
+  clock_.advance(std::chrono::days(8));
+  EXPECT_FALSE(is_warned());
+}
+
+TEST_F(ReconcilerTest, each_broker_gets_its_routes_and_loses_them_with_the_setting) {
+  const auto listen = [&](const std::string& routes) {
+    apply(
+        cluster("{replicas: 2, listeners: [{name: plain, port: 9092, type: internal}, {name: out, port: 9094, "
+                "type: clusterip, tls: true, advertised: {host: 'b{id}.example.com'}, bootstrap: {host: example.com}" +
+                routes + "}]}"));
+    settle();
+  };
+  listen(", ingress: {className: nginx}, tlsRoute: {parentRefs: [{name: g}]}");
+  ASSERT_EQ(all("Ingress").size(), 3u);
+  const Json rule = store_->get({"Ingress", "default", "orders-kafka-out-1"})->json()["spec"]["rules"][0];
+  EXPECT_EQ(rule["host"], "b1.example.com");
+  EXPECT_EQ(rule["http"]["paths"][0]["backend"]["service"]["name"], "orders-kafka-out-1");
+  EXPECT_EQ(all("KafkaCluster")[0].json()["status"]["listeners"][1]["bootstrapServers"], "example.com:443");
+  listen(", tlsRoute: {parentRefs: [{name: g}]}");
+  EXPECT_EQ(all("Ingress").size(), 0u);
+  EXPECT_EQ(all("TLSRoute").size(), 3u);
+  EXPECT_EQ(pods_made_, 2) << "no broker restarts for that";
 }
 
 }  // namespace

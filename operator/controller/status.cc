@@ -79,6 +79,19 @@ Json composed_status(const kube::Object& object, Json fields, const plan::Plan& 
   return fields;
 }
 
+Json with_conditions(Json status, const std::vector<plan::Condition>& conditions, Timestamp now) {
+  for (Json& present : status["conditions"]) {
+    for (const plan::Condition& condition : conditions) {
+      if (present.value("type", "") != condition.type) continue;
+      present.update({{"status", word(condition.status)},
+                      {"reason", condition.reason},
+                      {"message", condition.message},
+                      {"lastTransitionTime", kube::time_text(now)}});
+    }
+  }
+  return status;
+}
+
 Result<kube::Object> write_status(kube::Client& kube, const kube::Object& object, Json status) {
   if (object.has({"status"}) && object.json()["status"] == status) return object;
   return kube.update_status(object.with_status(std::move(status)));

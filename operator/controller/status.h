@@ -13,6 +13,8 @@ namespace millrace::controller {
 // The new status: `fields` with conditions and observedGeneration. Conditions and blocks that have not changed keep
 // their times from `object`. Pure.
 kube::Json composed_status(const kube::Object& object, kube::Json fields, const plan::Plan& plan, Timestamp now);
+// `status` with these conditions in the place of those of their types. They keep their observedGeneration. Pure.
+kube::Json with_conditions(kube::Json status, const std::vector<plan::Condition>& conditions, Timestamp now);
 // Writes the status if it differs, and returns the object with it. Error: conflict if the object has changed since it
 // was read.
 Result<kube::Object> write_status(kube::Client& kube, const kube::Object& object, kube::Json status);

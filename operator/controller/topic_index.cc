@@ -88,7 +88,9 @@ TopicIndex::List TopicIndex::begin_list() {
 
 void TopicIndex::end_list(const std::string& name_space, const List& list) {
   const MutexLock lock(mutex_);
-  listed_.insert_or_assign(name_space, list.begun);
+  // Otherwise a list that takes longer than callers accept would be outdated at its end, and each of them would list.
+  constexpr int kDurationsKept = 4;
+  listed_.insert_or_assign(name_space, list.begun + kDurationsKept * (clock_.now() - list.begun));
   const auto is_meant = [&](const auto& one) { return name_space.empty() || one.first.first == name_space; };
   for (auto it = names_.lower_bound({name_space, ""}); it != names_.end() && is_meant(*it);) {
     it = it->second.put_in < list.number ? erase(it) : std::next(it);

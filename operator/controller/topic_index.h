@@ -54,7 +54,8 @@ class TopicIndex {
   };
   List begin_list();
   void end_list(const std::string& name_space, const List& list);
-  // Whether the last list of the namespace, or of all namespaces, began at most `ago` before now.
+  // Whether the last list of the namespace, or of all namespaces, began at most `ago` before now. A slow list counts
+  // for a few times its duration longer.
   bool is_listed(const std::string& name_space, Duration ago = Duration::max()) const;
 
   // The KafkaTopic with the `rank`-th oldest claim to the topic, where 0 is the oldest, if that claim is older than

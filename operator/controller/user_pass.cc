@@ -1,12 +1,15 @@
 #include "operator/controller/user_pass.h"
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 
 #include "broker/tls/crypto.h"
+#include "operator/controller/logger.h"
 #include "operator/controller/observe.h"
 #include "operator/controller/secrets.h"
 #include "operator/controller/status.h"
 #include "operator/desired/keys.h"
+#include "operator/desired/names.h"
 #include "operator/kube/time.h"
 #include "operator/plan/cluster_plan.h"
 #include "operator/plan/user_plan.h"
@@ -37,18 +40,38 @@ class UserPass {
       return user_.is_deleting ? let_go() : wait("ClusterNotFound", user_.cluster.to_string() + " does not exist");
     }
     TRY_ASSIGN(cluster_, api::KafkaCluster::from(*found));
+    if (found->annotation(desired::kPaused) == "true") return pause();
+    refused_acls_ = plan::remove_refused_acls(cluster_, user_);
     const std::string refusal = plan::why_refused(user_, cluster_);
     if (user_.is_deleting || !refusal.empty()) return end(refusal);
     if (!object_.has_finalizer(kUserFinalizer)) {
       TRY_ASSIGN(object_, kube_.update(object_.with_finalizer(kUserFinalizer)));
     }
     Result<milliseconds> next = keep();
+    // The brokers may still have the refused ACLs, so the user cannot stay as it is.
+    const bool is_transient =
+        !next && (next.error().code == Errc::conflict || admin::is_unreachable(next.error().code));
+    if (!refused_acls_.empty() && !is_up_to_date_ && !is_transient) {
+      TRY(put({.name = user_.username, .owner = user_.owner(), .intent = Intent::remove}));
+    }
     if (next || next.error().code == Errc::conflict) return next;
     if (admin::is_unreachable(next.error().code)) return wait("KafkaUnreachable", next.error().to_string());
     return stall(next.error().code == Errc::already_exists ? "NameTaken" : "Refused", next.error().context);
   }
 
  private:
+  // The end of the pause is a change of the cluster, which begins a new pass.
+  Result<milliseconds> pause() {
+    const kube::Json* const ready = object_.condition(plan::kReady);
+    const bool is_seen = ready != nullptr && ready->value("observedGeneration", int64_t{0}) == object_.generation();
+    if (is_seen && !user_.is_deleting) return kSteadyTime;
+    TRY_ASSIGN(secret_, find_secret(kube_, user_.name_space, user_.secret_name));
+    TRY(tell({std::string(plan::kReady), plan::ConditionStatus::no, "ClusterPaused",
+              "the user stays as it is while annotation " + std::string(desired::kPaused) + " of KafkaCluster " +
+                  cluster_.name + " is true"}));
+    return kSteadyTime;
+  }
+
   // A user that the cluster no longer admits loses its access, too.
   Result<milliseconds> end(const std::string& refusal) {
     if (object_.has_finalizer(kUserFinalizer)) {
@@ -127,12 +150,14 @@ class UserPass {
                                              : " belongs to KafkaUser " + answer.rival)};
     }
 
+    is_up_to_date_ = true;
     if (secret_ || !user_.authentication.empty()) TRY(store(data, rotation));
     return conclude(entrance, data, answer);
   }
 
   Result<milliseconds> conclude(const desired::Entrance& entrance, const SecretData& data,
                                 const admin::UserAnswer& answer) {
+    if (!refused_acls_.empty()) return stall("AclNotAllowed", refused_acls_);
     if (!user_.authentication.empty() && entrance.listener == nullptr) {
       return stall("NoListener", "no listener of KafkaCluster " + cluster_.name + " offers this user's authentication");
     }
@@ -249,10 +274,25 @@ class UserPass {
   api::KafkaCluster cluster_;
   std::optional<kube::Object> secret_;
   std::string problem_;  // with one of the ways to log in
+  std::string refused_acls_;
+  bool is_up_to_date_ = false;  // the brokers have the user as specified
   api::KafkaUserStatus status_;
 };
 
 }  // namespace
+
+Result<bool> remove_outside_users(admin::Client& kafka, const api::KafkaCluster& cluster) {
+  std::vector<std::string> admitted = cluster.user_namespaces;
+  if (std::find(admitted.begin(), admitted.end(), "*") != admitted.end()) return false;
+  admitted.push_back(cluster.name_space);
+  TRY_ASSIGN(const std::vector<admin::OwnedUser> users, kafka.describe_users_outside(admitted));
+  for (const admin::OwnedUser& user : users) {
+    TRY(kafka.put_user({.name = user.name, .owner = user.owner, .intent = Intent::remove}));
+    kLog.info("removed a user whose namespace the cluster does not admit",
+              {{"user", user.name}, {"owner", user.owner}});
+  }
+  return !users.empty();
+}
 
 Result<milliseconds> reconcile_user(const UserPassContext& context, const kube::Object& object) {
   TRY_ASSIGN(api::KafkaUser user, api::KafkaUser::from(object));

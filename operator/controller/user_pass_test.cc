@@ -143,5 +143,52 @@ TEST_F(UserPassTest, a_deletion_waits_until_the_brokers_have_removed_the_user) {
   EXPECT_TRUE(secret().empty());
 }
 
+TEST_F(UserPassTest, a_retained_user_loses_its_access_with_its_namespace) {
+  put("shop", {{"deletionPolicy", "Retain"}});
+  pass();
+  ASSERT_TRUE(store_->remove({"KafkaUser", "shop", "anna"}, ""));
+  EXPECT_EQ(pass(), "gone");
+  settle();
+  EXPECT_TRUE(kafka_.user("anna"));
+  admit("[other]");
+  EXPECT_FALSE(kafka_.user("anna"));
+}
+
+TEST_F(UserPassTest, prefixes_limit_the_name_and_the_acls_of_a_user) {
+  admit("[shop], namespacePrefixes: [{namespace: shop, prefixes: [an, shop-]}]");
+  put("shop", Json::parse(R"({"acls": [
+      {"resource": {"type": "topic", "name": "shop-", "patternType": "prefix"}, "operations": ["All"]},
+      {"resource": {"type": "topic", "name": "shop", "patternType": "prefix"}, "operations": ["Read"]},
+      {"resource": {"type": "group", "name": "*"}, "operations": ["Read"]},
+      {"resource": {"type": "cluster"}, "operations": ["Alter"]}]})"));
+  EXPECT_EQ(pass(), "AclNotAllowed");
+  ASSERT_EQ(kafka_.user("anna")->acls.size(), 1u);
+  EXPECT_EQ(kafka_.user("anna")->acls[0].name, "shop-");
+  admit("[shop], namespacePrefixes: [{namespace: shop, prefixes: [shop-]}]");
+  EXPECT_EQ(pass(), "NotAllowed");
+  EXPECT_FALSE(kafka_.user("anna"));
+}
+
+TEST_F(UserPassTest, a_paused_cluster_keeps_its_users) {
+  put("shop");
+  pass();
+  Json paused = all("KafkaCluster")[0].json();
+  paused["metadata"]["annotations"]["millrace.dev/paused"] = "true";
+  ASSERT_TRUE(store_->update(kube::Object(paused)));
+  ASSERT_TRUE(store_->remove({"KafkaUser", "shop", "anna"}, ""));
+  EXPECT_EQ(pass(), "ClusterPaused");
+  EXPECT_TRUE(kafka_.user("anna"));
+}
+
+TEST_F(UserPassTest, a_secret_of_another_owner_does_not_keep_refused_acls_alive) {
+  put("shop", Json::parse(R"({"acls": [{"resource": {"type": "topic", "name": "*"}, "operations": ["All"]}]})"));
+  EXPECT_EQ(pass(), "ready");
+  ASSERT_TRUE(store_->remove({"Secret", "shop", "anna-kafka"}, ""));
+  put_secret("anna-kafka", {{"a", "b"}});
+  admit("[shop], namespacePrefixes: [{namespace: shop, prefixes: [an]}]");
+  EXPECT_EQ(pass(), "NameTaken");
+  EXPECT_FALSE(kafka_.user("anna"));
+}
+
 }  // namespace
 }  // namespace millrace::controller

@@ -13,6 +13,8 @@ namespace {
 constexpr std::string_view kNoClaims =
     "Millrace uses no devices; merge claims into spec.template.pod.spec if you need them";
 
+constexpr std::string_view kSetTimes = "spec.certificates sets the life of certificates";
+
 constexpr std::array kKafkaRules{
     Rule{"apiVersion", Fate::elsewhere},
     Rule{"kind", Fate::elsewhere},
@@ -46,13 +48,20 @@ constexpr std::array kKafkaRules{
     Rule{"spec.kafka.livenessProbe", Fate::unneeded},
     Rule{"spec.kafka.readinessProbe", Fate::unneeded},
     Rule{"spec.kafka.jvmOptions", Fate::unneeded},
-    Rule{"spec.kafkaExporter", Fate::lost, "run an exporter of your own if you need metrics of consumer groups"},
+    Rule{"spec.kafkaExporter", Fate::lost,
+         "set spec.metrics.strimziCompatible; the brokers then export the lag of consumer groups"},
     Rule{"spec.zookeeper", Fate::unneeded},
     Rule{"spec.entityOperator", Fate::unneeded},
     Rule{"spec.cruiseControl", Fate::unneeded},
     Rule{"spec.jmxTrans", Fate::unneeded},
-    Rule{"spec.clusterCa", Fate::unneeded},
-    Rule{"spec.clientsCa", Fate::unneeded},
+    Rule{"spec.clusterCa", Fate::lost,
+         "the operator makes its own certificate authorities. spec.certificates sets their times, and "
+         "certificate.secretRef gives a listener a certificate of yours"},
+    Rule{"spec.clientsCa.generateCertificateAuthority", Fate::elsewhere},
+    Rule{"spec.clientsCa.validityDays", Fate::lost, kSetTimes},
+    Rule{"spec.clientsCa.renewalDays", Fate::lost, kSetTimes},
+    Rule{"spec.clientsCa.certificateExpirationPolicy", Fate::unneeded},
+    Rule{"spec.clientsCa.generateSecretOwnerReference", Fate::unneeded},
     Rule{"spec.maintenanceTimeWindows", Fate::lost,
          "set spec.maintenanceWindows if restarts should wait for certain times"},
 };
@@ -127,7 +136,27 @@ class Cluster {
     }
     Json config = broker_properties(value_at(kafka_, "spec.kafka.config"), notes_);
     if (config.is_null()) config = Json::object();
+    constexpr const char* kOpenByDefault = "allow.everyone.if.no.acl.found";
+    if (spec_.contains("authorization") && config.contains(kOpenByDefault)) {
+      config.erase(kOpenByDefault);
+      notes_.lost("spec.kafka.config", std::string(kOpenByDefault) +
+                                           " has no effect. Set spec.authorization.allowIfNoAcl once all ACLs exist");
+    }
     if (!config.empty()) spec_["config"] = std::move(config);
+    if (value_at(kafka_, "spec.clientsCa.generateCertificateAuthority") == false) trust_clients_authority();
+  }
+
+  // Strimzi reads an authority of the user's from this Secret.
+  void trust_clients_authority() {
+    const std::string secret = source_.object.name() + "-clients-ca-cert";
+    for (Json& listener : spec_["listeners"]) {
+      const Json& logins = value_at(listener, "authentication");
+      if (!logins.is_array() || value_at(logins[0], "type") != "tls") continue;
+      listener["authentication"][0]["caSecretRef"] = {{"name", secret}};
+    }
+    notes_.lost("spec.clientsCa", "listeners trust the authority in Secret " + secret +
+                                      ", but the operator does not sign with it. For a user to keep its certificate, "
+                                      "set subject in the authentication of its KafkaUser");
   }
 
   // Strimzi's topic operator may watch another namespace than that of the Kafka.

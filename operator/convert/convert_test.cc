@@ -191,5 +191,42 @@ TEST(Input, of_other_kinds_is_named) {
   EXPECT_TRUE(has_note(result, "Objects that are not Strimzi's, left out: 1"));
 }
 
+TEST(Clusters, keep_their_certificate_their_ingresses_their_authority_and_their_oauth_listener) {
+  const Converted result = converted(kafka_with(R"(    listeners:
+    - name: out
+      port: 9094
+      type: ingress
+      tls: true
+      authentication: {type: tls}
+      configuration:
+        class: nginx
+        brokerCertChainAndKey: {secretName: own, certificate: chain.pem, key: key.pem}
+        bootstrap: {host: k.example.com, alternativeNames: [e.example.com], annotations: {a: b}}
+        hostTemplate: "b{nodeId}.example.com"
+    - name: apps
+      port: 9095
+      type: internal
+      tls: true
+      authentication: {type: oauth, validIssuerUri: i, jwksEndpointUri: "https://h/k", checkAudience: true, clientId: kafka}
+    - name: picky
+      port: 9096
+      type: internal
+      tls: true
+      authentication: {type: oauth, validIssuerUri: i, jwksEndpointUri: "https://h/k", customClaimCheck: "@.a == 1"}
+  clientsCa: {generateCertificateAuthority: false}
+)"));
+  const Json listeners = spec_of(result)["listeners"];
+  EXPECT_EQ(listeners[0]["ingress"], Json::parse(R"({"className": "nginx"})"));
+  EXPECT_EQ(listeners[0]["bootstrap"]["annotations"]["a"], "b");
+  EXPECT_EQ(listeners[0]["certificate"], Json::parse(R"({"secretRef": {"name": "own"}, "certificateFile": "chain.pem",
+                                                         "keyFile": "key.pem", "dnsNames": ["e.example.com"]})"));
+  EXPECT_EQ(listeners[0]["authentication"][0]["caSecretRef"]["name"], "orders-clients-ca-cert");
+  EXPECT_EQ(listeners[1]["authentication"][0]["oauth"],
+            Json::parse(R"({"issuer": "i", "jwksURL": "https://h/k", "audiences": ["kafka"]})"));
+  EXPECT_EQ(listeners[2]["authentication"][0]["type"], "scram-sha-512")
+      << "without its check, more tokens would log in";
+  EXPECT_TRUE(has_note(result, "customClaimCheck"));
+}
+
 }  // namespace
 }  // namespace millrace::convert

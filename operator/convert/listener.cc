@@ -1,3 +1,5 @@
+#include "operator/api/listener.h"
+
 #include <algorithm>
 #include <array>
 #include <map>
@@ -44,12 +46,14 @@ constexpr std::array kListenerRules{
          "set service.labels, which are for all Services of the listener"},
     Rule{"configuration.bootstrap.loadBalancerIP", Fate::lost, kNoFixedAddress},
     Rule{"configuration.bootstrap.externalIPs", Fate::lost, kNoFixedAddress},
-    Rule{"configuration.bootstrap.alternativeNames", Fate::unneeded},
+    Rule{"configuration.bootstrap.alternativeNames", Fate::carried, "certificate.dnsNames"},
     Rule{"configuration.createBootstrapService", Fate::elsewhere},
-    Rule{"configuration.brokerCertChainAndKey", Fate::elsewhere},
+    Rule{"configuration.brokerCertChainAndKey.secretName", Fate::carried, "certificate.secretRef.name"},
+    Rule{"configuration.brokerCertChainAndKey.certificate", Fate::carried, "certificate.certificateFile"},
+    Rule{"configuration.brokerCertChainAndKey.key", Fate::carried, "certificate.keyFile"},
     Rule{"configuration.useServiceDnsDomain", Fate::unneeded},
     Rule{"configuration.publishNotReadyAddresses", Fate::unneeded},
-    Rule{"configuration.finalizers", Fate::unneeded},
+    Rule{"configuration.finalizers", Fate::lost, "set them in spec.template.service.metadata"},
     Rule{"configuration.parentRefs", Fate::elsewhere},
     Rule{"configuration.ipFamilyPolicy", Fate::lost, kSetFamilies},
     Rule{"configuration.ipFamilies", Fate::lost, kSetFamilies},
@@ -109,6 +113,7 @@ class ListenerConversion {
     add_port();
     add_brokers();
     add_bootstrap();
+    add_routes();
     remove_ignored();
     replace_placeholders(result_, cluster);
     return std::move(result_);
@@ -189,6 +194,41 @@ class ListenerConversion {
     const bool is_outside = result_["type"] == "nodeport" || result_["type"] == "loadbalancer";
     if (!is_outside || result_.contains("bootstrap")) return;
     if (value_at(given_, "configuration.createBootstrapService") != false) result_["bootstrap"] = Json::object();
+  }
+
+  void add_routes() {
+    const Json& type = value_at(given_, "type");
+    if (type != "ingress" && type != "tlsroute" && type != "route") return;
+    if (type == "route") {
+      return notes_.lost(at_ + ".type",
+                         "the operator creates no OpenShift Routes. Write one for each broker's Service");
+    }
+    if (!api::names_broker(with_our_placeholders(text_of(value_at(result_, "advertised.host")), ""))) {
+      return notes_.lost(at_ + ".type", "set advertised.host with {id}, and then ingress or tlsRoute of the listener");
+    }
+    if (type == "tlsroute") return add_tls_route();
+    // With this type, Strimzi's class and annotations are those of the Ingresses.
+    Json ingress = Json::object();
+    if (const Json& given = value_at(result_, "service.annotations"); !given.is_null()) ingress["annotations"] = given;
+    erase_at(result_, "service.annotations");
+    if (const Json& name = value_at(given_, "configuration.class"); !name.is_null()) ingress["className"] = name;
+    result_["ingress"] = std::move(ingress);
+  }
+
+  void add_tls_route() {
+    const std::string at = at_ + ".configuration.parentRefs";
+    const Json& given = value_at(given_, "configuration.parentRefs");
+    if (!given.is_array() || given.empty()) return notes_.lost(at, "set tlsRoute.parentRefs of the listener");
+    for (const Json& parent : given) {
+      const Json& kind = value_at(parent, "kind");
+      if (!value_at(parent, "port").is_null() || !(kind.is_null() || kind == "Gateway")) {
+        return notes_.lost(at, "set tlsRoute.parentRefs of the listener to Gateways, with sectionName instead of port");
+      }
+    }
+    for (Json parent : given) {
+      for (const char* const field : {"group", "kind"}) erase_at(parent, field);
+      result_["tlsRoute"]["parentRefs"].push_back(std::move(parent));
+    }
   }
 
   void remove_ignored() {

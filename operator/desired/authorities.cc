@@ -61,7 +61,9 @@ bool can_sign(const Authority& authority) {
 Authorities Authorities::from(const SecretData& data) {
   Authorities read{.of_brokers = authority_in(data, "brokers"),
                    .of_clients = authority_in(data, "clients"),
-                   .renewed_for = data.get("renewed-for")};
+                   .renewed_for = data.get("renewed-for"),
+                   .is_followed = data.get("followed") == "true",
+                   .replace_lost_ones = data.get("replace-lost-ones") == "true"};
   const std::string since = data.get("stage-ms");
   std::from_chars(since.data(), since.data() + since.size(), read.stage_ms);
   return read;
@@ -69,6 +71,8 @@ Authorities Authorities::from(const SecretData& data) {
 
 SecretData Authorities::data() const {
   SecretData all{{"renewed-for", renewed_for}, {"stage-ms", std::to_string(stage_ms)}};
+  if (is_followed) all["followed"] = "true";
+  if (replace_lost_ones) all["replace-lost-ones"] = "true";
   put(of_brokers, "brokers", all);
   put(of_clients, "clients", all);
   return all;
@@ -77,11 +81,15 @@ SecretData Authorities::data() const {
 Result<std::string> renew(Authorities& authorities, const RenewalFacts& facts) {
   Authority &brokers = authorities.of_brokers, &clients = authorities.of_clients;
   const bool is_new = brokers.current.chain.empty();
-  const bool may_go_on = facts.have_brokers_followed &&
-                         facts.now_ms - authorities.stage_ms >= Timestamp{1000} * facts.settings.overlap_seconds;
+  // The overlap begins when the stage has reached everybody. The operator may have been down since it began the stage.
+  if (facts.have_brokers_followed && !std::exchange(authorities.is_followed, true)) authorities.stage_ms = facts.now_ms;
+  const Timestamp overlap_ms = facts.now_ms - authorities.stage_ms;
+  const bool may_go_on = facts.have_brokers_followed && overlap_ms >= Timestamp{1000} * facts.settings.overlap_seconds;
   std::string step;
   if (!brokers.next.chain.empty()) {
-    const bool is_urgent = facts.have_brokers_followed && is_in_last_part(brokers.current.chain, 6, facts.now_ms);
+    // The overlap takes at most half of the time that the old authority had left.
+    const bool is_urgent =
+        facts.have_brokers_followed && !tls::check_dates(brokers.current.chain, facts.now_ms + overlap_ms);
     // Without a valid certificate, the operator cannot even ask the brokers whether they have followed.
     const bool is_stuck = !tls::check_dates(brokers.current.chain, facts.now_ms) ||
                           (!can_sign(brokers) && is_in_last_part(chain_in(facts.broker_keystore), 6, facts.now_ms));
@@ -105,6 +113,7 @@ Result<std::string> renew(Authorities& authorities, const RenewalFacts& facts) {
                         std::to_string(facts.settings.overlap_seconds) + " s";
   }
   authorities.stage_ms = facts.now_ms;
+  authorities.is_followed = authorities.replace_lost_ones = false;
   return step;
 }
 

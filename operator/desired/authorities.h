@@ -24,8 +24,10 @@ struct Authority {
 struct Authorities {
   Authority of_brokers;     // its certificates have full control of the cluster
   Authority of_clients;     // signs the certificates of listeners and of KafkaUsers
-  Timestamp stage_ms = 0;   // begin of the present stage
+  Timestamp stage_ms = 0;   // begin of the present stage; with `is_followed`, when all brokers had its files
   std::string renewed_for;  // the last value of annotation kRenewAuthorities
+  bool is_followed = false;
+  bool replace_lost_ones = false;  // they were made for volumes that had served before, and have not been renewed
 
   static Authorities from(const SecretData& data);
   SecretData data() const;

@@ -77,7 +77,10 @@ TEST_F(KeysTest, each_stage_of_a_renewal_waits_for_all_brokers_and_for_the_appli
 TEST_F(KeysTest, lost_authorities_are_replaced_in_stages_too) {
   const std::string before = facts.present.get(kBrokerTruststore);
   own.clear();
-  for (int stage = 0; stage < 3; ++stage, facts.now_ms += 8 * kDay) EXPECT_TRUE(pass());
+  for (int stage = 0; stage < 3; ++stage, facts.now_ms += 8 * kDay) {
+    EXPECT_TRUE(pass());
+    EXPECT_FALSE(pass());
+  }
   EXPECT_EQ(trusted(), 1u);
   EXPECT_NE(facts.present.get(kBrokerTruststore), before);
 }
@@ -96,7 +99,7 @@ TEST_F(KeysTest, no_certificate_of_a_listener_or_user_is_trusted_between_brokers
 }
 
 TEST_F(KeysTest, a_new_address_gets_into_the_certificate_once) {
-  facts.external_hosts = {"10.0.0.7", "FD00:0:0::7", "Kafka.Example.com"};
+  facts.external_hosts["a"] = {"10.0.0.7", "FD00:0:0::7", "Kafka.Example.com"};
   EXPECT_TRUE(pass());
   EXPECT_FALSE(pass());
   EXPECT_THAT(tls::facts_of(chain(facts.present, "listener-a.pem")).at(0).hosts, testing::Contains("10.0.0.7"));
@@ -116,6 +119,37 @@ TEST_F(KeysTest, a_given_certificate_stays_in_use_when_its_secret_breaks_or_disa
     EXPECT_EQ(chain(facts.present, "listener-a.pem"), given.chain);
     EXPECT_THAT(problems, testing::ElementsAre(testing::HasSubstr("listener a cannot use Secret given")));
   }
+}
+
+TEST_F(KeysTest, applications_get_the_whole_overlap_after_a_long_outage_of_the_operator) {
+  const std::string first = facts.present.get(kClientTruststore);
+  const auto is_old_one_signing = [&] {
+    return tls::check_issuer(chain(facts.present, kServerKeystore), first).has_value();
+  };
+  facts.now_ms += 1700 * kDay;
+  pass();
+  facts.now_ms += 30 * kDay;  // down again, perhaps before it has written the Secrets of users
+  pass();
+  facts.now_ms += 6 * kDay;
+  pass();
+  EXPECT_TRUE(is_old_one_signing());
+  facts.now_ms += 2 * kDay;
+  pass();
+  EXPECT_FALSE(is_old_one_signing());
+}
+
+TEST_F(KeysTest, a_given_certificate_without_the_names_of_the_brokers_is_reported) {
+  Authorities other;
+  ASSERT_TRUE(renew(other, renewal));
+  const std::string pem = certified("", {"given", {"*.example.com"}}, other.of_clients, 9, facts.now_ms).value();
+  cluster.listeners[0].certificate = {.secret_ref = {{"given"}}, .certificate_file = "chain", .key_file = "key"};
+  facts.given["given"] = {{"key", tls::read_keystore(pem)->key}, {"chain", tls::read_keystore(pem)->chain}};
+  facts.external_hosts["a"] = {"B0.example.com"};
+  pass();
+  EXPECT_THAT(problems, testing::IsEmpty());
+  facts.external_hosts["a"].insert("b1.kafka.example.com");
+  pass();
+  EXPECT_THAT(problems, testing::ElementsAre(testing::HasSubstr("does not name b1.kafka.example.com")));
 }
 
 }  // namespace

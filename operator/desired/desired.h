@@ -50,6 +50,8 @@ struct Present {
   std::set<std::string> recoveries;          // values of kLogFrom for which pods were made
   std::string has_log;                       // value of kHasLog; "" while the cluster may have no metadata log yet
   bool has_served = true;                    // whether a broker of the cluster has ever been ready
+  bool has_lagging_replicas = false;         // no broker may be evicted then
+  std::set<std::string> route_kinds{};       // of which the cluster owns objects
 };
 
 // All objects that a KafkaCluster should own, in the order in which they are applied. The StatefulSet is the last one.
@@ -64,7 +66,7 @@ kube::Object bootstrap_service(const api::KafkaCluster& cluster);
 kube::Object network_policy(const api::KafkaCluster& cluster, const Defaults& defaults);
 kube::Object pod_monitor(const api::KafkaCluster& cluster);
 kube::Object service_account(const api::KafkaCluster& cluster);
-kube::Object pod_disruption_budget(const api::KafkaCluster& cluster);
+kube::Object pod_disruption_budget(const api::KafkaCluster& cluster, bool has_lagging_replicas = false);
 kube::Object stateful_set(const api::KafkaCluster& cluster, const Defaults& defaults, const std::string& cluster_id);
 
 // The configuration file of all brokers. It has one property per line, sorted by Kafka's names. In a cluster with

@@ -188,7 +188,7 @@ std::optional<Address> address_for_clients(const api::ListenerSpec& listener, in
   Address result = assigned.value_or(Address{});
   if (!told.host.empty()) {
     result.host = api::for_broker(told.host, ordinal);
-    if (listener.type != kNodePort) result.port = listener.port;
+    if (listener.type != kNodePort) result.port = listener.usual_port();
   }
   if (!told.port.text.empty()) {
     result.port = static_cast<uint16_t>(std::stoi(api::for_broker(told.port.text, ordinal)));

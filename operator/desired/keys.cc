@@ -1,9 +1,12 @@
 #include "operator/desired/keys.h"
 
+#include <algorithm>
 #include <array>
 
 #include <arpa/inet.h>
+#include <strings.h>
 
+#include "broker/tls/context.h"
 #include "operator/desired/names.h"
 
 namespace millrace::desired {
@@ -26,7 +29,9 @@ std::string in_usual_form(const std::string& host) {
 
 Holder server_of(const api::KafkaCluster& cluster, const KeyFacts& facts) {
   Holder holder{"server", internal_hosts(cluster)};
-  for (const std::string& host : facts.external_hosts) holder.hosts.insert(in_usual_form(host));
+  for (const auto& [listener, hosts] : facts.external_hosts) {
+    for (const std::string& host : hosts) holder.hosts.insert(in_usual_form(host));
+  }
   for (const api::ListenerSpec& listener : cluster.listeners) {
     holder.hosts.insert(listener.certificate.dns_names.begin(), listener.certificate.dns_names.end());
   }
@@ -35,16 +40,56 @@ Holder server_of(const api::KafkaCluster& cluster, const KeyFacts& facts) {
 
 Status take_certificate(const api::ListenerSpec& listener, const SecretData& given, Timestamp now_ms,
                         SecretData& keys) {
-  if (!given.contains("tls.crt")) return Error{Errc::not_found, "it does not exist, or lacks the key tls.crt"};
-  TRY_ASSIGN(const tls::KeyPair pair, tls::read_keystore(given.get("tls.key") + "\n" + given.get("tls.crt")));
+  const std::string& chain = listener.certificate.certificate_file;
+  if (!given.contains(chain)) return Error{Errc::not_found, "it does not exist, or lacks the key " + chain};
+  tls::Material material;
+  TRY_ASSIGN(material.own, tls::read_keystore(given.get(listener.certificate.key_file) + "\n" + given.get(chain)));
+  const tls::KeyPair& pair = material.own;
   TRY(tls::check_dates(pair.chain, now_ms));
+  TRY(tls::Context::for_server(material, {}));  // as brokers do; it refuses weak keys and signatures
   keys[keystore_of(listener)] = pair.key + pair.chain;
   keys[issuer_of(listener)] = tls::read_truststore(given.get("ca.crt")).value_or("");
   return ok();
 }
 
-void add_listener(const api::ListenerSpec& listener, const KeyFacts& facts, SecretData& keys,
+// RFC 6125: a wildcard stands for the whole first label.
+bool names_host(const std::string& name, const std::string& host) {
+  const size_t skipped = name.starts_with("*.") ? std::min(host.find('.'), host.size()) : 0;
+  return ::strcasecmp(name.c_str() + (skipped == 0 ? 0 : 1), host.c_str() + skipped) == 0;
+}
+
+// A host that the listener tells clients and that its certificate does not name; "" if there is none.
+std::string unnamed_host(const api::KafkaCluster& cluster, const api::ListenerSpec& listener, const KeyFacts& facts,
+                         const std::string& keystore) {
+  std::set<std::string> told;
+  if (const auto external = facts.external_hosts.find(listener.name); external != facts.external_hosts.end()) {
+    told = external->second;
+  }
+  for (int32_t id = 0; listener.type == "internal" && id < cluster.replicas; ++id) told.insert(pod_host(cluster, id));
+  const std::vector<std::string> names = tls::facts_of(tls::read_keystore(keystore).value_or({}).chain).at(0).hosts;
+  for (const std::string& host : told) {
+    const auto is_it = [&](const std::string& name) { return names_host(name, in_usual_form(host)); };
+    if (std::none_of(names.begin(), names.end(), is_it)) return host;
+  }
+  return {};
+}
+
+void add_provider(const api::ListenerSpec& listener, const KeyFacts& facts, SecretData& keys,
                   std::vector<std::string>& problems) {
+  const api::ListenerAuthentication* const login = api::find_type(listener.authentication, api::kByOauth);
+  if (login == nullptr || !login->ca_secret_ref) return;
+  const std::string& secret = login->ca_secret_ref->name;
+  Result<std::string> trusted = tls::read_truststore(facts.given.at(secret).get("ca.crt"));
+  if (!trusted) {
+    problems.push_back("listener " + listener.name + " cannot use Secret " + secret + ": " + trusted.error().context);
+  }
+  // Brokers need a file to start. No provider has a certificate from the brokers' own authority.
+  const std::string last = facts.present.get(provider_ca_of(listener));
+  keys[provider_ca_of(listener)] = std::move(trusted).value_or(last.empty() ? keys[kBrokerTruststore] : last);
+}
+
+void add_listener(const api::KafkaCluster& cluster, const api::ListenerSpec& listener, const KeyFacts& facts,
+                  SecretData& keys, std::vector<std::string>& problems) {
   const auto report = [&](const api::SecretRef& secret, const Error& error) {
     problems.push_back("listener " + listener.name + " cannot use Secret " + secret.name + ": " + error.context);
   };
@@ -53,6 +98,11 @@ void add_listener(const api::ListenerSpec& listener, const KeyFacts& facts, Secr
   if (const auto& secret = listener.certificate.secret_ref) {
     const Status taken = take_certificate(listener, facts.given.at(secret->name), facts.now_ms, keys);
     if (!taken) report(*secret, taken.error());
+    const std::string host = taken ? unnamed_host(cluster, listener, facts, keys[keystore_of(listener)]) : "";
+    if (!host.empty()) {
+      problems.push_back("the certificate in Secret " + secret->name + " does not name " + host + ", which listener " +
+                         listener.name + " tells clients. Clients that check host names cannot connect");
+    }
     // If the last file was the operator's own, the new one of the operator replaces it.
     const std::string last = facts.present.get(keystore_of(listener));
     if (!taken && !last.empty() && last != facts.present.get(kServerKeystore)) {
@@ -94,7 +144,8 @@ Result<SecretData> broker_keys(const api::KafkaCluster& cluster, const Authoriti
   keys[kBrokerTruststore] = authorities.of_brokers.trusted();
   keys[kClientTruststore] = authorities.of_clients.trusted();
   for (const api::ListenerSpec& listener : cluster.listeners) {
-    if (listener.tls) add_listener(listener, facts, keys, problems);
+    if (listener.tls) add_listener(cluster, listener, facts, keys, problems);
+    add_provider(listener, facts, keys, problems);
   }
   std::erase_if(keys, [](const auto& file) { return file.second.empty(); });
   return keys;

@@ -29,12 +29,14 @@ inline std::string keystore_of(const api::ListenerSpec& listener) { return "list
 inline std::string truststore_of(const api::ListenerSpec& listener) { return "listener-" + listener.name + ".crt"; }
 // For clients: the authority of the listener's certificate. It is missing if a given Secret has none.
 inline std::string issuer_of(const api::ListenerSpec& listener) { return "listener-" + listener.name + ".ca"; }
+// The authorities of the URL with the keys of an OAuth provider.
+inline std::string provider_ca_of(const api::ListenerSpec& listener) { return "listener-" + listener.name + ".oauth"; }
 
 struct KeyFacts {
   SecretData present;                       // the brokers' Secret
   std::map<std::string, SecretData> given;  // the Secrets that listeners name; a missing one is empty
-  std::set<std::string> external_hosts;     // that clients are told
-  bool is_rolling = false;                  // older pods may need the files of listeners that are gone
+  std::map<std::string, std::set<std::string>> external_hosts;  // that clients are told, by listener
+  bool is_rolling = false;  // older pods may need the files of listeners that are gone
   Timestamp now_ms = 0;
 };
 

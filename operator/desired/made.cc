@@ -22,13 +22,15 @@ const std::string kKnowsData = "knowsData";
 // size of volumes, other objects than pods, and properties that running brokers take over.
 Json relevant(const kube::Object& cluster) {
   Json spec = api::with_defaults(cluster).json()["spec"];
-  for (const char* member : {"replicas", "autoscaling", "topicNamespaces", "podMonitor", "podDisruptionBudget",
-                             "networkPolicy", "maintenanceWindows", "userNamespaces", "certificates", "brokerTls"})
+  for (const char* member :
+       {"replicas", "autoscaling", "topicNamespaces", "podMonitor", "podDisruptionBudget", "networkPolicy",
+        "maintenanceWindows", "userNamespaces", "namespacePrefixes", "certificates", "brokerTls"})
     spec.erase(member);
   spec["storage"] = spec["storage"]["type"];
   if (spec.contains("template")) spec["template"].erase("service");
   for (Json& listener : spec["listeners"]) {
-    for (const char* member : {"service", "advertised", "bootstrap", "certificate"}) listener.erase(member);
+    for (const char* member : {"service", "advertised", "bootstrap", "certificate", "ingress", "tlsRoute"})
+      listener.erase(member);
   }
   if (spec.contains("template") && spec["template"].empty()) spec.erase("template");
   Json& config = spec["config"];  // null when there is none

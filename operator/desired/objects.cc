@@ -5,6 +5,7 @@
 #include "operator/desired/external.h"
 #include "operator/desired/made.h"
 #include "operator/desired/names.h"
+#include "operator/desired/routes.h"
 
 namespace millrace::desired {
 
@@ -32,13 +33,22 @@ std::vector<kube::Object> objects_of(const api::KafkaCluster& cluster, const Def
   std::vector<kube::Object> result = external_services(cluster, defaults, present.assigned);
   result.emplace_back(std::move(map));
   result.push_back(headless_service(cluster));
-  result.push_back(bootstrap_service(cluster));
+  kube::Json bootstrap = bootstrap_service(cluster).json();
+  std::set<std::string> kinds = defaults.is_local ? std::set<std::string>() : route_kinds(cluster);
+  kinds.insert(present.route_kinds.begin(), present.route_kinds.end());
+  std::string listed;
+  for (const std::string& kind : kinds) listed.append(listed.empty() ? "" : ",").append(kind);
+  if (!listed.empty()) bootstrap["metadata"]["annotations"][std::string(kRoutes)] = listed;
+  result.emplace_back(std::move(bootstrap));
   for (kube::Object& service : external_bootstrap_services(cluster, defaults, present.assigned)) {
     result.push_back(std::move(service));
   }
   // A budget for a single broker protects nothing.
-  if (cluster.replicas > 1 && cluster.pod_disruption_budget.enabled) result.push_back(pod_disruption_budget(cluster));
+  if (cluster.replicas > 1 && cluster.pod_disruption_budget.enabled) {
+    result.push_back(pod_disruption_budget(cluster, present.has_lagging_replicas));
+  }
   if (!defaults.is_local) {
+    for (kube::Object& route : routes(cluster)) result.push_back(std::move(route));
     result.push_back(service_account(cluster));
     if (cluster.network_policy.enabled) result.push_back(network_policy(cluster, defaults));
     if (cluster.pod_monitor.enabled) result.push_back(pod_monitor(cluster));

@@ -6,14 +6,15 @@
 
 namespace millrace::desired {
 
-// Allows one broker at a time to be away. A drain may always evict pods that are not ready: they serve nobody.
-kube::Object pod_disruption_budget(const api::KafkaCluster& cluster) {
+// Allows one broker at a time to be away, and none while replicas lag: Kubernetes counts a broker that still catches
+// up as available. A drain may always evict pods that are not ready: they serve nobody.
+kube::Object pod_disruption_budget(const api::KafkaCluster& cluster, bool has_lagging_replicas) {
   return kube::Object(
       Json{{"apiVersion", "policy/v1"},
            {"kind", "PodDisruptionBudget"},
            {"metadata", owned_metadata(cluster, stateful_set_name(cluster.name), cluster.pod_disruption_budget.labels)},
            {"spec",
-            {{"maxUnavailable", 1},
+            {{"maxUnavailable", has_lagging_replicas ? 0 : 1},
              {"unhealthyPodEvictionPolicy", "AlwaysAllow"},
              {"selector", {{"matchLabels", selector(cluster.name)}}}}}});
 }

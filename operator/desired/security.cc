@@ -6,6 +6,7 @@
 
 #include "operator/desired/keys.h"
 #include "operator/desired/metadata.h"
+#include "operator/desired/names.h"
 
 namespace millrace::desired {
 namespace {
@@ -28,7 +29,8 @@ bool offers(const api::ListenerSpec& listener, std::string_view type) {
 
 std::string mechanisms_of(const api::ListenerSpec& listener) {
   const std::string first = offers(listener, api::kByPassword) ? "SCRAM-SHA-512" : "";
-  return offers(listener, api::kByServiceAccount) ? first + (first.empty() ? "" : ",") + "OAUTHBEARER" : first;
+  const bool has_tokens = offers(listener, api::kByServiceAccount) || offers(listener, api::kByOauth);
+  return has_tokens ? first + (first.empty() ? "" : ",") + "OAUTHBEARER" : first;
 }
 
 api::Config operator_listener_properties() {
@@ -39,6 +41,20 @@ api::Config operator_listener_properties() {
           {"ssl.cipher.suites", "TLS_AES_128_GCM_SHA256"},
           {"ssl.principal.mapping.rules", std::string("RULE:.+/") + kOperatorUser + "/"},
           {"millrace.ssl.known.users.only", "false"}};
+}
+
+void add_oauth(const api::Oauth& oauth, api::Config& config) {
+  constexpr const char* kKeysRefreshMs = "300000";  // a key that the provider has withdrawn works for this long
+  config["sasl.oauthbearer.jwks.endpoint.url"] = oauth.jwks_url;
+  config["sasl.oauthbearer.jwks.endpoint.refresh.ms"] = kKeysRefreshMs;
+  config["sasl.oauthbearer.expected.issuer"] = oauth.issuer;
+  config["sasl.oauthbearer.sub.claim.name"] = oauth.username_claim;
+  if (std::find(oauth.audiences.begin(), oauth.audiences.end(), "*") != oauth.audiences.end()) {
+    config["sasl.oauthbearer.allow.unverified.audience"] = "true";
+    return;
+  }
+  std::string& audiences = config["sasl.oauthbearer.expected.audience"];
+  for (const std::string& audience : oauth.audiences) audiences.append(audiences.empty() ? "" : ",").append(audience);
 }
 
 api::Config listener_properties(const api::KafkaCluster& cluster, const api::ListenerSpec& listener) {
@@ -60,6 +76,10 @@ api::Config listener_properties(const api::KafkaCluster& cluster, const api::Lis
     config["millrace.sasl.oauthbearer.jwks.ca.location"] = std::string(kTokenPath) + "/ca.crt";
     config["millrace.sasl.oauthbearer.jwks.token.location"] = std::string(kTokenPath) + "/token";
     config["millrace.sasl.oauthbearer.known.users.only"] = "true";
+  }
+  if (const auto* login = api::find_type(listener.authentication, api::kByOauth); login != nullptr && login->oauth) {
+    add_oauth(*login->oauth, config);
+    if (login->ca_secret_ref) config["millrace.sasl.oauthbearer.jwks.ca.location"] = key_file(provider_ca_of(listener));
   }
   return config;
 }
@@ -127,6 +147,31 @@ std::string security_protocol(const api::ListenerSpec& listener) {
 bool is_reserved_for_security(std::string_view name) {
   return name == "millrace.rpc.tls.mode" || name == "millrace.http.tls.enable" || name == "sasl.enabled.mechanisms" ||
          name.starts_with("millrace.rpc.ssl.") || name.starts_with("listener.name.millrace_op");
+}
+
+std::string dropped_security_setting(const api::KafkaCluster& cluster) {
+  const auto& pod = cluster.merged_over.pod;
+  if (!pod || (!is_secure(cluster) && cluster.broker_tls != true)) return {};
+  for (const Json& container : pod->json().value("/spec/containers"_json_pointer, Json::array())) {
+    if (container.value("name", "") != kContainer) continue;
+    // The script of a shell gets the arguments only if it asks for them.
+    const std::string command = container.value("command", Json()).dump();
+    const auto has = [&](const char* text) { return command.find(text) != std::string::npos; };
+    const bool drops_all = has("\"-c\"") && !has("$@") && !has("${@") && !has("$*") && !has("millrace.rpc.tls.mode");
+    if (!drops_all && !container.contains("args")) continue;
+    const Json given = drops_all && !container.contains("args") ? Json() : container["args"];
+    for (const auto& [name, value] : security_properties(cluster)) {
+      // The mode changes in stages, and the operator adds its own listener to the map.
+      const bool is_mode = name == "millrace.rpc.tls.mode";
+      const std::string setting = name + "=" + (is_mode ? "" : value);
+      const auto has_it = [&, is_open = is_mode || name == "listener.security.protocol.map"](const Json& argument) {
+        return argument == setting ||
+               (is_open && argument.is_string() && argument.get<std::string>().starts_with(setting));
+      };
+      if (!given.is_array() || std::none_of(given.begin(), given.end(), has_it)) return name;
+    }
+  }
+  return {};
 }
 
 // These settings are arguments, not lines of the ConfigMap: a broker that restarts in an older pod lacks the files.

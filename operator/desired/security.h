@@ -40,4 +40,8 @@ bool is_reserved_for_security(std::string_view name);
 // Adds arguments and volumes to a pod template, unless the stage of `followed` is `disabled`.
 void add_security(const api::KafkaCluster& followed, kube::Json& pod);
 
+// A command or arguments in spec.template replace those of the operator. Returns a setting for security that they lack,
+// or "".
+std::string dropped_security_setting(const api::KafkaCluster& cluster);
+
 }  // namespace millrace::desired

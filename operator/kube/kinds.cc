@@ -22,6 +22,8 @@ constexpr std::array kKinds{
     Kind{"Event", "events.k8s.io/v1", "events", "ev"},
     Kind{"ServiceAccount", "v1", "serviceaccounts", "sa"},
     Kind{"NetworkPolicy", "networking.k8s.io/v1", "networkpolicies", "netpol"},
+    Kind{"Ingress", "networking.k8s.io/v1", "ingresses", "ing"},
+    Kind{"TLSRoute", "gateway.networking.k8s.io/v1", "tlsroutes", ""},
     Kind{"PodMonitor", "monitoring.coreos.com/v1", "podmonitors", "pmon"},
     Kind{"Deployment", "apps/v1", "deployments", "deploy"},
     Kind{"Lease", "coordination.k8s.io/v1", "leases", ""},

@@ -16,6 +16,19 @@ using kube::Object;
 
 namespace {
 
+// Brokers with different values of this property refuse each other. A copy of the directory has the names and the
+// cluster id of its original, and its metadata log has the addresses of the original's brokers.
+std::string with_home(std::string text, const std::string& directory) {
+  constexpr std::string_view kProperty = "millrace.cluster.home: ";
+  const size_t found = text.find(kProperty);
+  if (found == std::string::npos) return text;
+  const size_t begin = found + kProperty.size();
+  const size_t size = std::min(text.find('\n', begin), text.size()) - begin;
+  std::string home = text.substr(begin, size) + " in " + directory;
+  std::replace(home.begin(), home.end(), '$', '_');  // brokers replace variables
+  return text.replace(begin, size, kube::Json(home).dump(-1, ' ', false, kube::Json::error_handler_t::replace));
+}
+
 constexpr size_t kLastWordsBytesMax = 2048;  // the limit of Kubernetes
 
 // Ignores conflicts with other changes. The next step reads the object again.
@@ -133,7 +146,8 @@ Status Pods::start(const Object& pod, Life& life) {
 }
 
 Result<std::string> Pods::localized(std::string_view text, const Object& pod) const {
-  return with_local_addresses(text, pod, [this](const kube::ObjectKey& sibling) { return ports_of(sibling); });
+  return with_local_addresses(with_home(std::string(text), options_.directory), pod,
+                              [this](const kube::ObjectKey& sibling) { return ports_of(sibling); });
 }
 
 Result<std::vector<Mount>> Pods::make_volumes(const Object& pod) {

@@ -189,7 +189,8 @@ std::string external_bootstrap(const api::KafkaCluster& cluster, const api::List
   const auto assigned = bootstrap_address(cluster, listener, observed);
   const bool is_on_nodes = listener.type == "nodeport";
   // The port of a load balancer or proxy is known before its address.
-  const uint16_t own_port = assigned ? assigned->port : is_on_nodes ? uint16_t{0} : listener.port;
+  const bool is_routed = listener.ingress || listener.tls_route;
+  const uint16_t own_port = assigned && !is_routed ? assigned->port : is_on_nodes ? uint16_t{0} : listener.usual_port();
   const auto port = static_cast<uint16_t>(given.port.value_or(own_port));
   if (port == 0) return "";
   std::string result;

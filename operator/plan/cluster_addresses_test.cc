@@ -23,8 +23,9 @@ class ClusterAddresses : public ClusterPlanTest {
       provided.push_back(whole(one));
     }
     replace_by(provided);
+    settle();
+    replace_by(provided);
     seen_.owned = wanted_objects(followed(cluster(), seen_), seen_, defaults_);
-    for (PodFacts& pod : seen_.pods) pod.template_hash = hash_now();
     replace_by(provided);
   }
   // As Kubernetes completes a Service.

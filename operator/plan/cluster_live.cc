@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 #include <sstream>
 
+#include "broker/properties/properties.h"
 #include "operator/desired/live_properties.h"
 #include "operator/desired/names.h"
 #include "operator/plan/cluster_plan.h"
@@ -25,6 +26,11 @@ std::set<std::string> keys_set_before(const api::KafkaCluster& cluster, const Cl
   return keys;
 }
 
+std::string as_stored(const std::string& key, const std::string& value) {
+  const Result<properties::Checked> checked = properties::check(key, value);
+  return checked ? checked->value : value;
+}
+
 }  // namespace
 
 std::set<std::string> live_keys(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
@@ -40,7 +46,8 @@ void plan_live_config(const api::KafkaCluster& cluster, const ClusterObserved& o
   AlterBrokerConfig step;
   for (const auto& [key, value] : wanted) {
     const auto now = observed.live->find(key);
-    if (now == observed.live->end() || now->second != value) step.changes[key] = value;
+    if (now == observed.live->end() || (now->second != value && now->second != as_stored(key, value)))
+      step.changes[key] = value;
   }
   for (const std::string& key : keys_set_before(cluster, observed)) {
     if (!wanted.contains(key) && observed.live->contains(key)) step.changes[key] = std::nullopt;

@@ -12,6 +12,7 @@ class LostNode : public ClusterPlanTest {
   void lose_nodes(int32_t brokers, const std::vector<int32_t>& lost) {
     have_brokers(brokers);
     spec()["storage"]["replaceLostAfterSeconds"] = 600;
+    spec()["podDisruptionBudget"]["enabled"] = false;  // it would change with the replicas in sync
     object_.erase("status");
     seen_.now_ms = kCreated;
     seen_.kafka.voters = {0, 1, 2};

@@ -11,10 +11,13 @@
 #include "operator/desired/metadata.h"
 #include "operator/desired/names.h"
 #include "operator/desired/quorum.h"
+#include "operator/desired/routes.h"
 #include "operator/plan/cluster_addresses.h"
 #include "operator/plan/cluster_data.h"
+#include "operator/plan/cluster_health.h"
 #include "operator/plan/cluster_live.h"
 #include "operator/plan/cluster_plan.h"
+#include "operator/plan/cluster_ports.h"
 #include "operator/plan/cluster_restart.h"
 
 namespace millrace::plan {
@@ -31,7 +34,13 @@ desired::Present present_of(const api::KafkaCluster& now, const ClusterObserved&
       .live_keys = live_keys(now, observed),
       .recoveries = {},
       .has_log = has_log(now, observed),
-      .has_served = has_served(now, observed)};
+      .has_served = has_served(now, observed),
+      .has_lagging_replicas =
+          observed.kafka.is_certain() ? has_lagging_replicas(observed.kafka) : allows_no_eviction(observed)};
+  for (const kube::Object& object : observed.owned) {
+    const auto& kinds = desired::kRouteKinds;
+    if (std::find(kinds.begin(), kinds.end(), object.kind()) != kinds.end()) present.route_kinds.insert(object.kind());
+  }
   for (const PodFacts& pod : observed.pods) {
     if (desired::log_source(pod.log_from)) present.recoveries.insert(pod.log_from);
   }
@@ -54,6 +63,19 @@ const kube::Object& stateful_set_of(const std::vector<kube::Object>& wanted) {
   return *found;
 }
 
+bool allows_no_eviction(const ClusterObserved& observed) {
+  return std::any_of(observed.owned.begin(), observed.owned.end(), [](const kube::Object& one) {
+    return one.kind() == "PodDisruptionBudget" && one.number_at({"spec", "maxUnavailable"}, 1) == 0;
+  });
+}
+
+void plan_budget(const api::KafkaCluster& cluster, const ClusterObserved& observed, Plan& plan) {
+  const bool lags = has_lagging_replicas(observed.kafka);
+  if (!observed.kafka.is_certain() || lags == allows_no_eviction(observed)) return;
+  kube::Object budget = desired::pod_disruption_budget(cluster, lags);
+  if (find_owned(observed, budget.key()) != nullptr) plan.steps.emplace_back(ApplyObject{std::move(budget)});
+}
+
 const kube::Object* find_owned(const ClusterObserved& observed, const kube::ObjectKey& key) {
   const auto found = std::find_if(observed.owned.begin(), observed.owned.end(),
                                   [&](const kube::Object& one) { return one.key() == key; });
@@ -65,6 +87,7 @@ std::vector<kube::Object> wanted_objects(const api::KafkaCluster& now, const Clu
   std::vector<kube::Object> result =
       desired::objects_of(now, defaults, cluster_id_of(now, observed), present_of(now, observed, defaults));
   std::erase_if(result, [&](const kube::Object& one) { return observed.missing_kinds.contains(one.kind()); });
+  keep_ways_to_pods(desired::template_hash_of(stateful_set_of(result)), observed, result);
   return result;
 }
 
@@ -73,7 +96,9 @@ void plan_objects(const api::KafkaCluster& cluster, const std::vector<kube::Obje
   for (const kube::Object& object : wanted) {
     if (!is_there(object, observed)) plan.steps.push_back(ApplyObject{object});
   }
+  const std::string hash = desired::template_hash_of(stateful_set_of(wanted));
   for (const kube::Object& object : observed.owned) {
+    if (leads_to_old_pods(object, hash, observed)) continue;
     const bool is_wanted =
         std::any_of(wanted.begin(), wanted.end(), [&](const kube::Object& one) { return one.key() == object.key(); });
     if (is_wanted || object.is_deleting() || !is_ours(cluster, object)) continue;

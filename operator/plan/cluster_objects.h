@@ -29,4 +29,9 @@ void plan_advertised(const api::KafkaCluster& now, const ClusterObserved& observ
 // The StatefulSet among the wanted objects of a cluster.
 const kube::Object& stateful_set_of(const std::vector<kube::Object>& wanted);
 
+// Whether the cluster's own PodDisruptionBudget refuses all evictions now.
+bool allows_no_eviction(const ClusterObserved& observed);
+// Lets an existing budget follow the replicas. For plans that leave the other objects alone.
+void plan_budget(const api::KafkaCluster& cluster, const ClusterObserved& observed, Plan& plan);
+
 }  // namespace millrace::plan

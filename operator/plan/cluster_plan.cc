@@ -4,13 +4,16 @@
 #include <nlohmann/json.hpp>
 
 #include "operator/desired/external.h"
+#include "operator/desired/keys.h"
 #include "operator/desired/names.h"
 #include "operator/desired/quorum.h"
+#include "operator/desired/routes.h"
 #include "operator/kube/text_hash.h"
 #include "operator/plan/cluster_addresses.h"
 #include "operator/plan/cluster_autoscaling.h"
 #include "operator/plan/cluster_data.h"
 #include "operator/plan/cluster_growth.h"
+#include "operator/plan/cluster_health.h"
 #include "operator/plan/cluster_live.h"
 #include "operator/plan/cluster_lost_node.h"
 #include "operator/plan/cluster_objects.h"
@@ -61,15 +64,6 @@ const kube::Object* owned(const ClusterObserved& observed, std::string_view kind
   return found == observed.owned.end() ? nullptr : &*found;
 }
 
-std::string pods_in_trouble(const std::vector<PodFacts>& pods) {
-  std::string result;
-  for (const PodFacts& pod : pods) {
-    if (pod.is_ready || pod.trouble.empty()) continue;
-    result += "; pod " + pod.name + ": " + pod.trouble;
-  }
-  return result;
-}
-
 std::string joined(const std::vector<std::string>& items) {
   std::string result;
   for (const std::string& item : items) result.append(result.empty() ? "" : ", ").append(item);
@@ -96,51 +90,6 @@ void warn_of_ignored(const api::KafkaCluster& cluster, const desired::Defaults& 
   if (!fields.empty()) warn("IgnoredLocally", "these fields have no effect on the local backend: " + fields, plan);
   const std::string names = joined(properties_without_meaning(cluster, defaults));
   if (!names.empty()) warn("IgnoredProperties", "Millrace ignores these properties in spec.config: " + names, plan);
-}
-
-Condition ready_condition(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
-  if (const std::optional<LostVolumes> lost = lost_volumes(cluster, observed)) {
-    return {std::string(kReady), ConditionStatus::no, "VolumesLost", lost->words, true};
-  }
-  if (std::optional<Condition> missing = missing_voters(cluster, observed)) return std::move(*missing);
-  if (std::optional<Condition> missing = missing_brokers(cluster, observed)) return std::move(*missing);
-  const int32_t ready = ready_count(observed.pods);
-  const std::string count = std::to_string(ready) + " of " + std::to_string(cluster.replicas) + " brokers are ready";
-  Condition result{std::string(kReady), ConditionStatus::no, "", count + pods_in_trouble(observed.pods)};
-  if (ready < cluster.replicas) {
-    result.reason = "BrokersNotReady";
-  } else if (!observed.kafka.is_reachable) {
-    result.reason = "KafkaUnreachable";
-    result.message = "the brokers are ready, but none of them answers: " + observed.kafka.error;
-  } else if (!observed.kafka.is_certain()) {
-    result.reason = "NoController";
-    result.message = "the brokers have no controller: " + observed.kafka.no_controller;
-  } else {
-    result.status = ConditionStatus::yes;
-    result.reason = "AllBrokersReady";
-    result.message = count;
-  }
-  return result;
-}
-
-// Whether clients can use the cluster. Ready is stricter: clients do not notice a broker that restarts.
-Condition availability(const ClusterObserved& observed) {
-  const KafkaFacts& kafka = observed.kafka;
-  const std::string type(kAvailable);
-  if (ready_count(observed.pods) == 0) return {type, ConditionStatus::no, "NoBrokerReady", ""};
-  if (!kafka.is_reachable) return {type, ConditionStatus::unknown, "KafkaUnreachable", kafka.error};
-  if (!kafka.is_certain()) return {type, ConditionStatus::unknown, "NoController", kafka.no_controller};
-  const std::string of_all = " of " + std::to_string(kafka.partitions) + " partitions ";
-  if (kafka.leaderless > 0) {
-    return {type, ConditionStatus::no, "PartitionsWithoutLeader",
-            std::to_string(kafka.leaderless) + of_all + "have no leader"};
-  }
-  if (kafka.under_min_isr > 0) {
-    return {type, ConditionStatus::no, "TooFewInSync",
-            std::to_string(kafka.under_min_isr) + of_all +
-                "reject writes with acks=all, because they have fewer in-sync replicas than min.insync.replicas"};
-  }
-  return {type, ConditionStatus::yes, "AllPartitionsServed", ""};
 }
 
 // Brokers keep the pods that an earlier operator made. This reports that the present operator would make other ones.
@@ -183,6 +132,40 @@ bool plan_brokers(const api::KafkaCluster& now, std::optional<int32_t> brokers, 
          !is_outdated(observed, hash);
 }
 
+// The cluster's own budget is for drains. While it refuses all evictions, a restart with a permit passes it, because
+// the restart may be what a lagging broker needs. The budget then stays as it is: the next broker is about to lag.
+void pass_own_budget(const ClusterObserved& observed, Plan& plan) {
+  const auto restart = std::find_if(plan.steps.begin(), plan.steps.end(),
+                                    [](const Step& step) { return std::holds_alternative<RestartPod>(step); });
+  if (restart == plan.steps.end()) return;
+  if (!allows_no_eviction(observed) && !has_lagging_replicas(observed.kafka)) return;
+  std::get<RestartPod>(*restart).passes_own_budget = true;
+  if (!allows_no_eviction(observed)) return;
+  std::erase_if(plan.steps, [](const Step& step) {
+    const auto* const applied = std::get_if<ApplyObject>(&step);
+    return applied != nullptr && applied->object.kind() == "PodDisruptionBudget";
+  });
+}
+
+void warn_of_secrets_and_routes(const api::KafkaCluster& cluster, const ClusterObserved& observed, Plan& plan) {
+  for (const std::string& problem : observed.key_problems) warn("UnusableSecret", problem, plan);
+  if (observed.has_new_authorities) {
+    warn("NewCertificateAuthority",
+         "the volumes have served before, but Secret " + desired::authorities_secret_name(cluster.name) +
+             " was missing, so the cluster has new certificate authorities. Give clients the new ca.crt, or restore "
+             "that Secret",
+         plan);
+  }
+  for (const std::string& kind : desired::route_kinds(cluster)) {
+    if (!observed.missing_kinds.contains(kind)) continue;
+    warn(
+        "NoRoutes",
+        "a listener needs objects of kind " + kind +
+            ", but this Kubernetes cluster lacks version v1 of that kind, or the operator lacks the permissions for it",
+        plan);
+  }
+}
+
 // Adds the Services of brokers that wait for their external address.
 std::vector<kube::Object> with_services_for(int32_t brokers, const std::vector<kube::Object>& wanted,
                                             const api::KafkaCluster& now, const ClusterObserved& observed,
@@ -211,17 +194,6 @@ Condition progressing(bool is_outdated, bool is_leaving, bool is_ready) {
   }
   if (is_ready) return {type, ConditionStatus::no, "UpToDate", ""};
   return {type, ConditionStatus::yes, "WaitingForBrokers", ""};
-}
-
-// Kubernetes often knows no reason. Brokers that were ready before wait for each other, or their node is lost.
-std::string why_not_ready(const PodFacts& pod, const api::KafkaCluster& cluster, const ClusterObserved& observed) {
-  if (pod.is_held && pod.is_deleting) return "the broker is away until its volume has grown";
-  if (!pod.trouble.empty()) return pod.trouble;
-  if (pod.is_deleting) {
-    return "the pod is being deleted; if node " + pod.node + " is lost, this ends when the node returns or is removed";
-  }
-  const bool is_cut_off = !observed.kafka.is_certain() && !has_log(cluster, observed).empty();
-  return is_cut_off ? "the broker is not ready: " + observed.kafka.trouble() : "the pod is starting";
 }
 
 }  // namespace
@@ -306,6 +278,7 @@ Plan plan_cluster(const api::KafkaCluster& given, const ClusterObserved& observe
     for (const SpecFault& fault : found) message.append(message.empty() ? "" : "; ").append(fault.words);
     plan.conditions = {{std::string(kReady), ConditionStatus::no, reason, message, true}, availability(observed)};
     plan.blocked_by.push_back({reason, "KafkaCluster " + cluster.name, message});
+    plan_budget(cluster, observed, plan);
     const Json* const before = cluster.object.condition(kReady);
     const bool is_told = before != nullptr && before->value("message", "") == message;
     if (!is_told) plan.notes.push_back({true, reason, message});
@@ -319,10 +292,13 @@ Plan plan_cluster(const api::KafkaCluster& given, const ClusterObserved& observe
                        availability(observed),
                        {std::string(kProgressing), ConditionStatus::no, std::string(kPaused),
                         "the operator changes nothing while annotation " + std::string(desired::kPaused) + " is true"}};
+    // Users pause a cluster to drain its nodes, which a budget that was left closed would prevent.
+    if (allows_no_eviction(observed)) plan_budget(cluster, observed, plan);
     return plan;
   }
   if (!defaults.is_local && !keep_in_bounds(given, plan)) {
     plan.conditions = {ready_condition(now, observed), availability(observed)};
+    plan_budget(cluster, observed, plan);
     return plan;
   }
   const int32_t wanted_brokers = now.replicas;
@@ -330,6 +306,7 @@ Plan plan_cluster(const api::KafkaCluster& given, const ClusterObserved& observe
     plan.conditions = {ready_condition(now, observed),
                        availability(observed),
                        {std::string(kProgressing), ConditionStatus::yes, "WaitingForAddresses", ""}};
+    plan_budget(cluster, observed, plan);
     plan.check_again = kCheckSoon;
     return plan;
   }
@@ -341,6 +318,7 @@ Plan plan_cluster(const api::KafkaCluster& given, const ClusterObserved& observe
   const PostponedRestarts postponed(now, hash, observed);
   const ClusterObserved& seen = postponed.seen_as();
   const bool is_settled = plan_brokers(now, brokers, hash, seen, defaults, plan);
+  pass_own_budget(observed, plan);
   plan_live_config(cluster, observed, plan);
   plan_own_topics(cluster, now, observed, plan);
   const auto growth = static_cast<std::ptrdiff_t>(plan.steps.size());
@@ -382,7 +360,8 @@ Plan plan_cluster(const api::KafkaCluster& given, const ClusterObserved& observe
   const bool is_leaving = !brokers || *brokers < now.replicas;  // none: it is not known yet which replicas they have
   plan.conditions.push_back(moves ? *moves : progressing(is_outdated(seen, hash), is_leaving, is_ready));
   postponed.tell(plan, plan.conditions.back());
-  for (const std::string& problem : observed.key_problems) warn("UnusableSecret", problem, plan);
+  tell_of_replicas(observed.kafka, plan, plan.conditions.back());
+  warn_of_secrets_and_routes(cluster, observed, plan);
   warn_of_ignored(cluster, defaults, plan);
   if (plan.warning) plan.conditions.push_back(*plan.warning);
   offer_update(now, hash, observed, defaults, plan);

@@ -55,6 +55,7 @@ class ClusterPlanTest : public testing::Test {
   void settle() {
     seen_.owned = wanted_objects(followed(cluster(), seen_), seen_, defaults_);
     for (PodFacts& pod : seen_.pods) pod.template_hash = desired::template_hash_of(seen_.owned.back());
+    seen_.owned = wanted_objects(followed(cluster(), seen_), seen_, defaults_);  // without the ports of former pods
   }
   std::string hash_now() { return desired::template_hash_of(seen_.owned.back()); }
   // With the controller's answer, if something is to be asked.

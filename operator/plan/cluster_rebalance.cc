@@ -39,16 +39,16 @@ std::optional<Condition> plan_rebalance(const api::KafkaCluster& cluster, const 
     return Condition{std::string(kProgressing), ConditionStatus::yes, std::string(kRebalancing), std::move(words)};
   };
   const std::string aim = "replicas are moving to brokers that have fewer: ";
-  if (!has_begun(cluster)) {
-    return is_lopsided(observed) ? std::optional(rebalancing(aim + "starting")) : std::nullopt;
-  }
-  const Question question{Question::Kind::rebalance, 0};
+  if (!has_begun(cluster) && !is_lopsided(observed)) return std::nullopt;
+  // Racks may allow no move although the numbers of replicas differ.
+  const Question question{has_begun(cluster) ? Question::Kind::rebalance : Question::Kind::count_moves, 0};
   if (!observed.answer || observed.answer->question != question) {
     plan.ask = question;
     return std::nullopt;
   }
   const ControllerReply& answer = *observed.answer;
   if (answer.error.empty() && answer.moves == 0 && answer.moves_left == 0) return std::nullopt;
+  if (!has_begun(cluster)) return rebalancing(aim + "starting");
   if (!answer.error.empty()) return rebalancing(aim + answer.error);
   return rebalancing(aim + std::to_string(answer.moves) + " moves in progress, " + std::to_string(answer.moves_left) +
                      " to follow" + (answer.moves_remaining ? "; " + about(*answer.moves_remaining) + " left" : ""));

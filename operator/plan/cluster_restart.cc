@@ -8,6 +8,7 @@
 #include "operator/desired/names.h"
 #include "operator/desired/quorum.h"
 #include "operator/plan/cluster_data.h"
+#include "operator/plan/cluster_health.h"
 #include "operator/plan/cluster_offline_growth.h"
 #include "operator/plan/cluster_plan.h"
 #include "operator/plan/restart_group.h"
@@ -29,15 +30,23 @@ struct Source {
 
 constexpr int kWaits = 5;  // rank of pods that must not restart now
 
+bool lags(const admin::BrokerState& broker, const KafkaFacts& kafka) {
+  return broker.out_of_sync() > 0 && has_lagging_replicas(kafka);
+}
+
+bool is_due(const PodFacts& pod, const std::string& wanted_hash, const ClusterObserved& observed) {
+  return pod.is_outdated(wanted_hash) || claim_to_restart_for(pod, observed) != nullptr;
+}
+
 // The lowest rank restarts first. Order: brokers that serve nobody, brokers that may have come back since they were
-// observed, the broker with our permit from an earlier pass, and the others. The controller is last, because its
-// restart needs an election.
+// observed, the broker with our permit from an earlier pass or with replicas that lag, and the others. The controller
+// is last, because its restart needs an election.
 int rank_of(const PodFacts& pod, const std::string& holder, const Source& source, const ClusterObserved& observed) {
   const KafkaFacts& kafka = observed.kafka;
   if (source.is_waited_for_by(pod)) return kWaits;
   const admin::BrokerState* const broker = kafka.find(pod.ordinal);
   if (!pod.is_ready) return broker == nullptr || broker->fenced ? 0 : 1;
-  if (broker != nullptr && broker->is_permitted_to(holder)) return 2;
+  if (broker != nullptr && (broker->is_permitted_to(holder) || lags(*broker, kafka))) return 2;
   return pod.ordinal == kafka.controller ? 4 : 3;
 }
 
@@ -46,8 +55,7 @@ const PodFacts* next_outdated(const std::string& wanted_hash, const std::string&
   const PodFacts* chosen = nullptr;
   int lowest = 0;
   for (const PodFacts& pod : observed.pods) {
-    const bool is_due = pod.is_outdated(wanted_hash) || claim_to_restart_for(pod, observed) != nullptr;
-    if (!is_due || pod.is_deleting || observed.going_claims.contains(pod.ordinal)) continue;
+    if (!is_due(pod, wanted_hash, observed) || pod.is_deleting || observed.going_claims.contains(pod.ordinal)) continue;
     const bool is_far = group.is_open() && !group.is_near(pod.ordinal, observed);
     const int rank = 2 * rank_of(pod, holder, source, observed) + (is_far ? 1 : 0);
     if (chosen != nullptr && rank >= lowest) continue;
@@ -92,6 +100,19 @@ void look_at_permits(const std::string& holder, int32_t staying, int32_t brokers
           {"InSync", name_of(broker.id), "pod " + chosen->name + " waits for its restart: " + why});
     }
     plan.check_again = std::min(plan.check_again, kCheckSoon);
+  }
+}
+
+// Waits for brokers that lag without our permit: it has expired, or something else has restarted them. Brokers that are
+// due for a restart themselves do not count, because they may need it to catch up.
+void wait_for_replicas(const std::string& holder, int32_t staying, const std::string& wanted_hash,
+                       const PodFacts& chosen, const ClusterObserved& observed, Plan& plan) {
+  for (const admin::BrokerState& broker : observed.kafka.brokers) {
+    const PodFacts* const pod = observed.find_pod(broker.id.value());
+    if (pod == nullptr || !pod->is_ready || pod->ordinal >= staying || is_due(*pod, wanted_hash, observed)) continue;
+    if (broker.is_permitted_to(holder) || !lags(broker, observed.kafka)) continue;
+    plan.blocked_by.push_back(
+        {"InSync", name_of(broker.id), "pod " + chosen.name + " waits for its restart: " + lag_words(broker)});
   }
 }
 
@@ -198,9 +219,7 @@ std::string not_back(const admin::BrokerState& broker, const PodFacts* pod, cons
   if (pod == nullptr || pod->is_deleting || !pod->is_ready) return name + " is not ready yet";
   if (!kafka.no_controller.empty()) return "it is unknown whether " + name + " is in sync: " + kafka.no_controller;
   if (broker.fenced) return name + " is not part of the cluster yet";
-  if (broker.out_of_sync() == 0) return "";
-  return std::to_string(broker.out_of_sync()) + " of the " + std::to_string(broker.replicas) + " replicas on " + name +
-         " are not in sync";
+  return broker.out_of_sync() == 0 ? "" : lag_words(broker);
 }
 
 bool ask_to_stop(const PodFacts& pod, const std::string& what_for, const ClusterObserved& observed, Plan& plan) {
@@ -228,6 +247,7 @@ void plan_restart(const api::KafkaCluster& cluster, int32_t staying, const std::
   if (chosen != nullptr) wait_for_pods(cluster, *chosen, observed, plan);
   if (chosen != nullptr && source.is_waited_for_by(*chosen)) wait_for_source(*chosen, *source.awaited, plan);
   look_at_permits(holder, staying, cluster.replicas, chosen, observed, plan);
+  if (chosen != nullptr && chosen->is_ready) wait_for_replicas(holder, staying, wanted_hash, *chosen, observed, plan);
   if (joins) plan.blocked_by.resize(others);  // it need not wait for those that are away
   if (chosen != nullptr && plan.blocked_by.size() == others) wait_for_storage(cluster, *chosen, observed, plan);
   if (chosen == nullptr || plan.blocked_by.size() > others) return;

@@ -98,7 +98,7 @@ TEST_F(ClusterRestart, an_ephemeral_broker_restarts_only_while_the_others_can_re
   expect_block("EphemeralStorage", "pod orders-kafka-0", "not all voters have the metadata log");
   seen_.kafka.silent_voters.clear();
   ++seen_.kafka.brokers[1].replicas;
-  expect_block("EphemeralStorage", "pod orders-kafka-0", "on broker 1 are not in sync");
+  expect_block("EphemeralStorage", "pod orders-kafka-1", "on broker 1 are not in sync");
 }
 
 TEST_F(ClusterRestart, an_ephemeral_broker_that_is_down_keeps_a_disk_that_may_have_the_last_copy) {

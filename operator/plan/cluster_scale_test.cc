@@ -198,7 +198,7 @@ TEST_F(ClusterScale, a_restart_goes_before_a_removal_and_neither_joins_the_other
   seen_.pods[0] = pod(0);
   broker(0).permit = admin::StopPermit{.holder = holder_};
   broker(0).in_sync = 8;
-  EXPECT_EQ(steps(), Words{}) << "the one that was restarted is not back";
+  EXPECT_EQ(steps(), Words{"apply PodDisruptionBudget shop/orders-kafka"}) << "the one that was restarted is not back";
   EXPECT_NE(blocked().find("leaves when pod orders-kafka-0 is ready again"), std::string::npos) << blocked();
 }
 
@@ -297,7 +297,8 @@ TEST_F(ClusterScale, replicas_move_to_a_broker_that_has_far_fewer_until_all_is_e
   have(4, 4);
   broker(3).replicas = broker(3).in_sync = 0;
   answer_ = {.moves = 5, .moves_left = 2};
-  EXPECT_FALSE(plan_cluster(cluster(), seen_, defaults_).ask) << "it is said first, so that it is not forgotten";
+  EXPECT_EQ(plan_cluster(cluster(), seen_, defaults_).ask, (Question{Question::Kind::count_moves, 0}))
+      << "it is said first, so that it is not forgotten";
   EXPECT_EQ(progressing().reason, "Rebalancing");
   object_["status"]["conditions"] = Json::array({{{"type", "Progressing"}, {"reason", "Rebalancing"}}});
   EXPECT_EQ(plan_cluster(cluster(), seen_, defaults_).ask, (Question{Question::Kind::rebalance, 0}));
@@ -360,6 +361,13 @@ TEST_F(ClusterScale, never_is_a_broker_taken_away_that_others_need) {
       ASSERT_EQ(std::count(seen_.kafka.voters.begin(), seen_.kafka.voters.end(), 3), 0) << mask;
     }
   }
+}
+
+TEST_F(ClusterScale, no_rebalance_begins_if_the_racks_allow_no_move) {
+  have(4, 4);
+  broker(3).replicas = broker(3).in_sync = 0;
+  answer_ = {};
+  EXPECT_EQ(progressing().reason, "UpToDate");
 }
 
 }  // namespace

@@ -81,6 +81,11 @@ void add_security_faults(const api::KafkaCluster& cluster, const desired::Defaul
   if (defaults.is_local && cluster.broker_tls == true) {
     faults.push_back({"NotSupported", "the local backend has no TLS: remove spec.brokerTls"});
   }
+  if (const std::string dropped = desired::dropped_security_setting(cluster); !dropped.empty()) {
+    faults.push_back(
+        {"NotSupported", "command or args in spec.template.pod drop the brokers' settings for security, such as " +
+                             dropped + ": remove them, and use spec.config or env instead"});
+  }
   if (!desired::is_secure(cluster)) return;
   if (cluster.broker_tls == false) {
     faults.push_back(
@@ -96,12 +101,14 @@ void add_security_faults(const api::KafkaCluster& cluster, const desired::Defaul
   }
 }
 
-std::set<std::string> external_hosts(const api::KafkaCluster& followed, const ClusterObserved& observed,
-                                     const desired::Defaults& defaults) {
-  std::set<std::string> hosts;
+std::map<std::string, std::set<std::string>> external_hosts(const api::KafkaCluster& followed,
+                                                            const ClusterObserved& observed,
+                                                            const desired::Defaults& defaults) {
+  std::map<std::string, std::set<std::string>> by_listener;
   const desired::Addresses addresses = client_addresses(followed, observed, defaults);
   for (const api::ListenerSpec& listener : followed.listeners) {
     if (!listener.tls || !desired::is_external(listener, defaults)) continue;
+    std::set<std::string>& hosts = by_listener[listener.name];
     const std::string bootstrap = external_bootstrap(followed, listener, observed);
     if (const auto first = parse_host_port(bootstrap.substr(0, bootstrap.find(',')))) hosts.insert(first->host);
     for (int32_t i = 0; i < followed.replicas; ++i) {
@@ -110,9 +117,9 @@ std::set<std::string> external_hosts(const api::KafkaCluster& followed, const Cl
       if (address == addresses.end()) continue;
       hosts.insert(address->second.host.empty() && pod != nullptr ? pod->host_ip : address->second.host);
     }
+    hosts.erase("");
   }
-  hosts.erase("");
-  return hosts;
+  return by_listener;
 }
 
 }  // namespace millrace::plan

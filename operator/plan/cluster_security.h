@@ -23,7 +23,8 @@ void add_security_faults(const api::KafkaCluster& cluster, const desired::Defaul
                          std::vector<SpecFault>& faults);
 
 // The hosts that clients outside the Kubernetes cluster are told by listeners with TLS.
-std::set<std::string> external_hosts(const api::KafkaCluster& followed, const ClusterObserved& observed,
-                                     const desired::Defaults& defaults);
+std::map<std::string, std::set<std::string>> external_hosts(const api::KafkaCluster& followed,
+                                                            const ClusterObserved& observed,
+                                                            const desired::Defaults& defaults);
 
 }  // namespace millrace::plan

@@ -93,5 +93,44 @@ TEST_F(ClusterSecurity, properties_that_would_lock_the_operator_out_are_refused)
   }
 }
 
+TEST_F(ClusterSecurity, arguments_of_a_template_must_keep_the_settings_for_security) {
+  const auto with = [&](const Json& arguments) {
+    spec()["template"]["pod"]["spec"]["containers"] = {{{"name", "kafka"}, {"args", arguments}}};
+    return faults(cluster(), defaults_).size();
+  };
+  seen_ = {};
+  spec()["authorization"] = {{"enabled", true}};
+  apply_objects();
+  Json copied = seen_.owned.back().json()["spec"]["template"]["spec"]["containers"][0]["args"];
+  copied.push_back("--log-level=debug");
+  EXPECT_EQ(with(copied), 0u);
+  EXPECT_EQ(with(Json::array({"--log-level=debug"})), 1u);
+  spec().erase("authorization");
+  EXPECT_EQ(with(Json::array({"--log-level=debug"})), 0u);
+}
+
+TEST_F(ClusterSecurity, a_listener_with_oauth_checks_the_issuer_and_the_audience) {
+  seen_ = {};
+  spec()["listeners"] = Json::parse(R"([{"name": "a", "port": 9093, "type": "internal", "tls": true, "authentication":
+      [{"type": "oauth", "oauth": {"issuer": "i", "jwksURL": "https://h/keys", "audiences": ["x", "y"]}}]}])");
+  apply_objects();
+  const std::string set = seen_.owned.back().json().dump();
+  for (const char* setting : {"a.sasl.enabled.mechanisms=OAUTHBEARER", "expected.issuer=i", "expected.audience=x,y",
+                              "jwks.endpoint.url=https://h/keys", "A:SASL_SSL"}) {
+    EXPECT_NE(set.find(setting), std::string::npos) << setting;
+  }
+  EXPECT_EQ(set.find("unverified"), std::string::npos);
+}
+
+TEST_F(ClusterSecurity, a_shell_in_a_template_must_pass_the_arguments_on) {
+  spec()["authorization"] = {{"enabled", true}};
+  const auto with = [&](const std::string& script) {
+    spec()["template"]["pod"]["spec"]["containers"] = {{{"name", "kafka"}, {"command", {"sh", "-c", script, "sh"}}}};
+    return faults(cluster(), defaults_).size();
+  };
+  EXPECT_EQ(with("exec millrace-broker \"$@\""), 0u);
+  EXPECT_EQ(with("exec millrace-broker --config /etc/millrace/broker.yaml"), 1u);
+}
+
 }  // namespace
 }  // namespace millrace::plan

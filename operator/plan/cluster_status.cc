@@ -77,6 +77,7 @@ Json cluster_status(const api::KafkaCluster& cluster, const ClusterObserved& obs
                                                                    : bootstrap_of(cluster, listener, observed.pods);
     if (!address.empty()) status.listeners.push_back({listener.name, std::move(address)});
   }
+  if (cluster.object.has({"status", "checkedAt"})) status.checked_at = cluster.object.text_at({"status", "checkedAt"});
   status.brokers = brokers(observed);
   const kube::Object set = stateful_set_of(wanted_objects(followed(cluster, observed), observed, defaults));
   status.rollout = rollout(observed, plan, desired::template_hash_of(set));

@@ -99,9 +99,11 @@ void plan_storage(const api::KafkaCluster& given, const kube::Object& set, const
   const kube::Object* const present = find_owned(observed, set.key());
   if (present == nullptr || given.storage.type != api::StorageType::persistent_claim) return;
   api::KafkaCluster cluster = given;
-  cluster.storage.size = next_volume_size(given, observed, plan);
   warn_of_class(cluster, observed, plan);
+  // A step of growth begins with the claims that have volumes. They record its time, which delays the next step.
+  cluster.storage.size = volume_size(given, observed);
   if (replace_pending(cluster, set, *present, observed, plan)) return;
+  cluster.storage.size = next_volume_size(given, observed, plan);
   const Storage storage = compare_storage(cluster, *present);
   if (storage == Storage::would_shrink) {
     warn("CannotShrinkStorage",
@@ -119,7 +121,7 @@ void plan_storage(const api::KafkaCluster& given, const kube::Object& set, const
     const Result<double> has = api::bytes_of(claim.size);
     if (!wants || !has || *has >= *wants) continue;
     all_have_grown = false;
-    plan.steps.emplace_back(GrowClaim{claim.name, cluster.storage.size, observed.now_ms});
+    if (!claim.is_pending) plan.steps.emplace_back(GrowClaim{claim.name, cluster.storage.size, observed.now_ms});
   }
   // If the cluster id was corrected, the template would mark claims of new brokers with the old id.
   const std::string marked = claim_in(*present).annotation(desired::kClusterIdAnnotation);

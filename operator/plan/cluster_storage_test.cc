@@ -1,4 +1,6 @@
 // Changes of the size and the storage class of volumes.
+#include "operator/plan/cluster_storage.h"
+
 #include "operator/plan/cluster_objects.h"
 #include "operator/plan/cluster_plan_test_support.h"
 
@@ -67,6 +69,34 @@ TEST_F(ClusterStorage, claims_that_never_got_a_volume_are_made_anew_as_specified
   EXPECT_EQ(steps(), Words{});
   EXPECT_EQ(warning().reason, "CannotChangeStorageClass");
   EXPECT_NE(warning().message.find("data-orders-kafka-0"), std::string::npos) << warning().message;
+}
+
+using GrowthBesidePendingClaim = ClusterPlanTest;
+
+TEST_F(GrowthBesidePendingClaim, takes_one_step) {
+  seen_.now_ms = 1'700'000'000'000;
+  have_brokers(2);
+  spec()["storage"] = {{"type", "persistent-claim"}, {"size", "100Gi"}, {"autoGrow", {{"maxSize", "2Ti"}}}};
+  seen_.pods[0].node = "n";
+  seen_.pods[1].is_ready = false;
+  seen_.claims = {{.name = "a", .size = "125Gi", .capacity = "125Gi", .grown_ms = 1, .cluster_id = "c1"},
+                  {.name = "b", .ordinal = 1, .size = "125Gi", .cluster_id = "c1", .is_pending = true}};
+  seen_.owned.clear();
+  settle();
+  seen_.kafka.brokers[0].disk_used_bytes = 90;
+  seen_.kafka.brokers[0].disk_free_bytes = 10;
+  for (int pass = 0; pass < 10; ++pass) {
+    for (const Step& step : plan().steps) {
+      if (const auto* replaced = std::get_if<ReplaceSet>(&step)) seen_.owned.back() = replaced->set;
+      if (std::holds_alternative<DeleteClaim>(step)) seen_.claims[1].size = size_in(seen_.owned.back());
+      if (const auto* grown = std::get_if<GrowClaim>(&step)) {
+        ASSERT_EQ(grown->name, "a");
+        seen_.claims[0].size = grown->size;
+        seen_.claims[0].grown_ms = grown->now_ms;
+      }
+    }
+  }
+  EXPECT_EQ(seen_.claims[0].size + " " + seen_.claims[1].size, "157Gi 157Gi");
 }
 
 }  // namespace

@@ -89,7 +89,7 @@ void add_storage(const api::KafkaCluster& cluster, std::vector<std::string>& fou
 void add_external(const Json& listeners, const std::string& name, std::vector<std::string>& found) {
   for (const Json& listener : listeners) {
     if (listener["name"] != name) continue;
-    for (const char* field : {"type", "service", "advertised", "bootstrap"}) {
+    for (const char* field : {"type", "service", "advertised", "bootstrap", "ingress", "tlsRoute"}) {
       if (listener.contains(field)) found.push_back("spec.listeners[" + name + "]." + field);
     }
   }

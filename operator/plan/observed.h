@@ -85,6 +85,7 @@ struct KafkaFacts {
   int32_t partitions = 0;                   // number of partitions of all topics
   int32_t leaderless = 0;                   // partitions without a leader
   int32_t under_min_isr = 0;                // partitions with a leader that reject writes with acks=all
+  int32_t replicas_being_added = 0;         // by reassignments, and not yet in sync
 
   // is_certain(): whether the facts come from the controller. trouble(): the reason if they do not.
   bool is_certain() const { return is_reachable && no_controller.empty(); }
@@ -109,8 +110,8 @@ struct Refusal {
 // answer.
 struct Question {
   // may_stop: a permit, once granted, stays with the operator until it releases the permit. rebalance: the controller
-  // starts some moves.
-  enum class Kind : uint8_t { may_stop, rebalance };
+  // starts some moves. count_moves: it only plans them.
+  enum class Kind : uint8_t { may_stop, rebalance, count_moves };
   Kind kind = Kind::may_stop;
   int32_t broker = 0;
   friend bool operator==(const Question&, const Question&) = default;
@@ -150,6 +151,7 @@ struct ClusterObserved {
   std::vector<PodFacts> pods;             // ascending by ordinal
   std::string why_no_pod;                 // read while pods are missing; "" if unknown
   std::vector<std::string> key_problems;  // of the Secrets that listeners name
+  bool has_new_authorities = false;       // although its volumes have served before
   KafkaFacts kafka;
   std::optional<ControllerReply> answer;  // answer to the question of the previous plan
   std::optional<WidestTopic> widest;      // read if NeededFacts ask for it, like the next three; none: no answer
@@ -160,7 +162,7 @@ struct ClusterObserved {
   KeptFacts kept;                  // read while there is no controller
   // The cluster-wide dynamic configuration of the brokers. Read if NeededFacts ask for it; none: no answer.
   std::optional<std::map<std::string, std::string>> live;
-  std::set<std::string> missing_kinds;  // kinds that this Kubernetes cluster does not have
+  std::set<std::string> missing_kinds;  // kinds that this Kubernetes cluster does not have, or that are out of reach
   bool supports_tls = false;            // see cluster_security.h
 
   const ClaimFacts* find_claim(int32_t ordinal) const {

@@ -26,7 +26,7 @@ enum class ClusterState : uint8_t { absent, closed, deleting, unreachable, reach
 
 struct TopicObserved {
   ClusterState cluster = ClusterState::absent;
-  std::string cluster_trouble;  // why the cluster is unreachable
+  std::string cluster_trouble;  // why the cluster is unreachable; if it is closed, why it refuses the name, or ""
   int32_t brokers = 0;          // from the cluster's specification; 0 without a cluster
   int32_t ready_brokers = 0;
   std::optional<TopicFacts> topic;
@@ -36,6 +36,12 @@ struct TopicObserved {
   std::string rival;
   // If this KafkaTopic is being deleted: whether all KafkaTopics are, because their definition was deleted.
   bool is_kind_going = false;
+  // The namespace that the topic records as its owner; "" if it has none yet. None: the brokers are too old for that.
+  std::optional<std::string> owner{};
+  std::string presumed_owner{};  // without an owner: the namespace of a KafkaTopic that manages the topic, or ""
+  bool is_paused = false;        // the cluster has annotation desired::kPaused
+
+  const std::string& known_owner() const { return owner && !owner->empty() ? *owner : presumed_owner; }
 };
 
 }  // namespace millrace::plan

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "operator/plan/cluster_health.h"
 #include "operator/plan/cluster_plan.h"
 
 namespace millrace::plan {
@@ -27,9 +28,9 @@ Standing standing_of(const std::vector<Condition>& conditions, bool is_seen) {
   if (progress != nullptr && progress->reason == kPaused) {
     return is_seen ? Standing{.note = {}, .is_settled = true} : as(kReconciling, *progress);
   }
-  // The brokers serve as specified while replicas move, which can take hours.
-  const bool is_changing =
-      progress != nullptr && progress->status == ConditionStatus::yes && progress->reason != kRebalancing;
+  // The brokers serve as specified while replicas move or catch up, which can take hours.
+  const bool is_changing = progress != nullptr && progress->status == ConditionStatus::yes &&
+                           progress->reason != kRebalancing && progress->reason != kCatchingUp;
   if (is_changing) return as(kReconciling, is_ready || ready->message.empty() ? *progress : *ready);
   if (!is_ready) return as(kReconciling, *ready);
   return {.is_settled = true};

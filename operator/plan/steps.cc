@@ -51,6 +51,9 @@ struct Words {
   std::string operator()(const AlterTopicConfig& step) const {
     return "change the configuration of topic " + step.name;
   }
+  std::string operator()(const SetTopicOwner& step) const {
+    return "give topic " + step.name + " to namespace " + step.name_space;
+  }
   std::string operator()(const DeleteTopic& step) const { return "delete topic " + step.name; }
 };
 
@@ -62,7 +65,8 @@ bool is_independent(const Step& step) {
   const auto* const applied = std::get_if<ApplyObject>(&step);
   if (applied == nullptr) return std::holds_alternative<GrowClaim>(step);
   const std::string kind = applied->object.kind();
-  return kind == "Service" || kind == "PodMonitor" || kind == "PodDisruptionBudget";
+  return kind == "Service" || kind == "Ingress" || kind == "TLSRoute" || kind == "PodMonitor" ||
+         kind == "PodDisruptionBudget";
 }
 
 bool is_disruptive(const Step& step) {

@@ -26,9 +26,10 @@ struct ReleasePermit {
 struct RestartPod {  // disruptive: at most one in a plan
   std::string name;
   std::string uid;
-  bool is_ready = false;    // if true, the pod is evicted, so that disruption budgets apply
-  ReleasePermit permit;     // released if a disruption budget prevents the eviction
-  bool is_joining = false;  // others are away for their restarts, which the cluster's own budget would not allow
+  bool is_ready = false;  // if true, the pod is evicted, so that disruption budgets apply
+  ReleasePermit permit;   // released if a disruption budget prevents the eviction
+  // The cluster's own budget would not allow it: others are away for their restarts, or replicas lag.
+  bool passes_own_budget = false;
 };
 struct DecommissionBroker {
   int32_t broker = 0;
@@ -117,6 +118,10 @@ struct AlterTopicConfig {
   std::string name;
   std::map<std::string, std::optional<std::string>> changes;  // none: the property is removed
 };
+struct SetTopicOwner {
+  std::string name;
+  std::string name_space;
+};
 struct DeleteTopic {
   std::string name;
   std::string id;  // a new topic with the same name has another id and is kept
@@ -125,14 +130,14 @@ using Step =
     std::variant<ApplyObject, DeleteObject, RestartPod, ReleasePermit, DecommissionBroker, CancelDecommission, AddVoter,
                  RemoveVoter, RemoveBroker, UnregisterBroker, MarkClaim, DeleteClaim, ReplaceVolume, GrowClaim,
                  NoteRestart, HoldPod, LetPodGo, ReplaceSet, AlterBrokerConfig, ScaleCluster, AddFinalizer,
-                 DropFinalizer, CreateTopic, GrowTopic, ChangeReplicas, AlterTopicConfig, DeleteTopic>;
+                 DropFinalizer, CreateTopic, GrowTopic, ChangeReplicas, AlterTopicConfig, SetTopicOwner, DeleteTopic>;
 
 // A short description for logs and events, such as "apply StatefulSet shop/orders-kafka".
 std::string to_string(const Step& step);
 bool is_disruptive(const Step& step);
-// Whether all other steps are right without this one, which Kubernetes may refuse for good: a Service, a PodMonitor, a
-// PodDisruptionBudget, the growth of a claim. A broker must not start before its configuration and its NetworkPolicy
-// are there.
+// Whether all other steps are right without this one, which Kubernetes may refuse for good: a Service, a route, a
+// PodMonitor, a PodDisruptionBudget, the growth of a claim. A broker must not start before its configuration and its
+// NetworkPolicy are there.
 bool is_independent(const Step& step);
 
 }  // namespace millrace::plan

@@ -1,11 +1,11 @@
 #include "operator/plan/topic_plan.h"
 
-#include <charconv>
+#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <set>
 #include <utility>
 
-#include "broker/base/config_table.h"
+#include "broker/metadata/topic_config.h"
 #include "operator/desired/metadata.h"
 #include "operator/desired/names.h"
 #include "operator/plan/cluster_plan.h"
@@ -56,6 +56,10 @@ bool is_ours(const api::KafkaTopic& topic, const TopicFacts& facts) {
   return topic.object.text_at({"status", "topicId"}) == facts.id;
 }
 
+bool is_foreign(const api::KafkaTopic& topic, const TopicObserved& observed) {
+  return !may_manage(topic.name_space, observed.known_owner(), topic.cluster);
+}
+
 bool has_shape(const api::KafkaTopic& topic, const TopicFacts& facts) {
   return facts.partitions == topic.partitions && (!topic.replicas || facts.replicas == topic.replicas);
 }
@@ -89,6 +93,7 @@ Plan plan_deletion(const api::KafkaTopic& topic, const TopicObserved& observed) 
                    kCheckSoon);
   }
   if (!observed.topic) return let_go("Deleted", "already deleted");
+  if (is_foreign(topic, observed)) return let_go("Retained", "kept, because it belongs to another namespace");
   if (observed.is_kind_going) {
     return let_go("Retained", "kept, because all KafkaTopics are being deleted together with their definition");
   }
@@ -115,23 +120,16 @@ void plan_finalizer(const api::KafkaTopic& topic, Plan& plan) {
   if (!wanted && present) plan.steps.push_back(DropFinalizer{});
 }
 
-// Brokers store values without blanks and leading zeros: "compact, delete" becomes "compact,delete".
-std::vector<std::string> as_kept(std::string_view value) {
-  std::vector<std::string> items = split_list(value);
-  for (std::string& item : items) {
-    int64_t number = 0;
-    const char* const end = item.data() + item.size();
-    const auto read = std::from_chars(item.data(), end, number);
-    if (read.ec == std::errc() && read.ptr == end) item = std::to_string(number);
-  }
-  return items;
+// Brokers store a canonical form: "compact, delete" becomes "compact,delete", and "True" becomes "true".
+bool is_stored_as(const std::string& stored, const std::string& key, const std::string& value) {
+  return stored == value || stored == metadata::normalize_topic_config(key, value).value_or(value);
 }
 
 void plan_config(const api::KafkaTopic& topic, const TopicFacts& facts, Plan& plan) {
   AlterTopicConfig step{.name = topic.topic};
   for (const auto& [key, value] : topic.config) {
     const auto set = facts.config.find(key);
-    if (set == facts.config.end() || as_kept(set->second) != as_kept(value)) step.changes[key] = value;
+    if (set == facts.config.end() || !is_stored_as(set->second, key, value)) step.changes[key] = value;
   }
   for (const std::string& key : applied_keys(topic)) {
     if (!topic.config.contains(key) && facts.config.contains(key)) step.changes[key] = std::nullopt;
@@ -168,16 +166,22 @@ Condition ready(const TopicFacts& facts) {
               " partitions have the new number of replicas; the others are changing"};
 }
 
-}  // namespace
-
-bool is_protected(const api::KafkaTopic& topic) { return topic.object.annotation(desired::kProtect) == "true"; }
-
-Plan plan_topic(const api::KafkaTopic& topic, const TopicObserved& observed) {
+Plan plan_unless_paused(const api::KafkaTopic& topic, const TopicObserved& observed) {
   if (topic.is_deleting) return plan_deletion(topic, observed);
   if (is_internal(topic.topic)) {
     return refused("InternalTopic", "topic " + topic.topic +
                                         " is internal: the brokers create it, and spec.config of the KafkaCluster "
                                         "configures it. Delete this KafkaTopic");
+  }
+  if (topic.config.contains("millrace.owner.namespace")) {
+    return refused("InvalidSpec",
+                   "spec.config sets millrace.owner.namespace, which only the operator may set: remove it");
+  }
+  if (is_foreign(topic, observed)) {
+    return refused(
+        "TopicOfOtherNamespace",
+        "topic " + topic.topic + " belongs to namespace " + observed.known_owner() +
+            ". Only KafkaTopics there or in the namespace of the cluster can manage it: choose another name");
   }
   if (!observed.rival.empty()) {
     return refused("TopicNameTaken", "topic " + topic.topic + " of cluster " + topic.cluster.name +
@@ -189,6 +193,9 @@ Plan plan_topic(const api::KafkaTopic& topic, const TopicObserved& observed) {
                    "there is no KafkaCluster " + topic.cluster.name + " in namespace " + topic.cluster.name_space +
                        "; the topic will be created when the cluster exists",
                    kResync);
+  }
+  if (observed.cluster == ClusterState::closed && !observed.cluster_trouble.empty()) {
+    return refused("NameNotAllowed", "the topic cannot have the name " + topic.topic + ": " + observed.cluster_trouble);
   }
   if (observed.cluster == ClusterState::closed) {
     return refused("NamespaceNotAllowed", "KafkaCluster " + topic.cluster.name + " in namespace " +
@@ -219,6 +226,10 @@ Plan plan_topic(const api::KafkaTopic& topic, const TopicObserved& observed) {
   if (!is_ours(topic, facts) && !has_shape(topic, facts)) {
     return refused("TopicExists", "topic " + topic.topic + " exists with " + shape(facts.partitions, facts.replicas) +
                                       ", and this KafkaTopic did not create it. To adopt it, specify the same numbers");
+  }
+  if (observed.owner && *observed.owner != topic.name_space && !observed.is_paused) {
+    plan.steps.push_back(SetTopicOwner{topic.topic, topic.name_space});
+    return plan;  // before any refusal, which would leave the topic without an owner
   }
   if (facts.partitions > topic.partitions) {
     return refused("PartitionsCannotShrink", "topic " + topic.topic + " has " + std::to_string(facts.partitions) +
@@ -255,9 +266,29 @@ Plan plan_topic(const api::KafkaTopic& topic, const TopicObserved& observed) {
   return plan;
 }
 
+}  // namespace
+
+bool is_protected(const api::KafkaTopic& topic) { return topic.object.annotation(desired::kProtect) == "true"; }
+
+bool may_manage(const std::string& name_space, const std::string& owner, const kube::ObjectKey& cluster) {
+  return owner.empty() || name_space == owner || name_space == cluster.name_space;
+}
+
+Plan plan_topic(const api::KafkaTopic& topic, const TopicObserved& observed) {
+  Plan plan = plan_unless_paused(topic, observed);
+  const auto leaves_topic = [](const Step& step) {
+    return std::holds_alternative<AddFinalizer>(step) || std::holds_alternative<DropFinalizer>(step);
+  };
+  if (!observed.is_paused || std::all_of(plan.steps.begin(), plan.steps.end(), leaves_topic)) return plan;
+  return waiting("ClusterPaused",
+                 "topic " + topic.topic + " stays as it is while annotation " + std::string(desired::kPaused) +
+                     " of KafkaCluster " + topic.cluster.name + " is true",
+                 kResync);
+}
+
 Json topic_status(const api::KafkaTopic& topic, const TopicObserved& observed) {
   api::KafkaTopicStatus status;
-  const bool visible = observed.topic && observed.rival.empty();
+  const bool visible = observed.topic && observed.rival.empty() && !is_foreign(topic, observed);
   const bool same_shape = visible && has_shape(topic, *observed.topic);
   std::set<std::string> keys = applied_keys(topic);
   if (visible && (is_ours(topic, *observed.topic) || same_shape)) {

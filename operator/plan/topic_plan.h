@@ -20,6 +20,9 @@ inline constexpr std::string_view kTopicFinalizer = "millrace.dev/topic";
 //   the operator does not change the replicas.
 // - Configuration keys in the specification are set. Keys from an earlier specification
 //   (status.configKeys) are removed. Keys that others have set stay.
+// - A topic records the namespace of its KafkaTopic. Only KafkaTopics of that namespace and of the cluster's can manage
+//   it from then on.
+// - While the cluster is paused, its topics stay as they are.
 // - If two KafkaTopics describe the same topic, the older one owns it. When the older one is deleted, the other one
 //   takes over the topic unchanged.
 // - With deletionPolicy Delete, a finalizer keeps the KafkaTopic until its topic is deleted. The finalizer is removed
@@ -27,6 +30,9 @@ inline constexpr std::string_view kTopicFinalizer = "millrace.dev/topic";
 //   KafkaTopic describes the topic. Annotation desired::kProtect keeps a topic that has records, but not its
 //   KafkaTopic. Topics are also kept when their KafkaTopics are deleted together with the definition of KafkaTopic.
 Plan plan_topic(const api::KafkaTopic& topic, const TopicObserved& observed);
+
+// Whether KafkaTopics of this namespace may manage a topic with this owner; "": it has none.
+bool may_manage(const std::string& name_space, const std::string& owner, const kube::ObjectKey& cluster);
 
 // Whether the topic is kept if it has records when its KafkaTopic is deleted.
 bool is_protected(const api::KafkaTopic& topic);

@@ -313,5 +313,21 @@ TEST_F(TopicPlan, carrying_out_a_plan_leads_to_ready_from_any_start) {
   }
 }
 
+TEST_F(TopicPlan, a_paused_cluster_keeps_its_topics_as_they_are) {
+  seen_.is_paused = true;
+  seen_.owner = "";
+  EXPECT_EQ(planned(), "ready");
+  spec()["partitions"] = 4;
+  EXPECT_EQ(planned(), "ClusterPaused");
+  mark_deleted();
+  EXPECT_EQ(planned(), "ClusterPaused");
+}
+
+TEST_F(TopicPlan, a_boolean_in_another_spelling_is_not_sent_again) {
+  spec()["config"] = {{"unclean.leader.election.enable", "False"}};
+  seen_.topic->config = {{"unclean.leader.election.enable", "false"}};
+  EXPECT_EQ(planned(), "ready");
+}
+
 }  // namespace
 }  // namespace millrace::plan

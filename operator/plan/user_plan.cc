@@ -68,8 +68,30 @@ std::string why_refused(const api::KafkaUser& user, const api::KafkaCluster& clu
   if (!has(cluster.user_namespaces, user.name_space) && !has(cluster.user_namespaces, "*")) {
     return "spec.userNamespaces of KafkaCluster " + cluster.name + " does not list namespace " + user.name_space;
   }
+  const std::string why = api::why_name_is_refused(cluster.namespace_prefixes, user.name_space, user.username);
+  if (!why.empty()) return "the user cannot have the name " + user.username + ": " + why;
   if (!has(cluster.authorization.super_users, user.username)) return {};
   return user.username + " is a super user: its KafkaUser must be in namespace " + cluster.name_space;
+}
+
+std::string remove_refused_acls(const api::KafkaCluster& cluster, api::KafkaUser& user) {
+  if (user.name_space == cluster.name_space || cluster.namespace_prefixes.empty()) return {};
+  std::string first;
+  std::erase_if(user.acls, [&](const api::AclRule& rule) {
+    const bool is_cluster = rule.resource.type == "cluster";
+    if (rule.type != "allow" || (is_cluster && rule.operations == std::vector<std::string>{"IdempotentWrite"})) {
+      return false;
+    }
+    const std::string why =
+        is_cluster ? "spec.namespacePrefixes of the cluster allows only IdempotentWrite on it"
+                   : api::why_name_is_refused(cluster.namespace_prefixes, user.name_space, rule.resource.name);
+    if (first.empty() && !why.empty()) {
+      first = "the ACL for " + (is_cluster ? "the cluster" : rule.resource.type + " " + rule.resource.name) +
+              " has no effect: " + why;
+    }
+    return !why.empty();
+  });
+  return first;
 }
 
 Result<std::string> checked_password(std::string text) {

@@ -18,4 +18,7 @@ std::string why_refused(const api::KafkaUser& user, const api::KafkaCluster& clu
 // clients disagree about others.
 Result<std::string> checked_password(std::string text);
 
+// Removes the ACLs that reach beyond the prefixes of the user's namespace. Returns a message about the first, or "".
+std::string remove_refused_acls(const api::KafkaCluster& cluster, api::KafkaUser& user);
+
 }  // namespace millrace::plan

@@ -74,6 +74,20 @@ class FakeCluster::FakeClient final : public Client {
     return result;
   }
 
+  Result<std::optional<std::string>> describe_owner(const std::string& topic) override {
+    MutexLock lock(cluster_.mutex_);
+    TRY(cluster_.begin("describe_owner"));
+    TRY(cluster_.config_of(topic_resource(topic)));
+    return cluster_.keeps_owners_ ? std::optional(cluster_.topics_.at(topic).owner) : std::nullopt;
+  }
+  Status set_owner(const std::string& topic, const std::string& name_space) override {
+    MutexLock lock(cluster_.mutex_);
+    TRY(cluster_.begin("set_owner"));
+    TRY(cluster_.config_of(topic_resource(topic)));
+    cluster_.topics_.at(topic).owner = name_space;
+    return cluster_.end("set_owner");
+  }
+
   Status create_topic(const NewTopic& topic) override {
     MutexLock lock(cluster_.mutex_);
     TRY(cluster_.begin("create_topic"));
@@ -175,6 +189,16 @@ class FakeCluster::FakeClient final : public Client {
     TRY(cluster_.end("put_user"));
     return UserAnswer();
   }
+  Result<std::vector<OwnedUser>> describe_users_outside(const std::vector<std::string>& name_spaces) override {
+    MutexLock lock(cluster_.mutex_);
+    TRY(cluster_.begin("describe_users_outside"));
+    std::vector<OwnedUser> result;
+    for (const auto& [name, user] : cluster_.users_) {
+      const std::string home = user.owner.substr(0, user.owner.find('/'));
+      if (std::count(name_spaces.begin(), name_spaces.end(), home) == 0) result.push_back({name, user.owner});
+    }
+    return result;
+  }
 
  private:
   FakeCluster& cluster_;
@@ -219,6 +243,11 @@ void FakeCluster::on_change(std::function<std::optional<Error>(bool is_done)> ho
 void FakeCluster::put_topic(const NewTopic& topic) {
   MutexLock lock(mutex_);
   ENSURE(create(topic).has_value());
+}
+
+void FakeCluster::keep_no_owners() {
+  MutexLock lock(mutex_);
+  keeps_owners_ = false;
 }
 
 void FakeCluster::write_to(const std::string& topic) {

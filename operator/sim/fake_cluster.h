@@ -30,6 +30,7 @@ class FakeCluster {
   void on_change(std::function<std::optional<Error>(bool is_done)> hook);
   // Creates a topic as another administrator would.
   void put_topic(const NewTopic& topic);
+  void keep_no_owners();  // as brokers of older releases
   void remove_topic(const std::string& name);
   void write_to(const std::string& topic);  // writes one record
 
@@ -48,6 +49,7 @@ class FakeCluster {
   struct Topic {
     TopicDescription description;
     Config config;
+    std::string owner{};
   };
   struct Fault {
     Error error;
@@ -64,6 +66,7 @@ class FakeCluster {
   FakeClusterAdmin* operated_ = nullptr;  // set before the first call; may be null
   mutable Mutex mutex_;                   // a leaf
   std::function<std::optional<Error>(bool is_done)> hook_ GUARDED_BY(mutex_);
+  bool keeps_owners_ GUARDED_BY(mutex_) = true;
   bool reachable_ GUARDED_BY(mutex_) = true;
   std::map<std::string, Topic> topics_ GUARDED_BY(mutex_);
   std::map<std::string, UserChange> users_ GUARDED_BY(mutex_);

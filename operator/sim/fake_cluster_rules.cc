@@ -189,6 +189,7 @@ BrokerState FakeClusterAdmin::broker_state(int32_t id, const Broker& broker) con
 
 ClusterState FakeClusterAdmin::describe() const {
   ClusterState result{.cluster_id = "fake", .no_controller = no_controller_, .now_ms = clock_.wall_ms()};
+  result.replicas_being_added = moving();
   for (const auto& [id, broker] : brokers_) {
     result.brokers.push_back(broker_state(id, broker));
     if (!broker.fenced && result.controller == kNoBroker && voters_.contains(id)) result.controller = BrokerId(id);

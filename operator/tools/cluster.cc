@@ -29,7 +29,9 @@ Error topic_error(const std::string& name, int16_t code) {
   if (static_cast<ErrorCode>(code) == ErrorCode::unknown_topic_or_partition) {
     return {Errc::unknown_topic_or_partition, "topic " + name + " does not exist"};
   }
-  return {Errc::invalid_topic, "topic " + name + ": " + admin::words_of(code)};
+  const bool is_denied = static_cast<ErrorCode>(code) == ErrorCode::topic_authorization_failed;
+  return {Errc::invalid_topic, "topic " + name + ": " + admin::words_of(code) +
+                                   (is_denied ? "; you need the permission Describe on it" : "")};
 }
 
 bool Cluster::Before::operator()(const Place& a, const Place& b) const {

@@ -26,6 +26,12 @@ std::vector<ConfigEntry> entries_of(const Answer& answer) {
   return entries;
 }
 
+std::string_view denied_resource(int16_t code) {
+  const auto error = static_cast<protocol::ErrorCode>(code);
+  if (error == protocol::ErrorCode::topic_authorization_failed) return "the topic";
+  return error == protocol::ErrorCode::cluster_authorization_failed ? "the cluster" : "";
+}
+
 // Only a broker itself knows its configuration. Each other resource can be asked for anywhere.
 Result<Connection*> connection_for(Cluster& cluster, const admin::ConfigResource& resource) {
   if (resource.type != admin::ConfigResource::Type::broker || resource.name.empty()) return cluster.any();
@@ -63,6 +69,11 @@ Result<std::vector<std::vector<ConfigEntry>>> read_configs(Cluster& cluster,
         if (answer.resource_name != resources[i].name) continue;
         if (static_cast<protocol::ErrorCode>(answer.error_code) == protocol::ErrorCode::unknown_topic_or_partition) {
           return topic_error(answer.resource_name, answer.error_code);
+        }
+        if (const std::string_view on = denied_resource(answer.error_code); !on.empty()) {
+          return Error{Errc::invalid_argument,
+                       resources[i].to_string() + ": " + admin::words_of(answer.error_code) +
+                           "; reading its configuration needs the permission DescribeConfigs on " + std::string(on)};
         }
         if (answer.error_code != 0) {
           return Error{Errc::invalid_argument,

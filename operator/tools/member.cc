@@ -125,7 +125,8 @@ Result<bool> Member::stay() {
 
 Status Member::commit(const Positions& positions) {
   const Status done = commit_offsets(cluster_, group_, positions, {.generation = generation_, .member = id_});
-  return done || done.error().code != Errc::conflict ? done : ok();
+  was_commit_late_ = !done && done.error().code == Errc::conflict;
+  return was_commit_late_ ? ok() : done;
 }
 
 void Member::leave() {

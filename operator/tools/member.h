@@ -23,6 +23,7 @@ class Member {
   Result<bool> stay();
   // Does nothing if another member has the partitions by now.
   Status commit(const Positions& positions);
+  bool was_commit_late() const { return was_commit_late_; }  // the last commit() did nothing
   void leave();
 
  private:
@@ -42,6 +43,7 @@ class Member {
   const std::vector<std::string> topics_;
   std::string id_;  // "" before the first join
   int32_t generation_ = -1;
+  bool was_commit_late_ = false;
   std::optional<TimePoint> heartbeat_at_;
 };
 

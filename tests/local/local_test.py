@@ -365,6 +365,25 @@ class ThreeBrokers(LocalCluster):
         read = run("kcat", "-b", self.status()["bootstrap"], "-C", "-t", "events", "-o", "beginning", "-e", "-q").stdout
         self.assertEqual(read, b"hello\n")
 
+    def test_a_copy_of_the_directory_runs_beside_its_original_as_another_cluster(self):
+        self.up()
+        run("kcat", "-b", self.status()["bootstrap"], "-P", "-t", "events", input=b"both\n")
+        self.local("down")
+        directories = [self.data, self.data + "-copy"]
+        shutil.copytree(*directories, symlinks=True)
+        bootstraps = []
+        for self.data in directories:
+            self.addCleanup(self.millrace, "local", "down", "--data-dir", self.data, check=False)
+            self.up()
+            bootstraps.append(self.status()["bootstrap"])
+        for number, bootstrap in enumerate(bootstraps):
+            run("kcat", "-b", bootstrap, "-P", "-t", "events", input=b"%d\n" % number)
+        for number, bootstrap in enumerate(bootstraps):
+            listed = json.loads(run("kcat", "-b", bootstrap, "-L", "-J").stdout)["brokers"]
+            self.assertEqual({broker["name"] for broker in listed}, set(bootstrap.split(",")))
+            read = run("kcat", "-b", bootstrap, "-C", "-t", "events", "-o", "beginning", "-e", "-q").stdout
+            self.assertEqual(sorted(read.split()), [b"%d" % number, b"both"])
+
     def test_a_cluster_that_is_made_again_takes_up_the_data_that_is_there(self):
         self.up()
         cluster_id = self.cluster()["status"]["clusterId"]

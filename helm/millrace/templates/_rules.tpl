@@ -8,7 +8,7 @@
 - {apiGroups: [millrace.dev], resources: [kafkatopics/status], verbs: [update]}
 - {apiGroups: [millrace.dev], resources: [kafkausers], verbs: [get, list, watch, update]}
 - {apiGroups: [millrace.dev], resources: [kafkausers/status], verbs: [update]}
-- {apiGroups: [""], resources: [secrets], verbs: [get, create, patch]}
+- {apiGroups: [""], resources: [secrets], verbs: [get, create, patch, delete]}
 - {apiGroups: [apps], resources: [statefulsets], verbs: [get, list, watch, create, patch, delete]}
 - {apiGroups: [""], resources: [pods], verbs: [get, list, watch, patch, delete]}
 - {apiGroups: [""], resources: [pods/eviction], verbs: [create]}
@@ -18,6 +18,8 @@
 - {apiGroups: [events.k8s.io], resources: [events], verbs: [get, list, create, update]}
 - {apiGroups: [""], resources: [serviceaccounts], verbs: [list, create, patch, delete]}
 - {apiGroups: [networking.k8s.io], resources: [networkpolicies], verbs: [list, create, patch, delete]}
+- {apiGroups: [networking.k8s.io], resources: [ingresses], verbs: [list, create, patch, delete]}
+- {apiGroups: [gateway.networking.k8s.io], resources: [tlsroutes], verbs: [list, create, patch, delete]}
 - {apiGroups: [monitoring.coreos.com], resources: [podmonitors], verbs: [list, create, patch, delete]}
 - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [get, list, watch, create, patch, delete]}
 {{- end }}

@@ -64,6 +64,8 @@ Error error_of(int code, const Object& status, const std::string& about) {
   if (said.empty()) said = "HTTP status " + std::to_string(code);
   const std::string reason = status.text_at({"reason"});
   const std::string context = about + ": " + said + budgets_in(status);
+  // Server-side apply answers with status 500 to an unknown field, and to a value of another type.
+  if (said.starts_with("failed to create typed patch object")) return {Errc::invalid_argument, context};
   switch (code) {
     case 400:
     case 405:

@@ -26,6 +26,17 @@ spec:
       externalDNS: true
     advertised: {host: "broker-{id}.example.com", port: 443}
     bootstrap: {host: kafka.example.com, port: 443, annotations: {example.com/address: 10.1.0.9}}
+  - name: routed
+    port: 9097
+    type: clusterip
+    tls: true
+    certificate: {secretRef: {name: own}, certificateFile: chain.pem, keyFile: key.pem}
+    authentication:
+    - {type: oauth, oauth: {issuer: "https://login.example.com", jwksURL: "https://login.example.com/keys", audiences: [kafka-a.b], usernameClaim: name}}
+    advertised: {host: "routed-{id}.example.com"}
+    ingress: {className: nginx, annotations: {a: b}}
+    tlsRoute: {parentRefs: [{name: gateway, namespace: edge, sectionName: tls}]}
+  namespacePrefixes: [{namespace: "*", prefixes: ["{namespace}."]}]
   config: {min.insync.replicas: 2, log.retention.hours: 72, compression.type: producer, unclean.leader.election.enable: false}
   resources: {requests: {cpu: 500m, memory: 1Gi}, limits: {memory: 2Gi}}
   rack: {topologyKey: topology.kubernetes.io/zone}

@@ -1,0 +1,26 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "operator/api/condition.h"
+
+// The type for spec.namespacePrefixes of a KafkaCluster; see kafka_cluster.h.
+namespace millrace::api {
+
+struct NamespacePrefixes {
+  std::string name_space;  // "*": all without an entry
+  std::vector<std::string> prefixes;
+};
+template <class Visitor, SameBut<NamespacePrefixes> S>
+void visit_fields(Visitor& visit, S& entry) {
+  auto& [name_space, prefixes] = entry;
+  visit("namespace", name_space), visit("prefixes", prefixes);
+}
+
+// Why objects of a namespace may not use a name, for a message; "" if they may. Not for the cluster's own namespace.
+std::string why_name_is_refused(const std::vector<NamespacePrefixes>& all, const std::string& name_space,
+                                std::string_view name);
+
+}  // namespace millrace::api
