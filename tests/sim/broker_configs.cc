@@ -24,6 +24,7 @@ ConfigValues broker_config() {
           {"leader.imbalance.check.interval.seconds", "5"},
           {"default.replication.factor", "3"},
           {"producer.id.expiration.ms", month_ms},
+          {"millrace.producer.ids.per.partition.max", "16"},
           {"min.insync.replicas", "2"}};
 }
 

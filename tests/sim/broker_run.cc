@@ -2,6 +2,7 @@
 
 #include "broker/metadata/features.h"
 #include "broker/metadata/metadata_config.h"
+#include "broker/metadata/recent_deletions.h"
 #include "broker/properties/properties.h"
 #include "broker/replication/replication_config.h"
 #include "broker/server/handlers/handlers.h"
@@ -10,7 +11,6 @@
 namespace millrace::sim {
 namespace {
 
-const std::string kDataDirectory = "/data";
 constexpr uint64_t kReserveBytes = 64 << 10;
 constexpr Duration kFlushInterval = std::chrono::milliseconds(1);
 constexpr uint64_t kWakingMaxUs = 3000;
@@ -44,6 +44,8 @@ void BrokerRun::suspend(TimePoint until) {
     if (loop != reactor_.get() || is_open_) loop->inner().pause_until(until + later);
   }
 }
+
+void BrokerRun::hold_metadata(Duration time) { quorum_apply_->inner().pause_until(world_.clock.now() + time); }
 
 Status BrokerRun::start() {
   TRY_ASSIGN(dir_, storage::LogDir::open(*machine_.fs, *machine_.random,
@@ -86,8 +88,9 @@ Status BrokerRun::open_quorum() {
   node.core.self = {machine_.id, dir_->meta().directory_id};
   node.core.seed = machine_.random->next();
   node.core.trailing_entries = 40;
-  node.store = {
-      .fs = &dir_->reserve().files(), .clock = machine_.clock, .directory = kDataDirectory + "/__cluster_metadata-0"};
+  node.store = {.fs = &dir_->reserve().files(),
+                .clock = machine_.clock,
+                .directory = std::string(kDataDirectory) + "/__cluster_metadata-0"};
   node.store.has_taken_part = dir_->has_served();
   node.cluster = machine_.cluster_id;
   node.core.contacts = machine_.voters;
@@ -100,7 +103,10 @@ Status BrokerRun::open_quorum() {
   node.disk_loop = quorum_disk_.get();
   node.apply_loop = quorum_apply_.get();
   node.snapshot_entries = 60;
-  images_.subscribe([this](const metadata::ImagePointer&, const metadata::ImagePointer& now) { on_image(now); });
+  images_.subscribe([this](const metadata::ImagePointer& before, const metadata::ImagePointer& now) {
+    if (is_serving_ && lifecycle_ && metadata::deletes_topics(*before, *now)) lifecycle_->hurry();
+    on_image(now);
+  });
   TRY_ASSIGN(quorum_,
              control::MetadataQuorum::open({.node = std::move(node),
                                             .images = &images_,

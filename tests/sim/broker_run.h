@@ -31,6 +31,8 @@
 
 namespace millrace::sim {
 
+inline constexpr const char* kDataDirectory = "/data";
+
 // Where the first broker listens, as the operator's local backend has it; each next one kPortStride further.
 inline constexpr uint16_t kClientPort = 9092, kRpcPort = 9091, kHttpPort = 9404, kPortStride = 100;
 constexpr uint16_t port_of(BrokerId broker, uint16_t first) {
@@ -70,6 +72,7 @@ class BrokerRun final : public control::BrokerLifecycleEvents, public replicatio
   // Nothing of it runs any more, and nothing that it does on the way is seen by anybody. The disk is dead already.
   void crash();
 
+  void hold_metadata(Duration time);  // the broker goes on with the image that it has
   void suspend(TimePoint until);
   // What an operator asks of the controller through this broker. `done` once, unless the process ends before.
   void ask(control::ControllerCall call, Duration timeout, control::ControllerDone done);

@@ -143,7 +143,11 @@ void Checks::look_at_replica(SimNode& node, const Place& place) {
   if (is_opened) seen = {.partition = partition, .may_be_cut = seen.may_be_cut};
   // A failed disk may not have stored pages that the kernel still has in memory. After a power loss they look damaged.
   const bool may_mend = cluster_.bit_rot().has_struck(node.id(), place) || node.had_disk_error();
-  if (at->high_watermark < seen.high_watermark && !seen.may_be_cut && !may_mend) {
+  // A replica that is not in sync may have to begin the copy of a compacted log again.
+  const bool is_compacted = cluster_.topic(place.first).is_compacted || cluster_.topic(place.first).is_internal();
+  const uint64_t refetches = node.run()->replication_metrics().refetches.value();
+  const bool copies_anew = std::exchange(seen.refetches, refetches) < refetches && is_compacted;
+  if (at->high_watermark < seen.high_watermark && !seen.may_be_cut && !may_mend && !copies_anew) {
     violation("a high watermark does not go back", here + ": " + std::to_string(seen.high_watermark.value()) + " to " +
                                                        std::to_string(at->high_watermark.value()));
   }
@@ -249,8 +253,11 @@ std::string Checks::incomplete_partitions() const {
       if (now.isr.size() != now.replicas.size()) words += " " + to_string(place) + " lacks replicas in sync;";
       for (const BrokerId id : now.replicas) {
         const auto replica = cluster_.node(id).find(place.first, place.second);
-        if (replica != nullptr && !replica->is_offline()) continue;
-        words += " " + to_string(place) + " is offline on broker " + std::to_string(id.value()) + ";";
+        const auto at =
+            replica != nullptr && !replica->is_offline() ? replica->offsets_of_log() : Errc::storage_offline;
+        if (at && at->last_stable == at->high_watermark) continue;
+        words += " " + to_string(place) + (at ? " has an open transaction" : " is offline") + " on broker " +
+                 std::to_string(id.value()) + ";";
       }
     }
   }

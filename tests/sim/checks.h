@@ -29,7 +29,8 @@ class Checks {
   bool are_mended();
   // An election has given up records of that partition: replicas that have them are cut.
   void given_up(const Place& place);
-  // Partitions of any topic that lack a replica in their in-sync set, or whose log is offline somewhere.
+  // Partitions of any topic that lack a replica in their in-sync set, whose log is offline somewhere, or that have an
+  // open transaction.
   std::string incomplete_partitions() const;
   void compare_replicas();  // in the end, when all is settled
 
@@ -58,6 +59,7 @@ class Checks {
     Offset high_watermark{0};
     Offset log_start{0}, log_end{0};
     LeaderEpoch led = kNoLeaderEpoch;  // in which it was the leader
+    uint64_t refetches = 0;            // of its broker
     bool may_be_cut = false;           // whatever it has shown, until it is in sync again
   };
   std::map<std::pair<BrokerId, Place>, Seen> high_watermarks_;

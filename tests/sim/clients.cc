@@ -168,8 +168,8 @@ void Producer::answered(size_t which, int16_t error, int64_t offset, BrokerId br
 
 void Producer::flight_ended() {
   batches_.erase(batches_.begin(), batches_.begin() + static_cast<ptrdiff_t>(acked_));
-  if (lost_) {
-    cluster_.world().trace.count("producers that the leader has forgotten");
+  if (lost_) cluster_.world().trace.count("producers that the leader has forgotten");
+  if (lost_ || (batches_.empty() && cluster_.topic(place_.first).has_many_producers)) {
     batches_.clear();
     id_ = -1;
     next_sequence_ = 0;
@@ -190,6 +190,7 @@ Clients::Clients(Cluster& cluster)
       const Place place{topic.name, p};
       for (const bool all : {true, true, false}) {
         producers_.push_back(std::make_unique<Producer>(cluster, place, ++number, all));
+        if (topic.has_many_producers) break;
       }
       readers_.push_back(
           std::make_unique<Reader>(cluster, place, "reader-" + std::to_string(readers_.size()), kReadPauseMax));
@@ -315,7 +316,7 @@ std::string Clients::who_lacks(const Place& place, Offset below) const {
 }
 
 std::vector<std::string> Clients::waiting_since(TimePoint time) const {
-  std::vector<std::string> waiting;
+  std::vector<std::string> waiting = cluster_.faults().led_without_log();
   for (const auto& producer : producers_) {
     const Place& place = producer->place();
     const bool must_go_on = cluster_.topic(place.first).survives_one() || cluster_.faults().moves_alone(place);

@@ -28,8 +28,9 @@ struct SimTopic {
   int32_t partitions = 1;
   int16_t replication = 3;
   int min_insync = 2;
-  bool flushed = false;           // flush.messages=1: what is acknowledged survives the loss of power of all
-  bool elects_uncleanly = false;  // unclean.leader.election.enable
+  bool flushed = false;             // flush.messages=1: what is acknowledged survives the loss of power of all
+  bool elects_uncleanly = false;    // unclean.leader.election.enable
+  bool has_many_producers = false;  // one after another, so only the newest one may repeat a batch
   bool is_compacted = false;
   bool keeps_tombstones = false;  // longer than a run lasts
   int64_t retention_bytes = -1;   // -1: all is kept
@@ -89,7 +90,7 @@ class Cluster {
   // The broker that is the controller, if one is.
   SimNode* controller();
   void cut_clients(BrokerId broker, bool silently);  // off that broker
-  const Faults& faults() const { return *faults_; }
+  Faults& faults() { return *faults_; }
   BitRot& bit_rot() { return *bit_rot_; }
   // The machine of a broker works again; whoever runs the brokers starts it.
   void revive(SimNode& node);

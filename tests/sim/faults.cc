@@ -26,6 +26,7 @@ void suspend_coordinator(Cluster& cluster) {
 }  // namespace
 
 void Faults::begin() {
+  has_begun_ = true;
   next();
   knock();
 }
@@ -81,6 +82,18 @@ void Faults::one() {
   if (node.id() == stranded_) return;
   if (scope.has_disk_errors && world.random.chance(12)) return break_disk(node);
   if (scope.has_few_descriptors && world.random.chance(8)) return take_descriptors(node);
+  if (scope.has_unopened_logs && world.random.chance(10)) return refuse_logs(node);
+  if (scope.moves_back && world.random.chance(10)) return move_away_and_back(node);
+  if (scope.has_lagging_metadata && world.random.chance(5) && node.is_serving()) {
+    world.trace.count("brokers whose metadata lags");
+    node.run()->hold_metadata(cluster_.within(200, 5000));
+    for (const int64_t ms : {0, 100, 200}) {
+      world.later(cluster_.within(ms, 2 * ms + 1), [this] {
+        if (phase_ == Phase::chaos) make_or_delete_topic();
+      });
+    }
+    return;
+  }
   switch (world.random.below(22)) {
     case 0:
     case 1:
@@ -296,6 +309,10 @@ bool Faults::fail_one() {
   world.trace.line("only " + node.name() + " fails");
   phase_ = Phase::one_fails;
   knock();
+  if (cluster_.scope().has_unopened_logs && world.random.chance(2)) {
+    refuse_new_logs(*controller, node);
+    return true;
+  }
   const uint64_t how = world.random.below(6);
   if (how < 3 && controller != &node) move_lone_replicas(*controller, node);
   switch (how) {

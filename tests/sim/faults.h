@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "tests/sim/truth.h"
 #include "tests/sim/world.h"
@@ -22,8 +23,11 @@ class Faults {
   // One machine fails, or one way between two, until end(). A majority of the quorum's voters is well. False when
   // there is no such machine.
   bool fail_one();
+  void hang_when_called(SimNode& node);  // now and then, as the operator calls it
   // While one machine has failed: the partition has one replica, which is to move there.
   bool moves_alone(const Place& place) const { return moving_alone_.contains(place); }
+  // While one machine has failed: the partitions of a new topic whose leaders have no log.
+  std::vector<std::string> led_without_log() const;
 
  private:
   enum class How : uint8_t { power, killed, in_a_call, asked };
@@ -52,11 +56,15 @@ class Faults {
   void full_disk(SimNode& node);
   void turn_clock(SimNode& node);
   void break_disk(SimNode& node);
+  void refuse_logs(SimNode& node);
+  void refuse_new_logs(SimNode& controller, SimNode& node);
   void take_descriptors(SimNode& node);
   void repair_disk(SimNode& node);
   void cut_clients(SimNode& node);
   void move_leaders();
   void reassign();
+  void move_away_and_back(SimNode& node);
+  void move(const Place& place, std::vector<BrokerId> replicas);
   void change_voters();
   void make_or_delete_topic();
   void keep_running();
@@ -65,7 +73,9 @@ class Faults {
   // Much goes wrong by chance; nothing does, and who has ended is started again; one machine has failed.
   enum class Phase : uint8_t { chaos, repaired, one_fails };
   Phase phase_ = Phase::chaos;
+  bool has_begun_ = false;
   std::set<Place> moving_alone_;
+  bool has_refused_topic_ = false;
   BrokerId stranded_ = kNoBroker;  // a leader that is left alone until it has a successor: no other fault hits it
 };
 

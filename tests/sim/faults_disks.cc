@@ -8,6 +8,14 @@ namespace millrace::sim {
 
 using std::chrono::microseconds;
 
+namespace {
+
+constexpr const char* kRefusedTopic = "refused";
+
+std::string logs_of(const std::string& topic) { return std::string(kDataDirectory) + "/" + topic + "-"; }
+
+}  // namespace
+
 void Faults::slow_disk(SimNode& node) {
   World& world = cluster_.world();
   world.trace.count("slow disks");
@@ -53,6 +61,47 @@ void Faults::break_disk(SimNode& node) {
   });
 }
 
+// The broker restarts, and cannot open the logs of one topic until somebody repairs them and restarts it again.
+void Faults::refuse_logs(SimNode& node) {
+  if (!node.is_running() || !may_go_down(How::killed, node)) return;
+  World& world = cluster_.world();
+  const std::string topic = world.random.chance(3) ? "passing" : any_place().first;
+  world.trace.count("brokers that cannot open logs");
+  world.trace.line(node.name() + " cannot open the logs of " + topic);
+  node.crash("killed");
+  node.refuse_logs(logs_of(topic));
+  come_back(node, cluster_.within(50, 1000));
+  world.later(cluster_.within(2000, 7000), [this, &node] {
+    if (phase_ != Phase::chaos) return;
+    node.repair_logs();
+    cluster_.revive(node);
+  });
+}
+
+// Every broker is the first leader of a partition of the new topic.
+void Faults::refuse_new_logs(SimNode& controller, SimNode& node) {
+  cluster_.world().trace.line(node.name() + " cannot open the logs of a new topic");
+  node.refuse_logs(logs_of(kRefusedTopic));
+  has_refused_topic_ = true;
+  metadata::NewTopic topic{
+      .name = kRefusedTopic, .partitions = static_cast<int32_t>(cluster_.nodes().size()), .replication_factor = 3};
+  controller.run()->quorum()->host().controller()->create_topics(
+      {.topics = {std::move(topic)}}, [this](const auto& reply) { has_refused_topic_ = reply.has_value(); });
+}
+
+std::vector<std::string> Faults::led_without_log() const {
+  if (!has_refused_topic_) return {};
+  const metadata::TopicImage* topic = cluster_.image().find_topic(kRefusedTopic);
+  if (topic == nullptr) return {kRefusedTopic};
+  std::vector<std::string> partitions;
+  for (int32_t index = 0; index < std::ssize(topic->partitions); ++index) {
+    const Place place{kRefusedTopic, index};
+    const BrokerId leader = cluster_.state(place)->leader;
+    if (leader == kNoBroker || !cluster_.leads_now(leader, place)) partitions.push_back(to_string(place) + " (no log)");
+  }
+  return partitions;
+}
+
 // Connections have used up the file descriptors of a process, including some that its files had.
 void Faults::take_descriptors(SimNode& node) {
   if (!node.is_running()) return;
@@ -73,6 +122,7 @@ void Faults::repair_disk(SimNode& node) {
   constexpr uint64_t kNever = io::sim::SimFileSystem::kNever;
   node.slow_down({}, {});
   node.empty_disk();
+  node.repair_logs();
   node.fs().limit_open_files(kNever);
   node.fs().fail_flushes(false);
   node.fs().fail_call(kNever / 2);

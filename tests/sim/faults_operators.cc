@@ -135,6 +135,16 @@ void Faults::restore_minimum() {
   cluster_.world().later(milliseconds(200), [this] { restore_minimum(); });
 }
 
+// Often another broker hangs with it, so that the quorum may have no leader.
+void Faults::hang_when_called(SimNode& node) {
+  World& world = cluster_.world();
+  if (!has_begun_ || phase_ != Phase::chaos || node.id() == stranded_ || !world.random.chance(30)) return;
+  world.trace.count("brokers that hang while the operator calls them");
+  const Duration time = cluster_.within(3000, 9000);
+  node.suspend(time);
+  if (SimNode& other = cluster_.any_node(); other.id() != stranded_) other.suspend(time);
+}
+
 void Faults::move_leaders() {
   SimNode* controller = cluster_.controller();
   if (controller == nullptr) return;
@@ -156,6 +166,35 @@ void Faults::reassign() {
   command.partitions.push_back({.partition = {topic.name, PartitionIndex{place.second}}, .replicas = replicas});
   if (world.random.chance(5)) command.partitions.back().replicas.reset();
   world.trace.count("reassignments asked for");
+  controller->run()->quorum()->host().controller()->alter_reassignments(std::move(command), [](const auto&) {});
+}
+
+// The broker finds its old log in a place that the metadata gives it again.
+void Faults::move_away_and_back(SimNode& node) {
+  const Place place = any_place();
+  const metadata::PartitionImage* state = cluster_.state(place);
+  if (state == nullptr || state->reassigning() || !node.is_running() || !may_go_down(How::killed, node)) return;
+  const std::vector<BrokerId> with(state->replicas.begin(), state->replicas.end());
+  std::vector<BrokerId> without = with;
+  if (std::erase(without, node.id()) == 0) return;
+  for (const auto& other : cluster_.nodes()) {
+    const bool is_free = std::find(with.begin(), with.end(), other->id()) == with.end();
+    if (is_free && without.size() < with.size()) without.push_back(other->id());
+  }
+  if (without.size() < with.size()) return;
+  cluster_.world().trace.count("replicas moved away and back");
+  node.crash("killed");
+  move(place, without);
+  cluster_.world().later(cluster_.within(3000, 5000), [this, place, with] { move(place, with); });
+  come_back(node, cluster_.within(5100, 6000));
+}
+
+void Faults::move(const Place& place, std::vector<BrokerId> replicas) {
+  SimNode* controller = cluster_.controller();
+  if (phase_ != Phase::chaos || controller == nullptr) return;
+  metadata::AlterReassignments command;
+  command.partitions.push_back(
+      {.partition = {place.first, PartitionIndex{place.second}}, .replicas = std::move(replicas)});
   controller->run()->quorum()->host().controller()->alter_reassignments(std::move(command), [](const auto&) {});
 }
 

@@ -163,6 +163,9 @@ void GroupMember::sync(const protocol::JoinGroupResponse& joined) {
         assigned_ = places_in(response->assignment);
         if (is_believed()) truth_.assigned(stay_, assigned_);
         cluster_.world().trace.count("assignments to members of groups");
+        cluster_.world().trace.line(name_ + " of group " + group_.name + " is " + id_ + " in generation " +
+                                    std::to_string(stay_.generation) + " at broker " +
+                                    std::to_string(coordinator_.value()));
         fetch_offsets();
       });
 }
@@ -228,11 +231,14 @@ void GroupMember::heartbeat() {
   request.generation_id = stay_.generation;
   request.member_id = id_;
   request.group_instance_id = instance_;
-  ask<protocol::HeartbeatRequest>(coordinator_, kHeartbeatVersion, request, kPatience, [this](const auto& response) {
-    if (failed(response ? response->error_code : protocol::wire(ErrorCode::network_exception))) return;
-    heard_ = cluster_.world().clock.now();
-    live();
-  });
+  const Moment begun = truth_.begin();
+  ask<protocol::HeartbeatRequest>(
+      coordinator_, kHeartbeatVersion, request, kPatience, [this, begun](const auto& response) {
+        if (failed(response ? response->error_code : protocol::wire(ErrorCode::network_exception))) return;
+        if (is_believed()) truth_.heard(stay_, begun);
+        heard_ = cluster_.world().clock.now();
+        live();
+      });
 }
 
 std::map<Place, int64_t> GroupMember::positions() const {

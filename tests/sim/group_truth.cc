@@ -18,6 +18,12 @@ void GroupTruth::assigned(Stay& stay, const std::vector<Place>& places) {
   }
 }
 
+void GroupTruth::heard(const Stay& stay, Moment begun) {
+  if (replaced(stay) > begun) return;
+  trace_.violation("one owner at a time", stay.owner + " of group " + stay.group + " is told to stay in generation " +
+                                              std::to_string(stay.generation) + " after it was replaced");
+}
+
 // The moment from which the group accepts no more commits of this stay. Then a later generation exists, or the same
 // static member, which joined again after this stay was assigned.
 Moment GroupTruth::replaced(const Stay& stay) const {

@@ -22,8 +22,9 @@ struct Stay {
   Moment assigned = 0;  // when it was given its part
 };
 
-// What members of groups were told, and what follows from it: a partition has one owner in a generation; who has been
-// replaced commits nothing; the offset that a group is given is one that may be the last that it committed.
+// What members of groups were told, and what follows from it: a partition has one owner in a generation and one at a
+// time; who has been replaced commits nothing; the offset that a group is given is one that may be the last that it
+// committed.
 //
 // A member counts from when it has its part: that is in the log, and known to every later coordinator.
 class GroupTruth {
@@ -32,6 +33,7 @@ class GroupTruth {
 
   Moment begin() { return ++now_; }  // a request is sent
   void assigned(Stay& stay, const std::vector<Place>& places);
+  void heard(const Stay& stay, Moment begun);  // a heartbeat succeeded, so the member keeps its partitions
 
   // A request is sent: what becomes of it is unknown until it is answered, perhaps for ever.
   Moment commits(const Stay& stay, const std::map<Place, int64_t>& offsets);

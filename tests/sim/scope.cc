@@ -25,6 +25,10 @@ constexpr Part kParts[] = {
     {"--own-files", &Scope::has_own_files, "brokers whose configuration files differ"},
     {"--transactions", &Scope::has_transactions, "transactions over several partitions and the offsets of groups"},
     {"--consumer-protocol", &Scope::has_consumer_protocol, "a group whose coordinator assigns partitions (KIP-848)"},
+    {"--lagging-metadata", &Scope::has_lagging_metadata, "brokers that serve with metadata that is seconds old"},
+    {"--move-back", &Scope::moves_back, "replicas that move away and back while their broker is down"},
+    {"--many-producers", &Scope::has_many_producers, "more producers than a partition remembers"},
+    {"--unopened-logs", &Scope::has_unopened_logs, "logs that their brokers cannot open"},
 };
 
 // Parts that no run has together.

@@ -22,6 +22,10 @@ struct Scope {
   bool has_own_files = false;          // brokers' configuration files differ
   bool has_transactions = false;       // over several partitions and the offsets of groups
   bool has_consumer_protocol = false;  // a group of KIP-848
+  bool has_lagging_metadata = false;   // brokers learn changes seconds late, and serve meanwhile
+  bool moves_back = false;             // replicas move away and back while their broker is down
+  bool has_many_producers = false;     // more than a partition remembers
+  bool has_unopened_logs = false;      // brokers run although they cannot open some logs
   bool is_operated = false;            // an operator starts, restarts and moves the brokers
 };
 

@@ -1,9 +1,11 @@
+#include <algorithm>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <utility>
 
 #include "tests/sim/cluster.h"
+#include "tests/sim/faults.h"
 #include "tests/sim/operator_side.h"
 
 #include "broker/rpc/admin_codec.h"
@@ -17,7 +19,13 @@ namespace {
 namespace v1 = rpc::v1;
 using control::ControllerAnswer;
 
-constexpr BrokerId kOperator{-2};  // its id on the network between brokers
+constexpr BrokerId kOperator{-2};                           // its id on the network between brokers
+constexpr std::chrono::milliseconds kNextBrokerAfter{100};  // as in operator/admin/grpc_cluster_admin.cc
+
+template <class Answer>
+using Awaited = std::shared_ptr<std::optional<Result<Answer>>>;
+template <class Answer>
+using Question = std::function<void(BrokerRun&, const std::function<void(Result<Answer>)>& settle)>;
 
 class SimAdmin final : public admin::ClusterAdmin {
  public:
@@ -36,8 +44,29 @@ class SimAdmin final : public admin::ClusterAdmin {
     return answers;
   }
 
+  // The calls overlap, as those of the product's client do.
   Result<admin::ClusterState> describe() override {
-    return ask<metadata::ClusterReport, v1::ClusterReport>(v1::DescribeClusterRequest{});
+    TRY_ASSIGN(const control::ControllerCall decoded, rpc::decode(v1::DescribeClusterRequest{}));
+    std::vector<Awaited<ControllerAnswer>> calls;
+    TimePoint next = cluster_.world().clock.now();
+    for (;;) {
+      const auto answered = std::find_if(calls.begin(), calls.end(), [](auto& call) { return *call && **call; });
+      if (answered != calls.end()) {
+        const Result<ControllerAnswer>& answer = (*answered)->value();
+        v1::ClusterReport reply;
+        rpc::encode(std::get<metadata::ClusterReport>(*answer), reply);
+        return admin::decode(reply);
+      }
+      const bool is_waiting = std::any_of(calls.begin(), calls.end(), [](auto& call) { return !*call; });
+      if (calls.size() < options_.brokers.size() && (!is_waiting || cluster_.world().clock.now() >= next)) {
+        calls.push_back(send<ControllerAnswer>(node_of(options_.brokers[calls.size()]), asking(decoded)));
+        next = cluster_.world().clock.now() + kNextBrokerAfter;
+      } else if (is_waiting) {
+        cluster_.step();
+      } else {
+        return (*calls.back())->error();
+      }
+    }
   }
   Result<admin::StopAnswer> may_stop(const admin::StopQuestion& question) override {
     v1::MayStopRequest request;
@@ -112,10 +141,7 @@ class SimAdmin final : public admin::ClusterAdmin {
     TRY_ASSIGN(const control::ControllerCall decoded, rpc::decode(request));
     Error last{Errc::connection_refused, "no broker"};
     for (const io::Endpoint& at : options_.brokers) {
-      Result<ControllerAnswer> answer = exchange<ControllerAnswer>(
-          node_of(at), [decoded, timeout = options_.attempt_timeout](BrokerRun& broker, const auto& settle) {
-            broker.ask(decoded, timeout, settle);
-          });
+      Result<ControllerAnswer> answer = exchange<ControllerAnswer>(node_of(at), asking(decoded));
       if (answer) return answer;
       last = answer.error();
       if (!admin::is_unreachable(last.code) && last.code != Errc::not_controller) break;
@@ -125,11 +151,24 @@ class SimAdmin final : public admin::ClusterAdmin {
 
   SimNode& node_of(const io::Endpoint& at) { return cluster_.node_at(at.port, kRpcPort); }
 
-  // Lets `ask` call a broker over the simulated network, and waits for the answer.
+  Question<ControllerAnswer> asking(const control::ControllerCall& call) const {
+    return [call, timeout = options_.attempt_timeout](BrokerRun& broker, const auto& settle) {
+      broker.ask(call, timeout, settle);
+    };
+  }
+
   template <class Answer>
-  Result<Answer> exchange(SimNode& node,
-                          std::function<void(BrokerRun&, const std::function<void(Result<Answer>)>& settle)> ask) {
-    const auto answer = std::make_shared<std::optional<Result<Answer>>>();
+  Result<Answer> exchange(SimNode& node, Question<Answer> ask) {
+    const Awaited<Answer> answer = send<Answer>(node, std::move(ask));
+    while (!*answer) cluster_.step();
+    return std::move(**answer);
+  }
+
+  // Lets `ask` call a broker over the simulated network.
+  template <class Answer>
+  Awaited<Answer> send(SimNode& node, Question<Answer> ask) {
+    cluster_.faults().hang_when_called(node);
+    auto answer = std::make_shared<std::optional<Result<Answer>>>();
     const std::function<void(Result<Answer>)> settle = [answer](Result<Answer> what) {
       if (!*answer) answer->emplace(std::move(what));
     };
@@ -137,14 +176,13 @@ class SimAdmin final : public admin::ClusterAdmin {
         kOperator, node.id(),
         [&node, ask = std::move(ask), settle] {
           if (!node.is_running()) return settle(Error{Errc::connection_refused, node.name()});
-          ask(*node.run(), settle);
+          if (!node.is_suspended()) ask(*node.run(), settle);
         },
         [settle] {
           settle(Error{Errc::connection_closed, "the network"});
         });
     cluster_.world().later(options_.attempt_timeout, [settle] { settle(Error{Errc::timed_out, "no answer"}); });
-    while (!*answer) cluster_.step();
-    return std::move(**answer);
+    return answer;
   }
 
   Cluster& cluster_;

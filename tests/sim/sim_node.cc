@@ -50,6 +50,7 @@ void SimNode::start() {
   ++starts_;
   is_ending_ = is_stopping_ = is_dark_ = has_disk_error_ = false;
   dies_after_ = SimFileSystem::kNever;
+  suspended_until_ = {};
   fs_.limit_open_files(SimFileSystem::kNever);  // resets the limit of the former process
   world_.trace.line(name_ + " starts");
   run_ = std::make_unique<BrokerRun>(
@@ -115,11 +116,24 @@ void SimNode::suspend(Duration time) {
   if (!run_) return;
   world_.trace.line(name_ + " is suspended for " + std::to_string(time.count() / 1'000'000) + " ms");
   world_.trace.count("suspensions");
-  run_->suspend(world_.clock.now() + time);
+  suspended_until_ = world_.clock.now() + time;
+  run_->suspend(suspended_until_);
 }
 
 void SimNode::resume() {
+  suspended_until_ = {};
   if (run_) run_->suspend({});
+}
+
+void SimNode::refuse_logs(const std::string& prefix) {
+  refuses_logs_ = true;
+  fs_.fail_opens(prefix);
+}
+
+void SimNode::repair_logs() {
+  if (!std::exchange(refuses_logs_, false)) return;
+  fs_.fail_opens("");
+  crash("restarted after its logs were repaired");
 }
 
 void SimNode::die_at_call(uint64_t skip) {

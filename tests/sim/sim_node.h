@@ -39,6 +39,9 @@ class SimNode {
   // So many more bytes fit on the disk, until it is emptied.
   void fill_disk(uint64_t room) { fs_.leave_free(room); }
   void empty_disk() { fs_.leave_free(io::sim::SimFileSystem::kNever); }
+  // No file whose path begins so can be opened. The repair ends the process, which would not try again by itself.
+  void refuse_logs(const std::string& prefix);
+  void repair_logs();
 
   BrokerId id() const { return machine_.id; }
   const std::string& name() const { return name_; }
@@ -46,6 +49,7 @@ class SimNode {
   bool is_dark() const { return is_dark_; }  // it has no power: nobody answers for it
   void power_on() { is_dark_ = false; }
   bool is_serving() const { return run_ && run_->is_serving() && !run_->is_stopping(); }
+  bool is_suspended() const { return run_ && world_.clock.now() < suspended_until_; }
   bool is_stopping() const { return is_stopping_; }
   bool is_doomed() const { return run_ != nullptr && dies_after_ != io::sim::SimFileSystem::kNever; }
   uint64_t starts() const { return starts_; }
@@ -79,6 +83,8 @@ class SimNode {
   uint64_t power_losses_ = 0;
   uint64_t dies_after_ = io::sim::SimFileSystem::kNever;
   Duration per_write_{}, per_flush_{};
+  TimePoint suspended_until_{};
+  bool refuses_logs_ = false;
   bool is_ending_ = false;
   bool is_stopping_ = false;
   bool is_dark_ = false;

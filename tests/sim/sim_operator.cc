@@ -1,5 +1,6 @@
 #include "tests/sim/sim_operator.h"
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 
 #include "tests/sim/broker_configs.h"
@@ -16,6 +17,26 @@ constexpr std::chrono::milliseconds kLookInterval{50};  // as in local::Node
 constexpr std::string_view kHuman = "somebody";
 const kube::ObjectKey kCluster{"KafkaCluster", "default", "sim"};
 
+// A broker that hangs counts once the controller has fenced it, or if no controller is left to do so.
+std::vector<std::string> troubles_of(Cluster& cluster) {
+  std::vector<std::string> troubles;
+  const auto controls = [](const std::unique_ptr<SimNode>& node) {
+    return node->is_running() && !node->is_suspended() && node->run()->quorum() != nullptr &&
+           node->run()->quorum()->host().is_active();
+  };
+  if (std::none_of(cluster.nodes().begin(), cluster.nodes().end(), controls)) troubles.emplace_back("no controller");
+  for (const SimTopic& topic : cluster.topics()) {
+    for (int32_t index = 0; index < topic.partitions; ++index) {
+      const metadata::PartitionImage* state = cluster.state({topic.name, index});
+      if (state == nullptr) continue;
+      const int32_t minimum = cluster.scope().changes_minimum ? 1 : topic.min_insync;
+      if (state->leader != kNoBroker && state->isr.size() >= state->in_sync_needed(minimum)) continue;
+      troubles.push_back(to_string(Place{topic.name, index}) + " at " + std::to_string(state->partition_epoch));
+    }
+  }
+  return troubles;
+}
+
 }  // namespace
 
 // The product's controller without its thread. The simulation runs its passes.
@@ -25,6 +46,9 @@ class SimOperator::Stepped final : public controller::Controller {
   Status begin() { return watch_all(); }
   void work() {
     while (const std::optional<kube::ObjectKey> key = queue().take_due()) work_on(*key);
+  }
+  void check() {
+    while (const std::optional<kube::ObjectKey> key = checks().take_due()) check_health(*key);
   }
 };
 
@@ -65,10 +89,13 @@ void SimOperator::start() {
   apply();
   begin_operator();
   look();
+  check_health();
+  check_ready();
 }
 
 void SimOperator::begin_operator() {
   controller_.reset();
+  unusable_since_.clear();
   api_ = std::make_unique<kube::FaultyClient>(*store_);
   api_->on_remove([this](const kube::ObjectKey& key) {
     for (const auto& node : cluster_.nodes()) {
@@ -88,15 +115,47 @@ void SimOperator::begin_operator() {
 // Runs the local node and the operator as often as the product does.
 void SimOperator::look() {
   ENSURE(store_->pump());
+  if (is_checking_) return cluster_.world().later(kLookInterval, [this] { look(); });
   ENSURE(sets_->reconcile());
   static_cast<void>(static_cast<bool>(pods_->step()));  // the status of a pod reports why it cannot start
   ENSURE(store_->pump());
   controller_->work();
+  ENSURE(store_->pump());
   if (api_->is_dead()) {
     cluster_.world().trace.line("the operator starts again");
     begin_operator();
   }
   cluster_.world().later(kLookInterval, [this] { look(); });
+}
+
+// Runs while a pass waits for a broker, as on the product's other threads. No pass begins meanwhile, because with one
+// stack the check could not end before that pass.
+void SimOperator::check_health() {
+  is_checking_ = true;
+  ENSURE(store_->pump());
+  const TimePoint begun = cluster_.world().clock.now();
+  controller_->check();
+  if (const Duration time = cluster_.world().clock.now() - begun; time > std::chrono::seconds(1)) {
+    cluster_.world().trace.line("a health check took " + std::to_string(time.count() / 1'000'000) + " ms");
+  }
+  is_checking_ = false;
+  cluster_.world().later(kLookInterval, [this] { check_health(); });
+}
+
+// Ready may outlast a partition that cannot be read or written only until the operator has had time to ask.
+void SimOperator::check_ready() {
+  constexpr std::chrono::seconds kTrueWithin{5};
+  cluster_.world().later(kLookInterval, [this] { check_ready(); });
+  const Result<kube::Object> object = store_->get(kCluster);
+  const kube::Json* const ready = object ? object->condition("Ready") : nullptr;
+  const TimePoint now = cluster_.world().clock.now();
+  const auto before = std::exchange(unusable_since_, {});
+  if (api_->is_dead() || ready == nullptr || (*ready)["status"] != "True") return;
+  for (const std::string& trouble : troubles_of(cluster_)) {
+    const TimePoint since = unusable_since_[trouble] = before.contains(trouble) ? before.at(trouble) : now;
+    if (now - since > kTrueWithin)
+      return cluster_.world().trace.violation("Ready implies readable and writable", trouble);
+  }
 }
 
 void SimOperator::apply() {

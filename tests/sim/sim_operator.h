@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <memory>
 #include <string>
 
@@ -38,6 +39,8 @@ class SimOperator {
  private:
   class Stepped;
   void apply();
+  void check_ready();
+  void check_health();
   void look();
   void begin_operator();
 
@@ -54,8 +57,10 @@ class SimOperator {
   std::unique_ptr<local::Pods> pods_;
   std::unique_ptr<kube::FaultyClient> api_;  // the operator's way to the store
   std::unique_ptr<Stepped> controller_;
+  bool is_checking_ = false;
   int64_t replicas_ = 3;
   int64_t setting_ = 700;
+  std::map<std::string, TimePoint> unusable_since_;  // partitions with their epochs, while the cluster is Ready
 };
 
 }  // namespace millrace::sim

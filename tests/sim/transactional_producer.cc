@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "tests/sim/cluster.h"
+#include "tests/sim/passing_client.h"
 
 #include "broker/protocol/error_code.h"
 #include "broker/protocol/messages/add_offsets_to_txn.h"
@@ -23,7 +24,8 @@ using std::chrono::milliseconds;
 constexpr int16_t kInitVersion = 4, kAddVersion = 3, kOldEndVersion = 3, kNewEndVersion = 5;
 constexpr int16_t kOldProduceVersion = 9, kNewProduceVersion = 12, kOldCommitVersion = 3, kNewCommitVersion = 5;
 constexpr int32_t kTransactionTimeoutMs = 5000;
-constexpr int16_t kLost = -1000;  // no answer
+constexpr int32_t kNewTopicPartition = 1;  // PassingClient has partition 0
+constexpr int16_t kLost = -1000;           // no answer
 
 // With these answers to a commit the coordinator has not committed, and never will.
 bool refuses_for_good(int16_t error) {
@@ -99,6 +101,11 @@ void TransactionalProducer::take_epoch() {
 void TransactionalProducer::begin() {
   in_transaction_ = true;
   ledger_.set_fate({number_, ++transaction_}, Ledger::Fate::aborted);  // until a commit is sent
+  new_topic_.clear();
+  for (const char* name : PassingClient::kTopics) {
+    const metadata::TopicImage* topic = cluster_.image().find_topic(name);
+    if (topic != nullptr && !visited_.contains(topic->id)) new_topic_ = name;
+  }
   if (way_ == Way::old) return add_partitions();
   write(0);
 }
@@ -109,6 +116,8 @@ void TransactionalProducer::add_partitions() {
   request.v3_and_below_producer_id = id_;
   request.v3_and_below_producer_epoch = epoch_;
   request.v3_and_below_topics.push_back({.name = Ledger::kTopic, .partitions = {0, 1}});
+  if (!new_topic_.empty())
+    request.v3_and_below_topics.push_back({.name = new_topic_, .partitions = {kNewTopicPartition}});
   client_.call(coordinator_, kAddVersion, request, kPatience,
                [this](const Result<protocol::AddPartitionsToTxnResponse>& response) {
                  int16_t error = response ? 0 : kLost;
@@ -138,11 +147,27 @@ void TransactionalProducer::add_offsets() {
 }
 
 void TransactionalProducer::write(int32_t partition) {
-  if (partition == Ledger::kPartitions) return commit_offset();
+  if (partition == Ledger::kPartitions) return write_to_new_topic();
+  produce({Ledger::kTopic, partition}, sequences_.at(static_cast<size_t>(partition))++,
+          [this, partition] { write(partition + 1); });
+}
+
+void TransactionalProducer::write_to_new_topic() {
+  const metadata::TopicImage* topic = cluster_.image().find_topic(new_topic_);
+  if (topic == nullptr) return commit_offset();
+  // A leader that never answers must not stop all transactions.
+  if (cluster_.world().random.chance(4)) visited_.insert(topic->id);
+  produce({new_topic_, kNewTopicPartition}, 0, [this, id = topic->id] {
+    cluster_.world().trace.count("transactions in topics that come and go");
+    visited_.insert(id);
+    commit_offset();
+  });
+}
+
+void TransactionalProducer::produce(const Place& place, int32_t sequence, std::function<void()> then) {
   const std::string value = std::to_string(number_) + ":" + std::to_string(transaction_);
-  int32_t& sequence = sequences_.at(static_cast<size_t>(partition));
   protocol::RecordBatchBuilder builder;
-  builder.producer(ProducerId{id_}, ProducerEpoch{epoch_}, Sequence{sequence++})
+  builder.producer(ProducerId{id_}, ProducerEpoch{epoch_}, Sequence{sequence})
       .attributes(protocol::kTransactionalBit)
       .add(cluster_.world().clock.wall_ms(), std::nullopt, as_bytes(value));
   protocol::ProduceRequest request;
@@ -150,14 +175,14 @@ void TransactionalProducer::write(int32_t partition) {
   request.acks = -1;
   request.timeout_ms = static_cast<int32_t>(kTimeout.count());
   request.topic_data.push_back(
-      {.name = Ledger::kTopic, .partition_data = {{.index = partition, .records = builder.build()}}});
+      {.name = place.first, .partition_data = {{.index = place.second, .records = builder.build()}}});
   const int16_t version = way_ == Way::old ? kOldProduceVersion : kNewProduceVersion;
-  client_.call(cluster_.broker_for({Ledger::kTopic, partition}), version, request, kPatience,
-               [this, partition](const Result<protocol::ProduceResponse>& response) {
+  client_.call(cluster_.broker_for(place), version, request, kPatience,
+               [this, then = std::move(then)](const Result<protocol::ProduceResponse>& response) {
                  const int16_t error =
                      response ? response->responses.at(0).partition_responses.at(0).error_code : kLost;
                  if (error != 0) return give_up("Produce", error);
-                 write(partition + 1);
+                 then();
                });
 }
 

@@ -3,12 +3,15 @@
 #include <array>
 #include <cstdint>
 #include <functional>
+#include <set>
 #include <string>
 
 #include "tests/sim/kafka_client.h"
 #include "tests/sim/ledger.h"
+#include "tests/sim/truth.h"
 
 #include "broker/base/strong_id.h"
+#include "broker/base/uuid.h"
 
 namespace millrace::sim {
 
@@ -16,7 +19,7 @@ class Cluster;
 
 // A producer whose transactions each write one record to every partition of the ledger and commit one offset. Ends some
 // of them with an abort, and gives up a transaction at its first error: then it takes the next epoch, which aborts what
-// it had begun. On World::timers.
+// it had begun. If topics come and go, a transaction also writes to each new one. On World::timers.
 class TransactionalProducer {
  public:
   // Clients of Apache Kafka 4 get an epoch for each transaction; older ones add partitions themselves.
@@ -39,6 +42,8 @@ class TransactionalProducer {
   void add_partitions();
   void add_offsets();
   void write(int32_t partition);
+  void write_to_new_topic();
+  void produce(const Place& place, int32_t sequence, std::function<void()> then);
   void commit_offset();
   void end(bool commits);
   void set_epoch(int64_t id, int16_t epoch);
@@ -54,6 +59,8 @@ class TransactionalProducer {
   int16_t epoch_ = -1;
   std::array<int32_t, Ledger::kPartitions> sequences_{};
   int64_t transaction_ = 0;
+  std::string new_topic_;        // of this transaction; empty: none
+  std::set<Uuid> visited_;       // It writes to each of them once, because a later marker would hide a missing one.
   bool in_transaction_ = false;  // or what it left open may not be aborted yet
 };
 
