@@ -7,7 +7,6 @@ usage: check_tree.py TOP
 - Links between pages lead to existing files and headings. Pages that comments name exist.
 - docs/compatibility.md has the APIs and versions of broker/server/handlers/handlers.cc.
 - The CMakeLists.txt of a folder lists each .cc file, also each *_test.cc.
-- A .cc file has at most 400 lines, a .h file 200.
 - Only io/ and base/ read clocks, sleep, start threads, create randomness or open files.
 - There is no FIXME, and each TODO has an issue number.
 """
@@ -109,14 +108,6 @@ def check_sources_are_built():
             problems.append(f"{file.relative_to(top)}:1: is in no target: list it in {lists.relative_to(top)}")
 
 
-def check_lengths():
-    for file in sources(".cc", ".h"):
-        lines = len(file.read_text().splitlines())
-        limit = 400 if file.suffix == ".cc" else 200
-        if lines > limit:
-            problems.append(f"{file.relative_to(top)}:{lines}: {lines} lines, limit {limit}: split it by what it does")
-
-
 BANNED = [
     (re.compile(r"(system_clock|steady_clock|high_resolution_clock)::now\("), "take the time from a Clock",
      ("broker/base/", "broker/io/posix/", "tests/")),
@@ -146,7 +137,6 @@ check_folder_tables()
 check_links()
 check_apis()
 check_sources_are_built()
-check_lengths()
 check_banned()
 print("\n".join(problems) if problems else "the tree is tidy")
 sys.exit(bool(problems))

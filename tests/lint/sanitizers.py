@@ -42,7 +42,8 @@ def check(changes: Changes, preset: str, everything: bool) -> bool:
         print(f"{preset}: No folder with unit tests has changed.")
         return True
     build(changes.top, preset, targets)
-    return passes(changes.top, sys.executable, "-B", str(TOP / "tests/report.py"), f"build/{preset}", "-j", str(JOBS), *selection)
+    # Kubernetes tests run at the same time, and their kubectl has this priority.
+    return passes(changes.top, "nice", "-n", "10", sys.executable, "-B", str(TOP / "tests/report.py"), f"build/{preset}", "-j", str(JOBS), *selection)
 
 
 def main() -> int:
