@@ -3,7 +3,7 @@ find_package(prometheus-cpp REQUIRED)
 find_package(yaml-cpp REQUIRED)
 
 broker_library(app COLD
-  SRCS app_metrics.cc app_metrics_cluster.cc app_metrics_groups.cc app_metrics_strimzi.cc config_file.cc foreign_data.cc forwarding.cc group_host.cc group_lag.cc http_endpoints.cc image_variables.cc single_node.cc kafka_defaults.cc kafka_environment.cc marker_queue.cc node.cc node_admin.cc node_config.cc node_coordinators.cc node_join.cc node_refusals.cc node_stop.cc
+  SRCS app_metrics.cc app_metrics_cluster.cc app_metrics_groups.cc app_metrics_strimzi.cc config_file.cc foreign_data.cc forwarding.cc group_host.cc group_lag.cc http_endpoints.cc image_variables.cc single_node.cc kafka_defaults.cc kafka_environment.cc marker_queue.cc node.cc broker_status.cc node_config.cc broker_serve.cc broker_start.cc peer_network.cc broker_stop.cc
        open_files.cc partition_log_writer.cc peer_route.cc transaction_host.cc
        group_view.cc app_metrics_clients.cc client_limits.cc live_listeners.cc slow_page.cc audit_topic.cc node_security.cc
   HOT load_meter.cc partition_host.cc transaction_entry.cc

@@ -68,7 +68,7 @@ struct MetricSources {
   PartitionCounts partitions;
   metadata::BrokerLoad load;
   std::optional<std::vector<PartitionRow>> rows;  // set with millrace.metrics.strimzi.compatible
-  GroupLags lags;
+  coordinator::GroupLags lags;
   size_t tail_bytes = 0;
   bool is_controller = false;
   bool is_isolated = false;
@@ -84,8 +84,8 @@ void add_replication(Page& page, const MetricSources& sources);
 void add_quotas(Page& page, const MetricSources& sources);
 void add_request_stages(Page& page, const MetricSources& sources);
 // Lag of consumer groups: app_metrics_groups.cc. The second function uses the names of Kafka Exporter.
-void add_group_lag(Page& page, const GroupLags& lags);
-void add_exporter_groups(Page& page, const GroupLags& lags);
+void add_group_lag(Page& page, const coordinator::GroupLags& lags);
+void add_exporter_groups(Page& page, const coordinator::GroupLags& lags);
 // The same values under the names that dashboards and alerts for Strimzi use: app_metrics_strimzi.cc.
 void add_strimzi(Page& page, const MetricSources& sources);
 

@@ -3,7 +3,7 @@
 #include "broker/protocol/messages/produce.h"
 #include "broker/protocol/record_batch.h"
 
-namespace millrace::app {
+namespace millrace::security {
 
 void AuditTopic::write(const std::vector<std::string>& lines) {
   for (const std::string& line : lines) {
@@ -51,4 +51,4 @@ void AuditTopic::send(const metadata::TopicImage& topic) {
                  });
 }
 
-}  // namespace millrace::app
+}  // namespace millrace::security

@@ -10,7 +10,7 @@
 #include "broker/metadata/image_store.h"
 #include "broker/server/peer_requests.h"
 
-namespace millrace::app {
+namespace millrace::security {
 
 // Writes the lines of a broker's audit log to one partition of a topic, at least once and in order. Lines wait while
 // the topic is missing or has no leader. Used on one thread. Outlives its calls.
@@ -42,4 +42,4 @@ class AuditTopic {
   std::atomic<size_t> written_{0};  // lines at the front of waiting_
 };
 
-}  // namespace millrace::app
+}  // namespace millrace::security

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-namespace millrace::app {
+namespace millrace::forwarding {
 namespace {
 
 constexpr std::chrono::seconds kForwardTimeout{30};  // afterwards the broker that the client asked answers itself
@@ -37,4 +37,4 @@ void serve_forwarded(server::ForwardedRequests& here, control::ForwardedRequest 
              });
 }
 
-}  // namespace millrace::app
+}  // namespace millrace::forwarding

@@ -7,7 +7,7 @@
 
 // Forwards client requests that only the controller can answer: from one broker's server, as a call to the controller,
 // to the request handlers on the controller's broker.
-namespace millrace::app {
+namespace millrace::forwarding {
 
 // The sending side. Thread-safe; the client outlives it.
 class ForwardingRoute final : public server::ControllerRoute {
@@ -24,4 +24,4 @@ class ForwardingRoute final : public server::ControllerRoute {
 // The receiving side, for control::ControllerHost::serve_forwarded.
 void serve_forwarded(server::ForwardedRequests& here, control::ForwardedRequest request, control::ControllerDone done);
 
-}  // namespace millrace::app
+}  // namespace millrace::forwarding

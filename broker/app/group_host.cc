@@ -3,13 +3,14 @@
 #include <utility>
 
 #include "broker/app/group_view.h"
-#include "broker/app/logger.h"
+#include "broker/base/logger.h"
 
-namespace millrace::app {
+namespace millrace::coordinator {
 namespace {
 
-coordinator::DeletedTopics deleted_between(const metadata::ClusterImage& before, const metadata::ClusterImage& now) {
-  coordinator::DeletedTopics deleted;
+const Logger kGroupHostLog("app");
+DeletedTopics deleted_between(const metadata::ClusterImage& before, const metadata::ClusterImage& now) {
+  DeletedTopics deleted;
   for (const metadata::TopicChange& change : metadata::TopicChanges::between(before, now)) {
     const bool is_gone = change.before != nullptr && (change.now == nullptr || change.now->id != change.before->id);
     if (is_gone) deleted.push_back({change.before->name, change.before->id});
@@ -17,17 +18,17 @@ coordinator::DeletedTopics deleted_between(const metadata::ClusterImage& before,
   return deleted;
 }
 
-struct LoadedGroups final : HostedCoordinator::State {
-  explicit LoadedGroups(const coordinator::GroupConfig& config) : groups(config) {}
+struct LoadedGroups final : machine::HostedCoordinator::State {
+  explicit LoadedGroups(const GroupConfig& config) : groups(config) {}
   void apply(Offset offset, const machine::Record& record) override { groups.apply(offset, record); }
-  coordinator::Groups groups;
+  Groups groups;
 };
 
 }  // namespace
 
-class GroupHost::Groups final : public HostedCoordinator {
+class GroupHost::Groups final : public machine::HostedCoordinator {
  public:
-  Groups(const GroupHostOptions& options, coordinator::Timers& timers, PartitionHost::OnFailed on_failed)
+  Groups(const GroupHostOptions& options, machine::Timers& timers, machine::PartitionHost::OnFailed on_failed)
       : images_(options.images),
         broker_(options.broker),
         coordinator_({.clock = options.clock,
@@ -38,12 +39,12 @@ class GroupHost::Groups final : public HostedCoordinator {
                       .on_failed = std::move(on_failed),
                       .cluster = [this] { return view(); }}) {}
 
-  coordinator::GroupCoordinator& coordinator() { return coordinator_; }
+  GroupCoordinator& coordinator() { return coordinator_; }
 
   // Returns the topics that were deleted since the last image.
-  coordinator::DeletedTopics take_image(const metadata::ImagePointer& image) {
+  DeletedTopics take_image(const metadata::ImagePointer& image) {
     MutexLock lock(mutex_);
-    coordinator::DeletedTopics deleted = deleted_between(*view_->image(), *image);
+    DeletedTopics deleted = deleted_between(*view_->image(), *image);
     view_ = std::make_shared<const GroupView>(*view_, image, broker_);
     return deleted;
   }
@@ -55,22 +56,22 @@ class GroupHost::Groups final : public HostedCoordinator {
   void stop() override { coordinator_.stop(); }
 
   void finish_load(Loaded loaded) override {
-    coordinator::Groups& groups = static_cast<LoadedGroups&>(*loaded.state).groups;
+    Groups& groups = static_cast<LoadedGroups&>(*loaded.state).groups;
     if (const size_t unreadable = groups.unreadable_records(); unreadable > 0) {
-      kLog.warn("skipped unknown records in __consumer_offsets",
-                {{"partition", loaded.partition}, {"records", unreadable}});
+      kGroupHostLog.warn("skipped unknown records in __consumer_offsets",
+                         {{"partition", loaded.partition}, {"records", unreadable}});
     }
     // This image is at least as new as every image with which a leader accepted these offsets. So a topic that is
     // missing in it was deleted.
     const metadata::ImagePointer known = images_ != nullptr ? images_->load() : image();
-    coordinator::DeletedTopics gone = groups.find_gone([&](const std::string& name, const Uuid& id) {
+    DeletedTopics gone = groups.find_gone([&](const std::string& name, const Uuid& id) {
       return id.is_zero() ? known->find_topic(name) != nullptr : known->find_topic(id) != nullptr;
     });
     coordinator_.finish_load(loaded.partition, std::move(groups), loaded.next, std::move(loaded.log), std::move(gone));
     // GroupHost::apply() reports deleted topics only to loaded partitions. Catches up on those deleted during the load.
     const metadata::ImagePointer newest = image();
     if (newest->applied <= known->applied) return;
-    if (coordinator::DeletedTopics missed = deleted_between(*known, *newest); !missed.empty()) {
+    if (DeletedTopics missed = deleted_between(*known, *newest); !missed.empty()) {
       coordinator_.forget(std::move(missed));
     }
   }
@@ -86,7 +87,7 @@ class GroupHost::Groups final : public HostedCoordinator {
   const metadata::BrokerConfigView* const broker_;
   Mutex mutex_;
   std::shared_ptr<const GroupView> view_ GUARDED_BY(mutex_) = std::make_shared<GroupView>();  // of the last image
-  coordinator::GroupCoordinator coordinator_;
+  GroupCoordinator coordinator_;
 };
 
 GroupHost::GroupHost(GroupHostOptions options)
@@ -96,20 +97,20 @@ GroupHost::GroupHost(GroupHostOptions options)
              .loop = options.loop,
              .self = options.self,
              .knows_leaders = options.knows_leaders},
-            [this, &options](coordinator::Timers& timers, PartitionHost::OnFailed on_failed) {
+            [this, &options](machine::Timers& timers, machine::PartitionHost::OnFailed on_failed) {
               auto groups = std::make_shared<Groups>(options, timers, std::move(on_failed));
               groups_ = groups.get();
               return groups;
             }) {}
 
-coordinator::GroupCoordinator& GroupHost::coordinator() { return groups_->coordinator(); }
+GroupCoordinator& GroupHost::coordinator() { return groups_->coordinator(); }
 
 void GroupHost::apply(const metadata::ImagePointer& image) {
-  coordinator::DeletedTopics deleted = groups_->take_image(image);
+  DeletedTopics deleted = groups_->take_image(image);
   const std::optional<int32_t> partitions = host_.apply(*image);
   if (!partitions) return;
   groups_->coordinator().set_partitions(*partitions);
   if (!deleted.empty()) groups_->coordinator().forget(std::move(deleted));
 }
 
-}  // namespace millrace::app
+}  // namespace millrace::coordinator

@@ -9,15 +9,15 @@
 #include "broker/metadata/image_store.h"
 #include "broker/metadata/topic_config.h"
 
-namespace millrace::app {
+namespace millrace::coordinator {
 
 // All pointers are borrowed and outlive the host.
 struct GroupHostOptions {
   Clock* clock = nullptr;
   replication::PartitionManager* partitions = nullptr;
   io::EventLoop* loop = nullptr;  // loads partitions and runs the coordinator's timers
-  coordinator::GroupConfig config;
-  coordinator::CoordinatorMetrics* metrics = nullptr;
+  GroupConfig config;
+  CoordinatorMetrics* metrics = nullptr;
   std::function<Uuid()> new_uuid;
   BrokerId self;
   std::function<bool()> knows_leaders;  // see control::LeaderKnowledge; empty: always
@@ -27,7 +27,7 @@ struct GroupHostOptions {
 };
 
 // Owns the group coordinator and keeps it in step with the partitions of __consumer_offsets that this broker leads
-// (PartitionHost), and with the topics and group configurations of the cluster.
+// (machine::PartitionHost), and with the topics and group configurations of the cluster.
 //
 //   images.subscribe([&](auto&, auto& now) { partitions.apply(now); });  // first
 //   images.subscribe([&](auto&, auto& now) { host.apply(now); });
@@ -36,15 +36,15 @@ class GroupHost {
  public:
   explicit GroupHost(GroupHostOptions options);
 
-  coordinator::GroupCoordinator& coordinator();
-  void apply(const metadata::ImagePointer& image);  // see PartitionHost::apply()
+  GroupCoordinator& coordinator();
+  void apply(const metadata::ImagePointer& image);  // see machine::PartitionHost::apply()
   void progress(const replication::Partition& partition) { host_.progress(partition); }
   void stop() { host_.stop(); }
 
  private:
   class Groups;
   Groups* groups_ = nullptr;  // owned by host_
-  PartitionHost host_;
+  machine::PartitionHost host_;
 };
 
-}  // namespace millrace::app
+}  // namespace millrace::coordinator

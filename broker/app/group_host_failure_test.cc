@@ -1,6 +1,6 @@
 #include "broker/app/group_host_test_support.h"
 
-namespace millrace::app {
+namespace millrace::coordinator {
 namespace {
 
 TEST_F(GroupHostTest, a_failure_after_a_long_wait_for_the_last_leaders_records_costs_a_short_pause) {
@@ -105,4 +105,4 @@ TEST_F(GroupHostTest, a_commit_whose_flush_hangs_is_answered_in_time) {
 }
 
 }  // namespace
-}  // namespace millrace::app
+}  // namespace millrace::coordinator

@@ -1,6 +1,6 @@
 #include "broker/app/group_host_test_support.h"
 
-namespace millrace::app {
+namespace millrace::coordinator {
 namespace {
 
 TEST_F(GroupHostTest, a_topic_that_is_made_again_is_not_read_from_where_its_predecessor_was) {
@@ -25,7 +25,7 @@ TEST_F(GroupHostTest, after_a_restart_everything_waits_until_the_log_was_read) {
   const auto before = begin_fetch();
   const Answer answer = begin_commit(6);
   EXPECT_FALSE(before->has_value() || answer->has_value());
-  host->coordinator().list({}, [](coordinator::ListReply reply) {
+  host->coordinator().list({}, [](ListReply reply) {
     EXPECT_EQ(reply.error, GroupErrc::coordinator_load_in_progress) << "a part must not look like the whole";
   });
   load();
@@ -164,8 +164,7 @@ TEST_F(GroupHostTest, offsets_up_to_the_topics_largest_batch_are_taken_and_more_
 TEST_F(GroupHostTest, offsets_that_were_cleaned_out_of_the_log_do_not_stop_a_load) {
   ASSERT_EQ(commit(5), GroupErrc::none);
   kill();
-  append_cleaned_batch(10,
-                       coordinator::offset_record("g", "t", PartitionIndex{0}, {.offset = Offset{9}, .metadata = {}}));
+  append_cleaned_batch(10, offset_record("g", "t", PartitionIndex{0}, {.offset = Offset{9}, .metadata = {}}));
   append_cleaned_batch(10, std::nullopt);
   start();
   load();
@@ -175,4 +174,4 @@ TEST_F(GroupHostTest, offsets_that_were_cleaned_out_of_the_log_do_not_stop_a_loa
 }
 
 }  // namespace
-}  // namespace millrace::app
+}  // namespace millrace::coordinator

@@ -11,9 +11,9 @@
 #include "broker/replication/replication_test_support.h"
 #include "broker/storage/storage_metrics.h"
 
-namespace millrace::app {
+namespace millrace::coordinator {
 
-using coordinator::GroupErrc;
+using GroupErrc;
 using replication::testing::led_by;
 using replication::testing::Machine;
 using namespace std::chrono_literals;
@@ -29,8 +29,8 @@ struct GroupHostTest : testing::Test, replication::PartitionListener {
   io::sim::SimScheduler scheduler{machine.clock, 11};
   ConfigValues static_values;
   storage::StorageMetrics storage_metrics;
-  coordinator::CoordinatorMetrics metrics;
-  coordinator::GroupConfig config;
+  CoordinatorMetrics metrics;
+  GroupConfig config;
   metadata::ImageBuilder builder;
   int64_t next_record = 0;
   Uuid topic = random.uuid();
@@ -152,10 +152,10 @@ struct GroupHostTest : testing::Test, replication::PartitionListener {
   using Answer = std::shared_ptr<std::optional<GroupErrc>>;
   Answer begin_commit(int64_t offset, const std::string& metadata = {}) {
     auto answer = std::make_shared<std::optional<GroupErrc>>();
-    coordinator::CommitCommand command;
+    CommitCommand command;
     command.group = "g";
     command.items.push_back({"t", PartitionIndex{0}, Offset{offset}, kNoLeaderEpoch, metadata, data_topic});
-    host->coordinator().commit_offsets(std::move(command), [answer](coordinator::CommitReply reply) {
+    host->coordinator().commit_offsets(std::move(command), [answer](CommitReply reply) {
       EXPECT_FALSE(answer->has_value()) << "answered twice";
       *answer = reply.items.at(0);
     });
@@ -170,12 +170,11 @@ struct GroupHostTest : testing::Test, replication::PartitionListener {
   int64_t committed() { return begin_fetch()->value_or(kWaits); }
   std::shared_ptr<std::optional<int64_t>> begin_fetch() {
     auto found = std::make_shared<std::optional<int64_t>>();
-    host->coordinator().fetch_offsets(
-        {"g", {{{"t", {PartitionIndex{0}}}}}}, [found](coordinator::FetchOffsetsReply reply) {
-          EXPECT_FALSE(found->has_value()) << "answered twice";
-          *found = reply.error == GroupErrc::none ? reply.topics.at(0).second.at(0).second.offset.value()
-                                                  : -int64_t{static_cast<int16_t>(reply.error)};
-        });
+    host->coordinator().fetch_offsets({"g", {{{"t", {PartitionIndex{0}}}}}}, [found](FetchOffsetsReply reply) {
+      EXPECT_FALSE(found->has_value()) << "answered twice";
+      *found = reply.error == GroupErrc::none ? reply.topics.at(0).second.at(0).second.offset.value()
+                                              : -int64_t{static_cast<int16_t>(reply.error)};
+    });
     return found;
   }
   static constexpr int64_t kWaits = -99;  // no answer yet
@@ -184,4 +183,4 @@ struct GroupHostTest : testing::Test, replication::PartitionListener {
 inline constexpr int64_t kLoading = -14;
 inline constexpr int64_t kNotCoordinator = -16;
 
-}  // namespace millrace::app
+}  // namespace millrace::coordinator

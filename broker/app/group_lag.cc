@@ -11,10 +11,10 @@
 #include "broker/protocol/error_code.h"
 #include "broker/protocol/messages/measure_lag.h"
 
-namespace millrace::app {
+namespace millrace::coordinator {
 namespace {
 
-using coordinator::AllCommits;
+using AllCommits;
 using protocol::MeasureLagRequest;
 using protocol::MeasureLagResponse;
 
@@ -120,9 +120,9 @@ void Measurement::read_commits() {
 }
 
 void Measurement::add(const AllCommits& all) {
-  if (all.error != coordinator::GroupErrc::none) ++missing_;
+  if (all.error != GroupErrc::none) ++missing_;
   const metadata::ImagePointer image = options_.images->load();
-  for (const coordinator::TopicCommits& topic : all.topics) {
+  for (const TopicCommits& topic : all.topics) {
     if (groups_.empty() || groups_.back() != topic.group) groups_.push_back(topic.group);
     for (const auto& commit : topic.commits) {
       const bool is_gone = !commit.topic_id.is_zero() && image->find_topic(commit.topic_id) == nullptr;
@@ -224,4 +224,4 @@ GroupLags GroupLag::measure() {
   return measurement.rows();
 }
 
-}  // namespace millrace::app
+}  // namespace millrace::coordinator

@@ -12,7 +12,7 @@
 #include "broker/metadata/image_store.h"
 #include "broker/server/peer_requests.h"
 
-namespace millrace::app {
+namespace millrace::coordinator {
 
 // Records that a consumer group has not consumed.
 struct Lag {
@@ -39,7 +39,7 @@ struct GroupLags {
 // All pointers are borrowed and outlive the object.
 struct GroupLagOptions {
   const Clock* clock = nullptr;
-  coordinator::GroupCoordinator* groups = nullptr;
+  GroupCoordinator* groups = nullptr;
   const metadata::ImageStore* images = nullptr;
   server::PeerChannel* route = nullptr;
 };
@@ -65,4 +65,4 @@ class GroupLag {
   server::PeerRequests peers_;
 };
 
-}  // namespace millrace::app
+}  // namespace millrace::coordinator

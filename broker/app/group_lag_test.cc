@@ -8,7 +8,7 @@
 #include "broker/protocol/messages/measure_lag.h"
 #include "broker/protocol/writer.h"
 
-namespace millrace::app {
+namespace millrace::coordinator {
 namespace {
 
 using protocol::MeasureLagRequest;
@@ -55,14 +55,13 @@ struct GroupLagTest : GroupHostTest, server::PeerChannel {
   void commit_all(const std::string& group, const std::string& name, const Uuid& id, int32_t count, int64_t offset) {
     constexpr int32_t kAtOnce = 1'000;
     for (int32_t first = 0; first < count; first += kAtOnce) {
-      coordinator::CommitCommand command;
+      CommitCommand command;
       command.group = group;
       for (int32_t i = first; i < std::min(first + kAtOnce, count); ++i) {
         command.items.push_back({name, PartitionIndex{i}, Offset{offset}, kNoLeaderEpoch, "", id});
       }
-      host->coordinator().commit_offsets(std::move(command), [](const coordinator::CommitReply& reply) {
-        EXPECT_EQ(reply.items.at(0), GroupErrc::none);
-      });
+      host->coordinator().commit_offsets(
+          std::move(command), [](const CommitReply& reply) { EXPECT_EQ(reply.items.at(0), GroupErrc::none); });
       load();
     }
   }
@@ -158,4 +157,4 @@ TEST_F(GroupLagTest, many_partitions_are_summed_by_topic_in_bounded_requests) {
 }
 
 }  // namespace
-}  // namespace millrace::app
+}  // namespace millrace::coordinator

@@ -7,7 +7,7 @@
 #include "broker/metadata/group_config.h"
 #include "broker/security/security_config.h"
 
-namespace millrace::app {
+namespace millrace::coordinator {
 
 GroupView::GroupView(const GroupView& before, metadata::ImagePointer image, const metadata::BrokerConfigView* broker)
     : image_(std::move(image)), topics_version_(before.topics_version_) {
@@ -21,14 +21,14 @@ GroupView::GroupView(const GroupView& before, metadata::ImagePointer image, cons
   }
   if (broker == nullptr) return;
   hides_topics_ = broker->static_values != nullptr && security::has_authorizer(*broker->static_values);
-  const ConfigKey* key = find_config_key(coordinator::kCoordinatorConfig, "group.consumer.assignment.interval.ms");
+  const ConfigKey* key = find_config_key(kCoordinatorConfig, "group.consumer.assignment.interval.ms");
   assignment_interval_ = std::chrono::milliseconds(metadata::effective_broker_int(*image_, *key, *broker));
 }
 
-std::optional<coordinator::TopicShape> GroupView::find_topic(std::string_view name) const {
+std::optional<TopicShape> GroupView::find_topic(std::string_view name) const {
   const metadata::TopicImage* topic = image_->find_topic(name);
   if (topic == nullptr) return std::nullopt;
-  return coordinator::TopicShape{topic->id, static_cast<int32_t>(topic->partitions.size())};
+  return TopicShape{topic->id, static_cast<int32_t>(topic->partitions.size())};
 }
 
 const std::string* GroupView::name_of(const Uuid& topic) const {
@@ -40,9 +40,8 @@ void GroupView::for_each_topic(const std::function<void(const std::string&)>& vi
   for (const auto& [name, topic] : image_->topics()) visit(name);
 }
 
-coordinator::ConsumerTimes GroupView::times_of(std::string_view group,
-                                               const coordinator::ConsumerConfig& config) const {
-  using coordinator::ConsumerTimes;
+ConsumerTimes GroupView::times_of(std::string_view group, const ConsumerConfig& config) const {
+  using ConsumerTimes;
   ConsumerTimes times = config.times;
   if (assignment_interval_) times.assignment_interval = *assignment_interval_;
   const auto take = [&](std::chrono::milliseconds ConsumerTimes::*field, std::optional<int32_t> own) {
@@ -59,4 +58,4 @@ coordinator::ConsumerTimes GroupView::times_of(std::string_view group,
   return times;
 }
 
-}  // namespace millrace::app
+}  // namespace millrace::coordinator

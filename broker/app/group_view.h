@@ -8,10 +8,10 @@
 #include "broker/metadata/cluster_image.h"
 #include "broker/metadata/topic_config.h"
 
-namespace millrace::app {
+namespace millrace::coordinator {
 
 // Shows an image of the cluster to the group coordinator. Immutable.
-class GroupView final : public coordinator::ClusterView {
+class GroupView final : public ClusterView {
  public:
   GroupView() = default;  // of an empty cluster
   // The view that follows `before`. Without `broker`, dynamic properties of brokers have no effect.
@@ -21,10 +21,10 @@ class GroupView final : public coordinator::ClusterView {
 
   bool hides_topics() const override { return hides_topics_; }
   int64_t topics_version() const override { return topics_version_; }
-  std::optional<coordinator::TopicShape> find_topic(std::string_view name) const override;
+  std::optional<TopicShape> find_topic(std::string_view name) const override;
   const std::string* name_of(const Uuid& topic) const override;
   void for_each_topic(const std::function<void(const std::string&)>& visit) const override;
-  coordinator::ConsumerTimes times_of(std::string_view group, const coordinator::ConsumerConfig& config) const override;
+  ConsumerTimes times_of(std::string_view group, const ConsumerConfig& config) const override;
 
  private:
   metadata::ImagePointer image_ = std::make_shared<const metadata::ClusterImage>();
@@ -33,4 +33,4 @@ class GroupView final : public coordinator::ClusterView {
   std::optional<std::chrono::milliseconds> assignment_interval_;  // the broker's, which may change while it runs
 };
 
-}  // namespace millrace::app
+}  // namespace millrace::coordinator

@@ -4,13 +4,13 @@
 
 #include "broker/coordinator/coordinator_config.h"
 
-namespace millrace::app {
+namespace millrace::coordinator {
 namespace {
 
 using namespace std::chrono_literals;
 
 TEST(GroupView, the_values_of_a_group_override_those_of_the_broker_within_its_limits) {
-  using coordinator::ConsumerTimes;
+  using ConsumerTimes;
   auto configs = std::make_shared<metadata::GroupConfigs>();
   configs->put("own", {{"consumer.session.timeout.ms", "50000"}, {"consumer.assignment.interval.ms", "0"}});
   configs->put("beyond", {{"consumer.session.timeout.ms", "1"}, {"consumer.heartbeat.interval.ms", "99000"}});
@@ -18,7 +18,7 @@ TEST(GroupView, the_values_of_a_group_override_those_of_the_broker_within_its_li
   image->group_configs = configs;
   image->cluster_config["group.consumer.assignment.interval.ms"] = "200";
   const ConfigValues file;
-  const metadata::BrokerConfigView broker{coordinator::kCoordinatorConfig, &file, BrokerId{1}};
+  const metadata::BrokerConfigView broker{kCoordinatorConfig, &file, BrokerId{1}};
   const GroupView view(GroupView(), image, &broker);
   EXPECT_EQ(view.times_of("other", {}), (ConsumerTimes{45s, 5s, 200ms}));
   EXPECT_EQ(view.times_of("own", {}), (ConsumerTimes{50s, 5s, 0s}));
@@ -28,4 +28,4 @@ TEST(GroupView, the_values_of_a_group_override_those_of_the_broker_within_its_li
 }
 
 }  // namespace
-}  // namespace millrace::app
+}  // namespace millrace::coordinator

@@ -8,7 +8,7 @@
 #include "broker/base/clock.h"
 #include "broker/base/mutex.h"
 
-namespace millrace::app {
+namespace millrace::coordinator {
 
 // Answers that come on any thread, for one thread that waits for them. The sender of the requests bounds their number.
 template <class Answer>
@@ -37,4 +37,4 @@ class Inbox {
   std::deque<Answer> answers_ GUARDED_BY(mutex_);
 };
 
-}  // namespace millrace::app
+}  // namespace millrace::coordinator

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
-namespace millrace::app {
+namespace millrace::control {
 
 LoadMeter::LoadMeter(LoadMeterOptions options) : options_(std::move(options)) {
   options_.loop->post([this] { look(); });
@@ -36,4 +36,4 @@ void LoadMeter::look() {
   options_.loop->run_after(kLookEvery, [this] { look(); });
 }
 
-}  // namespace millrace::app
+}  // namespace millrace::control

@@ -11,7 +11,7 @@
 #include "broker/io/file_system.h"
 #include "broker/metadata/broker_load.h"
 
-namespace millrace::app {
+namespace millrace::control {
 
 // The functions run on the loop. Choose one where a slow disk delays no client.
 struct LoadMeterOptions {
@@ -42,4 +42,4 @@ class LoadMeter {
   metadata::BrokerLoad load_ GUARDED_BY(mutex_);
 };
 
-}  // namespace millrace::app
+}  // namespace millrace::control

@@ -5,7 +5,7 @@
 #include "broker/io/posix/process_usage.h"
 #include "broker/io/sim/sim_event_loop.h"
 
-namespace millrace::app {
+namespace millrace::control {
 namespace {
 
 using std::chrono::seconds;
@@ -47,4 +47,4 @@ TEST(LoadMeter, a_process_may_use_a_part_of_its_machine) {
 }
 
 }  // namespace
-}  // namespace millrace::app
+}  // namespace millrace::control

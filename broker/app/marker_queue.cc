@@ -2,11 +2,12 @@
 
 #include <algorithm>
 
-#include "broker/app/logger.h"
+#include "broker/base/logger.h"
 
-namespace millrace::app {
+namespace millrace::transactions {
 namespace {
 
+const Logger kMarkerQueueLog("app");
 using protocol::ErrorCode;
 using protocol::WriteTxnMarkersRequest;
 
@@ -127,14 +128,15 @@ void MarkerQueue::take_codes(Markers markers, const std::map<Place, ErrorCode>& 
       // After a power loss, this coordinator may have forgotten transactions whose markers the partition has. Then no
       // attempt can succeed, and the producer could never begin again.
       if (is_late && markers.refusals >= kRefusalsMax) {
-        kLog.error("a partition has a later epoch of a producer than the producer's coordinator; giving up the marker",
-                   {{"producer", markers.key()}, {"partition", words}});
+        kMarkerQueueLog.error(
+            "a partition has a later epoch of a producer than the producer's coordinator; giving up the marker",
+            {{"producer", markers.key()}, {"partition", words}});
         continue;
       }
       is_refused = is_refused || is_late;
       if (markers.ending->is_wanted() && refused_.is_new(words)) {
-        kLog.warn("a partition refuses the end of a transaction; trying again",
-                  {{"producer", markers.key()}, {"partition", words}});
+        kMarkerQueueLog.warn("a partition refuses the end of a transaction; trying again",
+                             {{"producer", markers.key()}, {"partition", words}});
       }
     }
     missing.push_back(std::move(place));
@@ -158,4 +160,4 @@ void MarkerQueue::try_later(Markers markers) {
   pauses_.add(pause, std::move(markers));
 }
 
-}  // namespace millrace::app
+}  // namespace millrace::transactions

@@ -13,7 +13,7 @@
 #include "broker/server/peer_requests.h"
 #include "broker/transactions/marker_sender.h"
 
-namespace millrace::app {
+namespace millrace::transactions {
 
 // All pointers are borrowed and outlive the loop's tasks.
 struct MarkerQueueOptions {
@@ -25,7 +25,7 @@ struct MarkerQueueOptions {
 
 // Sends the markers of ended transactions to the leaders of their partitions with WriteTxnMarkers. One request carries
 // the markers of many producers. The coordinators' transactions bound the number of markers. Outlives the loop's tasks.
-class MarkerQueue final : public transactions::MarkerSender {
+class MarkerQueue final : public MarkerSender {
  public:
   // Pause before a marker is sent again. It doubles from the minimum to the maximum. After a lost request or answer it
   // is longer, because the request may still arrive.
@@ -73,4 +73,4 @@ class MarkerQueue final : public transactions::MarkerSender {
   OnceEach refused_;
 };
 
-}  // namespace millrace::app
+}  // namespace millrace::transactions

@@ -2,7 +2,7 @@
 
 #include "broker/app/peers_test_support.h"
 
-namespace millrace::app {
+namespace millrace::transactions {
 namespace {
 
 using protocol::WriteTxnMarkersRequest;
@@ -139,4 +139,4 @@ TEST_F(MarkerQueueTest, many_producers_share_a_request_while_others_are_under_wa
 }
 
 }  // namespace
-}  // namespace millrace::app
+}  // namespace millrace::transactions

@@ -1,188 +1,200 @@
 #include "broker/app/node.h"
 
+#include <optional>
 #include <thread>
 
 #include "broker/app/app_metrics.h"
+#include "broker/app/await.h"
+#include "broker/app/broker_status.h"
+#include "broker/app/gate.h"
+#include "broker/app/http_endpoints.h"
+#include "broker/app/load_meter.h"
 #include "broker/app/logger.h"
-#include "broker/app/node_state.h"
+#include "broker/app/peer_network.h"
 #include "broker/app/slow_page.h"
 #include "broker/io/posix/boot_id.h"
+#include "broker/io/posix/epoll_event_loop.h"
+#include "broker/io/posix/epoll_network.h"
+#include "broker/io/posix/kernel_random.h"
+#include "broker/io/posix/posix_file_system.h"
 #include "broker/io/posix/process_usage.h"
+#include "broker/io/posix/real_clock.h"
 #include "broker/properties/process_config.h"
-#include "broker/properties/properties.h"
-#include "broker/server/handlers/handlers.h"
 #include "broker/storage/storage_config.h"
 
 namespace millrace::app {
 
-namespace {
+using io::posix::EpollEventLoop;
 
-server::ServerConfig limited_by_open_files(server::ServerConfig config, const OpenFilesShares& shares) {
-  config.connections_by_files = shares.connections;
-  return config;
+// A Broker with the threads, sockets and security of a Linux process.
+struct Node::State {
+  State(NodeConfig node_config, NodeEvents events)
+      : config(std::move(node_config)), broker(config, platform(), opening_the_gate(std::move(events))) {}
+
+  Platform platform();
+  NodeEvents opening_the_gate(NodeEvents events);
+  Status open();
+  Status open_server();
+  Status open_quorum();
+  std::string metrics() const;
+  Status stop();
+
+  const NodeConfig config;
+  io::posix::RealClock clock;
+  io::posix::KernelRandom random;
+  io::posix::PosixFileSystem fs;
+  io::posix::EpollNetwork network;
+  std::unique_ptr<EpollEventLoop> background;
+  Broker broker;
+  NodeSecurity security{config, fs, clock, broker.images};
+  std::unique_ptr<EpollEventLoop> quorum_disk, apply, transactions;
+  PeerNetwork peers{broker, security, clock, network};
+  BrokerStatus status{
+      broker,
+      {.refusal = [this] { return peers.refusal(); }, .keys_digest = [this] { return security.keys_digest(); }}};
+  std::unique_ptr<control::LoadMeter> load_meter;
+  std::vector<std::unique_ptr<EpollEventLoop>> reactors;
+  std::optional<Gate> accepting;  // blocks the loop that accepts connections
+  std::unique_ptr<HttpEndpoints> http;
+  bool is_stopped = false;
+};
+
+Platform Node::State::platform() {
+  return {.clock = &clock,
+          .random = &random,
+          .fs = &fs,
+          .network = &network,
+          .boot_id = io::posix::boot_id(),
+          .open_files = share_open_files(static_cast<uint64_t>(config_int(config.values, storage::kOpenFilesMax)))};
 }
 
-}  // namespace
+NodeEvents Node::State::opening_the_gate(NodeEvents events) {
+  events.on_serving = [this, tell = std::move(events.on_serving)] {
+    accepting->open();
+    if (tell) tell();
+  };
+  return events;
+}
 
-Node::State::State(NodeConfig node_config, NodeEvents node_events)
-    : config(std::move(node_config)),
-      events(std::move(node_events)),
-      open_files(share_open_files(static_cast<uint64_t>(config_int(config.values, storage::kOpenFilesMax)))),
-      server_config(limited_by_open_files(server::ServerConfig::from(config.values), open_files)),
-      view{.keys = properties::all_keys(), .static_values = &config.values, .self = config.id} {}
-
-Node::State::~State() = default;
-
-Status Node::State::open_storage() {
-  const auto known = storage::LogDir::read_meta(fs, config.data_dir);
-  const bool is_alone = config.voters.size() == 1 && config.voters.begin()->first == config.id;
-  if (!is_alone && config.cluster_id.empty() && known && !*known) {
-    return Error{Errc::invalid_config,
-                 "millrace.cluster.id is not set: all brokers of a cluster need the same id of 22 base64 characters"};
-  }
-  TRY_ASSIGN(dir, storage::LogDir::open(
-                      fs, random,
-                      {.path = config.data_dir,
-                       .cluster_id = config.cluster_id,
-                       .node = config.id,
-                       .boot_id = io::posix::boot_id(),
-                       .reserve_bytes = static_cast<uint64_t>(config_int(config.values, storage::kDiskReserveBytes))}));
-  files = std::make_unique<storage::FileCache>(fs, open_files.files);
-  flusher = std::make_unique<storage::Flusher>(fs, clock);
-  TRY_ASSIGN(background, io::posix::EpollEventLoop::start("background"));
-  load_meter = std::make_unique<LoadMeter>(LoadMeterOptions{.loop = background.get(),
-                                                            .clock = &clock,
-                                                            .cpu_seconds = &io::posix::cpu_seconds,
-                                                            .cpus = io::posix::usable_cpus(),
-                                                            .disk = [this] { return fs.disk_space(dir->path()); }});
-  purgatory = std::make_unique<server::Purgatory>(clock);
-  progress.purgatory = purgatory.get();
+Status Node::State::open() {
+  TRY(security.open());
+  TRY(broker.open_storage());
+  TRY_ASSIGN(background, EpollEventLoop::start("background"));
+  load_meter = std::make_unique<control::LoadMeter>(
+      control::LoadMeterOptions{.loop = background.get(),
+                                .clock = &clock,
+                                .cpu_seconds = &io::posix::cpu_seconds,
+                                .cpus = io::posix::usable_cpus(),
+                                .disk = [this] { return fs.disk_space(broker.disk.dir->path()); }});
+  TRY(open_server());
+  TRY(open_quorum());
+  TRY_ASSIGN(http, HttpEndpoints::open({.at = config.http,
+                                        .metrics = [this] { return metrics(); },
+                                        .not_ready = [this] { return status.not_ready(); },
+                                        .note = [this] { return status.readiness_note(); },
+                                        .version = kBuildVersion,
+                                        .slow = [this] { return slow_page(*broker.clients.server, config.id, clock); },
+                                        .wrap = security.http_wrapper()}));
+  broker.join(peers.at().port, [this] { return load_meter->load(); });
   return ok();
 }
 
 // Binds the listeners, but does not answer clients yet.
 Status Node::State::open_server() {
-  sessions = std::make_unique<server::FetchSessionCache>(
-      server::FetchSessionLimits{.slots = static_cast<size_t>(server_config.fetch_sessions_max)}, clock, random);
-  services.handlers = server::handlers::table();
-  services.clock = &clock;
-  services.random = &random;
-  services.config = &server_config;
-  services.purgatory = purgatory.get();
-  services.images = &images;
-  services.fetch_sessions = sessions.get();
-  services.follower_reads = &follower_reads;
-  services.broker = &view;
-  const size_t count = server_config.reactors > 0 ? static_cast<size_t>(server_config.reactors)
-                                                  : std::max(1u, std::thread::hardware_concurrency());
+  const auto wanted = broker.server_config().reactors;
+  const size_t count = wanted > 0 ? static_cast<size_t>(wanted) : std::max(1U, std::thread::hardware_concurrency());
   std::vector<io::EventLoop*> loops;
   for (size_t i = 0; i < count; ++i) {
-    TRY_ASSIGN(auto loop, io::posix::EpollEventLoop::start("reactor-" + std::to_string(i)));
+    TRY_ASSIGN(auto loop, EpollEventLoop::start("reactor-" + std::to_string(i)));
     loops.push_back(loop.get());
     reactors.push_back(std::move(loop));
   }
   accepting.emplace(*reactors.front());
-  server::ServerOptions options{.network = &network,
-                                .loops = std::move(loops),
-                                .listeners = config.listeners,
-                                .config = server_config,
-                                .handlers = services.handlers,
-                                .services = &services};
-  security.protect(options);
-  TRY_ASSIGN(server, server::Server::open(std::move(options)));
-  services.quotas = server->quotas();
-  return ok();
+  return broker.open_server(std::move(loops), [this](server::ServerOptions& options) { security.protect(options); });
 }
 
-Status Node::State::open_http() {
-  TRY_ASSIGN(http, HttpEndpoints::open({.at = config.http,
-                                        .metrics = [this] { return metrics(); },
-                                        .not_ready = [this] { return not_ready(); },
-                                        .note = [this] { return readiness_note(); },
-                                        .version = kBuildVersion,
-                                        .slow = [this] { return slow_page(*server, config.id, clock); },
-                                        .wrap = security.http_wrapper()}));
-  return ok();
-}
-
-std::string Node::State::not_ready() const {
-  if (!is_serving.load(std::memory_order_acquire)) {
-    const std::string refusal = is_refused ? std::string() : refusals.words();
-    MutexLock lock(mutex);
-    return refusal.empty() ? waits_for : waits_for + "; " + refusal;
-  }
-  if (is_isolated.load(std::memory_order_relaxed)) {
-    const int64_t refusing = replication_metrics.refusing_partitions.value();
-    return "no controller is reachable" + (refusing == 0
-                                               ? std::string()
-                                               : "; " + std::to_string(refusing) +
-                                                     " partitions refuse writes until a controller is reachable, "
-                                                     "because in-sync replicas do not follow this broker");
-  }
-  if (is_fenced.load(std::memory_order_relaxed)) return "the controller has not unfenced this broker yet";
-  return {};
-}
-
-std::string Node::State::readiness_note() const {
-  if (!is_serving.load(std::memory_order_acquire)) return {};
-  size_t offline = 0, damaged = 0;
-  for (const auto& partition : partitions->all()) {
-    offline += partition->is_offline();
-    damaged += partition->damage().has_value();
-  }
-  std::string notes;
-  const auto add = [&notes](const std::string& note) { notes += (notes.empty() ? "" : "; ") + note; };
-  if (offline != 0) add(std::to_string(offline) + " partitions are offline: check the disk, then restart the broker");
-  if (const int32_t unopened = partitions->unreadable().unopened; unopened != 0) {
-    add("the logs of " + std::to_string(unopened) + " partitions cannot be opened; the broker's log names the cause");
-  }
-  if (damaged != 0) {
-    add(std::to_string(damaged) +
-        " partitions have corrupt records, which clients cannot read; the broker's log names the partitions");
-  }
-  if (!dir->reserve().is_whole()) {
-    add("the disk is full: the broker refuses records until " + std::to_string(dir->reserve().needed_bytes()) +
-        " bytes are free");
-  }
-  return notes;
+Status Node::State::open_quorum() {
+  TRY_ASSIGN(quorum_disk, EpollEventLoop::start("quorum-disk"));
+  TRY_ASSIGN(apply, EpollEventLoop::start("metadata"));
+  TRY_ASSIGN(transactions, EpollEventLoop::start("transactions"));
+  Loops loops{.background = background.get(),
+              .quorum_disk = quorum_disk.get(),
+              .apply = apply.get(),
+              .transactions = transactions.get()};
+  TRY_ASSIGN(const Transports transports, peers.connect(loops));
+  TRY(broker.open_quorum(loops, transports, [this](BrokerId peer) { peers.on_other_log(peer); }));
+  security.write_audit_through(*broker.quorum.peer_route);
+  return peers.listen(status);
 }
 
 std::string Node::State::metrics() const {
-  MetricSources sources{.storage = &storage_metrics,
-                        .reserve_missing_bytes = dir->reserve().missing_bytes(),
-                        .coordinator = &coordinator_metrics,
-                        .transactions = &transaction_metrics,
-                        .server = &server->metrics(),
-                        .quotas = server->quotas().get(),
-                        .connection_waits = &server->connection_waits(),
-                        .request_times = server->request_times(),
-                        .follower_reads = &follower_reads,
-                        .handlers = services.handlers,
-                        .purgatory = purgatory.get(),
-                        .control = &control_metrics,
-                        .replication = &replication_metrics,
-                        .raft = &quorum->node().metrics(),
-                        .quorum = quorum->node().status(),
-                        .image = images.load(),
+  server::Server& server = *broker.clients.server;
+  control::MetadataQuorum& quorum = *broker.quorum.member;
+  MetricSources sources{.storage = &broker.disk.metrics,
+                        .reserve_missing_bytes = broker.disk.dir->reserve().missing_bytes(),
+                        .coordinator = &broker.coordinators.group_metrics,
+                        .transactions = &broker.coordinators.transaction_metrics,
+                        .server = &server.metrics(),
+                        .quotas = server.quotas().get(),
+                        .connection_waits = &server.connection_waits(),
+                        .request_times = server.request_times(),
+                        .follower_reads = &broker.clients.follower_reads,
+                        .handlers = broker.clients.services.handlers,
+                        .purgatory = broker.clients.purgatory.get(),
+                        .control = &broker.quorum.metrics,
+                        .replication = &broker.replicas.metrics,
+                        .raft = &quorum.node().metrics(),
+                        .quorum = quorum.node().status(),
+                        .image = broker.images.load(),
                         .partitions = {},
                         .load = load_meter->load(),
                         .version = kBuildVersion};
   sources.add_security = [this](Page& page) { security.add_metrics(page); };
-  sources.is_controller = quorum->host().is_active();
-  if (is_serving.load(std::memory_order_acquire)) {
-    sources.is_isolated = is_isolated.load(std::memory_order_relaxed);
-    sources.tail_bytes = partitions->tail_bytes();
-    sources.partitions.offline = partitions->unreadable().unopened;
-    sources.stray_bytes = partitions->stray_bytes();
-    if (!is_stopping) sources.lags = group_lag->measure();
+  sources.is_controller = quorum.host().is_active();
+  if (broker.is_serving()) {
+    replication::PartitionManager& partitions = *broker.replicas.partitions;
+    sources.is_isolated = broker.is_isolated();
+    sources.tail_bytes = partitions.tail_bytes();
+    sources.partitions.offline = partitions.unreadable().unopened;
+    sources.stray_bytes = partitions.stray_bytes();
+    if (!broker.is_stopping()) sources.lags = broker.coordinators.group_lag->measure();
     if (config_bool(config.values, properties::kStrimziMetrics)) sources.rows.emplace();
-    for (const auto& partition : partitions->all()) {
+    for (const auto& partition : partitions.all()) {
       const replication::PartitionSummary summary = partition->summary();
       sources.partitions.add(summary);
       if (sources.rows) sources.rows->push_back({partition->id(), summary});
     }
   }
   return metrics_page(sources);
+}
+
+Status Node::State::stop() {
+  if (std::exchange(is_stopped, true)) return ok();
+  await([this](Broker::Done done) { broker.leave(std::move(done)); });
+  await([this](Broker::Done done) { broker.end_start(std::move(done)); });
+  http.reset();
+  await([this](Broker::Done done) {
+    broker.stop_serving(std::move(done));
+    // Only now, because a broker that has never served has no partitions for the requests that wait behind the gate.
+    accepting.reset();
+  });
+  for (const auto& loop : reactors) loop->stop();
+  security.stop();
+  await([this](Broker::Done done) { broker.stop_quorum(std::move(done)); });
+  peers.disconnect();
+  if (broker.quorum.peer_route) broker.quorum.peer_route->close();
+  if (transactions) {
+    run_on(*transactions, [] {});  // answers requests that have just ended
+    transactions->stop();
+  }
+  peers.stop_loops();
+  for (EpollEventLoop* loop : {quorum_disk.get(), apply.get(), background.get()}) {
+    if (loop != nullptr) loop->stop();
+  }
+  Status closed = broker.close();
+  broker.destroy();
+  peers.close_port();
+  return closed;
 }
 
 Node::Node(std::unique_ptr<State> state) : state_(std::move(state)) {}
@@ -195,22 +207,15 @@ Node::~Node() {
 Result<std::unique_ptr<Node>> Node::open(NodeConfig config, NodeEvents events) {
   // Construct the node first: if a step fails, its destructor stops what earlier steps started.
   std::unique_ptr<Node> node(new Node(std::make_unique<State>(std::move(config), std::move(events))));
-  State& state = *node->state_;
-  state.say("starts");
-  TRY(state.security.open());
-  TRY(state.open_storage());
-  TRY(state.open_server());
-  TRY(state.open_rpc());
-  TRY(state.open_http());
-  TRY(state.join());
+  TRY(node->state_->open());
   return node;
 }
 
-std::vector<server::ListenerOptions> Node::listeners() const { return state_->server->listeners(); }
+std::vector<server::ListenerOptions> Node::listeners() const { return state_->broker.clients.server->listeners(); }
 
 io::Endpoint Node::http() const { return state_->http->at(); }
 
-io::Endpoint Node::rpc() const { return state_->rpc_server->at(); }
+io::Endpoint Node::rpc() const { return state_->peers.at(); }
 
 Status Node::stop() { return state_->stop(); }
 

@@ -19,7 +19,7 @@ struct NodeEvents {
   std::function<void(const Error&)> on_refused;
 };
 
-// One running broker: creates its parts, connects them and stops them. Call open(), stop() and the destructor on the
+// One running Broker with its threads, its ports and its security. Call open(), stop() and the destructor on the
 // owner's thread.
 //
 // Start order: data directory → listeners → port for other brokers → metadata quorum → registration → partitions, once

@@ -106,8 +106,8 @@ std::function<std::unique_ptr<io::Stream>(std::unique_ptr<io::Stream>)> NodeSecu
 void NodeSecurity::write_audit_through(server::PeerChannel& channel) {
   if (!security_ || config_.security.audit_topic.empty()) return;
   loop_->post([this, &channel] {
-    audit_topic_ = std::make_unique<AuditTopic>(config_.security.audit_topic, config_.id, images_, channel, clock_,
-                                                security_->metrics().dropped_events);
+    audit_topic_ = std::make_unique<security::AuditTopic>(config_.security.audit_topic, config_.id, images_, channel,
+                                                          clock_, security_->metrics().dropped_events);
   });
 }
 

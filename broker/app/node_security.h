@@ -15,12 +15,12 @@
 #include "broker/server/server.h"
 
 namespace millrace::security {
+class AuditTopic;
 class Security;
-}
+}  // namespace millrace::security
 
 namespace millrace::app {
 
-class AuditTopic;
 class Page;
 
 // Connects a broker's security with its ports. Without security settings it has no thread, and changes nothing. Call
@@ -55,7 +55,7 @@ class NodeSecurity {
   std::unique_ptr<io::posix::EpollEventLoop> loop_, rpc_loop_;            // the first one may block
   std::vector<std::unique_ptr<io::posix::EpollEventLoop>> issuer_loops_;  // one for each listener with OAUTHBEARER
   std::unique_ptr<security::Security> security_;
-  std::unique_ptr<AuditTopic> audit_topic_;  // used on loop_
+  std::unique_ptr<security::AuditTopic> audit_topic_;  // used on loop_
   std::unique_ptr<io::posix::FirstByteListener> rpc_listener_;
 };
 

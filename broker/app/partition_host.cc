@@ -4,12 +4,13 @@
 #include <utility>
 #include <vector>
 
-#include "broker/app/logger.h"
+#include "broker/base/logger.h"
 #include "broker/protocol/record_batch.h"
 
-namespace millrace::app {
+namespace millrace::machine {
 namespace {
 
+const Logger kPartitionHostLog("app");
 // Pause before a partition is loaded again after a failure. It doubles with each further failure, because a load reads
 // the whole log. The cause may pass (a running flush, a full disk) or last until a restart (a failed log).
 constexpr std::chrono::milliseconds kReloadAfterMin{200};
@@ -61,8 +62,8 @@ PartitionHost::PartitionHost(PartitionHostOptions options, const Make& make) : s
   state_->coordinator = make(*state_, [weak](PartitionIndex index, const Error& error) {
     const std::shared_ptr<State> state = weak.lock();
     if (!state) return;
-    kLog.warn("writing to a coordinator's partition failed; loading it again",
-              {{"topic", state->options.topic}, {"partition", index}, {"error", error.to_string()}});
+    kPartitionHostLog.warn("writing to a coordinator's partition failed; loading it again",
+                           {{"topic", state->options.topic}, {"partition", index}, {"error", error.to_string()}});
     state->reload_later(index);
   });
 }
@@ -209,8 +210,8 @@ void PartitionHost::State::load(PartitionIndex index, uint64_t ticket) {
   // committed.
   if (!next && next.error().code == Errc::timed_out) return;
   if (!next) {
-    kLog.warn("a coordinator's partition cannot be loaded yet",
-              {{"topic", options.topic}, {"partition", index}, {"error", next.error().to_string()}});
+    kPartitionHostLog.warn("a coordinator's partition cannot be loaded yet",
+                           {{"topic", options.topic}, {"partition", index}, {"error", next.error().to_string()}});
     return reload_later(index);
   }
   auto writer = std::make_shared<PartitionLogWriter>(partition, *options.clock, options.knows_leaders);
@@ -266,4 +267,4 @@ void PartitionHost::State::reload_later(PartitionIndex index) {
   });
 }
 
-}  // namespace millrace::app
+}  // namespace millrace::machine

@@ -15,7 +15,7 @@
 #include "broker/replication/partition.h"
 #include "broker/replication/partition_manager.h"
 
-namespace millrace::app {
+namespace millrace::machine {
 
 // A coordinator with one state machine for each partition of its topic, whose log is that partition. Called on any
 // thread, without a lock.
@@ -25,7 +25,7 @@ class HostedCoordinator {
   class State {
    public:
     virtual ~State() = default;
-    virtual void apply(Offset offset, const machine::Record& record) = 0;
+    virtual void apply(Offset offset, const Record& record) = 0;
   };
   struct Loaded {
     PartitionIndex partition;
@@ -62,7 +62,7 @@ class PartitionHost {
  public:
   // Report a failed append of a partition's writer with it. The partition is then loaded again.
   using OnFailed = std::function<void(PartitionIndex, const Error&)>;
-  using Make = std::function<std::shared_ptr<HostedCoordinator>(coordinator::Timers&, OnFailed)>;
+  using Make = std::function<std::shared_ptr<HostedCoordinator>(Timers&, OnFailed)>;
   // `make` creates the coordinator, which the host owns.
   PartitionHost(PartitionHostOptions options, const Make& make);
   ~PartitionHost();
@@ -87,7 +87,7 @@ class PartitionHost {
     TimePoint failed_at{};
   };
   // Shared with tasks on the loop, which may run after stop().
-  struct State : std::enable_shared_from_this<State>, coordinator::Timers {
+  struct State : std::enable_shared_from_this<State>, Timers {
     PartitionHostOptions options;
     Mutex mutex;  // not held during calls of the coordinator or a partition
     bool stopped GUARDED_BY(mutex) = false;
@@ -107,4 +107,4 @@ class PartitionHost {
   const std::shared_ptr<State> state_;
 };
 
-}  // namespace millrace::app
+}  // namespace millrace::machine

@@ -5,7 +5,7 @@
 
 #include "broker/protocol/record_batch.h"
 
-namespace millrace::app {
+namespace millrace::machine {
 
 PartitionLogWriter::PartitionLogWriter(std::shared_ptr<replication::Partition> partition, const Clock& clock,
                                        std::function<bool()> knows_leaders)
@@ -21,13 +21,13 @@ Status PartitionLogWriter::check_open() const {
 
 PartitionLogWriter::~PartitionLogWriter() { close(Error{Errc::shutting_down, {}}); }
 
-void PartitionLogWriter::append(std::vector<machine::Record> records, Committed committed) {
+void PartitionLogWriter::append(std::vector<Record> records, Committed committed) {
   protocol::RecordBatchBuilder builder;
   const Timestamp now = clock_.wall_ms();
   const auto view = [](const std::optional<Bytes>& bytes) {
     return bytes ? std::optional(bytes->view()) : std::nullopt;
   };
-  for (const machine::Record& record : records) builder.add(now, view(record.key), view(record.value));
+  for (const Record& record : records) builder.add(now, view(record.key), view(record.value));
   Bytes batch = builder.build();
   {
     MutexLock order(order_);
@@ -108,4 +108,4 @@ void PartitionLogWriter::settle() {
   }
 }
 
-}  // namespace millrace::app
+}  // namespace millrace::machine

@@ -11,19 +11,19 @@
 #include "broker/machine/log_writer.h"
 #include "broker/replication/partition.h"
 
-namespace millrace::app {
+namespace millrace::machine {
 
 // The log of a machine, stored in a partition that this broker leads. Each append is one record batch with acks=all,
 // and is committed when the partition acknowledges it. After an error every later append fails with the same error; the
 // owner must replay the partition and create a new writer. Thread-safe.
-class PartitionLogWriter final : public machine::LogWriter {
+class PartitionLogWriter final : public LogWriter {
  public:
   // `knows_leaders`: see control::LeaderKnowledge; empty: always.
   PartitionLogWriter(std::shared_ptr<replication::Partition> partition, const Clock& clock,
                      std::function<bool()> knows_leaders = {});
   ~PartitionLogWriter() override;
 
-  void append(std::vector<machine::Record> records, Committed committed) override;
+  void append(std::vector<Record> records, Committed committed) override;
   size_t batch_bytes_max() const override;  // depends on the topic's max.message.bytes
   Status check_open() const override;       // fails while too few replicas are in sync
   bool is_current() const override;
@@ -51,4 +51,4 @@ class PartitionLogWriter final : public machine::LogWriter {
   bool is_settling_ GUARDED_BY(mutex_) = false;
 };
 
-}  // namespace millrace::app
+}  // namespace millrace::machine

@@ -7,7 +7,7 @@
 #include "broker/protocol/record_batch.h"
 #include "broker/replication/replication_test_support.h"
 
-namespace millrace::app {
+namespace millrace::machine {
 namespace {
 
 using replication::Partition;
@@ -54,7 +54,7 @@ struct PartitionLogWriterTest : testing::Test, replication::PartitionListener {
   void on_progress(const Partition&) override {
     if (writer) writer->progress();
   }
-  machine::LogWriter::Committed tell(const std::string& name) {
+  LogWriter::Committed tell(const std::string& name) {
     return [this, name](Result<Offset> last) {
       const std::string outcome =
           last ? std::to_string(last->value()) : std::to_string(static_cast<int>(last.error().code));
@@ -64,8 +64,8 @@ struct PartitionLogWriterTest : testing::Test, replication::PartitionListener {
   static std::string failed(const std::string& name, Errc code) {
     return name + "!" + std::to_string(static_cast<int>(code));
   }
-  static std::vector<machine::Record> records(const std::string& value, int count = 1) {
-    std::vector<machine::Record> made;
+  static std::vector<Record> records(const std::string& value, int count = 1) {
+    std::vector<Record> made;
     for (int i = 0; i < count; ++i) made.push_back({.key = Bytes::copy_of("k"), .value = Bytes::copy_of(value)});
     return made;
   }
@@ -184,4 +184,4 @@ TEST_F(PartitionLogWriterTest, tombstones_are_null_values) {
 }
 
 }  // namespace
-}  // namespace millrace::app
+}  // namespace millrace::machine

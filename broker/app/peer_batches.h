@@ -14,7 +14,7 @@
 #include "broker/base/strong_id.h"
 #include "broker/io/event_loop.h"
 
-namespace millrace::app {
+namespace millrace::transactions {
 
 // Sends items to other brokers in batches: at once while few requests to the broker are under way, otherwise together
 // in the next request. A batch has at most one item for each Item::key(). Used on one loop. The owner bounds the number
@@ -109,4 +109,4 @@ class PeerPauses {
   std::optional<std::pair<TimePoint, io::TimerId>> timer_;  // for the first of them
 };
 
-}  // namespace millrace::app
+}  // namespace millrace::transactions

@@ -3,7 +3,7 @@
 #include <memory>
 #include <utility>
 
-namespace millrace::app {
+namespace millrace::forwarding {
 
 void PeerRoute::serve_frame(Bytes frame, Done done) {
   server::ForwardedRequests* const handlers = handlers_.load(std::memory_order_acquire);
@@ -53,4 +53,4 @@ void PeerRoute::call_self(Bytes frame, Duration timeout, Done done) {
   });
 }
 
-}  // namespace millrace::app
+}  // namespace millrace::forwarding

@@ -9,7 +9,7 @@
 #include "broker/server/forwarded_requests.h"
 #include "broker/server/peer_requests.h"
 
-namespace millrace::app {
+namespace millrace::forwarding {
 
 // Both ends of requests between brokers. They travel as calls of the controller channel, which reaches every broker. A
 // request of this broker to itself goes straight to the handlers. Thread-safe. Outlives the loop's tasks.
@@ -48,4 +48,4 @@ class PeerRoute final : public server::PeerChannel {
   const std::shared_ptr<Calls> calls_ = std::make_shared<Calls>();
 };
 
-}  // namespace millrace::app
+}  // namespace millrace::forwarding

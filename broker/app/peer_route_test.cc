@@ -11,7 +11,7 @@
 #include "broker/server/handler.h"
 #include "broker/server/services.h"
 
-namespace millrace::app {
+namespace millrace::forwarding {
 namespace {
 
 using protocol::WriteTxnMarkersRequest;
@@ -105,4 +105,4 @@ TEST_F(PeerRouteTest, replies_that_come_after_the_end_are_dropped) {
 }
 
 }  // namespace
-}  // namespace millrace::app
+}  // namespace millrace::forwarding

@@ -17,7 +17,7 @@
 #include "broker/replication/replication_test_support.h"
 #include "broker/server/peer_requests.h"
 
-namespace millrace::app {
+namespace millrace::transactions {
 
 using protocol::ErrorCode;
 using namespace std::chrono_literals;
@@ -97,4 +97,4 @@ struct PeersTest : testing::Test, server::PeerChannel {
   server::PeerRequests peers{*this};
 };
 
-}  // namespace millrace::app
+}  // namespace millrace::transactions

@@ -7,24 +7,25 @@
 #include "broker/replication/partition.h"
 #include "broker/server/purgatory.h"
 
-namespace millrace::app {
+namespace millrace::server {
 
 // Wakes the requests that wait for a partition.
 class ProgressWaker final : public replication::PartitionListener {
  public:
   void on_progress(const replication::Partition& partition) override {
-    if (purgatory) purgatory->wake(server::watch_key(&partition));
-    if (GroupHost* host = groups.load(std::memory_order_acquire)) host->progress(partition);
-    if (TransactionHost* host = transactions.load(std::memory_order_acquire)) host->progress(partition);
+    if (purgatory) purgatory->wake(watch_key(&partition));
+    if (coordinator::GroupHost* host = groups.load(std::memory_order_acquire)) host->progress(partition);
+    if (millrace::transactions::TransactionHost* host = transactions.load(std::memory_order_acquire))
+      host->progress(partition);
   }
 
   void on_opened() override {
-    if (purgatory) purgatory->wake(server::kPartitionsOpened);
+    if (purgatory) purgatory->wake(kPartitionsOpened);
   }
 
-  server::Purgatory* purgatory = nullptr;
-  std::atomic<GroupHost*> groups{nullptr};
-  std::atomic<TransactionHost*> transactions{nullptr};
+  Purgatory* purgatory = nullptr;
+  std::atomic<coordinator::GroupHost*> groups{nullptr};
+  std::atomic<millrace::transactions::TransactionHost*> transactions{nullptr};
 };
 
-}  // namespace millrace::app
+}  // namespace millrace::server

@@ -6,7 +6,7 @@
 #include "broker/protocol/error_code.h"
 #include "broker/protocol/hash.h"
 
-namespace millrace::app {
+namespace millrace::transactions {
 namespace {
 
 using protocol::AddPartitionsToTxnRequest;
@@ -159,4 +159,4 @@ void TransactionEntry::settle(Waiting waiting, std::vector<ErrorCode> codes) {
   (*waiting.done)(std::move(codes));
 }
 
-}  // namespace millrace::app
+}  // namespace millrace::transactions

@@ -11,7 +11,7 @@
 #include "broker/server/peer_requests.h"
 #include "broker/server/transaction_gate.h"
 
-namespace millrace::app {
+namespace millrace::transactions {
 
 // All pointers are borrowed and outlive the loop's tasks.
 struct TransactionEntryOptions {
@@ -62,4 +62,4 @@ class TransactionEntry final : public server::TransactionGate {
   PeerPauses<Waiting> pauses_;
 };
 
-}  // namespace millrace::app
+}  // namespace millrace::transactions

@@ -3,7 +3,7 @@
 #include "broker/app/peers_test_support.h"
 #include "broker/protocol/hash.h"
 
-namespace millrace::app {
+namespace millrace::transactions {
 namespace {
 
 using protocol::AddPartitionsToTxnRequest;
@@ -129,4 +129,4 @@ TEST_F(TransactionEntryTest, without_a_coordinator_the_answer_comes_in_time) {
 }
 
 }  // namespace
-}  // namespace millrace::app
+}  // namespace millrace::transactions

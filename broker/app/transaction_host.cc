@@ -2,22 +2,23 @@
 
 #include <utility>
 
-#include "broker/app/logger.h"
+#include "broker/base/logger.h"
 
-namespace millrace::app {
+namespace millrace::transactions {
 namespace {
 
-struct LoadedTransactions final : HostedCoordinator::State {
+const Logger kTransactionHostLog("app");
+struct LoadedTransactions final : machine::HostedCoordinator::State {
   void apply(Offset offset, const machine::Record& record) override { transactions.apply(offset, record); }
-  transactions::Transactions transactions;
+  Transactions transactions;
 };
 
 }  // namespace
 
-class TransactionHost::Coordinator final : public HostedCoordinator {
+class TransactionHost::Coordinator final : public machine::HostedCoordinator {
  public:
-  Coordinator(const TransactionHostOptions& options, transactions::MarkerSender& markers, coordinator::Timers& timers,
-              PartitionHost::OnFailed on_failed)
+  Coordinator(const TransactionHostOptions& options, MarkerSender& markers, machine::Timers& timers,
+              machine::PartitionHost::OnFailed on_failed)
       : transactions_({.clock = options.clock,
                        .timers = &timers,
                        .metrics = options.metrics,
@@ -26,7 +27,7 @@ class TransactionHost::Coordinator final : public HostedCoordinator {
                        .take_producer_id = options.take_producer_id,
                        .on_failed = std::move(on_failed)}) {}
 
-  transactions::TransactionCoordinator& transactions() { return transactions_; }
+  TransactionCoordinator& transactions() { return transactions_; }
 
   void begin_load(PartitionIndex partition) override { transactions_.begin_load(partition); }
   void let_wait(PartitionIndex partition, bool waits) override { transactions_.let_wait(partition, waits); }
@@ -35,17 +36,17 @@ class TransactionHost::Coordinator final : public HostedCoordinator {
   void stop() override { transactions_.stop(); }
 
   void finish_load(Loaded loaded) override {
-    transactions::Transactions& state = static_cast<LoadedTransactions&>(*loaded.state).transactions;
+    Transactions& state = static_cast<LoadedTransactions&>(*loaded.state).transactions;
     if (const size_t unreadable = state.unreadable_records(); unreadable > 0) {
-      kLog.warn("skipped unknown records in __transaction_state",
-                {{"partition", loaded.partition}, {"records", unreadable}});
+      kTransactionHostLog.warn("skipped unknown records in __transaction_state",
+                               {{"partition", loaded.partition}, {"records", unreadable}});
     }
     transactions_.finish_load(loaded.partition, std::move(state), loaded.next, std::move(loaded.log),
                               loaded.epoch.value());
   }
 
  private:
-  transactions::TransactionCoordinator transactions_;
+  TransactionCoordinator transactions_;
 };
 
 TransactionHost::TransactionHost(TransactionHostOptions options)
@@ -62,13 +63,13 @@ TransactionHost::TransactionHost(TransactionHostOptions options)
              .loop = options.loop,
              .self = options.self,
              .knows_leaders = options.knows_leaders},
-            [this, &options](coordinator::Timers& timers, PartitionHost::OnFailed on_failed) {
+            [this, &options](machine::Timers& timers, machine::PartitionHost::OnFailed on_failed) {
               auto made = std::make_shared<Coordinator>(options, markers_, timers, std::move(on_failed));
               coordinator_ = made.get();
               return made;
             }) {}
 
-transactions::TransactionCoordinator& TransactionHost::coordinator() { return coordinator_->transactions(); }
+TransactionCoordinator& TransactionHost::coordinator() { return coordinator_->transactions(); }
 
 void TransactionHost::apply(const metadata::ImagePointer& image) {
   if (const std::optional<int32_t> partitions = host_.apply(*image)) {
@@ -76,4 +77,4 @@ void TransactionHost::apply(const metadata::ImagePointer& image) {
   }
 }
 
-}  // namespace millrace::app
+}  // namespace millrace::transactions

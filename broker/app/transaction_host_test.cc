@@ -3,11 +3,11 @@
 #include "broker/app/peers_test_support.h"
 #include "broker/storage/storage_metrics.h"
 
-namespace millrace::app {
+namespace millrace::transactions {
 namespace {
 
+using ProducerReply;
 using protocol::WriteTxnMarkersRequest;
-using transactions::ProducerReply;
 
 constexpr BrokerId kThis{1}, kElsewhere{2};
 const std::string kStateTopic(metadata::kTransactionsTopic);
@@ -75,7 +75,7 @@ struct TransactionHostTest : PeersTest, replication::PartitionListener {
     std::optional<ErrorCode> error;
     host->coordinator().add_partitions(
         {.id = id, .producer = producer.producer, .epoch = producer.epoch, .partitions = {{"t", PartitionIndex{0}}}},
-        [&](const transactions::PartitionsReply& codes) { error = codes.at(0); });
+        [&](const PartitionsReply& codes) { error = codes.at(0); });
     run();
     ASSERT_EQ(error, ErrorCode::none);
     error.reset();
@@ -86,7 +86,7 @@ struct TransactionHostTest : PeersTest, replication::PartitionListener {
   }
 
   storage::StorageMetrics storage_metrics;
-  transactions::TransactionMetrics metrics;
+  TransactionMetrics metrics;
   ConfigValues static_values;
   int64_t last_producer = 100;
   std::unique_ptr<storage::LogDir> dir;
@@ -120,4 +120,4 @@ TEST_F(TransactionHostTest, a_coordinator_that_returns_reads_its_log_and_sends_a
 }
 
 }  // namespace
-}  // namespace millrace::app
+}  // namespace millrace::transactions

@@ -18,7 +18,7 @@ broker_library(coordinator COLD
     groups.cc
     pending_offsets.cc
     records.cc
-    shard_table.cc
+    group_shards.cc
     transition.cc
     assignors.cc
     consumer_change.cc

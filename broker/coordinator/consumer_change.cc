@@ -23,7 +23,7 @@ const Value& or_new(const Value* value) {
   return value != nullptr ? *value : kNew;
 }
 
-TopicNames find_matches(const Pattern& pattern, const ClusterView& cluster, const TopicFilter& may_describe) {
+TopicNames find_matches(const machine::Pattern& pattern, const ClusterView& cluster, const TopicFilter& may_describe) {
   TopicNames topics;
   cluster.for_each_topic([&](const std::string& name) {
     if (pattern.matches(name) && (!may_describe || may_describe(name))) topics.push_back(name);
@@ -106,7 +106,7 @@ Status ConsumerChange::open() {
 
 Status ConsumerChange::add_pattern(const std::string& text) {
   if (text.empty() || group_.matches.find(text) != nullptr) return ok();
-  TRY_ASSIGN(const Pattern pattern, Pattern::parse(text));
+  TRY_ASSIGN(const machine::Pattern pattern, machine::Pattern::parse(text));
   if (group_.matches.empty()) timers_.matched_version = context_.cluster->topics_version();
   group_.matches.put(text, std::make_shared<const PatternMatches>(PatternMatches{
                                text, find_matches(pattern, *context_.cluster, may_describe_), context_.now.wall_ms}));
@@ -130,7 +130,7 @@ void ConsumerChange::match_patterns_again() {
   if (next == group_.matches.end()) return;
   PatternMatches found{next->first, {}, context_.now.wall_ms};
   if (std::next(next) != group_.matches.end()) timers_.matched_up_to = found.pattern;
-  const Result<Pattern> pattern = Pattern::parse(found.pattern);
+  const Result<machine::Pattern> pattern = machine::Pattern::parse(found.pattern);
   if (!pattern) return;  // another version of RE2 has accepted it; its topics stay
   found.topics = find_matches(*pattern, *context_.cluster, may_describe_);
   if (found.topics == next->second->topics) return;

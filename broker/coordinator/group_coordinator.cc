@@ -7,7 +7,7 @@
 #include "broker/base/mutex.h"
 #include "broker/coordinator/consumer_decisions.h"
 #include "broker/coordinator/group_shard.h"
-#include "broker/coordinator/shard_table.h"
+#include "broker/coordinator/group_shards.h"
 
 namespace millrace::coordinator {
 namespace {

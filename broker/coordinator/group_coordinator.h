@@ -23,7 +23,7 @@ class ShardTable;
 
 struct GroupCoordinatorOptions {
   const Clock* clock = nullptr;
-  Timers* timers = nullptr;
+  machine::Timers* timers = nullptr;
   CoordinatorMetrics* metrics = nullptr;
   GroupConfig config;
   std::function<Uuid()> new_uuid;  // random, for member ids; called on any thread

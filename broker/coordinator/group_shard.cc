@@ -21,24 +21,6 @@ GroupDecision<GroupErrc> without_reply(GroupDecision<Unit> decided) {
 
 }  // namespace
 
-GroupErrc errc_of(const Error& error) {
-  switch (error.code) {
-    case Errc::message_too_large:
-      return GroupErrc::unknown_server_error;
-    case Errc::not_leader:
-    case Errc::shutting_down:
-    case Errc::outcome_unknown:
-    case Errc::storage_offline:
-    case Errc::io:
-    case Errc::disk_full:
-    case Errc::no_descriptors:
-    case Errc::fenced_leader_epoch:
-      return GroupErrc::not_coordinator;
-    default:
-      return GroupErrc::coordinator_not_available;
-  }
-}
-
 GroupShard::GroupShard(const GroupCoordinatorOptions& options, PartitionIndex partition, Groups groups, Offset next,
                        std::shared_ptr<machine::LogWriter> log)
     : options_(options),

@@ -11,12 +11,12 @@
 #include "broker/base/mutex.h"
 #include "broker/coordinator/decisions.h"
 #include "broker/coordinator/group_coordinator.h"
+#include "broker/coordinator/log_errors.h"
 #include "broker/machine/runner.h"
 
 namespace millrace::coordinator {
 
-// Translates an error of the log for a client that waits for the coordinator.
-GroupErrc errc_of(const Error& error);
+inline GroupErrc errc_of(const Error& error) { return machine::client_error_of<GroupErrc>(error); }
 
 // The state machine of one partition of __consumer_offsets, with its waiting replies and its alarm. Thread-safe.
 // GroupCoordinator and commands in progress own it; timers refer to it weakly.

@@ -11,7 +11,7 @@
 
 #include "broker/coordinator/cluster_test_support.h"
 #include "broker/coordinator/group_coordinator.h"
-#include "broker/coordinator/memory_log_test_support.h"
+#include "broker/coordinator/offsets_log_test_support.h"
 #include "broker/io/sim/sim_clock.h"
 
 namespace millrace::coordinator {

@@ -5,21 +5,18 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
-#include <string>
 #include <utility>
 #include <vector>
 
-#include "broker/coordinator/groups.h"
 #include "broker/coordinator/timers.h"
 #include "broker/machine/log_writer.h"
 
-namespace millrace::coordinator {
+namespace millrace::machine {
 
-// The log of one partition of __consumer_offsets, in memory. Commits at once, on request, or never.
-class MemoryLog final : public machine::LogWriter {
+// The log of one partition of a coordinator's topic, in memory. Commits at once, on request, or never.
+class MemoryLog : public LogWriter {
  public:
-  std::vector<machine::Record> records;  // durable ones
+  std::vector<Record> records;  // durable ones
   bool holds_commits = false;
   std::optional<Errc> fails_with;
   std::optional<size_t> appends_until_failure;  // then all fail with not_leader
@@ -29,7 +26,7 @@ class MemoryLog final : public machine::LogWriter {
 
   size_t batch_bytes_max() const override { return bytes_max; }
   bool is_current() const override { return current; }
-  void append(std::vector<machine::Record> batch, Committed committed) override {
+  void append(std::vector<Record> batch, Committed committed) override {
     if (holds_commits)
       return held_.push_back([this, batch = std::move(batch), committed] { settle(batch, committed); });
     settle(batch, committed);
@@ -41,27 +38,10 @@ class MemoryLog final : public machine::LogWriter {
       commit();
     }
   }
-  Groups replay(GroupConfig config) const {
-    Groups groups(config);
-    for (size_t i = 0; i < records.size(); ++i) groups.apply(Offset{static_cast<int64_t>(i)}, records[i]);
-    return groups;
-  }
-  // The same after a compaction, which leaves the last record of each key. Tombstones are gone, too.
-  Groups replay_compacted(GroupConfig config) const {
-    std::map<std::string, size_t> last;
-    for (size_t i = 0; i < records.size(); ++i) last[std::string(records[i].key->text())] = i;
-    std::set<size_t> live;
-    for (const auto& [key, index] : last) {
-      if (records[index].value) live.insert(index);
-    }
-    Groups groups(config);
-    for (const size_t i : live) groups.apply(Offset{static_cast<int64_t>(i)}, records[i]);
-    return groups;
-  }
   Offset end() const { return Offset{static_cast<int64_t>(records.size())}; }
 
  private:
-  void settle(const std::vector<machine::Record>& batch, const Committed& committed) {
+  void settle(const std::vector<Record>& batch, const Committed& committed) {
     if (fails_with) return committed(Error{*fails_with, "memory log"});
     if (appends_until_failure && *appends_until_failure == 0) return committed(Error{Errc::not_leader, "memory log"});
     if (appends_until_failure) --*appends_until_failure;
@@ -92,4 +72,4 @@ class TestTimers final : public Timers {
 template <class Reply>
 using Pending = std::shared_ptr<std::optional<Reply>>;
 
-}  // namespace millrace::coordinator
+}  // namespace millrace::machine

@@ -2,7 +2,7 @@
 
 #include <re2/re2.h>
 
-namespace millrace::coordinator {
+namespace millrace::machine {
 
 Result<Pattern> Pattern::parse(std::string_view text) {
   constexpr size_t kReasonBytesMax = 200;  // RE2 quotes the expression
@@ -24,4 +24,4 @@ bool Pattern::matches(std::string_view name) const {
   return RE2::FullMatch(re2::StringPiece(name.data(), name.size()), *compiled_);
 }
 
-}  // namespace millrace::coordinator
+}  // namespace millrace::machine

@@ -10,7 +10,7 @@ namespace re2 {
 class RE2;
 }
 
-namespace millrace::coordinator {
+namespace millrace::machine {
 
 // A client's regular expression in the syntax of RE2, for names of topics or transactional ids. The time of a match
 // is linear in the length of the name. Thread-safe; copies share the compiled expression.
@@ -29,4 +29,4 @@ class Pattern {
   std::shared_ptr<const re2::RE2> compiled_;
 };
 
-}  // namespace millrace::coordinator
+}  // namespace millrace::machine

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace millrace::coordinator {
+namespace millrace::machine {
 namespace {
 
 TEST(Pattern, a_pattern_matches_whole_names) {
@@ -40,4 +40,4 @@ TEST(Pattern, nested_repetitions_do_not_backtrack) {
 }
 
 }  // namespace
-}  // namespace millrace::coordinator
+}  // namespace millrace::machine

@@ -12,27 +12,26 @@
 #include "broker/base/clock.h"
 #include "broker/base/mutex.h"
 #include "broker/base/strong_id.h"
-#include "broker/coordinator/group_errc.h"
 #include "broker/coordinator/timers.h"
 
-namespace millrace::coordinator {
+namespace millrace::machine {
 
 // The partitions of a coordinator's topic that this broker leads, with the state machine (`Shard`) of each. Requests
 // for a partition that is being loaded wait, and are served in order before any later one. If a load takes longer than
 // `patience`, waiting and later requests are refused until it has ended. Thread-safe. `Shard` must have
-// bool failed() const. shard_table_functions.h has the functions.
-template <class Shard>
-class ShardTableOf : public std::enable_shared_from_this<ShardTableOf<Shard>> {
+// bool failed() const. `Code` is an enumeration of Kafka's error codes. shard_table_functions.h has the functions.
+template <class Shard, class Code>
+class ShardTableOf : public std::enable_shared_from_this<ShardTableOf<Shard, Code>> {
  public:
   using ShardPointer = std::shared_ptr<Shard>;
   // Receives the shard of an id, or null and the error. Called once.
-  using Use = std::function<void(const ShardPointer&, GroupErrc)>;
+  using Use = std::function<void(const ShardPointer&, Code)>;
 
   ShardTableOf(const Clock& clock, Timers& timers, Duration patience)
       : clock_(clock), timers_(timers), patience_(patience) {}
 
   // Returns the shard of a group or transactional id, or null and the error.
-  std::pair<ShardPointer, GroupErrc> find(std::string_view id) const;
+  std::pair<ShardPointer, Code> find(std::string_view id) const;
   // Passes the shard to `use` once it is loaded: before this call returns if it is loaded already, otherwise on any
   // thread.
   void wait(std::string_view id, Use use);
@@ -58,7 +57,7 @@ class ShardTableOf : public std::enable_shared_from_this<ShardTableOf<Shard>> {
     std::deque<Use> waiting;
   };
 
-  std::pair<ShardPointer, GroupErrc> find_locked(std::string_view id) const REQUIRES(mutex_);
+  std::pair<ShardPointer, Code> find_locked(std::string_view id) const REQUIRES(mutex_);
   PartitionIndex partition_of(std::string_view id) const REQUIRES(mutex_);
   void give_up(PartitionIndex partition, TimePoint loads_since);
 
@@ -73,11 +72,4 @@ class ShardTableOf : public std::enable_shared_from_this<ShardTableOf<Shard>> {
   std::map<PartitionIndex, Place> places_ GUARDED_BY(mutex_);
 };
 
-class GroupShard;
-// The partitions of __consumer_offsets.
-class ShardTable final : public ShardTableOf<GroupShard> {
- public:
-  using ShardTableOf::ShardTableOf;
-};
-
-}  // namespace millrace::coordinator
+}  // namespace millrace::machine

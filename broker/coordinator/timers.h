@@ -4,9 +4,9 @@
 
 #include "broker/base/clock.h"
 
-namespace millrace::coordinator {
+namespace millrace::machine {
 
-// The timer that coordinators need. Implemented in app/.
+// The timer that coordinators need. PartitionHost implements it.
 class Timers {
  public:
   virtual ~Timers() = default;
@@ -15,4 +15,4 @@ class Timers {
   virtual void run_at(TimePoint at, std::function<void()> task) = 0;
 };
 
-}  // namespace millrace::coordinator
+}  // namespace millrace::machine

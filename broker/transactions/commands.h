@@ -60,8 +60,8 @@ struct TransactionDescription {
 struct ListCommand {
   std::vector<std::string> states;  // Kafka's names; empty: any
   std::vector<ProducerId> producers;
-  int64_t duration_min_ms = -1;             // only transactions that have run longer; negative: all
-  std::optional<coordinator::Pattern> ids;  // none: any
+  int64_t duration_min_ms = -1;         // only transactions that have run longer; negative: all
+  std::optional<machine::Pattern> ids;  // none: any
 };
 struct TransactionListing {
   std::string id;

@@ -49,7 +49,7 @@ class PendingCommand {
 class WaitLimit : public std::enable_shared_from_this<WaitLimit> {
  public:
   using Expire = void (*)(PendingCommand&);
-  WaitLimit(const Clock& clock, coordinator::Timers& timers, Duration limit, Expire expire)
+  WaitLimit(const Clock& clock, machine::Timers& timers, Duration limit, Expire expire)
       : clock_(clock), timers_(timers), limit_(limit), expire_(expire) {}
 
   // Calls `expire` after the limit unless the command is answered by then.
@@ -64,7 +64,7 @@ class WaitLimit : public std::enable_shared_from_this<WaitLimit> {
   void expire_overdue();
 
   const Clock& clock_;
-  coordinator::Timers& timers_;
+  machine::Timers& timers_;
   const Duration limit_;
   const Expire expire_;
   Mutex mutex_;  // no function is called while it is held

@@ -9,18 +9,13 @@
 #include "broker/transactions/transaction_records.h"
 #include "broker/transactions/transaction_shard.h"
 
-namespace millrace::coordinator {
-template class ShardTableOf<transactions::TransactionShard>;
-}
+template class millrace::machine::ShardTableOf<millrace::transactions::TransactionShard, millrace::protocol::ErrorCode>;
 
 namespace millrace::transactions {
 namespace {
 
-using coordinator::GroupErrc;
 using protocol::ErrorCode;
-using Shards = coordinator::ShardTableOf<TransactionShard>;
-
-ErrorCode code_of(GroupErrc error) { return static_cast<ErrorCode>(error); }
+using Shards = machine::ShardTableOf<TransactionShard, protocol::ErrorCode>;
 
 std::string_view id_of(const std::string& id) { return id; }
 template <class Command>
@@ -37,12 +32,12 @@ void ask(Shards& shards, Command command, std::function<void(Reply)> done,
          Reply (*refuse)(const Command&, ErrorCode)) {
   const auto [shard, error] = shards.find(id_of(command));
   if (shard != nullptr) return (*shard.*run)(std::move(command), std::move(done));
-  if (error != GroupErrc::coordinator_load_in_progress) return done(refuse(command, code_of(error)));
+  if (error != ErrorCode::coordinator_load_in_progress) return done(refuse(command, error));
   const std::string id(id_of(command));
   shards.wait(id, [command = std::move(command), done = std::move(done), run, refuse](
-                      const std::shared_ptr<TransactionShard>& loaded, GroupErrc why) {
+                      const std::shared_ptr<TransactionShard>& loaded, ErrorCode why) {
     if (loaded != nullptr) return (*loaded.*run)(command, done);
-    done(refuse(command, code_of(why)));
+    done(refuse(command, why));
   });
 }
 
@@ -84,7 +79,7 @@ void TransactionCoordinator::add_partitions(AddPartitionsCommand command, Done<P
   if (!is_valid_id(command.id)) return done(refuse(command, ErrorCode::invalid_request));
   if (command.is_of_broker()) {
     const auto [shard, error] = shards_->find(command.id);
-    if (shard == nullptr) return done(refuse(command, code_of(error)));
+    if (shard == nullptr) return done(refuse(command, error));
   }
   ask<AddPartitionsCommand, PartitionsReply>(*shards_, std::move(command), std::move(done),
                                              &TransactionShard::add_partitions, refuse);

@@ -14,8 +14,8 @@
 #include "broker/transactions/transaction_metrics.h"
 #include "broker/transactions/transactions.h"
 
-namespace millrace::coordinator {
-template <class Shard>
+namespace millrace::machine {
+template <class Shard, class Code>
 class ShardTableOf;
 }
 
@@ -25,7 +25,7 @@ class TransactionShard;
 
 struct TransactionCoordinatorOptions {
   const Clock* clock = nullptr;
-  coordinator::Timers* timers = nullptr;
+  machine::Timers* timers = nullptr;
   TransactionMetrics* metrics = nullptr;
   MarkerSender* markers = nullptr;
   TransactionConfig config;
@@ -94,7 +94,7 @@ class TransactionCoordinator {
   const TransactionConfig& config() const { return options_.config; }
 
  private:
-  using Shards = coordinator::ShardTableOf<TransactionShard>;
+  using Shards = machine::ShardTableOf<TransactionShard, protocol::ErrorCode>;
   void end_shard(const std::shared_ptr<TransactionShard>& shard);
 
   const TransactionCoordinatorOptions options_;

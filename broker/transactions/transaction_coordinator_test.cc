@@ -392,7 +392,7 @@ TEST_F(TransactionTest, a_list_has_the_ids_that_pass_all_filters) {
   EXPECT_EQ(list({.producers = {first.producer}}), "t ");
   EXPECT_EQ(list({.duration_min_ms = 5'000}), "other ") << "an id without a transaction passes";
   EXPECT_EQ(list({.duration_min_ms = 4'999}), "other t ");
-  EXPECT_EQ(list({.ids = *coordinator::Pattern::parse("o.*")}), "other ");
+  EXPECT_EQ(list({.ids = *machine::Pattern::parse("o.*")}), "other ");
 }
 
 }  // namespace

@@ -274,7 +274,7 @@ class History {
 
   std::mt19937 random_;
   io::sim::SimClock clock_;
-  coordinator::TestTimers timers_;
+  machine::TestTimers timers_;
   TransactionMetrics metrics_;
   HeldMarkers markers_;
   std::vector<machine::Record> durable_;

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "broker/base/logger.h"
-#include "broker/coordinator/group_shard.h"
+#include "broker/coordinator/log_errors.h"
 
 namespace millrace::transactions {
 namespace {
@@ -12,7 +12,7 @@ using protocol::ErrorCode;
 
 const Logger kShardLog("transactions");
 
-ErrorCode error_of(const Error& error) { return static_cast<ErrorCode>(coordinator::errc_of(error)); }
+ErrorCode error_of(const Error& error) { return machine::client_error_of<ErrorCode>(error); }
 
 ProducerReply refused_producer(ErrorCode error) { return {.error = error}; }
 

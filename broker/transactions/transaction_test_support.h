@@ -48,14 +48,14 @@ class HeldMarkers final : public MarkerSender {
 // Refuses records while it is closed, as the log of a partition does while too few replicas are in sync.
 class GuardedLog final : public machine::LogWriter {
  public:
-  explicit GuardedLog(std::shared_ptr<coordinator::MemoryLog> inner) : log(std::move(inner)) {}
+  explicit GuardedLog(std::shared_ptr<machine::MemoryLog> inner) : log(std::move(inner)) {}
   void append(std::vector<machine::Record> records, Committed committed) override {
     log->append(std::move(records), std::move(committed));
   }
   Status check_open() const override { return is_open ? ok() : Status(Errc::not_enough_replicas); }
   size_t batch_bytes_max() const override { return log->batch_bytes_max(); }
   bool is_current() const override { return log->is_current(); }
-  const std::shared_ptr<coordinator::MemoryLog> log;
+  const std::shared_ptr<machine::MemoryLog> log;
   bool is_open = true;
 };
 
@@ -65,13 +65,13 @@ class TransactionTest : public testing::Test {
   static constexpr auto kId = "t";
   using Code = protocol::ErrorCode;
   template <class Reply>
-  using Pending = coordinator::Pending<Reply>;
+  using Pending = machine::Pending<Reply>;
   io::sim::SimClock clock;
-  coordinator::TestTimers timers;
+  machine::TestTimers timers;
   TransactionMetrics metrics;
   TransactionConfig config;
   HeldMarkers markers;
-  std::shared_ptr<coordinator::MemoryLog> log = std::make_shared<coordinator::MemoryLog>();
+  std::shared_ptr<machine::MemoryLog> log = std::make_shared<machine::MemoryLog>();
   std::shared_ptr<GuardedLog> writer;
   std::unique_ptr<TransactionCoordinator> transactions;
   int64_t producer_ids = 0;

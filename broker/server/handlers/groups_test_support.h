@@ -10,7 +10,7 @@
 #include <gtest/gtest.h>
 
 #include "broker/coordinator/group_coordinator.h"
-#include "broker/coordinator/memory_log_test_support.h"
+#include "broker/coordinator/offsets_log_test_support.h"
 #include "broker/protocol/messages/join_group.h"
 #include "broker/protocol/messages/offset_commit.h"
 #include "broker/protocol/messages/sync_group.h"

@@ -25,7 +25,7 @@ void handle_list_transactions(Services& services, RequestContext context, ListTr
   for (const int64_t id : request.producer_id_filters) command.producers.emplace_back(id);
   command.duration_min_ms = request.duration_filter;
   if (request.transactional_id_pattern && !request.transactional_id_pattern->empty()) {
-    Result<coordinator::Pattern> pattern = coordinator::Pattern::parse(*request.transactional_id_pattern);
+    Result<machine::Pattern> pattern = machine::Pattern::parse(*request.transactional_id_pattern);
     if (!pattern) return refuse(ErrorCode::invalid_regular_expression);
     command.ids = std::move(*pattern);
   }

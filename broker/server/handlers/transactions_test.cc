@@ -1,6 +1,6 @@
 // Tests of the handlers of transactions on a real coordinator with one partition, whose log is in memory.
 
-#include "broker/coordinator/memory_log_test_support.h"
+#include "broker/coordinator/offsets_log_test_support.h"
 #include "broker/metadata/features.h"
 #include "broker/protocol/messages/add_offsets_to_txn.h"
 #include "broker/protocol/messages/add_partitions_to_txn.h"

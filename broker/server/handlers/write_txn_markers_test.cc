@@ -1,7 +1,7 @@
 #include "broker/protocol/messages/write_txn_markers.h"
 
 #include "broker/coordinator/group_coordinator.h"
-#include "broker/coordinator/memory_log_test_support.h"
+#include "broker/coordinator/offsets_log_test_support.h"
 #include "broker/protocol/error_code.h"
 #include "broker/server/handlers/data_plane_test_support.h"
 
