@@ -55,13 +55,6 @@ void fill(v1::RaftMessage& message, const raft::AppendReply& from) {
   fill(*to.mutable_conflict(), from.conflict);
   to.set_conflict_first(from.conflict_first.value());
 }
-void fill(v1::RaftMessage& message, const raft::ReadIndexRequest& from) {
-  message.mutable_read_index_request()->set_request(from.request.value());
-}
-void fill(v1::RaftMessage& message, const raft::ReadIndexReply& from) {
-  message.mutable_read_index_reply()->set_request(from.request.value());
-  message.mutable_read_index_reply()->set_index(from.index.value());
-}
 void fill(v1::RaftMessage& message, const raft::TimeoutNow&) { message.mutable_timeout_now(); }
 void fill(v1::RaftMessage& message, const raft::FollowRequest&) { message.mutable_follow_request(); }
 void fill(v1::RaftMessage& message, const raft::FollowReply& from) {
@@ -158,11 +151,6 @@ Result<raft::MessageBody> read(const v1::RaftMessage& from) {
       return read(from.append_request());
     case v1::RaftMessage::kAppendReply:
       return read(from.append_reply());
-    case v1::RaftMessage::kReadIndexRequest:
-      return raft::MessageBody(raft::ReadIndexRequest{raft::RequestId{from.read_index_request().request()}});
-    case v1::RaftMessage::kReadIndexReply:
-      return raft::MessageBody(raft::ReadIndexReply{.request = raft::RequestId{from.read_index_reply().request()},
-                                                    .index = Index{from.read_index_reply().index()}});
     case v1::RaftMessage::kTimeoutNow:
       return raft::MessageBody(raft::TimeoutNow{});
     case v1::RaftMessage::kFollowRequest:

@@ -38,8 +38,6 @@ std::vector<raft::Message> one_of_each() {
                   .rejected = Index{6},
                   .conflict = at,
                   .conflict_first = Index{5}},
-      ReadIndexRequest{RequestId{11}},
-      ReadIndexReply{.request = RequestId{11}, .index = Index{12}},
       TimeoutNow{},
       FollowRequest{},
       FollowReply{member_of(2)},
@@ -78,7 +76,7 @@ TEST(RaftCodec, every_message_arrives_as_it_was_sent) {
   EXPECT_EQ(reply.durable, Index{7});
   EXPECT_EQ(reply.rejected, Index{6});
   EXPECT_EQ(reply.conflict_first, Index{5});
-  const auto chunk = std::get<SnapshotChunk>(message_of(bytes_of(encode(one_of_each()[10]))).body);
+  const auto chunk = std::get<SnapshotChunk>(message_of(bytes_of(encode(one_of_each()[8]))).body);
   EXPECT_EQ(chunk.meta.configuration.learners, std::vector{member_of(3)});
   EXPECT_EQ(chunk.crc, 0xffffffffu);
 }

@@ -6,7 +6,6 @@ broker_library(raft/core COLD
     core_commit.cc
     core_election.cc
     core_membership.cc
-    core_read.cc
     core_replicate.cc
     core_snapshot.cc
     log_view.cc
@@ -14,7 +13,6 @@ broker_library(raft/core COLD
     membership_test.cc
     parts_test.cc
     proposals_test.cc
-    reads_test.cc
     rules_test.cc
     schedules_test.cc
     simulation_test.cc

@@ -52,7 +52,6 @@ Output Core::step(Event event) {
 }
 
 void Core::on(Tick) {
-  give_up_reads(false);
   if (Leader* self = leader()) {
     if (self->transfer && now_ >= self->transfer->deadline) end_transfer(Outcome::timed_out);
     if (now_ >= self->quorum_check_due) check_quorum();
@@ -93,10 +92,6 @@ void Core::on(Received& event) {
   if (message.term < hard_.term && !(vote_reply != nullptr && vote_reply->pre)) return;
   if (vote_reply != nullptr) return on_vote_reply(message.from, *vote_reply);
   if (const auto* reply = std::get_if<AppendReply>(&message.body)) return on_append_reply(message.from, *reply);
-  if (const auto* read = std::get_if<ReadIndexRequest>(&message.body)) {
-    return on_read_request(message.from, read->request);
-  }
-  if (const auto* read = std::get_if<ReadIndexReply>(&message.body)) return on_read_reply(*read);
   if (const auto* reply = std::get_if<SnapshotReply>(&message.body)) return on_snapshot_reply(message.from, *reply);
   if (std::holds_alternative<TimeoutNow>(message.body)) on_timeout_now(message.from);
 }
@@ -140,11 +135,9 @@ void Core::become_follower(std::optional<Member> leader_now) {
     // timeout after a quorum last confirmed it.
     leader_heard_ = std::max(leader_heard_, self->quorum_at.value_or(leader_heard_));
     lose_proposals();
-    lose_reads();
     end_transfer(leader()->transfer && leader()->transfer->told ? Outcome::done : Outcome::unknown);
     restart_election_timer();
   }
-  give_up_reads(true);
   role_ = Follower{leader_now, {}};
 }
 
@@ -178,7 +171,6 @@ void Core::report() {
   const Leader* self = leader();
   out_.next_tick = self != nullptr ? std::min(self->heartbeat_due, self->quorum_check_due) : election_due_;
   if (self != nullptr && self->transfer) out_.next_tick = std::min(out_.next_tick, self->transfer->deadline);
-  if (!forwarded_reads_.empty()) out_.next_tick = std::min(out_.next_tick, forwarded_reads_.front().second);
 }
 
 std::optional<Authority> Core::authority() const {

@@ -62,10 +62,6 @@ class Core {
     bool installing = false;
     bool keep_log = false;
   };
-  struct ReadWaiting {
-    RequestId request;
-    Index index;
-  };
   struct Held {
     WriteSequence needs;
     Message message;
@@ -115,6 +111,7 @@ class Core {
   void on_reject(const Member& from, Progress& progress, const AppendReply& reply);
   void follow_configuration();
   void begin_round();
+  void confirm_round();
   void heartbeat();
   void send_to_all();
   void send_entries(const Member& to, Progress& progress);
@@ -133,18 +130,6 @@ class Core {
   void reply_snapshot(const Member& to, Position snapshot, uint64_t received);
   void reply_installed(const Member& to, Position snapshot);
   void install_if_complete();
-  // core_read.cc
-  void on(Read event);
-  void on_read_request(const Member& from, RequestId request);
-  void on_read_reply(const ReadIndexReply& reply);
-  void add_read(std::optional<Member> from, RequestId request);
-  void start_reads();
-  void confirm_round();
-  bool has_lease() const;
-  void release_read(const PendingRead& read);
-  void answer_reads();
-  void give_up_reads(bool all);
-  void lose_reads();
   // core_membership.cc: configurations, leadership transfer, observers.
   void on(ChangeMembers event);
   std::optional<Outcome> change(ChangeMembers event, Configuration& configuration) const;
@@ -185,8 +170,6 @@ class Core {
   RoleState reported_;
   std::deque<Proposal> proposals_;  // unanswered proposals of this leader, by index
   size_t proposal_bytes_ = 0;
-  std::deque<std::pair<RequestId, TimePoint>> forwarded_reads_;  // reads sent to the leader, each with its deadline
-  std::vector<ReadWaiting> confirmed_reads_;                     // wait until the machine has applied enough
 
   TimePoint now_;
   TimePoint leader_heard_;  // when this node last heard from a leader

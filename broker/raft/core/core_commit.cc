@@ -18,7 +18,6 @@ void Core::advance_commit() {
   if (reached <= commit_ || log_.term_at(reached) != hard_.term) return;
   commit_to(reached);
   send_to_all();
-  start_reads();
   leave_if_removed();
 }
 
@@ -45,7 +44,6 @@ void Core::on(Applied event) {
   ENSURE(event.index <= handed_out_);
   applied_ = std::max(applied_, event.index);
   answer_applied();
-  answer_reads();
 }
 
 void Core::answer_applied() {

@@ -39,7 +39,6 @@ bool Core::heard_leader_lately() const {
 
 void Core::on_election_timeout() {
   restart_election_timer();
-  give_up_reads(true);
   if (may_campaign()) {
     pre_campaign();
   } else if (auto* follower = std::get_if<Follower>(&role_)) {

@@ -111,9 +111,6 @@ void Core::advance_transfer() {
   if (self == nullptr || !self->transfer || self->transfer->told) return;
   const auto target = self->followers.find(self->transfer->target);
   if (target == self->followers.end() || target->second.match != log_.last()) return;
-  // From now on, voters may elect another leader although they have just heard this one. The message may even arrive
-  // after the transfer was given up.
-  self->lease_revoked = true;
   self->transfer->told = true;
   send(target->first, TimeoutNow{});
 }

@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "broker/raft/core/core.h"
+#include "broker/raft/core/quorum.h"
 
 namespace millrace::raft {
 namespace {
@@ -54,6 +55,24 @@ void Core::begin_round() {
   self.heartbeat_due = now_ + options_.heartbeat_interval;
   self.round = self.round.next();
   self.started.emplace_back(self.round, now_);
+}
+
+// Notes the newest heartbeat round that a quorum has answered. This node certainly led when that round began.
+void Core::confirm_round() {
+  Leader& self = *leader();
+  std::vector<HeartbeatRound> answered;
+  for (const Member& voter : configurations_.newest().voters) {
+    const auto found = self.followers.find(voter);
+    answered.push_back(is_self(voter)                  ? self.round
+                       : found == self.followers.end() ? HeartbeatRound{}
+                                                       : found->second.answered);
+  }
+  const HeartbeatRound reached = reached_by_quorum(std::move(answered), HeartbeatRound{});
+  if (reached <= self.confirmed) return;
+  self.confirmed = reached;
+  for (; !self.started.empty() && self.started.front().first <= reached; self.started.pop_front()) {
+    self.quorum_at = self.started.front().second;
+  }
 }
 
 void Core::heartbeat() {

@@ -155,7 +155,6 @@ void Core::on(SnapshotInstalled event) {
   ENSURE(commit_ <= end);
   commit_ = applied_ = handed_out_ = end;
   answer_applied();
-  answer_reads();
   auto* follower = std::get_if<Follower>(&role_);
   // Another node than the sender may lead by now.
   if (follower == nullptr || incoming.term != hard_.term || follower->leader != incoming.leader) return;

@@ -40,11 +40,6 @@ struct EntriesRead {
   std::vector<Entry> entries;
 };
 
-// Starts a linearizable read: it must see everything that was acknowledged before. `done` means that the machine may be
-// read; with any other answer the guarantee cannot be given now.
-struct Read {
-  RequestId request;
-};
 // Transfers leadership to the given voter or, without one, to the voter with the longest log. `done`: this node told
 // the other to start an election and stepped down. `timed_out`: this node still leads.
 struct TransferLeadership {
@@ -88,7 +83,7 @@ struct SnapshotInstalled {
 
 struct Event {
   TimePoint now;  // monotonic
-  std::variant<Tick, Received, Propose, LogDurable, HardStateDurable, Applied, EntriesRead, Read, TransferLeadership,
+  std::variant<Tick, Received, Propose, LogDurable, HardStateDurable, Applied, EntriesRead, TransferLeadership,
                ChangeMembers, SnapshotTaken, SnapshotChunkRead, SnapshotChunkWritten, SnapshotInstalled>
       what;
 };

@@ -46,16 +46,6 @@ struct AppendReply {
   Index conflict_first;
 };
 
-// A follower asks its leader which entry it must have applied to serve a read that arrived now. Without an answer the
-// read fails.
-struct ReadIndexRequest {
-  RequestId request;
-};
-struct ReadIndexReply {
-  RequestId request;
-  Index index;
-};
-
 // From a leader that transfers leadership to a voter with the whole log: start an election at once.
 struct TimeoutNow {};
 
@@ -82,8 +72,8 @@ struct SnapshotReply {
   Index durable;
 };
 
-using MessageBody = std::variant<VoteRequest, VoteReply, AppendRequest, AppendReply, ReadIndexRequest, ReadIndexReply,
-                                 TimeoutNow, FollowRequest, FollowReply, SnapshotChunk, SnapshotReply>;
+using MessageBody = std::variant<VoteRequest, VoteReply, AppendRequest, AppendReply, TimeoutNow, FollowRequest,
+                                 FollowReply, SnapshotChunk, SnapshotReply>;
 
 struct Message {
   Member from;

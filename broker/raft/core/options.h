@@ -20,11 +20,6 @@ struct Options {
   Duration election_jitter_max = std::chrono::milliseconds(250);   // added to the timeout, uniformly distributed
   Duration heartbeat_interval = std::chrono::milliseconds(125);
 
-  // Lets a leader answer reads without asking a quorum, as long as no other leader can have been elected. Requires that
-  // the members' clocks differ by at most clock_drift_max over one election timeout.
-  bool lease_reads = false;
-  Duration clock_drift_max = std::chrono::milliseconds(50);
-
   size_t message_bytes_max = 1 << 20;    // of the entries in one message; a single entry may exceed it
   size_t message_entries_max = 4096;     // in one message
   size_t in_flight_messages_max = 64;    // sent to one follower but not durable there
@@ -35,7 +30,6 @@ struct Options {
   size_t entry_bytes_max = 1 << 20;       // of one proposed payload
   size_t proposal_bytes_max = 32 << 20;   // of unanswered proposals; one more is `overloaded`
   size_t proposals_max = 100'000;         // the number of unanswered proposals
-  size_t reads_max = 10'000;              // waiting reads; one more is `overloaded`
   size_t observers_max = 1000;            // followers of this leader outside the configuration
   size_t snapshot_chunk_bytes = 1 << 20;  // below gRPC's limit of 4 MiB for a message
   size_t snapshot_chunks_in_flight = 4;   // pieces sent to one follower but not written there

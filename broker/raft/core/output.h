@@ -66,7 +66,7 @@ enum class Outcome : uint8_t {
 struct Answer {
   RequestId request;
   Outcome outcome;
-  Index index;  // done: the last entry, or for a read the entry that must be applied
+  Index index;  // done: the last entry
 };
 
 // The log may begin after `base`: a snapshot has the entries up to it. Counts as a write.

@@ -26,14 +26,6 @@ struct Candidate {
   bool transfer = false;
 };
 
-// A read that waits until a quorum confirms this leader.
-struct PendingRead {
-  std::optional<Member> from;  // the follower that asked; none for this node's own read
-  RequestId request;
-  Index index;           // must be applied before the read; 0 until the term's first entry is committed
-  HeartbeatRound round;  // a quorum must have answered this round
-};
-
 struct Transfer {
   RequestId request;
   Member target;
@@ -56,8 +48,6 @@ struct Leader {
   std::deque<std::pair<HeartbeatRound, TimePoint>> started;  // rounds without a quorum of answers
   std::optional<TimePoint> quorum_at;  // start of the newest confirmed round, at which this node certainly led
   TimePoint others_until;              // see Authority
-  bool lease_revoked = false;          // this term's leader has told a voter to start an election
-  std::deque<PendingRead> reads;
   std::optional<Transfer> transfer;
   TimePoint heartbeat_due;
   TimePoint quorum_check_due;

@@ -319,5 +319,51 @@ TEST(Terms, a_message_for_another_disk_is_ignored) {
   EXPECT_EQ(solo->hard_state().term, Term{1});
 }
 
+void answer_round(Solo& solo, int from) {
+  const auto appends = solo.sent_appends(from);
+  solo.receive(
+      from, solo->hard_state().term,
+      AppendReply{
+          .success = true, .round = appends.at(appends.size() - 1).round, .verified = Index{1}, .durable = Index{1}});
+}
+
+TEST(Authority, begins_with_the_first_answer_and_says_until_when_others_may_have_had_it) {
+  Solo solo({1});
+  solo.become_leader();
+  EXPECT_FALSE(solo->authority());
+  answer_round(solo, 1);
+  ASSERT_TRUE(solo->authority());
+  const Authority first = *solo->authority();
+  EXPECT_EQ(first.confirmed - first.others_until, Options().election_timeout_min);
+  solo.pass(milliseconds(50));
+  EXPECT_EQ(solo->authority()->confirmed, first.confirmed);
+  answer_round(solo, 1);
+  EXPECT_GT(solo->authority()->confirmed, first.confirmed);
+  EXPECT_EQ(solo->authority()->others_until, first.others_until);
+}
+
+TEST(Authority, of_who_was_asked_to_stand_by_its_leader_leaves_that_one_all_its_time) {
+  Solo solo({1});
+  solo.append(1, 5, {1, 1}, {}, 1);
+  solo.receive(1, Term{5}, TimeoutNow{});
+  solo.vote_reply(1, false);
+  ASSERT_EQ(solo->state().role, Role::leader);
+  answer_round(solo, 1);
+  EXPECT_EQ(solo->authority()->confirmed, solo->authority()->others_until);
+}
+
+TEST(Authority, of_a_leader_that_was_deposed_still_keeps_its_vote_from_others_for_one_timeout) {
+  Solo solo({1});
+  solo.become_leader();
+  answer_round(solo, 1);
+  solo.receive(2, Term{9}, AppendReply{});  // shows that there is a newer term
+  ASSERT_EQ(solo->state().role, Role::follower);
+  EXPECT_FALSE(solo.vote(2, 10, {9, 9}));
+  solo.pass(std::chrono::duration_cast<milliseconds>(Options().election_timeout_min));
+  const std::optional<VoteReply> vote = solo.vote(2, 10, {9, 9});
+  ASSERT_TRUE(vote);
+  EXPECT_TRUE(vote->granted);
+}
+
 }  // namespace
 }  // namespace millrace::raft::testing

@@ -42,8 +42,6 @@ class Chaos {
     options.trailing_entries = static_cast<int64_t>(dice_.below(10));
     options.snapshot_chunk_bytes = 8 + dice_.below(40);
     options.snapshot_chunks_in_flight = 1 + dice_.below(4);
-    options.lease_reads = options.seed % 3 == 0;
-    options.clock_drift_max = milliseconds(0);
     for (int node = 0; node < 8; ++node) options.contacts.push_back(NodeId{node});
   }
   int any() { return static_cast<int>(dice_.below(world_.nodes().size())); }
@@ -73,17 +71,12 @@ class Chaos {
         return;
       case 10:
       case 11:
-      case 12:
-        if (world_.up(at)) reads_.push_back(world_.read(at));
-        return;
-      case 13:
-      case 14:
         return world_.take_snapshot(at);
-      case 15:
-      case 16:  // a crash with a restart before other nodes notice
+      case 12:
+      case 13:  // a crash with a restart before other nodes notice
         if (world_.up(at)) world_.crash(at);
         return world_.restart(at);
-      case 17:
+      case 14:
         if (world_.leader() >= 0) world_.isolate(world_.leader());
         return;
       default:
@@ -178,12 +171,10 @@ class Chaos {
   std::optional<Member> lost_;  // a member whose disk is lost, while it may be in the configuration
   std::vector<std::pair<RequestId, std::vector<std::string>>> requests_;
   std::vector<RequestId> changes_;
-  std::vector<RequestId> reads_;
 
  public:
   int acknowledged_ = 0;
   int64_t changed() const { return count_done(changes_); }
-  int64_t read() const { return count_done(reads_); }
   int64_t installed() const { return static_cast<int64_t>(world_.installed); }
 
  private:
@@ -200,20 +191,19 @@ TEST(Simulation, keeps_every_promise_under_faults) {
     from = std::strtoull(seeds, &rest, 10);
     count = std::strtoull(rest + 1, nullptr, 10);
   }
-  int64_t acknowledged = 0, changed = 0, read = 0, installed = 0;
+  int64_t acknowledged = 0, changed = 0, installed = 0;
   for (uint64_t seed = from; seed < from + count; ++seed) {
     Chaos run(seed);
     run.go();
     acknowledged += run.acknowledged_;
     changed += run.changed();
-    read += run.read();
     installed += run.installed();
     ASSERT_FALSE(::testing::Test::HasFailure()) << "seed " << seed;
   }
   std::cout << count << " seeds from " << from << ": " << acknowledged << " batches acknowledged, " << changed
-            << " changes of the configuration, " << read << " reads, " << installed << " snapshots\n";
+            << " changes of the configuration, " << installed << " snapshots\n";
   const auto enough = static_cast<int64_t>(count);
-  EXPECT_TRUE(acknowledged > 5 * enough && changed > enough && read > enough && installed > enough)
+  EXPECT_TRUE(acknowledged > 5 * enough && changed > enough && installed > enough)
       << "the faults leave too little to happen";
 }
 

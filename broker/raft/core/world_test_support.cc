@@ -108,17 +108,9 @@ void World::feed(int at, decltype(Event::what) what) {
 
 RequestId World::propose(int at, const std::vector<std::string>& payloads) {
   const RequestId request{++requests_};
-  proposed_[request] = payloads;
   Propose event{request, {}};
   for (const std::string& payload : payloads) event.payloads.push_back(Bytes::copy_of(payload));
   feed(at, std::move(event));
-  return request;
-}
-
-RequestId World::read(int at) {
-  const RequestId request{++requests_};
-  reads_[request] = acknowledged_;
-  feed(at, Read{request});
   return request;
 }
 
@@ -152,11 +144,6 @@ void World::take(int at, Output output) {
   for (Message& message : output.messages) send(std::move(message));
   for (const Answer& answer : output.answers) {
     EXPECT_TRUE(answers_.emplace(answer.request, answer).second) << "answered twice, seed " << seed_;
-    if (answer.outcome != Outcome::done) continue;
-    if (proposed_.contains(answer.request)) acknowledged_ = std::max(acknowledged_, answer.index);
-    const auto of_read = reads_.find(answer.request);
-    if (of_read == reads_.end()) continue;
-    EXPECT_GE(from.applied, of_read->second) << "a read misses what was acknowledged before it, seed " << seed_;
   }
   if (output.state && output.state->role == Role::leader) {
     const auto [of_term, first] = leaders_.emplace(output.state->term, from.self);

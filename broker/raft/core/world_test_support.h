@@ -96,7 +96,6 @@ class World {
   void tick(int at) { feed(at, Tick{}); }
   RequestId propose(int at, const std::vector<std::string>& payloads);
   RequestId propose(int at, const std::string& payload) { return propose(at, std::vector{payload}); }
-  RequestId read(int at);  // checks that the read sees everything acknowledged before
   RequestId transfer(int at, std::optional<int> target = {});
   RequestId change(int at, ChangeMembers::Kind kind, const Member& who);
   // Proposes the change to the current leader until it succeeds. Returns false if it never does.
@@ -163,9 +162,6 @@ class World {
   uint64_t flights_ = 0;
   uint64_t requests_ = 0;
   std::map<RequestId, Answer> answers_;
-  std::map<RequestId, std::vector<std::string>> proposed_;
-  std::map<RequestId, Index> reads_;  // the entry that each read must see
-  Index acknowledged_;
   std::set<Member> lost_;  // members whose disks are lost
   std::map<Term, Member> leaders_;
   std::map<Term, Authority> authorities_;  // last Authority of each term's leader

@@ -30,7 +30,6 @@ class Driver {
   void receive(const Introduction& introduction);
   // `admitted`: fewer than NodeOptions::requests_max requests are waiting.
   void propose(Proposal proposal, bool admitted);
-  void read(Node::Done done, bool admitted);
   void transfer(std::optional<NodeId> target, Node::ChangeDone done);
   void change(ChangeMembers::Kind kind, const Member& member, Node::ChangeDone done);
   void stop(std::function<void()> done);

@@ -53,17 +53,6 @@ void Driver::propose(Proposal proposal, bool admitted) {
   if (!waiting_.contains(request)) broken_ = std::max(broken_.value_or(Tenure{}), proposal.tenure);
 }
 
-void Driver::read(Node::Done done, bool admitted) {
-  if (idle() || !admitted) {
-    return parts_.answer(std::move(done), Error{idle() ? Errc::shutting_down : Errc::overloaded, "metadata quorum"});
-  }
-  const RequestId request = next_request([done = std::move(done)](Outcome outcome, Index index) {
-    done(outcome == Outcome::done ? Result<Index>(index) : Result<Index>(error_of(outcome)));
-  });
-  step(Read{request});
-  if (forming_) answer({{request, Outcome::not_leader, {}}});
-}
-
 void Driver::transfer(std::optional<NodeId> target, Node::ChangeDone done) {
   const RequestId request = next_request([done = std::move(done)](Outcome outcome, Index) { done(outcome); });
   if (idle() || forming_) return answer({{request, Outcome::not_leader, {}}});

@@ -58,11 +58,6 @@ void Node::propose(Tenure tenure, std::vector<Bytes> payloads, Done done) {
       });
 }
 
-void Node::read(Done done) {
-  parts_->request(
-      [done = std::move(done)](Driver& driver, bool admitted) mutable { driver.read(std::move(done), admitted); });
-}
-
 void Node::transfer_leadership(std::optional<NodeId> target, ChangeDone done) {
   parts_->request(
       [target, done = std::move(done)](Driver& driver, bool) mutable { driver.transfer(target, std::move(done)); });

@@ -49,7 +49,7 @@ struct NodeOptions {
   size_t snapshot_piece_bytes = 256 << 10;  // taken from the machine and written at once
   size_t inbox_messages_max = 10'000;       // received but not handled; further ones are dropped
   size_t inbox_bytes_max = 64u << 20;       // bytes of these messages' payloads
-  size_t requests_max = 100'000;            // unanswered proposals and reads; one more is `overloaded`
+  size_t requests_max = 100'000;            // unanswered requests; one more is `overloaded`
   Duration introduction_interval = std::chrono::milliseconds(200);
 };
 
@@ -118,9 +118,6 @@ class Node {
   // the tenure was refused), overloaded, message_too_large, shutting_down. After outcome_unknown the entries may still
   // be committed.
   void propose(Tenure tenure, std::vector<Bytes> payloads, Done done);
-  // Succeeds once the machine has everything that any node had acknowledged before this call. Errors: not_controller
-  // (no leader answers), overloaded, shutting_down.
-  void read(Done done);
 
   void transfer_leadership(std::optional<NodeId> target, ChangeDone done);
   void change_members(ChangeMembers::Kind kind, const Member& member, ChangeDone done);

@@ -13,7 +13,7 @@ namespace {
 using Kind = ChangeMembers::Kind;
 
 struct Counts {
-  uint64_t acknowledged = 0, unknown = 0, reads = 0, crashes = 0, errors = 0, changes = 0, loads = 0;
+  uint64_t acknowledged = 0, unknown = 0, crashes = 0, errors = 0, changes = 0, loads = 0;
 };
 
 class Chaos {
@@ -45,8 +45,6 @@ class Chaos {
     options.core.message_entries_max = 1 + dice_.below(10);
     options.core.trailing_entries = static_cast<int64_t>(dice_.below(15));
     options.core.snapshot_chunk_bytes = 30 + dice_.below(200);
-    options.core.lease_reads = world_.seed() % 3 == 0;
-    options.core.clock_drift_max = milliseconds(0);
     options.snapshot_entries = static_cast<int64_t>(3 + dice_.below(30));
     options.snapshot_piece_bytes = 10 + dice_.below(100);
     options.store.segment_bytes = 300 + static_cast<int32_t>(dice_.below(1000));
@@ -90,10 +88,6 @@ class Chaos {
         return change();
       case 14:
         return lose_disk();
-      case 15:
-      case 16:
-        if (world_.up(at)) reads_.push_back(world_.read(at));
-        return;
       default:
         return propose();
     }
@@ -195,7 +189,6 @@ class Chaos {
       }
     }
     for (const auto& one : changes_) counts_.changes += *one == Outcome::done ? 1 : 0;
-    for (const auto& one : reads_) counts_.reads += one->answer && *one->answer ? 1 : 0;
   }
 
   World world_;
@@ -204,7 +197,7 @@ class Chaos {
   int proposed_ = 0;
   std::map<int, bool> dying_;
   std::optional<Member> lost_;
-  std::vector<std::shared_ptr<Asked>> asked_, reads_;
+  std::vector<std::shared_ptr<Asked>> asked_;
   std::vector<std::shared_ptr<std::optional<Outcome>>> changes_;
 };
 
@@ -218,11 +211,11 @@ TEST(NodeChaos, keeps_every_promise) {
     ASSERT_FALSE(HasFailure()) << "seed " << seed;
   }
   std::cout << count << " seeds from " << first << ": " << counts.acknowledged << " batches acknowledged, "
-            << counts.unknown << " of unknown outcome, " << counts.reads << " reads, " << counts.crashes << " crashes, "
-            << counts.errors << " errors of disks, " << counts.changes << " changes of members, " << counts.loads
+            << counts.unknown << " of unknown outcome, " << counts.crashes << " crashes, " << counts.errors
+            << " errors of disks, " << counts.changes << " changes of members, " << counts.loads
             << " snapshots loaded\n";
   EXPECT_TRUE(counts.acknowledged > 5 * count && counts.crashes > 3 * count && counts.errors > count / 2 &&
-              counts.loads > count && counts.reads > count / 2 && counts.changes > count / 8)
+              counts.loads > count && counts.changes > count / 8)
       << "the faults leave too little to happen";
 }
 

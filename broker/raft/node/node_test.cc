@@ -165,19 +165,6 @@ TEST(Node, a_leader_that_is_cut_off_says_that_it_does_not_know) {
   EXPECT_TRUE(world.run_until([&] { return world.machine(old).lines == std::vector<std::string>{"a", "b"}; }));
 }
 
-TEST(Node, reads_see_what_was_acknowledged_before_them_on_every_node) {
-  World world(3);
-  world.start(3);
-  for (int i = 0; i < 20; ++i) {
-    world.commit(std::to_string(i));
-    for (int at = 1; at <= 3; ++at) {
-      const auto asked = world.read(at);
-      EXPECT_TRUE(world.run_until([&] { return asked->answer.has_value(); }));
-      EXPECT_TRUE(*asked->answer);
-    }
-  }
-}
-
 TEST(Node, leadership_is_handed_over) {
   World world(1);
   world.start(3);
@@ -337,12 +324,10 @@ TEST(Node, a_stop_finishes_what_the_disk_was_given_and_answers_who_waits) {
   EXPECT_NE(world.machine(leader).told.role, Role::leader);
   const uint64_t sent = world.messages;
   const auto late = world.propose(leader, {"c"});
-  const auto read = world.read(leader);
   world.crash(leader == 1 ? 2 : 1, false);
   world.crash(leader == 3 ? 2 : 3, false);
   world.run(milliseconds(1000));
   EXPECT_EQ(late->answer->error().code, Errc::shutting_down);
-  EXPECT_EQ(read->answer->error().code, Errc::shutting_down);
   EXPECT_EQ(world.messages, sent);
 }
 

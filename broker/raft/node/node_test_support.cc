@@ -281,22 +281,12 @@ std::shared_ptr<Asked> World::propose(int at, std::vector<std::string> payloads)
       if (result.error().code != Errc::outcome_unknown) ++attempts_[{at, term}];
       return;
     }
-    acknowledged = std::max(acknowledged, *result);
     EXPECT_GE(machine(at).applied, *result) << "acknowledged before it was applied, seed " << seed_;
     for (size_t i = 0; i < asked->payloads.size(); ++i) {
       const Index index = result->previous(static_cast<int64_t>(asked->payloads.size() - 1 - i));
       const auto found = committed_.find(index);
       EXPECT_TRUE(found != committed_.end() && found->second.payload.text() == asked->payloads[i]) << "seed " << seed_;
     }
-  });
-  return asked;
-}
-
-std::shared_ptr<Asked> World::read(int at) {
-  auto asked = std::make_shared<Asked>();
-  peer(at).node->read([this, asked, at, before = acknowledged](Result<Index> result) {
-    asked->answer = result;
-    EXPECT_TRUE(!result || machine(at).applied >= before) << "a read that sees too little, seed " << seed_;
   });
   return asked;
 }

@@ -126,7 +126,6 @@ class World {
   std::shared_ptr<Asked> propose(int at, std::vector<std::string> payloads);
   std::shared_ptr<std::optional<Outcome>> change(int at, ChangeMembers::Kind kind, const Member& member);
   std::shared_ptr<std::optional<Outcome>> transfer(int at, std::optional<NodeId> target);
-  std::shared_ptr<Asked> read(int at);
   // Proposes to the current leader until the payload is acknowledged. Returns its index.
   Index commit(const std::string& payload);
   void change_until_done(ChangeMembers::Kind kind, const Member& member);
@@ -147,7 +146,6 @@ class World {
   milliseconds delay_max{3};
   std::function<bool(const Message&)> drop;  // drops the messages for which it returns true
   uint64_t messages = 0;
-  Index acknowledged;  // highest acknowledged index
 
  private:
   friend class LineMachine;
