@@ -1,11 +1,11 @@
 #include "broker/app/image_variables.h"
 
 #include <algorithm>
-#include <cctype>
 #include <string_view>
 #include <utility>
 
 #include "broker/base/config_table.h"
+#include "broker/base/strings.h"
 #include "broker/base/text_file.h"
 #include "broker/security/jaas.h"
 
@@ -115,10 +115,10 @@ class Translation {
       if (has_listener(listener)) add(variable_of("listener.name." + listener + ".plain.sasl.jaas.config"), entry.text);
     }
   }
-  bool has_listener(std::string name) const {
-    for (char& each : name) each = static_cast<char>(std::toupper(static_cast<unsigned char>(each)));
+  bool has_listener(std::string_view name) const {
+    const std::string prefix = to_upper(name) + "://";
     const std::vector<std::string> all = split_list(get("KAFKA_LISTENERS") + "," + get("KAFKA_ADVERTISED_LISTENERS"));
-    return std::any_of(all.begin(), all.end(), [&](const std::string& one) { return one.starts_with(name + "://"); });
+    return std::any_of(all.begin(), all.end(), [&](const std::string& one) { return one.starts_with(prefix); });
   }
 
   // That image has a default password. Here a user without a password does not exist.

@@ -5,6 +5,7 @@
 #include <cctype>
 #include <string_view>
 
+#include "broker/base/strings.h"
 #include "broker/properties/kafka_properties.h"
 #include "broker/properties/process_config.h"
 #include "broker/properties/properties.h"
@@ -25,7 +26,7 @@ std::string property_of(std::string_view variable) {
   std::string name;
   for (size_t i = 0; i < variable.size(); ++i) {
     if (variable[i] != '_') {
-      name += static_cast<char>(std::tolower(static_cast<unsigned char>(variable[i])));
+      name += to_lower(variable[i]);
     } else if (variable.substr(i).starts_with("___")) {
       name += '-';
       i += 2;
@@ -103,16 +104,14 @@ std::string variable_of(std::string_view property) {
     if (c == '.' || c == '_' || c == '-') {
       name += c == '.' ? "_" : c == '_' ? "__" : "___";
     } else {
-      name += static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
+      name += to_upper(c);
     }
   }
   return name;
 }
 
 std::string_view variable_content(std::string_view value) {
-  constexpr std::string_view kSpaces = " \t\r\n";
-  value.remove_prefix(std::min(value.find_first_not_of(kSpaces), value.size()));
-  value = value.substr(0, value.find_last_not_of(kSpaces) + 1);
+  value = trim(value);
   const bool is_quoted =
       value.size() >= 2 && value.front() == value.back() && (value.front() == '"' || value.front() == '\'');
   return is_quoted ? value.substr(1, value.size() - 2) : value;

@@ -1,9 +1,9 @@
 #include "broker/app/single_node.h"
 
 #include <algorithm>
-#include <cctype>
 #include <string_view>
 
+#include "broker/base/strings.h"
 #include "broker/properties/process_config.h"
 #include "broker/properties/properties.h"
 #include "broker/security/security_config.h"
@@ -32,13 +32,12 @@ bool has_prefix(const std::vector<Setting>& settings, const std::string& prefix)
 
 // Whether an item NAME:PROTOCOL of listener.security.protocol.map protects the controllers in a way that brokers lack.
 bool is_unsupported(const std::vector<Setting>& settings, const std::string& item) {
-  std::string name = item.substr(0, item.find(':'));
+  const std::string name = item.substr(0, item.find(':'));
   const std::vector<std::string> names = split_list(last_value(settings, properties::kControllerListenerNames.name));
   if (std::find(names.begin(), names.end(), name) == names.end()) return false;
-  for (char& each : name) each = static_cast<char>(std::tolower(static_cast<unsigned char>(each)));
   return item.find(":SASL_") != std::string::npos ||
          (item.ends_with(":SSL") &&
-          !has_prefix(settings, std::string(security::kListenerPrefix) + name + ".ssl.truststore."));
+          !has_prefix(settings, std::string(security::kListenerPrefix) + to_lower(name) + ".ssl.truststore."));
 }
 
 }  // namespace

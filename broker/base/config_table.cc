@@ -5,16 +5,10 @@
 #include <cmath>
 
 #include "broker/base/edit_distance.h"
+#include "broker/base/strings.h"
 
 namespace millrace {
 namespace {
-
-std::string_view trimmed(std::string_view text) {
-  constexpr std::string_view kBlank = " \t\r\n";
-  const size_t first = text.find_first_not_of(kBlank);
-  return first == std::string_view::npos ? std::string_view{}
-                                         : text.substr(first, text.find_last_not_of(kBlank) - first + 1);
-}
 
 Error bad_value(const ConfigKey& key, std::string_view text, std::string_view why) {
   return Error{Errc::invalid_config,
@@ -55,17 +49,14 @@ std::string value_text(const ConfigValues& values, const ConfigKey& key) {
 
 std::vector<std::string> split_list(std::string_view text) {
   std::vector<std::string> items;
-  while (!text.empty()) {
-    const size_t comma = text.find(',');
-    const std::string_view item = trimmed(text.substr(0, comma));
-    if (!item.empty()) items.emplace_back(item);
-    text = comma == std::string_view::npos ? std::string_view{} : text.substr(comma + 1);
+  for (const std::string_view part : split(text, ',')) {
+    if (const std::string_view item = trim(part); !item.empty()) items.emplace_back(item);
   }
   return items;
 }
 
 Result<std::string> normalize_config(const ConfigKey& key, std::string_view raw) {
-  const std::string_view text = trimmed(raw);
+  const std::string_view text = trim(raw);
   switch (key.type) {
     case ConfigType::boolean: {
       std::string word(text);  // Kafka also accepts True, which some clients send

@@ -1,8 +1,7 @@
 #include "broker/coordinator/coordinator_config.h"
 
-#include <cctype>
-
 #include "broker/base/ensure.h"
+#include "broker/base/strings.h"
 
 namespace millrace::coordinator {
 namespace {
@@ -36,8 +35,7 @@ ConsumerConfig read_consumer_config(const ConfigValues& values) {
     if (name == "range" || name == package + "RangeAssignor") assignors.push_back(Assignor::range);
   }
   if (!assignors.empty()) config.assignors = std::move(assignors);
-  std::string policy = config_string(values, key_of("group.consumer.migration.policy"));
-  for (char& c : policy) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  const std::string policy = to_lower(config_string(values, key_of("group.consumer.migration.policy")));
   config.may_upgrade = policy == "bidirectional" || policy == "upgrade";
   config.may_downgrade = policy == "bidirectional" || policy == "downgrade";
   return config;

@@ -1,6 +1,6 @@
 #include <algorithm>
-#include <cctype>
 
+#include "broker/base/strings.h"
 #include "broker/coordinator/burial.h"
 #include "broker/coordinator/consumer_decisions.h"
 #include "broker/coordinator/consumer_records.h"
@@ -10,12 +10,6 @@ namespace millrace::coordinator {
 namespace {
 
 constexpr size_t kGroupsPerStep = 1'000;  // checked by one step of expiry
-
-bool equal_ignoring_case(std::string_view a, std::string_view b) {
-  return std::equal(a.begin(), a.end(), b.begin(), b.end(), [](char x, char y) {
-    return std::tolower(static_cast<unsigned char>(x)) == std::tolower(static_cast<unsigned char>(y));
-  });
-}
 
 bool matches(const std::vector<std::string>& filter, std::string_view value) {
   return filter.empty() || std::any_of(filter.begin(), filter.end(),

@@ -2,12 +2,12 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <optional>
 #include <string_view>
 #include <utility>
 
 #include "broker/base/ensure.h"
+#include "broker/base/strings.h"
 
 namespace millrace::io {
 namespace {
@@ -29,13 +29,6 @@ std::string_view words_of(int status) {
     default:
       return "Unknown";
   }
-}
-
-std::string lower(std::string_view text) {
-  std::string result(text);
-  std::transform(result.begin(), result.end(), result.begin(),
-                 [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  return result;
 }
 
 // Returns the value of a header field; empty if it is absent. `fields` are in lower case and begin with a line end.
@@ -63,7 +56,7 @@ std::optional<Head> parse_head(std::string_view text) {
   }
   const std::string_view target = line.substr(first + 1, second - first - 1);
   Head head{{std::string(line.substr(0, first)), std::string(target.substr(0, target.find('?')))}};
-  const std::string fields = lower(text.substr(line.size()));
+  const std::string fields = to_lower(text.substr(line.size()));
   const std::string_view connection = value_of(fields, "connection"), length = value_of(fields, "content-length");
   const bool has_body = !value_of(fields, "transfer-encoding").empty() || (!length.empty() && length != "0");
   const bool is_old = line.ends_with("HTTP/1.0") && connection.find("keep-alive") == std::string_view::npos;

@@ -2,6 +2,7 @@
 #include <charconv>
 #include <set>
 
+#include "broker/base/strings.h"
 #include "broker/metadata/accepted_loss.h"
 #include "broker/metadata/added_listeners.h"
 #include "broker/metadata/connection_overrides.h"
@@ -126,12 +127,6 @@ Result<std::string> normalize(const Subject& subject, const std::string& name, c
   return normalized;
 }
 
-std::string joined(const std::vector<std::string>& items) {
-  std::string text;
-  for (const std::string& item : items) text += (text.empty() ? "" : ",") + item;
-  return text;
-}
-
 // Returns the current list, or the default if none is set, after the items of `change` are added or removed.
 Result<std::string> edit_list(const Subject& subject, const ConfigChange& change, bool append) {
   const ConfigKey* key = find_key(subject, change.name);
@@ -157,7 +152,7 @@ Result<std::string> edit_list(const Subject& subject, const ConfigChange& change
   if (items.empty() && change.name == topic_config::kCleanupPolicy && !subject.current->contains(change.name)) {
     return Error{Errc::invalid_config, change.name + " is not set on the topic: set it instead of subtracting from it"};
   }
-  return joined(items);
+  return join(items, ",");
 }
 
 // Returns the key's value after the change; none: removed.

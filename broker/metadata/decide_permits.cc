@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <map>
 
+#include "broker/base/strings.h"
 #include "broker/metadata/decisions.h"
 #include "broker/metadata/partition_changes.h"
 
@@ -10,9 +11,7 @@ namespace {
 constexpr std::chrono::milliseconds kStopPermitMax = std::chrono::hours{1};
 
 std::string listed(const std::vector<BrokerId>& ids) {
-  std::string text;
-  for (const BrokerId id : ids) text += (text.empty() ? "" : ", ") + std::to_string(id.value());
-  return text;
+  return join(ids, ", ", [](BrokerId id) { return std::to_string(id.value()); });
 }
 
 const StopPermit* find_permit(const ClusterImage& image, BrokerId id, Timestamp now_ms) {

@@ -1,8 +1,9 @@
 #include "broker/metadata/group_config.h"
 
 #include <algorithm>
-#include <cctype>
 #include <set>
+
+#include "broker/base/strings.h"
 
 namespace millrace::metadata {
 namespace {
@@ -34,7 +35,7 @@ Status check_bounds(const ClusterImage& image, const GroupConfigKey& key, const 
 // Whether the text is a duration of ISO 8601 in days, hours, minutes and seconds: PnDTnHnMn.nS.
 bool is_duration(std::string_view text) {
   const auto take = [&](char letter) {
-    const bool is_there = !text.empty() && std::toupper(static_cast<unsigned char>(text.front())) == letter;
+    const bool is_there = !text.empty() && to_upper(text.front()) == letter;
     if (is_there) text.remove_prefix(1);
     return is_there;
   };

@@ -6,6 +6,7 @@
 
 #include <gtest/gtest.h>
 
+#include "broker/base/strings.h"
 #include "broker/protocol/messages/create_topics.h"
 #include "broker/protocol/messages/delete_topics.h"
 #include "broker/protocol/messages/describe_configs.h"
@@ -43,21 +44,12 @@ std::string bytes_of(std::string_view notation) {
   return bytes;
 }
 
-std::string hex(std::string_view bytes) {
-  std::string text;
-  for (const char byte : bytes) {
-    constexpr std::string_view kDigits = "0123456789abcdef";
-    text += {kDigits[static_cast<uint8_t>(byte) >> 4], kDigits[static_cast<uint8_t>(byte) & 15], ' '};
-  }
-  return text;
-}
-
 template <class Message>
 void expect_bytes(const Message& message, int16_t version, std::string_view notation) {
   SCOPED_TRACE(testing::Message() << "version " << version);
   Writer writer;
   message.encode(writer, version);
-  EXPECT_EQ(hex(writer.take_bytes().text()), hex(bytes_of(notation)));
+  EXPECT_EQ(to_hex(writer.take_bytes().text()), to_hex(bytes_of(notation)));
   const Bytes body = Bytes::copy_of(bytes_of(notation));
   Reader reader(body);
   Message decoded;

@@ -6,7 +6,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "broker/base/clock.h"
 #include "broker/base/principal.h"
@@ -55,15 +54,6 @@ class Exchange {
   virtual ~Exchange() = default;
   virtual Step step(std::string_view token, bool may_wait) = 0;
 };
-
-inline std::vector<std::string_view> split_at(std::string_view text, char separator) {
-  std::vector<std::string_view> parts;
-  for (size_t at = 0; (at = text.find(separator)) != std::string_view::npos; text.remove_prefix(at + 1)) {
-    parts.push_back(text.substr(0, at));
-  }
-  parts.push_back(text);
-  return parts;
-}
 
 // Decodes a name of RFC 5801, in which =2C is a comma and =3D an equals sign.
 inline std::optional<std::string> sasl_name(std::string_view text) {

@@ -1,7 +1,8 @@
 #include "broker/security/jaas.h"
 
 #include <algorithm>
-#include <cctype>
+
+#include "broker/base/strings.h"
 
 namespace millrace::security {
 namespace {
@@ -65,8 +66,7 @@ class JaasReader {
 
 Result<JaasEntry> read_entry(JaasReader& reader) {
   const std::string module = reader.word();
-  std::string flag = reader.word();
-  for (char& each : flag) each = static_cast<char>(std::tolower(static_cast<unsigned char>(each)));
+  const std::string flag = to_lower(reader.word());
   if (flag.starts_with('{') || module.ends_with('{')) {
     return bad_jaas("this is a section of a JAAS file: keep only the text between its braces");
   }

@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 
+#include "broker/base/strings.h"
 #include "broker/base/text_file.h"
 #include "broker/security/exchange.h"
 #include "broker/tls/base64.h"
@@ -98,7 +99,7 @@ Result<std::vector<SigningKey>> parse_key_set(std::string_view json) {
 
 Result<Claims> verify_token(std::string_view token, const std::vector<SigningKey>& keys, const TokenRules& rules,
                             Timestamp now_ms) {
-  const std::vector<std::string_view> parts = split_at(token, '.');
+  const std::vector<std::string_view> parts = split(token, '.');
   if (parts.size() != 3) return bad_token("the token is not a JSON Web Token");
   TRY_ASSIGN(const SigningKey* const key, check_signature(token, parts, keys));
   const Json claims = parsed(from_base64_url(parts[1]));
@@ -125,7 +126,7 @@ Result<Claims> verify_token(std::string_view token, const std::vector<SigningKey
 }
 
 std::string issuer_of(std::string_view token) {
-  const std::vector<std::string_view> parts = split_at(token, '.');
+  const std::vector<std::string_view> parts = split(token, '.');
   return parts.size() == 3 ? text_in(parsed(from_base64_url(parts[1])), "iss") : "";
 }
 

@@ -3,6 +3,7 @@
 #include <cstdint>
 
 #include "broker/base/ensure.h"
+#include "broker/base/strings.h"
 #include "broker/security/jaas.h"
 #include "broker/security/jwt.h"
 #include "broker/security/plain.h"
@@ -21,7 +22,7 @@ void try_scram(std::string_view text) {
   users->by_name.put("user", metadata::User{.scram = {{kMechanism, scram_credential(kMechanism, "salt", 4096, "x")}}});
   const auto exchange =
       scram_exchange({.mechanism = kMechanism, .users = users, .token_secret = "s", .now_ms = 0, .nonce = "N"});
-  for (const std::string_view message : split_at(text, '\n')) {
+  for (const std::string_view message : split(text, '\n')) {
     const Step::Kind kind = exchange->step(message, false).kind;
     ENSURE(kind != Step::Kind::done);
     if (kind != Step::Kind::more) return;
@@ -37,7 +38,7 @@ std::string to_base64url(std::string_view bytes) {
 
 // Lines are a key set, and the three parts of a token before their encoding.
 void try_token(std::string_view text) {
-  const std::vector<std::string_view> lines = split_at(text, '\n');
+  const std::vector<std::string_view> lines = split(text, '\n');
   std::string token;
   for (size_t i = 1; i < lines.size(); ++i) token.append(i == 1 ? "" : ".").append(to_base64url(lines[i]));
   const std::vector<SigningKey> keys = parse_key_set(lines[0]).value_or(std::vector<SigningKey>());

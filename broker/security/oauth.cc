@@ -4,6 +4,8 @@
 
 #include <strings.h>
 
+#include "broker/base/strings.h"
+
 namespace millrace::security {
 namespace {
 
@@ -26,7 +28,7 @@ class OAuthExchange final : public Exchange {
     if (is_refused_) return {.kind = Step::Kind::failed, .token = std::string(kInvalidToken)};
     if (std::exchange(is_waiting_, false) && may_wait && !options_.keys->has_looked_since(begun_)) return wait();
     constexpr std::string_view kBearer = "auth=Bearer ";
-    const std::vector<std::string_view> parts = split_at(message, '\x01');
+    const std::vector<std::string_view> parts = split(message, '\x01');
     std::string_view token;
     for (const std::string_view part : parts) {
       if (part.size() > kBearer.size() && strncasecmp(part.data(), kBearer.data(), kBearer.size()) == 0) {

@@ -1,5 +1,6 @@
 #include "broker/security/plain.h"
 
+#include "broker/base/strings.h"
 #include "broker/base/text_file.h"
 #include "broker/tls/crypto.h"
 
@@ -11,7 +12,7 @@ class PlainExchange final : public Exchange {
   explicit PlainExchange(std::shared_ptr<const Passwords> passwords) : passwords_(std::move(passwords)) {}
 
   Step step(std::string_view token, bool) override {
-    const std::vector<std::string_view> parts = split_at(token, '\0');
+    const std::vector<std::string_view> parts = split(token, '\0');
     if (parts.size() != 3 || parts[1].empty() || parts[2].empty()) {
       return Step::failure("the message lacks the user or the password");
     }
@@ -34,11 +35,7 @@ class PlainExchange final : public Exchange {
   const std::shared_ptr<const Passwords> passwords_;
 };
 
-std::string without_blanks(std::string_view text) {
-  const size_t first = text.find_first_not_of(" \t");
-  return first == std::string_view::npos ? ""
-                                         : std::string(text.substr(first, text.find_last_not_of(" \t") + 1 - first));
-}
+constexpr std::string_view kPasswordFileBlanks = " \t";
 
 }  // namespace
 
@@ -51,15 +48,16 @@ Result<Passwords> parse_passwords(std::string_view text) {
   if (lines.find('\0') != std::string::npos) return Error{Errc::invalid_config, "the file is not UTF-8 text"};
   Passwords passwords;
   size_t number = 0;
-  for (const std::string_view written : split_at(lines, '\n')) {
+  for (const std::string_view written : split(lines, '\n')) {
     ++number;
-    const std::string line = without_blanks(written);
+    const std::string_view line = trim(written, kPasswordFileBlanks);
     if (line.empty() || line.starts_with('#')) continue;
     const size_t equals = line.find('=');
     if (equals == 0 || equals == std::string::npos || equals + 1 == line.size()) {
       return Error{Errc::invalid_config, "line " + std::to_string(number) + " is not NAME=PASSWORD"};
     }
-    passwords[without_blanks(line.substr(0, equals))] = without_blanks(line.substr(equals + 1));
+    const std::string name(trim(line.substr(0, equals), kPasswordFileBlanks));
+    passwords[name] = trim(line.substr(equals + 1), kPasswordFileBlanks);
   }
   return passwords;
 }

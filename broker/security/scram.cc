@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "broker/base/strings.h"
 #include "broker/tls/base64.h"
 #include "broker/tls/crypto.h"
 
@@ -38,7 +39,7 @@ class ScramExchange final : public Exchange {
  private:
   // n,[a=NAME],n=NAME,r=NONCE[,EXTENSION…]
   Step first(std::string_view token) {
-    const std::vector<std::string_view> parts = split_at(token, ',');
+    const std::vector<std::string_view> parts = split(token, ',');
     const bool has_form = parts.size() >= 4 && (parts[0] == "n" || parts[0] == "y") && parts[2].starts_with("n=") &&
                           parts[3].starts_with("r=") && parts[3].size() > 2;
     const std::optional<std::string> name = has_form ? sasl_name(parts[2].substr(2)) : std::nullopt;
@@ -119,7 +120,7 @@ class ScramExchange final : public Exchange {
 
   // c=HEADER,r=NONCE[,EXTENSION…],p=PROOF
   Step last(std::string_view token) {
-    const std::vector<std::string_view> parts = split_at(token, ',');
+    const std::vector<std::string_view> parts = split(token, ',');
     const bool has_form = parts.size() >= 3 && parts[0] == "c=" + tls::to_base64(header_) && has_nonce(parts[1]) &&
                           parts.back().starts_with("p=");
     const std::optional<std::string> proof = has_form ? tls::from_base64(parts.back().substr(2)) : std::nullopt;

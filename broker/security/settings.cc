@@ -1,20 +1,15 @@
 #include "broker/security/settings.h"
 
 #include <algorithm>
-#include <cctype>
 
 #include "broker/base/ensure.h"
+#include "broker/base/strings.h"
 #include "broker/metadata/acl.h"
 #include "broker/security/jaas.h"
 #include "broker/security/security_config.h"
 
 namespace millrace::security {
 namespace {
-
-std::string in_lower_case(std::string text) {
-  for (char& each : text) each = static_cast<char>(std::tolower(static_cast<unsigned char>(each)));
-  return text;
-}
 
 // The values for one listener or mechanism: the first prefix that has a value counts.
 class Scope {
@@ -24,7 +19,7 @@ class Scope {
 
   Scope of_mechanism(const std::string& mechanism) const {
     std::vector<std::string> all;
-    for (const std::string& prefix : prefixes_) all.push_back(prefix + in_lower_case(mechanism) + ".");
+    for (const std::string& prefix : prefixes_) all.push_back(prefix + to_lower(mechanism) + ".");
     all.insert(all.end(), prefixes_.begin(), prefixes_.end());
     return {values_, std::move(all)};
   }
@@ -57,7 +52,7 @@ class Scope {
 
 // Strimzi calls its listeners NAME-PORT, and people paste its properties.
 std::vector<std::string> prefixes_of(const ListenerProtocol& listener) {
-  const std::string begin = std::string(kListenerPrefix) + in_lower_case(listener.name);
+  const std::string begin = std::string(kListenerPrefix) + to_lower(listener.name);
   return {begin + ".", begin + "-" + std::to_string(listener.port) + "."};
 }
 
@@ -192,7 +187,7 @@ Status read_sasl(const Scope& listener, ListenerSettings& into) {
     into.passwords_file = scope.text("millrace.sasl.plain.users.location");
     if (into.passwords.empty() && into.passwords_file.empty()) {
       return Error{Errc::invalid_config, "listener " + into.name + " has PLAIN, but no users: set " +
-                                             std::string(kListenerPrefix) + in_lower_case(into.name) +
+                                             std::string(kListenerPrefix) + to_lower(into.name) +
                                              ".plain.sasl.jaas.config or millrace.sasl.plain.users.location"};
     }
   }

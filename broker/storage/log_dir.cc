@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/base/strings.h"
 #include "broker/storage/logger.h"
 #include "broker/storage/text_lines.h"
 
@@ -54,11 +55,7 @@ std::optional<int64_t> parse_running_marker(std::string_view text, std::string_v
   return epoch && *epoch >= 0 ? std::optional(*epoch) : std::nullopt;
 }
 
-std::string_view trimmed(std::string_view text) {
-  while (text.starts_with(' ')) text.remove_prefix(1);
-  while (text.ends_with(' ') || text.ends_with('\r')) text.remove_suffix(1);
-  return text;
-}
+std::string_view trimmed(std::string_view text) { return trim_end(trim_start(text, " "), " \r"); }
 
 Result<MetaProperties> parse_meta(std::string_view text, const std::string& path) {
   MetaProperties meta;

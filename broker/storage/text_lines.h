@@ -6,18 +6,16 @@
 #include <string_view>
 #include <vector>
 
+#include "broker/base/strings.h"
+
 namespace millrace::storage {
 
 // Helpers to parse checkpoint files: lines, fields separated by blanks, whole numbers.
 inline std::vector<std::string_view> split_text(std::string_view text, char separator) {
   std::vector<std::string_view> parts;
-  while (!text.empty()) {
-    const size_t end = text.find(separator);
-    std::string_view part = text.substr(0, end);
+  for (std::string_view part : split(text, separator)) {
     if (part.ends_with('\r')) part.remove_suffix(1);
     if (!part.empty()) parts.push_back(part);
-    if (end == std::string_view::npos) break;
-    text.remove_prefix(end + 1);
   }
   return parts;
 }

@@ -55,14 +55,4 @@ std::string secret_text(size_t count) {
   return result;
 }
 
-std::string to_hex(std::string_view bytes) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string result;
-  for (const char each : bytes) {
-    const auto byte = static_cast<unsigned char>(each);
-    result += {kDigits[byte >> 4], kDigits[byte & 15]};
-  }
-  return result;
-}
-
 }  // namespace millrace::tls

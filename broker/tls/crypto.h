@@ -25,6 +25,4 @@ std::string secret_bytes(size_t count);
 // Letters and digits only, with 5 bits of randomness each.
 std::string secret_text(size_t count);
 
-std::string to_hex(std::string_view bytes);  // lower case
-
 }  // namespace millrace::tls

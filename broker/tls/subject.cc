@@ -7,6 +7,7 @@
 
 #include <openssl/err.h>
 
+#include "broker/base/strings.h"
 #include "broker/tls/crypto.h"
 #include "broker/tls/openssl.h"
 

@@ -1,5 +1,5 @@
 operator_library(cli
-  SRCS brokers.cc cluster_command.cc command_line.cc completion.cc consume.cc encodings.cc global_options.cc
+  SRCS brokers.cc cluster_command.cc command_line.cc completion.cc consume.cc global_options.cc
     group_view.cc kafka_configs.cc kafka_console.cc kafka_groups.cc kafka_options.cc kafka_topics.cc line_reader.cc
     local_cluster.cc manifests.cc meter.cc mistakes.cc outcomes.cc position.cc produce.cc progress.cc record_text.cc
     run.cc session.cc settings.cc state_dir.cc table.cc text.cc topic_view.cc verbs_config.cc verbs_convert.cc

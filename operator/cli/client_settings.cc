@@ -1,11 +1,11 @@
 #include "operator/cli/client_settings.h"
 
 #include <algorithm>
-#include <cctype>
 #include <charconv>
 #include <utility>
 
 #include "broker/base/config_table.h"
+#include "broker/base/strings.h"
 #include "broker/base/text_file.h"
 #include "broker/properties/properties_file.h"
 #include "broker/security/jaas.h"
@@ -22,16 +22,7 @@ constexpr const char* kTokenUrl = "sasl.oauthbearer.token.endpoint.url";
 
 Error bad_setting(const std::string& name, const std::string& why) { return {Errc::invalid_config, name + ": " + why}; }
 
-std::string without_margins(std::string text) {
-  constexpr const char* kMargins = " \t\f\r\n";
-  text.erase(text.find_last_not_of(kMargins) + 1);
-  return text.erase(0, text.find_first_not_of(kMargins));
-}
-
-std::string in_capitals(std::string text) {
-  for (char& each : text) each = static_cast<char>(std::toupper(static_cast<unsigned char>(each)));
-  return text;
-}
+std::string without_margins(std::string_view text) { return std::string(trim(text, " \t\f\r\n")); }
 
 // The path of file:/PATH or file:///PATH; "" for another URL.
 std::string path_of_url(std::string_view url) {
@@ -114,7 +105,7 @@ class SettingsReader {
     if (mechanism == tools::kOAuthBearer) return with_token(std::move(result), entry);
     result.user = entry.options["username"];
     result.password = entry.options["password"];
-    result.is_delegation_token = in_capitals(entry.options["tokenauth"]) == "TRUE";
+    result.is_delegation_token = to_upper(entry.options["tokenauth"]) == "TRUE";
     if (!result.user.empty() && !result.password.empty()) return result;
     return bad_setting(kJaas, mechanism + " needs a user and a password here: org.apache.kafka.common.security." +
                                   (mechanism == tools::kPlain ? "plain.Plain" : "scram.Scram") +
@@ -195,7 +186,7 @@ Status use_settings(io::FileSystem& fs, const ClientSettings& settings, tools::W
     if (id.size() > kClientIdBytesMax) return bad_setting("client.id", "it has more than 1,024 bytes");
     wires.client_id = id;
   }
-  const std::string given = reader.text("security.protocol"), protocol = in_capitals(given);
+  const std::string given = reader.text("security.protocol"), protocol = to_upper(given);
   if (protocol.empty() || protocol == "PLAINTEXT") return ok();
   if (protocol != "SSL" && protocol != "SASL_SSL" && protocol != "SASL_PLAINTEXT") {
     return bad_setting("security.protocol", "'" + given + "' is none of PLAINTEXT, SSL, SASL_PLAINTEXT and SASL_SSL");

@@ -4,6 +4,7 @@
 #include <array>
 #include <nlohmann/json.hpp>
 
+#include "broker/base/strings.h"
 #include "broker/tls/base64.h"
 #include "operator/cli/text.h"
 #include "operator/kube/time.h"

@@ -38,7 +38,4 @@ struct PrintRules {
 // Appends the record and a line end.
 void append_record(std::string& out, const tools::ReadRecord& record, const PrintRules& rules);
 
-std::string to_hex(std::string_view bytes);
-std::optional<std::string> from_hex(std::string_view text);
-
 }  // namespace millrace::cli

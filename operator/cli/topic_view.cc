@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "broker/base/strings.h"
+
 namespace millrace::cli {
 
 namespace {
@@ -57,9 +59,7 @@ nlohmann::json summary_json(const admin::TopicDescription& topic) {
 }
 
 std::string ids_text(const std::vector<BrokerId>& brokers) {
-  std::string words;
-  for (const BrokerId id : brokers) words += (words.empty() ? "" : ",") + std::to_string(id.value());
-  return words;
+  return join(brokers, ",", [](BrokerId id) { return std::to_string(id.value()); });
 }
 
 }  // namespace millrace::cli

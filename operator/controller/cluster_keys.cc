@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "broker/base/strings.h"
 #include "broker/rpc/wire/credentials.h"
 #include "broker/tls/crypto.h"
 #include "operator/controller/events.h"
@@ -62,7 +63,7 @@ class Keeper {
   void hurry_kubelets(const SecretData& keys) {
     std::string all;
     for (const auto& file : keys) all += file.second;
-    const std::string hash = tls::to_hex(tls::digest(tls::Hash::sha256, all)).substr(0, 16);
+    const std::string hash = to_hex(tls::digest(tls::Hash::sha256, all)).substr(0, 16);
     for (const plan::PodFacts& pod : observed_.pods) {
       if (pod.keys_hash == hash || pod.is_deleting) continue;
       const Json metadata{{"name", pod.name},

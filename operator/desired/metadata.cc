@@ -1,11 +1,11 @@
 #include "operator/desired/metadata.h"
 
 #include <algorithm>
-#include <cctype>
 #include <charconv>
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "broker/base/strings.h"
 #include "operator/desired/names.h"
 
 namespace millrace::desired {
@@ -84,7 +84,7 @@ Json merged(Json base, const Json& over) {
 
 std::string variable_part(const std::string& name) {
   std::string result = name;
-  for (char& c : result) c = c == '-' ? '_' : static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
+  for (char& c : result) c = c == '-' ? '_' : to_upper(c);
   return result;
 }
 

@@ -1,8 +1,9 @@
 #include "operator/kube/kinds.h"
 
 #include <array>
-#include <cctype>
 #include <string>
+
+#include "broker/base/strings.h"
 
 namespace millrace::kube {
 
@@ -33,21 +34,15 @@ constexpr std::array kKinds{
     Kind{"SelfSubjectAccessReview", "authorization.k8s.io/v1", "selfsubjectaccessreviews", "", Scope::cluster},
 };
 
-std::string lower(std::string_view text) {
-  std::string result(text);
-  for (char& c : result) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return result;
-}
-
 }  // namespace
 
 std::span<const Kind> all_kinds() { return kKinds; }
 
 const Kind* find_kind(std::string_view word) {
   if (word.empty()) return nullptr;
-  const std::string wanted = lower(word);
+  const std::string wanted = to_lower(word);
   for (const Kind& kind : kKinds) {
-    const std::string name = lower(kind.name);
+    const std::string name = to_lower(kind.name);
     if (wanted == name || wanted == kind.plural || wanted == kind.short_name) return &kind;
     // Accept Millrace's kinds without "kafka", too: "cluster", "topics".
     if (name.starts_with("kafka") && (wanted == name.substr(5) || wanted == kind.plural.substr(5))) return &kind;

@@ -1,9 +1,9 @@
 #include "operator/local/object_rules.h"
 
-#include <cstdio>
 #include <ctime>
 #include <nlohmann/json.hpp>
 
+#include "broker/base/strings.h"
 #include "operator/kube/kinds.h"
 #include "operator/kube/time.h"
 
@@ -38,11 +38,9 @@ bool is_legal_name(std::string_view name) {
 
 std::string hex(const Uuid& uid) {
   std::string result;
-  char digits[3];
   for (size_t i = 0; i < uid.bytes.size(); ++i) {
     if (i == 4 || i == 6 || i == 8 || i == 10) result += '-';
-    std::snprintf(digits, sizeof digits, "%02x", static_cast<unsigned>(uid.bytes[i]));
-    result += digits;
+    result += to_hex(std::string(1, static_cast<char>(uid.bytes[i])));
   }
   return result;
 }

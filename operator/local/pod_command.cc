@@ -5,6 +5,8 @@
 #include <charconv>
 #include <nlohmann/json.hpp>
 
+#include "broker/base/strings.h"
+
 namespace millrace::local {
 
 using kube::Json;
@@ -43,7 +45,7 @@ const Json& container(const Object& pod) {
 std::string port_variable(std::string_view name) {
   std::string result = "PORT_";
   for (const char c : name) {
-    result += c == '-' ? '_' : static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
+    result += c == '-' ? '_' : to_upper(c);
   }
   return result;
 }

@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "broker/base/host_port.h"
+#include "broker/base/strings.h"
 #include "operator/desired/external.h"
 #include "operator/desired/metadata.h"
 #include "operator/desired/names.h"
@@ -107,12 +108,6 @@ void recall_node_ports(const api::KafkaCluster& cluster, const api::ListenerSpec
   }
 }
 
-std::string list_of(const std::vector<std::string>& names) {
-  std::string result;
-  for (const std::string& name : names) result += (result.empty() ? "" : ", ") + name;
-  return result;
-}
-
 void warn_of_classes(const api::KafkaCluster& cluster, const ClusterObserved& observed,
                      const desired::Defaults& defaults, Plan& plan) {
   std::vector<std::string> kept;
@@ -131,7 +126,7 @@ void warn_of_classes(const api::KafkaCluster& cluster, const ClusterObserved& ob
   if (kept.empty()) return;
   warn("CannotChangeLoadBalancerClass",
        "these Services keep their load balancers, because Kubernetes cannot change the class of an existing Service: " +
-           list_of(kept) + ". Delete them one at a time, and the operator creates each with the new class",
+           join(kept, ", ") + ". Delete them one at a time, and the operator creates each with the new class",
        plan);
 }
 
@@ -146,7 +141,7 @@ void warn_of_nodes(const api::KafkaCluster& cluster, const ClusterObserved& obse
     if (without.empty()) continue;
     warn("NoNodeAddress",
          "listener " + listener.name + " tells clients another address of these nodes, because the operator finds no " +
-             listener.advertised.node_address + " in their status: " + list_of(without),
+             listener.advertised.node_address + " in their status: " + join(without, ", "),
          plan);
   }
 }

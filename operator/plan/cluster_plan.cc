@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "broker/base/strings.h"
 #include "operator/desired/external.h"
 #include "operator/desired/keys.h"
 #include "operator/desired/names.h"
@@ -64,12 +65,6 @@ const kube::Object* owned(const ClusterObserved& observed, std::string_view kind
   return found == observed.owned.end() ? nullptr : &*found;
 }
 
-std::string joined(const std::vector<std::string>& items) {
-  std::string result;
-  for (const std::string& item : items) result.append(result.empty() ? "" : ", ").append(item);
-  return result;
-}
-
 void warn_of_ignored(const api::KafkaCluster& cluster, const desired::Defaults& defaults, Plan& plan) {
   if (const std::string more = more_than_brokers(cluster); !more.empty()) {
     warn("TooFewBrokers",
@@ -86,9 +81,9 @@ void warn_of_ignored(const api::KafkaCluster& cluster, const desired::Defaults& 
              id + ". The id of a cluster cannot change after its brokers have started. Remove the annotation",
          plan);
   }
-  const std::string fields = defaults.is_local ? joined(ignored_locally(cluster)) : "";
+  const std::string fields = defaults.is_local ? join(ignored_locally(cluster), ", ") : "";
   if (!fields.empty()) warn("IgnoredLocally", "these fields have no effect on the local backend: " + fields, plan);
-  const std::string names = joined(properties_without_meaning(cluster, defaults));
+  const std::string names = join(properties_without_meaning(cluster, defaults), ", ");
   if (!names.empty()) warn("IgnoredProperties", "Millrace ignores these properties in spec.config: " + names, plan);
 }
 

@@ -5,6 +5,7 @@
 #include <grpcpp/security/credentials.h>
 #include <grpcpp/security/server_credentials.h>
 
+#include "broker/base/strings.h"
 #include "broker/rpc/wire/grpc_runtime.h"
 #include "broker/tls/crypto.h"
 
@@ -55,7 +56,7 @@ std::shared_ptr<grpc::ServerCredentials> server_credentials(MaterialSource sourc
 }
 
 std::string digest_of(const tls::Material& material) {
-  return tls::to_hex(tls::digest(tls::Hash::sha256, material.own.chain + material.trusted));
+  return to_hex(tls::digest(tls::Hash::sha256, material.own.chain + material.trusted));
 }
 
 }  // namespace millrace::rpc

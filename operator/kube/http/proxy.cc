@@ -7,6 +7,7 @@
 
 #include <arpa/inet.h>
 
+#include "broker/base/strings.h"
 #include "operator/kube/http/url.h"
 
 namespace millrace::kube::http {
@@ -40,7 +41,7 @@ bool is_loopback(const Address& address) {
 std::string cleaned(std::string_view text) {
   std::string result;
   for (const char c : text) {
-    if (c > ' ') result += static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+    if (c > ' ') result += to_lower(c);
   }
   return result;
 }

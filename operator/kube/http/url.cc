@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "broker/base/strings.h"
+
 namespace millrace::kube::http {
 
 namespace {
@@ -31,8 +33,7 @@ Result<Url> read_url(std::string_view name, std::string_view text) {
   Url url;
   const size_t scheme = text.find("://");
   if (scheme == std::string_view::npos || scheme == 0) return bad_url(name, "must be a URL");
-  url.scheme = text.substr(0, scheme);
-  for (char& c : url.scheme) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  url.scheme = to_lower(text.substr(0, scheme));
   text.remove_prefix(scheme + 3);
   const size_t slash = std::min(text.find_first_of("/?#"), text.size());
   url.path = text.substr(slash, text.find_first_of("?#") - slash);
