@@ -26,7 +26,6 @@ inline constexpr size_t kDecompressedBytesMax = 256u << 20;
 // decoder allocates a window of that size in addition to the output, but touches only as much of it as there is output.
 // A batch that needs a larger window fails with invalid_record.
 inline constexpr int kZstdWindowLogMax = 27;
-inline constexpr size_t kZstdWindowBytesMax = size_t{1} << kZstdWindowLogMax;
 
 // Compresses with the framing that Kafka clients use: xerial for snappy, the frame format for LZ4. `level` uses the
 // codec's own scale (gzip 1 to 9, lz4 1 to 12, zstd -131072 to 22; snappy has none); none: the library's default.

@@ -147,7 +147,7 @@ class Lz4Reader final : public Decompressor {
 };
 
 // Lets one thread at a time decode data with a large window. Usual levels need 8 MiB at most, but some clients' batches
-// need up to kZstdWindowBytesMax each.
+// need up to 2^kZstdWindowLogMax bytes each.
 class LargeWindow {
  public:
   explicit LargeWindow(BytesView input) {

@@ -58,21 +58,6 @@ uint32_t Reader::unsigned_varint() {
   return static_cast<uint32_t>(value);
 }
 
-int32_t Reader::varint() {
-  const uint64_t value = varint_bits(5);
-  if (value > UINT32_MAX) {
-    fail("has a varint beyond 32 bits");
-    return 0;
-  }
-  const uint32_t bits = static_cast<uint32_t>(value);
-  return static_cast<int32_t>(bits >> 1) ^ -static_cast<int32_t>(bits & 1);
-}
-
-int64_t Reader::varlong() {
-  const uint64_t value = varint_bits(10);
-  return static_cast<int64_t>(value >> 1) ^ -static_cast<int64_t>(value & 1);
-}
-
 int64_t Reader::string_length(bool compact) {
   const int64_t length = compact ? static_cast<int64_t>(unsigned_varint()) - 1 : int64_t{int16()};
   if (!ok()) return 0;

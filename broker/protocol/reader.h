@@ -52,8 +52,6 @@ class Reader {
   double float64();
   Uuid uuid();
   uint32_t unsigned_varint();
-  int32_t varint();   // zigzag
-  int64_t varlong();  // zigzag
 
   // `compact`: flexible versions store an unsigned varint of length + 1 instead of a fixed-width length.
   std::string string(bool compact);  // null is an error

@@ -148,24 +148,17 @@ TEST(PrimitiveVectors, varints_of_every_kind) {
     const auto kind = vector["kind"].get<std::string>();
     kinds.insert(kind);
     const Bytes bytes = from_base64(vector["bytes"].get<std::string>());
-    Reader reader(bytes);
-    Writer writer;
-    if (kind == "varint") {
-      EXPECT_EQ(reader.varint(), vector["value"].get<int32_t>());
-      writer.varint(vector["value"].get<int32_t>());
-    } else if (kind == "varlong") {
-      EXPECT_EQ(reader.varlong(), vector["value"].get<int64_t>());
-      writer.varlong(vector["value"].get<int64_t>());
-    } else if (kind == "unsigned-varint") {
-      const auto value = static_cast<uint32_t>(vector["value"].get<int64_t>());
-      EXPECT_EQ(reader.unsigned_varint(), value);
-      writer.unsigned_varint(value);
-    } else {
-      return;  // unsigned varlongs: no message has one
+    if (kind == "unsigned-varint") {
+      Reader reader(bytes);
+      Writer writer;
+      const auto number = static_cast<uint32_t>(vector["value"].get<int64_t>());
+      EXPECT_EQ(reader.unsigned_varint(), number);
+      writer.unsigned_varint(number);
+      EXPECT_TRUE(reader.ok() && reader.at_end());
+      EXPECT_EQ(base64(flat(writer.take()).view()), vector["bytes"].get<std::string>());
+      return;
     }
-    EXPECT_TRUE(reader.ok() && reader.at_end());
-    EXPECT_EQ(base64(flat(writer.take()).view()), vector["bytes"].get<std::string>());
-    if (kind == "unsigned-varint") return;
+    if (kind != "varint" && kind != "varlong") return;  // No message has an unsigned varlong.
     size_t at = 0;
     int64_t value = 0;
     EXPECT_TRUE(read_varlong(bytes.view(), at, value) && at == bytes.size());

@@ -49,16 +49,6 @@ void Writer::unsigned_varint(uint32_t value) {
   *extend(1) = static_cast<std::byte>(value);
 }
 
-void Writer::varint(int32_t value) {
-  unsigned_varint((static_cast<uint32_t>(value) << 1) ^ static_cast<uint32_t>(value >> 31));
-}
-
-void Writer::varlong(int64_t value) {
-  uint64_t bits = (static_cast<uint64_t>(value) << 1) ^ static_cast<uint64_t>(value >> 63);
-  for (; bits >= 0x80; bits >>= 7) *extend(1) = static_cast<std::byte>(bits | 0x80);
-  *extend(1) = static_cast<std::byte>(bits);
-}
-
 void Writer::string(std::string_view value, bool compact) {
   value = value.substr(0, INT16_MAX);
   if (compact) {

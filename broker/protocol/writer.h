@@ -36,8 +36,6 @@ class Writer {
   void float64(double value);
   void uuid(const Uuid& value) { raw(BytesView(value.bytes)); }
   void unsigned_varint(uint32_t value);
-  void varint(int32_t value);
-  void varlong(int64_t value);
   void raw(BytesView bytes) {
     if (!bytes.empty()) std::memcpy(extend(bytes.size()), bytes.data(), bytes.size());
   }

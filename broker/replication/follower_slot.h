@@ -26,8 +26,7 @@ struct FollowerSlot final : Queueable<FollowerSlot> {
 
   // Used only by the link.
   std::optional<SubscriptionNumber> number;  // set while subscribed
-  std::optional<TimePoint> retry_at;         // set while waiting after a failure
-  Duration retry_after{};                    // the last wait; grows until records arrive again
+  Duration retry_after{};                    // the last wait after a failure; grows until records arrive again
   bool is_closed = false;                    // closed by the link
   std::optional<Offset> told_damage{};       // Partition::damage() at the time of the subscription
   Offset acked_end = kNoOffset;

@@ -79,7 +79,6 @@ class Partition final : public storage::Flushable,
   Result<PartitionOffsets> offsets_of_log() const;                 // on leaders and followers
   Result<std::vector<storage::ActiveProducer>> producers() const;  // on leaders and followers
   bool is_replicated() const;                                      // it has replicas on other brokers
-  bool is_under_replicated() const;                                // it leads, and the in-sync set lacks replicas
   // DeleteRecords, on the leader: deletes records below `before` (-1: the high watermark). A repeated call returns the
   // progress of the other replicas. Errors: offset_out_of_range; policy_violation without cleanup.policy=delete.
   Result<Deletion> delete_records(Offset before);

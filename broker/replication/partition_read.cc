@@ -160,11 +160,6 @@ bool Partition::is_replicated() const {
   return state_.replicas.size() > 1;
 }
 
-bool Partition::is_under_replicated() const {
-  MutexLock lock(mutex_);
-  return leads() && state_.isr.size() < state_.replicas.size();
-}
-
 uint64_t Partition::size_bytes() const {
   MutexLock lock(mutex_);
   return log_ == nullptr ? 0 : log_->size_bytes();

@@ -28,7 +28,6 @@ class UnaryCall : public std::enable_shared_from_this<UnaryCall> {
   grpc::ServerContext& context() { return context_; }
   // Returns true for the first caller only. Any thread.
   bool claim() { return !claimed_.exchange(true, std::memory_order_acq_rel); }
-  bool is_claimed() const { return claimed_.load(std::memory_order_acquire); }
   void finish(const grpc::Status& status);  // only after a successful claim()
 
  protected:

@@ -31,10 +31,6 @@ void AbortedTransactions::forget_before(Offset log_start) {
   all_.erase(all_.begin(), kept);
 }
 
-void AbortedTransactions::forget_from(Offset end) {
-  while (!all_.empty() && all_.back().last >= end) all_.pop_back();
-}
-
 std::span<const AbortedTransaction> AbortedTransactions::from(Offset marker) const {
   const auto first = std::lower_bound(all_.begin(), all_.end(), marker,
                                       [](const AbortedTransaction& one, Offset offset) { return one.last < offset; });

@@ -26,7 +26,6 @@ class AbortedTransactions {
  public:
   void add(const AbortedTransaction& one) { all_.push_back(one); }  // its marker follows those of all others
   void forget_before(Offset log_start);                             // their markers
-  void forget_from(Offset end);
   void clear() { all_.clear(); }
   bool empty() const { return all_.empty(); }
   const std::vector<AbortedTransaction>& all() const { return all_; }

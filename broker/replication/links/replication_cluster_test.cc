@@ -122,7 +122,7 @@ TEST_F(ReplicationClusterTest,
   run(milliseconds(100));
   network_.block(kA, kC);
   const Appended waits = append(a_, {"a"});
-  ASSERT_TRUE(run_until([&] { return a_.find("t")->is_under_replicated(); }));
+  ASSERT_TRUE(run_until([&] { return a_.find("t")->summary().is_under_replicated; }));
   EXPECT_EQ(a_.find("t")->is_acknowledged(waits).error().code, Errc::not_enough_replicas_after_append);
   EXPECT_EQ(a_.find("t")->append(testing::make_batch({"b"}), Acks::all).error().code, Errc::not_enough_replicas);
   EXPECT_EQ(at(a_).high_watermark, Offset{0});
