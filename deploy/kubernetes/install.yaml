@@ -41,7 +41,7 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: "A Kafka cluster that the operator runs."
+        description: "A KafkaCluster describes a cluster of brokers that the operator runs."
         required: [spec]
         x-kubernetes-validations:
         - {rule: "size(self.metadata.name) <= 40", message: "metadata.name must have at most 40 characters, because the names of pods and Services contain it"}
@@ -57,9 +57,9 @@ spec:
             - rule: "self.replicas <= 1 || self.listeners.all(l, !has(l.advertised) || !has(l.advertised.host) || l.advertised.host.contains('{id') || (has(l.advertised.port) ? type(l.advertised.port) == string && l.advertised.port.contains('{id') : l.type == 'nodeport'))"
               message: "listeners: advertised.host gives all brokers one address, but clients must reach each broker: add {id}, which stands for the broker's id"
             properties:
-              replicas: {type: integer, format: int32, minimum: 1, maximum: 1000, default: 1, description: "Number of brokers."}
-              version: {type: string, default: "", description: "Version of Millrace. Default: the operator's own version."}
-              image: {type: string, default: "", description: "Container image of the brokers. Default: the image that the operator is configured with."}
+              replicas: {type: integer, format: int32, minimum: 1, maximum: 1000, default: 1, description: "Number of brokers. The operator runs at most 100 brokers in a cluster."}
+              version: {type: string, default: "", description: "Version of Millrace that the brokers run. Leave it empty, because the operator rejects any version other than its own."}
+              image: {type: string, default: "", description: "Container image of the brokers. If it is empty, the operator uses the broker image that it is configured with."}
               storage:
                 description: "Storage for the brokers' data."
                 type: object
@@ -71,20 +71,20 @@ spec:
                 - {rule: "self.type == 'persistent-claim' || !has(self.replaceLostAfterSeconds)", message: "replaceLostAfterSeconds needs type persistent-claim"}
                 - {rule: "self.type == 'persistent-claim' || !has(self.autoGrow)", message: "autoGrow needs type persistent-claim"}
                 properties:
-                  type: {type: string, enum: [persistent-claim, ephemeral], description: "persistent-claim: volumes that outlive their pods. ephemeral: the pods' own disks, deleted with the pods."}
-                  size: {type: string, maxLength: 20, pattern: '^[0-9]+(\.[0-9]+)?(k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$', description: "Size of each broker's volume. You can increase it later."}
+                  type: {type: string, enum: [persistent-claim, ephemeral], description: "Type of storage. You cannot change it later.\n- `persistent-claim` gives each broker a PersistentVolumeClaim that outlives its pod.\n- `ephemeral` deletes a broker's data together with its pod."}
+                  size: {type: string, maxLength: 20, pattern: '^[0-9]+(\.[0-9]+)?(k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$', description: "Size of each broker's volume, such as `10Gi`. You can increase it later if the StorageClass allows volume expansion, but volumes cannot shrink."}
                   autoGrow:
-                    description: "Lets all volumes grow before one of them is full. storage.size stays as it is. Has no effect on the local backend."
+                    description: "Expands the volumes of all brokers automatically before any of them fills up. The operator does not modify `storage.size`. This field has no effect with `millrace local`."
                     type: object
                     required: [maxSize]
                     properties:
-                      maxSize: {type: string, maxLength: 20, pattern: '^[0-9]+(\.[0-9]+)?(k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$', description: "Size at which the volumes stop growing."}
-                      atPercent: {type: integer, format: int32, minimum: 1, maximum: 99, default: 80, description: "The volumes grow once the disk of a broker is fuller than this."}
-                  class: {type: string, maxLength: 253, description: "Storage class of the volumes. Default: the Kubernetes cluster's default class."}
-                  deleteClaim: {type: boolean, default: false, description: "Whether a volume is deleted when its broker or the cluster is removed."}
-                  replaceLostAfterSeconds: {type: integer, format: int32, minimum: 60, maximum: 86400, description: "Seconds after which a broker gets an empty volume, if its volume is on the disk of a node that is gone. The other brokers must have all its data. Default: never."}
+                      maxSize: {type: string, maxLength: 20, pattern: '^[0-9]+(\.[0-9]+)?(k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$', description: "Maximum size to which the operator expands each volume, such as `1Ti`."}
+                      atPercent: {type: integer, format: int32, minimum: 1, maximum: 99, default: 80, description: "Disk usage in percent. The operator expands the volumes when any broker exceeds it."}
+                  class: {type: string, maxLength: 253, description: "Name of the StorageClass for new volumes. Defaults to the default StorageClass of the Kubernetes cluster."}
+                  deleteClaim: {type: boolean, default: false, description: "Whether a broker's PersistentVolumeClaim is deleted when the broker is removed or the cluster is deleted."}
+                  replaceLostAfterSeconds: {type: integer, format: int32, minimum: 60, maximum: 86400, description: "Number of seconds after which the operator replaces a local volume whose node is gone with an empty volume. It does so only if the other brokers have all of that broker's data. By default, volumes are never replaced."}
               listeners:
-                description: "Listeners for Kafka clients. In a cluster without TLS, authentication and authorization, the operator connects through the first one."
+                description: "Listeners that Kafka clients connect to. If the cluster uses no TLS, authentication or authorization, the operator also connects through the first listener."
                 type: array
                 maxItems: 16
                 default: [{name: plain, port: 9092, type: internal, tls: false}]
@@ -110,30 +110,30 @@ spec:
                   - {rule: "self.tls || !has(self.ingress)", message: "ingress needs tls: true"}
                   - {rule: "!has(self.service) || !self.service.externalDNS || has(self.advertised) && has(self.advertised.host)", message: "service.externalDNS needs advertised.host"}
                   properties:
-                    name: {type: string, pattern: '^[a-z0-9]{1,11}$', description: "Name of the listener. The names of its ports and Services contain it."}
-                    port: {type: integer, format: int32, minimum: 1024, maximum: 65535, description: "Port on the brokers' pods. For clients outside the Kubernetes cluster, status.listeners has the addresses and ports."}
-                    type: {type: string, enum: [internal, clusterip, nodeport, loadbalancer], description: "internal: for clients inside the Kubernetes cluster. nodeport, loadbalancer: for clients outside it. clusterip: one Service per broker, for proxies that forward clients."}
-                    tls: {type: boolean, default: false, description: "Whether connections are encrypted."}
+                    name: {type: string, pattern: '^[a-z0-9]{1,11}$', description: "Name of the listener. It becomes part of the names of the listener's ports and Services."}
+                    port: {type: integer, format: int32, minimum: 1024, maximum: 65535, description: "Port on which the broker pods listen. Clients outside Kubernetes may need another port, which `status.listeners` shows."}
+                    type: {type: string, enum: [internal, clusterip, nodeport, loadbalancer], description: "How clients reach the brokers.\n- `internal` serves clients inside the Kubernetes cluster.\n- `nodeport` gives each broker a NodePort Service for external clients.\n- `loadbalancer` gives each broker a LoadBalancer Service for external clients.\n- `clusterip` gives each broker a ClusterIP Service, to which an Ingress, a Gateway or another proxy can forward connections."}
+                    tls: {type: boolean, default: false, description: "Whether connections are encrypted with TLS."}
                     certificate:
-                      description: "Certificate of the listener. Default: one from the operator's own authority, which is in the Secret CLUSTER-cluster-ca-cert."
+                      description: "Server certificate of the listener. By default, the operator issues one from its own CA, whose certificate is in the Secret `CLUSTER-cluster-ca-cert`."
                       type: object
                       properties:
                         secretRef:
-                          description: "Secret of type kubernetes.io/tls in this namespace, such as one from cert-manager. Brokers take a new certificate without a restart."
+                          description: "Secret with your own certificate and private key, such as a `kubernetes.io/tls` Secret from cert-manager. It must be in the cluster's namespace. Brokers load a renewed certificate without a restart."
                           type: object
                           required: [name]
                           properties:
                             name: {type: string, minLength: 1, maxLength: 253, description: "Name of the Secret."}
-                        certificateFile: {type: string, maxLength: 253, pattern: '^[-._a-zA-Z0-9]+$', description: "Key of that Secret which has the certificate. Default: tls.crt."}
-                        keyFile: {type: string, maxLength: 253, pattern: '^[-._a-zA-Z0-9]+$', description: "Key of that Secret which has the private key. Default: tls.key."}
+                        certificateFile: {type: string, maxLength: 253, pattern: '^[-._a-zA-Z0-9]+$', description: "Key in the Secret that holds the certificate. Defaults to `tls.crt`."}
+                        keyFile: {type: string, maxLength: 253, pattern: '^[-._a-zA-Z0-9]+$', description: "Key in the Secret that holds the private key. Defaults to `tls.key`."}
                         dnsNames:
-                          description: "More host names for the operator's own certificate. It always has the addresses that clients are told."
+                          description: "Additional DNS names for the certificate that the operator issues. That certificate always covers the advertised addresses."
                           type: array
                           maxItems: 100
                           x-kubernetes-list-type: set
                           items: {type: string, maxLength: 253, pattern: '^(\*\.)?[a-z0-9]([-a-z0-9.]*[a-z0-9])?$'}
                     authentication:
-                      description: "Ways in which KafkaUsers log in. A client needs one of them. Default: all clients get in, as user ANONYMOUS."
+                      description: "Authentication methods that the listener accepts. A client must use one of them. By default, the listener accepts all clients as the user `ANONYMOUS`."
                       type: array
                       maxItems: 3
                       x-kubernetes-list-type: map
@@ -145,37 +145,37 @@ spec:
                         - {rule: "!has(self.caSecretRef) || self.type == 'tls' || self.type == 'oauth'", message: "caSecretRef needs type tls or oauth"}
                         - {rule: "has(self.oauth) == (self.type == 'oauth')", message: "the field oauth and the type oauth need each other"}
                         properties:
-                          type: {type: string, maxLength: 20, enum: [scram-sha-512, tls, service-account, oauth], description: "scram-sha-512: a password. tls: a certificate. service-account: the token of a Kubernetes service account. oauth: a signed token (JWT) of an OAuth 2.0 or OpenID Connect provider."}
+                          type: {type: string, maxLength: 20, enum: [scram-sha-512, tls, service-account, oauth], description: "Authentication method.\n- `scram-sha-512` uses a user name and a password.\n- `tls` uses a client certificate (mutual TLS).\n- `service-account` uses the token of a Kubernetes service account.\n- `oauth` uses a signed token (JWT) from an OAuth 2.0 or OpenID Connect provider."}
                           oauth:
-                            description: "For type oauth: the tokens that log in. The name in a token is that of the user, who needs a KafkaUser only for ACLs and quotas."
+                            description: "Specifies which tokens the method `oauth` accepts. The user name comes from the token, and the user needs a KafkaUser only for ACLs and quotas."
                             type: object
                             required: [issuer, jwksURL, audiences]
                             properties:
-                              issuer: {type: string, maxLength: 2000, pattern: '^[!-#%-~]+$', description: "Claim iss that tokens must have."}
-                              jwksURL: {type: string, maxLength: 2000, pattern: '^https://[!-#%-~]+$', description: "URL of the provider's public keys, which is jwks_uri in its discovery document."}
+                              issuer: {type: string, maxLength: 2000, pattern: '^[!-#%-~]+$', description: "Value that the `iss` claim of a token must have."}
+                              jwksURL: {type: string, maxLength: 2000, pattern: '^https://[!-#%-~]+$', description: "URL of the provider's JSON Web Key Set, which its discovery document lists as `jwks_uri`."}
                               audiences:
-                                description: "Tokens must have one of these in their claim aud. '*' accepts tokens for any audience."
+                                description: "Accepted audiences. The `aud` claim of a token must contain one of them. The value `*` accepts any audience."
                                 type: array
                                 minItems: 1
                                 maxItems: 20
                                 x-kubernetes-list-type: set
                                 items: {type: string, maxLength: 500, pattern: '^[!-#%-+.-~-]+$'}
-                              usernameClaim: {type: string, maxLength: 253, pattern: '^[!-#%-~]+$', description: "Claim that has the user's name. Default: sub."}
+                              usernameClaim: {type: string, maxLength: 253, pattern: '^[!-#%-~]+$', description: "Claim that contains the Kafka user name. Defaults to `sub`."}
                           caSecretRef:
-                            description: "Secret in this namespace with the key ca.crt. For type tls: more authorities of client certificates, and optionally revocation lists in ca.crl. For type oauth: the authorities of jwksURL, instead of those of the system."
+                            description: "Secret in the cluster's namespace that has CA certificates under the key `ca.crt`.\n- With the method `tls`, the listener also trusts client certificates from these CAs. The optional key `ca.crl` holds certificate revocation lists.\n- With the method `oauth`, brokers verify the server of `jwksURL` with these CAs instead of the system's."
                             type: object
                             required: [name]
                             properties:
                               name: {type: string, minLength: 1, maxLength: 253, description: "Name of the Secret."}
                     service:
-                      description: "Settings of the Services for clients outside the Kubernetes cluster. In the values of annotations and labels and in nodePort, {id} stands for the broker's id, and {id+9100} for the sum of the id and 9100."
+                      description: "Settings for the Services of an external listener. In `nodePort` and in the values of annotations and labels, `{id}` is replaced by the broker's ID, and `{id+9100}` by the ID plus 9100."
                       type: object
                       properties:
-                        annotations: {type: object, additionalProperties: {type: string}, description: "Annotations, such as those that configure a cloud's load balancers."}
-                        labels: {type: object, additionalProperties: {type: string}, description: "Labels in addition to the operator's own."}
-                        loadBalancerClass: {type: string, minLength: 1, maxLength: 253, description: "Implementation of the load balancers. Kubernetes cannot change the class of an existing Service."}
+                        annotations: {type: object, additionalProperties: {type: string}, description: "Annotations to add to the Services, for example to configure cloud load balancers."}
+                        labels: {type: object, additionalProperties: {type: string}, description: "Labels to add to the Services."}
+                        loadBalancerClass: {type: string, minLength: 1, maxLength: 253, description: "Load balancer class of the Services. Kubernetes cannot change the class of an existing Service."}
                         loadBalancerSourceRanges:
-                          description: "Addresses from which load balancers accept clients, such as 10.0.0.0/8. Default: all addresses."
+                          description: "CIDR ranges from which the load balancers accept clients, such as `10.0.0.0/8`. By default, they accept all addresses."
                           type: array
                           maxItems: 100
                           x-kubernetes-list-type: atomic
@@ -184,33 +184,33 @@ spec:
                             maxLength: 49
                             x-kubernetes-validations:
                             - {rule: "self.matches('^([0-9]{1,3}[.]){3}[0-9]{1,3}/[0-9]{1,2}$') || self.matches('^[0-9a-fA-F:.]*:[0-9a-fA-F:.]*/[0-9]{1,3}$')", message: "must be a range of addresses such as 10.0.0.0/8"}
-                        externalTrafficPolicy: {type: string, enum: [Cluster, Local], description: "Local: only the node of the broker accepts clients, and the broker sees their addresses. Cluster: all nodes forward clients. Default: Local for nodeport, Cluster for loadbalancer."}
-                        allocateLoadBalancerNodePorts: {type: boolean, description: "Whether Services of type loadbalancer also have node ports. Some load balancers need none. Default: true."}
-                        nodePort: {x-kubernetes-int-or-string: true, maxLength: 20, description: "Node port of each broker, such as {id+31000}. Default: Kubernetes chooses free ports."}
-                        externalDNS: {type: boolean, default: false, description: "Whether the Services have the annotation from which external DNS makes records for advertised.host and bootstrap.host."}
+                        externalTrafficPolicy: {type: string, enum: [Cluster, Local], description: "External traffic policy of the Services. Defaults to `Local` for the type `nodeport`, and to `Cluster` for `loadbalancer`.\n- With `Local`, only the broker's own node accepts connections, and the broker sees the client's IP address.\n- With `Cluster`, every node forwards connections to the broker."}
+                        allocateLoadBalancerNodePorts: {type: boolean, description: "Whether Kubernetes allocates node ports for the LoadBalancer Services. Some load balancers do not need them. Defaults to `true`."}
+                        nodePort: {x-kubernetes-int-or-string: true, maxLength: 20, description: "Node port of each broker, such as `{id+31000}`. By default, Kubernetes chooses free ports."}
+                        externalDNS: {type: boolean, default: false, description: "Whether to annotate the Services so that ExternalDNS creates DNS records for `advertised.host` and `bootstrap.host`."}
                     advertised:
-                      description: "Address of each broker that clients are told. Default: the address of its Service. In host and port, {id} stands for the broker's id, and {id+9100} for the sum of the id and 9100."
+                      description: "Address that each broker advertises to clients. Defaults to the address of the broker's Service. In `host` and `port`, `{id}` is replaced by the broker's ID, and `{id+9100}` by the ID plus 9100."
                       type: object
                       properties:
-                        host: {type: string, minLength: 1, maxLength: 253, description: "Host name or IP address, such as broker-{id}.kafka.example.com."}
-                        port: {x-kubernetes-int-or-string: true, maxLength: 20, description: "Port, if a proxy or Gateway has another one than the broker's Service."}
-                        nodeAddress: {type: string, enum: [ExternalIP, InternalIP, Hostname, ExternalDNS, InternalDNS], description: "For type nodeport: which address of a node clients are told. Default: the address that its pods know, which is mostly the internal one."}
+                        host: {type: string, minLength: 1, maxLength: 253, description: "Host name or IP address to advertise, such as `broker-{id}.kafka.example.com`."}
+                        port: {x-kubernetes-int-or-string: true, maxLength: 20, description: "Port to advertise. Set it if clients connect through a proxy or Gateway whose port differs from that of the broker's Service."}
+                        nodeAddress: {type: string, enum: [ExternalIP, InternalIP, Hostname, ExternalDNS, InternalDNS], description: "Type of node address that the brokers of a `nodeport` listener advertise. Defaults to the pod's `status.hostIP`, which is usually the node's internal address."}
                     bootstrap:
-                      description: "One address for the first connection of clients. The types nodeport and loadbalancer get a Service for it, with the settings of the brokers' Services. Default: the addresses of the first brokers."
+                      description: "Adds a single bootstrap address, which clients use for their first connection. For the types `nodeport` and `loadbalancer`, the operator creates a bootstrap Service with the same settings as the brokers' Services. Without this field, clients bootstrap from the addresses of up to three brokers."
                       type: object
                       properties:
-                        host: {type: string, minLength: 1, maxLength: 253, description: "Host name or IP address that status.listeners shows. Default: the address of the Service."}
-                        port: {type: integer, format: int32, minimum: 1, maximum: 65535, description: "Port that status.listeners shows, if a proxy or Gateway has another one than the Service."}
-                        nodePort: {type: integer, format: int32, minimum: 1, maximum: 65535, description: "Node port. Default: Kubernetes chooses a free port."}
-                        annotations: {type: object, additionalProperties: {type: string}, description: "Annotations of this Service or Ingress, in addition to those of service.annotations that have no {id}."}
+                        host: {type: string, minLength: 1, maxLength: 253, description: "Host name or IP address to publish in `status.listeners`. Defaults to the address of the bootstrap Service, or for the type `nodeport` to the nodes of up to three brokers."}
+                        port: {type: integer, format: int32, minimum: 1, maximum: 65535, description: "Port to publish in `status.listeners`. Set it if clients connect through a proxy or Gateway whose port differs from that of the bootstrap Service."}
+                        nodePort: {type: integer, format: int32, minimum: 1, maximum: 65535, description: "Node port of the bootstrap Service. By default, Kubernetes chooses a free port."}
+                        annotations: {type: object, additionalProperties: {type: string}, description: "Annotations to add to the bootstrap Service or Ingress. The Service also gets those from `service.annotations` that do not contain `{id}`."}
                     ingress:
-                      description: "Makes the operator create an Ingress for each broker's advertised.host, and one for bootstrap.host. The Ingress controller must pass TLS through. Clients are told port 443 by default."
+                      description: "Creates an Ingress for each broker's `advertised.host`, and one for `bootstrap.host`. The Ingress controller must support TLS passthrough. The brokers advertise port 443 by default."
                       type: object
                       properties:
-                        className: {type: string, minLength: 1, maxLength: 253, description: "Name of the IngressClass. Default: the Kubernetes cluster's default class."}
-                        annotations: {type: object, additionalProperties: {type: string}, description: "Annotations, in addition to those that ask ingress-nginx and HAProxy to pass TLS through. {id} stands for the broker's id."}
+                        className: {type: string, minLength: 1, maxLength: 253, description: "Name of the IngressClass. Defaults to the default IngressClass of the Kubernetes cluster."}
+                        annotations: {type: object, additionalProperties: {type: string}, description: "Annotations to add to the Ingresses. The operator already sets those that enable TLS passthrough in ingress-nginx and HAProxy. In the values, `{id}` is replaced by the broker's ID."}
                     tlsRoute:
-                      description: "Makes the operator create a TLSRoute for each broker's advertised.host, and one for bootstrap.host. Needs Gateway API 1.5 or later. Clients are told port 443 by default."
+                      description: "Creates a TLSRoute for each broker's `advertised.host`, and one for `bootstrap.host`. This requires Gateway API 1.5 or later. The brokers advertise port 443 by default."
                       type: object
                       required: [parentRefs]
                       properties:
@@ -225,64 +225,64 @@ spec:
                             required: [name]
                             properties:
                               name: {type: string, minLength: 1, maxLength: 253, description: "Name of the Gateway."}
-                              namespace: {type: string, minLength: 1, maxLength: 63, description: "Namespace of the Gateway. Default: that of the cluster."}
-                              sectionName: {type: string, minLength: 1, maxLength: 253, description: "Listener of the Gateway. Default: all that accept the route."}
+                              namespace: {type: string, minLength: 1, maxLength: 63, description: "Namespace of the Gateway. Defaults to the namespace of the KafkaCluster."}
+                              sectionName: {type: string, minLength: 1, maxLength: 253, description: "Name of the Gateway's listener to attach to. By default, the routes attach to all listeners that accept them."}
               config:
                 type: object
-                description: "Broker properties, by their Kafka names."
+                description: "Broker properties, with the same names as in Apache Kafka. Changing a property causes a rolling restart, except for replication throttles and most topic defaults."
                 additionalProperties: {x-kubernetes-preserve-unknown-fields: true}
               resources:
-                description: "Resources of each broker's container."
+                description: "Compute resources of each broker's container."
                 type: object
                 properties:
-                  requests: {type: object, additionalProperties: {x-kubernetes-int-or-string: true}, description: "Resources that a node must have free to run a broker."}
-                  limits: {type: object, additionalProperties: {x-kubernetes-int-or-string: true}, description: "Resources that a broker must not exceed."}
+                  requests: {type: object, additionalProperties: {x-kubernetes-int-or-string: true}, description: "Resource requests, such as `cpu` and `memory`, as in a Kubernetes container."}
+                  limits: {type: object, additionalProperties: {x-kubernetes-int-or-string: true}, description: "Resource limits, such as `cpu` and `memory`, as in a Kubernetes container."}
               rack:
-                description: "Rack awareness: replicas of a partition are spread over racks, and consumers can read from a replica in their own rack."
+                description: "Enables rack awareness, which spreads the replicas of each partition over racks or zones. If you also set the broker property `replica.selector.class`, consumers can fetch from a replica in their own rack."
                 type: object
                 required: [topologyKey]
                 properties:
-                  topologyKey: {type: string, minLength: 1, maxLength: 253, description: "Node label whose value is the rack, such as topology.kubernetes.io/zone."}
+                  topologyKey: {type: string, minLength: 1, maxLength: 253, description: "Node label whose value becomes the broker's rack, such as `topology.kubernetes.io/zone`."}
               autoscaling:
-                description: "Recommends or sets the number of brokers, based on their CPU and disk usage. Has no effect on the local backend."
+                description: "Recommends or sets the number of brokers based on their CPU and disk usage. This field has no effect with `millrace local`."
                 type: object
                 x-kubernetes-validations:
                 - {rule: "!has(self.minReplicas) || !has(self.maxReplicas) || self.minReplicas <= self.maxReplicas", message: "minReplicas must not be larger than maxReplicas"}
                 properties:
-                  mode: {type: string, enum: [Advise, Auto], default: Advise, description: "Advise: status.autoscaling recommends a number of brokers. Auto: the operator changes spec.replicas; leave spec.replicas out of manifests that you apply repeatedly."}
-                  minReplicas: {type: integer, format: int32, minimum: 1, description: "Minimum number of brokers. Without it, mode Auto never removes a broker."}
-                  maxReplicas: {type: integer, format: int32, minimum: 1, maximum: 1000, description: "Maximum number of brokers. Without it, mode Auto never adds a broker."}
-                  targetCPUPercent: {type: integer, format: int32, minimum: 10, maximum: 90, default: 60, description: "Target for the brokers' average CPU usage, in percent of their CPU limit, or of their node's CPUs if they have no limit."}
+                  mode: {type: string, enum: [Advise, Auto], default: Advise, description: "Whether the operator applies its recommendation.\n- `Advise` only writes the recommended number of brokers to `status.autoscaling`.\n- `Auto` also changes `spec.replicas`. Leave that field out of manifests that you apply repeatedly, or each apply resets it."}
+                  minReplicas: {type: integer, format: int32, minimum: 1, description: "Minimum number of brokers. If it is not set, `Auto` mode never removes brokers."}
+                  maxReplicas: {type: integer, format: int32, minimum: 1, maximum: 1000, description: "Maximum number of brokers. If it is not set, `Auto` mode never adds brokers."}
+                  targetCPUPercent: {type: integer, format: int32, minimum: 10, maximum: 90, default: 60, description: "Target for the brokers' average CPU usage, as a percentage of their CPU limit, or of their node's CPUs if they have no limit."}
                   targetDiskPercent: {type: integer, format: int32, minimum: 10, maximum: 90, default: 70, description: "Target for the average usage of the brokers' volumes, in percent."}
-                  upAfterSeconds: {type: integer, format: int32, minimum: 0, maximum: 86400, default: 180, description: "Seconds for which the brokers must be too busy before mode Auto adds brokers."}
-                  downAfterSeconds: {type: integer, format: int32, minimum: 0, maximum: 86400, default: 1800, description: "Seconds for which one broker fewer must be enough before mode Auto removes a broker."}
+                  upAfterSeconds: {type: integer, format: int32, minimum: 0, maximum: 86400, default: 180, description: "Number of seconds for which usage must stay too high before `Auto` mode adds brokers."}
+                  downAfterSeconds: {type: integer, format: int32, minimum: 0, maximum: 86400, default: 1800, description: "Number of seconds for which usage must stay low enough before `Auto` mode removes a broker."}
               metrics:
-                description: "Metrics that the brokers export to Prometheus."
+                description: "Settings for the brokers' Prometheus metrics."
                 type: object
                 properties:
-                  strimziCompatible: {type: boolean, default: false, description: "Also export the metrics under the names that Strimzi's dashboards use."}
+                  strimziCompatible: {type: boolean, default: false, description: "Whether the brokers also export their metrics under the names that Strimzi's dashboards expect."}
               podMonitor:
-                description: "PodMonitor for the Prometheus Operator, which collects the metrics of the brokers."
+                description: "Settings for the PodMonitor that tells the Prometheus Operator to scrape the brokers."
                 type: object
                 properties:
                   enabled: {type: boolean, default: true, description: "Whether the operator creates the PodMonitor."}
-                  labels: {type: object, additionalProperties: {type: string}, description: "Additional labels of the PodMonitor."}
+                  labels: {type: object, additionalProperties: {type: string}, description: "Labels to add to the PodMonitor."}
               podDisruptionBudget:
-                description: "PodDisruptionBudget of a cluster with several brokers. It lets drained nodes take away one broker at a time."
+                description: "Settings for the PodDisruptionBudget, which lets node drains evict only one broker at a time. A cluster with a single broker has none."
                 type: object
                 properties:
                   enabled: {type: boolean, default: true, description: "Whether the operator creates the PodDisruptionBudget."}
-                  labels: {type: object, additionalProperties: {type: string}, description: "Additional labels of the PodDisruptionBudget."}
+                  labels: {type: object, additionalProperties: {type: string}, description: "Labels to add to the PodDisruptionBudget."}
               networkPolicy:
-                description: "NetworkPolicy that admits only brokers and the operator to the port between brokers."
+                description: "Settings for the NetworkPolicy, which allows only the brokers and the operator to reach the inter-broker port."
                 type: object
                 properties:
                   enabled: {type: boolean, default: true, description: "Whether the operator creates the NetworkPolicy."}
-                  labels: {type: object, additionalProperties: {type: string}, description: "Additional labels of the NetworkPolicy."}
+                  labels: {type: object, additionalProperties: {type: string}, description: "Labels to add to the NetworkPolicy."}
               maintenanceWindows:
                 type: array
                 maxItems: 50
-                description: "Times in UTC at which the operator may restart brokers for changes that can wait. Default: always."
+                description: "Time windows in which the operator may restart brokers to apply changes that are not urgent. By default, it may restart them at any time."
                 items:
                   type: object
                   required: [start, hours]
@@ -292,24 +292,24 @@ spec:
                       minItems: 1
                       maxItems: 7
                       x-kubernetes-list-type: set
-                      description: "Days on which the window begins. Default: every day."
+                      description: "Days of the week on which the window opens, in UTC. Defaults to every day."
                       items: {type: string, enum: [Mon, Tue, Wed, Thu, Fri, Sat, Sun]}
-                    start: {type: string, maxLength: 5, pattern: '^([01][0-9]|2[0-3]):[0-5][0-9]$', description: "Time at which the window begins, in UTC, such as 02:00."}
-                    hours: {type: integer, format: int32, minimum: 1, maximum: 24, description: "Length of the window in hours. It may end on the next day."}
+                    start: {type: string, maxLength: 5, pattern: '^([01][0-9]|2[0-3]):[0-5][0-9]$', description: "Time of day at which the window opens, in UTC, such as `02:00`."}
+                    hours: {type: integer, format: int32, minimum: 1, maximum: 24, description: "Length of the window in hours. A window can extend past midnight."}
               topicNamespaces:
                 type: array
                 maxItems: 100
                 x-kubernetes-list-type: set
-                description: "Other namespaces whose KafkaTopics may refer to this cluster. '*' allows all namespaces."
+                description: "Other namespaces whose KafkaTopics may refer to this cluster. The value `*` allows all namespaces."
                 items: {type: string, minLength: 1, maxLength: 63}
               userNamespaces:
                 type: array
                 maxItems: 100
                 x-kubernetes-list-type: set
-                description: "Other namespaces whose KafkaUsers may refer to this cluster. '*' allows all namespaces. Without namespacePrefixes, a KafkaUser can give itself any permission."
+                description: "Other namespaces whose KafkaUsers may refer to this cluster. The value `*` allows all namespaces. Unless you set `namespacePrefixes`, a KafkaUser can grant itself any permission."
                 items: {type: string, minLength: 1, maxLength: 63}
               namespacePrefixes:
-                description: "Limits the KafkaTopics and KafkaUsers of other namespaces to names with certain prefixes: names of topics, user names, and the resources of ACLs. If the list has entries, a namespace without one can use no name. Default: no limit."
+                description: "Restricts the KafkaTopics and KafkaUsers of other namespaces to names that begin with certain prefixes. This applies to topic names, user names and the resources in ACLs. If the list is not empty, a namespace that matches no entry cannot use any name. By default, names are not restricted."
                 type: array
                 maxItems: 100
                 x-kubernetes-list-type: map
@@ -318,42 +318,42 @@ spec:
                   type: object
                   required: [namespace, prefixes]
                   properties:
-                    namespace: {type: string, minLength: 1, maxLength: 63, description: "Name of the namespace. '*' stands for all namespaces without an entry of their own."}
+                    namespace: {type: string, minLength: 1, maxLength: 63, description: "Namespace that this entry applies to. The value `*` matches all namespaces that have no entry of their own."}
                     prefixes:
-                      description: "Prefixes that the namespace may use. {namespace} stands for its name."
+                      description: "Prefixes that the namespace may use. `{namespace}` is replaced by the name of the namespace."
                       type: array
                       maxItems: 100
                       x-kubernetes-list-type: set
                       items: {type: string, maxLength: 249, pattern: '^([a-zA-Z0-9._-]|[{]namespace[}])+$'}
               authorization:
-                description: "Limits users to the rights that their ACLs give them."
+                description: "Settings for authorization, which restricts users to the permissions that their ACLs grant."
                 type: object
                 required: [enabled]
                 properties:
                   enabled: {type: boolean, description: "Whether the brokers enforce ACLs."}
                   superUsers:
-                    description: "Names of users that ACLs do not limit. ANONYMOUS stands for the clients of listeners without authentication."
+                    description: "Names of the users that bypass ACLs. Clients of listeners without authentication have the name `ANONYMOUS`."
                     type: array
                     maxItems: 100
                     x-kubernetes-list-type: set
                     items: {type: string, maxLength: 253, pattern: '^[a-zA-Z0-9._@-]+$'}
-                  allowIfNoAcl: {type: boolean, default: false, description: "Whether all users may do everything with a resource that has no ACL."}
+                  allowIfNoAcl: {type: boolean, default: false, description: "Whether all users have full access to resources that have no ACL."}
               brokerTls:
                 type: boolean
-                description: "Whether brokers and the operator use mutual TLS among themselves. Without this field, a new cluster uses it if its brokers have the operator's image, and a running cluster stays as it is. A change restarts each broker three times. Listeners with tls or authentication, and authorization, always need it."
+                description: "Whether the brokers and the operator use mutual TLS on the inter-broker port. If it is not set, a new cluster uses mutual TLS if its brokers run the operator's image, and an existing cluster is not changed. Turning it on or off takes three rolling restarts. It cannot be `false` if the cluster uses authorization, or has a listener with TLS or authentication."
               certificates:
-                description: "Times for the operator's own certificates. It renews each after two thirds of its life, without a restart."
+                description: "Lifetimes of the certificates that the operator issues. It renews each certificate after two thirds of its lifetime, without restarting brokers."
                 type: object
                 properties:
-                  authorityDays: {type: integer, format: int32, minimum: 30, maximum: 7300, default: 1825, description: "Life of a certificate authority in days."}
-                  days: {type: integer, format: int32, minimum: 1, maximum: 3650, default: 365, description: "Life of the certificates of brokers and KafkaUsers in days."}
-                  overlapSeconds: {type: integer, format: int32, minimum: 0, maximum: 31536000, default: 604800, description: "Seconds that applications have to load their changed Secrets, in each of the two stages in which a new authority replaces the old one."}
+                  authorityDays: {type: integer, format: int32, minimum: 30, maximum: 7300, default: 1825, description: "Lifetime of a CA certificate in days."}
+                  days: {type: integer, format: int32, minimum: 1, maximum: 3650, default: 365, description: "Lifetime of the certificates of brokers and KafkaUsers in days."}
+                  overlapSeconds: {type: integer, format: int32, minimum: 0, maximum: 31536000, default: 604800, description: "Number of seconds that applications have to reload their Secrets during a CA rotation. The operator waits this long twice: before it issues certificates from the new CA, and before it stops trusting the old CA."}
               template:
                 type: object
                 description: "Fields to merge into the objects that the operator creates."
                 properties:
                   pod:
-                    description: "Metadata and spec to merge into the brokers' pods."
+                    description: "Metadata and spec to merge into the broker pods, in the format of a Kubernetes pod template."
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                     properties:
@@ -373,15 +373,15 @@ spec:
                           volumes:
                             type: array
                             items: {type: object, x-kubernetes-preserve-unknown-fields: true, required: [name], properties: {name: {type: string}}}
-                  service: {type: object, x-kubernetes-preserve-unknown-fields: true, description: "Metadata and spec to merge into each Service for clients. Fields that a type of Service does not have are left out there."}
+                  service: {type: object, x-kubernetes-preserve-unknown-fields: true, description: "Metadata and spec to merge into each client-facing Service. Fields that do not apply to a Service's type are skipped for that Service."}
           status:
             description: "Observed state of the cluster."
             type: object
             default: {observedGeneration: -1}  # tells GitOps tools that the operator has not seen the object yet
             properties:
-              observedGeneration: {type: integer, format: int64, description: "Generation of the specification that this status describes."}
+              observedGeneration: {type: integer, format: int64, description: "The `metadata.generation` that this status describes. It is -1 until the operator has seen the resource."}
               conditions:
-                description: "Ready: all brokers are ready, and all partitions can be read and written. Available: all partitions serve clients, even while a broker restarts. Progressing: the operator is changing the cluster. Reconciling: the cluster is not as specified yet. Stalled: it stays so until you change something. Warning: a problem that needs attention but blocks nothing. UpdateAvailable: this operator would create the brokers' pods differently."
+                description: "Conditions of the cluster. Each has the following meaning when it is true.\n- `Ready`: All brokers are ready, and all partitions can be read and written.\n- `Available`: All partitions are serving clients, although a broker may be restarting.\n- `Progressing`: The operator is making a change, or replicas are catching up.\n- `Reconciling`: The cluster does not match its spec yet.\n- `Stalled`: The cluster cannot reach its spec until you intervene.\n- `Warning`: Something needs attention, but does not block the operator.\n- `UpdateAvailable`: The operator was upgraded, and a rolling restart would update the broker pods."
                 type: array
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]
@@ -391,16 +391,16 @@ spec:
                   properties:
                     type: {type: string, description: "Type of the condition."}
                     status: {type: string, enum: ["True", "False", Unknown], description: "Whether the condition holds."}
-                    reason: {type: string, description: "Reason for the status, in one word."}
-                    message: {type: string, description: "Explanation of the status, and what to do about it."}
+                    reason: {type: string, description: "Machine-readable reason for the condition's status, in CamelCase."}
+                    message: {type: string, description: "Human-readable explanation of the condition's status, and of what to do about it."}
                     lastTransitionTime: {type: string, format: date-time, description: "Time when the condition's status last changed."}
-                    observedGeneration: {type: integer, format: int64, description: "Generation of the specification that the condition describes."}
-              checkedAt: {type: string, format: date-time, description: "Time at which the operator last compared this status with the brokers. A running operator renews it every 30 seconds."}
+                    observedGeneration: {type: integer, format: int64, description: "The `metadata.generation` that the condition describes."}
+              checkedAt: {type: string, format: date-time, description: "Time when the operator last checked this status against the brokers. A running operator updates it every 30 seconds."}
               replicas: {type: integer, format: int32, description: "Number of broker pods."}
               readyReplicas: {type: integer, format: int32, description: "Number of ready brokers."}
-              brokersReady: {type: string, description: "Ready brokers out of spec.replicas, such as 2/3."}
-              selector: {type: string, description: "Label selector of the brokers' pods."}
-              clusterId: {type: string, description: "Kafka cluster ID, which clients and data directories use."}
+              brokersReady: {type: string, description: "Number of ready brokers out of `spec.replicas`, such as `2/3`."}
+              selector: {type: string, description: "Label selector that matches the broker pods. The `scale` subresource uses it."}
+              clusterId: {type: string, description: "Kafka cluster ID, which the brokers report to clients and store in their data directories."}
               version: {type: string, description: "Version of the operator that runs the cluster."}
               listeners:
                 description: "Bootstrap addresses of each listener."
@@ -412,7 +412,7 @@ spec:
                   required: [name]
                   properties:
                     name: {type: string, description: "Name of the listener."}
-                    bootstrapServers: {type: string, description: "Value of bootstrap.servers for clients of this listener."}
+                    bootstrapServers: {type: string, description: "Value of `bootstrap.servers` for clients of this listener."}
               brokers:
                 description: "State of each broker, as the cluster's controller reports it."
                 type: array
@@ -422,39 +422,39 @@ spec:
                   type: object
                   required: [id]
                   properties:
-                    id: {type: integer, format: int32, description: "The broker's node.id."}
+                    id: {type: integer, format: int32, description: "ID of the broker, which is its `node.id`."}
                     pod: {type: string, description: "Name of the broker's pod."}
                     ready: {type: boolean, description: "Whether the broker is ready."}
                     leaders: {type: integer, format: int32, description: "Number of partitions that the broker leads."}
-                    partitions: {type: integer, format: int32, description: "Number of replicas on the broker."}
+                    partitions: {type: integer, format: int32, description: "Number of partition replicas on the broker."}
                     rack: {type: string, description: "Rack of the broker's node."}
               rollout:
-                description: "Progress towards the current specification, and what blocks it."
+                description: "Progress of the rollout of the current spec, and anything that blocks it."
                 type: object
                 properties:
-                  revision: {type: string, description: "Hash of the pod template that the specification produces."}
+                  revision: {type: string, description: "Hash of the pod template for the current spec."}
                   done: {type: integer, format: int32, description: "Number of ready brokers that run the current pod template."}
                   total: {type: integer, format: int32, description: "Number of broker pods."}
-                  progress: {type: string, description: "Brokers that are up to date, out of all brokers, such as 2/3."}
-                  current: {type: string, nullable: true, description: "Pod that is being restarted."}
+                  progress: {type: string, description: "Number of up-to-date brokers out of all brokers, such as `2/3`."}
+                  current: {type: string, nullable: true, description: "Name of the pod that is being restarted."}
                   blockedBy:
-                    description: "What blocks the next step of the rollout."
+                    description: "Reasons why the next step of the rollout cannot proceed."
                     type: array
                     x-kubernetes-list-type: atomic
                     items:
                       type: object
                       properties:
-                        rule: {type: string, description: "Name of the rule that blocks the step, for programs."}
+                        rule: {type: string, description: "Machine-readable name of the rule that blocks the step."}
                         object: {type: string, description: "Object that blocks the step."}
-                        message: {type: string, description: "Explanation for people."}
+                        message: {type: string, description: "Human-readable explanation of why the step is blocked."}
                         since: {type: string, format: date-time, description: "Time at which the step became blocked."}
               autoscaling:
-                description: "Recommended number of brokers, if spec.autoscaling is set."
+                description: "Recommendation of the autoscaler. It is present only if `spec.autoscaling` is set."
                 type: object
                 properties:
                   replicas: {type: integer, format: int32, description: "Recommended number of brokers."}
                   reason: {type: string, description: "Explanation of the recommendation."}
-                  since: {type: string, format: date-time, description: "Time at which the recommendation became higher than, lower than or equal to spec.replicas."}
+                  since: {type: string, format: date-time, description: "Time since which the recommendation has been continuously above, below or equal to `spec.replicas`."}
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -482,7 +482,7 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: "A Kafka topic that the operator keeps in line with its specification."
+        description: "A KafkaTopic describes a topic. The operator creates the topic and keeps it in line with the spec."
         required: [spec]
         properties:
           apiVersion: {type: string}
@@ -504,24 +504,24 @@ spec:
                 - {rule: "has(self.__namespace__) == has(oldSelf.__namespace__) && (!has(self.__namespace__) || self.__namespace__ == oldSelf.__namespace__)", message: "clusterRef.namespace cannot change: create a new KafkaTopic"}
                 properties:
                   name: {type: string, minLength: 1, maxLength: 253, description: "Name of the KafkaCluster."}
-                  namespace: {type: string, minLength: 1, maxLength: 63, description: "Namespace of the KafkaCluster. Default: the KafkaTopic's own namespace. For another namespace, topicNamespaces of the KafkaCluster must allow the KafkaTopic's."}
-              topicName: {type: string, minLength: 1, maxLength: 249, pattern: '^[a-zA-Z0-9._-]+$', description: "Name of the topic in Kafka. Default: metadata.name.",
+                  namespace: {type: string, minLength: 1, maxLength: 63, description: "Namespace of the KafkaCluster. Defaults to the namespace of the KafkaTopic. A cluster in another namespace must allow the KafkaTopic's namespace in `spec.topicNamespaces`."}
+              topicName: {type: string, minLength: 1, maxLength: 249, pattern: '^[a-zA-Z0-9._-]+$', description: "Name of the topic in Kafka. Defaults to `metadata.name`. Set it if the topic's name is not a valid Kubernetes name.",
                 x-kubernetes-validations: [{rule: "self != '.' && self != '..'", message: "topicName must not be . or .."}]}
               partitions: {type: integer, format: int32, minimum: 1, maximum: 100000, default: 1, description: "Number of partitions. You can increase it, but not decrease it."}
-              replicas: {type: integer, format: int32, minimum: 1, maximum: 32767, description: "Number of replicas of each partition. When you change it, the topic serves clients while replicas are added or removed. Default: the cluster's default.replication.factor."}
+              replicas: {type: integer, format: int32, minimum: 1, maximum: 32767, description: "Replication factor of the topic. Defaults to the cluster's `default.replication.factor`. If you change it, the topic stays available while the operator adds or removes replicas."}
               config:
                 type: object
-                description: "Topic properties, by their Kafka names."
+                description: "Topic properties, with the same names as in Apache Kafka. Remove a property to reset it to its default."
                 additionalProperties: {x-kubernetes-preserve-unknown-fields: true}
-              deletionPolicy: {type: string, enum: [Delete, Retain], default: Delete, description: "What happens to the topic when its KafkaTopic is deleted. Delete: the topic is deleted. Retain: the topic stays."}
+              deletionPolicy: {type: string, enum: [Delete, Retain], default: Delete, description: "What happens to the topic when you delete the KafkaTopic.\n- `Delete` deletes the topic and all its records.\n- `Retain` keeps the topic."}
           status:
             description: "Observed state of the topic."
             type: object
             default: {observedGeneration: -1}  # tells GitOps tools that the operator has not seen the object yet
             properties:
-              observedGeneration: {type: integer, format: int64, description: "Generation of the specification that this status describes."}
+              observedGeneration: {type: integer, format: int64, description: "The `metadata.generation` that this status describes. It is -1 until the operator has seen the resource."}
               conditions:
-                description: "Ready: the topic serves clients, and it matches its specification or is being changed to match it. Reconciling: the topic waits for something. Stalled: the topic cannot be as specified until you change something."
+                description: "Conditions of the topic. Each has the following meaning when it is true.\n- `Ready`: The topic is serving clients, and it matches its spec or is being changed to match it.\n- `Reconciling`: The topic does not match its spec yet. The reason says what the operator is waiting for.\n- `Stalled`: The topic cannot reach its spec until you intervene."
                 type: array
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]
@@ -531,17 +531,17 @@ spec:
                   properties:
                     type: {type: string, description: "Type of the condition."}
                     status: {type: string, enum: ["True", "False", Unknown], description: "Whether the condition holds."}
-                    reason: {type: string, description: "Reason for the status, in one word."}
-                    message: {type: string, description: "Explanation of the status, and what to do about it."}
+                    reason: {type: string, description: "Machine-readable reason for the condition's status, in CamelCase."}
+                    message: {type: string, description: "Human-readable explanation of the condition's status, and of what to do about it."}
                     lastTransitionTime: {type: string, format: date-time, description: "Time when the condition's status last changed."}
-                    observedGeneration: {type: integer, format: int64, description: "Generation of the specification that the condition describes."}
+                    observedGeneration: {type: integer, format: int64, description: "The `metadata.generation` that the condition describes."}
               topicId: {type: string, description: "Topic ID in Kafka. A topic that is deleted and created again has a new ID."}
               partitions: {type: integer, format: int32, description: "Number of partitions."}
-              replicas: {type: integer, format: int32, description: "Number of replicas of each partition."}
+              replicas: {type: integer, format: int32, description: "Current replication factor of the topic."}
               configKeys:
                 type: array
                 x-kubernetes-list-type: set
-                description: "Properties that the operator set from spec.config and has not removed since."
+                description: "Names of the properties that the operator has set from `spec.config`. It resets such a property when you remove it from the spec."
                 items: {type: string}
 ---
 apiVersion: apiextensions.k8s.io/v1
@@ -569,7 +569,7 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: "A user of a Kafka cluster: its ways to log in, its rights and its quotas."
+        description: "A KafkaUser describes a user of a Kafka cluster, with its authentication methods, ACLs and quotas."
         required: [spec]
         properties:
           apiVersion: {type: string}
@@ -592,10 +592,10 @@ spec:
                 - {rule: "has(self.__namespace__) == has(oldSelf.__namespace__) && (!has(self.__namespace__) || self.__namespace__ == oldSelf.__namespace__)", message: "clusterRef.namespace cannot change: create a new KafkaUser"}
                 properties:
                   name: {type: string, minLength: 1, maxLength: 253, description: "Name of the KafkaCluster."}
-                  namespace: {type: string, minLength: 1, maxLength: 63, description: "Namespace of the KafkaCluster. Default: the KafkaUser's own namespace. For another namespace, userNamespaces of the KafkaCluster must allow the KafkaUser's."}
-              username: {type: string, minLength: 1, maxLength: 253, pattern: '^[a-zA-Z0-9._@-]+$', description: "Name of the user in Kafka, without User:. Default: metadata.name."}
+                  namespace: {type: string, minLength: 1, maxLength: 63, description: "Namespace of the KafkaCluster. Defaults to the namespace of the KafkaUser. A cluster in another namespace must allow the KafkaUser's namespace in `spec.userNamespaces`."}
+              username: {type: string, minLength: 1, maxLength: 253, pattern: '^[a-zA-Z0-9._@-]+$', description: "Name of the user in Kafka, without the prefix `User:`. Defaults to `metadata.name`."}
               authentication:
-                description: "Ways to log in. All of them lead to the same user. Without any, the KafkaUser sets only rights and quotas."
+                description: "Authentication methods of the user. All of them authenticate as the same Kafka user. If there are none, the KafkaUser sets only ACLs and quotas."
                 type: array
                 maxItems: 3
                 x-kubernetes-list-type: map
@@ -608,18 +608,18 @@ spec:
                   - {rule: "!has(self.subject) || self.type == 'tls'", message: "subject needs type tls"}
                   - {rule: "has(self.name) == (self.type == 'service-account')", message: "type service-account needs a name, and the other types have none"}
                   properties:
-                    type: {type: string, enum: [scram-sha-512, tls, service-account], description: "scram-sha-512: a password. tls: a certificate. service-account: the token of a Kubernetes service account."}
+                    type: {type: string, enum: [scram-sha-512, tls, service-account], description: "Authentication method.\n- `scram-sha-512` uses a user name and a password.\n- `tls` uses a client certificate (mutual TLS).\n- `service-account` uses the token of a Kubernetes service account."}
                     secretRef:
-                      description: "Secret in this namespace with the password. Default: the operator makes a password."
+                      description: "Secret in the KafkaUser's namespace that contains the password for the method `scram-sha-512`. By default, the operator generates a password."
                       type: object
                       required: [name]
                       properties:
                         name: {type: string, minLength: 1, maxLength: 253, description: "Name of the Secret."}
-                        key: {type: string, minLength: 1, maxLength: 253, default: password, description: "Key of the password in the Secret."}
-                    subject: {type: string, minLength: 1, maxLength: 900, description: "Subject of a certificate from another authority, such as CN=billing,O=shop. The listener's caSecretRef must name that authority. Default: the operator issues a certificate."}
-                    name: {type: string, minLength: 1, maxLength: 253, pattern: '^[a-z0-9.-]+$', description: "Name of a service account in this namespace."}
+                        key: {type: string, minLength: 1, maxLength: 253, default: password, description: "Key in the Secret that holds the password."}
+                    subject: {type: string, minLength: 1, maxLength: 900, description: "Subject of a client certificate from another CA, such as `CN=billing,O=shop`. The listener must trust that CA through its `caSecretRef`. By default, the operator issues a certificate."}
+                    name: {type: string, minLength: 1, maxLength: 253, pattern: '^[a-z0-9.-]+$', description: "Name of the service account for the method `service-account`. It must be in the KafkaUser's namespace."}
               acls:
-                description: "Rights of the user. They have an effect if the KafkaCluster has authorization."
+                description: "ACL rules that define the user's permissions. They are enforced only if the KafkaCluster has authorization enabled."
                 type: array
                 maxItems: 400
                 x-kubernetes-list-type: atomic
@@ -628,44 +628,44 @@ spec:
                   required: [resource, operations]
                   properties:
                     resource:
-                      description: "Topics, groups or transactional ids by name, or the cluster."
+                      description: "Kafka resource that the rule applies to: topics, consumer groups, transactional IDs or the cluster."
                       type: object
                       required: [type]
                       x-kubernetes-validations:
                       - {rule: "has(self.name) || self.type == 'cluster'", message: "a resource needs a name; '*' stands for all names"}
                       properties:
                         type: {type: string, enum: [topic, group, cluster, transactionalId], description: "Type of the resource."}
-                        name: {type: string, minLength: 1, maxLength: 1024, description: "Name of the resource. '*' stands for all names."}
-                        patternType: {type: string, enum: [literal, prefix], default: literal, description: "literal: the resource has this name. prefix: its name begins with this name."}
+                        name: {type: string, minLength: 1, maxLength: 1024, description: "Name of the resource. The value `*` matches all names."}
+                        patternType: {type: string, enum: [literal, prefix], default: literal, description: "How `name` is matched.\n- `literal` matches the resource with exactly this name.\n- `prefix` matches all resources whose names begin with it."}
                     operations:
-                      description: "Operations that the rule is about."
+                      description: "Operations that the rule allows or denies."
                       type: array
                       minItems: 1
                       maxItems: 11
                       x-kubernetes-list-type: atomic
                       items: {type: string, enum: [All, Read, Write, Create, Delete, Alter, Describe, ClusterAction, DescribeConfigs, AlterConfigs, IdempotentWrite]}
-                    host: {type: string, minLength: 1, maxLength: 49, default: "*", description: "IP address of clients, or a range such as 10.0.0.0/8. '*' stands for all addresses."}
-                    type: {type: string, enum: [allow, deny], default: allow, description: "Whether the rule allows or denies the operations. A denial wins."}
+                    host: {type: string, minLength: 1, maxLength: 49, default: "*", description: "Client IP address that the rule applies to, or a CIDR range such as `10.0.0.0/8`. The value `*` matches all addresses."}
+                    type: {type: string, enum: [allow, deny], default: allow, description: "Whether the rule allows or denies the operations. Deny rules take precedence over allow rules."}
               quotas:
-                description: "Limits of the user on each broker."
+                description: "Quotas of the user. Each broker enforces them separately."
                 type: object
                 properties:
                   producerByteRate: {type: integer, format: int64, minimum: 1, description: "Bytes per second that the user may produce."}
                   consumerByteRate: {type: integer, format: int64, minimum: 1, description: "Bytes per second that the user may fetch."}
-                  requestPercentage: {type: integer, format: int64, minimum: 1, description: "Time that the user's requests may take, in percent of one thread."}
+                  requestPercentage: {type: integer, format: int64, minimum: 1, description: "Time that a broker may spend on the user's requests, as a percentage of one thread."}
                   controllerMutationRate: {type: integer, format: int64, minimum: 1, description: "Partitions per second that the user may create or delete."}
-              listener: {type: string, pattern: '^[a-z0-9]{1,11}$', description: "Listener whose address is in the Secret. Default: the first listener that offers one of the user's ways to log in."}
-              secretName: {type: string, minLength: 1, maxLength: 253, description: "Name of the Secret with the settings for clients. Default: metadata.name, followed by -kafka."}
-              previousPasswordSeconds: {type: integer, format: int32, minimum: 0, maximum: 2000000, default: 3600, description: "Seconds for which the previous password still works after a change. 0 ends it at once."}
-              deletionPolicy: {type: string, enum: [Delete, Retain], default: Delete, description: "What happens when the KafkaUser is deleted. Delete: its credentials, rights, quotas and Secret are deleted. Retain: they stay."}
+              listener: {type: string, pattern: '^[a-z0-9]{1,11}$', description: "Name of the listener whose bootstrap address the operator writes to the user's Secret. Defaults to the first listener that accepts one of the user's authentication methods."}
+              secretName: {type: string, minLength: 1, maxLength: 253, description: "Name of the Secret to which the operator writes the user's credentials and client configuration. Defaults to `metadata.name` with the suffix `-kafka`."}
+              previousPasswordSeconds: {type: integer, format: int32, minimum: 0, maximum: 2000000, default: 3600, description: "Number of seconds for which the previous password remains valid after a change. With 0, it becomes invalid immediately."}
+              deletionPolicy: {type: string, enum: [Delete, Retain], default: Delete, description: "What happens to the user when you delete the KafkaUser.\n- `Delete` removes its credentials, ACLs, quotas and Secret.\n- `Retain` keeps them."}
           status:
             description: "Observed state of the user."
             type: object
             default: {observedGeneration: -1}  # tells GitOps tools that the operator has not seen the object yet
             properties:
-              observedGeneration: {type: integer, format: int64, description: "Generation of the specification that this status describes."}
+              observedGeneration: {type: integer, format: int64, description: "The `metadata.generation` that this status describes. It is -1 until the operator has seen the resource."}
               conditions:
-                description: "Ready: the brokers know the user, and its Secret is current. Reconciling: the user waits for something. Stalled: the user cannot be as specified until you change something."
+                description: "Conditions of the user. Each has the following meaning when it is true.\n- `Ready`: The user exists on the brokers, and its Secret is up to date.\n- `Reconciling`: The user does not match its spec yet. The reason says what the operator is waiting for.\n- `Stalled`: The user cannot reach its spec until you intervene."
                 type: array
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]
@@ -675,13 +675,13 @@ spec:
                   properties:
                     type: {type: string, description: "Type of the condition."}
                     status: {type: string, enum: ["True", "False", Unknown], description: "Whether the condition holds."}
-                    reason: {type: string, description: "Reason for the status, in one word."}
-                    message: {type: string, description: "Explanation of the status, and what to do about it."}
+                    reason: {type: string, description: "Machine-readable reason for the condition's status, in CamelCase."}
+                    message: {type: string, description: "Human-readable explanation of the condition's status, and of what to do about it."}
                     lastTransitionTime: {type: string, format: date-time, description: "Time when the condition's status last changed."}
-                    observedGeneration: {type: integer, format: int64, description: "Generation of the specification that the condition describes."}
+                    observedGeneration: {type: integer, format: int64, description: "The `metadata.generation` that the condition describes."}
               username: {type: string, description: "Name of the user in Kafka."}
-              secretName: {type: string, description: "Name of the Secret with the settings for clients."}
-              certificateExpires: {type: string, format: date-time, description: "End of the user's certificate. The operator renews it after two thirds of its life."}
+              secretName: {type: string, description: "Name of the Secret that contains the user's credentials and client configuration."}
+              certificateExpires: {type: string, format: date-time, description: "Time when the user's certificate expires. The operator renews it after two thirds of its lifetime."}
 ---
 # Kubernetes adds these rights to its roles admin, edit and view.
 apiVersion: rbac.authorization.k8s.io/v1
