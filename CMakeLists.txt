@@ -31,6 +31,7 @@ include(MillraceSymbols)
 add_subdirectory(broker)
 add_subdirectory(operator)
 add_subdirectory(tests)
+include(MillraceGenerate)
 include(MillraceInstall)
 
 # Every header compiled alone: cmake --build --preset check --target headers.

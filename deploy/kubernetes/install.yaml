@@ -1,4 +1,4 @@
-# Generated from helm/millrace by tests/helm/helm_test.py --write. Installs the operator in namespace millrace; it manages clusters in all namespaces.
+# Generated from helm/millrace by ./dev generate. Installs the operator in namespace millrace; it manages clusters in all namespaces.
 apiVersion: v1
 kind: Namespace
 metadata:

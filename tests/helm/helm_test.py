@@ -1,12 +1,7 @@
 #!/usr/bin/env python3
-"""Checks the chart helm/millrace and the files that are generated from it or copied into it.
+"""Checks the chart helm/millrace, and that dashboards and alerts only use metrics that exist.
 
-- The chart is valid, and its copies of crds/ and deploy/monitoring are up to date.
-- deploy/kubernetes/install.yaml is the output of the chart, and its README describes its values.
-- Dashboards and alerts only use metrics that exist.
-
-`helm_test.py --write` updates the copies, install.yaml and the README. Needs helm, which cmake/install-tools
-installs. Without it, the exit code is 77 (skipped).
+Needs helm, which cmake/install-tools installs. Without it, the exit code is 77 (skipped).
 """
 import json
 import pathlib
@@ -21,25 +16,7 @@ import yaml
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
 CHART = TOP / "helm/millrace"
-INSTALL = TOP / "deploy/kubernetes/install.yaml"
 HELM = shutil.which("helm") or shutil.which("helm", path=str(TOP / "build/tools/bin"))
-HEAD = "# Generated from helm/millrace by tests/helm/helm_test.py --write. Installs the operator in namespace millrace; it manages clusters in all namespaces.\n"
-
-COPIES = {"crds": "crds", "deploy/monitoring": "monitoring"}  # source: folder in the chart, which can only read its own files
-
-README = CHART / "README.md"
-README_HEAD = """# The operator's Helm chart
-
-```sh
-helm install millrace helm/millrace --namespace millrace --create-namespace
-```
-
-The chart installs the operator and the definitions of KafkaCluster and KafkaTopic. The [quick start](../../docs/quickstart.md#on-kubernetes)
-creates a cluster with it. `helm uninstall` keeps the definitions, all clusters and their data. The chart rejects unknown values.
-
-| value | default | description |
-|---|---|---|
-"""
 
 if HELM is None:
     print("SKIPPED: helm is missing: run cmake/install-tools")
@@ -70,83 +47,18 @@ def deployment(*words, **options):
     return next(one for one in objects(*words, **options) if one["kind"] == "Deployment")
 
 
-def install():
-    namespace = "apiVersion: v1\nkind: Namespace\nmetadata:\n  name: millrace\n"
-    lines = [line for line in template().splitlines() if not line.startswith("# Source:") and "helm.sh/chart" not in line
-             and "managed-by: Helm" not in line]
-    # Helm 4 keeps the empty lines at the end of a document, and Helm 3 does not.
-    return HEAD + namespace + re.sub(r"\n+(?=\n---\n|\Z)", "", "\n".join(lines)) + "\n"
-
-
-def copies():
-    """Each file that the chart has a copy of, and the path of the copy."""
-    for source, to in COPIES.items():
-        for file in sorted((TOP / source).iterdir()):
-            yield file, CHART / "files" / to / file.name
-
-
 def metrics_of_programs():
     """The names of all metrics in the sources that write /metrics."""
     files = [file for folder in ("broker/app", "operator/app") for file in (TOP / folder).iterdir() if file.suffix in (".cc", ".h")]
     return set(re.findall(r'"((?:millrace|process)_[a-z_]+)"', "".join(file.read_text() for file in files)))
 
 
-def values(schema, defaults, path=()):
-    """Name, schema and default of each value that does not consist of others."""
-    for name, one in schema["properties"].items():
-        default = (defaults or {}).get(name)
-        if "properties" in one:
-            yield from values(one, default, (*path, name))
-        elif name in (defaults or {}):
-            yield (*path, name), one, default
-
-
-def comments():
-    """The comment in values.yaml above each key."""
-    told, said, path = {}, [], []
-    for line in (CHART / "values.yaml").read_text().splitlines():
-        if key := re.match(r"( *)([a-zA-Z]+):", line):
-            path = [*path[:len(key[1]) // 2], key[2]]
-            told[tuple(path)] = " ".join(said)
-        said = [*said, line.strip("# ")] if line.strip().startswith("#") else []
-    return told
-
-
-def readme():
-    """The text of the chart's README."""
-    rows, said = [], comments()
-    for path, one, default in values(json.loads((CHART / "values.schema.json").read_text()), yaml.safe_load((CHART / "values.yaml").read_text())):
-        choice = f"One of {', '.join(f'`{word}`' for word in one['enum'])}." if "enum" in one else ""
-        rows.append(f"| `{'.'.join(path)}` | `{json.dumps(default)}` | {' '.join(filter(None, [said[path], choice]))} |")
-    return README_HEAD + "\n".join(rows) + "\n"
-
-
-def undescribed(schema, path):
-    """Fields for which `kubectl explain` has no text. Kubernetes describes its own fields."""
-    for name, one in schema.get("properties", {}).items():
-        where = f"{path}.{name}"
-        if name in ("apiVersion", "kind", "metadata") or one.get("x-kubernetes-preserve-unknown-fields"):
-            continue
-        if "description" not in one:
-            yield where
-        yield from undescribed({**one, **one.get("items", {})}, where)
-
-
 class Chart(unittest.TestCase):
-    def test_its_definitions_describe_every_field(self):
-        for file in (TOP / "crds").iterdir():
-            schema = yaml.safe_load(file.read_text())["spec"]["versions"][0]["schema"]["openAPIV3Schema"]
-            self.assertEqual(list(undescribed(schema, file.stem)), [])
-
     def test_it_is_sound_and_refuses_values_that_it_does_not_know(self):
         self.assertIn("0 chart(s) failed", subprocess.run([HELM, "lint", "--strict", CHART], capture_output=True, text=True).stdout)
         for wrong in ("replicas=many", "replica=2", "metrics.podMonitor.enable=true"):
             with self.assertRaisesRegex(AssertionError, "don't meet the specifications of the schema"):
                 template("--set", wrong)
-
-    def test_its_copies_are_up_to_date(self):
-        for file, copy in copies():
-            self.assertTrue(copy.exists() and copy.read_text() == file.read_text(), f"{copy}: run tests/helm/helm_test.py --write")
 
     def test_dashboards_and_alerts_name_metrics_that_there_are(self):
         there = metrics_of_programs()
@@ -160,12 +72,6 @@ class Chart(unittest.TestCase):
         self.assertEqual(json.loads(made["ConfigMap"]["data"]["millrace-brokers.json"])["title"], "Millrace brokers")
         alerts = [rule["alert"] for group in made["PrometheusRule"]["spec"]["groups"] for rule in group["rules"]]
         self.assertIn("MillraceWritesRefused", alerts)
-
-    def test_the_plain_manifests_are_what_it_makes(self):
-        self.assertEqual(INSTALL.read_text(), install(), "run tests/helm/helm_test.py --write")
-
-    def test_its_readme_has_all_values(self):
-        self.assertEqual(README.read_text(), readme(), "run tests/helm/helm_test.py --write")
 
     def test_with_named_namespaces_the_operator_has_rights_in_these_only(self):
         made = objects("--set", "watchNamespaces={a,b}", "--set", "rbac.readCluster=false", "--set", "rbac.aggregateClusterRoles=false")
@@ -280,11 +186,4 @@ class Chart(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if sys.argv[1:] == ["--write"]:
-        for source, target in copies():
-            target.parent.mkdir(exist_ok=True)
-            target.write_text(source.read_text())
-        INSTALL.write_text(install())
-        README.write_text(readme())
-    else:
-        unittest.main()
+    unittest.main()
