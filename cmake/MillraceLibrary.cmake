@@ -9,6 +9,8 @@
 #   layering.broker/storage   a test that fails for includes that DEPS does not allow, with file and line
 #   headers_broker_storage    a target that compiles each header alone
 #
+# PARTS      subfolders that belong to this library. Each may include the earlier ones and the folder's own headers. The
+#            folder's own sources, and all tests, may include every part
 # SRCS       sources; a folder with headers only has none
 # TESTS      sources of the test program
 # LONG       patterns of gtest for long cases that start no thread. ThreadSanitizer leaves them out: it finds no race in
@@ -99,7 +101,7 @@ function(millrace_batches out name folder)
 endfunction()
 
 function(millrace_library tree folder)
-  cmake_parse_arguments(PARSE_ARGV 2 ARG "COLD" "" "SRCS;HOT;APART;TESTS;LONG;DEPS;LIBS;TEST_DEPS;TEST_LIBS")
+  cmake_parse_arguments(PARSE_ARGV 2 ARG "COLD" "" "PARTS;SRCS;HOT;APART;TESTS;LONG;DEPS;LIBS;TEST_DEPS;TEST_LIBS")
   string(REPLACE "/" "_" suffix ${folder})
   set(target ${tree}_${suffix})
 
@@ -181,16 +183,17 @@ function(millrace_library tree folder)
 
   add_test(NAME layering.${tree}/${folder}
            COMMAND ${Python3_EXECUTABLE} ${CMAKE_SOURCE_DIR}/cmake/check_layering.py ${CMAKE_SOURCE_DIR} ${tree}/${folder} ${reachable}
-                   --tests ${test_reachable})
+                   --tests ${test_reachable} --parts ${ARG_PARTS})
   set_tests_properties(layering.${tree}/${folder} PROPERTIES LABELS layering)
 
   # Compiles each header alone, without the precompiled headers.
-  file(GLOB headers CONFIGURE_DEPENDS *.h)
+  list(TRANSFORM ARG_PARTS APPEND /*.h OUTPUT_VARIABLE patterns)
+  file(GLOB headers RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS *.h ${patterns})
   set(alone "")
   foreach(header IN LISTS headers)
     get_filename_component(stem ${header} NAME)
     set(unit ${CMAKE_CURRENT_BINARY_DIR}/alone/${stem}.cc)
-    file(GENERATE OUTPUT ${unit} CONTENT "#include \"${tree}/${folder}/${stem}\"\n#include \"${tree}/${folder}/${stem}\"\n")
+    file(GENERATE OUTPUT ${unit} CONTENT "#include \"${tree}/${folder}/${header}\"\n#include \"${tree}/${folder}/${header}\"\n")
     list(APPEND alone ${unit})
   endforeach()
   if(alone)

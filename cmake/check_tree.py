@@ -25,15 +25,15 @@ def sources(*suffixes):
                 yield file
 
 
-def arrows(folder):
-    """The folders in DEPS of this folder's broker_library() or operator_library()."""
+def listed(folder, list_name):
+    """The words of DEPS or PARTS in this folder's broker_library() or operator_library()."""
     text = re.sub(r"#.*", "", (folder / "CMakeLists.txt").read_text())
     words = re.search(r"\b(?:broker|operator)_library\(([^)]*)\)", text)[1].split()
     found, keyword = set(), ""
     for word in words:
         if word.isupper():
             keyword = word
-        elif keyword == "DEPS":
+        elif keyword == list_name:
             found.add(word)
     return found
 
@@ -44,12 +44,16 @@ def check_folder_tables():
         page = top / tree / "README.md"
         named = {m[1]: set(re.findall(r"`([^`]+)`", m[2])) for m in map(row.match, page.read_text().splitlines()) if m}
         present = {str(f.parent.relative_to(top / tree)) for f in (top / tree).rglob("CMakeLists.txt")} - {"."}
+        parts = {f"{folder}/{part}" for folder in present for part in listed(top / tree / folder, "PARTS")}
+        described = set(re.findall(r"^\| `([\w/]+)/` \|[^|]*\|$", page.read_text(), re.MULTILINE))
+        for part in sorted(parts ^ described):
+            problems.append(f"{tree}/README.md: `{part}/` must be both in the table of parts and in the PARTS of its folder")
         for folder in sorted(present - set(named)):
             problems.append(f"{tree}/README.md: the folder table lacks `{folder}/`: add a row that says what it is for")
         for folder in sorted(set(named) - present):
             problems.append(f"{tree}/README.md: the folder table names `{folder}/`, which does not exist: remove the row")
         for folder in sorted(present & set(named)):
-            wanted = arrows(top / tree / folder)
+            wanted = listed(top / tree / folder, "DEPS")
             if named[folder] != wanted:
                 list_of = ", ".join(f"`{one}`" for one in sorted(wanted)) or "nothing"
                 problems.append(f"{tree}/README.md: `{folder}/` may include {list_of} by its CMakeLists.txt: write that in the last column")
@@ -103,8 +107,8 @@ def check_apis():
 
 def check_sources_are_built():
     for file in sources(".cc"):
-        lists = file.parent / "CMakeLists.txt"
-        if not lists.exists() or not re.search(rf"(?<![\w/]){re.escape(file.name)}\b", lists.read_text()):
+        lists = next(folder / "CMakeLists.txt" for folder in file.parents if (folder / "CMakeLists.txt").exists())
+        if not re.search(rf"(?<![\w/]){re.escape(str(file.relative_to(lists.parent)))}\b", lists.read_text()):
             problems.append(f"{file.relative_to(top)}:1: is in no target: list it in {lists.relative_to(top)}")
 
 
