@@ -3,15 +3,24 @@ find_package(prometheus-cpp REQUIRED)
 find_package(yaml-cpp REQUIRED)
 
 broker_library(app COLD
-  SRCS app_metrics.cc app_metrics_cluster.cc app_metrics_groups.cc app_metrics_strimzi.cc config_file.cc foreign_data.cc forwarding.cc group_host.cc group_lag.cc http_endpoints.cc image_variables.cc single_node.cc kafka_defaults.cc kafka_environment.cc marker_queue.cc node.cc broker_status.cc node_config.cc broker_serve.cc broker_start.cc peer_network.cc broker_stop.cc
-       open_files.cc partition_log_writer.cc peer_route.cc transaction_host.cc
-       group_view.cc app_metrics_clients.cc client_limits.cc live_listeners.cc slow_page.cc audit_topic.cc node_security.cc
-  HOT load_meter.cc partition_host.cc transaction_entry.cc
-  TESTS config_file_test.cc foreign_data_test.cc group_host_failure_test.cc group_host_test.cc group_lag_test.cc http_endpoints_test.cc kafka_defaults_test.cc kafka_environment_test.cc load_meter_test.cc marker_queue_test.cc node_admin_test.cc node_config_test.cc node_test.cc open_files_test.cc partition_log_writer_test.cc peer_route_test.cc transaction_entry_test.cc transaction_host_test.cc
-        group_view_test.cc image_variables_test.cc
-  APART app_metrics_strimzi.cc node.cc slow_page.cc
+  PARTS config metrics node
+  SRCS
+    config/config_file.cc config/foreign_data.cc config/image_variables.cc config/kafka_defaults.cc
+    config/kafka_environment.cc config/node_config.cc config/single_node.cc
+    metrics/app_metrics.cc metrics/app_metrics_clients.cc metrics/app_metrics_cluster.cc metrics/app_metrics_groups.cc
+    metrics/app_metrics_strimzi.cc metrics/http_endpoints.cc metrics/slow_page.cc
+    node/broker_serve.cc node/broker_start.cc node/broker_status.cc node/broker_stop.cc node/client_limits.cc
+    node/live_listeners.cc node/node.cc node/node_security.cc node/open_files.cc node/peer_network.cc
+  TESTS
+    config/config_file_test.cc config/foreign_data_test.cc config/image_variables_test.cc config/kafka_defaults_test.cc
+    config/kafka_environment_test.cc config/node_config_test.cc
+    metrics/http_endpoints_test.cc
+    node/node_admin_test.cc node/node_test.cc node/open_files_test.cc
+  APART
+    metrics/app_metrics_strimzi.cc metrics/slow_page.cc
+    node/node.cc
   TEST_DEPS io/sim
-  DEPS server/handlers rpc io/posix properties
+  DEPS handlers forwarding rpc io/posix properties
   LIBS nlohmann_json::nlohmann_json prometheus-cpp::core yaml-cpp
   TEST_LIBS PkgConfig::httplib)
 
@@ -20,4 +29,4 @@ add_executable(millrace-broker main.cc)
 target_link_libraries(millrace-broker PRIVATE broker_app)
 millrace_compile_as(cold millrace-broker)
 millrace_split_symbols(millrace-broker)
-set_source_files_properties(node.cc PROPERTIES COMPILE_DEFINITIONS MILLRACE_VERSION="${PROJECT_VERSION}")
+set_source_files_properties(node/node.cc PROPERTIES COMPILE_DEFINITIONS MILLRACE_VERSION="${PROJECT_VERSION}")

@@ -12,14 +12,14 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include "broker/app/foreign_data.h"
-#include "broker/app/node.h"
-#include "broker/app/open_files.h"
+#include "broker/app/config/foreign_data.h"
+#include "broker/app/node/node.h"
+#include "broker/app/node/open_files.h"
 #include "broker/base/logger.h"
 #include "broker/base/mutex.h"
 #include "broker/io/posix/posix_file_system.h"
 #include "broker/io/posix/real_clock.h"
-#include "broker/storage/log_dir.h"
+#include "broker/storage/disk/log_dir.h"
 #include "broker/storage/storage_config.h"
 
 namespace millrace::app {

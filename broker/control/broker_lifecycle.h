@@ -7,7 +7,7 @@
 #include "broker/base/clock.h"
 #include "broker/control/controller_client.h"
 #include "broker/control/leader_knowledge.h"
-#include "broker/metadata/broker_commands.h"
+#include "broker/metadata/commands/broker_commands.h"
 
 namespace millrace::control {
 

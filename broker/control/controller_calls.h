@@ -10,10 +10,10 @@
 #include "broker/base/principal.h"
 #include "broker/base/result.h"
 #include "broker/base/strong_id.h"
-#include "broker/metadata/broker_commands.h"
-#include "broker/metadata/cluster_report.h"
-#include "broker/metadata/commands.h"
-#include "broker/metadata/partition_commands.h"
+#include "broker/metadata/commands/broker_commands.h"
+#include "broker/metadata/commands/commands.h"
+#include "broker/metadata/commands/partition_commands.h"
+#include "broker/metadata/state/cluster_report.h"
 
 namespace millrace::control {
 

@@ -10,7 +10,7 @@
 #include "broker/control/quorum.h"
 #include "broker/io/event_loop.h"
 #include "broker/machine/log_writer.h"
-#include "broker/metadata/controller.h"
+#include "broker/metadata/controller/controller.h"
 
 namespace millrace::control {
 

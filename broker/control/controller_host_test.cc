@@ -8,7 +8,7 @@
 #include "broker/control/control_test_support.h"
 #include "broker/control/controller_proxy.h"
 #include "broker/control/quorum_test_support.h"
-#include "broker/metadata/metadata_config.h"
+#include "broker/metadata/config/metadata_config.h"
 
 namespace millrace::control {
 namespace {

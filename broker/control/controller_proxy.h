@@ -3,7 +3,7 @@
 #include "broker/control/controller_client.h"
 #include "broker/control/controller_host.h"
 #include "broker/control/quorum_membership.h"
-#include "broker/metadata/controller.h"
+#include "broker/metadata/controller/controller.h"
 
 namespace millrace::control {
 

@@ -6,7 +6,7 @@
 #include "broker/base/strong_id.h"
 #include "broker/control/controller_host.h"
 #include "broker/io/network.h"
-#include "broker/metadata/image_store.h"
+#include "broker/metadata/image/image_store.h"
 
 namespace millrace::control {
 

@@ -5,7 +5,7 @@
 #include "broker/control/control_test_support.h"
 #include "broker/control/quorum_test_support.h"
 #include "broker/io/sim/sim_network.h"
-#include "broker/metadata/metadata_config.h"
+#include "broker/metadata/config/metadata_config.h"
 
 namespace millrace::control {
 namespace {

@@ -7,9 +7,9 @@
 #include "broker/base/bytes.h"
 #include "broker/base/result.h"
 #include "broker/machine/record.h"
-#include "broker/metadata/gone_replicas.h"
-#include "broker/metadata/image_builder.h"
-#include "broker/metadata/image_store.h"
+#include "broker/metadata/image/gone_replicas.h"
+#include "broker/metadata/image/image_store.h"
+#include "broker/metadata/records/image_builder.h"
 
 namespace millrace::control {
 

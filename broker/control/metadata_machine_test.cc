@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "broker/metadata/records.h"
+#include "broker/metadata/records/records.h"
 
 namespace millrace::control {
 namespace {

@@ -13,7 +13,7 @@
 #include "broker/control/metadata_quorum.h"
 #include "broker/io/sim/sim_event_loop.h"
 #include "broker/io/sim/sim_file_system.h"
-#include "broker/metadata/metadata_config.h"
+#include "broker/metadata/config/metadata_config.h"
 
 namespace millrace::control {
 

@@ -7,7 +7,7 @@
 
 #include "broker/base/bytes.h"
 #include "broker/base/result.h"
-#include "broker/metadata/decisions.h"
+#include "broker/metadata/state/decisions.h"
 #include "broker/raft/node/node.h"
 
 namespace millrace::control {

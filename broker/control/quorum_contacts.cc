@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "broker/control/logger.h"
-#include "broker/storage/text_lines.h"
+#include "broker/storage/disk/text_lines.h"
 
 namespace millrace::control {
 namespace {

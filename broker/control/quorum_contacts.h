@@ -10,7 +10,7 @@
 #include "broker/base/result.h"
 #include "broker/io/file_system.h"
 #include "broker/io/network.h"
-#include "broker/metadata/cluster_image.h"
+#include "broker/metadata/image/cluster_image.h"
 
 namespace millrace::control {
 

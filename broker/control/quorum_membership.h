@@ -9,7 +9,7 @@
 #include "broker/base/result.h"
 #include "broker/base/strong_id.h"
 #include "broker/base/uuid.h"
-#include "broker/metadata/cluster_image.h"
+#include "broker/metadata/image/cluster_image.h"
 
 namespace millrace::control {
 

@@ -1,16 +1,33 @@
 broker_library(metadata COLD
-  SRCS accepted_loss.cc added_listeners.cc cluster_report.cc controller.cc controller_state.cc decide_brokers.cc decide_configs.cc decide_decommission.cc
-       decide_deletion.cc decide_drain.cc decide_features.cc decide_growth.cc decide_heartbeat.cc decide_partitions.cc decide_permits.cc
-       decide_reassignment.cc decide_rebalance.cc decide_tick.cc decide_topics.cc effective_config.cc image_builder.cc image_store.cc
-       leader_balance.cc listener.cc log_search.cc metadata_config.cc partition_changes.cc partition_rules.cc placement.cc records.cc
-       replica_index.cc spread.cc topic_config.cc topic_name.cc connection_overrides.cc decide_quotas.cc group_config.cc
-       group_config_table.cc idle_config.cc idle_notices.cc
-       access_records.cc decide_acls.cc decide_tokens.cc decide_users.cc image_builder_access.cc
-  HOT acl.cc client_quotas.cc cluster_image.cc
-  TESTS accepted_loss_test.cc cluster_history_test.cc cluster_report_test.cc controller_test.cc decide_brokers_test.cc decide_configs_test.cc
-        decide_features_test.cc decide_heartbeat_test.cc decide_drain_test.cc decide_partitions_test.cc decide_permits_test.cc
-        decide_reassignment_test.cc decide_rebalance_test.cc decide_topics_test.cc image_builder_test.cc log_search_test.cc partition_rules_test.cc
-        placement_test.cc records_test.cc decide_quotas_test.cc group_config_test.cc added_listeners_test.cc decide_access_test.cc
-  APART group_config_table.cc idle_config.cc metadata_config.cc spread.cc topic_config.cc
+  PARTS image config commands records state placement controller
+  SRCS
+    config/added_listeners.cc config/connection_overrides.cc config/effective_config.cc config/group_config.cc
+    config/group_config_table.cc config/idle_config.cc config/idle_notices.cc config/metadata_config.cc
+    config/topic_config.cc
+    controller/controller.cc controller/decide_acls.cc controller/decide_brokers.cc controller/decide_configs.cc
+    controller/decide_deletion.cc controller/decide_drain.cc controller/decide_features.cc
+    controller/decide_heartbeat.cc controller/decide_partitions.cc controller/decide_permits.cc
+    controller/decide_quotas.cc controller/decide_tick.cc controller/decide_tokens.cc controller/decide_topics.cc
+    controller/decide_users.cc
+    image/image_store.cc image/listener.cc image/topic_name.cc
+    placement/decide_decommission.cc placement/decide_growth.cc placement/decide_reassignment.cc
+    placement/decide_rebalance.cc placement/leader_balance.cc placement/placement.cc placement/spread.cc
+    records/access_records.cc records/image_builder.cc records/image_builder_access.cc records/records.cc
+    state/accepted_loss.cc state/cluster_report.cc state/controller_state.cc state/log_search.cc
+    state/partition_changes.cc state/partition_rules.cc state/replica_index.cc
+  HOT
+    image/acl.cc image/client_quotas.cc image/cluster_image.cc
+  TESTS
+    config/added_listeners_test.cc config/group_config_test.cc
+    controller/cluster_history_test.cc controller/controller_test.cc controller/decide_access_test.cc
+    controller/decide_brokers_test.cc controller/decide_configs_test.cc controller/decide_drain_test.cc
+    controller/decide_features_test.cc controller/decide_heartbeat_test.cc controller/decide_partitions_test.cc
+    controller/decide_permits_test.cc controller/decide_quotas_test.cc controller/decide_topics_test.cc
+    placement/decide_reassignment_test.cc placement/decide_rebalance_test.cc placement/placement_test.cc
+    records/image_builder_test.cc records/records_test.cc
+    state/accepted_loss_test.cc state/cluster_report_test.cc state/log_search_test.cc state/partition_rules_test.cc
+  APART
+    config/group_config_table.cc config/idle_config.cc config/metadata_config.cc config/topic_config.cc
+    placement/spread.cc
   LONG ClusterHistory.*
   DEPS machine)

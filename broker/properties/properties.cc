@@ -4,10 +4,10 @@
 #include <array>
 #include <vector>
 
-#include "broker/coordinator/coordinator_config.h"
-#include "broker/metadata/connection_overrides.h"
-#include "broker/metadata/metadata_config.h"
-#include "broker/metadata/topic_config.h"
+#include "broker/groups/coordinator_config.h"
+#include "broker/metadata/config/connection_overrides.h"
+#include "broker/metadata/config/metadata_config.h"
+#include "broker/metadata/config/topic_config.h"
 #include "broker/properties/kafka_properties.h"
 #include "broker/properties/process_config.h"
 #include "broker/replication/replication_config.h"

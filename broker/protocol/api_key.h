@@ -6,7 +6,7 @@
 
 namespace millrace::protocol {
 
-// All APIs between brokers and clients that have a schema. server/handlers/handlers.cc lists those that Millrace
+// All APIs between brokers and clients that have a schema. handlers/handlers.cc lists those that Millrace
 // serves.
 enum class ApiKey : int16_t {
 #define X(name, Name, key, version_min, version_max, flexible) name = key,

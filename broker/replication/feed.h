@@ -12,7 +12,7 @@
 #include "broker/replication/link_pulse.h"
 #include "broker/replication/peer_messages.h"
 #include "broker/replication/wake_queue.h"
-#include "broker/storage/log.h"
+#include "broker/storage/log/log.h"
 
 namespace millrace::replication {
 

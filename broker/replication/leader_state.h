@@ -7,7 +7,7 @@
 
 #include "broker/base/clock.h"
 #include "broker/base/strong_id.h"
-#include "broker/metadata/cluster_image.h"
+#include "broker/metadata/image/cluster_image.h"
 #include "broker/replication/feed.h"
 #include "broker/replication/high_watermark.h"
 #include "broker/replication/isr_changes.h"

@@ -1,6 +1,6 @@
 #include "broker/replication/log_copy.h"
 
-#include "broker/metadata/partition_rules.h"
+#include "broker/metadata/state/partition_rules.h"
 #include "broker/protocol/batch_header.h"
 
 namespace millrace::replication {

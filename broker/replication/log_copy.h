@@ -4,7 +4,7 @@
 
 #include "broker/base/bytes.h"
 #include "broker/base/strong_id.h"
-#include "broker/metadata/cluster_image.h"
+#include "broker/metadata/image/cluster_image.h"
 
 namespace millrace::replication {
 

@@ -3,7 +3,7 @@
 #include <optional>
 
 #include "broker/base/result.h"
-#include "broker/storage/log.h"
+#include "broker/storage/log/log.h"
 
 namespace millrace::replication {
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "broker/base/mutex.h"
-#include "broker/metadata/cluster_image.h"
+#include "broker/metadata/image/cluster_image.h"
 #include "broker/replication/aftermath.h"
 #include "broker/replication/commit_marks.h"
 #include "broker/replication/feed_source.h"

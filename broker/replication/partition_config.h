@@ -1,6 +1,6 @@
 #pragma once
 
-#include "broker/metadata/topic_config.h"
+#include "broker/metadata/config/topic_config.h"
 #include "broker/replication/partition.h"
 
 namespace millrace::replication {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/metadata/partition_rules.h"
+#include "broker/metadata/state/partition_rules.h"
 #include "broker/replication/logger.h"
 #include "broker/replication/partition.h"
 

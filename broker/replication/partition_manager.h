@@ -11,12 +11,12 @@
 #include "broker/io/event_loop.h"
 #include "broker/io/file_system.h"
 #include "broker/io/random.h"
-#include "broker/metadata/cluster_image.h"
-#include "broker/metadata/gone_replicas.h"
-#include "broker/metadata/log_end.h"
-#include "broker/metadata/topic_config.h"
+#include "broker/metadata/config/topic_config.h"
+#include "broker/metadata/image/cluster_image.h"
+#include "broker/metadata/image/gone_replicas.h"
+#include "broker/metadata/image/log_end.h"
 #include "broker/replication/partition.h"
-#include "broker/storage/log_dir.h"
+#include "broker/storage/disk/log_dir.h"
 #include "broker/storage/storage_metrics.h"
 
 namespace millrace::replication {

@@ -12,7 +12,7 @@
 #include "broker/base/mutex.h"
 #include "broker/replication/partition_manager.h"
 #include "broker/replication/partition_table.h"
-#include "broker/storage/log_cleaner.h"
+#include "broker/storage/compaction/log_cleaner.h"
 
 namespace millrace::replication {
 

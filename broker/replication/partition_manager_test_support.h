@@ -8,7 +8,7 @@
 #include <gtest/gtest.h>
 
 #include "broker/io/sim/sim_event_loop.h"
-#include "broker/metadata/image_builder.h"
+#include "broker/metadata/records/image_builder.h"
 #include "broker/replication/partition_manager.h"
 #include "broker/replication/replication_config.h"
 #include "broker/replication/replication_test_support.h"

@@ -4,7 +4,7 @@
 #include <atomic>
 #include <utility>
 
-#include "broker/storage/producer_state.h"
+#include "broker/storage/producers/producer_state.h"
 
 namespace millrace::replication {
 

@@ -11,10 +11,10 @@
 
 #include "broker/base/strong_id.h"
 #include "broker/base/uuid.h"
-#include "broker/metadata/topic_config.h"
+#include "broker/metadata/config/topic_config.h"
 #include "broker/replication/isr_changes.h"
-#include "broker/storage/flusher.h"
-#include "broker/storage/log.h"
+#include "broker/storage/log/flusher.h"
+#include "broker/storage/log/log.h"
 
 namespace millrace::replication {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "broker/storage/producer_state.h"
+#include "broker/storage/producers/producer_state.h"
 
 namespace millrace::replication {
 

@@ -10,7 +10,7 @@
 namespace millrace::replication {
 
 // Configuration keys of a broker for the background work on its partitions. Keys of single topics are in
-// metadata/topic_config.h.
+// metadata/config/topic_config.h.
 inline constexpr ConfigKey kRetentionCheckIntervalMs{
     .name = "log.retention.check.interval.ms",
     .type = ConfigType::int64,

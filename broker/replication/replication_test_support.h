@@ -12,7 +12,7 @@
 #include "broker/io/sim/sim_clock.h"
 #include "broker/io/sim/sim_file_system.h"
 #include "broker/replication/partition.h"
-#include "broker/storage/file_cache.h"
+#include "broker/storage/disk/file_cache.h"
 
 namespace millrace::replication::testing {
 

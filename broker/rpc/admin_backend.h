@@ -6,8 +6,8 @@
 
 #include "broker/base/clock.h"
 #include "broker/control/controller_calls.h"
-#include "broker/metadata/cluster_image.h"
-#include "broker/metadata/cluster_report.h"
+#include "broker/metadata/image/cluster_image.h"
+#include "broker/metadata/state/cluster_report.h"
 
 namespace millrace::rpc {
 

@@ -2,7 +2,7 @@
 
 #include <optional>
 
-#include "broker/metadata/cluster_image.h"
+#include "broker/metadata/image/cluster_image.h"
 #include "broker/rpc/wire/handshake.h"
 
 namespace millrace::rpc {

@@ -1,11 +1,14 @@
 find_package(nlohmann_json REQUIRED)
 broker_library(security COLD
-  SRCS audit.cc failed_logins.cc file_watch.cc jaas.cc jwt.cc key_source.cc letter_case.cc oauth.cc plain.cc
-       principal_rules.cc scram.cc security_config.cc settings.cc signing_keys.cc web_page.cc
-  HOT access.cc acl_index.cc guard.cc security.cc session.cc
-  TESTS acl_index_test.cc audit_test.cc jaas_test.cc principal_rules_test.cc scram_test.cc settings_test.cc
-        web_page_test.cc
-  APART security_config.cc web_page.cc
+  SRCS
+    audit.cc audit_topic.cc failed_logins.cc file_watch.cc jaas.cc jwt.cc key_source.cc letter_case.cc oauth.cc plain.cc
+    principal_rules.cc scram.cc security_config.cc settings.cc signing_keys.cc web_page.cc
+  HOT
+    access.cc acl_index.cc guard.cc security.cc session.cc
+  TESTS
+    acl_index_test.cc audit_test.cc jaas_test.cc principal_rules_test.cc scram_test.cc settings_test.cc web_page_test.cc
+  APART
+    security_config.cc web_page.cc
   DEPS io/posix metadata server tls
   TEST_DEPS io/sim
   LIBS nlohmann_json::nlohmann_json millrace_re2 PkgConfig::httplib)

@@ -2,7 +2,7 @@
 
 #include <initializer_list>
 
-#include "broker/metadata/image_store.h"
+#include "broker/metadata/image/image_store.h"
 #include "broker/protocol/api_key.h"
 #include "broker/security/audit.h"
 #include "broker/security/authorizer.h"

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "broker/metadata/acl.h"
+#include "broker/metadata/image/acl.h"
 #include "broker/protocol/error_code.h"
 #include "broker/server/request_context.h"
 

@@ -3,7 +3,7 @@
 #include <memory>
 #include <utility>
 
-#include "broker/metadata/cluster_image.h"
+#include "broker/metadata/image/cluster_image.h"
 #include "broker/security/acl_index.h"
 #include "broker/security/latest.h"
 #include "broker/security/settings.h"

@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "broker/metadata/image_store.h"
+#include "broker/metadata/image/image_store.h"
 #include "broker/security/audit.h"
 #include "broker/security/exchange.h"
 #include "broker/security/failed_logins.h"

@@ -2,7 +2,7 @@
 
 #include <memory>
 
-#include "broker/metadata/users.h"
+#include "broker/metadata/image/users.h"
 #include "broker/security/exchange.h"
 #include "broker/security/signing_keys.h"
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "broker/metadata/users.h"
+#include "broker/metadata/image/users.h"
 #include "broker/security/exchange.h"
 
 namespace millrace::security {

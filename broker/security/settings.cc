@@ -4,7 +4,7 @@
 
 #include "broker/base/ensure.h"
 #include "broker/base/strings.h"
-#include "broker/metadata/acl.h"
+#include "broker/metadata/image/acl.h"
 #include "broker/security/jaas.h"
 #include "broker/security/security_config.h"
 

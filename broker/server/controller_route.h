@@ -8,8 +8,8 @@
 
 namespace millrace::server {
 
-// Forwards requests that only the controller can answer (Handler::on_controller). Implemented in app/forwarding.h.
-// Thread-safe.
+// Forwards requests that only the controller can answer (Handler::on_controller). Implemented in
+// forwarding/forwarding.h. Thread-safe.
 class ControllerRoute {
  public:
   using Done = std::function<void(Result<Bytes> reply)>;

@@ -33,8 +33,8 @@ struct Handler {
   // The controller recognizes a repeated request, so brokers forward it again after a lost answer. Implies
   // on_controller.
   bool knows_repeats = false;
-  // ApiVersions announces it only from this level of millrace.version on (metadata/features.h). Clients that know of no
-  // such API tell their users that the brokers are too old.
+  // ApiVersions announces it only from this level of millrace.version on (metadata/image/features.h). Clients that know
+  // of no such API tell their users that the brokers are too old.
   int16_t level_min = 0;
   // Millrace's own API. ApiVersions never announces it, so that other clients do not meet an unknown key.
   bool is_private = false;

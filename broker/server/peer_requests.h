@@ -18,7 +18,8 @@ class Writer;
 
 namespace millrace::server {
 
-// Carries a request to the handlers of one broker, which may be this one. Implemented in app/peer_route.h. Thread-safe.
+// Carries a request to the handlers of one broker, which may be this one. Implemented in forwarding/peer_route.h.
+// Thread-safe.
 class PeerChannel {
  public:
   using Done = std::function<void(Result<Bytes> reply)>;

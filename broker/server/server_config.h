@@ -155,7 +155,7 @@ struct ServerConfig {
   int32_t connections_max = INT32_MAX;
   int32_t connections_by_files = INT32_MAX;  // applies while connections_max is not set
   int32_t connections_per_ip_max = INT32_MAX;
-  AddressLimits connections_by_address{};  // from() leaves it empty; app/client_limits.h parses it
+  AddressLimits connections_by_address{};  // from() leaves it empty; app/node/client_limits.h parses it
   int32_t connection_rate_max = INT32_MAX;
   QuotaWindow quota_window{}, mutation_window{};
   int32_t reactors = 0;

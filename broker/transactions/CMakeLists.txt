@@ -17,5 +17,5 @@ broker_library(transactions COLD
     transaction_coordinator_test.cc
     transaction_history_test.cc
     transaction_limits_test.cc transactions_test.cc
-  DEPS coordinator
+  DEPS machine/shards
   TEST_DEPS io/sim)

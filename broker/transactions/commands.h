@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "broker/base/strong_id.h"
-#include "broker/coordinator/pattern.h"
+#include "broker/machine/shards/pattern.h"
 #include "broker/protocol/error_code.h"
 #include "broker/transactions/transaction.h"
 

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "broker/base/mutex.h"
-#include "broker/coordinator/timers.h"
+#include "broker/machine/shards/timers.h"
 #include "broker/protocol/error_code.h"
 
 namespace millrace::transactions {

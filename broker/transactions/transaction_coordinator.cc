@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "broker/base/mutex.h"
-#include "broker/coordinator/shard_table_functions.h"
+#include "broker/machine/shards/shard_table_functions.h"
 #include "broker/transactions/transaction_records.h"
 #include "broker/transactions/transaction_shard.h"
 

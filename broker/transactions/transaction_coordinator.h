@@ -6,8 +6,8 @@
 
 #include "broker/base/clock.h"
 #include "broker/base/result.h"
-#include "broker/coordinator/timers.h"
 #include "broker/machine/log_writer.h"
+#include "broker/machine/shards/timers.h"
 #include "broker/transactions/commands.h"
 #include "broker/transactions/marker_sender.h"
 #include "broker/transactions/transaction_config.h"

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "broker/base/logger.h"
-#include "broker/coordinator/log_errors.h"
+#include "broker/machine/shards/log_errors.h"
 
 namespace millrace::transactions {
 namespace {

@@ -11,8 +11,8 @@
 
 #include <gtest/gtest.h>
 
-#include "broker/coordinator/memory_log_test_support.h"
 #include "broker/io/sim/sim_clock.h"
+#include "broker/machine/shards/memory_log_test_support.h"
 #include "broker/transactions/transaction_coordinator.h"
 #include "broker/transactions/transaction_records.h"
 

@@ -26,7 +26,7 @@ struct UserChange {
   std::string password{};  // for SCRAM-SHA-512; "": none. It is never sent
   std::string salt{};
   int32_t former_password_ms = 0;
-  std::vector<std::string> aliases{};  // see broker/metadata/users.h
+  std::vector<std::string> aliases{};  // see broker/metadata/image/users.h
   std::vector<UserAcl> acls{};
   std::map<std::string, double> quotas{};
 };

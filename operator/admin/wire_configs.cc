@@ -14,7 +14,7 @@ namespace {
 constexpr int8_t kSet = 0;  // operations of IncrementalAlterConfigs
 constexpr int8_t kDelete = 1;
 constexpr int16_t kFirstSourceVersion = 1;
-constexpr const char* kOwner = "millrace.owner.namespace";  // see broker/metadata/topic_owner.h
+constexpr const char* kOwner = "millrace.owner.namespace";  // see broker/metadata/image/topic_owner.h
 
 // The `config_source` of DescribeConfigs for a value that was set on this resource itself.
 int8_t own_source(const ConfigResource& resource) {

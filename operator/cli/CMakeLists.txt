@@ -1,13 +1,22 @@
 operator_library(cli
-  SRCS brokers.cc cluster_command.cc command_line.cc completion.cc consume.cc global_options.cc
-    group_view.cc kafka_configs.cc kafka_console.cc kafka_groups.cc kafka_options.cc kafka_topics.cc line_reader.cc
-    local_cluster.cc manifests.cc meter.cc mistakes.cc outcomes.cc position.cc produce.cc progress.cc record_text.cc
-    run.cc session.cc settings.cc state_dir.cc table.cc text.cc topic_view.cc verbs_config.cc verbs_convert.cc
-    verbs_down.cc verbs_group.cc verbs_look.cc verbs_objects.cc verbs_records.cc verbs_status.cc verbs_topic.cc
-    verbs_topic_describe.cc verbs_up.cc views.cc verbs_slow.cc client_settings.cc
-  TESTS changes_test.cc cli_test.cc command_line_test.cc completion_test.cc convert_test.cc kafka_options_test.cc record_text_test.cc
-    text_test.cc client_settings_test.cc
-  DEPS app convert local tools
+  PARTS output objects kafka scripts
+  SRCS
+    cluster_command.cc command_line.cc completion.cc global_options.cc line_reader.cc mistakes.cc run.cc state_dir.cc
+    kafka/client_settings.cc kafka/consume.cc kafka/group_view.cc kafka/meter.cc kafka/position.cc kafka/produce.cc
+    kafka/session.cc kafka/settings.cc kafka/topic_view.cc kafka/verbs_config.cc kafka/verbs_group.cc
+    kafka/verbs_records.cc kafka/verbs_topic.cc kafka/verbs_topic_describe.cc
+    objects/local_cluster.cc objects/manifests.cc objects/progress.cc objects/verbs_convert.cc objects/verbs_down.cc
+    objects/verbs_look.cc objects/verbs_objects.cc objects/verbs_slow.cc objects/verbs_status.cc objects/verbs_up.cc
+    output/brokers.cc output/outcomes.cc output/record_text.cc output/table.cc output/text.cc output/views.cc
+    scripts/kafka_configs.cc scripts/kafka_console.cc scripts/kafka_groups.cc scripts/kafka_options.cc
+    scripts/kafka_topics.cc
+  TESTS
+    cli_test.cc command_line_test.cc completion_test.cc
+    kafka/changes_test.cc kafka/client_settings_test.cc
+    objects/convert_test.cc
+    output/record_text_test.cc output/text_test.cc
+    scripts/kafka_options_test.cc
+  DEPS app convert kafka_client local
   LIBS PkgConfig::httplib
   TEST_DEPS sim broker/io/sim)
 add_executable(millrace main.cc)

@@ -1,7 +1,7 @@
 // get, describe, why and `local status`.
 
 #include "operator/cli/cli_test_support.h"
-#include "operator/cli/views.h"
+#include "operator/cli/output/views.h"
 
 namespace millrace::cli {
 namespace {

@@ -8,8 +8,8 @@
 #include "operator/app/operator_runtime.h"
 #include "operator/cli/completion.h"
 #include "operator/cli/global_options.h"
-#include "operator/cli/kafka_scripts.h"
 #include "operator/cli/mistakes.h"
+#include "operator/cli/scripts/kafka_scripts.h"
 #include "operator/cli/world.h"
 
 namespace millrace::cli {

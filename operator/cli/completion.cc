@@ -3,8 +3,8 @@
 #include <CLI/CLI.hpp>
 #include <ostream>
 
-#include "operator/cli/session.h"
-#include "operator/tools/groups.h"
+#include "operator/cli/kafka/session.h"
+#include "operator/kafka_client/groups.h"
 
 namespace millrace::cli {
 

@@ -13,7 +13,7 @@
 #include "operator/admin/grpc_cluster_admin.h"
 #include "operator/app/operator_process.h"
 #include "operator/cli/command_line.h"
-#include "operator/cli/session.h"
+#include "operator/cli/kafka/session.h"
 #include "operator/cli/verbs.h"
 
 int main(int argc, char** argv) {

@@ -6,7 +6,7 @@
 
 #include "operator/controller/observe.h"
 #include "operator/kube/time.h"
-#include "operator/plan/cluster_growth.h"
+#include "operator/plan/volumes/cluster_growth.h"
 
 namespace millrace::controller {
 

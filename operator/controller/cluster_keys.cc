@@ -12,7 +12,7 @@
 #include "operator/desired/keys.h"
 #include "operator/desired/metadata.h"
 #include "operator/desired/names.h"
-#include "operator/plan/cluster_security.h"
+#include "operator/plan/cluster/cluster_security.h"
 
 namespace millrace::controller {
 namespace {

@@ -10,7 +10,7 @@
 #include "broker/base/mutex.h"
 #include "operator/api/namespace_prefixes.h"
 #include "operator/kube/client.h"
-#include "operator/plan/observed_topic.h"
+#include "operator/plan/topics/observed_topic.h"
 
 namespace millrace::controller {
 

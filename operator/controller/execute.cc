@@ -12,7 +12,7 @@
 #include "operator/desired/names.h"
 #include "operator/kube/time.h"
 #include "operator/plan/cluster_plan.h"
-#include "operator/plan/topic_plan.h"
+#include "operator/plan/topics/topic_plan.h"
 
 namespace millrace::controller {
 

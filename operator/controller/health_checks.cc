@@ -7,7 +7,7 @@
 #include "operator/controller/observe.h"
 #include "operator/controller/status.h"
 #include "operator/kube/time.h"
-#include "operator/plan/cluster_health.h"
+#include "operator/plan/cluster/cluster_health.h"
 #include "operator/plan/cluster_plan.h"
 
 namespace millrace::controller {

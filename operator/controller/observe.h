@@ -12,7 +12,7 @@
 #include "operator/controller/topic_index.h"
 #include "operator/kube/client.h"
 #include "operator/plan/observed.h"
-#include "operator/plan/observed_topic.h"
+#include "operator/plan/topics/observed_topic.h"
 
 namespace millrace::controller {
 

@@ -6,8 +6,8 @@
 #include "operator/controller/observe.h"
 #include "operator/desired/names.h"
 #include "operator/desired/security.h"
+#include "operator/plan/cluster/cluster_restart.h"
 #include "operator/plan/cluster_plan.h"
-#include "operator/plan/cluster_restart.h"
 
 namespace millrace::controller {
 

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "operator/controller/observe.h"
-#include "operator/plan/topic_plan.h"
+#include "operator/plan/topics/topic_plan.h"
 
 namespace millrace::controller {
 

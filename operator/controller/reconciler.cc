@@ -13,10 +13,10 @@
 #include "operator/desired/keys.h"
 #include "operator/desired/names.h"
 #include "operator/desired/security.h"
-#include "operator/plan/cluster_offline_growth.h"
+#include "operator/plan/cluster/cluster_security.h"
 #include "operator/plan/cluster_plan.h"
-#include "operator/plan/cluster_security.h"
-#include "operator/plan/topic_plan.h"
+#include "operator/plan/topics/topic_plan.h"
+#include "operator/plan/volumes/cluster_offline_growth.h"
 
 namespace millrace::controller {
 

@@ -12,7 +12,7 @@
 #include "broker/base/mutex.h"
 #include "operator/api/kafka_topic.h"
 #include "operator/controller/kafka_clients.h"
-#include "operator/plan/observed_topic.h"
+#include "operator/plan/topics/observed_topic.h"
 
 namespace millrace::controller {
 

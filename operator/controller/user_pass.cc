@@ -12,7 +12,7 @@
 #include "operator/desired/names.h"
 #include "operator/kube/time.h"
 #include "operator/plan/cluster_plan.h"
-#include "operator/plan/user_plan.h"
+#include "operator/plan/users/user_plan.h"
 
 namespace millrace::controller {
 namespace {
@@ -209,7 +209,7 @@ class UserPass {
     return ok();
   }
 
-  // Whether the user has lost this owner (broker/metadata/users.h), and no other namespace has a claim to it.
+  // Whether the user has lost this owner (broker/metadata/image/users.h), and no other namespace has a claim to it.
   bool may_succeed(std::string owner) {
     const bool is_released = owner.starts_with('-');
     if (is_released) owner.erase(0, 1);

@@ -1,5 +1,5 @@
 #include "operator/convert/convert_test_support.h"
-#include "operator/plan/refusals.h"
+#include "operator/plan/cluster/refusals.h"
 
 namespace millrace::convert {
 namespace {

@@ -3,7 +3,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "broker/metadata/topic_config.h"
+#include "broker/metadata/config/topic_config.h"
 #include "broker/properties/kafka_properties.h"
 #include "operator/convert/field_rules.h"
 #include "operator/convert/parts.h"

@@ -5,7 +5,7 @@
 #include <sstream>
 #include <utility>
 
-#include "broker/metadata/acl.h"
+#include "broker/metadata/image/acl.h"
 #include "operator/convert/field_rules.h"
 #include "operator/convert/parts.h"
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "operator/plan/cluster_health.h"
+#include "operator/plan/cluster/cluster_health.h"
 #include "operator/plan/cluster_plan.h"
 
 namespace millrace::plan {

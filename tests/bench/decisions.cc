@@ -4,7 +4,7 @@
 #include <cstdio>
 #include <string>
 
-#include "broker/metadata/cluster_test_support.h"
+#include "broker/metadata/controller/cluster_test_support.h"
 
 namespace {
 

@@ -6,9 +6,9 @@
 #include "tests/manual/markdown.h"
 #include "tests/manual/pages.h"
 
-#include "broker/metadata/group_config.h"
-#include "broker/metadata/metadata_config.h"
-#include "broker/metadata/topic_config.h"
+#include "broker/metadata/config/group_config.h"
+#include "broker/metadata/config/metadata_config.h"
+#include "broker/metadata/config/topic_config.h"
 #include "broker/properties/kafka_properties.h"
 #include "broker/properties/properties.h"
 

@@ -8,9 +8,9 @@
 #include "tests/manual/markdown.h"
 #include "tests/manual/pages.h"
 
-#include "broker/app/app_metrics.h"
+#include "broker/app/metrics/app_metrics.h"
 #include "broker/io/sim/sim_clock.h"
-#include "broker/metadata/image_builder.h"
+#include "broker/metadata/records/image_builder.h"
 #include "broker/protocol/api_key.h"
 #include "operator/app/api_metrics.h"
 #include "operator/app/metrics_text.h"

@@ -5,7 +5,7 @@
 #include "tests/sim/cluster.h"
 
 #include "broker/protocol/batch_header.h"
-#include "broker/storage/offset_checkpoint.h"
+#include "broker/storage/disk/offset_checkpoint.h"
 
 namespace millrace::sim {
 namespace {

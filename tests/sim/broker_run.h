@@ -8,7 +8,7 @@
 #include "tests/sim/node_time.h"
 #include "tests/sim/world.h"
 
-#include "broker/app/broker_status.h"
+#include "broker/app/node/broker_status.h"
 #include "broker/io/sim/sim_file_system.h"
 
 namespace millrace::sim {

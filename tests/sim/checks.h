@@ -9,7 +9,7 @@
 
 #include "tests/sim/truth.h"
 
-#include "broker/metadata/cluster_image.h"
+#include "broker/metadata/image/cluster_image.h"
 #include "broker/replication/partition.h"
 
 namespace millrace::sim {

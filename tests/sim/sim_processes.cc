@@ -3,7 +3,7 @@
 #include "tests/sim/cluster.h"
 #include "tests/sim/operator_side.h"
 
-#include "broker/app/node_config.h"
+#include "broker/app/config/node_config.h"
 
 namespace millrace::sim {
 namespace {

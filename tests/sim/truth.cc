@@ -5,7 +5,7 @@
 
 #include "broker/protocol/batch_header.h"
 #include "broker/protocol/record_batch.h"
-#include "broker/storage/intact_batches.h"
+#include "broker/storage/batch/intact_batches.h"
 
 namespace millrace::sim {
 

@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "broker/raft/node/entry_codec.h"
-#include "broker/storage/batch_scanner.h"
+#include "broker/storage/batch/batch_scanner.h"
 
 namespace millrace::raft {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "broker/io/file_system.h"
 #include "broker/raft/core/types.h"
-#include "broker/storage/segment_file.h"
+#include "broker/storage/segment/segment_file.h"
 
 namespace millrace::raft {
 

@@ -13,7 +13,7 @@
 #include "broker/raft/node/log_birth.h"
 #include "broker/raft/node/quorum_state.h"
 #include "broker/raft/node/snapshot_file.h"
-#include "broker/storage/log.h"
+#include "broker/storage/log/log.h"
 
 namespace millrace::raft {
 

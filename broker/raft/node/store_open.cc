@@ -6,7 +6,7 @@
 #include "broker/raft/node/store.h"
 #include "broker/raft/node/store_files.h"
 #include "broker/raft/node/tail_rewrite.h"
-#include "broker/storage/segment_file.h"
+#include "broker/storage/segment/segment_file.h"
 
 namespace millrace::raft {
 namespace {

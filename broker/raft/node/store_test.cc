@@ -2,7 +2,7 @@
 #include "broker/protocol/record_batch.h"
 #include "broker/raft/node/entry_codec.h"
 #include "broker/raft/node/store_test_support.h"
-#include "broker/storage/disk_reserve.h"
+#include "broker/storage/disk/disk_reserve.h"
 
 namespace millrace::raft::testing {
 namespace {

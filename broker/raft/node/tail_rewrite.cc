@@ -5,8 +5,8 @@
 #include <utility>
 #include <vector>
 
-#include "broker/storage/batch_scanner.h"
-#include "broker/storage/segment_file.h"
+#include "broker/storage/batch/batch_scanner.h"
+#include "broker/storage/segment/segment_file.h"
 
 namespace millrace::raft {
 namespace {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "broker/io/event_loop.h"
-#include "broker/metadata/cluster_image.h"
+#include "broker/metadata/image/cluster_image.h"
 #include "broker/replication/links/follower_link.h"
 #include "broker/replication/links/link_context.h"
 #include "broker/replication/links/peer_transport.h"

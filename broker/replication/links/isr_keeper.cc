@@ -4,7 +4,7 @@
 #include <unordered_set>
 #include <utility>
 
-#include "broker/metadata/partition_rules.h"
+#include "broker/metadata/state/partition_rules.h"
 #include "broker/replication/partition.h"
 
 namespace millrace::replication {

@@ -11,7 +11,7 @@
 #include "broker/base/clock.h"
 #include "broker/base/mutex.h"
 #include "broker/io/event_loop.h"
-#include "broker/metadata/cluster_image.h"
+#include "broker/metadata/image/cluster_image.h"
 #include "broker/replication/isr_changes.h"
 #include "broker/replication/leader_state.h"
 #include "broker/replication/partition_manager.h"

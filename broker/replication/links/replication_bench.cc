@@ -12,10 +12,10 @@
 #include "broker/io/posix/kernel_random.h"
 #include "broker/io/posix/posix_file_system.h"
 #include "broker/io/posix/real_clock.h"
-#include "broker/metadata/image_builder.h"
+#include "broker/metadata/records/image_builder.h"
 #include "broker/protocol/record_batch.h"
 #include "broker/replication/links/replicator.h"
-#include "broker/storage/file_cache.h"
+#include "broker/storage/disk/file_cache.h"
 
 namespace {
 

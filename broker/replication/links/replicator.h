@@ -8,7 +8,7 @@
 #include "broker/base/uuid.h"
 #include "broker/io/event_loop.h"
 #include "broker/io/random.h"
-#include "broker/metadata/topic_config.h"
+#include "broker/metadata/config/topic_config.h"
 #include "broker/replication/links/isr_keeper.h"
 #include "broker/replication/links/peer_transport.h"
 #include "broker/replication/partition_manager.h"

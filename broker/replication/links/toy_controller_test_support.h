@@ -7,7 +7,7 @@
 #include <set>
 
 #include "broker/io/sim/sim_event_loop.h"
-#include "broker/metadata/image_builder.h"
+#include "broker/metadata/records/image_builder.h"
 #include "broker/replication/isr_changes.h"
 
 namespace millrace::replication::testing {

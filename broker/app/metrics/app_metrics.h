@@ -1,0 +1,95 @@
+#pragma once
+
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "broker/control/control_metrics.h"
+#include "broker/groups/coordinator_metrics.h"
+#include "broker/groups/host/group_lag.h"
+#include "broker/metadata/image/cluster_image.h"
+#include "broker/raft/node/node.h"
+#include "broker/replication/partition_types.h"
+#include "broker/replication/replication_metrics.h"
+#include "broker/server/handler.h"
+#include "broker/server/purgatory.h"
+#include "broker/server/quotas.h"
+#include "broker/server/request_times.h"
+#include "broker/server/server_metrics.h"
+#include "broker/storage/storage_metrics.h"
+#include "broker/transactions/transaction_metrics.h"
+
+namespace millrace::app {
+
+// Counts of replicas on this broker.
+struct PartitionCounts {
+  int64_t replicas = 0;
+  int64_t offline = 0;  // with failed logs
+  int64_t damaged = 0;  // with unreadable records
+  int64_t led = 0;
+  int64_t under_replicated = 0;  // counts only partitions led here
+  int64_t under_min_isr = 0;
+  uint64_t bytes = 0;
+  uint64_t uncommitted_bytes_max = 0;
+  int64_t lag_records_max = 0;
+
+  void add(const replication::PartitionSummary& one);
+};
+
+// A replica on this broker.
+struct PartitionRow {
+  replication::TopicPartition id;
+  replication::PartitionSummary summary;
+};
+
+class Page;
+
+// The sources of the values in /metrics. Borrowed.
+struct MetricSources {
+  const storage::StorageMetrics* storage = nullptr;
+  uint64_t reserve_missing_bytes = 0;  // see storage::DiskReserve
+  uint64_t stray_bytes = 0;
+  const coordinator::CoordinatorMetrics* coordinator = nullptr;
+  const transactions::TransactionMetrics* transactions = nullptr;
+  const server::ServerMetrics* server = nullptr;
+  server::Quotas* quotas = nullptr;
+  const server::ThrottleMetrics* connection_waits = nullptr;
+  std::vector<const server::RequestTimes*> request_times;
+  const server::FollowerReadMetrics* follower_reads = nullptr;
+  std::span<const server::Handler> handlers;  // provides the labels for ServerMetrics::apis
+  const server::Purgatory* purgatory = nullptr;
+  const control::ControlMetrics* control = nullptr;
+  const replication::ReplicationMetrics* replication = nullptr;
+  const raft::NodeMetrics* raft = nullptr;
+  raft::NodeStatus quorum;
+  metadata::ImagePointer image;
+  PartitionCounts partitions;
+  metadata::BrokerLoad load;
+  std::optional<std::vector<PartitionRow>> rows;  // set with millrace.metrics.strimzi.compatible
+  coordinator::GroupLags lags;
+  size_t tail_bytes = 0;
+  bool is_controller = false;
+  bool is_isolated = false;
+  std::string version;
+  std::function<void(Page&)> add_security{};
+};
+
+// Metrics of the broker's role in the cluster: app_metrics_cluster.cc.
+void add_raft(Page& page, const MetricSources& sources);
+void add_control(Page& page, const MetricSources& sources);
+void add_replication(Page& page, const MetricSources& sources);
+// Quotas, and the stages of requests: app_metrics_clients.cc.
+void add_quotas(Page& page, const MetricSources& sources);
+void add_request_stages(Page& page, const MetricSources& sources);
+// Lag of consumer groups: app_metrics_groups.cc. The second function uses the names of Kafka Exporter.
+void add_group_lag(Page& page, const coordinator::GroupLags& lags);
+void add_exporter_groups(Page& page, const coordinator::GroupLags& lags);
+// The same values under the names that dashboards and alerts for Strimzi use: app_metrics_strimzi.cc.
+void add_strimzi(Page& page, const MetricSources& sources);
+
+// Returns the metrics in Prometheus' text format. app/ defines the names of all metrics of a broker, each once.
+std::string metrics_page(const MetricSources& sources);
+
+}  // namespace millrace::app

@@ -1,0 +1,91 @@
+#include "broker/app/metrics/http_endpoints.h"
+
+#include <atomic>
+#include <utility>
+
+#include "broker/io/http_server.h"
+#include "broker/io/posix/epoll_event_loop.h"
+#include "broker/io/posix/epoll_network.h"
+
+namespace millrace::app {
+
+using Reply = std::function<void(io::HttpResponse)>;
+
+struct HttpEndpoints::State {
+  ~State();
+  void handle(const io::HttpRequest& request, Reply reply);
+  io::HttpResponse make_page(const std::string& path) const;
+
+  HttpOptions options;
+  io::posix::EpollNetwork network;
+  std::unique_ptr<io::posix::EpollEventLoop> connections, probes, metrics;
+  std::unique_ptr<io::HttpServer> server;
+  std::atomic<size_t> queued_probes{0}, queued_metrics{0};  // requests that are not answered yet
+};
+
+HttpEndpoints::State::~State() {
+  if (metrics) metrics->stop();
+  if (probes) probes->stop();
+  if (connections) connections->stop();
+  server.reset();
+}
+
+void HttpEndpoints::State::handle(const io::HttpRequest& request, Reply reply) {
+  if (request.path == "/healthz") return reply({.body = "ok\n"});
+  if (request.path == "/slow" && options.slow) return reply({.type = "application/json", .body = options.slow()});
+  if (request.path == "/version") {
+    return reply({.type = "application/json", .body = "{\"version\":\"" + options.version + "\"}\n"});
+  }
+  if (request.path != "/metrics" && request.path != "/readyz") return reply({.status = 404, .body = "no such page\n"});
+  const bool is_probe = request.path == "/readyz";
+  std::atomic<size_t>& queued = is_probe ? queued_probes : queued_metrics;
+  if (queued.load() >= kQueuedMax) return reply({.status = 503, .body = "too many requests wait for this page\n"});
+  ++queued;
+  (is_probe ? probes : metrics)->post([this, &queued, path = request.path, reply = std::move(reply)] {
+    io::HttpResponse page = make_page(path);
+    --queued;
+    reply(std::move(page));
+  });
+}
+
+io::HttpResponse HttpEndpoints::State::make_page(const std::string& path) const {
+  if (path == "/metrics") return {.type = "text/plain; version=0.0.4; charset=utf-8", .body = options.metrics()};
+  const std::string why = options.not_ready();
+  const std::string note = options.note ? options.note() : std::string();
+  return {.status = why.empty() ? 200 : 503,
+          .body = (why.empty() ? "ready" : why) + "\n" + (note.empty() ? note : note + "\n")};
+}
+
+HttpEndpoints::HttpEndpoints(std::unique_ptr<State> state) : state_(std::move(state)) {}
+
+HttpEndpoints::~HttpEndpoints() = default;
+
+const io::Endpoint& HttpEndpoints::at() const { return state_->options.at; }
+
+Result<std::unique_ptr<HttpEndpoints>> HttpEndpoints::open(HttpOptions options) {
+  auto state = std::make_unique<State>();
+  state->options = std::move(options);
+  io::Endpoint& at = state->options.at;
+  TRY_ASSIGN(state->probes, io::posix::EpollEventLoop::start("http-probes"));
+  TRY_ASSIGN(state->metrics, io::posix::EpollEventLoop::start("http-metrics"));
+  TRY_ASSIGN(state->connections, io::posix::EpollEventLoop::start("http"));
+  auto server =
+      io::HttpServer::open({.network = &state->network,
+                            .loop = state->connections.get(),
+                            .at = at,
+                            .handle = [raw = state.get()](const io::HttpRequest& request,
+                                                          Reply reply) { raw->handle(request, std::move(reply)); },
+                            .wrap = state->options.wrap});
+  if (!server) {
+    const bool is_taken = server.error().code == Errc::in_use;
+    return Error{server.error().code,
+                 "millrace.http.listener " + at.to_string() + " cannot be bound" +
+                     (is_taken ? ": choose another address with --set millrace.http.listener=HOST:PORT"
+                               : " (" + server.error().context + ")")};
+  }
+  state->server = *std::move(server);
+  at.port = state->server->at().port;
+  return std::unique_ptr<HttpEndpoints>(new HttpEndpoints(std::move(state)));
+}
+
+}  // namespace millrace::app

@@ -1,0 +1,224 @@
+#include "broker/app/node/node.h"
+
+#include <optional>
+#include <thread>
+
+#include "broker/app/logger.h"
+#include "broker/app/metrics/app_metrics.h"
+#include "broker/app/metrics/http_endpoints.h"
+#include "broker/app/metrics/slow_page.h"
+#include "broker/app/node/await.h"
+#include "broker/app/node/broker_status.h"
+#include "broker/app/node/gate.h"
+#include "broker/app/node/peer_network.h"
+#include "broker/control/load_meter.h"
+#include "broker/io/posix/boot_id.h"
+#include "broker/io/posix/epoll_event_loop.h"
+#include "broker/io/posix/epoll_network.h"
+#include "broker/io/posix/kernel_random.h"
+#include "broker/io/posix/posix_file_system.h"
+#include "broker/io/posix/process_usage.h"
+#include "broker/io/posix/real_clock.h"
+#include "broker/properties/process_config.h"
+#include "broker/storage/storage_config.h"
+
+namespace millrace::app {
+
+using io::posix::EpollEventLoop;
+
+// A Broker with the threads, sockets and security of a Linux process.
+struct Node::State {
+  State(NodeConfig node_config, NodeEvents events)
+      : config(std::move(node_config)), broker(config, platform(), opening_the_gate(std::move(events))) {}
+
+  Platform platform();
+  NodeEvents opening_the_gate(NodeEvents events);
+  Status open();
+  Status open_server();
+  Status open_quorum();
+  std::string metrics() const;
+  Status stop();
+
+  const NodeConfig config;
+  io::posix::RealClock clock;
+  io::posix::KernelRandom random;
+  io::posix::PosixFileSystem fs;
+  io::posix::EpollNetwork network;
+  std::unique_ptr<EpollEventLoop> background;
+  Broker broker;
+  NodeSecurity security{config, fs, clock, broker.images};
+  std::unique_ptr<EpollEventLoop> quorum_disk, apply, transactions;
+  PeerNetwork peers{broker, security, clock, network};
+  BrokerStatus status{
+      broker,
+      {.refusal = [this] { return peers.refusal(); }, .keys_digest = [this] { return security.keys_digest(); }}};
+  std::unique_ptr<control::LoadMeter> load_meter;
+  std::vector<std::unique_ptr<EpollEventLoop>> reactors;
+  std::optional<Gate> accepting;  // blocks the loop that accepts connections
+  std::unique_ptr<HttpEndpoints> http;
+  bool is_stopped = false;
+};
+
+Platform Node::State::platform() {
+  return {.clock = &clock,
+          .random = &random,
+          .fs = &fs,
+          .network = &network,
+          .boot_id = io::posix::boot_id(),
+          .open_files = share_open_files(static_cast<uint64_t>(config_int(config.values, storage::kOpenFilesMax)))};
+}
+
+NodeEvents Node::State::opening_the_gate(NodeEvents events) {
+  events.on_serving = [this, tell = std::move(events.on_serving)] {
+    accepting->open();
+    if (tell) tell();
+  };
+  return events;
+}
+
+Status Node::State::open() {
+  TRY(security.open());
+  TRY(broker.open_storage());
+  TRY_ASSIGN(background, EpollEventLoop::start("background"));
+  load_meter = std::make_unique<control::LoadMeter>(
+      control::LoadMeterOptions{.loop = background.get(),
+                                .clock = &clock,
+                                .cpu_seconds = &io::posix::cpu_seconds,
+                                .cpus = io::posix::usable_cpus(),
+                                .disk = [this] { return fs.disk_space(broker.disk.dir->path()); }});
+  TRY(open_server());
+  TRY(open_quorum());
+  TRY_ASSIGN(http, HttpEndpoints::open({.at = config.http,
+                                        .metrics = [this] { return metrics(); },
+                                        .not_ready = [this] { return status.not_ready(); },
+                                        .note = [this] { return status.readiness_note(); },
+                                        .version = kBuildVersion,
+                                        .slow = [this] { return slow_page(*broker.clients.server, config.id, clock); },
+                                        .wrap = security.http_wrapper()}));
+  broker.join(peers.at().port, [this] { return load_meter->load(); });
+  return ok();
+}
+
+// Binds the listeners, but does not answer clients yet.
+Status Node::State::open_server() {
+  const auto wanted = broker.server_config().reactors;
+  const size_t count = wanted > 0 ? static_cast<size_t>(wanted) : std::max(1U, std::thread::hardware_concurrency());
+  std::vector<io::EventLoop*> loops;
+  for (size_t i = 0; i < count; ++i) {
+    TRY_ASSIGN(auto loop, EpollEventLoop::start("reactor-" + std::to_string(i)));
+    loops.push_back(loop.get());
+    reactors.push_back(std::move(loop));
+  }
+  accepting.emplace(*reactors.front());
+  return broker.open_server(std::move(loops), [this](server::ServerOptions& options) { security.protect(options); });
+}
+
+Status Node::State::open_quorum() {
+  TRY_ASSIGN(quorum_disk, EpollEventLoop::start("quorum-disk"));
+  TRY_ASSIGN(apply, EpollEventLoop::start("metadata"));
+  TRY_ASSIGN(transactions, EpollEventLoop::start("transactions"));
+  Loops loops{.background = background.get(),
+              .quorum_disk = quorum_disk.get(),
+              .apply = apply.get(),
+              .transactions = transactions.get()};
+  TRY_ASSIGN(const Transports transports, peers.connect(loops));
+  TRY(broker.open_quorum(loops, transports, [this](BrokerId peer) { peers.on_other_log(peer); }));
+  security.write_audit_through(*broker.quorum.peer_route);
+  return peers.listen(status);
+}
+
+std::string Node::State::metrics() const {
+  server::Server& server = *broker.clients.server;
+  control::MetadataQuorum& quorum = *broker.quorum.member;
+  MetricSources sources{.storage = &broker.disk.metrics,
+                        .reserve_missing_bytes = broker.disk.dir->reserve().missing_bytes(),
+                        .coordinator = &broker.coordinators.group_metrics,
+                        .transactions = &broker.coordinators.transaction_metrics,
+                        .server = &server.metrics(),
+                        .quotas = server.quotas().get(),
+                        .connection_waits = &server.connection_waits(),
+                        .request_times = server.request_times(),
+                        .follower_reads = &broker.clients.follower_reads,
+                        .handlers = broker.clients.services.handlers,
+                        .purgatory = broker.clients.purgatory.get(),
+                        .control = &broker.quorum.metrics,
+                        .replication = &broker.replicas.metrics,
+                        .raft = &quorum.node().metrics(),
+                        .quorum = quorum.node().status(),
+                        .image = broker.images.load(),
+                        .partitions = {},
+                        .load = load_meter->load(),
+                        .version = kBuildVersion};
+  sources.add_security = [this](Page& page) { security.add_metrics(page); };
+  sources.is_controller = quorum.host().is_active();
+  if (broker.is_serving()) {
+    replication::PartitionManager& partitions = *broker.replicas.partitions;
+    sources.is_isolated = broker.is_isolated();
+    sources.tail_bytes = partitions.tail_bytes();
+    sources.partitions.offline = partitions.unreadable().unopened;
+    sources.stray_bytes = partitions.stray_bytes();
+    if (!broker.is_stopping()) sources.lags = broker.coordinators.group_lag->measure();
+    if (config_bool(config.values, properties::kStrimziMetrics)) sources.rows.emplace();
+    for (const auto& partition : partitions.all()) {
+      const replication::PartitionSummary summary = partition->summary();
+      sources.partitions.add(summary);
+      if (sources.rows) sources.rows->push_back({partition->id(), summary});
+    }
+  }
+  return metrics_page(sources);
+}
+
+Status Node::State::stop() {
+  if (std::exchange(is_stopped, true)) return ok();
+  await([this](Broker::Done done) { broker.leave(std::move(done)); });
+  await([this](Broker::Done done) { broker.end_start(std::move(done)); });
+  http.reset();
+  await([this](Broker::Done done) {
+    broker.stop_serving(std::move(done));
+    // Only now, because a broker that has never served has no partitions for the requests that wait behind the gate.
+    accepting.reset();
+  });
+  for (const auto& loop : reactors) loop->stop();
+  security.stop();
+  await([this](Broker::Done done) { broker.stop_quorum(std::move(done)); });
+  peers.disconnect();
+  if (broker.quorum.peer_route) broker.quorum.peer_route->close();
+  if (transactions) {
+    run_on(*transactions, [] {});  // answers requests that have just ended
+    transactions->stop();
+  }
+  peers.stop_loops();
+  for (EpollEventLoop* loop : {quorum_disk.get(), apply.get(), background.get()}) {
+    if (loop != nullptr) loop->stop();
+  }
+  Status closed = broker.close();
+  broker.destroy();
+  peers.close_port();
+  return closed;
+}
+
+Node::Node(std::unique_ptr<State> state) : state_(std::move(state)) {}
+
+Node::~Node() {
+  const Status stopped = state_->stop();
+  if (!stopped) kLog.error("the broker did not stop cleanly", {{"error", stopped.error().to_string()}});
+}
+
+Result<std::unique_ptr<Node>> Node::open(NodeConfig config, NodeEvents events) {
+  // Construct the node first: if a step fails, its destructor stops what earlier steps started.
+  std::unique_ptr<Node> node(new Node(std::make_unique<State>(std::move(config), std::move(events))));
+  TRY(node->state_->open());
+  return node;
+}
+
+std::vector<server::ListenerOptions> Node::listeners() const { return state_->broker.clients.server->listeners(); }
+
+io::Endpoint Node::http() const { return state_->http->at(); }
+
+io::Endpoint Node::rpc() const { return state_->peers.at(); }
+
+Status Node::stop() { return state_->stop(); }
+
+const char* const kBuildVersion = MILLRACE_VERSION;
+
+}  // namespace millrace::app

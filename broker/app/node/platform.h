@@ -1,0 +1,53 @@
+#pragma once
+
+#include <string>
+
+#include "broker/app/node/open_files.h"
+#include "broker/base/clock.h"
+#include "broker/control/controller_calls.h"
+#include "broker/io/event_loop.h"
+#include "broker/io/file_system.h"
+#include "broker/io/network.h"
+#include "broker/io/random.h"
+#include "broker/raft/node/node.h"
+#include "broker/replication/links/peer_transport.h"
+#include "broker/storage/log/flusher.h"
+
+// What a Broker runs on. A Node provides Linux and gRPC, and the simulation provides its own implementations. All
+// pointers are borrowed and outlive the broker.
+namespace millrace::app {
+
+struct Platform {
+  Clock* clock = nullptr;
+  io::Random* random = nullptr;
+  io::FileSystem* fs = nullptr;
+  io::Network* network = nullptr;  // for clients
+  std::string boot_id;             // changes when the machine restarts
+  OpenFilesShares open_files;
+  size_t flusher_threads = storage::Flusher::kThreads;
+  size_t log_opening_threads = 2;
+  // The simulation lowers these, so that its short runs make and send snapshots of the metadata log.
+  int64_t snapshot_entries = raft::NodeOptions{}.snapshot_entries;
+  int64_t trailing_entries = raft::NodeOptions{}.core.trailing_entries;
+};
+
+// The event loops besides those of client connections. Heartbeats of the quorum and of brokers have their own, so that
+// they do not wait behind record data.
+struct Loops {
+  io::EventLoop* background = nullptr;  // retention, compaction, group loading and timers
+  io::EventLoop* replication = nullptr;
+  io::EventLoop* quorum = nullptr;
+  io::EventLoop* quorum_disk = nullptr;
+  io::EventLoop* apply = nullptr;  // applies the metadata log and publishes images
+  io::EventLoop* control = nullptr;
+  io::EventLoop* transactions = nullptr;  // requests of other brokers, which may write to a slow disk
+};
+
+// The transports to other brokers.
+struct Transports {
+  raft::Transport* raft = nullptr;
+  replication::PeerTransport* replication = nullptr;
+  control::ControllerChannel* controller = nullptr;
+};
+
+}  // namespace millrace::app

@@ -1,0 +1,49 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "broker/base/uuid.h"
+#include "broker/groups/consumer_config.h"
+#include "broker/machine/decision.h"
+
+namespace millrace::coordinator {
+
+// Whether a client may know of a topic. Any thread.
+using TopicFilter = std::function<bool(const std::string& topic)>;
+
+struct TopicShape {
+  Uuid id;
+  int32_t partitions = 0;
+};
+
+// The cluster's topics and the configurations of its groups at one moment. Immutable. This class describes a cluster
+// that has neither; app/ derives a view of an image from it.
+class ClusterView {
+ public:
+  virtual ~ClusterView() = default;
+  // Whether ACLs hide topics from some clients.
+  virtual bool hides_topics() const { return false; }
+  // Views with the same number have topics with the same names and shapes, and the same ACLs.
+  virtual int64_t topics_version() const { return 0; }
+  virtual std::optional<TopicShape> find_topic(std::string_view /*name*/) const { return std::nullopt; }
+  virtual const std::string* name_of(const Uuid& /*topic*/) const { return nullptr; }             // null: no such topic
+  virtual void for_each_topic(const std::function<void(const std::string&)>& /*visit*/) const {}  // sorted by name
+  virtual ConsumerTimes times_of(std::string_view /*group*/, const ConsumerConfig& config) const {
+    return config.times;
+  }
+};
+
+// The inputs of a decision about a ConsumerGroup, besides the state and the command.
+struct Context {
+  machine::Now now;
+  std::shared_ptr<const ClusterView> cluster;  // never null
+  size_t batch_bytes_max = SIZE_MAX;           // see machine::LogWriter
+};
+
+}  // namespace millrace::coordinator

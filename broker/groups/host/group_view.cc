@@ -1,0 +1,61 @@
+#include "broker/groups/host/group_view.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/groups/coordinator_config.h"
+#include "broker/metadata/config/group_config.h"
+#include "broker/security/security_config.h"
+
+namespace millrace::coordinator {
+
+GroupView::GroupView(const GroupView& before, metadata::ImagePointer image, const metadata::BrokerConfigView* broker)
+    : image_(std::move(image)), topics_version_(before.topics_version_) {
+  // Most images only change leaders or in-sync sets, which do not concern groups.
+  const auto changes = metadata::TopicChanges::between(*before.image_, *image_);
+  const auto changes_shape = [](const metadata::TopicChange& change) {
+    return !change.before || !change.now || change.before->partitions.size() != change.now->partitions.size();
+  };
+  if (std::any_of(changes.begin(), changes.end(), changes_shape) || before.image_->acls != image_->acls) {
+    ++topics_version_;
+  }
+  if (broker == nullptr) return;
+  hides_topics_ = broker->static_values != nullptr && security::has_authorizer(*broker->static_values);
+  const ConfigKey* key = find_config_key(kCoordinatorConfig, "group.consumer.assignment.interval.ms");
+  assignment_interval_ = std::chrono::milliseconds(metadata::effective_broker_int(*image_, *key, *broker));
+}
+
+std::optional<TopicShape> GroupView::find_topic(std::string_view name) const {
+  const metadata::TopicImage* topic = image_->find_topic(name);
+  if (topic == nullptr) return std::nullopt;
+  return TopicShape{topic->id, static_cast<int32_t>(topic->partitions.size())};
+}
+
+const std::string* GroupView::name_of(const Uuid& topic) const {
+  const metadata::TopicImage* found = image_->find_topic(topic);
+  return found == nullptr ? nullptr : &found->name;
+}
+
+void GroupView::for_each_topic(const std::function<void(const std::string&)>& visit) const {
+  for (const auto& [name, topic] : image_->topics()) visit(name);
+}
+
+ConsumerTimes GroupView::times_of(std::string_view group, const ConsumerConfig& config) const {
+  using ConsumerTimes;
+  ConsumerTimes times = config.times;
+  if (assignment_interval_) times.assignment_interval = *assignment_interval_;
+  const auto take = [&](std::chrono::milliseconds ConsumerTimes::*field, std::optional<int32_t> own) {
+    if (!own) return;
+    times.*field =
+        std::min(std::max(std::chrono::milliseconds(*own), config.times_min.*field), config.times_max.*field);
+  };
+  const metadata::ConsumerGroupOverrides overrides = metadata::consumer_group_overrides(*image_, group);
+  take(&ConsumerTimes::session_timeout, overrides.session_timeout_ms);
+  take(&ConsumerTimes::heartbeat_interval, overrides.heartbeat_interval_ms);
+  take(&ConsumerTimes::assignment_interval, overrides.assignment_interval_ms);
+  // The two values may come from different places. Members must not expire between two heartbeats.
+  if (times.heartbeat_interval >= times.session_timeout) times.heartbeat_interval = times.session_timeout / 3;
+  return times;
+}
+
+}  // namespace millrace::coordinator

@@ -1,0 +1,157 @@
+// ListOffsets (2): returns offsets by timestamp, and the first and last offsets of partitions.
+
+#include "broker/protocol/messages/list_offsets.h"
+
+#include <set>
+#include <utility>
+
+#include "broker/handlers/handlers.h"
+#include "broker/handlers/records/partition_lookup.h"
+#include "broker/handlers/rights.h"
+#include "broker/server/error_map.h"
+#include "broker/server/services.h"
+
+namespace millrace::server::handlers {
+
+namespace {
+
+using protocol::ErrorCode;
+using protocol::ListOffsetsRequest;
+using protocol::ListOffsetsResponse;
+using replication::IsolationLevel;
+
+constexpr int16_t kFirstNotAvailableVersion = 5;  // with OFFSET_NOT_AVAILABLE; before: LEADER_NOT_AVAILABLE
+
+// Timestamps with a special meaning.
+enum class SpecialTime : int64_t {
+  latest = -1,
+  earliest = -2,
+  max_timestamp = -3,            // KIP-734
+  earliest_local = -4,           // KIP-405: without tiers the same as earliest
+  latest_tiered = -5,            // KIP-1005: without tiers there is none
+  earliest_pending_upload = -6,  // KIP-1023: likewise
+};
+
+bool is_known(int64_t timestamp, int16_t version) {
+  if (timestamp >= 0) return true;
+  switch (static_cast<SpecialTime>(timestamp)) {
+    case SpecialTime::latest:
+    case SpecialTime::earliest:
+      return true;
+    case SpecialTime::max_timestamp:
+      return version >= 7;
+    case SpecialTime::earliest_local:
+      return version >= 8;
+    case SpecialTime::latest_tiered:
+      return version >= 9;
+    case SpecialTime::earliest_pending_upload:
+      return version >= 11;
+  }
+  return false;
+}
+
+using Offered = std::optional<storage::TimestampOffset>;
+using Found = Result<Offered>;
+
+Found find_offset(replication::Partition& partition, int64_t timestamp, IsolationLevel isolation,
+                  LeaderEpoch expected) {
+  if (timestamp >= 0) return partition.find_by_timestamp(timestamp, isolation, expected);
+  TRY_ASSIGN(const replication::PartitionOffsets offsets, partition.offsets(expected));
+  switch (static_cast<SpecialTime>(timestamp)) {
+    case SpecialTime::latest: {
+      const Offset end = isolation == IsolationLevel::read_committed ? offsets.last_stable : offsets.high_watermark;
+      return Offered(storage::TimestampOffset{.offset = end, .leader_epoch = partition.leader_epoch()});
+    }
+    case SpecialTime::earliest:
+    case SpecialTime::earliest_local:
+      return Offered(
+          storage::TimestampOffset{.offset = offsets.log_start, .leader_epoch = partition.epoch_at(offsets.log_start)});
+    case SpecialTime::max_timestamp:
+      return partition.find_max_timestamp(isolation, expected);
+    case SpecialTime::latest_tiered:
+    case SpecialTime::earliest_pending_upload:
+      break;
+  }
+  return Offered();
+}
+
+// A new leader learns from its followers which records of its predecessor are committed. Until it knows this for all of
+// them, its high watermark may be lower than one that clients have seen (KIP-207).
+bool is_behind(const replication::Partition& partition) {
+  const Result<storage::EpochEndOffset> former =
+      partition.end_offset_for_epoch(LeaderEpoch{partition.leader_epoch().value() - 1}, kNoLeaderEpoch);
+  const Result<replication::PartitionOffsets> offsets = partition.offsets();
+  return former && offsets && former->end_offset > offsets->high_watermark;
+}
+
+// Returns whether a higher high watermark would change the answer.
+bool depends_on_end(int64_t timestamp, const Offered& found) {
+  if (timestamp >= 0) return !found;
+  const auto special = static_cast<SpecialTime>(timestamp);
+  return special == SpecialTime::latest || special == SpecialTime::max_timestamp;
+}
+
+void handle_list_offsets(Services& services, RequestContext context, ListOffsetsRequest request,
+                         Reply<ListOffsetsResponse> reply) {
+  const IsolationLevel isolation =
+      request.isolation_level == 1 ? IsolationLevel::read_committed : IsolationLevel::read_uncommitted;
+  std::set<std::pair<std::string_view, int32_t>> seen;
+  std::set<std::pair<std::string_view, int32_t>> doubled;
+  for (const auto& topic : request.topics) {
+    for (const auto& partition : topic.partitions) {
+      if (!seen.emplace(topic.name, partition.partition_index).second) {
+        doubled.emplace(topic.name, partition.partition_index);
+      }
+    }
+  }
+
+  const Access access(services, context);
+  ListOffsetsResponse response;
+  for (const auto& topic : request.topics) {
+    auto& topic_answer = response.topics.emplace_back();
+    topic_answer.name = topic.name;
+    const auto denied = access.deny(on_topic(Operation::describe, topic.name));
+    for (const auto& asked : topic.partitions) {
+      auto& answer = topic_answer.partitions.emplace_back();
+      answer.partition_index = asked.partition_index;
+      if (denied) {
+        denied->set(answer);
+        continue;
+      }
+      if (doubled.contains({topic.name, asked.partition_index})) {
+        answer.error_code = protocol::wire(ErrorCode::invalid_request);
+        continue;
+      }
+      if (!is_known(asked.timestamp, context.version)) {
+        answer.error_code = protocol::wire(ErrorCode::unsupported_version);
+        continue;
+      }
+      const PartitionLookup found = find_partition(services, topic.name, {}, PartitionIndex{asked.partition_index});
+      if (found.partition == nullptr) {
+        answer.error_code = protocol::wire(found.error);
+        continue;
+      }
+      const bool behind = is_behind(*found.partition);  // checked before reading the offset, because this state ends
+      const Found offset =
+          find_offset(*found.partition, asked.timestamp, isolation, LeaderEpoch{asked.current_leader_epoch});
+      if (!offset) {
+        answer.error_code = protocol::wire(to_error_code(offset.error().code));
+      } else if (behind && depends_on_end(asked.timestamp, *offset)) {
+        answer.error_code =
+            protocol::wire(context.version >= kFirstNotAvailableVersion ? ErrorCode::offset_not_available
+                                                                        : ErrorCode::leader_not_available);
+      } else if (offset->has_value()) {
+        answer.timestamp = (*offset)->timestamp;
+        answer.offset = (*offset)->offset.value();
+        answer.leader_epoch = (*offset)->leader_epoch.value();
+      }
+    }
+  }
+  reply.send(response);
+}
+
+}  // namespace
+
+void run_list_offsets(RawRequest request) { run_typed<&handle_list_offsets>(std::move(request)); }
+
+}  // namespace millrace::server::handlers

@@ -1,0 +1,70 @@
+// MeasureLag (20000): what consumers have not consumed of partitions that this broker leads. Brokers and
+// `millrace group describe` send it. The response may have fewer partitions, and the last of them fewer offsets, than
+// the request. The caller asks again for the rest.
+
+#include "broker/protocol/messages/measure_lag.h"
+
+#include "broker/handlers/handlers.h"
+#include "broker/handlers/records/partition_lookup.h"
+#include "broker/handlers/rights.h"
+#include "broker/server/error_map.h"
+#include "broker/server/services.h"
+
+namespace millrace::server::handlers {
+namespace {
+
+using protocol::MeasureLagRequest;
+using protocol::MeasureLagResponse;
+
+// Transactions and other clients need the same loop.
+constexpr std::chrono::microseconds kWorkMax{500};
+constexpr std::chrono::milliseconds kCallerWaits{1'000};
+
+constexpr int64_t kUnknownBytes = -1;  // the records are damaged
+
+void measure(const Services& services, const Access& access, const MeasureLagRequest::LagPartition& asked,
+             TimePoint until, MeasureLagResponse::LagPartitionResult& result) {
+  const PartitionLookup found =
+      find_partition(services, access, Operation::describe, asked.topic, {}, PartitionIndex{asked.partition_index});
+  result.error_code = protocol::wire(found.error);
+  if (found.partition == nullptr) return;
+  const Result<replication::PartitionOffsets> ends = found.partition->offsets();
+  if (!ends) {
+    result.error_code = protocol::wire(to_error_code(ends.error().code));
+    return;
+  }
+  result.end_offset = ends->high_watermark.value();
+  const std::vector<int64_t>& offsets = asked.offsets;
+  for (size_t i = 0; i < offsets.size(); ++i) {
+    if (i > 0 && offsets[i] == offsets[i - 1]) {  // many groups are at the same place
+      result.backlogs.push_back(result.backlogs.back());
+      continue;
+    }
+    if (i > 0 && services.clock->now() >= until) return;
+    const Result<storage::Backlog> backlog = found.partition->backlog(Offset{offsets[i]});
+    if (backlog) {
+      result.backlogs.push_back({static_cast<int64_t>(backlog->bytes), backlog->oldest});
+    } else {
+      result.backlogs.push_back({kUnknownBytes, kNoTimestamp});
+    }
+  }
+}
+
+void handle_measure_lag(Services& services, RequestContext context, MeasureLagRequest request,
+                        Reply<MeasureLagResponse> reply) {
+  const Access access(services, context);
+  MeasureLagResponse response;
+  const TimePoint begun = services.clock->now();
+  const bool is_late = begun - context.received_at > kCallerWaits;
+  for (size_t i = 0; !is_late && i < request.partitions.size(); ++i) {
+    if (i > 0 && services.clock->now() >= begun + kWorkMax) break;
+    measure(services, access, request.partitions[i], begun + kWorkMax, response.partitions.emplace_back());
+  }
+  reply.send(response);
+}
+
+}  // namespace
+
+void run_measure_lag(RawRequest request) { run_typed<&handle_measure_lag>(std::move(request)); }
+
+}  // namespace millrace::server::handlers

@@ -1,0 +1,59 @@
+#include "broker/metadata/config/idle_reasons.h"
+#include "broker/metadata/config/metadata_config.h"
+
+namespace millrace::metadata {
+namespace {
+
+using enum ConfigType;
+using namespace idle;
+
+constexpr std::string_view kOwnThreads = "the broker has no such pool of threads";
+constexpr std::string_view kOwnBuffers = "the broker sizes its buffers itself";
+
+constexpr ConfigKey key(std::string_view name, ConfigType type, std::string_view fallback, std::string_view why,
+                        int64_t min = INT64_MIN) {
+  return {.name = name, .type = type, .fallback = fallback, .min = min, .dynamic = true, .doc = why};
+}
+
+constexpr std::array kIdle{
+    key("background.threads", int32, "10", kOwnThreads, 1),
+    key("errors.deadletterqueue.auto.create.topics.enable", boolean, "false", kNoShareGroups),
+    key("errors.deadletterqueue.topic.name.prefix", string, "dlq.", kNoShareGroups),
+    key("follower.fetch.last.tiered.offset.enable", boolean, "false", kNoTiering),
+    key("group.consumer.assignor.offload.enable", boolean, "true", kNoOffload),
+    key("group.coordinator.cached.buffer.max.bytes", int32, "1048588", kOwnBuffers, 524288),
+    key("group.share.assignment.interval.ms", int32, "1000", kNoShareGroups, 0),
+    key("group.share.assignor.offload.enable", boolean, "true", kNoShareGroups),
+    key("group.streams.assignment.interval.ms", int32, "1000", kNoStreamsGroups, 0),
+    key("group.streams.assignor.offload.enable", boolean, "true", kNoStreamsGroups),
+    key("log.cleaner.io.buffer.load.factor", float64, "0.9", kOwnBuffers),
+    key("log.cleaner.io.buffer.size", int32, "524288", kOwnBuffers, 0),
+    key("log.cleaner.threads", int32, "1", kOwnThreads, 0),
+    key("log.local.retention.bytes", int64, "-2", kNoTiering, -2),
+    key("log.local.retention.ms", int64, "-2", kNoTiering, -2),
+    key("log.preallocate", boolean, "false", kNoPreallocation),
+    key("log.remote.copy.lag.bytes", int64, "-1", kNoTiering, -1),
+    key("log.remote.copy.lag.ms", int64, "0", kNoTiering, -1),
+    key("metric.reporters", list, "", "the broker serves its metrics over HTTP"),
+    key("num.io.threads", int32, "8", kOwnThreads, 1),
+    key("num.recovery.threads.per.data.dir", int32, "2", kOwnThreads, 1),
+    key("num.replica.fetchers", int32, "1", kOwnThreads, 1),
+    key("remote.fetch.max.wait.ms", int32, "500", kNoTiering, 1),
+    key("remote.list.offsets.request.timeout.ms", int64, "30000", kNoTiering, 1),
+    key("remote.log.index.file.cache.total.size.bytes", int64, "1073741824", kNoTiering, 1),
+    key("remote.log.manager.copier.thread.pool.size", int32, "10", kNoTiering, 1),
+    key("remote.log.manager.copy.max.bytes.per.second", int64, "9223372036854775807", kNoTiering, 1),
+    key("remote.log.manager.expiration.thread.pool.size", int32, "10", kNoTiering, 1),
+    key("remote.log.manager.fetch.max.bytes.per.second", int64, "9223372036854775807", kNoTiering, 1),
+    key("remote.log.manager.follower.thread.pool.size", int32, "2", kNoTiering, 1),
+    key("remote.log.reader.threads", int32, "10", kNoTiering, 1),
+    key("replica.alter.log.dirs.io.max.bytes.per.second", int64, "9223372036854775807",
+        "a broker has one data directory", 0),
+    key("share.coordinator.cached.buffer.max.bytes", int32, "1048588", kNoShareGroups, 524288),
+};
+
+}  // namespace
+
+std::span<const ConfigKey> idle_config() { return kIdle; }
+
+}  // namespace millrace::metadata

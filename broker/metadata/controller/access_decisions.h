@@ -1,0 +1,33 @@
+#pragma once
+
+#include "broker/metadata/commands/access_commands.h"
+#include "broker/metadata/state/decisions.h"
+
+// The parts of decide(ChangeAccess). They do not look at the cluster's level.
+namespace millrace::metadata {
+
+Decision<AccessReply> decide_access(const ClusterImage& image, const CreateAcls& command, Timestamp now);
+Decision<AccessReply> decide_access(const ClusterImage& image, const DeleteAcls& command, Timestamp now);
+Decision<AccessReply> decide_access(const ClusterImage& image, const AlterScram& command, Timestamp now);
+Decision<AccessReply> decide_access(const ClusterImage& image, const PutUser& command, Timestamp now);
+Decision<AccessReply> decide_access(const ClusterImage& image, const CreateToken& command, Timestamp now);
+Decision<AccessReply> decide_access(const ClusterImage& image, const ChangeToken& command, Timestamp now);
+
+inline bool has_acl(const ClusterImage& image, const Acl& acl) {
+  return image.acls && image.acls->all.find(acl) != nullptr;
+}
+
+// Fails with policy_violation if the rule applies, and no user could change ACLs after this change.
+Status check_administrator(const ClusterImage& image, const AdministratorRule& rule, const std::set<Acl>& added,
+                           const std::set<Acl>& removed);
+// Fails with policy_violation beyond kAclsMax.
+Status check_room_for_acls(const ClusterImage& image, size_t more);
+
+// The reply of a command with one item.
+inline Decision<AccessReply> only_item(Status outcome) {
+  Decision<AccessReply> decision;
+  decision.reply.items.push_back(std::move(outcome));
+  return decision;
+}
+
+}  // namespace millrace::metadata

@@ -1,0 +1,128 @@
+#include <gtest/gtest.h>
+
+#include "broker/metadata/controller/access_decisions.h"
+#include "broker/metadata/controller/cluster_test_support.h"
+
+namespace millrace::metadata {
+namespace {
+
+struct AccessTest : testing::Test {
+  TestCluster cluster{1};
+  AccessTest() { cluster.set_level(kSecurityLevel); }
+
+  static Acl reading(std::string topic) {
+    return {.name = std::move(topic), .principal = "User:anna", .host = "*", .operation = Operation::read};
+  }
+  static ScramCredential password(const std::string& text) {
+    return {.salt = "salt", .iterations = kIterationsMin, .keys = {text, text}};
+  }
+  static PutUser anna(std::string owner, const std::string& text) {
+    return {.name = "anna",
+            .owner = std::move(owner),
+            .scram = {{ScramMechanism::sha512, password(text)}},
+            .former_password_ms = 1000,
+            .aliases = {"x509:CN=anna"},
+            .acls = {reading("own").fields()},
+            .quotas = {{QuotaKey::producer_byte_rate, 100}}};
+  }
+  template <class Change>
+  AccessReply change(Change what) {
+    return cluster(ChangeAccess{.change = std::move(what), .secret = "secret"}).value();
+  }
+  const User* user() const { return cluster.image().users->by_name.find("anna"); }
+};
+
+TEST_F(AccessTest, users_acls_and_tokens_survive_a_snapshot) {
+  ASSERT_TRUE(change(anna("ns/anna", "old")).items.at(0));
+  ASSERT_TRUE(change(anna("ns/anna", "new")).items.at(0));
+  DelegationToken token;
+  token.owner = token.requester = "anna";
+  token.renewers = {"bert"};
+  ASSERT_TRUE(change(CreateToken{"id", token}).items.at(0));
+  EXPECT_EQ(user()->scram.at(ScramMechanism::sha512).former_keys, password("old").keys);
+  EXPECT_EQ(*cluster.restored(), cluster.image());
+  EXPECT_EQ(*cluster.restored()->users->by_alias.find("x509:CN=anna"), "anna");
+}
+
+TEST_F(AccessTest, an_invalid_acl_fails_alone_and_a_repeated_one_changes_nothing) {
+  AclFields unknown = reading("a").fields();
+  unknown.resource_type = 99;
+  const AccessReply reply = change(CreateAcls{.acls = {unknown, reading("a").fields()}});
+  EXPECT_FALSE(reply.items.at(0));
+  EXPECT_TRUE(has_acl(cluster.image(), reading("a")));
+  EXPECT_FALSE(change(CreateAcls{.acls = {reading("a").fields()}}).has_changed);
+}
+
+TEST_F(AccessTest, a_cluster_without_super_users_keeps_its_last_administrator) {
+  Acl administration = reading(std::string(kClusterResource));
+  administration.type = ResourceType::cluster;
+  administration.operation = Operation::alter;
+  ASSERT_TRUE(change(CreateAcls{.acls = {administration.fields()}}).items.at(0));
+  const AccessReply reply = change(DeleteAcls{.filters = {administration.fields()}, .rule = {.applies = true}});
+  EXPECT_EQ(reply.items.at(0).error().code, Errc::policy_violation);
+  EXPECT_TRUE(has_acl(cluster.image(), administration));
+}
+
+TEST_F(AccessTest, the_owner_of_the_last_administrator_cannot_remove_it) {
+  Acl administration = reading(std::string(kClusterResource));
+  administration.type = ResourceType::cluster;
+  administration.operation = Operation::alter;
+  PutUser command = anna("ns/anna", "p");
+  command.acls = {administration.fields()};
+  command.rule.applies = true;
+  ASSERT_TRUE(change(command).items.at(0));
+  command.intent = PutUser::Intent::remove;
+  EXPECT_FALSE(change(command).items.at(0));
+  EXPECT_NE(user(), nullptr);
+}
+
+TEST_F(AccessTest, the_last_super_user_keeps_a_credential) {
+  ASSERT_TRUE(change(AlterScram{.users = {{"anna", {{ScramMechanism::sha512, password("p")}}}}}).items.at(0));
+  AlterScram removal{.users = {{"anna", {{ScramMechanism::sha512, std::nullopt}}}}, .super_users = {"anna", "bert"}};
+  EXPECT_EQ(change(removal).items.at(0).error().code, Errc::policy_violation);
+  ASSERT_TRUE(change(AlterScram{.users = {{"bert", {{ScramMechanism::sha256, password("p")}}}}}).items.at(0));
+  EXPECT_TRUE(change(removal).items.at(0));
+  EXPECT_EQ(user(), nullptr);
+}
+
+TEST_F(AccessTest, an_owner_removes_only_its_own_parts) {
+  ASSERT_TRUE(change(CreateAcls{.acls = {reading("by-hand").fields()}}).items.at(0));
+  PutUser command = anna("ns/anna", "p");
+  ASSERT_TRUE(change(command).items.at(0));
+  EXPECT_FALSE(change(command).has_changed);
+  command.intent = PutUser::Intent::remove;
+  ASSERT_TRUE(change(command).items.at(0));
+  EXPECT_EQ(user(), nullptr);
+  EXPECT_EQ(cluster.image().users->by_alias.size(), 0u);
+  EXPECT_FALSE(has_acl(cluster.image(), reading("own")));
+  EXPECT_TRUE(has_acl(cluster.image(), reading("by-hand")));
+}
+
+TEST_F(AccessTest, another_owner_neither_takes_nor_removes_a_user) {
+  ASSERT_TRUE(change(anna("ns/anna", "p")).items.at(0));
+  PutUser other = anna("other/anna", "q");
+  EXPECT_EQ(change(other).owner, "ns/anna");
+  other.intent = PutUser::Intent::remove;
+  EXPECT_FALSE(change(other).has_changed);
+  EXPECT_EQ(user()->scram.at(ScramMechanism::sha512), password("p"));
+}
+
+TEST_F(AccessTest, a_user_that_was_made_by_hand_or_released_is_taken_over_only_on_purpose) {
+  ASSERT_TRUE(change(AlterScram{.users = {{"anna", {{ScramMechanism::sha512, password("p")}}}}}).items.at(0));
+  PutUser command = anna("ns/anna", "q");
+  command.former_owner = change(command).owner;
+  EXPECT_EQ(command.former_owner, "-");
+  ASSERT_TRUE(change(command).items.at(0));
+  command.intent = PutUser::Intent::release;
+  ASSERT_TRUE(change(command).items.at(0));
+  EXPECT_EQ(change(anna("other/anna", "r")).owner, "-ns/anna");
+}
+
+TEST(AccessLevelTest, a_cluster_that_can_still_return_to_an_older_release_stores_no_acl) {
+  TestCluster cluster{1};
+  cluster.set_level(kQuotasLevel);
+  EXPECT_FALSE(cluster(ChangeAccess{.change = CreateAcls{.acls = {AccessTest::reading("a").fields()}}}));
+}
+
+}  // namespace
+}  // namespace millrace::metadata

@@ -1,0 +1,112 @@
+#include <algorithm>
+#include <set>
+
+#include "broker/metadata/controller/access_decisions.h"
+
+namespace millrace::metadata {
+namespace {
+
+// Each filter reads all ACLs, and the controller decides nothing else meanwhile.
+constexpr size_t kComparisonsMax = 20'000'000;
+
+// Whether some user may change ACLs, from some address.
+bool has_administrator(const std::vector<Acl>& of_cluster, bool is_open_without_acls) {
+  if (of_cluster.empty()) return is_open_without_acls;
+  const auto is_about_alter = [](const Acl& acl) {
+    return acl.operation == Operation::alter || acl.operation == Operation::all;
+  };
+  std::set<std::string_view> denied;
+  for (const Acl& acl : of_cluster) {
+    if (!acl.allows && is_about_alter(acl) && acl.host == "*") denied.insert(acl.principal);
+  }
+  return !denied.contains(kAnyone) && std::any_of(of_cluster.begin(), of_cluster.end(), [&](const Acl& acl) {
+    return acl.allows && is_about_alter(acl) && acl.principal.starts_with(kUserPrefix) &&
+           !denied.contains(acl.principal);
+  });
+}
+
+// Adds the records, or fails the items that have not failed yet.
+void conclude(Decision<AccessReply>& decision, const Status& outcome, const std::set<Acl>& changed, bool exist) {
+  if (outcome) {
+    for (const Acl& acl : changed) add(decision.records, AclRecord{acl, exist});
+    return;
+  }
+  for (Status& item : decision.reply.items) {
+    if (item) item = outcome;
+  }
+  for (std::vector<Acl>& deleted : decision.reply.deleted) deleted.clear();
+}
+
+Error too_many_acls() {
+  return {Errc::policy_violation, "one request changes at most " + std::to_string(kAclsPerCommandMax) + " ACLs"};
+}
+
+}  // namespace
+
+Status check_administrator(const ClusterImage& image, const AdministratorRule& rule, const std::set<Acl>& added,
+                           const std::set<Acl>& removed) {
+  const auto is_of_cluster = [](const Acl& acl) { return acl.type == ResourceType::cluster; };
+  if (!rule.applies) return ok();
+  std::vector<Acl> after;
+  std::copy_if(added.begin(), added.end(), std::back_inserter(after), is_of_cluster);
+  if (after.empty() && std::none_of(removed.begin(), removed.end(), is_of_cluster)) return ok();
+  if (image.acls) {
+    for (const auto& [acl, nothing] : image.acls->all) {
+      if (is_of_cluster(acl) && !removed.contains(acl)) after.push_back(acl);
+    }
+  }
+  if (has_administrator(after, rule.is_open_without_acls)) return ok();
+  return Error{Errc::policy_violation,
+               "after this change no user could change ACLs, because super.users is empty: first allow ALTER on the "
+               "cluster to an administrator"};
+}
+
+Status check_room_for_acls(const ClusterImage& image, size_t more) {
+  if (more == 0 || (image.acls ? image.acls->all.size() : 0) + more <= kAclsMax) return ok();
+  return Error{Errc::policy_violation, "a cluster has at most " + std::to_string(kAclsMax) + " ACLs"};
+}
+
+Decision<AccessReply> decide_access(const ClusterImage& image, const CreateAcls& command, Timestamp) {
+  Decision<AccessReply> decision;
+  if (command.acls.size() > kAclsPerCommandMax) {
+    decision.reply.items.assign(command.acls.size(), too_many_acls());
+    return decision;
+  }
+  std::set<Acl> added;
+  for (const AclFields& fields : command.acls) {
+    Result<Acl> acl = Acl::from(fields);
+    decision.reply.items.push_back(acl ? ok() : acl.error());
+    if (acl && !has_acl(image, *acl)) added.insert(std::move(*acl));
+  }
+  Status outcome = check_room_for_acls(image, added.size());
+  if (outcome) outcome = check_administrator(image, command.rule, added, {});
+  conclude(decision, outcome, added, true);
+  return decision;
+}
+
+Decision<AccessReply> decide_access(const ClusterImage& image, const DeleteAcls& command, Timestamp) {
+  Decision<AccessReply> decision;
+  decision.reply.deleted.resize(command.filters.size());
+  for (const AclFields& filter : command.filters) decision.reply.items.push_back(check_filter(filter));
+  if (!image.acls) return decision;
+  if (command.filters.size() * image.acls->all.size() > kComparisonsMax) {
+    conclude(decision, Error{Errc::policy_violation, "too many filters in one request"}, {}, false);
+    return decision;
+  }
+  std::set<Acl> removed;
+  size_t matches = 0;
+  for (size_t i = 0; i < command.filters.size() && matches <= kAclsPerCommandMax; ++i) {
+    if (!decision.reply.items[i]) continue;
+    for (const auto& [acl, nothing] : image.acls->all) {
+      if (!acl.matches(command.filters[i]) || ++matches > kAclsPerCommandMax) continue;
+      decision.reply.deleted[i].push_back(acl);
+      removed.insert(acl);
+    }
+  }
+  conclude(decision,
+           matches > kAclsPerCommandMax ? too_many_acls() : check_administrator(image, command.rule, {}, removed),
+           removed, false);
+  return decision;
+}
+
+}  // namespace millrace::metadata

@@ -1,0 +1,98 @@
+#include <algorithm>
+
+#include "broker/metadata/config/metadata_config.h"
+#include "broker/metadata/state/accepted_loss.h"
+#include "broker/metadata/state/decisions.h"
+#include "broker/metadata/state/partition_changes.h"
+#include "broker/metadata/state/upkeep.h"
+
+namespace millrace::metadata {
+namespace {
+
+constexpr std::chrono::milliseconds kTickDelay{1};  // after a session's end, so that it is over by then
+
+struct Silence {
+  std::set<BrokerId> brokers;
+  Duration next{kTickInterval};  // until the next session ends, if that is sooner
+};
+
+Silence silence(const ControllerState& state, const DecisionContext& context) {
+  const std::chrono::milliseconds session{effective_broker_int(state.image(), kBrokerSessionTimeoutMs, context.config)};
+  const AcceptedLoss loss = accepted_loss(state.image());
+  Silence found;
+  for (const auto& [id, broker] : state.image().brokers) {
+    if (broker.fenced) continue;
+    const Duration left = state.liveness.last_heard(id) + session - context.now.monotonic;
+    if (left < Duration::zero() || state.liveness.is_gone(id) || loss.is_older(broker)) {
+      found.brokers.insert(id);
+    } else {
+      found.next = std::min(found.next, left + kTickDelay);
+    }
+  }
+  return found;
+}
+
+// Removes all silent brokers at once from leadership and in-sync sets, so that none is elected in place of another.
+// Fences them once they have no partitions left, so that no fenced broker ever leads.
+bool fence_silent(PartitionChanges& changes, const std::set<BrokerId>& silent, Timestamp now_ms) {
+  for (const BrokerId id : silent) changes.standing().take_away(id);
+  if (!changes.depart(silent)) return false;
+  for (const BrokerId id : silent) add(changes.records(), FenceBrokerRecord{id, true, false, now_ms});
+  return true;
+}
+
+void expire_permits(PartitionChanges& changes, const ClusterImage& image, Timestamp now_ms) {
+  for (const auto& [id, permit] : image.permits) {
+    if (permit.expires_ms <= now_ms) add(changes.records(), StopPermitEndRecord{id});
+  }
+}
+
+}  // namespace
+
+Decision<TickReply> decide(const ControllerState& state, const Tick&, const DecisionContext& context) {
+  Decision<TickReply> decision;
+  const TimePoint now = context.now.monotonic;
+  const Duration pause_max =
+      std::chrono::milliseconds{effective_broker_int(state.image(), kBrokerSessionTimeoutMs, context.config)} / 2;
+  // If this process stood still, it received no heartbeats. It cannot tell then which brokers were silent.
+  const bool stood_still = state.ticked_at && now - *state.ticked_at > pause_max;
+  PartitionChanges changes(state, context);
+  // Each kind of work starts from the unchanged image. So only the first kind that changes partitions runs in this
+  // tick.
+  const Silence found = stood_still ? Silence() : silence(state, context);
+  const std::set<BrokerId>& silent = found.brokers;
+  bool complete = true;
+  bool tried = false;
+  bool balanced = false;
+  const uint64_t causes = state.index.causes();
+  if (!silent.empty()) {
+    complete = fence_silent(changes, silent, context.now.wall_ms);
+    if (complete) decision.reply.fenced.assign(silent.begin(), silent.end());
+  } else {
+    if (state.causes_seen != causes) tried = complete = changes.settle_waiting();
+    if (changes.size() == 0) complete = elect_longest_logs(changes, state, context) && complete;
+    if (changes.size() == 0) drain_decommissioned(changes, state);
+    if (changes.size() == 0) balanced = balance_leaders(changes, state, context);
+  }
+  decision.reply.pause = found.next;
+  decision.reply.partitions_changed = static_cast<int32_t>(changes.size());
+  decision.reply.more = !complete || (changes.size() > 0 && !balanced);
+  expire_permits(changes, state.image(), context.now.wall_ms);
+  if (silent.empty() && changes.size() == 0 && state.index.leaderless().empty()) {
+    end_accepted_loss(changes.records(), state.image());
+  }
+  decision.reply.awaited = awaited_after_loss(state);
+  decision.records = changes.take_records();
+  decision.also = [=](ControllerState& after) {
+    if (stood_still) after.liveness.begin(now);
+    after.ticked_at = now;
+    if (tried) after.causes_seen = causes;
+    if (balanced) after.balanced_at = now;
+    after.searches.follow(after.index.seeking(), now);
+    note_pace(after, now);
+    note_moves(after, now);
+  };
+  return decision;
+}
+
+}  // namespace millrace::metadata

@@ -1,0 +1,27 @@
+#pragma once
+
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "broker/base/result.h"
+#include "broker/io/file_system.h"
+#include "operator/kafka_client/connection.h"
+
+// The settings of Kafka's Java clients, as in a client.properties. All errors are invalid_config, with a complete
+// message that has no secret.
+namespace millrace::cli {
+
+using ClientSettings = std::map<std::string, std::string>;
+
+// Adds the properties of a file, which replace those of the same name. `path` is for messages.
+Status add_settings(const std::string& path, std::string_view text, ClientSettings& into);
+
+// Gives `wires` the client id, the TLS and the login of the settings, and reads the files that these name. Like Java's
+// clients, ignores the settings that security.protocol does not need. `fs` must outlive `wires`.
+Status use_settings(io::FileSystem& fs, const ClientSettings& settings, tools::Wires& wires);
+
+// Like Kafka's clients, accepts URLs as addresses: PLAINTEXT://host:port is host:port.
+std::string without_protocols(std::string addresses);
+
+}  // namespace millrace::cli

@@ -1,0 +1,262 @@
+#include "operator/cli/kafka/consume.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <future>
+#include <ostream>
+#include <set>
+
+#include "operator/cli/kafka/meter.h"
+#include "operator/cli/output/text.h"
+#include "operator/kafka_client/member.h"
+
+namespace millrace::cli {
+
+namespace {
+
+constexpr size_t kOutputBytes = 256u << 10;
+constexpr Duration kPatience = std::chrono::milliseconds(500);
+constexpr Duration kCommitInterval = std::chrono::seconds(5);
+constexpr Duration kTopicsInterval = std::chrono::seconds(10);  // between looks for new partitions
+
+using Append = std::function<void(std::string& out, const tools::ReadRecord& record)>;
+
+class Consumption {
+ public:
+  Consumption(Session& session, const ConsumeRequest& request, const Append& append)
+      : session_(session),
+        request_(request),
+        append_(append),
+        meter_(session.world(), is_terminal(2) && !session.world().is_terminal) {}
+
+  ConsumeOutcome run() {
+    Status done = request_.group.empty() ? read_directly() : read_as_member();
+    if (done && !write()) done = output_error_;
+    const bool is_quiet = done || done.error().code == Errc::shutting_down || has_reader_gone_;
+    return {.records = written_, .is_idle = is_idle_, .error = is_quiet ? std::nullopt : std::optional(done.error())};
+  }
+
+ private:
+  // Waits for missing topics if the request says so.
+  Result<tools::ClusterView> view_topics() {
+    const TimePoint begin = session_.world().clock.now();
+    for (;;) {
+      Result<tools::ClusterView> seen = session_.cluster().view_existing(request_.topics, request_.waits_for_topics);
+      if (seen || !request_.waits_for_topics || seen.error().code != Errc::unknown_topic_or_partition) return seen;
+      if (request_.idle && session_.world().clock.now() - begin >= *request_.idle) return seen;
+      TRY(session_.cluster().wires().arrivals->pause());
+    }
+  }
+
+  Result<std::vector<tools::TopicPartition>> wanted_partitions() {
+    TRY_ASSIGN(const tools::ClusterView seen, view_topics());
+    note_new(seen);
+    std::vector<tools::TopicPartition> partitions;
+    for (const admin::TopicDescription& topic : seen.topics) {
+      for (const int32_t index : request_.partitions) {
+        if (index < topic.partition_count()) continue;
+        return Error{Errc::invalid_argument, "topic " + topic.name + " has no partition " + std::to_string(index) +
+                                                 ", only 0 to " + std::to_string(topic.partition_count() - 1)};
+      }
+      for (const auto& partition : topic.partitions) {
+        const auto& only = request_.partitions;
+        if (only.empty() || std::find(only.begin(), only.end(), partition.index.value()) != only.end()) {
+          partitions.push_back({topic.name, partition.index});
+        }
+      }
+    }
+    return partitions;
+  }
+
+  // Returns the partitions that were not there when this was last called.
+  std::vector<tools::TopicPartition> note_new(const tools::ClusterView& seen) {
+    look_at_ = session_.world().clock.now() + kTopicsInterval;
+    std::vector<tools::TopicPartition> added;
+    for (const admin::TopicDescription& topic : seen.topics) {
+      for (const auto& partition : topic.partitions) {
+        const tools::TopicPartition one{topic.name, partition.index};
+        if (known_.insert(one).second) added.push_back(one);
+      }
+    }
+    return added;
+  }
+
+  // Partitions that the topics got while they were read.
+  Result<std::vector<tools::TopicPartition>> look_for_new() {
+    std::vector<tools::TopicPartition> none;
+    if (!request_.follows || !request_.partitions.empty() || session_.world().clock.now() < look_at_) return none;
+    const Result<tools::ClusterView> seen = session_.cluster().view(request_.topics);
+    if (seen) return note_new(*seen);
+    if (seen.error().code == Errc::shutting_down) return seen.error();
+    return none;  // the fetcher notices if the cluster stays away
+  }
+
+  Result<std::map<tools::TopicPartition, tools::Fetcher::Range>> ranges(
+      const std::vector<tools::TopicPartition>& partitions, const tools::Positions& committed) {
+    TRY_ASSIGN(const auto bounds, bounds_of(session_.cluster(), partitions, request_.isolation));
+    TRY_ASSIGN(const tools::Positions begins, offsets_at(session_.cluster(), request_.from, bounds));
+    std::map<tools::TopicPartition, tools::Fetcher::Range> result;
+    for (const auto& [partition, begin] : begins) {
+      const auto known = committed.find(partition);
+      const Offset first = new_.contains(partition) ? bounds.at(partition).begin : begin;
+      result[partition] = {.begin = known == committed.end() ? first : known->second, .end = std::nullopt};
+      if (!request_.follows) result[partition].end = bounds.at(partition).end;
+    }
+    return result;
+  }
+
+  bool has_enough() const { return request_.count && taken_ >= *request_.count; }
+
+  // Reads once. Returns whether to go on.
+  Result<bool> read_some(tools::Fetcher& fetcher) {
+    // A member of a group may have no partition for the time being.
+    if (has_enough() || (!request_.follows && fetcher.is_at_end())) return false;
+    if (session_.is_interrupted()) return Error{Errc::shutting_down, ""};  // also while records never stop
+    const Duration patience = request_.idle ? std::min(kPatience, *request_.idle) : kPatience;
+    if (!last_record_at_) last_record_at_ = session_.world().clock.now();
+    TRY_ASSIGN(const bool had_records, fetcher.read(patience, [this](const tools::ReadRecord& record) {
+      append_(output_, record);
+      ++taken_;
+      return !has_enough() && (output_.size() < kOutputBytes || write());
+    }));
+    for (const std::string& gap : fetcher.take_gaps()) session_.world().err << "millrace: " << gap << std::endl;
+    if (!write()) return output_error_;
+    const TimePoint now = session_.world().clock.now();
+    if (had_records) last_record_at_ = now;
+    is_idle_ = request_.idle && now - *last_record_at_ >= *request_.idle;
+    return !is_idle_;
+  }
+
+  Status read_directly() {
+    TRY_ASSIGN(const std::vector<tools::TopicPartition> partitions, wanted_partitions());
+    TRY_ASSIGN(const auto all, ranges(partitions, {}));
+    tools::Fetcher fetcher(session_.cluster(), all, request_.isolation);
+    for (;;) {
+      TRY_ASSIGN(const bool goes_on, read_some(fetcher));
+      if (!goes_on) return ok();
+      TRY_ASSIGN(const std::vector<tools::TopicPartition> added, look_for_new());
+      for (const tools::TopicPartition& one : added) fetcher.add(one, {.begin = Offset(0), .end = std::nullopt});
+    }
+  }
+
+  Status read_as_member() {
+    TRY(view_topics());
+    tools::Member member(session_.cluster(), request_.group, request_.topics);
+    member_ = &member;
+    Result<bool> again = true;
+    while (again && *again) again = read_generation(member);
+    session_.finish();
+    member_ = nullptr;
+    member.leave();
+    return again ? ok() : Status(again.error());
+  }
+
+  // Reads the partitions of this member until the group distributes them anew; then returns true.
+  Result<bool> read_generation(tools::Member& member) {
+    TRY_ASSIGN(const std::vector<tools::TopicPartition> partitions, member.join());
+    TRY_ASSIGN(const tools::Positions committed,
+               tools::committed_offsets(session_.cluster(), request_.group, tools::Outage::may_pass));
+    TRY_ASSIGN(const tools::ClusterView seen, session_.cluster().view(request_.topics));
+    note_new(seen);
+    TRY_ASSIGN(const auto all, ranges(partitions, committed));
+    tools::Fetcher fetcher(session_.cluster(), all, request_.isolation);
+    // A partition without a committed offset would begin at a later end after the next distribution.
+    TRY(member.commit(fetcher.positions()));
+    Result<bool> ended = read_while_member(member, fetcher);
+    session_.finish();
+    const Status committed_now = write() ? commit(member, fetcher) : ok();
+    TRY(ended);
+    TRY(committed_now);
+    return ended;
+  }
+
+  Result<bool> read_while_member(tools::Member& member, tools::Fetcher& fetcher) {
+    TimePoint commit_at = session_.world().clock.now() + kCommitInterval;
+    for (;;) {
+      TRY_ASSIGN(const bool stays, member.stay());
+      if (!stays) return true;
+      TRY_ASSIGN(const bool goes_on, read_some(fetcher));
+      if (!goes_on) return false;
+      // The group distributes new partitions when its leader joins again.
+      TRY_ASSIGN(const std::vector<tools::TopicPartition> added, look_for_new());
+      new_.insert(added.begin(), added.end());
+      if (!added.empty()) return true;
+      if (session_.world().clock.now() < commit_at) continue;
+      TRY(commit(member, fetcher));
+      commit_at = session_.world().clock.now() + kCommitInterval;
+    }
+  }
+
+  Status commit(tools::Member& member, const tools::Fetcher& fetcher) {
+    TRY(member.commit(fetcher.positions()));
+    if (member.was_commit_late()) {
+      session_.world().err << "millrace: group " << printable(request_.group)
+                           << " has distributed its partitions anew before the last records were committed; they "
+                              "will be read again"
+                           << std::endl;
+    }
+    return ok();
+  }
+
+  // Returns errno of the failure, if there is one.
+  int write_output() {
+    errno = 0;
+    std::ostream& out = session_.world().out;
+    out.write(output_.data(), static_cast<std::streamsize>(output_.size()));
+    out.flush();
+    return errno;
+  }
+
+  // A slow reader may block the output for longer than the member's session. The next call of stay() after the write
+  // finds again what these calls have found.
+  int write_output_as_member() {
+    std::future<int> written = std::async(std::launch::async, [this] { return write_output(); });
+    while (written.wait_for(kPatience) != std::future_status::ready) static_cast<void>(member_->stay().has_value());
+    return written.get();
+  }
+
+  // Writes the collected output. Returns false if the reader has gone or the disk is full.
+  bool write() {
+    if (output_error_.code == Errc::io) return false;
+    const int failure = member_ != nullptr && !output_.empty() ? write_output_as_member() : write_output();
+    output_.clear();
+    if (session_.world().out) {
+      written_ = taken_;
+      meter_.show(written_);
+      return true;
+    }
+    has_reader_gone_ = failure == EPIPE;
+    output_error_ = {Errc::io, "standard output cannot be written; is the disk full?"};
+    return false;
+  }
+
+  Session& session_;
+  const ConsumeRequest& request_;
+  const Append& append_;
+  Meter meter_;
+  tools::Member* member_ = nullptr;  // while it reads for a group
+  std::string output_;
+  Error output_error_{Errc::would_block, ""};  // io after a failure
+  bool has_reader_gone_ = false;
+  bool is_idle_ = false;
+  int64_t taken_ = 0;
+  int64_t written_ = 0;
+  std::optional<TimePoint> last_record_at_;
+  std::set<tools::TopicPartition> known_;  // partitions of the topics
+  std::set<tools::TopicPartition> new_;    // those that a group had not distributed yet; read from their beginning
+  TimePoint look_at_;                      // for more partitions
+};
+
+}  // namespace
+
+std::optional<tools::Isolation> isolation_named(std::string_view name) {
+  if (name == "read_uncommitted") return tools::Isolation::read_uncommitted;
+  if (name == "read_committed") return tools::Isolation::read_committed;
+  return std::nullopt;
+}
+
+ConsumeOutcome consume(Session& session, const ConsumeRequest& request, const Append& append) {
+  return Consumption(session, request, append).run();
+}
+
+}  // namespace millrace::cli

@@ -1,0 +1,40 @@
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "operator/cli/kafka/position.h"
+#include "operator/cli/kafka/session.h"
+#include "operator/kafka_client/fetcher.h"
+
+namespace millrace::cli {
+
+struct ConsumeRequest {
+  std::vector<std::string> topics;
+  std::vector<int32_t> partitions;  // empty: all
+  // Without a group: where to begin. With a group: where to begin in partitions without a committed offset.
+  Position from;
+  std::string group;              // "": none
+  std::optional<int64_t> count;   // stop after so many records
+  bool follows = false;           // wait for new records; otherwise stop at the current end
+  bool waits_for_topics = false;  // and lets brokers create them if they are configured to
+  std::optional<Duration> idle;   // stop if no record arrives for so long
+  tools::Isolation isolation = tools::Isolation::read_uncommitted;
+};
+struct ConsumeOutcome {
+  int64_t records = 0;
+  bool is_idle = false;        // it ended because no record arrived in time
+  std::optional<Error> error;  // nothing if it did what was requested, or was interrupted
+};
+
+// "read_uncommitted" or "read_committed"
+std::optional<tools::Isolation> isolation_named(std::string_view name);
+
+// Reads records and writes to standard output what `append` makes of them. Ends early and quietly if Ctrl-C is pressed
+// or the reader of standard output has gone. With a group, commits what it wrote. Prints notes on standard error.
+ConsumeOutcome consume(Session& session, const ConsumeRequest& request,
+                       const std::function<void(std::string& out, const tools::ReadRecord& record)>& append);
+
+}  // namespace millrace::cli

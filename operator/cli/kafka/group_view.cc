@@ -1,0 +1,155 @@
+#include "operator/cli/kafka/group_view.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include "operator/cli/output/text.h"
+#include "operator/kafka_client/backlogs.h"
+#include "operator/kafka_client/offsets.h"
+
+namespace millrace::cli {
+
+namespace {
+
+std::vector<std::string> topics_in(const std::vector<tools::TopicPartition>& partitions) {
+  std::vector<std::string> topics;
+  for (const tools::TopicPartition& one : partitions) {
+    if (topics.empty() || topics.back() != one.topic) topics.push_back(one.topic);
+  }
+  return topics;
+}
+
+// The partitions that the request names. All must exist.
+Result<std::vector<tools::TopicPartition>> chosen_partitions(Session& session,
+                                                             const std::vector<TopicChoice>& choices) {
+  std::vector<std::string> names;
+  for (const TopicChoice& choice : choices) names.push_back(choice.topic);
+  TRY_ASSIGN(const tools::ClusterView seen, session.cluster().view_existing(names));
+  std::vector<tools::TopicPartition> partitions;
+  for (const TopicChoice& choice : choices) {
+    const auto topic =
+        std::find_if(seen.topics.begin(), seen.topics.end(), [&](const auto& one) { return one.name == choice.topic; });
+    if (topic == seen.topics.end()) continue;  // named twice
+    for (const int32_t index : choice.partitions) {
+      if (index >= topic->partition_count()) {
+        return Error{Errc::invalid_argument, "topic " + choice.topic + " has no partition " + std::to_string(index)};
+      }
+      partitions.push_back({choice.topic, PartitionIndex(index)});
+    }
+    if (!choice.partitions.empty()) continue;
+    for (const auto& partition : topic->partitions) partitions.push_back({choice.topic, partition.index});
+  }
+  return partitions;
+}
+
+}  // namespace
+
+std::optional<int64_t> GroupPartition::lag() const {
+  if (!committed || !end) return std::nullopt;
+  return std::max<int64_t>(0, end->value() - committed->value());
+}
+
+Result<std::unique_ptr<GroupView>> view_group(Session& session, const std::string& group) {
+  auto view = std::make_unique<GroupView>();
+  TRY_ASSIGN(view->group, tools::describe_group(session.cluster(), group));
+  TRY_ASSIGN(const tools::Positions committed, tools::committed_offsets(session.cluster(), group));
+  std::map<tools::TopicPartition, GroupPartition> partitions;
+  for (const auto& [partition, offset] : committed) partitions[partition].committed = offset;
+  for (const tools::GroupMember& member : view->group.members) {
+    for (const tools::TopicPartition& partition : member.partitions) partitions[partition].member = &member;
+    for (const tools::TopicPartition& partition : member.target) {
+      if (GroupPartition& row = partitions[partition]; row.member != &member) row.next = &member;
+    }
+  }
+  std::vector<tools::TopicPartition> all;
+  for (const auto& [partition, row] : partitions) all.push_back(partition);
+  if (!all.empty()) {
+    TRY(session.cluster().view(topics_in(all)));
+    const tools::Offsets ends = tools::list_offsets(session.cluster(), all, tools::kLatest);
+    for (auto& [partition, row] : partitions) {
+      row.partition = partition;
+      if (ends.at(partition)) row.end = *ends.at(partition);
+      view->partitions.push_back(row);
+    }
+  }
+  return view;
+}
+
+void measure_lag(Session& session, GroupView& view) {
+  tools::Positions committed;
+  for (const GroupPartition& row : view.partitions) {
+    if (row.committed && row.end) committed[row.partition] = *row.committed;  // skips leaders that have just failed
+  }
+  const auto backlogs = tools::measure_backlogs(session.cluster(), committed);
+  const Timestamp now = session.world().clock.wall_ms();
+  for (GroupPartition& row : view.partitions) {
+    const auto found = backlogs.find(row.partition);
+    if (found == backlogs.end()) continue;
+    const tools::Backlog& backlog = found->second;
+    row.end = backlog.end;  // so that records and bytes are from the same moment
+    row.lag_bytes = backlog.bytes;
+    row.lag_ms = backlog.oldest < 0 ? 0 : std::max<int64_t>(now - backlog.oldest, 0);
+  }
+}
+
+Result<TopicChoice> parse_topic_choice(const std::string& text) {
+  TopicChoice choice{.topic = text.substr(0, text.find(':')), .partitions = {}};
+  std::string_view rest = std::string_view(text).substr(choice.topic.size());
+  while (!rest.empty()) {
+    rest.remove_prefix(1);  // ':' or ','
+    int32_t index = -1;
+    const auto read = std::from_chars(rest.data(), rest.data() + rest.size(), index);
+    rest.remove_prefix(static_cast<size_t>(read.ptr - rest.data()));
+    if (read.ec != std::errc() || index < 0 || (!rest.empty() && rest.front() != ',')) {
+      return Error{Errc::invalid_argument,
+                   "'" + printable(text) + "' is neither a topic nor a topic with partitions, such as orders:0,2"};
+    }
+    choice.partitions.push_back(index);
+  }
+  return choice;
+}
+
+Result<std::vector<ResetStep>> plan_reset(Session& session, const ResetRequest& request) {
+  const Result<tools::GroupDescription> group = tools::describe_group(session.cluster(), request.group);
+  if (!group && (group.error().code != Errc::not_found || request.topics.empty())) return group.error();
+  if (group && !group->members.empty()) {
+    return Error{Errc::conflict, "group " + request.group + " has " + std::to_string(group->members.size()) +
+                                     " active members; stop them first, because they would overwrite the offsets"};
+  }
+  TRY_ASSIGN(const tools::Positions committed, tools::committed_offsets(session.cluster(), request.group));
+  std::vector<tools::TopicPartition> partitions;
+  if (request.topics.empty()) {
+    for (const auto& [partition, offset] : committed) partitions.push_back(partition);
+    TRY(session.cluster().view(topics_in(partitions)));
+  } else {
+    TRY_ASSIGN(partitions, chosen_partitions(session, request.topics));
+  }
+  TRY_ASSIGN(const auto bounds, bounds_of(session.cluster(), partitions));
+  tools::Positions after;
+  if (request.to) {
+    TRY_ASSIGN(after, offsets_at(session.cluster(), *request.to, bounds));
+  }
+  std::vector<ResetStep> plan;
+  for (const auto& [partition, within] : bounds) {
+    const auto known = committed.find(partition);
+    ResetStep step{.partition = partition, .before = std::nullopt, .after = Offset(0)};
+    if (known != committed.end()) step.before = known->second;
+    if (request.to) {
+      step.after = after.at(partition);
+    } else {
+      if (!step.before) continue;  // nothing to shift
+      step.after = Offset(
+          std::clamp(step.before->value() + request.shift.value_or(0), within.begin.value(), within.end.value()));
+    }
+    plan.push_back(std::move(step));
+  }
+  return plan;
+}
+
+Status execute_reset(Session& session, const std::string& group, const std::vector<ResetStep>& plan) {
+  tools::Positions positions;
+  for (const ResetStep& step : plan) positions[step.partition] = step.after;
+  return tools::commit_offsets(session.cluster(), group, positions);
+}
+
+}  // namespace millrace::cli

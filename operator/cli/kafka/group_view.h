@@ -1,0 +1,56 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "operator/cli/kafka/position.h"
+#include "operator/cli/kafka/session.h"
+
+// Consumer groups as commands show and reset them. This file prints nothing.
+namespace millrace::cli {
+
+// A partition that a member of the group reads, or for which the group has committed an offset.
+struct GroupPartition {
+  tools::TopicPartition partition;
+  std::optional<Offset> committed;
+  std::optional<Offset> end;                   // nothing if no leader answers
+  const tools::GroupMember* member = nullptr;  // that reads it; in GroupView::group
+  const tools::GroupMember* next = nullptr;    // another member, to which a rebalance of KIP-848 is moving it
+  // Set by measure_lag():
+  std::optional<int64_t> lag_bytes{};
+  std::optional<int64_t> lag_ms{};  // age of the oldest record that the group has not consumed
+  std::optional<int64_t> lag() const;
+};
+struct GroupView {
+  tools::GroupDescription group;
+  std::vector<GroupPartition> partitions;
+};
+// Error: not_found if the group does not exist.
+Result<std::unique_ptr<GroupView>> view_group(Session& session, const std::string& group);
+// Adds the lag in bytes and time where the leader measures it.
+void measure_lag(Session& session, GroupView& view);
+
+// "orders", or "orders:0,2" for some partitions.
+struct TopicChoice {
+  std::string topic;
+  std::vector<int32_t> partitions;  // empty: all
+};
+Result<TopicChoice> parse_topic_choice(const std::string& text);
+
+struct ResetRequest {
+  std::string group;
+  std::vector<TopicChoice> topics;  // empty: all for which the group has committed offsets
+  std::optional<Position> to;
+  std::optional<int64_t> shift;  // instead of `to`: from the committed offset
+};
+struct ResetStep {
+  tools::TopicPartition partition;
+  std::optional<Offset> before;
+  Offset after;
+};
+// Errors: conflict if the group has members; not_found if it neither exists nor `topics` say what to commit.
+Result<std::vector<ResetStep>> plan_reset(Session& session, const ResetRequest& request);
+Status execute_reset(Session& session, const std::string& group, const std::vector<ResetStep>& plan);
+
+}  // namespace millrace::cli

@@ -1,0 +1,116 @@
+#include "operator/cli/kafka/position.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include "operator/cli/output/text.h"
+#include "operator/kafka_client/offsets.h"
+#include "operator/kafka_client/retries.h"
+#include "operator/kube/time.h"
+
+namespace millrace::cli {
+
+namespace {
+
+int64_t milliseconds_in(char unit) {
+  switch (unit) {
+    case 's':
+      return 1000;
+    case 'm':
+      return 60'000;
+    case 'h':
+      return 3'600'000;
+    case 'd':
+      return 86'400'000;
+    default:
+      return 0;
+  }
+}
+
+}  // namespace
+
+Result<Position> parse_position(const std::string& text, Timestamp now) {
+  if (text == "beginning" || text == "earliest") return Position{Position::Kind::beginning};
+  if (text == "end" || text == "latest") return Position{Position::Kind::end};
+  int64_t number = 0;
+  const char* const end = text.data() + text.size();
+  const auto read = std::from_chars(text.data(), end, number);
+  if (read.ec == std::errc() && read.ptr == end) {
+    return number < 0 ? Position{Position::Kind::from_end, -number} : Position{Position::Kind::offset, number};
+  }
+  if (read.ec == std::errc() && read.ptr + 1 == end && number >= 0 && milliseconds_in(*read.ptr) != 0 &&
+      number <= now / milliseconds_in(*read.ptr)) {
+    return Position{Position::Kind::time, now - number * milliseconds_in(*read.ptr)};
+  }
+  if (const auto time = kube::time_of(text)) return Position{Position::Kind::time, *time};
+  if (const auto day = kube::time_of(text + "T00:00:00Z")) return Position{Position::Kind::time, *day};
+  return Error{Errc::invalid_argument,
+               "'" + printable(text) +
+                   "' is not a position; use beginning, end, an offset, -N for the last N records, a "
+                   "time such as 2026-12-24T07:00:00Z, or 15m for 15 minutes ago"};
+}
+
+Result<std::map<tools::TopicPartition, Bounds>> bounds_of(tools::Cluster& cluster,
+                                                          const std::vector<tools::TopicPartition>& partitions,
+                                                          tools::Isolation isolation) {
+  std::vector<std::string> topics;
+  for (const tools::TopicPartition& one : partitions) {
+    if (topics.empty() || topics.back() != one.topic) topics.push_back(one.topic);
+  }
+  for (tools::Retries retries(cluster, topics, tools::kElectionMax);;) {
+    const tools::Offsets begins = tools::list_offsets(cluster, partitions, tools::kEarliest);
+    const tools::Offsets ends = tools::list_offsets(cluster, partitions, tools::kLatest, isolation);
+    std::map<tools::TopicPartition, Bounds> bounds;
+    tools::Failures failures;
+    for (const tools::TopicPartition& one : partitions) {
+      const Result<Offset>& begin = begins.at(one);
+      const Result<Offset>& end = ends.at(one);
+      if (begin && end) {
+        bounds[one] = {*begin, *end};
+        continue;
+      }
+      const Error& why = begin ? end.error() : begin.error();
+      if (why.code != Errc::not_leader && !admin::is_unreachable(why.code)) return why;
+      failures.emplace(one, why);
+    }
+    if (failures.empty()) return bounds;
+    TRY_ASSIGN(const tools::Failures lasting, retries.later(failures));
+    if (!lasting.empty()) return lasting.begin()->second;
+  }
+}
+
+Result<tools::Positions> offsets_at(tools::Cluster& cluster, const Position& position,
+                                    const std::map<tools::TopicPartition, Bounds>& bounds) {
+  tools::Offsets found;
+  if (position.kind == Position::Kind::time) {
+    std::vector<tools::TopicPartition> partitions;
+    for (const auto& [partition, within] : bounds) partitions.push_back(partition);
+    found = tools::list_offsets(cluster, partitions, position.value);
+  }
+  tools::Positions offsets;
+  for (const auto& [partition, within] : bounds) {
+    int64_t offset = 0;
+    switch (position.kind) {
+      case Position::Kind::beginning:
+        offset = within.begin.value();
+        break;
+      case Position::Kind::end:
+        offset = within.end.value();
+        break;
+      case Position::Kind::offset:
+        offset = position.value;
+        break;
+      case Position::Kind::from_end:
+        offset = within.end.value() - position.value;
+        break;
+      case Position::Kind::time:
+        TRY(found.at(partition));
+        offset = found.at(partition)->value();
+        break;
+    }
+    offsets[partition] = Offset(std::clamp(offset, within.begin.value(), within.end.value()));
+  }
+  return offsets;
+}
+
+}  // namespace millrace::cli

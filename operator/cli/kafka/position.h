@@ -1,0 +1,36 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "operator/kafka_client/groups.h"
+#include "operator/kafka_client/offsets.h"
+
+namespace millrace::cli {
+
+// A place in a topic, as users name it, for --from and --to.
+struct Position {
+  enum class Kind : uint8_t { beginning, end, offset, from_end, time };
+  Kind kind = Kind::beginning;
+  int64_t value = 0;  // an offset, a number of records before the end, or milliseconds
+};
+
+// Accepts "beginning", "end", an offset such as 42, -10 (ten records before the end), a time such as
+// 2026-12-24T07:00:00Z, and 30s, 15m, 2h or 7d for the time so long before `now`. Error: invalid_argument, with a
+// complete message.
+Result<Position> parse_position(const std::string& text, Timestamp now);
+
+// The first and the next offset of a partition.
+struct Bounds {
+  Offset begin;
+  Offset end;
+};
+// Waits for elections. Error: that of the first partition that has no leader.
+Result<std::map<tools::TopicPartition, Bounds>> bounds_of(
+    tools::Cluster& cluster, const std::vector<tools::TopicPartition>& partitions,
+    tools::Isolation isolation = tools::Isolation::read_uncommitted);
+// The offset of the place in each partition, within its bounds.
+Result<tools::Positions> offsets_at(tools::Cluster& cluster, const Position& position,
+                                    const std::map<tools::TopicPartition, Bounds>& bounds);
+
+}  // namespace millrace::cli

@@ -1,0 +1,27 @@
+#pragma once
+
+#include <nlohmann/json_fwd.hpp>
+#include <string>
+#include <vector>
+
+#include "operator/cli/kafka/session.h"
+
+namespace CLI {
+class App;
+}
+
+// Topics as commands show them.
+namespace millrace::cli {
+
+// "3"; "2 to 3" if partitions differ.
+std::string replica_words(const admin::TopicDescription& topic);
+// "ok", or the number of partitions without a leader or with replicas that are not in sync.
+std::string health_of(const admin::TopicDescription& topic);
+nlohmann::json summary_json(const admin::TopicDescription& topic);
+// "0,2,1".
+std::string ids_text(const std::vector<BrokerId>& brokers);
+
+// The verb `topic describe`.
+void add_describe_topic(CLI::App& topic, ClusterCommand& command);
+
+}  // namespace millrace::cli

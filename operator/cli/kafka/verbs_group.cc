@@ -1,0 +1,220 @@
+// The verbs `group list`, `describe`, `reset-offsets` and `delete`.
+
+#include <CLI/CLI.hpp>
+#include <nlohmann/json.hpp>
+#include <ostream>
+
+#include "operator/cli/kafka/group_view.h"
+#include "operator/cli/output/outcomes.h"
+#include "operator/cli/output/table.h"
+#include "operator/cli/output/text.h"
+
+namespace millrace::cli {
+
+namespace {
+
+using nlohmann::json;
+
+struct GroupOptions {
+  std::vector<std::string> names;
+  std::vector<std::string> topics;
+  std::string to;
+  std::optional<int64_t> shift;
+  bool dry_run = false;
+  bool names_only = false;
+};
+
+std::string words_for(std::optional<Offset> offset) { return offset ? std::to_string(offset->value()) : ""; }
+json json_for(std::optional<Offset> offset) { return offset ? json(offset->value()) : json(nullptr); }
+json json_for(std::optional<int64_t> number) { return number ? json(*number) : json(nullptr); }
+
+int list(Session& session, const GroupOptions& options) {
+  const Result<std::vector<tools::GroupSummary>> groups = tools::list_groups(session.cluster());
+  if (!groups) return fail(session, groups.error());
+  std::ostream& out = session.world().out;
+  json all = json::array();
+  Table table({"GROUP", "STATE", "COORDINATOR", "TYPE"});
+  for (const tools::GroupSummary& group : *groups) {
+    if (options.names_only) out << group.id << "\n";
+    all.push_back({{"group", group.id},
+                   {"state", group.state},
+                   {"coordinator", group.coordinator.value()},
+                   {"type", group.type}});
+    table.add({group.id, group.state, std::to_string(group.coordinator.value()), group.type});
+  }
+  if (options.names_only) return kDone;
+  if (session.is_json()) {
+    print_json(out, all);
+  } else if (table.empty()) {
+    out << "There are no groups.\n";
+  } else {
+    table.print(out);
+  }
+  return kDone;
+}
+
+json to_json(const GroupView& view) {
+  json members = json::array();
+  for (const tools::GroupMember& member : view.group.members) {
+    members.push_back({{"id", member.id},
+                       {"instance", member.instance},
+                       {"client", member.client},
+                       {"host", member.host},
+                       {"epoch", member.epoch ? json(*member.epoch) : json(nullptr)}});
+  }
+  json partitions = json::array();
+  for (const GroupPartition& row : view.partitions) {
+    partitions.push_back({{"topic", row.partition.topic},
+                          {"partition", row.partition.index.value()},
+                          {"committed", json_for(row.committed)},
+                          {"end", json_for(row.end)},
+                          {"lag", json_for(row.lag())},
+                          {"lagBytes", json_for(row.lag_bytes)},
+                          {"lagSeconds", row.lag_ms ? json(static_cast<double>(*row.lag_ms) / 1000) : json(nullptr)},
+                          {"nextMember", row.next != nullptr ? json(row.next->id) : json(nullptr)},
+                          {"member", row.member != nullptr ? json(row.member->id) : json(nullptr)}});
+  }
+  return {{"group", view.group.id},          {"state", view.group.state},
+          {"strategy", view.group.strategy}, {"coordinator", view.group.coordinator.value()},
+          {"type", view.group.type},         {"epoch", view.group.epoch ? json(*view.group.epoch) : json(nullptr)},
+          {"members", std::move(members)},   {"partitions", std::move(partitions)}};
+}
+
+void print(std::ostream& out, const GroupView& view) {
+  int64_t lag = 0;
+  for (const GroupPartition& row : view.partitions) lag += row.lag().value_or(0);
+  out << "Group:        " << printable(view.group.id) << "\nState:        " << view.group.state
+      << "\nType:         " << view.group.type << "\nCoordinator:  " << name_of(view.group.coordinator)
+      << "\nMembers:      " << view.group.members.size() << "\nLag:          " << lag << "\n";
+  Table table(
+      {"TOPIC", "PARTITION", "COMMITTED", "END", "LAG", "LAG-BYTES", "LAG-SECONDS", "CLIENT", "HOST", "MEMBER"});
+  for (const GroupPartition& row : view.partitions) {
+    const tools::GroupMember* const member = row.member;
+    std::string owner = member != nullptr ? member->id : "";
+    if (row.next != nullptr) owner += (owner.empty() ? "-> " : " -> ") + row.next->id;
+    table.add({row.partition.topic, std::to_string(row.partition.index.value()), words_for(row.committed),
+               words_for(row.end), row.lag() ? std::to_string(*row.lag()) : "",
+               row.lag_bytes ? std::to_string(*row.lag_bytes) : "",
+               row.lag_ms ? std::to_string(*row.lag_ms / 1000) : "", member != nullptr ? member->client : "",
+               member != nullptr ? member->host : "", owner});
+  }
+  for (const tools::GroupMember& member : view.group.members) {
+    if (member.partitions.empty()) table.add({"", "", "", "", "", "", "", member.client, member.host, member.id});
+  }
+  if (!table.empty()) table.print(out, "  ");
+}
+
+int describe(Session& session, const GroupOptions& options) {
+  json all = json::array();
+  int code = kDone;
+  for (size_t i = 0; i < options.names.size(); ++i) {
+    const Result<std::unique_ptr<GroupView>> view = view_group(session, options.names[i]);
+    if (view) measure_lag(session, **view);
+    if (!view) {
+      code = fail(session, view.error());
+    } else if (session.is_json()) {
+      all.push_back(to_json(**view));
+    } else {
+      if (i > 0) session.world().out << "\n";
+      print(session.world().out, **view);
+    }
+  }
+  if (session.is_json()) print_json(session.world().out, all);
+  return code;
+}
+
+int reset(Session& session, const GroupOptions& options) {
+  ResetRequest request{.group = options.names.front(), .topics = {}, .to = std::nullopt, .shift = options.shift};
+  if (options.to.empty() == !options.shift) {
+    return usage_error(session, {Errc::invalid_argument, "use either --to or --shift"});
+  }
+  if (!options.to.empty()) {
+    const Result<Position> to = parse_position(options.to, session.world().clock.wall_ms());
+    if (!to) return usage_error(session, to.error());
+    request.to = *to;
+  }
+  for (const std::string& text : options.topics) {
+    const Result<TopicChoice> choice = parse_topic_choice(text);
+    if (!choice) return usage_error(session, choice.error());
+    request.topics.push_back(*choice);
+  }
+  const Result<std::vector<ResetStep>> plan = plan_reset(session, request);
+  if (!plan) return fail(session, plan.error());
+  if (!options.dry_run) {
+    const Status done = execute_reset(session, request.group, *plan);
+    if (!done) return fail(session, done.error());
+  }
+  std::ostream& out = session.world().out;
+  json all = json::array();
+  Table table({"TOPIC", "PARTITION", "BEFORE", "AFTER"});
+  for (const ResetStep& step : *plan) {
+    all.push_back({{"topic", step.partition.topic},
+                   {"partition", step.partition.index.value()},
+                   {"before", json_for(step.before)},
+                   {"after", step.after.value()}});
+    table.add({step.partition.topic, std::to_string(step.partition.index.value()), words_for(step.before),
+               words_for(step.after)});
+  }
+  if (session.is_json()) {
+    print_json(out, all);
+    return kDone;
+  }
+  if (table.empty()) {
+    out << "There are no offsets to reset.\n";
+    return kDone;
+  }
+  table.print(out);
+  if (options.dry_run) out << "Nothing was changed. Run the command without --dry-run to commit these offsets.\n";
+  return kDone;
+}
+
+int remove(Session& session, const GroupOptions& options) {
+  int code = kDone;
+  Outcomes outcomes(session.world().out, session.is_json());
+  for (const std::string& name : options.names) {
+    const Status done = tools::delete_group(session.cluster(), name);
+    if (done) {
+      outcomes.add("group " + name + " deleted", {{"group", name}, {"result", "deleted"}});
+    } else {
+      code = fail(session, done.error());
+    }
+  }
+  return code;
+}
+
+}  // namespace
+
+void add_group_verbs(CLI::App& app, ClusterCommand& command) {
+  CLI::App* const group = app.add_subcommand("group", "List, describe, reset and delete consumer groups");
+  group->require_subcommand(1);
+  const auto options = std::make_shared<GroupOptions>();
+  const auto add = [&](const std::string& name, const std::string& help, int (*run)(Session&, const GroupOptions&)) {
+    CLI::App* const verb =
+        add_verb(*group, command, name, help, [options, run](Session& session) { return run(session, *options); });
+    add_json_option(verb, command);
+    return verb;
+  };
+  CLI::App* const lists = add("list", "List groups and their states", &list);
+  lists->add_flag("-q,--quiet", options->names_only, "Print names only");
+  CLI::App* const describes = add("describe", "Show members, committed offsets and lag", &describe);
+  describes->add_option("names", options->names, "Names of groups")->required()->type_name("GROUP");
+  CLI::App* const resets = add("reset-offsets", "Change where a group without active members continues", &reset);
+  resets->add_option("name", options->names, "Name of the group")->required()->expected(1)->type_name("GROUP");
+  resets
+      ->add_option(
+          "--to", options->to,
+          "beginning, end, an offset, -N for N records before the end, a time such as 2026-12-24T07:00:00Z, or "
+          "15m for 15 minutes ago")
+      ->type_name("POSITION");
+  resets->add_option("--shift", options->shift, "Go so many records on, or back if negative")->type_name("N");
+  resets
+      ->add_option("-t,--topic", options->topics,
+                   "Only this topic, or some of its partitions. Repeat it for several topics")
+      ->type_name("TOPIC[:N,…]")
+      ->allow_extra_args(false);
+  resets->add_flag("--dry-run", options->dry_run, "Only show the new offsets");
+  CLI::App* const deletes = add("delete", "Delete groups without active members, and their offsets", &remove);
+  deletes->add_option("names", options->names, "Names of groups")->required()->type_name("GROUP");
+}
+
+}  // namespace millrace::cli

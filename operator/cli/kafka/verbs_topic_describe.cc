@@ -1,0 +1,128 @@
+// The verb `topic describe`.
+
+#include <CLI/CLI.hpp>
+#include <nlohmann/json.hpp>
+#include <ostream>
+
+#include "operator/cli/kafka/topic_view.h"
+#include "operator/cli/output/outcomes.h"
+#include "operator/cli/output/table.h"
+#include "operator/cli/output/text.h"
+#include "operator/kafka_client/configs.h"
+#include "operator/kafka_client/offsets.h"
+
+namespace millrace::cli {
+
+namespace {
+
+using nlohmann::json;
+
+// What the leaders know of the partitions.
+struct Facts {
+  tools::Offsets begins;
+  tools::Offsets ends;
+  std::map<tools::TopicPartition, int64_t> sizes;
+};
+
+Facts ask_leaders(tools::Cluster& cluster, const std::vector<admin::TopicDescription>& topics) {
+  std::vector<tools::TopicPartition> partitions;
+  for (const auto& topic : topics) {
+    for (const auto& partition : topic.partitions) partitions.push_back({topic.name, partition.index});
+  }
+  return {.begins = tools::list_offsets(cluster, partitions, tools::kEarliest),
+          .ends = tools::list_offsets(cluster, partitions, tools::kLatest),
+          .sizes = tools::sizes_of(cluster, partitions)};
+}
+
+json ids_json(const std::vector<BrokerId>& brokers) {
+  json ids = json::array();
+  for (const BrokerId id : brokers) ids.push_back(id.value());
+  return ids;
+}
+
+void print(std::ostream& out, const admin::TopicDescription& topic, const std::vector<tools::ConfigEntry>& config,
+           const Facts& facts) {
+  std::string set;
+  for (const tools::ConfigEntry& entry : config) {
+    if (entry.source == tools::ConfigSource::topic) {
+      set += (set.empty() ? "" : ", ") + entry.key + "=" + entry.value.value_or("(secret)");
+    }
+  }
+  out << "Topic:       " << printable(topic.name) << "\nId:          " << topic.id.to_string()
+      << "\nPartitions:  " << topic.partition_count() << "\nReplicas:    " << replica_words(topic)
+      << "\nHealth:      " << health_of(topic) << "\nConfig:      " << (set.empty() ? "defaults" : printable(set))
+      << "\n";
+  Table table({"PARTITION", "LEADER", "REPLICAS", "IN-SYNC", "BEGIN", "END", "BYTES"});
+  for (const auto& partition : topic.partitions) {
+    const tools::TopicPartition key{topic.name, partition.index};
+    const auto offset = [&](const tools::Offsets& of) {
+      return of.at(key) ? std::to_string(of.at(key)->value()) : std::string();
+    };
+    const auto size = facts.sizes.find(key);
+    table.add({std::to_string(partition.index.value()),
+               partition.leader == kNoBroker ? "none" : std::to_string(partition.leader.value()),
+               ids_text(partition.replicas), ids_text(partition.in_sync), offset(facts.begins), offset(facts.ends),
+               size == facts.sizes.end() ? "" : std::to_string(size->second)});
+  }
+  table.print(out, "  ");
+}
+
+json to_json(const admin::TopicDescription& topic, const std::vector<tools::ConfigEntry>& config, const Facts& facts) {
+  json result = summary_json(topic);
+  json set = json::object();
+  for (const tools::ConfigEntry& entry : config) {
+    if (entry.source == tools::ConfigSource::topic) set[entry.key] = entry.value ? json(*entry.value) : json(nullptr);
+  }
+  result["config"] = std::move(set);
+  json partitions = json::array();
+  for (const auto& partition : topic.partitions) {
+    const tools::TopicPartition key{topic.name, partition.index};
+    const auto offset = [&](const tools::Offsets& of) {
+      return of.at(key) ? json(of.at(key)->value()) : json(nullptr);
+    };
+    const auto size = facts.sizes.find(key);
+    partitions.push_back({{"partition", partition.index.value()},
+                          {"leader", partition.leader == kNoBroker ? json(nullptr) : json(partition.leader.value())},
+                          {"replicas", ids_json(partition.replicas)},
+                          {"inSync", ids_json(partition.in_sync)},
+                          {"begin", offset(facts.begins)},
+                          {"end", offset(facts.ends)},
+                          {"bytes", size == facts.sizes.end() ? json(nullptr) : json(size->second)}});
+  }
+  result["partitions"] = std::move(partitions);
+  return result;
+}
+
+int describe(Session& session, const std::vector<std::string>& names) {
+  const Result<tools::ClusterView> seen = session.cluster().view_existing(names);
+  if (!seen) return fail(session, seen.error());
+  std::vector<admin::ConfigResource> resources;
+  for (const auto& topic : seen->topics) resources.push_back(admin::topic_resource(topic.name));
+  const auto configs = tools::read_configs(session.cluster(), resources);
+  if (!configs) return fail(session, configs.error());
+  const Facts facts = ask_leaders(session.cluster(), seen->topics);
+  std::ostream& out = session.world().out;
+  json all = json::array();
+  for (size_t i = 0; i < seen->topics.size(); ++i) {
+    if (session.is_json()) {
+      all.push_back(to_json(seen->topics[i], (*configs)[i], facts));
+    } else {
+      if (i > 0) out << "\n";
+      print(out, seen->topics[i], (*configs)[i], facts);
+    }
+  }
+  if (session.is_json()) print_json(out, all);
+  return kDone;
+}
+
+}  // namespace
+
+void add_describe_topic(CLI::App& topic, ClusterCommand& command) {
+  const auto names = std::make_shared<std::vector<std::string>>();
+  CLI::App* const verb = add_verb(topic, command, "describe", "Show partitions, leaders, replicas, offsets and sizes",
+                                  [names](Session& session) { return describe(session, *names); });
+  verb->add_option("names", *names, "Names of topics")->required()->type_name("TOPIC");
+  add_json_option(verb, command);
+}
+
+}  // namespace millrace::cli

@@ -1,0 +1,172 @@
+// kafka-configs.
+
+#include <ostream>
+
+#include "operator/cli/kafka/session.h"
+#include "operator/cli/kafka/settings.h"
+#include "operator/cli/scripts/kafka_options.h"
+#include "operator/cli/scripts/kafka_scripts.h"
+#include "operator/kafka_client/configs.h"
+
+namespace millrace::cli {
+
+namespace {
+
+using Kind = KafkaOption::Kind;
+
+constexpr std::array kConfigsOptions{
+    KafkaOption{"describe", Kind::flag, "Print the configuration"},
+    KafkaOption{"alter", Kind::flag, "Change the configuration"},
+    KafkaOption{"entity-type", Kind::value, "topics or brokers"},
+    KafkaOption{"entity-name", Kind::value, "Name of the topic, or id of the broker"},
+    KafkaOption{"entity-default", Kind::flag, "The configuration that all brokers share"},
+    KafkaOption{"topic", Kind::value, "Short for --entity-type topics --entity-name VALUE"},
+    KafkaOption{"broker", Kind::value, "Short for --entity-type brokers --entity-name VALUE"},
+    KafkaOption{"broker-defaults", Kind::flag, "Short for --entity-type brokers --entity-default"},
+    KafkaOption{"all", Kind::flag, "Also print defaults"},
+    KafkaOption{"add-config", Kind::value, "KEY=VALUE,…; brackets may enclose a value with commas: KEY=[A,B]"},
+    KafkaOption{"delete-config", Kind::value, "KEY,…"},
+    KafkaOption{"force", Kind::flag, "Accepted"},
+    KafkaOption{"add-config-file", Kind::refused, "--add-config"},
+    KafkaOption{"bootstrap-controller", Kind::refused, "--bootstrap-server"},
+    KafkaOption{"client", Kind::refused, "Apache Kafka's own kafka-configs"},
+    KafkaOption{"client-defaults", Kind::refused, "Apache Kafka's own kafka-configs"},
+    KafkaOption{"user", Kind::refused, "Apache Kafka's own kafka-configs"},
+    KafkaOption{"user-defaults", Kind::refused, "Apache Kafka's own kafka-configs"},
+    KafkaOption{"ip", Kind::refused, "Apache Kafka's own kafka-configs"},
+    KafkaOption{"ip-defaults", Kind::refused, "Apache Kafka's own kafka-configs"},
+    KafkaOption{"group", Kind::refused, "Apache Kafka's own kafka-configs"},
+    KafkaOption{"broker-logger", Kind::refused, "--broker"},
+    KafkaOption{"client-metrics", Kind::refused, "--topic or --broker"}};
+
+// "a=1,b=[2,3]" as "a=1" and "b=2,3".
+std::vector<std::string> split(const std::string& text) {
+  std::vector<std::string> parts;
+  std::string part;
+  bool is_bracketed = false;
+  for (const char c : text) {
+    if (c == '[' && part.ends_with('=')) {
+      is_bracketed = true;
+    } else if (c == ']' && is_bracketed) {
+      is_bracketed = false;
+    } else if (c == ',' && !is_bracketed) {
+      parts.push_back(std::exchange(part, {}));
+    } else {
+      part += c;
+    }
+  }
+  if (!part.empty()) parts.push_back(part);
+  return parts;
+}
+
+// The resources that the options name; all topics or brokers without a name.
+Result<std::vector<admin::ConfigResource>> resources_of(Session& session, const KafkaOptions& options) {
+  using Type = admin::ConfigResource::Type;
+  if (options.has("topic")) return std::vector{admin::topic_resource(options.get("topic"))};
+  if (options.has("broker")) return std::vector{admin::ConfigResource{Type::broker, options.get("broker")}};
+  if (options.has("broker-defaults")) return std::vector{admin::ConfigResource{Type::broker, ""}};
+  const std::string type = options.get("entity-type");
+  if (type != "topics" && type != "brokers") {
+    return Error{Errc::invalid_argument, "--entity-type is " + (type.empty() ? "missing" : "'" + type + "'") +
+                                             "; topics and brokers have configurations"};
+  }
+  const Type kind = type == "topics" ? Type::topic : Type::broker;
+  if (options.has("entity-default")) return std::vector{admin::ConfigResource{Type::broker, ""}};
+  if (options.has("entity-name")) return std::vector{admin::ConfigResource{kind, options.get("entity-name")}};
+  if (options.has("alter")) return Error{Errc::invalid_argument, "--alter needs --entity-name or --entity-default"};
+  TRY_ASSIGN(const tools::ClusterView seen, session.cluster().view(std::nullopt));
+  std::vector<admin::ConfigResource> all;
+  if (kind == Type::topic) {
+    for (const auto& topic : seen.topics) all.push_back(admin::topic_resource(topic.name));
+  } else {
+    for (const auto& broker : seen.brokers.brokers) all.push_back({kind, std::to_string(broker.id.value())});
+    all.push_back({kind, ""});
+  }
+  return all;
+}
+
+// "topic orders", or "brokers" for all of them.
+std::string kind_words(const admin::ConfigResource& resource) {
+  if (resource.type == admin::ConfigResource::Type::topic) return "topic " + resource.name;
+  return resource.name.empty() ? "brokers" : "broker " + resource.name;
+}
+
+const char* kafka_name(tools::ConfigSource source) {
+  switch (source) {
+    case tools::ConfigSource::topic:
+      return "DYNAMIC_TOPIC_CONFIG";
+    case tools::ConfigSource::broker:
+      return "DYNAMIC_BROKER_CONFIG";
+    case tools::ConfigSource::all_brokers:
+      return "DYNAMIC_DEFAULT_BROKER_CONFIG";
+    case tools::ConfigSource::file:
+      return "STATIC_BROKER_CONFIG";
+    case tools::ConfigSource::fallback:
+      return "DEFAULT_CONFIG";
+    default:
+      return "UNKNOWN";
+  }
+}
+
+int describe(Session& session, const KafkaOptions& options, const std::vector<admin::ConfigResource>& resources) {
+  const auto configs = tools::read_configs(session.cluster(), resources);
+  if (!configs) return fail(session, configs.error());
+  std::ostream& out = session.world().out;
+  const bool all = options.has("all");
+  for (size_t i = 0; i < resources.size(); ++i) {
+    if (resources[i].name.empty()) {
+      out << "Default configs for brokers in the cluster are:\n";
+    } else {
+      out << (all ? "All" : "Dynamic") << " configs for " << kind_words(resources[i]) << " are:\n";
+    }
+    for (const tools::ConfigEntry& entry : (*configs)[i]) {
+      if (!all && !tools::is_own(entry, resources[i])) continue;
+      const std::string value = entry.value.value_or("null");
+      out << "  " << entry.key << "=" << value << " sensitive=" << (entry.is_sensitive ? "true" : "false")
+          << " synonyms={" << kafka_name(entry.source) << ":" << entry.key << "=" << value << "}\n";
+    }
+  }
+  return kDone;
+}
+
+int alter(Session& session, const KafkaOptions& options, const admin::ConfigResource& resource) {
+  std::vector<std::string> set;
+  std::vector<std::string> unset;
+  for (const std::string& text : options.all("add-config")) {
+    for (std::string& one : split(text)) set.push_back(std::move(one));
+  }
+  for (const std::string& text : options.all("delete-config")) {
+    for (std::string& one : split(text)) unset.push_back(std::move(one));
+  }
+  const Result<std::vector<admin::ConfigChange>> changes = changes_of(set, unset);
+  if (!changes) return usage_error(session, changes.error());
+  if (changes->empty())
+    return usage_error(session, {Errc::invalid_argument, "--alter needs --add-config or --delete-config"});
+  const Status done = session.admin().alter_config(resource, *changes);
+  if (!done) return fail(session, done.error());
+  session.world().out << (resource.name.empty() ? "Completed updating default config for brokers in the cluster."
+                                                : "Completed updating config for " + kind_words(resource) + ".")
+                      << std::endl;
+  return kDone;
+}
+
+int run_configs(Session& session, const KafkaOptions& options) {
+  if (options.has("describe") == options.has("alter")) {
+    return usage_error(session, {Errc::invalid_argument, "exactly one of --describe and --alter is needed"});
+  }
+  const Result<std::vector<admin::ConfigResource>> resources = resources_of(session, options);
+  if (!resources) return usage_error(session, resources.error());
+  return options.has("alter") ? alter(session, options, resources->front()) : describe(session, options, *resources);
+}
+
+}  // namespace
+
+void add_kafka_configs(CLI::App& app, ClusterCommand& command) {
+  add_kafka_script(app, command,
+                   {.name = "kafka-configs",
+                    .help = "Show and change the configuration of topics and brokers",
+                    .options = kConfigsOptions,
+                    .run = &run_configs});
+}
+
+}  // namespace millrace::cli

@@ -1,0 +1,41 @@
+// The replication factors of the topics that store committed offsets and transactions.
+
+#include "operator/plan/cluster/cluster_offsets.h"
+
+#include <charconv>
+
+#include "operator/desired/metadata.h"
+#include "operator/plan/cluster_plan.h"
+
+namespace millrace::plan {
+
+int32_t own_topic_replicas(const api::KafkaCluster& cluster, std::string_view topic) {
+  int32_t result = desired::replicas_by_default(cluster.replicas);
+  const bool is_offsets = topic == kOffsetsTopic;
+  const auto set =
+      cluster.config.find(is_offsets ? "offsets.topic.replication.factor" : "transaction.state.log.replication.factor");
+  if (set != cluster.config.end()) {
+    std::from_chars(set->second.data(), set->second.data() + set->second.size(), result);
+  }
+  return result;
+}
+
+void plan_own_topics(const api::KafkaCluster& cluster, const api::KafkaCluster& now, const ClusterObserved& observed,
+                     Plan& plan) {
+  // Changes nothing while another topic prevents the cluster from shrinking.
+  const bool may_shrink = observed.widest && observed.widest->replicas <= cluster.replicas;
+  if (cluster.replicas < now.replicas && !may_shrink) return;
+  for (const auto& [name, facts] :
+       {std::pair(kOffsetsTopic, &observed.offsets), std::pair(kTransactionsTopic, &observed.transactions)}) {
+    if (!*facts || !(*facts)->places) continue;
+    const ReplicaPlaces& places = *(*facts)->places;
+    const int32_t wanted = own_topic_replicas(cluster, name);
+    if ((*facts)->replicas == wanted || wanted < 1 || static_cast<size_t>(wanted) > places.brokers.size()) continue;
+    const std::string topic(name);
+    plan.steps.emplace_back(ChangeReplicas{topic, with_replica_count(places, wanted)});
+    plan.notes.push_back({false, "ReplicasChange",
+                          "the replication factor of topic " + topic + " changes to " + std::to_string(wanted)});
+  }
+}
+
+}  // namespace millrace::plan

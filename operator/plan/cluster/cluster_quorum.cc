@@ -1,0 +1,117 @@
+// Makes the first one, three or five brokers voters of the metadata quorum, as many as the size of the cluster allows.
+
+#include "operator/plan/cluster/cluster_quorum.h"
+
+#include <algorithm>
+#include <iterator>
+
+#include "broker/base/strong_id.h"
+#include "operator/desired/quorum.h"
+#include "operator/plan/cluster/cluster_autoscaling.h"
+#include "operator/plan/cluster/cluster_live.h"
+#include "operator/plan/cluster_plan.h"
+
+namespace millrace::plan {
+
+namespace {
+
+bool has_voter(const std::vector<int32_t>& ids, int32_t id) {
+  return std::find(ids.begin(), ids.end(), id) != ids.end();
+}
+
+const QuorumMemberFacts* find(const std::vector<QuorumMemberFacts>& members, int32_t id) {
+  const auto found =
+      std::find_if(members.begin(), members.end(), [&](const QuorumMemberFacts& one) { return one.id == id; });
+  return found == members.end() ? nullptr : &*found;
+}
+
+// Reports why a running broker cannot vote yet. Brokers that do not run are reported elsewhere.
+bool may_vote(int32_t id, const ClusterObserved& observed, Plan& plan) {
+  const PodFacts* const pod = observed.find_pod(id);
+  const admin::BrokerState* const broker = observed.kafka.find(id);
+  if (pod == nullptr || !pod->is_ready || pod->is_deleting || broker == nullptr || broker->fenced) return false;
+  plan.check_again = std::min(plan.check_again, kCheckSoon);
+  const QuorumMemberFacts* const member = observed.quorum ? find(observed.quorum->observers, id) : nullptr;
+  if (member != nullptr && member->directory == broker->directory_id && member->is_caught_up) return true;
+  plan.blocked_by.push_back(
+      {"Quorum", name_of(BrokerId{id}),
+       name_of(BrokerId{id}) + " becomes a voter of the metadata quorum when it has the whole metadata log"});
+  return false;
+}
+
+void add_voter(int32_t id, const ClusterObserved& observed, Plan& plan) {
+  const admin::BrokerState& broker = *observed.kafka.find(id);
+  plan.steps.push_back(AddVoter{id, broker.directory_id, broker.rpc.host, broker.rpc.port});
+  plan.notes.push_back({false, "VoterAdded", name_of(BrokerId{id}) + " is now a voter of the metadata quorum"});
+}
+
+void remove_voter(int32_t id, const ClusterObserved& observed, Plan& plan) {
+  const QuorumMemberFacts* const member = observed.quorum ? find(observed.quorum->voters, id) : nullptr;
+  plan.check_again = std::min(plan.check_again, kCheckSoon);
+  if (member == nullptr) return;
+  plan.steps.push_back(RemoveVoter{id, member->directory});
+  plan.notes.push_back({false, "VoterRemoved", name_of(BrokerId{id}) + " is no longer a voter of the metadata quorum"});
+}
+
+// Leaving brokers keep their vote until all replicas have moved, because until then they may still stay.
+bool may_lose_vote(int32_t id, int32_t wanted, const ClusterObserved& observed) {
+  if (id < wanted) return true;
+  for (const admin::BrokerState& broker : observed.kafka.brokers) {
+    if (broker.id.value() >= id && (!broker.decommission || broker.decommission->left > 0)) return false;
+  }
+  return true;
+}
+
+}  // namespace
+
+NeededFacts needed_facts(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
+  const int32_t now = followed(cluster, observed).replicas;
+  std::vector<int32_t> voters = observed.kafka.voters;
+  std::sort(voters.begin(), voters.end());
+  const int32_t count = desired::voters_of(cluster.replicas);
+  const bool as_wanted = static_cast<int32_t>(voters.size()) == count && (count == 0 || voters.back() == count - 1);
+  const bool may_shrink = cluster.autoscaling && advise(cluster, observed).replicas < cluster.replicas;
+  return {.topics = cluster.replicas < now || may_shrink,
+          .quorum = observed.kafka.is_certain() && !voters.empty() && !as_wanted,
+          .live = observed.kafka.is_certain() && !live_keys(cluster, observed).empty(),
+          .offsets = observed.kafka.is_certain() && ready_count(observed.pods) >= now,
+          .sizes = observed.kafka.is_certain() && cluster.replicas < now};
+}
+
+void plan_quorum(int32_t wanted, const ClusterObserved& observed, Plan& plan) {
+  const std::vector<int32_t>& voters = observed.kafka.voters;
+  if (!observed.kafka.is_certain() || voters.empty()) return;
+  const int32_t count = desired::voters_of(wanted);
+  std::vector<int32_t> missing;
+  for (int32_t id = 0; id < count; ++id) {
+    if (!has_voter(voters, id)) missing.push_back(id);
+  }
+  std::vector<int32_t> able;
+  std::copy_if(missing.begin(), missing.end(), std::back_inserter(able),
+               [&](int32_t id) { return may_vote(id, observed, plan); });
+  // An even number of voters survives no more losses than one voter fewer. The plan passes through it only if the next
+  // broker can vote, too.
+  const bool ends_odd = voters.size() % 2 == 0 || able.size() > 1 || able.size() == missing.size();
+  if (!able.empty() && ends_odd) return add_voter(able.front(), observed, plan);
+  if (!missing.empty()) return;
+  const int32_t last = *std::max_element(voters.begin(), voters.end());
+  if (last >= count && may_lose_vote(last, wanted, observed)) remove_voter(last, observed, plan);
+}
+
+std::optional<Condition> missing_voters(const api::KafkaCluster& now, const ClusterObserved& observed) {
+  const std::vector<int32_t>& voters = observed.kept.voters;
+  const auto there = std::count_if(voters.begin(), voters.end(), [&](int32_t id) { return id < now.replicas; });
+  const size_t needed = voters.size() / 2 + 1;
+  if (observed.kafka.is_reachable || voters.empty() || static_cast<size_t>(there) >= needed) return std::nullopt;
+  // Asks for all brokers instead of the voters only, because each may have partitions without another replica.
+  const std::string brokers =
+      std::to_string(std::max(observed.kept.brokers, *std::max_element(voters.begin(), voters.end()) + 1));
+  return Condition{std::string(kReady), ConditionStatus::no, "MissingVoters",
+                   "the volumes belong to an earlier cluster, whose metadata quorum needs " + std::to_string(needed) +
+                       " of " + std::to_string(voters.size()) + " voters, but the cluster has only " +
+                       std::to_string(there) + ": set spec.replicas to " + brokers +
+                       ". When the cluster is ready, you can lower it again",
+                   true};
+}
+
+}  // namespace millrace::plan

@@ -1,0 +1,217 @@
+// Lets brokers leave the cluster, and keeps those that should stay after all.
+
+#include "operator/plan/cluster/cluster_scale.h"
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+
+#include "broker/base/strong_id.h"
+#include "operator/desired/names.h"
+#include "operator/plan/cluster/cluster_offsets.h"
+#include "operator/plan/cluster/cluster_restart.h"
+#include "operator/plan/cluster_data.h"
+#include "operator/plan/cluster_objects.h"
+#include "operator/plan/cluster_plan.h"
+
+namespace millrace::plan {
+
+namespace {
+
+bool has_disruptive(const Plan& plan) { return std::any_of(plan.steps.begin(), plan.steps.end(), is_disruptive); }
+
+std::string refusal_of(const api::KafkaCluster& cluster, const WidestTopic& topic) {
+  return "spec.replicas is " + std::to_string(cluster.replicas) + ", but topic " + topic.name + " has " +
+         std::to_string(topic.replicas) +
+         " replicas, and each replica needs its own broker. No broker is removed. "
+         "Set spec.replicas to " +
+         std::to_string(topic.replicas) + " or higher, or reassign the topic to fewer replicas";
+}
+
+std::string gib(uint64_t bytes) {
+  const uint64_t tenths = (bytes * 10 + (uint64_t{1} << 29)) >> 30;
+  return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10) + " GiB";
+}
+
+// Why the data of the leaving brokers would fill a disk. Empty if it fits, if sizes are unknown, or if the brokers have
+// begun to leave. Replicas are spread by number, so each remaining broker gets about the same amount of data.
+std::string lack_of_room(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
+  constexpr uint64_t kFullPercentMax = 90;
+  uint64_t moves = 0;
+  uint64_t room = UINT64_MAX;
+  int32_t fullest = 0;
+  for (const admin::BrokerState& broker : observed.kafka.brokers) {
+    const uint64_t disk = broker.disk_used_bytes + broker.disk_free_bytes;
+    if (broker.id.value() >= cluster.replicas) {
+      if (broker.decommission) return "";
+      moves += broker.log_bytes;
+    } else if (disk > 0) {
+      const uint64_t usable = disk / 100 * kFullPercentMax;
+      const uint64_t left = usable - std::min(usable, broker.disk_used_bytes);
+      if (left < room) fullest = broker.id.value();
+      room = std::min(room, left);
+    }
+  }
+  const uint64_t share = moves / static_cast<uint64_t>(cluster.replicas);
+  if (share <= room) return "";
+  return "spec.replicas is " + std::to_string(cluster.replicas) +
+         ", but the remaining brokers have too little disk space: " + gib(moves) + " would move to them, " +
+         gib(share) + " to each, and " + name_of(BrokerId{fullest}) + " has room for " + gib(room) +
+         " until its disk is " + std::to_string(kFullPercentMax) +
+         " % full. No broker is removed. Increase spec.storage.size or shorten the retention of topics first";
+}
+
+std::string progress_of(int32_t broker, const admin::Decommission& facts) {
+  std::string words = name_of(BrokerId{broker}) + " is leaving: " + std::to_string(facts.left) +
+                      " partitions still have a replica on it, " + std::to_string(facts.moving) + " of them are moving";
+  if (facts.stuck > 0) {
+    words += "; no other broker can take " + (facts.first_stuck ? facts.first_stuck->to_string() : "a partition") +
+             (facts.stuck > 1 ? " and " + std::to_string(facts.stuck - 1) + " others" : "");
+  } else if (facts.remaining) {
+    words += "; " + about(*facts.remaining) + " left";
+  }
+  return words;
+}
+
+// The StatefulSet without its last pod, and without any other change.
+kube::Object shrunk(const ClusterObserved& observed, const api::KafkaCluster& now, const desired::Defaults& defaults) {
+  kube::Json set = stateful_set_of(wanted_objects(now, observed, defaults)).json();
+  set["spec"]["replicas"] = now.replicas - 1;
+  return kube::Object(std::move(set));
+}
+
+// Plans the departure of brokers, one at a time, from the highest id to the lowest.
+class Leaving {
+ public:
+  Leaving(const api::KafkaCluster& now, const ClusterObserved& observed, const desired::Defaults& defaults, Plan& plan)
+      : now_(now), observed_(observed), defaults_(defaults), plan_(plan) {}
+
+  // All leaving brokers stop taking replicas at once, so that no replica moves twice.
+  void decommission(const admin::BrokerState& broker) {
+    if (broker.decommission) return;
+    plan_.steps.push_back(DecommissionBroker{broker.id.value()});
+    plan_.notes.push_back(
+        {false, "Decommissioning", name_of(broker.id) + " hands off its replicas and then leaves the cluster"});
+  }
+
+  // The next step for the broker whose turn it is.
+  void go(int32_t id) {
+    plan_.check_again = std::min(plan_.check_again, kCheckMoves);
+    const admin::BrokerState* const broker = observed_.kafka.find(id);
+    if (broker != nullptr && !broker->decommission) return;
+    if (broker != nullptr && broker->decommission->left > 0) {
+      return block("Decommission", id, progress_of(id, *broker->decommission));
+    }
+    const std::vector<int32_t>& voters = observed_.kafka.voters;
+    if (std::find(voters.begin(), voters.end(), id) != voters.end()) {
+      return block("Quorum", id, name_of(BrokerId{id}) + " leaves when it is no longer a voter of the metadata quorum");
+    }
+    if (id < now_.replicas) return take_pod(id, broker);
+    if (observed_.find_pod(id) != nullptr) return block("OneAtATime", id, name_of(BrokerId{id}) + " is stopping");
+    if (broker == nullptr) return;
+    if (!broker->fenced)
+      return block("OneAtATime", id, "the session of " + name_of(BrokerId{id}) + " has not ended yet");
+    if (auto mark = mark_empty_handed(now_, id, observed_)) plan_.steps.emplace_back(*std::move(mark));
+    plan_.steps.push_back(UnregisterBroker{id});
+    plan_.notes.push_back({false, "BrokerRemoved", name_of(BrokerId{id}) + " has left the cluster"});
+  }
+
+ private:
+  void block(const std::string& rule, int32_t id, const std::string& message) {
+    plan_.blocked_by.push_back({rule, name_of(BrokerId{id}), message});
+  }
+
+  void take_pod(int32_t id, const admin::BrokerState* broker) {
+    if (plan_.ask || has_disruptive(plan_) || !plan_.blocked_by.empty()) return;
+    const std::string holder = permit_holder(now_);
+    for (const PodFacts& pod : observed_.pods) {
+      const admin::BrokerState* const facts = observed_.kafka.find(pod.ordinal);
+      const bool is_held = facts != nullptr && facts->is_permitted_to(holder);
+      if (pod.ordinal != id && (pod.is_deleting || is_held)) {
+        return block("OneAtATime", pod.ordinal,
+                     name_of(BrokerId{id}) + " leaves when pod " + pod.name + " is ready again");
+      }
+    }
+    const PodFacts* const pod = observed_.find_pod(id);
+    const bool serves = pod != nullptr && pod->is_ready && broker != nullptr;
+    if (serves && !ask_to_stop(*pod, "removal", observed_, plan_)) return;
+    plan_.steps.push_back(RemoveBroker{shrunk(observed_, now_, defaults_), id});
+    plan_.notes.push_back(
+        {false, "RemovingBroker", name_of(BrokerId{id}) + " is removed, because it has no replicas left"});
+  }
+
+  const api::KafkaCluster& now_;
+  const ClusterObserved& observed_;
+  const desired::Defaults& defaults_;
+  Plan& plan_;
+};
+
+bool has_to_go(const api::KafkaCluster& cluster, const api::KafkaCluster& now, const ClusterObserved& observed) {
+  const auto& brokers = observed.kafka.brokers;
+  return cluster.replicas < now.replicas ||
+         std::any_of(brokers.begin(), brokers.end(),
+                     [&](const admin::BrokerState& one) { return one.id.value() >= now.replicas || one.decommission; });
+}
+
+// A topic of the brokers with more replicas than the smaller cluster has brokers; empty: none.
+std::string_view own_topic_in_the_way(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
+  const auto is_wide = [&cluster](const std::optional<OwnTopicFacts>& topic) {
+    return topic && (!topic->replicas || *topic->replicas > cluster.replicas);
+  };
+  return is_wide(observed.offsets) ? kOffsetsTopic : is_wide(observed.transactions) ? kTransactionsTopic : "";
+}
+
+}  // namespace
+
+// Lets brokers leave only if a controller has answered and all topics are known.
+std::optional<int32_t> brokers_wanted(const api::KafkaCluster& cluster, const api::KafkaCluster& now,
+                                      const ClusterObserved& observed, Plan& plan) {
+  if (!has_to_go(cluster, now, observed)) return cluster.replicas;
+  const std::string about = "KafkaCluster " + cluster.name;
+  if (!observed.kafka.is_certain() || (cluster.replicas < now.replicas && !observed.widest)) {
+    const std::string why = observed.kafka.is_certain() ? "topics were not listed" : observed.kafka.trouble();
+    plan.blocked_by.push_back(
+        {"ScaleDown", about, "it is unknown which replicas are on the brokers that should leave: " + why});
+    return std::nullopt;
+  }
+  if (cluster.replicas >= now.replicas) return cluster.replicas;
+  const auto refuse = [&](const std::string& message) {
+    plan.blocked_by.push_back({"ScaleDown", about, message});
+    plan.conditions.push_back({std::string(kReady), ConditionStatus::no, "CannotScaleDown", message, true});
+    return now.replicas;
+  };
+  if (cluster.storage.type == api::StorageType::ephemeral && cluster.replicas == 1) {
+    return refuse(
+        "the last broker would restart for the new size, which empties its ephemeral disk. Keep more brokers, or "
+        "create a new cluster");
+  }
+  WidestTopic widest = *observed.widest;
+  if (widest.replicas <= cluster.replicas) {
+    if (const std::string why = lack_of_room(cluster, observed); !why.empty()) return refuse(why);
+    const std::string_view own = own_topic_in_the_way(cluster, observed);
+    if (own.empty()) return cluster.replicas;
+    const int32_t wanted = own_topic_replicas(cluster, own);
+    if (wanted <= cluster.replicas) return now.replicas;  // until plan_own_topics() has changed its replicas
+    widest = {std::string(own), wanted};
+  }
+  return refuse(refusal_of(cluster, widest));
+}
+
+void plan_scale(int32_t wanted, const api::KafkaCluster& now, const ClusterObserved& observed,
+                const desired::Defaults& defaults, Plan& plan) {
+  if (!observed.kafka.is_certain()) return;
+  Leaving leaving(now, observed, defaults, plan);
+  int32_t highest = now.replicas - 1;
+  for (const admin::BrokerState& broker : observed.kafka.brokers) {
+    highest = std::max(highest, broker.id.value());
+    if (broker.id.value() >= wanted) {
+      leaving.decommission(broker);
+    } else if (broker.decommission) {
+      plan.steps.push_back(CancelDecommission{broker.id.value()});
+      plan.notes.push_back({false, "DecommissionCancelled", name_of(broker.id) + " stays in the cluster"});
+    }
+  }
+  if (highest >= wanted) leaving.go(highest);
+  delete_left_claims(now, observed, plan);
+}
+
+}  // namespace millrace::plan

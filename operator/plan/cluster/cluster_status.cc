@@ -1,0 +1,92 @@
+#include <algorithm>
+#include <nlohmann/json.hpp>
+
+#include "operator/api/kafka_cluster_status.h"
+#include "operator/desired/external.h"
+#include "operator/desired/names.h"
+#include "operator/kube/time.h"
+#include "operator/plan/cluster/cluster_addresses.h"
+#include "operator/plan/cluster_objects.h"
+#include "operator/plan/cluster_plan.h"
+
+namespace millrace::plan {
+
+namespace {
+
+using kube::Json;
+
+std::vector<api::BrokerStatus> brokers(const ClusterObserved& observed) {
+  std::vector<api::BrokerStatus> result;
+  for (const PodFacts& pod : observed.pods) {
+    api::BrokerStatus row{.id = pod.ordinal, .pod = pod.name, .ready = pod.is_ready};
+    const auto known = std::find_if(observed.kafka.brokers.begin(), observed.kafka.brokers.end(),
+                                    [&](const admin::BrokerState& broker) { return broker.id.value() == pod.ordinal; });
+    if (known != observed.kafka.brokers.end()) {
+      row.leaders = known->leaders;
+      row.partitions = known->replicas;
+      if (!known->rack.empty()) row.rack = known->rack;
+    }
+    result.push_back(std::move(row));
+  }
+  return result;
+}
+
+api::RolloutStatus rollout(const ClusterObserved& observed, const Plan& plan, const std::string& hash) {
+  api::RolloutStatus result{.revision = hash, .total = static_cast<int32_t>(observed.pods.size())};
+  for (const PodFacts& pod : observed.pods) {
+    if (pod.template_hash == hash && pod.is_ready) ++result.done;
+    if (pod.is_deleting) result.current = pod.name;
+  }
+  result.progress = std::to_string(result.done) + "/" + std::to_string(result.total);
+  for (const Block& block : plan.blocked_by) {
+    result.blocked_by.push_back({.rule = block.rule, .object = block.object, .message = block.message});
+  }
+  return result;
+}
+
+}  // namespace
+
+std::string bootstrap_of(const api::KafkaCluster& cluster, const api::ListenerSpec& listener,
+                         const std::vector<PodFacts>& pods) {
+  std::string local;
+  for (const PodFacts& pod : pods) {
+    const auto port = pod.local_ports.find(listener.name);
+    if (port != pod.local_ports.end())
+      local += (local.empty() ? "" : ",") + ("127.0.0.1:" + std::to_string(port->second));
+  }
+  if (!local.empty() || pods.empty()) return local;
+  return desired::bootstrap_service_name(cluster.name) + "." + cluster.name_space +
+         ".svc:" + std::to_string(listener.port);
+}
+
+Json cluster_status(const api::KafkaCluster& cluster, const ClusterObserved& observed, const Plan& plan,
+                    const desired::Defaults& defaults) {
+  api::KafkaClusterStatus status{.replicas = static_cast<int32_t>(observed.pods.size()), .version = defaults.version};
+  status.ready_replicas =
+      static_cast<int32_t>(std::count_if(observed.pods.begin(), observed.pods.end(),
+                                         [](const PodFacts& pod) { return pod.is_ready && !pod.is_deleting; }));
+  status.brokers_ready = std::to_string(status.ready_replicas) + "/" + std::to_string(cluster.replicas);
+  for (const auto& [name, value] : desired::selector(cluster.name)) {
+    status.selector.append(status.selector.empty() ? "" : ",").append(name).append("=").append(value);
+  }
+  const std::string id =
+      observed.kafka.cluster_id.empty() ? cluster.object.text_at({"status", "clusterId"}) : observed.kafka.cluster_id;
+  if (!id.empty()) status.cluster_id = id;
+  for (const api::ListenerSpec& listener : cluster.listeners) {
+    std::string address = desired::is_external(listener, defaults) ? external_bootstrap(cluster, listener, observed)
+                                                                   : bootstrap_of(cluster, listener, observed.pods);
+    if (!address.empty()) status.listeners.push_back({listener.name, std::move(address)});
+  }
+  if (cluster.object.has({"status", "checkedAt"})) status.checked_at = cluster.object.text_at({"status", "checkedAt"});
+  status.brokers = brokers(observed);
+  const kube::Object set = stateful_set_of(wanted_objects(followed(cluster, observed), observed, defaults));
+  status.rollout = rollout(observed, plan, desired::template_hash_of(set));
+  if (plan.advice) {
+    status.autoscaling = {.replicas = plan.advice->replicas,
+                          .reason = plan.advice->reason,
+                          .since = kube::time_text(plan.advice->since_ms)};
+  }
+  return api::to_json(status);
+}
+
+}  // namespace millrace::plan

@@ -1,0 +1,76 @@
+#include "operator/plan/cluster/refusals.h"
+
+#include <charconv>
+
+#include "broker/properties/properties.h"
+#include "operator/desired/desired.h"
+#include "operator/plan/cluster/cluster_security.h"
+#include "operator/plan/cluster_plan.h"
+
+namespace millrace::plan {
+
+namespace {
+
+constexpr std::string_view kNotSupported = "NotSupported";
+constexpr std::string_view kInvalidSpec = "InvalidSpec";
+
+// False if only the brokers can check the value. Another image may know other properties, and only brokers see values
+// from their environment.
+bool is_for_our_brokers(const api::KafkaCluster& cluster, const desired::Defaults& defaults, const std::string& value) {
+  const bool is_our_image = defaults.is_local || cluster.image.empty() || cluster.image == defaults.image;
+  return is_our_image && value.find("${") == std::string::npos;
+}
+
+}  // namespace
+
+std::vector<SpecFault> faults(const api::KafkaCluster& cluster, const desired::Defaults& defaults) {
+  std::vector<SpecFault> result;
+  if (cluster.replicas > kBrokersMax) {
+    result.push_back({kNotSupported, "spec.replicas is " + std::to_string(cluster.replicas) +
+                                         ", but a cluster can have at most " + std::to_string(kBrokersMax) +
+                                         " brokers"});
+  }
+  if (!cluster.version.empty() && cluster.version != defaults.version) {
+    result.push_back({kNotSupported, "spec.version is " + cluster.version + ", but this operator can only run " +
+                                         defaults.version + ": leave spec.version empty"});
+  }
+  add_security_faults(cluster, defaults, result);
+  for (const auto& [name, value] : cluster.config) {
+    if (desired::is_reserved_property(name)) {
+      result.push_back({kNotSupported, "spec.config sets " + name + ", which only the operator may set: remove it"});
+    } else if (is_for_our_brokers(cluster, defaults, value)) {
+      const Result<properties::Checked> checked = properties::check(name, value);
+      if (!checked) result.push_back({kInvalidSpec, "spec.config: " + checked.error().context});
+    }
+  }
+  return result;
+}
+
+std::string more_than_brokers(const api::KafkaCluster& cluster) {
+  std::string found;
+  for (const char* name : {"default.replication.factor", "min.insync.replicas", "offsets.topic.replication.factor",
+                           "transaction.state.log.min.isr", "transaction.state.log.replication.factor"}) {
+    const auto set = cluster.config.find(name);
+    int32_t value = 0;
+    if (set != cluster.config.end()) {
+      const size_t sign = set->second.starts_with('+') ? 1 : 0;
+      std::from_chars(set->second.data() + sign, set->second.data() + set->second.size(), value);
+    }
+    if (value > cluster.replicas)
+      found.append(found.empty() ? "" : ", ").append(name).append(" = ").append(set->second);
+  }
+  return found;
+}
+
+std::vector<std::string> properties_without_meaning(const api::KafkaCluster& cluster,
+                                                    const desired::Defaults& defaults) {
+  std::vector<std::string> result;
+  for (const auto& [name, value] : cluster.config) {
+    if (!is_for_our_brokers(cluster, defaults, value)) continue;
+    const Result<properties::Checked> checked = properties::check(name, value);
+    if (checked && checked->key == nullptr) result.push_back(name);
+  }
+  return result;
+}
+
+}  // namespace millrace::plan

@@ -1,0 +1,311 @@
+#include "operator/plan/topics/topic_plan.h"
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+#include <set>
+#include <utility>
+
+#include "broker/metadata/config/topic_config.h"
+#include "operator/desired/metadata.h"
+#include "operator/desired/names.h"
+#include "operator/plan/cluster_plan.h"
+
+namespace millrace::plan {
+
+namespace {
+
+using kube::Json;
+
+// A topic that cannot be as specified until the user changes something.
+Plan refused(std::string reason, std::string message) {
+  Plan plan{.check_again = kResync};
+  plan.blocked_by.push_back({reason, "", message});
+  plan.conditions.push_back({std::string(kReady), ConditionStatus::no, std::move(reason), std::move(message), true});
+  return plan;
+}
+
+Plan waiting(std::string reason, std::string message, std::chrono::milliseconds check_again) {
+  Plan plan = refused(std::move(reason), std::move(message));
+  plan.conditions.back().needs_user = false;
+  plan.check_again = check_again;
+  return plan;
+}
+
+// Topics that Kafka creates for itself, also those that Millrace does not have yet.
+bool is_internal(std::string_view topic) {
+  return topic == kOffsetsTopic || topic == "__transaction_state" || topic == "__cluster_metadata" ||
+         topic == "__share_group_state";
+}
+
+std::set<std::string> applied_keys(const api::KafkaTopic& topic) {
+  std::set<std::string> result;
+  const Json& object = topic.object.json();
+  if (!object.contains("status") || !object["status"].contains("configKeys")) return result;
+  for (const Json& key : object["status"]["configKeys"]) {
+    if (key.is_string()) result.insert(key.get<std::string>());
+  }
+  return result;
+}
+
+std::optional<int32_t> last_known(const api::KafkaTopic& topic, std::string_view field) {
+  if (!topic.object.has({"status", field})) return std::nullopt;
+  return static_cast<int32_t>(topic.object.number_at({"status", field}));
+}
+
+bool is_ours(const api::KafkaTopic& topic, const TopicFacts& facts) {
+  return topic.object.text_at({"status", "topicId"}) == facts.id;
+}
+
+bool is_foreign(const api::KafkaTopic& topic, const TopicObserved& observed) {
+  return !may_manage(topic.name_space, observed.known_owner(), topic.cluster);
+}
+
+bool has_shape(const api::KafkaTopic& topic, const TopicFacts& facts) {
+  return facts.partitions == topic.partitions && (!topic.replicas || facts.replicas == topic.replicas);
+}
+
+std::string shape(int32_t partitions, std::optional<int32_t> replicas) {
+  return std::to_string(partitions) + (partitions == 1 ? " partition" : " partitions") +
+         (replicas ? " and replication factor " + std::to_string(*replicas) : " of differing replication factors");
+}
+
+Plan plan_deletion(const api::KafkaTopic& topic, const TopicObserved& observed) {
+  Plan plan{.check_again = kResync};
+  if (!topic.object.has_finalizer(kTopicFinalizer)) return plan;
+  const auto let_go = [&](std::string reason, const std::string& why) {
+    plan.steps.push_back(DropFinalizer{});
+    plan.notes.push_back({false, std::move(reason), "topic " + topic.topic + ": " + why});
+    return plan;
+  };
+  if (topic.deletion_policy == api::DeletionPolicy::retain)
+    return let_go("Retained", "kept, because deletionPolicy is Retain");
+  if (observed.cluster == ClusterState::absent || observed.cluster == ClusterState::deleting) {
+    return let_go("ClusterGone", "not deleted, because its cluster " + topic.cluster.name + " no longer exists");
+  }
+  if (observed.cluster == ClusterState::closed)
+    return let_go("Retained", "kept, because its cluster accepts no topics from this namespace");
+  if (!observed.rival.empty())
+    return let_go("Retained", "kept, because KafkaTopic " + observed.rival + " also describes it");
+  if (observed.cluster == ClusterState::unreachable) {
+    return waiting("WaitingForCluster",
+                   "topic " + topic.topic + " will be deleted when cluster " + topic.cluster.name +
+                       " answers: " + observed.cluster_trouble,
+                   kCheckSoon);
+  }
+  if (!observed.topic) return let_go("Deleted", "already deleted");
+  if (is_foreign(topic, observed)) return let_go("Retained", "kept, because it belongs to another namespace");
+  if (observed.is_kind_going) {
+    return let_go("Retained", "kept, because all KafkaTopics are being deleted together with their definition");
+  }
+  // Without a recorded id, a topic that matches the specification belongs to this object. The operator may have created
+  // or adopted it just before the object was deleted.
+  const bool is_unrecorded = !topic.object.has({"status", "topicId"}) && has_shape(topic, *observed.topic);
+  const bool is_own = is_ours(topic, *observed.topic) || is_unrecorded;
+  if (!is_own || is_internal(topic.topic)) return let_go("Retained", "kept, because this KafkaTopic did not create it");
+  if (is_protected(topic) && observed.topic->has_records) {
+    return let_go("Retained",
+                  "kept, because it has records and annotation " + std::string(desired::kProtect) + " is true");
+  }
+  plan.steps.push_back(DeleteTopic{topic.topic, observed.topic->id});
+  plan.steps.push_back(DropFinalizer{});
+  plan.notes.push_back({false, "Deleted", "topic " + topic.topic + " was deleted with its KafkaTopic"});
+  return plan;
+}
+
+// Adds the finalizer before the topic exists. Otherwise a deletion in between would leave the topic behind.
+void plan_finalizer(const api::KafkaTopic& topic, Plan& plan) {
+  const bool wanted = topic.deletion_policy == api::DeletionPolicy::remove;
+  const bool present = topic.object.has_finalizer(kTopicFinalizer);
+  if (wanted && !present) plan.steps.push_back(AddFinalizer{});
+  if (!wanted && present) plan.steps.push_back(DropFinalizer{});
+}
+
+// Brokers store a canonical form: "compact, delete" becomes "compact,delete", and "True" becomes "true".
+bool is_stored_as(const std::string& stored, const std::string& key, const std::string& value) {
+  return stored == value || stored == metadata::normalize_topic_config(key, value).value_or(value);
+}
+
+void plan_config(const api::KafkaTopic& topic, const TopicFacts& facts, Plan& plan) {
+  AlterTopicConfig step{.name = topic.topic};
+  for (const auto& [key, value] : topic.config) {
+    const auto set = facts.config.find(key);
+    if (set == facts.config.end() || !is_stored_as(set->second, key, value)) step.changes[key] = value;
+  }
+  for (const std::string& key : applied_keys(topic)) {
+    if (!topic.config.contains(key) && facts.config.contains(key)) step.changes[key] = std::nullopt;
+  }
+  if (step.changes.empty()) return;
+  std::string keys;
+  for (const auto& [key, value] : step.changes) keys += (keys.empty() ? "" : ", ") + key;
+  plan.notes.push_back({false, "ConfigChanged", "topic " + topic.topic + ": " + keys});
+  plan.steps.push_back(std::move(step));
+}
+
+// A plan that refuses or waits if there are too few brokers for the replicas.
+std::optional<Plan> lacks_brokers(const api::KafkaTopic& topic, const TopicObserved& observed) {
+  const int32_t replicas = topic.replicas.value_or(desired::replicas_by_default(observed.brokers));
+  if (replicas > observed.brokers) {
+    return refused("TooFewBrokers", "spec.replicas is " + std::to_string(replicas) + ", but KafkaCluster " +
+                                        topic.cluster.name + " has " + std::to_string(observed.brokers) +
+                                        (observed.brokers == 1 ? " broker" : " brokers") +
+                                        ", and each replica needs its own broker: set spec.replicas to " +
+                                        std::to_string(observed.brokers) + " or lower");
+  }
+  const int32_t up = observed.places ? static_cast<int32_t>(observed.places->brokers.size()) : observed.ready_brokers;
+  if (replicas <= up) return std::nullopt;
+  return waiting("WaitingForBrokers",
+                 "the topic needs " + std::to_string(replicas) + " ready brokers for its replicas, and " +
+                     std::to_string(up) + (up == 1 ? " is ready" : " are ready"),
+                 kCheckSoon);
+}
+
+Condition ready(const TopicFacts& facts) {
+  if (facts.changing == 0) return {std::string(kReady), ConditionStatus::yes, "TopicReady", ""};
+  return {std::string(kReady), ConditionStatus::yes, "ReplicasChange",
+          std::to_string(facts.partitions - facts.changing) + " of " + std::to_string(facts.partitions) +
+              " partitions have the new number of replicas; the others are changing"};
+}
+
+Plan plan_unless_paused(const api::KafkaTopic& topic, const TopicObserved& observed) {
+  if (topic.is_deleting) return plan_deletion(topic, observed);
+  if (is_internal(topic.topic)) {
+    return refused("InternalTopic", "topic " + topic.topic +
+                                        " is internal: the brokers create it, and spec.config of the KafkaCluster "
+                                        "configures it. Delete this KafkaTopic");
+  }
+  if (topic.config.contains("millrace.owner.namespace")) {
+    return refused("InvalidSpec",
+                   "spec.config sets millrace.owner.namespace, which only the operator may set: remove it");
+  }
+  if (is_foreign(topic, observed)) {
+    return refused(
+        "TopicOfOtherNamespace",
+        "topic " + topic.topic + " belongs to namespace " + observed.known_owner() +
+            ". Only KafkaTopics there or in the namespace of the cluster can manage it: choose another name");
+  }
+  if (!observed.rival.empty()) {
+    return refused("TopicNameTaken", "topic " + topic.topic + " of cluster " + topic.cluster.name +
+                                         " already belongs to KafkaTopic " + observed.rival +
+                                         ", which is older. Delete one of the two KafkaTopics; the topic is kept");
+  }
+  if (observed.cluster == ClusterState::absent || observed.cluster == ClusterState::deleting) {
+    return waiting("ClusterNotFound",
+                   "there is no KafkaCluster " + topic.cluster.name + " in namespace " + topic.cluster.name_space +
+                       "; the topic will be created when the cluster exists",
+                   kResync);
+  }
+  if (observed.cluster == ClusterState::closed && !observed.cluster_trouble.empty()) {
+    return refused("NameNotAllowed", "the topic cannot have the name " + topic.topic + ": " + observed.cluster_trouble);
+  }
+  if (observed.cluster == ClusterState::closed) {
+    return refused("NamespaceNotAllowed", "KafkaCluster " + topic.cluster.name + " in namespace " +
+                                              topic.cluster.name_space + " accepts no topics from namespace " +
+                                              topic.name_space +
+                                              ": add that namespace to spec.topicNamespaces of the cluster");
+  }
+  if (observed.cluster == ClusterState::unreachable) {
+    return waiting("WaitingForCluster",
+                   "KafkaCluster " + topic.cluster.name + " does not answer yet: " + observed.cluster_trouble,
+                   kCheckSoon);
+  }
+  Plan plan{.check_again = kResync};
+  if (!observed.topic) {
+    if (std::optional<Plan> refusal = lacks_brokers(topic, observed)) return *std::move(refusal);
+    plan_finalizer(topic, plan);
+    plan.steps.push_back(
+        CreateTopic{topic.topic, topic.partitions, topic.replicas.value_or(kReplicasOfCluster), topic.config});
+    if (topic.object.has({"status", "topicId"})) {
+      plan.notes.push_back(
+          {true, "MadeAgain",
+           "topic " + topic.topic + " was deleted outside the operator, which creates it again without records"});
+    }
+    plan.conditions.push_back({std::string(kReady), ConditionStatus::no, "Creating", "the topic does not exist yet"});
+    return plan;
+  }
+  const TopicFacts& facts = *observed.topic;
+  if (!is_ours(topic, facts) && !has_shape(topic, facts)) {
+    return refused("TopicExists", "topic " + topic.topic + " exists with " + shape(facts.partitions, facts.replicas) +
+                                      ", and this KafkaTopic did not create it. To adopt it, specify the same numbers");
+  }
+  if (observed.owner && *observed.owner != topic.name_space && !observed.is_paused) {
+    plan.steps.push_back(SetTopicOwner{topic.topic, topic.name_space});
+    return plan;  // before any refusal, which would leave the topic without an owner
+  }
+  if (facts.partitions > topic.partitions) {
+    return refused("PartitionsCannotShrink", "topic " + topic.topic + " has " + std::to_string(facts.partitions) +
+                                                 " partitions, but spec.partitions is " +
+                                                 std::to_string(topic.partitions) +
+                                                 ". Partitions cannot be removed: set spec.partitions to " +
+                                                 std::to_string(facts.partitions) + " or higher");
+  }
+  if (topic.replicas && facts.replicas != topic.replicas) {
+    if (std::optional<Plan> refusal = lacks_brokers(topic, observed)) return *std::move(refusal);
+    plan.steps.push_back(ChangeReplicas{topic.topic, with_replica_count(*observed.places, *topic.replicas)});
+    plan.notes.push_back({false, "ReplicasChange",
+                          "topic " + topic.topic + " had " + shape(facts.partitions, facts.replicas) +
+                              "; its replication factor changes to " + std::to_string(*topic.replicas)});
+    return plan;
+  }
+  plan_finalizer(topic, plan);
+  if (facts.partitions < topic.partitions) {
+    plan.steps.push_back(GrowTopic{topic.topic, topic.partitions});
+    plan.notes.push_back({false, "Grown",
+                          "topic " + topic.topic + " grows from " + std::to_string(facts.partitions) + " to " +
+                              std::to_string(topic.partitions) + " partitions"});
+  }
+  plan_config(topic, facts, plan);
+  if (facts.leaderless > 0) {
+    plan.check_again = kCheckSoon;
+    plan.conditions.push_back({std::string(kReady), ConditionStatus::no, "PartitionsWithoutLeader",
+                               std::to_string(facts.leaderless) + " of " + std::to_string(facts.partitions) +
+                                   " partitions of topic " + topic.topic + " have no leader"});
+    return plan;
+  }
+  if (facts.changing > 0) plan.check_again = kCheckMoves;
+  plan.conditions.push_back(ready(facts));
+  return plan;
+}
+
+}  // namespace
+
+bool is_protected(const api::KafkaTopic& topic) { return topic.object.annotation(desired::kProtect) == "true"; }
+
+bool may_manage(const std::string& name_space, const std::string& owner, const kube::ObjectKey& cluster) {
+  return owner.empty() || name_space == owner || name_space == cluster.name_space;
+}
+
+Plan plan_topic(const api::KafkaTopic& topic, const TopicObserved& observed) {
+  Plan plan = plan_unless_paused(topic, observed);
+  const auto leaves_topic = [](const Step& step) {
+    return std::holds_alternative<AddFinalizer>(step) || std::holds_alternative<DropFinalizer>(step);
+  };
+  if (!observed.is_paused || std::all_of(plan.steps.begin(), plan.steps.end(), leaves_topic)) return plan;
+  return waiting("ClusterPaused",
+                 "topic " + topic.topic + " stays as it is while annotation " + std::string(desired::kPaused) +
+                     " of KafkaCluster " + topic.cluster.name + " is true",
+                 kResync);
+}
+
+Json topic_status(const api::KafkaTopic& topic, const TopicObserved& observed) {
+  api::KafkaTopicStatus status;
+  const bool visible = observed.topic && observed.rival.empty() && !is_foreign(topic, observed);
+  const bool same_shape = visible && has_shape(topic, *observed.topic);
+  std::set<std::string> keys = applied_keys(topic);
+  if (visible && (is_ours(topic, *observed.topic) || same_shape)) {
+    status.topic_id = observed.topic->id;
+    status.partitions = observed.topic->partitions;
+    status.replicas = observed.topic->changing == 0 ? observed.topic->replicas : last_known(topic, "replicas");
+    // Forgets keys that the topic no longer has. Keeps keys that are still to be removed from it.
+    std::erase_if(keys, [&](const std::string& key) { return !observed.topic->config.contains(key); });
+    for (const auto& [key, value] : topic.config) keys.insert(key);
+  } else if (topic.object.has({"status", "topicId"}) && observed.cluster != ClusterState::reachable) {
+    // Keeps the last known values. The cluster may come back with its data, and the id then identifies its topic.
+    status.topic_id = topic.object.text_at({"status", "topicId"});
+    status.partitions = last_known(topic, "partitions");
+    status.replicas = last_known(topic, "replicas");
+  }
+  if (!keys.empty()) status.config_keys.emplace(keys.begin(), keys.end());
+  return api::to_json(status);
+}
+
+}  // namespace millrace::plan

@@ -1,0 +1,105 @@
+#include "operator/plan/users/user_plan.h"
+
+#include <algorithm>
+#include <array>
+
+#include "broker/tls/crypto.h"
+#include "operator/desired/authorities.h"
+
+namespace millrace::plan {
+namespace {
+
+// In the order of Kafka's numbers, which begin with 2.
+constexpr std::array<std::string_view, 4> kResources{"topic", "group", "cluster", "transactionalId"};
+constexpr std::array<std::string_view, 11> kOperations{
+    "All",      "Read",          "Write",           "Create",       "Delete",         "Alter",
+    "Describe", "ClusterAction", "DescribeConfigs", "AlterConfigs", "IdempotentWrite"};
+
+template <class Words>
+int8_t number_of(const Words& words, const std::string& word) {
+  return static_cast<int8_t>(2 + (std::find(words.begin(), words.end(), word) - words.begin()));
+}
+
+void add_acls(const api::AclRule& rule, admin::UserChange& change) {
+  const bool is_cluster = rule.resource.type == "cluster";
+  for (const std::string& operation : rule.operations) {
+    change.acls.push_back({.resource_type = number_of(kResources, rule.resource.type),
+                           .name = is_cluster ? "kafka-cluster" : rule.resource.name,
+                           .is_prefix = !is_cluster && rule.resource.pattern_type == "prefix",
+                           .host = rule.host,
+                           .operation = number_of(kOperations, operation),
+                           .allows = rule.type == "allow"});
+  }
+}
+
+}  // namespace
+
+admin::UserChange wanted_user(const api::KafkaUser& user, const desired::UserCredentials& credentials) {
+  // The salt stays, so that the previous password can work beside a new one.
+  admin::UserChange change{.name = user.username,
+                           .owner = user.owner(),
+                           .password = credentials.password,
+                           .salt = tls::digest(tls::Hash::sha256, user.uid).substr(0, 16),
+                           .former_password_ms = 1000 * user.previous_password_seconds};
+  for (const tls::CertificateFacts& one : tls::facts_of(credentials.certificate)) {
+    change.aliases.push_back("x509:" + one.subject);
+  }
+  for (const api::UserAuthentication& login : user.authentication) {
+    if (!login.subject.empty()) change.aliases.push_back("x509:" + login.subject);
+    if (login.type != api::kByServiceAccount) continue;
+    change.aliases.push_back("oauth:system:serviceaccount:" + user.name_space + ":" + login.name);
+  }
+  for (const api::AclRule& rule : user.acls) add_acls(rule, change);
+  const auto limit = [&](const char* key, std::optional<int64_t> value) {
+    if (value) change.quotas[key] = static_cast<double>(*value);
+  };
+  limit("producer_byte_rate", user.quotas.producer_byte_rate);
+  limit("consumer_byte_rate", user.quotas.consumer_byte_rate);
+  limit("request_percentage", user.quotas.request_percentage);
+  limit("controller_mutation_rate", user.quotas.controller_mutation_rate);
+  return change;
+}
+
+std::string why_refused(const api::KafkaUser& user, const api::KafkaCluster& cluster) {
+  const auto has = [](const std::vector<std::string>& all, const std::string& one) {
+    return std::find(all.begin(), all.end(), one) != all.end();
+  };
+  if (user.name_space == cluster.name_space) return {};
+  if (!has(cluster.user_namespaces, user.name_space) && !has(cluster.user_namespaces, "*")) {
+    return "spec.userNamespaces of KafkaCluster " + cluster.name + " does not list namespace " + user.name_space;
+  }
+  const std::string why = api::why_name_is_refused(cluster.namespace_prefixes, user.name_space, user.username);
+  if (!why.empty()) return "the user cannot have the name " + user.username + ": " + why;
+  if (!has(cluster.authorization.super_users, user.username)) return {};
+  return user.username + " is a super user: its KafkaUser must be in namespace " + cluster.name_space;
+}
+
+std::string remove_refused_acls(const api::KafkaCluster& cluster, api::KafkaUser& user) {
+  if (user.name_space == cluster.name_space || cluster.namespace_prefixes.empty()) return {};
+  std::string first;
+  std::erase_if(user.acls, [&](const api::AclRule& rule) {
+    const bool is_cluster = rule.resource.type == "cluster";
+    if (rule.type != "allow" || (is_cluster && rule.operations == std::vector<std::string>{"IdempotentWrite"})) {
+      return false;
+    }
+    const std::string why =
+        is_cluster ? "spec.namespacePrefixes of the cluster allows only IdempotentWrite on it"
+                   : api::why_name_is_refused(cluster.namespace_prefixes, user.name_space, rule.resource.name);
+    if (first.empty() && !why.empty()) {
+      first = "the ACL for " + (is_cluster ? "the cluster" : rule.resource.type + " " + rule.resource.name) +
+              " has no effect: " + why;
+    }
+    return !why.empty();
+  });
+  return first;
+}
+
+Result<std::string> checked_password(std::string text) {
+  text.erase(text.find_last_not_of("\r\n") + 1);
+  if (text.starts_with("\xEF\xBB\xBF")) text.erase(0, 3);
+  if (text.empty()) return Error{Errc::invalid_argument, "it does not exist, or the password is empty"};
+  if (std::all_of(text.begin(), text.end(), [](char each) { return each >= ' ' && each <= '~'; })) return text;
+  return Error{Errc::invalid_argument, "the password must consist of printable ASCII characters"};
+}
+
+}  // namespace millrace::plan

@@ -1,7 +1,0 @@
-operator_library(tools
-  SRCS arrivals.cc assignment.cc cluster.cc configs.cc connection.cc fetcher.cc group_offsets.cc groups.cc member.cc
-    offsets.cc placement.cc producer.cc retries.cc backlogs.cc connection_login.cc sasl.cc
-  TESTS assignment_test.cc cluster_test.cc fetcher_test.cc member_test.cc placement_test.cc producer_test.cc
-    sasl_test.cc
-  DEPS admin
-  TEST_DEPS broker/io/posix)
