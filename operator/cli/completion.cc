@@ -77,13 +77,13 @@ const CLI::Option* positional(const CLI::App& app, size_t given) {
 int print_candidates(Session& session, const Completion& completion, const std::string& begin) {
   std::vector<std::string> words = completion.words;
   if (completion.has_topics) {
-    const Result<tools::ClusterView> seen = session.cluster().view(std::nullopt);
+    const Result<kafka_client::ClusterView> seen = session.cluster().view(std::nullopt);
     if (seen) {
       for (const auto& topic : seen->topics) words.push_back(topic.name);
     }
   }
   if (completion.has_groups) {
-    const auto groups = tools::list_groups(session.cluster());
+    const auto groups = kafka_client::list_groups(session.cluster());
     if (groups) {
       for (const auto& group : *groups) words.push_back(group.id);
     }

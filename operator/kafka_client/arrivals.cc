@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace millrace::tools {
+namespace millrace::kafka_client {
 
 namespace {
 
@@ -33,4 +33,4 @@ Status Arrivals::pause() {
   return ok();
 }
 
-}  // namespace millrace::tools
+}  // namespace millrace::kafka_client

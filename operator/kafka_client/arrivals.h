@@ -6,7 +6,7 @@
 #include "broker/base/mutex.h"
 #include "broker/base/result.h"
 
-namespace millrace::tools {
+namespace millrace::kafka_client {
 
 // Lets the thread of a command wait for the event loop, and notice Ctrl-C meanwhile.
 class Arrivals {
@@ -31,4 +31,4 @@ class Arrivals {
   Condition arrived_;
 };
 
-}  // namespace millrace::tools
+}  // namespace millrace::kafka_client

@@ -4,7 +4,7 @@
 #include "broker/protocol/reader.h"
 #include "broker/protocol/writer.h"
 
-namespace millrace::tools {
+namespace millrace::kafka_client {
 
 namespace {
 
@@ -82,4 +82,4 @@ std::map<std::string, std::vector<TopicPartition>> assign_ranges(
   return assigned;
 }
 
-}  // namespace millrace::tools
+}  // namespace millrace::kafka_client

@@ -6,7 +6,7 @@
 
 #include "operator/kafka_client/cluster.h"
 
-namespace millrace::tools {
+namespace millrace::kafka_client {
 
 // Which member of a consumer group reads which partitions, in the messages that members exchange through the broker.
 
@@ -25,4 +25,4 @@ std::map<std::string, std::vector<TopicPartition>> assign_ranges(
     const std::map<std::string, std::vector<std::string>>& topics_of,
     const std::map<std::string, int32_t>& partitions_of);
 
-}  // namespace millrace::tools
+}  // namespace millrace::kafka_client

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace millrace::tools {
+namespace millrace::kafka_client {
 namespace {
 
 std::vector<TopicPartition> partitions(const std::string& topic, std::initializer_list<int> indexes) {
@@ -28,4 +28,4 @@ TEST(AssignmentTest, what_members_exchange_survives_the_way_and_other_bytes_mean
 }
 
 }  // namespace
-}  // namespace millrace::tools
+}  // namespace millrace::kafka_client

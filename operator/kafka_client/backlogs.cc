@@ -6,7 +6,7 @@
 #include "broker/protocol/messages/api_versions.h"
 #include "broker/protocol/messages/measure_lag.h"
 
-namespace millrace::tools {
+namespace millrace::kafka_client {
 namespace {
 
 using LagQuestion = protocol::MeasureLagRequest::LagPartition;
@@ -64,4 +64,4 @@ std::map<TopicPartition, Backlog> measure_backlogs(Cluster& cluster, const Posit
   return backlogs;
 }
 
-}  // namespace millrace::tools
+}  // namespace millrace::kafka_client

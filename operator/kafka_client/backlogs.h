@@ -5,7 +5,7 @@
 
 #include "operator/kafka_client/groups.h"
 
-namespace millrace::tools {
+namespace millrace::kafka_client {
 
 // The records of a partition from some offset to its end.
 struct Backlog {
@@ -18,4 +18,4 @@ struct Backlog {
 // measure backlogs, such as Apache Kafka.
 std::map<TopicPartition, Backlog> measure_backlogs(Cluster& cluster, const Positions& from);
 
-}  // namespace millrace::tools
+}  // namespace millrace::kafka_client

@@ -11,7 +11,7 @@
 #include "operator/admin/wire_client.h"
 #include "operator/kafka_client/cluster.h"
 
-namespace millrace::tools {
+namespace millrace::kafka_client {
 
 // Runs `speed` times as fast as the real clock, so that tests can wait for long timeouts.
 class FastClock final : public Clock {
@@ -48,4 +48,4 @@ class ClientTest : public testing::Test {
   std::unique_ptr<Cluster> cluster_;
 };
 
-}  // namespace millrace::tools
+}  // namespace millrace::kafka_client

@@ -7,7 +7,7 @@
 #include "operator/admin/error_words.h"
 #include "operator/admin/metadata.h"
 
-namespace millrace::tools {
+namespace millrace::kafka_client {
 
 using protocol::ErrorCode;
 
@@ -152,4 +152,4 @@ Result<Connection*> Cluster::at_group_coordinator(const std::string& group, Purp
   }
 }
 
-}  // namespace millrace::tools
+}  // namespace millrace::kafka_client

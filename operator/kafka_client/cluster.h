@@ -11,7 +11,7 @@
 #include "operator/admin/client.h"
 #include "operator/kafka_client/connection.h"
 
-namespace millrace::tools {
+namespace millrace::kafka_client {
 
 struct TopicPartition {
   std::string topic;
@@ -73,4 +73,4 @@ class Cluster {
   std::map<TopicPartition, BrokerId> leaders_;
 };
 
-}  // namespace millrace::tools
+}  // namespace millrace::kafka_client

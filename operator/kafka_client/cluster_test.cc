@@ -5,7 +5,7 @@
 #include "operator/admin/wire_client_test_support.h"
 #include "operator/kafka_client/offsets.h"
 
-namespace millrace::tools {
+namespace millrace::kafka_client {
 namespace {
 
 class ClusterTest : public testing::Test {
@@ -84,4 +84,4 @@ TEST_F(ClusterTest, an_advertised_address_that_does_not_work_is_explained) {
 }
 
 }  // namespace
-}  // namespace millrace::tools
+}  // namespace millrace::kafka_client

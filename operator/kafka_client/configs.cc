@@ -7,7 +7,7 @@
 #include "broker/protocol/messages/describe_configs.h"
 #include "operator/admin/error_words.h"
 
-namespace millrace::tools {
+namespace millrace::kafka_client {
 
 namespace {
 
@@ -91,4 +91,4 @@ bool is_own(const ConfigEntry& entry, const admin::ConfigResource& resource) {
   return entry.source == (resource.name.empty() ? ConfigSource::all_brokers : ConfigSource::broker);
 }
 
-}  // namespace millrace::tools
+}  // namespace millrace::kafka_client

@@ -6,7 +6,7 @@
 
 #include "operator/kafka_client/cluster.h"
 
-namespace millrace::tools {
+namespace millrace::kafka_client {
 
 // Where the value of a key comes from, with Kafka's numbers.
 enum class ConfigSource : int8_t {
@@ -37,4 +37,4 @@ Result<std::vector<std::vector<ConfigEntry>>> read_configs(Cluster& cluster,
 // Whether the value was set on this resource itself.
 bool is_own(const ConfigEntry& entry, const admin::ConfigResource& resource);
 
-}  // namespace millrace::tools
+}  // namespace millrace::kafka_client

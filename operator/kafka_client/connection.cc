@@ -8,7 +8,7 @@
 #include "broker/tls/tls_stream.h"
 #include "operator/admin/error_words.h"
 
-namespace millrace::tools {
+namespace millrace::kafka_client {
 
 namespace {
 
@@ -181,4 +181,4 @@ Error Connection::unreadable(const Error& why) {
   return {Errc::malformed, words_for(why, address_)};
 }
 
-}  // namespace millrace::tools
+}  // namespace millrace::kafka_client

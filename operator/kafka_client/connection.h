@@ -16,7 +16,7 @@
 #include "operator/kafka_client/arrivals.h"
 #include "operator/kafka_client/sasl.h"
 
-namespace millrace::tools {
+namespace millrace::kafka_client {
 
 // What all connections of a command share.
 struct Wires {
@@ -126,4 +126,4 @@ class Connection {
 // A complete message for an error of the network.
 std::string words_for(const Error& error, const io::Endpoint& address);
 
-}  // namespace millrace::tools
+}  // namespace millrace::kafka_client

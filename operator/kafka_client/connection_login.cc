@@ -9,7 +9,7 @@
 #include "operator/admin/error_words.h"
 #include "operator/kafka_client/connection.h"
 
-namespace millrace::tools {
+namespace millrace::kafka_client {
 
 namespace {
 
@@ -132,4 +132,4 @@ Status Connection::log_in() {
                                             " has failed: " + harmless(done.error().context)};
 }
 
-}  // namespace millrace::tools
+}  // namespace millrace::kafka_client

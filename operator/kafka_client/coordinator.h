@@ -5,7 +5,7 @@
 #include "broker/protocol/error_code.h"
 #include "operator/kafka_client/retries.h"
 
-namespace millrace::tools {
+namespace millrace::kafka_client {
 
 // Whether Kafka's error code says that the broker does not coordinate the group, or not yet.
 inline bool is_coordinator_moving(int16_t code) {
@@ -57,4 +57,4 @@ Result<typename Request::Response> ask_coordinator(Cluster& cluster, const std::
   }
 }
 
-}  // namespace millrace::tools
+}  // namespace millrace::kafka_client

@@ -6,7 +6,7 @@
 #include "operator/admin/error_words.h"
 #include "operator/kafka_client/offsets.h"
 
-namespace millrace::tools {
+namespace millrace::kafka_client {
 
 using protocol::ErrorCode;
 
@@ -295,4 +295,4 @@ Result<bool> Fetcher::read(Duration patience, const std::function<bool(const Rea
   return true;
 }
 
-}  // namespace millrace::tools
+}  // namespace millrace::kafka_client

@@ -12,7 +12,7 @@
 #include "operator/kafka_client/offsets.h"
 #include "operator/kafka_client/retries.h"
 
-namespace millrace::tools {
+namespace millrace::kafka_client {
 
 // A record as views of bytes that live as long as the callback runs.
 struct ReadRecord {
@@ -98,4 +98,4 @@ class Fetcher {
   Retries retries_;
 };
 
-}  // namespace millrace::tools
+}  // namespace millrace::kafka_client

@@ -6,7 +6,7 @@
 #include "operator/kafka_client/client_test_support.h"
 #include "operator/kafka_client/records_test_support.h"
 
-namespace millrace::tools {
+namespace millrace::kafka_client {
 namespace {
 
 using Answer = protocol::FetchResponse::PartitionData;
@@ -167,4 +167,4 @@ TEST_F(FetcherTest, each_partition_is_the_first_in_some_request) {
 }
 
 }  // namespace
-}  // namespace millrace::tools
+}  // namespace millrace::kafka_client

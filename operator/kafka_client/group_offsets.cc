@@ -6,7 +6,7 @@
 #include "operator/admin/error_words.h"
 #include "operator/kafka_client/groups.h"
 
-namespace millrace::tools {
+namespace millrace::kafka_client {
 
 using protocol::ErrorCode;
 
@@ -77,4 +77,4 @@ Status commit_offsets(Cluster& cluster, const std::string& group, const Position
   return ok();
 }
 
-}  // namespace millrace::tools
+}  // namespace millrace::kafka_client

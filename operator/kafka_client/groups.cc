@@ -11,7 +11,7 @@
 #include "operator/kafka_client/assignment.h"
 #include "operator/kafka_client/coordinator.h"
 
-namespace millrace::tools {
+namespace millrace::kafka_client {
 
 using protocol::ErrorCode;
 
@@ -121,4 +121,4 @@ Status delete_group(Cluster& cluster, const std::string& group) {
   return answer.error_code == 0 ? ok() : Status(group_error(group, answer.error_code, answer.error_message));
 }
 
-}  // namespace millrace::tools
+}  // namespace millrace::kafka_client

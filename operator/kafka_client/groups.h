@@ -7,7 +7,7 @@
 
 #include "operator/kafka_client/coordinator.h"
 
-namespace millrace::tools {
+namespace millrace::kafka_client {
 
 // Consumer groups, as their coordinators know them. Errors have complete messages.
 
@@ -60,4 +60,4 @@ Status commit_offsets(Cluster& cluster, const std::string& group, const Position
 // Errors: not_found; conflict if the group has members.
 Status delete_group(Cluster& cluster, const std::string& group);
 
-}  // namespace millrace::tools
+}  // namespace millrace::kafka_client

@@ -9,7 +9,7 @@
 #include "operator/kafka_client/assignment.h"
 #include "operator/kafka_client/coordinator.h"
 
-namespace millrace::tools {
+namespace millrace::kafka_client {
 
 using protocol::ErrorCode;
 
@@ -141,4 +141,4 @@ void Member::leave() {
   id_.clear();
 }
 
-}  // namespace millrace::tools
+}  // namespace millrace::kafka_client

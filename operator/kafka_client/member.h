@@ -6,7 +6,7 @@
 
 #include "operator/kafka_client/groups.h"
 
-namespace millrace::tools {
+namespace millrace::kafka_client {
 
 // This process as a member of a consumer group, together with members that use any Kafka client. Call join(), then
 // stay() at least every second; when stay() returns false, commit and join() again. leave() at the end, so that the
@@ -47,4 +47,4 @@ class Member {
   std::optional<TimePoint> heartbeat_at_;
 };
 
-}  // namespace millrace::tools
+}  // namespace millrace::kafka_client

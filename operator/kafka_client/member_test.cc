@@ -7,7 +7,7 @@
 #include "operator/admin/wire_client_test_support.h"
 #include "operator/kafka_client/client_test_support.h"
 
-namespace millrace::tools {
+namespace millrace::kafka_client {
 namespace {
 
 using protocol::ErrorCode;
@@ -85,4 +85,4 @@ TEST_F(MemberTest, an_offset_that_cannot_be_read_does_not_count_as_missing) {
 }
 
 }  // namespace
-}  // namespace millrace::tools
+}  // namespace millrace::kafka_client

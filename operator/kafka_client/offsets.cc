@@ -5,7 +5,7 @@
 #include "operator/admin/error_words.h"
 #include "operator/kafka_client/retries.h"
 
-namespace millrace::tools {
+namespace millrace::kafka_client {
 
 namespace {
 
@@ -120,4 +120,4 @@ std::map<TopicPartition, int64_t> sizes_of(Cluster& cluster, const std::vector<T
   return sizes;
 }
 
-}  // namespace millrace::tools
+}  // namespace millrace::kafka_client

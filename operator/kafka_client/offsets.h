@@ -4,7 +4,7 @@
 
 #include "operator/kafka_client/cluster.h"
 
-namespace millrace::tools {
+namespace millrace::kafka_client {
 
 // Questions to the leaders of partitions. The cluster must have viewed the topics.
 
@@ -27,4 +27,4 @@ Offsets list_offsets(Cluster& cluster, const std::vector<TopicPartition>& partit
 // The bytes of each partition on the disk of its leader. Partitions whose broker does not answer are missing.
 std::map<TopicPartition, int64_t> sizes_of(Cluster& cluster, const std::vector<TopicPartition>& partitions);
 
-}  // namespace millrace::tools
+}  // namespace millrace::kafka_client

@@ -5,7 +5,7 @@
 
 #include "broker/base/ensure.h"
 
-namespace millrace::tools {
+namespace millrace::kafka_client {
 
 admin::Placement with_replicas(const admin::TopicDescription& topic,
                                const std::vector<admin::BrokerDescription>& brokers, size_t count) {
@@ -45,4 +45,4 @@ admin::Placement with_replicas(const admin::TopicDescription& topic,
   return placement;
 }
 
-}  // namespace millrace::tools
+}  // namespace millrace::kafka_client

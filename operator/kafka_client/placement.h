@@ -5,7 +5,7 @@
 
 #include "operator/admin/client.h"
 
-namespace millrace::tools {
+namespace millrace::kafka_client {
 
 // Replicas for each partition after a change of their number. Partitions keep their first replicas, and so their
 // preferred leaders. New replicas go to racks that have none of the partition, then to the brokers with the fewest
@@ -13,4 +13,4 @@ namespace millrace::tools {
 admin::Placement with_replicas(const admin::TopicDescription& topic,
                                const std::vector<admin::BrokerDescription>& brokers, size_t count);
 
-}  // namespace millrace::tools
+}  // namespace millrace::kafka_client

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace millrace::tools {
+namespace millrace::kafka_client {
 namespace {
 
 using Ids = std::vector<BrokerId>;
@@ -48,4 +48,4 @@ TEST(PlacementTest, the_preferred_leader_stays_when_replicas_go) {
 }
 
 }  // namespace
-}  // namespace millrace::tools
+}  // namespace millrace::kafka_client

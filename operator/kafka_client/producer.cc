@@ -8,7 +8,7 @@
 #include "broker/protocol/messages/init_producer_id.h"
 #include "operator/admin/error_words.h"
 
-namespace millrace::tools {
+namespace millrace::kafka_client {
 
 using protocol::ErrorCode;
 
@@ -312,4 +312,4 @@ Error Producer::refused(PartitionIndex index, const Answer& answer) const {
           which + ", partition " + std::to_string(index.value()) + ": " + admin::words_of(answer.error_code, message)};
 }
 
-}  // namespace millrace::tools
+}  // namespace millrace::kafka_client

@@ -13,7 +13,7 @@
 #include "broker/protocol/record_batch.h"
 #include "operator/kafka_client/retries.h"
 
-namespace millrace::tools {
+namespace millrace::kafka_client {
 
 struct NewRecord {
   std::optional<std::string> key;
@@ -106,4 +106,4 @@ class Producer {
   std::optional<Error> failure_;  // of the first partition that failed for good
 };
 
-}  // namespace millrace::tools
+}  // namespace millrace::kafka_client

@@ -6,7 +6,7 @@
 #include "operator/kafka_client/client_test_support.h"
 #include "operator/kafka_client/records_test_support.h"
 
-namespace millrace::tools {
+namespace millrace::kafka_client {
 namespace {
 
 using Verdict = FakeTopic::Verdict;
@@ -136,4 +136,4 @@ TEST_F(ProducerTest, without_a_producer_id_a_batch_that_may_have_been_written_is
 }
 
 }  // namespace
-}  // namespace millrace::tools
+}  // namespace millrace::kafka_client

@@ -16,7 +16,7 @@
 #include "broker/protocol/record_batch.h"
 #include "operator/admin/wire_client_test_support.h"
 
-namespace millrace::tools {
+namespace millrace::kafka_client {
 
 using protocol::ErrorCode;
 
@@ -184,4 +184,4 @@ class FakeTopic {
   std::deque<admin::ScriptedBroker> brokers_;  // last: its threads use the rest
 };
 
-}  // namespace millrace::tools
+}  // namespace millrace::kafka_client

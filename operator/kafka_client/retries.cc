@@ -2,7 +2,7 @@
 
 #include "broker/protocol/error_code.h"
 
-namespace millrace::tools {
+namespace millrace::kafka_client {
 
 bool may_pass(int16_t code) {
   using protocol::ErrorCode;
@@ -42,4 +42,4 @@ Result<Failures> Retries::later(const Failures& failures) {
   return lasting;
 }
 
-}  // namespace millrace::tools
+}  // namespace millrace::kafka_client

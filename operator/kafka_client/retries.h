@@ -6,7 +6,7 @@
 
 #include "operator/kafka_client/cluster.h"
 
-namespace millrace::tools {
+namespace millrace::kafka_client {
 
 // The last versions of Produce and Fetch that name topics. Later versions use ids.
 inline constexpr int16_t kLastWithNames = 12;
@@ -39,4 +39,4 @@ class Retries {
   std::map<TopicPartition, TimePoint> failing_since_;
 };
 
-}  // namespace millrace::tools
+}  // namespace millrace::kafka_client

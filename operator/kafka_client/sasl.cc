@@ -6,7 +6,7 @@
 #include "broker/tls/base64.h"
 #include "broker/tls/crypto.h"
 
-namespace millrace::tools {
+namespace millrace::kafka_client {
 
 namespace {
 
@@ -103,4 +103,4 @@ Status authenticate(const Login& login, const std::string& nonce, const Say& say
   return ok();
 }
 
-}  // namespace millrace::tools
+}  // namespace millrace::kafka_client

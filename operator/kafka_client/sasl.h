@@ -9,7 +9,7 @@
 #include "broker/base/result.h"
 
 // The client's side of SASL: PLAIN (RFC 4616), SCRAM (RFC 5802) and OAUTHBEARER (RFC 7628). No I/O of its own.
-namespace millrace::tools {
+namespace millrace::kafka_client {
 
 inline constexpr std::string_view kPlain = "PLAIN", kScram256 = "SCRAM-SHA-256", kScram512 = "SCRAM-SHA-512",
                                   kOAuthBearer = "OAUTHBEARER";
@@ -35,4 +35,4 @@ using Say = std::function<Result<std::string>(const std::string&)>;
 // refuses a token, or does not prove that it knows the password. No message has a secret.
 Status authenticate(const Login& login, const std::string& nonce, const Say& say);
 
-}  // namespace millrace::tools
+}  // namespace millrace::kafka_client

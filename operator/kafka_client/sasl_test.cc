@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-namespace millrace::tools {
+namespace millrace::kafka_client {
 namespace {
 
 // The example of RFC 7677.
@@ -75,4 +75,4 @@ TEST_F(SaslTest, a_token_has_its_extensions_and_its_refusal_is_acknowledged) {
 }
 
 }  // namespace
-}  // namespace millrace::tools
+}  // namespace millrace::kafka_client

@@ -88,11 +88,11 @@ class SettingsReader {
     return tls::client_context(material, rules, skips_host ? tls::HostCheck::off : tls::HostCheck::on);
   }
 
-  Result<tools::Login> login() const {
-    tools::Login result{.mechanism = text("sasl.mechanism")};
+  Result<kafka_client::Login> login() const {
+    kafka_client::Login result{.mechanism = text("sasl.mechanism")};
     const std::string& mechanism = result.mechanism;
-    if (mechanism != tools::kPlain && mechanism != tools::kScram256 && mechanism != tools::kScram512 &&
-        mechanism != tools::kOAuthBearer) {
+    if (mechanism != kafka_client::kPlain && mechanism != kafka_client::kScram256 &&
+        mechanism != kafka_client::kScram512 && mechanism != kafka_client::kOAuthBearer) {
       return bad_setting("sasl.mechanism", (mechanism.empty() ? "it is missing" : mechanism + " is not supported") +
                                                "; use PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER");
     }
@@ -102,13 +102,13 @@ class SettingsReader {
       if (!parsed) return bad_setting(kJaas, parsed.error().context);
       entry = *std::move(parsed);
     }
-    if (mechanism == tools::kOAuthBearer) return with_token(std::move(result), entry);
+    if (mechanism == kafka_client::kOAuthBearer) return with_token(std::move(result), entry);
     result.user = entry.options["username"];
     result.password = entry.options["password"];
     result.is_delegation_token = to_upper(entry.options["tokenauth"]) == "TRUE";
     if (!result.user.empty() && !result.password.empty()) return result;
     return bad_setting(kJaas, mechanism + " needs a user and a password here: org.apache.kafka.common.security." +
-                                  (mechanism == tools::kPlain ? "plain.Plain" : "scram.Scram") +
+                                  (mechanism == kafka_client::kPlain ? "plain.Plain" : "scram.Scram") +
                                   R"(LoginModule required username="NAME" password="PASSWORD";)");
   }
 
@@ -151,7 +151,7 @@ class SettingsReader {
     return read;
   }
 
-  Result<tools::Login> with_token(tools::Login result, const security::JaasEntry& entry) const {
+  Result<kafka_client::Login> with_token(kafka_client::Login result, const security::JaasEntry& entry) const {
     const std::string path = path_of_url(text(kTokenUrl));
     if (path.empty()) {
       return bad_setting(kTokenUrl, "this command asks no server for tokens; name a file with one, as file:///PATH");
@@ -180,7 +180,7 @@ Status add_settings(const std::string& path, std::string_view text, ClientSettin
   return ok();
 }
 
-Status use_settings(io::FileSystem& fs, const ClientSettings& settings, tools::Wires& wires) {
+Status use_settings(io::FileSystem& fs, const ClientSettings& settings, kafka_client::Wires& wires) {
   const SettingsReader reader(fs, settings);
   if (const std::string id = reader.text("client.id"); !id.empty()) {
     if (id.size() > kClientIdBytesMax) return bad_setting("client.id", "it has more than 1,024 bytes");

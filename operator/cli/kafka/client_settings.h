@@ -19,7 +19,7 @@ Status add_settings(const std::string& path, std::string_view text, ClientSettin
 
 // Gives `wires` the client id, the TLS and the login of the settings, and reads the files that these name. Like Java's
 // clients, ignores the settings that security.protocol does not need. `fs` must outlive `wires`.
-Status use_settings(io::FileSystem& fs, const ClientSettings& settings, tools::Wires& wires);
+Status use_settings(io::FileSystem& fs, const ClientSettings& settings, kafka_client::Wires& wires);
 
 // Like Kafka's clients, accepts URLs as addresses: PLAINTEXT://host:port is host:port.
 std::string without_protocols(std::string addresses);

@@ -37,7 +37,7 @@ class ClientSettingsTest : public CliTest {
   }
 
   const tls::KeyPair authority_ = tls::test_authority("authority");
-  tools::Wires wires_;
+  kafka_client::Wires wires_;
 };
 
 TEST_F(ClientSettingsTest, the_operators_file_gives_the_password_as_it_is) {

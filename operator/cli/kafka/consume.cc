@@ -19,7 +19,7 @@ constexpr Duration kPatience = std::chrono::milliseconds(500);
 constexpr Duration kCommitInterval = std::chrono::seconds(5);
 constexpr Duration kTopicsInterval = std::chrono::seconds(10);  // between looks for new partitions
 
-using Append = std::function<void(std::string& out, const tools::ReadRecord& record)>;
+using Append = std::function<void(std::string& out, const kafka_client::ReadRecord& record)>;
 
 class Consumption {
  public:
@@ -38,20 +38,21 @@ class Consumption {
 
  private:
   // Waits for missing topics if the request says so.
-  Result<tools::ClusterView> view_topics() {
+  Result<kafka_client::ClusterView> view_topics() {
     const TimePoint begin = session_.world().clock.now();
     for (;;) {
-      Result<tools::ClusterView> seen = session_.cluster().view_existing(request_.topics, request_.waits_for_topics);
+      Result<kafka_client::ClusterView> seen =
+          session_.cluster().view_existing(request_.topics, request_.waits_for_topics);
       if (seen || !request_.waits_for_topics || seen.error().code != Errc::unknown_topic_or_partition) return seen;
       if (request_.idle && session_.world().clock.now() - begin >= *request_.idle) return seen;
       TRY(session_.cluster().wires().arrivals->pause());
     }
   }
 
-  Result<std::vector<tools::TopicPartition>> wanted_partitions() {
-    TRY_ASSIGN(const tools::ClusterView seen, view_topics());
+  Result<std::vector<kafka_client::TopicPartition>> wanted_partitions() {
+    TRY_ASSIGN(const kafka_client::ClusterView seen, view_topics());
     note_new(seen);
-    std::vector<tools::TopicPartition> partitions;
+    std::vector<kafka_client::TopicPartition> partitions;
     for (const admin::TopicDescription& topic : seen.topics) {
       for (const int32_t index : request_.partitions) {
         if (index < topic.partition_count()) continue;
@@ -69,12 +70,12 @@ class Consumption {
   }
 
   // Returns the partitions that were not there when this was last called.
-  std::vector<tools::TopicPartition> note_new(const tools::ClusterView& seen) {
+  std::vector<kafka_client::TopicPartition> note_new(const kafka_client::ClusterView& seen) {
     look_at_ = session_.world().clock.now() + kTopicsInterval;
-    std::vector<tools::TopicPartition> added;
+    std::vector<kafka_client::TopicPartition> added;
     for (const admin::TopicDescription& topic : seen.topics) {
       for (const auto& partition : topic.partitions) {
-        const tools::TopicPartition one{topic.name, partition.index};
+        const kafka_client::TopicPartition one{topic.name, partition.index};
         if (known_.insert(one).second) added.push_back(one);
       }
     }
@@ -82,20 +83,20 @@ class Consumption {
   }
 
   // Partitions that the topics got while they were read.
-  Result<std::vector<tools::TopicPartition>> look_for_new() {
-    std::vector<tools::TopicPartition> none;
+  Result<std::vector<kafka_client::TopicPartition>> look_for_new() {
+    std::vector<kafka_client::TopicPartition> none;
     if (!request_.follows || !request_.partitions.empty() || session_.world().clock.now() < look_at_) return none;
-    const Result<tools::ClusterView> seen = session_.cluster().view(request_.topics);
+    const Result<kafka_client::ClusterView> seen = session_.cluster().view(request_.topics);
     if (seen) return note_new(*seen);
     if (seen.error().code == Errc::shutting_down) return seen.error();
     return none;  // the fetcher notices if the cluster stays away
   }
 
-  Result<std::map<tools::TopicPartition, tools::Fetcher::Range>> ranges(
-      const std::vector<tools::TopicPartition>& partitions, const tools::Positions& committed) {
+  Result<std::map<kafka_client::TopicPartition, kafka_client::Fetcher::Range>> ranges(
+      const std::vector<kafka_client::TopicPartition>& partitions, const kafka_client::Positions& committed) {
     TRY_ASSIGN(const auto bounds, bounds_of(session_.cluster(), partitions, request_.isolation));
-    TRY_ASSIGN(const tools::Positions begins, offsets_at(session_.cluster(), request_.from, bounds));
-    std::map<tools::TopicPartition, tools::Fetcher::Range> result;
+    TRY_ASSIGN(const kafka_client::Positions begins, offsets_at(session_.cluster(), request_.from, bounds));
+    std::map<kafka_client::TopicPartition, kafka_client::Fetcher::Range> result;
     for (const auto& [partition, begin] : begins) {
       const auto known = committed.find(partition);
       const Offset first = new_.contains(partition) ? bounds.at(partition).begin : begin;
@@ -108,13 +109,13 @@ class Consumption {
   bool has_enough() const { return request_.count && taken_ >= *request_.count; }
 
   // Reads once. Returns whether to go on.
-  Result<bool> read_some(tools::Fetcher& fetcher) {
+  Result<bool> read_some(kafka_client::Fetcher& fetcher) {
     // A member of a group may have no partition for the time being.
     if (has_enough() || (!request_.follows && fetcher.is_at_end())) return false;
     if (session_.is_interrupted()) return Error{Errc::shutting_down, ""};  // also while records never stop
     const Duration patience = request_.idle ? std::min(kPatience, *request_.idle) : kPatience;
     if (!last_record_at_) last_record_at_ = session_.world().clock.now();
-    TRY_ASSIGN(const bool had_records, fetcher.read(patience, [this](const tools::ReadRecord& record) {
+    TRY_ASSIGN(const bool had_records, fetcher.read(patience, [this](const kafka_client::ReadRecord& record) {
       append_(output_, record);
       ++taken_;
       return !has_enough() && (output_.size() < kOutputBytes || write());
@@ -128,20 +129,20 @@ class Consumption {
   }
 
   Status read_directly() {
-    TRY_ASSIGN(const std::vector<tools::TopicPartition> partitions, wanted_partitions());
+    TRY_ASSIGN(const std::vector<kafka_client::TopicPartition> partitions, wanted_partitions());
     TRY_ASSIGN(const auto all, ranges(partitions, {}));
-    tools::Fetcher fetcher(session_.cluster(), all, request_.isolation);
+    kafka_client::Fetcher fetcher(session_.cluster(), all, request_.isolation);
     for (;;) {
       TRY_ASSIGN(const bool goes_on, read_some(fetcher));
       if (!goes_on) return ok();
-      TRY_ASSIGN(const std::vector<tools::TopicPartition> added, look_for_new());
-      for (const tools::TopicPartition& one : added) fetcher.add(one, {.begin = Offset(0), .end = std::nullopt});
+      TRY_ASSIGN(const std::vector<kafka_client::TopicPartition> added, look_for_new());
+      for (const kafka_client::TopicPartition& one : added) fetcher.add(one, {.begin = Offset(0), .end = std::nullopt});
     }
   }
 
   Status read_as_member() {
     TRY(view_topics());
-    tools::Member member(session_.cluster(), request_.group, request_.topics);
+    kafka_client::Member member(session_.cluster(), request_.group, request_.topics);
     member_ = &member;
     Result<bool> again = true;
     while (again && *again) again = read_generation(member);
@@ -152,14 +153,14 @@ class Consumption {
   }
 
   // Reads the partitions of this member until the group distributes them anew; then returns true.
-  Result<bool> read_generation(tools::Member& member) {
-    TRY_ASSIGN(const std::vector<tools::TopicPartition> partitions, member.join());
-    TRY_ASSIGN(const tools::Positions committed,
-               tools::committed_offsets(session_.cluster(), request_.group, tools::Outage::may_pass));
-    TRY_ASSIGN(const tools::ClusterView seen, session_.cluster().view(request_.topics));
+  Result<bool> read_generation(kafka_client::Member& member) {
+    TRY_ASSIGN(const std::vector<kafka_client::TopicPartition> partitions, member.join());
+    TRY_ASSIGN(const kafka_client::Positions committed,
+               kafka_client::committed_offsets(session_.cluster(), request_.group, kafka_client::Outage::may_pass));
+    TRY_ASSIGN(const kafka_client::ClusterView seen, session_.cluster().view(request_.topics));
     note_new(seen);
     TRY_ASSIGN(const auto all, ranges(partitions, committed));
-    tools::Fetcher fetcher(session_.cluster(), all, request_.isolation);
+    kafka_client::Fetcher fetcher(session_.cluster(), all, request_.isolation);
     // A partition without a committed offset would begin at a later end after the next distribution.
     TRY(member.commit(fetcher.positions()));
     Result<bool> ended = read_while_member(member, fetcher);
@@ -170,7 +171,7 @@ class Consumption {
     return ended;
   }
 
-  Result<bool> read_while_member(tools::Member& member, tools::Fetcher& fetcher) {
+  Result<bool> read_while_member(kafka_client::Member& member, kafka_client::Fetcher& fetcher) {
     TimePoint commit_at = session_.world().clock.now() + kCommitInterval;
     for (;;) {
       TRY_ASSIGN(const bool stays, member.stay());
@@ -178,7 +179,7 @@ class Consumption {
       TRY_ASSIGN(const bool goes_on, read_some(fetcher));
       if (!goes_on) return false;
       // The group distributes new partitions when its leader joins again.
-      TRY_ASSIGN(const std::vector<tools::TopicPartition> added, look_for_new());
+      TRY_ASSIGN(const std::vector<kafka_client::TopicPartition> added, look_for_new());
       new_.insert(added.begin(), added.end());
       if (!added.empty()) return true;
       if (session_.world().clock.now() < commit_at) continue;
@@ -187,7 +188,7 @@ class Consumption {
     }
   }
 
-  Status commit(tools::Member& member, const tools::Fetcher& fetcher) {
+  Status commit(kafka_client::Member& member, const kafka_client::Fetcher& fetcher) {
     TRY(member.commit(fetcher.positions()));
     if (member.was_commit_late()) {
       session_.world().err << "millrace: group " << printable(request_.group)
@@ -234,7 +235,7 @@ class Consumption {
   const ConsumeRequest& request_;
   const Append& append_;
   Meter meter_;
-  tools::Member* member_ = nullptr;  // while it reads for a group
+  kafka_client::Member* member_ = nullptr;  // while it reads for a group
   std::string output_;
   Error output_error_{Errc::would_block, ""};  // io after a failure
   bool has_reader_gone_ = false;
@@ -242,16 +243,16 @@ class Consumption {
   int64_t taken_ = 0;
   int64_t written_ = 0;
   std::optional<TimePoint> last_record_at_;
-  std::set<tools::TopicPartition> known_;  // partitions of the topics
-  std::set<tools::TopicPartition> new_;    // those that a group had not distributed yet; read from their beginning
-  TimePoint look_at_;                      // for more partitions
+  std::set<kafka_client::TopicPartition> known_;  // partitions of the topics
+  std::set<kafka_client::TopicPartition> new_;  // those that a group had not distributed yet; read from their beginning
+  TimePoint look_at_;                           // for more partitions
 };
 
 }  // namespace
 
-std::optional<tools::Isolation> isolation_named(std::string_view name) {
-  if (name == "read_uncommitted") return tools::Isolation::read_uncommitted;
-  if (name == "read_committed") return tools::Isolation::read_committed;
+std::optional<kafka_client::Isolation> isolation_named(std::string_view name) {
+  if (name == "read_uncommitted") return kafka_client::Isolation::read_uncommitted;
+  if (name == "read_committed") return kafka_client::Isolation::read_committed;
   return std::nullopt;
 }
 

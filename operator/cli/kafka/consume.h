@@ -21,7 +21,7 @@ struct ConsumeRequest {
   bool follows = false;           // wait for new records; otherwise stop at the current end
   bool waits_for_topics = false;  // and lets brokers create them if they are configured to
   std::optional<Duration> idle;   // stop if no record arrives for so long
-  tools::Isolation isolation = tools::Isolation::read_uncommitted;
+  kafka_client::Isolation isolation = kafka_client::Isolation::read_uncommitted;
 };
 struct ConsumeOutcome {
   int64_t records = 0;
@@ -30,11 +30,11 @@ struct ConsumeOutcome {
 };
 
 // "read_uncommitted" or "read_committed"
-std::optional<tools::Isolation> isolation_named(std::string_view name);
+std::optional<kafka_client::Isolation> isolation_named(std::string_view name);
 
 // Reads records and writes to standard output what `append` makes of them. Ends early and quietly if Ctrl-C is pressed
 // or the reader of standard output has gone. With a group, commits what it wrote. Prints notes on standard error.
 ConsumeOutcome consume(Session& session, const ConsumeRequest& request,
-                       const std::function<void(std::string& out, const tools::ReadRecord& record)>& append);
+                       const std::function<void(std::string& out, const kafka_client::ReadRecord& record)>& append);
 
 }  // namespace millrace::cli

@@ -11,21 +11,21 @@ namespace millrace::cli {
 
 namespace {
 
-std::vector<std::string> topics_in(const std::vector<tools::TopicPartition>& partitions) {
+std::vector<std::string> topics_in(const std::vector<kafka_client::TopicPartition>& partitions) {
   std::vector<std::string> topics;
-  for (const tools::TopicPartition& one : partitions) {
+  for (const kafka_client::TopicPartition& one : partitions) {
     if (topics.empty() || topics.back() != one.topic) topics.push_back(one.topic);
   }
   return topics;
 }
 
 // The partitions that the request names. All must exist.
-Result<std::vector<tools::TopicPartition>> chosen_partitions(Session& session,
-                                                             const std::vector<TopicChoice>& choices) {
+Result<std::vector<kafka_client::TopicPartition>> chosen_partitions(Session& session,
+                                                                    const std::vector<TopicChoice>& choices) {
   std::vector<std::string> names;
   for (const TopicChoice& choice : choices) names.push_back(choice.topic);
-  TRY_ASSIGN(const tools::ClusterView seen, session.cluster().view_existing(names));
-  std::vector<tools::TopicPartition> partitions;
+  TRY_ASSIGN(const kafka_client::ClusterView seen, session.cluster().view_existing(names));
+  std::vector<kafka_client::TopicPartition> partitions;
   for (const TopicChoice& choice : choices) {
     const auto topic =
         std::find_if(seen.topics.begin(), seen.topics.end(), [&](const auto& one) { return one.name == choice.topic; });
@@ -51,21 +51,21 @@ std::optional<int64_t> GroupPartition::lag() const {
 
 Result<std::unique_ptr<GroupView>> view_group(Session& session, const std::string& group) {
   auto view = std::make_unique<GroupView>();
-  TRY_ASSIGN(view->group, tools::describe_group(session.cluster(), group));
-  TRY_ASSIGN(const tools::Positions committed, tools::committed_offsets(session.cluster(), group));
-  std::map<tools::TopicPartition, GroupPartition> partitions;
+  TRY_ASSIGN(view->group, kafka_client::describe_group(session.cluster(), group));
+  TRY_ASSIGN(const kafka_client::Positions committed, kafka_client::committed_offsets(session.cluster(), group));
+  std::map<kafka_client::TopicPartition, GroupPartition> partitions;
   for (const auto& [partition, offset] : committed) partitions[partition].committed = offset;
-  for (const tools::GroupMember& member : view->group.members) {
-    for (const tools::TopicPartition& partition : member.partitions) partitions[partition].member = &member;
-    for (const tools::TopicPartition& partition : member.target) {
+  for (const kafka_client::GroupMember& member : view->group.members) {
+    for (const kafka_client::TopicPartition& partition : member.partitions) partitions[partition].member = &member;
+    for (const kafka_client::TopicPartition& partition : member.target) {
       if (GroupPartition& row = partitions[partition]; row.member != &member) row.next = &member;
     }
   }
-  std::vector<tools::TopicPartition> all;
+  std::vector<kafka_client::TopicPartition> all;
   for (const auto& [partition, row] : partitions) all.push_back(partition);
   if (!all.empty()) {
     TRY(session.cluster().view(topics_in(all)));
-    const tools::Offsets ends = tools::list_offsets(session.cluster(), all, tools::kLatest);
+    const kafka_client::Offsets ends = kafka_client::list_offsets(session.cluster(), all, kafka_client::kLatest);
     for (auto& [partition, row] : partitions) {
       row.partition = partition;
       if (ends.at(partition)) row.end = *ends.at(partition);
@@ -76,16 +76,16 @@ Result<std::unique_ptr<GroupView>> view_group(Session& session, const std::strin
 }
 
 void measure_lag(Session& session, GroupView& view) {
-  tools::Positions committed;
+  kafka_client::Positions committed;
   for (const GroupPartition& row : view.partitions) {
     if (row.committed && row.end) committed[row.partition] = *row.committed;  // skips leaders that have just failed
   }
-  const auto backlogs = tools::measure_backlogs(session.cluster(), committed);
+  const auto backlogs = kafka_client::measure_backlogs(session.cluster(), committed);
   const Timestamp now = session.world().clock.wall_ms();
   for (GroupPartition& row : view.partitions) {
     const auto found = backlogs.find(row.partition);
     if (found == backlogs.end()) continue;
-    const tools::Backlog& backlog = found->second;
+    const kafka_client::Backlog& backlog = found->second;
     row.end = backlog.end;  // so that records and bytes are from the same moment
     row.lag_bytes = backlog.bytes;
     row.lag_ms = backlog.oldest < 0 ? 0 : std::max<int64_t>(now - backlog.oldest, 0);
@@ -110,14 +110,15 @@ Result<TopicChoice> parse_topic_choice(const std::string& text) {
 }
 
 Result<std::vector<ResetStep>> plan_reset(Session& session, const ResetRequest& request) {
-  const Result<tools::GroupDescription> group = tools::describe_group(session.cluster(), request.group);
+  const Result<kafka_client::GroupDescription> group = kafka_client::describe_group(session.cluster(), request.group);
   if (!group && (group.error().code != Errc::not_found || request.topics.empty())) return group.error();
   if (group && !group->members.empty()) {
     return Error{Errc::conflict, "group " + request.group + " has " + std::to_string(group->members.size()) +
                                      " active members; stop them first, because they would overwrite the offsets"};
   }
-  TRY_ASSIGN(const tools::Positions committed, tools::committed_offsets(session.cluster(), request.group));
-  std::vector<tools::TopicPartition> partitions;
+  TRY_ASSIGN(const kafka_client::Positions committed,
+             kafka_client::committed_offsets(session.cluster(), request.group));
+  std::vector<kafka_client::TopicPartition> partitions;
   if (request.topics.empty()) {
     for (const auto& [partition, offset] : committed) partitions.push_back(partition);
     TRY(session.cluster().view(topics_in(partitions)));
@@ -125,7 +126,7 @@ Result<std::vector<ResetStep>> plan_reset(Session& session, const ResetRequest& 
     TRY_ASSIGN(partitions, chosen_partitions(session, request.topics));
   }
   TRY_ASSIGN(const auto bounds, bounds_of(session.cluster(), partitions));
-  tools::Positions after;
+  kafka_client::Positions after;
   if (request.to) {
     TRY_ASSIGN(after, offsets_at(session.cluster(), *request.to, bounds));
   }
@@ -147,9 +148,9 @@ Result<std::vector<ResetStep>> plan_reset(Session& session, const ResetRequest& 
 }
 
 Status execute_reset(Session& session, const std::string& group, const std::vector<ResetStep>& plan) {
-  tools::Positions positions;
+  kafka_client::Positions positions;
   for (const ResetStep& step : plan) positions[step.partition] = step.after;
-  return tools::commit_offsets(session.cluster(), group, positions);
+  return kafka_client::commit_offsets(session.cluster(), group, positions);
 }
 
 }  // namespace millrace::cli

@@ -12,18 +12,18 @@ namespace millrace::cli {
 
 // A partition that a member of the group reads, or for which the group has committed an offset.
 struct GroupPartition {
-  tools::TopicPartition partition;
+  kafka_client::TopicPartition partition;
   std::optional<Offset> committed;
-  std::optional<Offset> end;                   // nothing if no leader answers
-  const tools::GroupMember* member = nullptr;  // that reads it; in GroupView::group
-  const tools::GroupMember* next = nullptr;    // another member, to which a rebalance of KIP-848 is moving it
+  std::optional<Offset> end;                          // nothing if no leader answers
+  const kafka_client::GroupMember* member = nullptr;  // that reads it; in GroupView::group
+  const kafka_client::GroupMember* next = nullptr;    // another member, to which a rebalance of KIP-848 is moving it
   // Set by measure_lag():
   std::optional<int64_t> lag_bytes{};
   std::optional<int64_t> lag_ms{};  // age of the oldest record that the group has not consumed
   std::optional<int64_t> lag() const;
 };
 struct GroupView {
-  tools::GroupDescription group;
+  kafka_client::GroupDescription group;
   std::vector<GroupPartition> partitions;
 };
 // Error: not_found if the group does not exist.
@@ -45,7 +45,7 @@ struct ResetRequest {
   std::optional<int64_t> shift;  // instead of `to`: from the committed offset
 };
 struct ResetStep {
-  tools::TopicPartition partition;
+  kafka_client::TopicPartition partition;
   std::optional<Offset> before;
   Offset after;
 };

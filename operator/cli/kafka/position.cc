@@ -50,19 +50,20 @@ Result<Position> parse_position(const std::string& text, Timestamp now) {
                    "time such as 2026-12-24T07:00:00Z, or 15m for 15 minutes ago"};
 }
 
-Result<std::map<tools::TopicPartition, Bounds>> bounds_of(tools::Cluster& cluster,
-                                                          const std::vector<tools::TopicPartition>& partitions,
-                                                          tools::Isolation isolation) {
+Result<std::map<kafka_client::TopicPartition, Bounds>> bounds_of(
+    kafka_client::Cluster& cluster, const std::vector<kafka_client::TopicPartition>& partitions,
+    kafka_client::Isolation isolation) {
   std::vector<std::string> topics;
-  for (const tools::TopicPartition& one : partitions) {
+  for (const kafka_client::TopicPartition& one : partitions) {
     if (topics.empty() || topics.back() != one.topic) topics.push_back(one.topic);
   }
-  for (tools::Retries retries(cluster, topics, tools::kElectionMax);;) {
-    const tools::Offsets begins = tools::list_offsets(cluster, partitions, tools::kEarliest);
-    const tools::Offsets ends = tools::list_offsets(cluster, partitions, tools::kLatest, isolation);
-    std::map<tools::TopicPartition, Bounds> bounds;
-    tools::Failures failures;
-    for (const tools::TopicPartition& one : partitions) {
+  for (kafka_client::Retries retries(cluster, topics, kafka_client::kElectionMax);;) {
+    const kafka_client::Offsets begins = kafka_client::list_offsets(cluster, partitions, kafka_client::kEarliest);
+    const kafka_client::Offsets ends =
+        kafka_client::list_offsets(cluster, partitions, kafka_client::kLatest, isolation);
+    std::map<kafka_client::TopicPartition, Bounds> bounds;
+    kafka_client::Failures failures;
+    for (const kafka_client::TopicPartition& one : partitions) {
       const Result<Offset>& begin = begins.at(one);
       const Result<Offset>& end = ends.at(one);
       if (begin && end) {
@@ -74,20 +75,20 @@ Result<std::map<tools::TopicPartition, Bounds>> bounds_of(tools::Cluster& cluste
       failures.emplace(one, why);
     }
     if (failures.empty()) return bounds;
-    TRY_ASSIGN(const tools::Failures lasting, retries.later(failures));
+    TRY_ASSIGN(const kafka_client::Failures lasting, retries.later(failures));
     if (!lasting.empty()) return lasting.begin()->second;
   }
 }
 
-Result<tools::Positions> offsets_at(tools::Cluster& cluster, const Position& position,
-                                    const std::map<tools::TopicPartition, Bounds>& bounds) {
-  tools::Offsets found;
+Result<kafka_client::Positions> offsets_at(kafka_client::Cluster& cluster, const Position& position,
+                                           const std::map<kafka_client::TopicPartition, Bounds>& bounds) {
+  kafka_client::Offsets found;
   if (position.kind == Position::Kind::time) {
-    std::vector<tools::TopicPartition> partitions;
+    std::vector<kafka_client::TopicPartition> partitions;
     for (const auto& [partition, within] : bounds) partitions.push_back(partition);
-    found = tools::list_offsets(cluster, partitions, position.value);
+    found = kafka_client::list_offsets(cluster, partitions, position.value);
   }
-  tools::Positions offsets;
+  kafka_client::Positions offsets;
   for (const auto& [partition, within] : bounds) {
     int64_t offset = 0;
     switch (position.kind) {

@@ -26,11 +26,11 @@ struct Bounds {
   Offset end;
 };
 // Waits for elections. Error: that of the first partition that has no leader.
-Result<std::map<tools::TopicPartition, Bounds>> bounds_of(
-    tools::Cluster& cluster, const std::vector<tools::TopicPartition>& partitions,
-    tools::Isolation isolation = tools::Isolation::read_uncommitted);
+Result<std::map<kafka_client::TopicPartition, Bounds>> bounds_of(
+    kafka_client::Cluster& cluster, const std::vector<kafka_client::TopicPartition>& partitions,
+    kafka_client::Isolation isolation = kafka_client::Isolation::read_uncommitted);
 // The offset of the place in each partition, within its bounds.
-Result<tools::Positions> offsets_at(tools::Cluster& cluster, const Position& position,
-                                    const std::map<tools::TopicPartition, Bounds>& bounds);
+Result<kafka_client::Positions> offsets_at(kafka_client::Cluster& cluster, const Position& position,
+                                           const std::map<kafka_client::TopicPartition, Bounds>& bounds);
 
 }  // namespace millrace::cli

@@ -44,7 +44,7 @@ class Production {
     } else {
       TRY_ASSIGN(input_, io::posix::InputStream::open(request_.file));
     }
-    TRY_ASSIGN(producer_, tools::Producer::open(session_.cluster(), request_.producer, session_.world().random));
+    TRY_ASSIGN(producer_, kafka_client::Producer::open(session_.cluster(), request_.producer, session_.world().random));
     return ok();
   }
 
@@ -68,7 +68,7 @@ class Production {
     }
     lines_.end();
     if (!request_.is_one) return add_lines();
-    tools::NewRecord record = request_.defaults;
+    kafka_client::NewRecord record = request_.defaults;
     record.value = lines_.take_rest();
     record.number = 1;
     return producer_->add(record);
@@ -79,7 +79,7 @@ class Production {
       TRY_ASSIGN(const std::optional<std::string_view> line, lines_.next());
       if (!line) return ok();
       if (request_.skips_blank && line->find_first_not_of(" \t\r") == std::string_view::npos) continue;
-      Result<tools::NewRecord> record = request_.parse(*line);
+      Result<kafka_client::NewRecord> record = request_.parse(*line);
       if (!record) {
         return Error{Errc::invalid_argument, "line " + std::to_string(lines_.number()) + ": " + record.error().context};
       }
@@ -99,7 +99,7 @@ class Production {
   const ProduceRequest& request_;
   Meter meter_;
   std::unique_ptr<io::posix::InputStream> input_;
-  std::unique_ptr<tools::Producer> producer_;
+  std::unique_ptr<kafka_client::Producer> producer_;
   LineReader lines_;
 };
 

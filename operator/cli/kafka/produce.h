@@ -11,12 +11,12 @@
 namespace millrace::cli {
 
 struct ProduceRequest {
-  tools::ProducerOptions producer;
+  kafka_client::ProducerOptions producer;
   std::string file;          // "": standard input
   bool is_one = false;       // the whole input is the value of one record
   bool skips_blank = false;  // lines without a character other than spaces and tabs
-  std::function<Result<tools::NewRecord>(std::string_view line)> parse;
-  tools::NewRecord defaults;  // for `is_one`
+  std::function<Result<kafka_client::NewRecord>(std::string_view line)> parse;
+  kafka_client::NewRecord defaults;  // for `is_one`
 };
 struct ProduceOutcome {
   int64_t records = 0;         // acknowledged by the brokers

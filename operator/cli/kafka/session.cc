@@ -93,19 +93,19 @@ Result<std::unique_ptr<Session>> Session::open(World& world, const ClusterComman
   TRY_ASSIGN(const std::vector<io::Endpoint> addresses, admin::parse_bootstrap(bootstrap));
   std::unique_ptr<Session> session(new Session(world, command));
   TRY_ASSIGN(session->loop_, io::posix::EpollEventLoop::start("kafka"));
-  const auto arrivals =
-      std::make_shared<tools::Arrivals>(world.clock, [session = session.get()] { return session->is_interrupted(); });
-  tools::Wires wires{.network = &session->network_, .loop = session->loop_.get(), .arrivals = arrivals};
+  const auto arrivals = std::make_shared<kafka_client::Arrivals>(
+      world.clock, [session = session.get()] { return session->is_interrupted(); });
+  kafka_client::Wires wires{.network = &session->network_, .loop = session->loop_.get(), .arrivals = arrivals};
   if (command.patience) wires.connect_timeout = wires.request_timeout = *command.patience;
   TRY(use_settings(world.fs, settings, wires));
   session->settings_ = std::move(settings);
-  session->cluster_ = std::make_unique<tools::Cluster>(wires, addresses);
+  session->cluster_ = std::make_unique<kafka_client::Cluster>(wires, addresses);
   session->admin_ = std::make_unique<admin::WireClient>(
       admin::WireOptions{
           .network = &session->network_,
           .loop = session->loop_.get(),
           .client_id = wires.client_id,
-          .open_link = [wires](const io::Endpoint& to) { return tools::Connection::open_link(wires, to); }},
+          .open_link = [wires](const io::Endpoint& to) { return kafka_client::Connection::open_link(wires, to); }},
       addresses);
   return session;
 }

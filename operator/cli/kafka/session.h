@@ -29,7 +29,7 @@ class Session {
   // For changes. It has its own connection.
   admin::Client& admin() { return *admin_; }
   // For questions, records and groups.
-  tools::Cluster& cluster() { return *cluster_; }
+  kafka_client::Cluster& cluster() { return *cluster_; }
   // Whether Ctrl-C was pressed or a signal to terminate arrived. Requests to the cluster then fail with shutting_down.
   // Always false if the command does not end cleanly.
   bool is_interrupted();
@@ -48,7 +48,7 @@ class Session {
   io::posix::EpollNetwork network_;
   std::unique_ptr<io::posix::EpollEventLoop> loop_;
   std::unique_ptr<admin::Client> admin_;
-  std::unique_ptr<tools::Cluster> cluster_;
+  std::unique_ptr<kafka_client::Cluster> cluster_;
 };
 
 // The addresses of the cluster: those of the command line; else those of the local cluster in the directory that the

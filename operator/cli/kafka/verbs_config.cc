@@ -14,8 +14,8 @@ namespace millrace::cli {
 
 namespace {
 
+using kafka_client::ConfigSource;
 using nlohmann::json;
-using tools::ConfigSource;
 
 struct ConfigOptions {
   std::string topic;
@@ -53,12 +53,12 @@ const char* name_of(ConfigSource source) {
 int describe(Session& session, const ConfigOptions& options) {
   const Result<admin::ConfigResource> resource = resource_of(options);
   if (!resource) return usage_error(session, resource.error());
-  const auto configs = tools::read_configs(session.cluster(), {*resource});
+  const auto configs = kafka_client::read_configs(session.cluster(), {*resource});
   if (!configs) return fail(session, configs.error());
   std::ostream& out = session.world().out;
   json all = json::array();
   Table table({"KEY", "VALUE", "FROM"});
-  for (const tools::ConfigEntry& entry : configs->front()) {
+  for (const kafka_client::ConfigEntry& entry : configs->front()) {
     if (entry.source == ConfigSource::fallback && !options.with_defaults) continue;
     all.push_back({{"key", entry.key},
                    {"value", entry.value ? json(*entry.value) : json(nullptr)},

@@ -29,12 +29,12 @@ json json_for(std::optional<Offset> offset) { return offset ? json(offset->value
 json json_for(std::optional<int64_t> number) { return number ? json(*number) : json(nullptr); }
 
 int list(Session& session, const GroupOptions& options) {
-  const Result<std::vector<tools::GroupSummary>> groups = tools::list_groups(session.cluster());
+  const Result<std::vector<kafka_client::GroupSummary>> groups = kafka_client::list_groups(session.cluster());
   if (!groups) return fail(session, groups.error());
   std::ostream& out = session.world().out;
   json all = json::array();
   Table table({"GROUP", "STATE", "COORDINATOR", "TYPE"});
-  for (const tools::GroupSummary& group : *groups) {
+  for (const kafka_client::GroupSummary& group : *groups) {
     if (options.names_only) out << group.id << "\n";
     all.push_back({{"group", group.id},
                    {"state", group.state},
@@ -55,7 +55,7 @@ int list(Session& session, const GroupOptions& options) {
 
 json to_json(const GroupView& view) {
   json members = json::array();
-  for (const tools::GroupMember& member : view.group.members) {
+  for (const kafka_client::GroupMember& member : view.group.members) {
     members.push_back({{"id", member.id},
                        {"instance", member.instance},
                        {"client", member.client},
@@ -89,7 +89,7 @@ void print(std::ostream& out, const GroupView& view) {
   Table table(
       {"TOPIC", "PARTITION", "COMMITTED", "END", "LAG", "LAG-BYTES", "LAG-SECONDS", "CLIENT", "HOST", "MEMBER"});
   for (const GroupPartition& row : view.partitions) {
-    const tools::GroupMember* const member = row.member;
+    const kafka_client::GroupMember* const member = row.member;
     std::string owner = member != nullptr ? member->id : "";
     if (row.next != nullptr) owner += (owner.empty() ? "-> " : " -> ") + row.next->id;
     table.add({row.partition.topic, std::to_string(row.partition.index.value()), words_for(row.committed),
@@ -98,7 +98,7 @@ void print(std::ostream& out, const GroupView& view) {
                row.lag_ms ? std::to_string(*row.lag_ms / 1000) : "", member != nullptr ? member->client : "",
                member != nullptr ? member->host : "", owner});
   }
-  for (const tools::GroupMember& member : view.group.members) {
+  for (const kafka_client::GroupMember& member : view.group.members) {
     if (member.partitions.empty()) table.add({"", "", "", "", "", "", "", member.client, member.host, member.id});
   }
   if (!table.empty()) table.print(out, "  ");
@@ -172,7 +172,7 @@ int remove(Session& session, const GroupOptions& options) {
   int code = kDone;
   Outcomes outcomes(session.world().out, session.is_json());
   for (const std::string& name : options.names) {
-    const Status done = tools::delete_group(session.cluster(), name);
+    const Status done = kafka_client::delete_group(session.cluster(), name);
     if (done) {
       outcomes.add("group " + name + " deleted", {{"group", name}, {"result", "deleted"}});
     } else {

@@ -27,7 +27,7 @@ std::string count_words(int64_t records) { return std::to_string(records) + (rec
 int produce(Session& session, const ProduceOptions& options) {
   ProduceRequest request = options.request;
   ParseRules rules = options.rules;
-  tools::NewRecord& defaults = rules.defaults;
+  kafka_client::NewRecord& defaults = rules.defaults;
   if (rules.key_separator && rules.key_separator->empty()) {
     return usage_error(session, {Errc::invalid_argument, "the key separator is empty"});
   }
@@ -95,9 +95,9 @@ int consume(Session& session, const ConsumeOptions& options) {
   PrintRules rules = options.rules;
   choose_fields(options.fields, rules);
   rules.is_terminal = session.world().is_terminal;
-  const ConsumeOutcome outcome = consume(session, request, [&rules](std::string& out, const tools::ReadRecord& record) {
-    append_record(out, record, rules);
-  });
+  const ConsumeOutcome outcome = consume(
+      session, request,
+      [&rules](std::string& out, const kafka_client::ReadRecord& record) { append_record(out, record, rules); });
   if (outcome.is_idle) {
     return fail(session, {Errc::timed_out, "no record arrived within " + std::to_string(options.idle_ms) + " ms"});
   }

@@ -29,7 +29,7 @@ struct TopicOptions {
 };
 
 int list(Session& session, const TopicOptions& options) {
-  const Result<tools::ClusterView> seen = session.cluster().view(std::nullopt);
+  const Result<kafka_client::ClusterView> seen = session.cluster().view(std::nullopt);
   if (!seen) return fail(session, seen.error());
   std::ostream& out = session.world().out;
   json all = json::array();
@@ -78,7 +78,7 @@ Status alter_replicas(Session& session, const admin::TopicDescription& topic, in
                                                        " replicas, because " + std::to_string(brokers.size()) +
                                                        " brokers are up"};
   }
-  const admin::Placement placement = tools::with_replicas(topic, brokers, static_cast<size_t>(replicas));
+  const admin::Placement placement = kafka_client::with_replicas(topic, brokers, static_cast<size_t>(replicas));
   return placement.empty() ? ok() : session.admin().reassign(topic.name, placement);
 }
 
@@ -91,7 +91,7 @@ int alter(Session& session, const TopicOptions& options) {
                                  "nothing to change; use --partitions, --replicas, --set or "
                                  "--unset"});
   }
-  const Result<tools::ClusterView> seen = session.cluster().view_existing(options.names);
+  const Result<kafka_client::ClusterView> seen = session.cluster().view_existing(options.names);
   if (!seen) return fail(session, seen.error());
   Outcomes outcomes(session.world().out, session.is_json());
   for (const admin::TopicDescription& topic : seen->topics) {
@@ -113,11 +113,11 @@ int alter(Session& session, const TopicOptions& options) {
 }
 
 int remove(Session& session, const TopicOptions& options) {
-  const Result<tools::ClusterView> seen = session.cluster().view(options.names);
+  const Result<kafka_client::ClusterView> seen = session.cluster().view(options.names);
   if (!seen) return fail(session, seen.error());
   int code = kDone;
   for (const auto& [name, error] : seen->errors) {
-    if (!options.if_exists) code = fail(session, tools::topic_error(name, error));
+    if (!options.if_exists) code = fail(session, kafka_client::topic_error(name, error));
   }
   if (code != kDone) return code;  // a mistake in one name deletes nothing
   Outcomes outcomes(session.world().out, session.is_json());

@@ -19,19 +19,19 @@ using nlohmann::json;
 
 // What the leaders know of the partitions.
 struct Facts {
-  tools::Offsets begins;
-  tools::Offsets ends;
-  std::map<tools::TopicPartition, int64_t> sizes;
+  kafka_client::Offsets begins;
+  kafka_client::Offsets ends;
+  std::map<kafka_client::TopicPartition, int64_t> sizes;
 };
 
-Facts ask_leaders(tools::Cluster& cluster, const std::vector<admin::TopicDescription>& topics) {
-  std::vector<tools::TopicPartition> partitions;
+Facts ask_leaders(kafka_client::Cluster& cluster, const std::vector<admin::TopicDescription>& topics) {
+  std::vector<kafka_client::TopicPartition> partitions;
   for (const auto& topic : topics) {
     for (const auto& partition : topic.partitions) partitions.push_back({topic.name, partition.index});
   }
-  return {.begins = tools::list_offsets(cluster, partitions, tools::kEarliest),
-          .ends = tools::list_offsets(cluster, partitions, tools::kLatest),
-          .sizes = tools::sizes_of(cluster, partitions)};
+  return {.begins = kafka_client::list_offsets(cluster, partitions, kafka_client::kEarliest),
+          .ends = kafka_client::list_offsets(cluster, partitions, kafka_client::kLatest),
+          .sizes = kafka_client::sizes_of(cluster, partitions)};
 }
 
 json ids_json(const std::vector<BrokerId>& brokers) {
@@ -40,11 +40,11 @@ json ids_json(const std::vector<BrokerId>& brokers) {
   return ids;
 }
 
-void print(std::ostream& out, const admin::TopicDescription& topic, const std::vector<tools::ConfigEntry>& config,
-           const Facts& facts) {
+void print(std::ostream& out, const admin::TopicDescription& topic,
+           const std::vector<kafka_client::ConfigEntry>& config, const Facts& facts) {
   std::string set;
-  for (const tools::ConfigEntry& entry : config) {
-    if (entry.source == tools::ConfigSource::topic) {
+  for (const kafka_client::ConfigEntry& entry : config) {
+    if (entry.source == kafka_client::ConfigSource::topic) {
       set += (set.empty() ? "" : ", ") + entry.key + "=" + entry.value.value_or("(secret)");
     }
   }
@@ -54,8 +54,8 @@ void print(std::ostream& out, const admin::TopicDescription& topic, const std::v
       << "\n";
   Table table({"PARTITION", "LEADER", "REPLICAS", "IN-SYNC", "BEGIN", "END", "BYTES"});
   for (const auto& partition : topic.partitions) {
-    const tools::TopicPartition key{topic.name, partition.index};
-    const auto offset = [&](const tools::Offsets& of) {
+    const kafka_client::TopicPartition key{topic.name, partition.index};
+    const auto offset = [&](const kafka_client::Offsets& of) {
       return of.at(key) ? std::to_string(of.at(key)->value()) : std::string();
     };
     const auto size = facts.sizes.find(key);
@@ -67,17 +67,19 @@ void print(std::ostream& out, const admin::TopicDescription& topic, const std::v
   table.print(out, "  ");
 }
 
-json to_json(const admin::TopicDescription& topic, const std::vector<tools::ConfigEntry>& config, const Facts& facts) {
+json to_json(const admin::TopicDescription& topic, const std::vector<kafka_client::ConfigEntry>& config,
+             const Facts& facts) {
   json result = summary_json(topic);
   json set = json::object();
-  for (const tools::ConfigEntry& entry : config) {
-    if (entry.source == tools::ConfigSource::topic) set[entry.key] = entry.value ? json(*entry.value) : json(nullptr);
+  for (const kafka_client::ConfigEntry& entry : config) {
+    if (entry.source == kafka_client::ConfigSource::topic)
+      set[entry.key] = entry.value ? json(*entry.value) : json(nullptr);
   }
   result["config"] = std::move(set);
   json partitions = json::array();
   for (const auto& partition : topic.partitions) {
-    const tools::TopicPartition key{topic.name, partition.index};
-    const auto offset = [&](const tools::Offsets& of) {
+    const kafka_client::TopicPartition key{topic.name, partition.index};
+    const auto offset = [&](const kafka_client::Offsets& of) {
       return of.at(key) ? json(of.at(key)->value()) : json(nullptr);
     };
     const auto size = facts.sizes.find(key);
@@ -94,11 +96,11 @@ json to_json(const admin::TopicDescription& topic, const std::vector<tools::Conf
 }
 
 int describe(Session& session, const std::vector<std::string>& names) {
-  const Result<tools::ClusterView> seen = session.cluster().view_existing(names);
+  const Result<kafka_client::ClusterView> seen = session.cluster().view_existing(names);
   if (!seen) return fail(session, seen.error());
   std::vector<admin::ConfigResource> resources;
   for (const auto& topic : seen->topics) resources.push_back(admin::topic_resource(topic.name));
-  const auto configs = tools::read_configs(session.cluster(), resources);
+  const auto configs = kafka_client::read_configs(session.cluster(), resources);
   if (!configs) return fail(session, configs.error());
   const Facts facts = ask_leaders(session.cluster(), seen->topics);
   std::ostream& out = session.world().out;

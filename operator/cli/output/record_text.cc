@@ -11,7 +11,7 @@
 
 namespace millrace::cli {
 
-using tools::NewRecord;
+using kafka_client::NewRecord;
 
 namespace {
 
@@ -112,7 +112,7 @@ void set(ordered_json& object, const std::string& name, std::optional<BytesView>
   }
 }
 
-void append_json(std::string& out, const tools::ReadRecord& record) {
+void append_json(std::string& out, const kafka_client::ReadRecord& record) {
   ordered_json object{{"topic", record.partition.topic},
                       {"partition", record.partition.index.value()},
                       {"offset", record.offset.value()},
@@ -173,7 +173,7 @@ Result<NewRecord> parse_record(std::string_view line, const ParseRules& rules) {
   return record;
 }
 
-void append_record(std::string& out, const tools::ReadRecord& record, const PrintRules& rules) {
+void append_record(std::string& out, const kafka_client::ReadRecord& record, const PrintRules& rules) {
   if (rules.format == RecordFormat::json) return append_json(out, record);
   const auto add = [&out](const std::string& field) { out.append(field).append("\t"); };
   if (rules.with_topic) add(record.partition.topic);

@@ -19,10 +19,10 @@ struct ParseRules {
   RecordFormat format = RecordFormat::text;
   std::optional<std::string> key_separator;  // the key is before the first occurrence on a line
   bool ignores_partitions = false;           // of JSON records
-  tools::NewRecord defaults;                 // for what a line does not say
+  kafka_client::NewRecord defaults;          // for what a line does not say
 };
 // The record of a line. Error: invalid_argument; the message says what is wrong with the line.
-Result<tools::NewRecord> parse_record(std::string_view line, const ParseRules& rules);
+Result<kafka_client::NewRecord> parse_record(std::string_view line, const ParseRules& rules);
 
 // What stands before the value on a line, in this order and separated by tabs.
 struct PrintRules {
@@ -36,6 +36,6 @@ struct PrintRules {
   bool is_terminal = false;  // control characters in values are escaped
 };
 // Appends the record and a line end.
-void append_record(std::string& out, const tools::ReadRecord& record, const PrintRules& rules);
+void append_record(std::string& out, const kafka_client::ReadRecord& record, const PrintRules& rules);
 
 }  // namespace millrace::cli

@@ -68,13 +68,13 @@ class RecordTextTest : public testing::Test {
     return out;
   }
 
-  const tools::TopicPartition place_{"orders", PartitionIndex(2)};
-  tools::ReadRecord record_{.partition = place_,
-                            .offset = Offset(7),
-                            .timestamp = 1'766'570'284'123,
-                            .key = as_bytes("k\t1"),
-                            .value = as_bytes("a\nb"),
-                            .headers = {{as_bytes("trace"), as_bytes("x")}, {as_bytes("empty"), std::nullopt}}};
+  const kafka_client::TopicPartition place_{"orders", PartitionIndex(2)};
+  kafka_client::ReadRecord record_{.partition = place_,
+                                   .offset = Offset(7),
+                                   .timestamp = 1'766'570'284'123,
+                                   .key = as_bytes("k\t1"),
+                                   .value = as_bytes("a\nb"),
+                                   .headers = {{as_bytes("trace"), as_bytes("x")}, {as_bytes("empty"), std::nullopt}}};
 };
 
 TEST_F(RecordTextTest, text_is_the_value_after_the_chosen_fields_in_which_controls_are_escaped) {

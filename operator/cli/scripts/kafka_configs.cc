@@ -74,7 +74,7 @@ Result<std::vector<admin::ConfigResource>> resources_of(Session& session, const 
   if (options.has("entity-default")) return std::vector{admin::ConfigResource{Type::broker, ""}};
   if (options.has("entity-name")) return std::vector{admin::ConfigResource{kind, options.get("entity-name")}};
   if (options.has("alter")) return Error{Errc::invalid_argument, "--alter needs --entity-name or --entity-default"};
-  TRY_ASSIGN(const tools::ClusterView seen, session.cluster().view(std::nullopt));
+  TRY_ASSIGN(const kafka_client::ClusterView seen, session.cluster().view(std::nullopt));
   std::vector<admin::ConfigResource> all;
   if (kind == Type::topic) {
     for (const auto& topic : seen.topics) all.push_back(admin::topic_resource(topic.name));
@@ -91,17 +91,17 @@ std::string kind_words(const admin::ConfigResource& resource) {
   return resource.name.empty() ? "brokers" : "broker " + resource.name;
 }
 
-const char* kafka_name(tools::ConfigSource source) {
+const char* kafka_name(kafka_client::ConfigSource source) {
   switch (source) {
-    case tools::ConfigSource::topic:
+    case kafka_client::ConfigSource::topic:
       return "DYNAMIC_TOPIC_CONFIG";
-    case tools::ConfigSource::broker:
+    case kafka_client::ConfigSource::broker:
       return "DYNAMIC_BROKER_CONFIG";
-    case tools::ConfigSource::all_brokers:
+    case kafka_client::ConfigSource::all_brokers:
       return "DYNAMIC_DEFAULT_BROKER_CONFIG";
-    case tools::ConfigSource::file:
+    case kafka_client::ConfigSource::file:
       return "STATIC_BROKER_CONFIG";
-    case tools::ConfigSource::fallback:
+    case kafka_client::ConfigSource::fallback:
       return "DEFAULT_CONFIG";
     default:
       return "UNKNOWN";
@@ -109,7 +109,7 @@ const char* kafka_name(tools::ConfigSource source) {
 }
 
 int describe(Session& session, const KafkaOptions& options, const std::vector<admin::ConfigResource>& resources) {
-  const auto configs = tools::read_configs(session.cluster(), resources);
+  const auto configs = kafka_client::read_configs(session.cluster(), resources);
   if (!configs) return fail(session, configs.error());
   std::ostream& out = session.world().out;
   const bool all = options.has("all");
@@ -119,8 +119,8 @@ int describe(Session& session, const KafkaOptions& options, const std::vector<ad
     } else {
       out << (all ? "All" : "Dynamic") << " configs for " << kind_words(resources[i]) << " are:\n";
     }
-    for (const tools::ConfigEntry& entry : (*configs)[i]) {
-      if (!all && !tools::is_own(entry, resources[i])) continue;
+    for (const kafka_client::ConfigEntry& entry : (*configs)[i]) {
+      if (!all && !kafka_client::is_own(entry, resources[i])) continue;
       const std::string value = entry.value.value_or("null");
       out << "  " << entry.key << "=" << value << " sensitive=" << (entry.is_sensitive ? "true" : "false")
           << " synonyms={" << kafka_name(entry.source) << ":" << entry.key << "=" << value << "}\n";

@@ -65,8 +65,8 @@ class LineParser {
  public:
   explicit LineParser(const Settings& settings) : settings_(settings) {}
 
-  Result<tools::NewRecord> parse(std::string_view line) const {
-    tools::NewRecord record;
+  Result<kafka_client::NewRecord> parse(std::string_view line) const {
+    kafka_client::NewRecord record;
     if (is_on(settings_, "parse.headers")) {
       TRY_ASSIGN(const std::string_view headers, take(line, setting(settings_, "headers.delimiter", "\t"), "headers"));
       TRY(add_headers(headers, record));
@@ -96,7 +96,7 @@ class LineParser {
     return taken;
   }
 
-  Status add_headers(std::string_view headers, tools::NewRecord& record) const {
+  Status add_headers(std::string_view headers, kafka_client::NewRecord& record) const {
     const std::string between = setting(settings_, "headers.separator", ",");
     while (!headers.empty()) {
       const size_t end = std::min(headers.find(between), headers.size());
@@ -167,7 +167,7 @@ class Formatter {
  public:
   explicit Formatter(Settings settings) : settings_(std::move(settings)) {}
 
-  void append(std::string& out, const tools::ReadRecord& record) const {
+  void append(std::string& out, const kafka_client::ReadRecord& record) const {
     std::vector<std::string> fields;
     if (is_on(settings_, "print.timestamp")) {
       fields.push_back((record.has_append_time ? "LogAppendTime:" : "CreateTime:") + std::to_string(record.timestamp));
@@ -198,7 +198,7 @@ class Formatter {
     return std::string(as_text(*bytes));
   }
 
-  std::string headers_of(const tools::ReadRecord& record) const {
+  std::string headers_of(const kafka_client::ReadRecord& record) const {
     if (record.headers.empty()) return "NO_HEADERS";
     std::string text;
     for (const protocol::RecordHeader& header : record.headers) {
@@ -216,7 +216,7 @@ Result<std::vector<std::string>> topics_of(Session& session, const KafkaOptions&
   if (options.has("topic")) return std::vector{options.get("topic")};
   const std::string include = options.get(options.has("include") ? "include" : "whitelist");
   if (include.empty()) return Error{Errc::invalid_argument, "--topic or --include is needed"};
-  TRY_ASSIGN(const tools::ClusterView seen, session.cluster().view(std::nullopt));
+  TRY_ASSIGN(const kafka_client::ClusterView seen, session.cluster().view(std::nullopt));
   std::vector<std::string> names;
   try {
     const std::regex pattern(std::regex_replace(include, std::regex(","), "|"));
@@ -268,9 +268,9 @@ int run_consumer(Session& session, const KafkaOptions& options) {
   const Result<ConsumeRequest> request = request_of(session, options, session.settings());
   if (!request) return usage_error(session, request.error());
   const Formatter formatter(*format);
-  const ConsumeOutcome outcome =
-      consume(session, *request,
-              [&formatter](std::string& out, const tools::ReadRecord& record) { formatter.append(out, record); });
+  const ConsumeOutcome outcome = consume(
+      session, *request,
+      [&formatter](std::string& out, const kafka_client::ReadRecord& record) { formatter.append(out, record); });
   session.world().err << "Processed a total of " << outcome.records << " messages" << std::endl;
   return outcome.error ? fail(session, *outcome.error) : kDone;
 }

@@ -67,7 +67,7 @@ void print_offsets(std::ostream& out, const GroupView& view) {
   std::vector<std::vector<std::string>> rows{
       {"GROUP", "TOPIC", "PARTITION", "CURRENT-OFFSET", "LOG-END-OFFSET", "LAG", "CONSUMER-ID", "HOST", "CLIENT-ID"}};
   for (const GroupPartition& row : view.partitions) {
-    const tools::GroupMember* const member = row.member;
+    const kafka_client::GroupMember* const member = row.member;
     rows.push_back({view.group.id, row.partition.topic, std::to_string(row.partition.index.value()),
                     text_of(row.committed), text_of(row.end), text_of(row.lag()), member != nullptr ? member->id : "",
                     member != nullptr ? member->host : "", member != nullptr ? member->client : ""});
@@ -77,7 +77,7 @@ void print_offsets(std::ostream& out, const GroupView& view) {
 
 void print_members(std::ostream& out, const GroupView& view) {
   std::vector<std::vector<std::string>> rows{{"GROUP", "CONSUMER-ID", "HOST", "CLIENT-ID", "#PARTITIONS"}};
-  for (const tools::GroupMember& member : view.group.members) {
+  for (const kafka_client::GroupMember& member : view.group.members) {
     rows.push_back({view.group.id, member.id, member.host, member.client, std::to_string(member.partitions.size())});
   }
   print_rows(out, rows, {15, 15, 15, 15});
@@ -168,7 +168,7 @@ int remove(Session& session, const std::vector<std::string>& groups) {
   std::string deleted;
   int code = kDone;
   for (const std::string& group : groups) {
-    const Status done = tools::delete_group(session.cluster(), group);
+    const Status done = kafka_client::delete_group(session.cluster(), group);
     if (done) {
       deleted += (deleted.empty() ? "'" : ", '") + group + "'";
     } else {
@@ -190,10 +190,10 @@ int run_groups(Session& session, const KafkaOptions& options) {
   }
   std::vector<std::string> groups = options.all("group");
   if (options.has("list") || options.has("all-groups")) {
-    const Result<std::vector<tools::GroupSummary>> known = tools::list_groups(session.cluster());
+    const Result<std::vector<kafka_client::GroupSummary>> known = kafka_client::list_groups(session.cluster());
     if (!known) return fail(session, known.error());
     groups.clear();
-    for (const tools::GroupSummary& group : *known) groups.push_back(group.id);
+    for (const kafka_client::GroupSummary& group : *known) groups.push_back(group.id);
   }
   if (options.has("list")) {
     for (const std::string& group : groups) session.world().out << group << "\n";

@@ -48,10 +48,10 @@ Result<const KafkaOption*> find(std::span<const KafkaOption> known, std::string_
 
 // The script reports what remains wrong afterwards.
 void wait_for_cluster(Session& session) {
-  tools::Arrivals& arrivals = *session.cluster().wires().arrivals;
+  kafka_client::Arrivals& arrivals = *session.cluster().wires().arrivals;
   const TimePoint end = arrivals.clock().now() + kStartMax;
   for (bool is_told = false;; is_told = true) {
-    const Result<tools::Connection*> opened = session.cluster().any();
+    const Result<kafka_client::Connection*> opened = session.cluster().any();
     if (opened || opened.error().code != Errc::connection_refused || arrivals.clock().now() > end) return;
     if (!is_told) {
       session.world().err << "millrace: " << opened.error().context << "; trying again for " << kStartMax.count()

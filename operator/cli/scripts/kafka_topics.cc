@@ -92,7 +92,7 @@ int create(Session& session, const KafkaOptions& options) {
 int describe(Session& session, const KafkaOptions& options, const std::vector<admin::TopicDescription>& topics) {
   std::vector<admin::ConfigResource> resources;
   for (const auto& topic : topics) resources.push_back(admin::topic_resource(topic.name));
-  const auto configs = tools::read_configs(session.cluster(), resources);
+  const auto configs = kafka_client::read_configs(session.cluster(), resources);
   if (!configs) return fail_topics(session, configs.error());
   std::ostream& out = session.world().out;
   const bool only_lagging = options.has("under-replicated-partitions");
@@ -100,9 +100,9 @@ int describe(Session& session, const KafkaOptions& options, const std::vector<ad
   for (size_t i = 0; i < topics.size(); ++i) {
     std::string config;
     bool has_own = false;
-    for (const tools::ConfigEntry& entry : (*configs)[i]) {
-      if (entry.source == tools::ConfigSource::fallback) continue;
-      has_own = has_own || entry.source == tools::ConfigSource::topic;
+    for (const kafka_client::ConfigEntry& entry : (*configs)[i]) {
+      if (entry.source == kafka_client::ConfigSource::fallback) continue;
+      has_own = has_own || entry.source == kafka_client::ConfigSource::topic;
       config += (config.empty() ? "" : ",") + entry.key + "=" + entry.value.value_or("null");
     }
     if (options.has("topics-with-overrides") && !has_own) continue;
@@ -155,7 +155,7 @@ int run_topics(Session& session, const KafkaOptions& options) {
   if (!options.has("topic") && (options.has("delete") || options.has("alter"))) {
     return usage_error(session, {Errc::invalid_argument, "--topic is needed"});
   }
-  const Result<tools::ClusterView> seen = session.cluster().view(std::nullopt);
+  const Result<kafka_client::ClusterView> seen = session.cluster().view(std::nullopt);
   if (!seen) return fail_topics(session, seen.error());
   const std::vector<admin::TopicDescription> topics = fitting(seen->topics, options);
   if (options.has("list")) {
@@ -170,13 +170,13 @@ int run_topics(Session& session, const KafkaOptions& options) {
 }
 
 int run_versions(Session& session, const KafkaOptions&) {
-  const Result<tools::ClusterView> seen = session.cluster().view(std::vector<std::string>{});
+  const Result<kafka_client::ClusterView> seen = session.cluster().view(std::vector<std::string>{});
   if (!seen) return fail(session, seen.error());
   std::ostream& out = session.world().out;
   for (const admin::BrokerDescription& broker : seen->brokers.brokers) {
     out << host_port(broker.host, broker.port) << " (id: " << broker.id.value()
         << " rack: " << (broker.rack.empty() ? "null" : broker.rack) << " isFenced: false) -> ";
-    const Result<tools::Connection*> connection = session.cluster().at(broker.id);
+    const Result<kafka_client::Connection*> connection = session.cluster().at(broker.id);
     if (!connection) {
       out << "ERROR: " << connection.error().context << "\n";
       continue;
