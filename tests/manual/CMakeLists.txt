@@ -6,3 +6,8 @@ add_custom_target(manual COMMAND manual_pages ${CMAKE_SOURCE_DIR}/docs)
 add_test(NAME manual COMMAND manual_pages --check ${CMAKE_SOURCE_DIR}/docs)
 set_tests_properties(manual PROPERTIES LABELS unit TIMEOUT 60 FIXTURES_REQUIRED test_programs)
 set_property(GLOBAL APPEND PROPERTY millrace_unit_tests manual_pages)
+
+# The commands of the README and the quick start.
+add_test(NAME manual.commands COMMAND ${DEBIAN_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/commands_test.py -v)
+set_tests_properties(manual.commands PROPERTIES LABELS local RESOURCE_LOCK port_9092 SKIP_RETURN_CODE 77 TIMEOUT 600 COST 100
+  ENVIRONMENT "MILLRACE_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
