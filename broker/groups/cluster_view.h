@@ -23,7 +23,7 @@ struct TopicShape {
 };
 
 // The cluster's topics and the configurations of its groups at one moment. Immutable. This class describes a cluster
-// that has neither; app/ derives a view of an image from it.
+// that has neither; host/ derives a view of an image from it.
 class ClusterView {
  public:
   virtual ~ClusterView() = default;

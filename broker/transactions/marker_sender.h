@@ -10,7 +10,7 @@
 
 namespace millrace::transactions {
 
-// Tells the leaders of a transaction's partitions how it ended. Implemented in app/. Thread-safe.
+// Tells the leaders of a transaction's partitions how it ended. MarkerQueue implements it. Thread-safe.
 class MarkerSender {
  public:
   virtual ~MarkerSender() = default;

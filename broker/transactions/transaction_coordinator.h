@@ -38,7 +38,7 @@ struct TransactionCoordinatorOptions {
 };
 
 // The transactional ids in the partitions of __transaction_state that this broker leads. Handlers send commands. The
-// owner (app/) reports changes of leadership with begin_load(), finish_load() and unload(). Thread-safe. Calls `done`
+// owner (host/) reports changes of leadership with begin_load(), finish_load() and unload(). Thread-safe. Calls `done`
 // exactly once, on any thread, possibly before the command returns, and only after the decision is committed to the
 // partition. `done` must not block.
 //

@@ -36,7 +36,7 @@ struct GroupCoordinatorOptions {
 };
 
 // The consumer groups in the partitions of __consumer_offsets that this broker leads. Handlers send commands. The owner
-// (app/) reports changes of leadership with begin_load(), finish_load() and unload(). Thread-safe. Calls `done` exactly
+// (host/) reports changes of leadership with begin_load(), finish_load() and unload(). Thread-safe. Calls `done` exactly
 // once, on any thread, possibly before the command returns, and only after the decision is committed to the partition.
 // `done` must not block.
 //

@@ -26,9 +26,9 @@ struct LoadedGroups final : machine::HostedCoordinator::State {
 
 }  // namespace
 
-class GroupHost::Groups final : public machine::HostedCoordinator {
+class GroupHost::Hosted final : public machine::HostedCoordinator {
  public:
-  Groups(const GroupHostOptions& options, machine::Timers& timers, machine::PartitionHost::OnFailed on_failed)
+  Hosted(const GroupHostOptions& options, machine::Timers& timers, machine::PartitionHost::OnFailed on_failed)
       : images_(options.images),
         broker_(options.broker),
         coordinator_({.clock = options.clock,
@@ -98,7 +98,7 @@ GroupHost::GroupHost(GroupHostOptions options)
              .self = options.self,
              .knows_leaders = options.knows_leaders},
             [this, &options](machine::Timers& timers, machine::PartitionHost::OnFailed on_failed) {
-              auto groups = std::make_shared<Groups>(options, timers, std::move(on_failed));
+              auto groups = std::make_shared<Hosted>(options, timers, std::move(on_failed));
               groups_ = groups.get();
               return groups;
             }) {}

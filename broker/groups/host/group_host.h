@@ -42,8 +42,8 @@ class GroupHost {
   void stop() { host_.stop(); }
 
  private:
-  class Groups;
-  Groups* groups_ = nullptr;  // owned by host_
+  class Hosted;
+  Hosted* groups_ = nullptr;  // owned by host_
   machine::PartitionHost host_;
 };
 

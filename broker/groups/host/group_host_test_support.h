@@ -13,7 +13,6 @@
 
 namespace millrace::coordinator {
 
-using GroupErrc;
 using replication::testing::led_by;
 using replication::testing::Machine;
 using namespace std::chrono_literals;

@@ -14,7 +14,6 @@
 namespace millrace::coordinator {
 namespace {
 
-using AllCommits;
 using protocol::MeasureLagRequest;
 using protocol::MeasureLagResponse;
 

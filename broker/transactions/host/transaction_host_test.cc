@@ -6,7 +6,6 @@
 namespace millrace::transactions {
 namespace {
 
-using ProducerReply;
 using protocol::WriteTxnMarkersRequest;
 
 constexpr BrokerId kThis{1}, kElsewhere{2};
