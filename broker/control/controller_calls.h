@@ -10,10 +10,10 @@
 #include "broker/base/principal.h"
 #include "broker/base/result.h"
 #include "broker/base/strong_id.h"
+#include "broker/metadata/commands/admin_types.h"
 #include "broker/metadata/commands/broker_commands.h"
 #include "broker/metadata/commands/commands.h"
 #include "broker/metadata/commands/partition_commands.h"
-#include "broker/metadata/state/cluster_report.h"
 
 namespace millrace::control {
 
@@ -48,10 +48,6 @@ struct BrokerRequest {
 struct OffsetsTopicReply {
   int32_t partitions = 0;
 };
-struct PlanMoves {                       // result: metadata::MovePlan; changes nothing
-  std::optional<BrokerId> decommission;  // none: plan a rebalance
-};
-struct DescribeCluster {};  // result: metadata::ClusterReport
 // Result of ReleasePermit and CancelDecommission: whether there was a permit or decommission to end. If not, that is no
 // error.
 struct WasSo {
@@ -62,8 +58,8 @@ using ControllerCall =
     std::variant<metadata::RegisterBroker, metadata::BrokerHeartbeat, metadata::AlterPartition,
                  metadata::AllocateProducerIds, EnsureOffsetsTopic, AutoCreateTopic, ForwardedRequest,
                  metadata::MayStop, metadata::ReleasePermit, metadata::DrainLeadership, metadata::Decommission,
-                 metadata::CancelDecommission, metadata::Rebalance, PlanMoves, metadata::UnregisterBroker,
-                 DescribeCluster, EnsureTransactionsTopic, BrokerRequest>;
+                 metadata::CancelDecommission, metadata::Rebalance, metadata::PlanMoves, metadata::UnregisterBroker,
+                 metadata::DescribeCluster, EnsureTransactionsTopic, BrokerRequest>;
 using ControllerAnswer =
     std::variant<metadata::RegisterBrokerReply, metadata::BrokerHeartbeatReply, metadata::AlterPartitionReply,
                  metadata::ProducerIdBlock, OffsetsTopicReply, Unit, ForwardedReply, metadata::MayStopReply, WasSo,

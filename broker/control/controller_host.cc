@@ -244,13 +244,15 @@ struct Ask {
   void operator()(metadata::Rebalance call) {
     controller.rebalance(call, answering<metadata::MovePlan>(std::move(done)));
   }
-  void operator()(PlanMoves call) {
+  void operator()(metadata::PlanMoves call) {
     controller.plan_moves(call.decommission, answering<metadata::MovePlan>(std::move(done)));
   }
   void operator()(metadata::UnregisterBroker call) {
     controller.unregister_broker(call, answering<Unit>(std::move(done)));
   }
-  void operator()(DescribeCluster) { controller.describe_cluster(answering<metadata::ClusterReport>(std::move(done))); }
+  void operator()(metadata::DescribeCluster) {
+    controller.describe_cluster(answering<metadata::ClusterReport>(std::move(done)));
+  }
   void operator()(ForwardedRequest call) {
     if (!serve_forwarded) return done(Error{Errc::unsupported_version, "forwarded requests"});
     serve_forwarded(std::move(call), std::move(done));

@@ -255,12 +255,12 @@ TEST_F(ControllerHostTest, leadership_and_replicas_move_when_operators_ask) {
   EXPECT_EQ(drained.left, 1) << "it has the only replica";
 
   const Offset before = quorum.images.load()->applied;
-  const auto plan = std::get<metadata::MovePlan>(**ask(PlanMoves{holder}));
+  const auto plan = std::get<metadata::MovePlan>(**ask(metadata::PlanMoves{holder}));
   ASSERT_EQ(plan.moves.size(), 1u);
   EXPECT_EQ(plan.moves[0].before, std::vector{holder});
   EXPECT_EQ(quorum.images.load()->applied, before) << "a plan changes nothing";
-  EXPECT_TRUE(std::get<metadata::MovePlan>(**ask(PlanMoves{})).moves.empty());
-  EXPECT_EQ(ask(PlanMoves{BrokerId{9}})->error().code, Errc::broker_not_registered);
+  EXPECT_TRUE(std::get<metadata::MovePlan>(**ask(metadata::PlanMoves{})).moves.empty());
+  EXPECT_EQ(ask(metadata::PlanMoves{BrokerId{9}})->error().code, Errc::broker_not_registered);
   EXPECT_TRUE(std::get<metadata::MovePlan>(**ask(metadata::Rebalance{})).moves.empty());
   EXPECT_EQ(ask(metadata::Rebalance{0})->error().code, Errc::invalid_argument);
 
@@ -278,7 +278,7 @@ TEST_F(ControllerHostTest, leadership_and_replicas_move_when_operators_ask) {
 TEST_F(ControllerHostTest, the_controller_reports_on_the_cluster) {
   lead();
   serve_brokers({1, 2});
-  const auto report = std::get<metadata::ClusterReport>(**ask(DescribeCluster{}));
+  const auto report = std::get<metadata::ClusterReport>(**ask(metadata::DescribeCluster{}));
   EXPECT_EQ(report.cluster_id, "c");
   EXPECT_EQ(report.controller, BrokerId{1});
   ASSERT_EQ(report.brokers.size(), 2u);

@@ -7,17 +7,16 @@
 
 #include <grpc/support/time.h>
 
-#include "broker/rpc/admin_codec.h"
 #include "broker/rpc/caller.h"
 #include "broker/rpc/logger.h"
 #include "broker/rpc/wire/admin.pb.h"
+#include "broker/rpc/wire/admin_codec.h"
 #include "broker/rpc/wire/call_error.h"
 
 namespace millrace::rpc {
 namespace {
 
 using control::ControllerAnswer;
-using control::ControllerCall;
 using std::chrono::milliseconds;
 using Context = grpc::ServerContext;
 
@@ -138,8 +137,9 @@ class Service final : public UnaryService {
       if (report) {
         encode(*report, reply);
       } else {
-        encode(backend_.last_seen(), reply);
-        reply.set_no_controller(report.error().to_string());
+        metadata::ClusterReport seen = backend_.last_seen();
+        seen.no_controller = report.error().to_string();
+        encode(seen, reply);
       }
       succeed(claimed);
     });
@@ -147,12 +147,11 @@ class Service final : public UnaryService {
   void plan_moves(const CallPointer& call, const v1::PlanMovesRequest& request, v1::MovesReply& reply) {
     relay(call, request, wait_of(call->context(), kAdminWaitMax, 9),
           [&reply](Call& claimed, Result<ControllerAnswer> answer) {
-            const auto plan = taken<metadata::MovePlan>(std::move(answer));
+            auto plan = taken<metadata::MovePlan>(std::move(answer));
             if (!plan) return fail(claimed, plan.error());
-            encode(*plan, reply);
             // The plan includes all moves, listed or not.
-            reply.set_moves_total(reply.moves_total() + plan->left);
-            reply.set_left(0);
+            plan->unlisted += std::exchange(plan->left, 0);
+            encode(*plan, reply);
             succeed(claimed);
           });
   }
@@ -175,7 +174,7 @@ class Service final : public UnaryService {
   template <class Request, class Then>
   void relay(const CallPointer& call, const Request& request, milliseconds wait, Then then) {
     if (!begin(*call, request, /*any_cluster=*/false)) return;
-    Result<ControllerCall> asked = decode(request);
+    auto asked = decode(request);
     std::shared_ptr<Waiting> waiting;
     if (asked) waiting = Waiting::admit(call, waiting_);
     if (waiting == nullptr) {

@@ -9,6 +9,7 @@
 #include "broker/base/logger.h"
 #include "broker/rpc/admin_test_support.h"
 #include "broker/rpc/wire/admin.grpc.pb.h"
+#include "broker/rpc/wire/admin_codec_test_support.h"
 #include "broker/rpc/wire/call_error.h"
 #include "broker/rpc/wire/grpc_runtime.h"
 
@@ -207,7 +208,7 @@ TEST_F(AdminServiceTest, a_plan_counts_all_moves_though_it_lists_the_first) {
   EXPECT_EQ(reply.left(), 0);
   EXPECT_EQ(reply.moving(), 1);
   EXPECT_EQ(reply.stuck(), 2);
-  EXPECT_EQ(std::get<control::PlanMoves>(broker_.calls().at(0)).decommission, BrokerId{1});
+  EXPECT_EQ(std::get<metadata::PlanMoves>(broker_.calls().at(0)).decommission, BrokerId{1});
 }
 
 TEST_F(AdminServiceTest, the_controllers_refusal_arrives_by_name_and_in_a_sentence) {

@@ -9,6 +9,7 @@
 #include "broker/rpc/controller.pb.h"
 #include "broker/rpc/controller_codec.h"
 #include "broker/rpc/rpc_server.h"
+#include "broker/rpc/wire/admin_codec_test_support.h"
 
 namespace millrace::rpc {
 namespace {
@@ -56,9 +57,9 @@ std::vector<ControllerCall> one_of_each_call() {
           metadata::Decommission{BrokerId{4}, 3},
           metadata::CancelDecommission{BrokerId{4}},
           metadata::Rebalance{7},
-          control::PlanMoves{BrokerId{4}},
+          metadata::PlanMoves{BrokerId{4}},
           metadata::UnregisterBroker{BrokerId{4}},
-          control::DescribeCluster{},
+          metadata::DescribeCluster{},
           control::EnsureTransactionsTopic{},
           control::BrokerRequest{Bytes::copy_of("abc")}};
 }

@@ -1,7 +1,7 @@
 #include "broker/rpc/controller_codec.h"
 
-#include "broker/rpc/admin_codec.h"
 #include "broker/rpc/controller.pb.h"
+#include "broker/rpc/wire/admin_codec.h"
 #include "broker/rpc/wire/wire_values.h"
 
 namespace millrace::rpc {
@@ -106,11 +106,11 @@ void fill(v1::ControllerCall& call, const metadata::CancelDecommission& from) {
   encode(from, *call.mutable_cancel_decommission());
 }
 void fill(v1::ControllerCall& call, const metadata::Rebalance& from) { encode(from, *call.mutable_rebalance()); }
-void fill(v1::ControllerCall& call, const control::PlanMoves& from) { encode(from, *call.mutable_plan_moves()); }
+void fill(v1::ControllerCall& call, const metadata::PlanMoves& from) { encode(from, *call.mutable_plan_moves()); }
 void fill(v1::ControllerCall& call, const metadata::UnregisterBroker& from) {
   encode(from, *call.mutable_unregister());
 }
-void fill(v1::ControllerCall& call, const control::DescribeCluster&) { call.mutable_describe_cluster(); }
+void fill(v1::ControllerCall& call, const metadata::DescribeCluster&) { call.mutable_describe_cluster(); }
 void fill(v1::ControllerCall& call, const control::EnsureTransactionsTopic&) {
   call.mutable_ensure_transactions_topic();
 }
@@ -256,6 +256,11 @@ void fill(v1::ControllerAnswer& answer, const metadata::ClusterReport& from) {
   encode(from, *answer.mutable_cluster());
 }
 
+template <class Command>
+Result<ControllerCall> as_call(Result<Command> from) {
+  if (!from) return std::move(from).error();
+  return ControllerCall(std::move(*from));
+}
 template <class Value>
 Result<ControllerAnswer> as_answer(Result<Value> from) {
   if (!from) return std::move(from).error();
@@ -312,23 +317,23 @@ Result<ControllerCall> decode(const v1::ControllerCall& from) {
     case v1::ControllerCall::kForwardedRequest:
       return read(from.forwarded_request());
     case v1::ControllerCall::kMayStop:
-      return decode(from.may_stop());
+      return as_call(decode(from.may_stop()));
     case v1::ControllerCall::kReleasePermit:
-      return decode(from.release_permit());
+      return as_call(decode(from.release_permit()));
     case v1::ControllerCall::kDrainLeadership:
-      return decode(from.drain_leadership());
+      return as_call(decode(from.drain_leadership()));
     case v1::ControllerCall::kDecommission:
-      return decode(from.decommission());
+      return as_call(decode(from.decommission()));
     case v1::ControllerCall::kCancelDecommission:
-      return decode(from.cancel_decommission());
+      return as_call(decode(from.cancel_decommission()));
     case v1::ControllerCall::kRebalance:
-      return decode(from.rebalance());
+      return as_call(decode(from.rebalance()));
     case v1::ControllerCall::kPlanMoves:
-      return decode(from.plan_moves());
+      return as_call(decode(from.plan_moves()));
     case v1::ControllerCall::kUnregister:
-      return decode(from.unregister());
+      return as_call(decode(from.unregister()));
     case v1::ControllerCall::kDescribeCluster:
-      return ControllerCall(control::DescribeCluster{});
+      return ControllerCall(metadata::DescribeCluster{});
     case v1::ControllerCall::kEnsureTransactionsTopic:
       return ControllerCall(control::EnsureTransactionsTopic{});
     case v1::ControllerCall::kBrokerRequest:

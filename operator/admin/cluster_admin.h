@@ -9,8 +9,9 @@
 #include "broker/base/result.h"
 #include "broker/base/strong_id.h"
 #include "broker/io/network.h"
+#include "broker/metadata/commands/admin_types.h"
+#include "broker/rpc/wire/broker_self.h"
 #include "broker/tls/stores.h"
-#include "operator/admin/cluster_state.h"
 
 namespace millrace::admin {
 
@@ -26,27 +27,27 @@ class ClusterAdmin {
  public:
   virtual ~ClusterAdmin() = default;
 
-  // Without a controller, returns the last state that the first responding broker saw. ClusterState::no_controller then
-  // has the reason.
-  virtual Result<ClusterState> describe() = 0;
+  // Without a controller, returns the last state that the first responding broker saw.
+  // metadata::ClusterReport::no_controller then has the reason.
+  virtual Result<metadata::ClusterReport> describe() = 0;
   // Asks all addresses in parallel, including brokers without a controller. The results are in the order of
   // addresses().
-  virtual std::vector<Result<BrokerSelf>> ask_each() = 0;
+  virtual std::vector<Result<rpc::BrokerSelf>> ask_each() = 0;
   virtual const std::vector<io::Endpoint>& addresses() const = 0;
 
   // When the holder of a permit asks again, the permit is extended. `ttl` is at most an hour.
-  virtual Result<StopAnswer> may_stop(const StopQuestion& question) = 0;
+  virtual Result<metadata::MayStopReply> may_stop(const metadata::MayStop& question) = 0;
   // Returns whether `holder` had the permit. Error: policy_violation if another holder has it.
   virtual Result<bool> release_permit(BrokerId node, const std::string& holder) = 0;
-  virtual Result<Drained> drain_leadership(BrokerId node) = 0;
+  virtual Result<metadata::DrainLeadershipReply> drain_leadership(BrokerId node) = 0;
 
   // `moves_max` is the number of partitions that move at a time; 0: the default. describe() reports the progress.
   virtual Status decommission(BrokerId node, int32_t moves_max) = 0;
   virtual Result<bool> cancel_decommission(BrokerId node) = 0;  // returns whether the broker was decommissioned
-  virtual Result<Moves> plan_decommission(BrokerId node) = 0;
-  virtual Result<Moves> plan_rebalance() = 0;
-  // Starts the next moves. Repeat the call until Moves::is_done().
-  virtual Result<Moves> rebalance(int32_t moves_max) = 0;
+  virtual Result<metadata::MovePlan> plan_decommission(BrokerId node) = 0;
+  virtual Result<metadata::MovePlan> plan_rebalance() = 0;
+  // Starts the next moves. Repeat the call until metadata::MovePlan::is_done().
+  virtual Result<metadata::MovePlan> rebalance(int32_t moves_max) = 0;
   // Errors: policy_violation while the broker has replicas or is a member of the quorum; overloaded if the call must be
   // repeated to continue.
   virtual Status unregister(BrokerId node) = 0;

@@ -7,8 +7,8 @@
 
 #include "broker/base/mutex.h"
 #include "broker/rpc/wire/admin.grpc.pb.h"
+#include "broker/rpc/wire/admin_codec.h"
 #include "broker/rpc/wire/grpc_runtime.h"
-#include "operator/admin/cluster_codec.h"
 #include "operator/admin/grpc_attempt.h"
 
 namespace millrace::admin {
@@ -40,57 +40,60 @@ class GrpcClusterAdmin final : public ClusterAdmin {
 
   const std::vector<io::Endpoint>& addresses() const override { return options_.brokers; }
 
-  Result<ClusterState> describe() override;
-  std::vector<Result<BrokerSelf>> ask_each() override;
+  Result<metadata::ClusterReport> describe() override;
+  std::vector<Result<rpc::BrokerSelf>> ask_each() override;
 
-  Result<StopAnswer> may_stop(const StopQuestion& question) override {
+  Result<metadata::MayStopReply> may_stop(const metadata::MayStop& question) override {
     v1::MayStopRequest request;
-    encode(question, request);
-    return decoded(ask<v1::MayStopReply>(&Stub::MayStop, request));
+    rpc::encode(question, request);
+    TRY_ASSIGN(const auto reply, ask<v1::MayStopReply>(&Stub::MayStop, request));
+    return rpc::decode(reply);
   }
   Result<bool> release_permit(BrokerId node, const std::string& holder) override {
     v1::ReleasePermitRequest request;
-    request.set_node(node.value());
-    request.set_holder(holder);
+    rpc::encode(metadata::ReleasePermit{node, holder}, request);
     TRY_ASSIGN(const auto reply, ask<v1::ReleasePermitReply>(&Stub::ReleasePermit, request));
     return reply.was_held();
   }
-  Result<Drained> drain_leadership(BrokerId node) override {
+  Result<metadata::DrainLeadershipReply> drain_leadership(BrokerId node) override {
     v1::DrainLeadershipRequest request;
-    request.set_node(node.value());
-    return decoded(ask<v1::DrainLeadershipReply>(&Stub::DrainLeadership, request));
+    rpc::encode(metadata::DrainLeadership{node}, request);
+    TRY_ASSIGN(const auto reply, ask<v1::DrainLeadershipReply>(&Stub::DrainLeadership, request));
+    return rpc::decode(reply);
   }
   Status decommission(BrokerId node, int32_t moves_max) override {
     v1::DecommissionRequest request;
-    request.set_node(node.value());
-    request.set_moves_max(moves_max);
+    rpc::encode(metadata::Decommission{node, moves_max}, request);
     TRY(ask<v1::DecommissionReply>(&Stub::Decommission, request));
     return ok();
   }
   Result<bool> cancel_decommission(BrokerId node) override {
     v1::CancelDecommissionRequest request;
-    request.set_node(node.value());
+    rpc::encode(metadata::CancelDecommission{node}, request);
     TRY_ASSIGN(const auto reply, ask<v1::CancelDecommissionReply>(&Stub::CancelDecommission, request));
     return reply.was_decommissioned();
   }
-  Result<Moves> plan_decommission(BrokerId node) override {
+  Result<metadata::MovePlan> plan_decommission(BrokerId node) override {
     v1::PlanMovesRequest request;
-    request.set_decommission(node.value());
-    return decoded(ask<v1::MovesReply>(&Stub::PlanMoves, request));
+    rpc::encode(metadata::PlanMoves{node}, request);
+    TRY_ASSIGN(const auto reply, ask<v1::MovesReply>(&Stub::PlanMoves, request));
+    return rpc::decode(reply);
   }
-  Result<Moves> plan_rebalance() override {
+  Result<metadata::MovePlan> plan_rebalance() override {
     v1::PlanMovesRequest request;
-    request.set_rebalance(true);
-    return decoded(ask<v1::MovesReply>(&Stub::PlanMoves, request));
+    rpc::encode(metadata::PlanMoves{}, request);
+    TRY_ASSIGN(const auto reply, ask<v1::MovesReply>(&Stub::PlanMoves, request));
+    return rpc::decode(reply);
   }
-  Result<Moves> rebalance(int32_t moves_max) override {
+  Result<metadata::MovePlan> rebalance(int32_t moves_max) override {
     v1::RebalanceRequest request;
-    request.set_moves_max(moves_max);
-    return decoded(ask<v1::MovesReply>(&Stub::Rebalance, request));
+    rpc::encode(metadata::Rebalance{moves_max}, request);
+    TRY_ASSIGN(const auto reply, ask<v1::MovesReply>(&Stub::Rebalance, request));
+    return rpc::decode(reply);
   }
   Status unregister(BrokerId node) override {
     v1::UnregisterRequest request;
-    request.set_node(node.value());
+    rpc::encode(metadata::UnregisterBroker{node}, request);
     Failures before;
     const auto reply = ask<v1::UnregisterReply>(&Stub::Unregister, request, &before);
     if (reply) return ok();
@@ -101,12 +104,6 @@ class GrpcClusterAdmin final : public ClusterAdmin {
   }
 
  private:
-  template <class Reply>
-  static auto decoded(const Result<Reply>& reply) -> Result<decltype(decode(*reply))> {
-    if (!reply) return reply.error();
-    return decode(*reply);
-  }
-
   std::string cluster_id() const EXCLUDES(mutex_) {
     MutexLock lock(mutex_);
     return cluster_id_;
@@ -222,12 +219,12 @@ class OverlappingCalls {
   std::deque<const Call*> ended_ GUARDED_BY(mutex_);
 };
 
-Result<ClusterState> GrpcClusterAdmin::describe() {
+Result<metadata::ClusterReport> GrpcClusterAdmin::describe() {
   const Deadline deadline = Deadline::in(options_.timeout);
   TRY(ask_for_cluster_id(deadline));
   const size_t first = first_.load(std::memory_order_relaxed);
   const auto place = [&](size_t turn) { return (first + turn) % brokers_.size(); };
-  std::optional<ClusterState> last_view;  // of the first broker without a controller
+  std::optional<Result<metadata::ClusterReport>> last_view;  // of the first broker without a controller
   Failures failures;
   OverlappingCalls calls;
   for (;;) {
@@ -242,11 +239,11 @@ Result<ClusterState> GrpcClusterAdmin::describe() {
     if (failure && failure->kind != Failure::Kind::refusal) {
       failures.add(brokers_[call->at].at, *failure);
     } else if (!failure && !call->reply.no_controller().empty()) {
-      if (!last_view) last_view = decode(call->reply);
+      if (!last_view) last_view.emplace(rpc::decode(call->reply));
     } else {
       first_.store(call->at, std::memory_order_relaxed);
       if (failure) return failure->why;
-      return decode(call->reply);
+      return rpc::decode(call->reply);
     }
   }
   if (last_view) return *std::move(last_view);
@@ -283,7 +280,7 @@ class Latch {
   size_t left_ GUARDED_BY(mutex_);
 };
 
-std::vector<Result<BrokerSelf>> GrpcClusterAdmin::ask_each() {
+std::vector<Result<rpc::BrokerSelf>> GrpcClusterAdmin::ask_each() {
   const std::string known = cluster_id();
   const Deadline deadline = Deadline::in(std::min(options_.timeout, options_.attempt_timeout));
   std::vector<std::unique_ptr<Asked>> asked;
@@ -297,18 +294,22 @@ std::vector<Result<BrokerSelf>> GrpcClusterAdmin::ask_each() {
                                          });
   }
   latch.wait();
-  std::vector<Result<BrokerSelf>> answers;
+  std::vector<Result<rpc::BrokerSelf>> answers;
   for (size_t i = 0; i < brokers_.size(); ++i) {
     const io::Endpoint& at = brokers_[i].at;
     if (const auto failure = asked[i]->attempt.failure(asked[i]->status, at)) {
       answers.emplace_back(Error{told_as(failure->why.code), at.to_string() + ": " + failure->why.context});
       continue;
     }
-    BrokerSelf self = decode(asked[i]->reply);
-    if (const std::string cluster = learn(self.cluster_id); cluster != self.cluster_id) {
+    Result<rpc::BrokerSelf> self = rpc::decode(asked[i]->reply);
+    if (!self) {
+      answers.emplace_back(Error{self.error().code, at.to_string() + ": " + self.error().context});
+      continue;
+    }
+    if (const std::string cluster = learn(self->cluster_id); cluster != self->cluster_id) {
       answers.emplace_back(Error{Errc::cluster_mismatch, at.to_string() + ": broker " +
-                                                             std::to_string(self.id.value()) + " belongs to cluster " +
-                                                             self.cluster_id +
+                                                             std::to_string(self->id.value()) + " belongs to cluster " +
+                                                             self->cluster_id +
                                                              ", but other brokers belong to cluster " + cluster});
       continue;
     }

@@ -7,6 +7,7 @@
 
 #include "broker/rpc/admin_test_support.h"
 #include "broker/rpc/wire/admin.grpc.pb.h"
+#include "broker/rpc/wire/admin_codec_test_support.h"
 
 namespace millrace::admin {
 namespace {
@@ -41,7 +42,7 @@ TEST(GrpcClusterAdmin, asks_whether_a_broker_may_stop) {
   broker.answer(ControllerAnswer(metadata::MayStopReply{.expires_ms = 500}));
   const auto granted = admin->may_stop({BrokerId{2}, "me", seconds(60), true});
   ASSERT_TRUE(granted) << granted.error().to_string();
-  EXPECT_TRUE(granted->granted);
+  EXPECT_TRUE(granted->is_granted());
   EXPECT_EQ(granted->expires_ms, 500);
   const auto question = std::get<metadata::MayStop>(broker.calls().at(0));
   EXPECT_EQ(question.node, BrokerId{2});
@@ -50,22 +51,19 @@ TEST(GrpcClusterAdmin, asks_whether_a_broker_may_stop) {
   EXPECT_TRUE(question.accept_single_replicas);
 
   metadata::MayStopReply refused{.refusals = {}, .refusals_total = 9};
-  using From = metadata::StopRule;
-  using To = StopRefusal::Rule;
-  const std::vector<std::pair<From, To>> rules{{From::other_permit, To::other_permit},
-                                               {From::min_insync, To::min_insync},
-                                               {From::no_other_leader, To::no_other_leader},
-                                               {From::quorum_majority, To::quorum_majority}};
-  for (const auto& [from, to] : rules) refused.refusals.push_back({.rule = from, .words = "w"});
+  using metadata::StopRule;
+  const std::vector rules{StopRule::other_permit, StopRule::min_insync, StopRule::no_other_leader,
+                          StopRule::quorum_majority, StopRule::unknown};
+  for (const StopRule rule : rules) refused.refusals.push_back({.rule = rule, .words = "w"});
   refused.refusals[1].partition = {"t", PartitionIndex{3}};
   refused.refusals[1].since_ms = 4;
   broker.answer(ControllerAnswer(refused));
   const auto answer = admin->may_stop({BrokerId{2}, "me", seconds(60)});
   ASSERT_TRUE(answer);
-  EXPECT_FALSE(answer->granted);
+  EXPECT_FALSE(answer->is_granted());
   EXPECT_EQ(answer->refusals_total, 9);
   ASSERT_EQ(answer->refusals.size(), rules.size());
-  for (size_t i = 0; i < rules.size(); ++i) EXPECT_EQ(answer->refusals[i].rule, rules[i].second);
+  for (size_t i = 0; i < rules.size(); ++i) EXPECT_EQ(answer->refusals[i].rule, rules[i]);
   EXPECT_EQ(answer->refusals[1].partition->to_string(), "t-3");
   EXPECT_EQ(answer->refusals[1].since_ms, 4);
   EXPECT_FALSE(answer->refusals[0].partition);
@@ -101,7 +99,7 @@ TEST(GrpcClusterAdmin, moves_replicas_and_plans_to) {
   broker.answer(ControllerAnswer(plan));
   const auto step = admin->rebalance(7);
   ASSERT_TRUE(step);
-  EXPECT_EQ(step->total, 1);
+  EXPECT_EQ(step->total(), 1);
   EXPECT_EQ(step->moving, 1);
   EXPECT_EQ(step->left, 2);
   EXPECT_EQ(step->stuck, 3);
@@ -110,11 +108,11 @@ TEST(GrpcClusterAdmin, moves_replicas_and_plans_to) {
   EXPECT_EQ(step->moves.at(0).before, (std::vector{BrokerId{1}, BrokerId{2}}));
   EXPECT_EQ(step->moves.at(0).after, (std::vector{BrokerId{3}, BrokerId{2}}));
   EXPECT_FALSE(step->is_done());
-  EXPECT_EQ(admin->plan_rebalance()->total, 3) << "a plan is of all moves";
+  EXPECT_EQ(admin->plan_rebalance()->total(), 3) << "a plan is of all moves";
   EXPECT_EQ(admin->plan_decommission(BrokerId{0})->left, 0);
   EXPECT_EQ(std::get<metadata::Rebalance>(broker.calls().at(0)).moves_max, 7);
-  EXPECT_EQ(std::get<control::PlanMoves>(broker.calls().at(1)).decommission, std::nullopt);
-  EXPECT_EQ(std::get<control::PlanMoves>(broker.calls().at(2)).decommission, BrokerId{0});
+  EXPECT_EQ(std::get<metadata::PlanMoves>(broker.calls().at(1)).decommission, std::nullopt);
+  EXPECT_EQ(std::get<metadata::PlanMoves>(broker.calls().at(2)).decommission, BrokerId{0});
 
   broker.answer(ControllerAnswer(Unit{}));
   EXPECT_TRUE(admin->decommission(BrokerId{4}, 0));
@@ -132,7 +130,7 @@ TEST(GrpcClusterAdmin, describes_the_cluster_as_the_controller_sees_it) {
   EXPECT_EQ(state->no_controller, "");
   EXPECT_EQ(state->cluster_id, "c");
   EXPECT_EQ(state->controller, report.controller);
-  EXPECT_EQ(state->metadata_offset, report.applied.value());
+  EXPECT_EQ(state->applied, report.applied);
   EXPECT_EQ(state->now_ms, report.now_ms);
   EXPECT_EQ(state->topics, 1);
   EXPECT_EQ(state->partitions, 100'000);
@@ -141,27 +139,27 @@ TEST(GrpcClusterAdmin, describes_the_cluster_as_the_controller_sees_it) {
   EXPECT_TRUE(state->voters[0].live);
   EXPECT_FALSE(state->voters[1].live);
 
-  const BrokerState* full = state->find(BrokerId{INT32_MAX});
+  const metadata::BrokerReport* full = state->find(BrokerId{INT32_MAX});
   ASSERT_NE(full, nullptr);
   EXPECT_EQ(full->epoch, INT64_MAX);
   EXPECT_FALSE(full->fenced);
   EXPECT_TRUE(full->shutting_down);
   EXPECT_EQ(full->heard_ago, milliseconds(0));
-  EXPECT_EQ(full->directory_id, report.brokers[2].directory_id.to_string());
-  EXPECT_EQ(full->listeners.at(0).at.to_string(), "a:65535");
-  EXPECT_EQ(full->rpc.to_string(), "r:9091");
-  EXPECT_EQ(full->leaders, 3);
-  EXPECT_EQ(full->replicas, 100'000);
-  EXPECT_EQ(full->in_sync, 99'999);
+  EXPECT_EQ(full->directory_id, report.brokers[2].directory_id);
+  EXPECT_EQ(full->listeners, report.brokers[2].listeners);
+  EXPECT_EQ(full->rpc, (metadata::RpcEndpoint{"r", 9091}));
+  EXPECT_EQ(full->counts.leaders, 3);
+  EXPECT_EQ(full->counts.replicas, 100'000);
+  EXPECT_EQ(full->counts.in_sync, 99'999);
   EXPECT_EQ(full->permit->holder, "me");
   EXPECT_EQ(full->permit->granted_ms, 1);
   EXPECT_EQ(full->permit->expires_ms, 2);
-  EXPECT_EQ(full->decommission->left, 7);
+  EXPECT_EQ(full->decommission->partitions_left, 7);
   EXPECT_EQ(full->decommission->moving, 2);
   EXPECT_EQ(full->decommission->first_stuck->to_string(), "t-0");
   EXPECT_EQ(full->decommission->remaining, std::chrono::hours(900));
 
-  const BrokerState* bare = state->find(BrokerId{0});
+  const metadata::BrokerReport* bare = state->find(BrokerId{0});
   EXPECT_EQ(bare->heard_ago, std::nullopt);
   EXPECT_FALSE(bare->permit);
   EXPECT_FALSE(bare->decommission);
@@ -267,10 +265,10 @@ TEST(GrpcClusterAdmin, with_no_controller_anywhere_a_change_times_out_and_a_desc
   const auto state = admin->describe();
   ASSERT_TRUE(state);
   EXPECT_EQ(state->no_controller, "controller: no broker leads the metadata quorum: timed out");
-  EXPECT_EQ(state->metadata_offset, 11) << "the first broker's";
+  EXPECT_EQ(state->applied, Offset{11}) << "the first broker's";
 
   second.answer(ControllerAnswer(metadata::ClusterReport{.cluster_id = "c", .applied = Offset{33}}));
-  EXPECT_EQ(admin->describe()->metadata_offset, 33) << "the controller's word counts more";
+  EXPECT_EQ(admin->describe()->applied, Offset{33}) << "the controller's word counts more";
 }
 
 TEST(GrpcClusterAdmin, an_address_that_does_not_answer_in_time_is_passed_over) {
@@ -345,21 +343,21 @@ TEST(GrpcClusterAdmin, each_broker_tells_what_it_knows_itself_in_the_order_of_th
     EXPECT_EQ(answers[2].error().code, Errc::cluster_mismatch);
     EXPECT_NE(answers[2].error().context.find(foreign.at().to_string()), std::string::npos);
     ASSERT_TRUE(answers[3]);
-    const BrokerSelf& self = *answers[3];
+    const rpc::BrokerSelf& self = *answers[3];
     EXPECT_EQ(self.version, "1.2");
     EXPECT_EQ(self.waits_for, "a controller");
     EXPECT_TRUE(self.fenced);
     EXPECT_TRUE(self.isolated);
     EXPECT_EQ(self.isolated_since_ms, 9);
-    EXPECT_EQ(self.quorum.role, QuorumSelf::Role::leader);
+    EXPECT_EQ(self.quorum.role, rpc::QuorumSelf::Role::leader);
     EXPECT_EQ(self.quorum.leader, BrokerId{2});
     EXPECT_EQ(self.quorum.term, 5);
     EXPECT_EQ(self.quorum.committed, 6);
     EXPECT_EQ(self.quorum.last, 7);
     EXPECT_TRUE(self.quorum.is_log_aside);
-    EXPECT_EQ(self.quorum.voters.at(0).rpc->to_string(), "h:1");
-    EXPECT_EQ(self.quorum.voters.at(0).directory_id, directory.to_string());
-    EXPECT_FALSE(self.quorum.voters.at(1).rpc);
+    EXPECT_EQ(self.quorum.voters.at(0).rpc, (metadata::RpcEndpoint{"h", 1}));
+    EXPECT_EQ(self.quorum.voters.at(0).directory_id, directory);
+    EXPECT_EQ(self.quorum.voters.at(1).rpc.host, "");
     EXPECT_EQ(self.log_bytes, UINT64_MAX);
     EXPECT_EQ(self.now_ms, 10);
   }
@@ -370,7 +368,7 @@ TEST(GrpcClusterAdmin, several_callers_share_a_client) {
   PlayedBroker broker;
   broker.answer(ControllerAnswer(drained(1)));
   const auto admin = client({broker.at()}, "");
-  std::vector<std::future<Result<Drained>>> calls;
+  std::vector<std::future<Result<metadata::DrainLeadershipReply>>> calls;
   for (int i = 0; i < 8; ++i) {
     calls.push_back(std::async(std::launch::async, [&] { return admin->drain_leadership(BrokerId{1}); }));
   }

@@ -69,7 +69,7 @@ TEST_F(CliTest, clusters_of_all_namespaces_are_seen_each_with_its_own_topics) {
 TEST_F(CliTest, brokers_are_listed_with_what_the_controller_says_of_them) {
   have_brokers();
   const auto admin = *connector_->connect({.brokers = {{"127.0.0.1", admin::FakeClusterAdmin::rpc_port(0)}}});
-  ASSERT_TRUE(admin->may_stop({.node = BrokerId(1), .holder = "me", .ttl = std::chrono::seconds(60)})->granted);
+  ASSERT_TRUE(admin->may_stop({.node = BrokerId(1), .holder = "me", .ttl = std::chrono::seconds(60)})->is_granted());
   ASSERT_TRUE(admin->decommission(BrokerId(2), 0).has_value());
   kill(0);
   EXPECT_EQ(get(world_, {.kind = "brokers"}, *store_, true), kDone);

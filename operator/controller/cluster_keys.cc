@@ -53,7 +53,7 @@ class Keeper {
     if (!material || keys.get(desired::kBrokerTruststore) != authorities.of_brokers.trusted()) return false;
     const auto brokers = brokers_of(clients, cluster_, observed_.pods, plan::cluster_id_of(cluster_, observed_));
     if (!brokers) return false;
-    const std::vector<Result<admin::BrokerSelf>> all = (*brokers)->ask_each();
+    const std::vector<Result<rpc::BrokerSelf>> all = (*brokers)->ask_each();
     const std::string digest = rpc::digest_of(*material);
     return std::count_if(all.begin(), all.end(), [&](const auto& one) { return one && one->keys_digest == digest; }) >=
            cluster_.replicas;

@@ -137,9 +137,9 @@ class World : public ReconcilerTest {
   int32_t replicas_on(int32_t id) const { return brokers_.replicas_on(id); }
   size_t registered() const { return brokers_.state().brokers.size(); }
   int permits() const {
-    const admin::ClusterState state = brokers_.state();
+    const metadata::ClusterReport state = brokers_.state();
     return static_cast<int>(std::count_if(state.brokers.begin(), state.brokers.end(),
-                                          [](const admin::BrokerState& one) { return one.permit.has_value(); }));
+                                          [](const metadata::BrokerReport& one) { return one.permit.has_value(); }));
   }
   size_t count(const std::string& kind) { return all(kind).size(); }
   bool has_event(const std::string& reason) {

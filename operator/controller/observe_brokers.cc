@@ -17,17 +17,17 @@ namespace {
 constexpr std::chrono::milliseconds kCallTime{5'000};
 constexpr std::chrono::milliseconds kAttemptTime{2'000};
 
-std::string word(admin::StopRefusal::Rule rule) {
+std::string word(metadata::StopRule rule) {
   switch (rule) {
-    case admin::StopRefusal::Rule::unknown:
+    case metadata::StopRule::unknown:
       return "Permit";
-    case admin::StopRefusal::Rule::other_permit:
+    case metadata::StopRule::other_permit:
       return "OtherPermit";
-    case admin::StopRefusal::Rule::min_insync:
+    case metadata::StopRule::min_insync:
       return "MinInsync";
-    case admin::StopRefusal::Rule::no_other_leader:
+    case metadata::StopRule::no_other_leader:
       return "NoOtherLeader";
-    case admin::StopRefusal::Rule::quorum_majority:
+    case metadata::StopRule::quorum_majority:
       return "QuorumMajority";
   }
   return "Permit";
@@ -37,7 +37,7 @@ void ask_to_stop(admin::ClusterAdmin& brokers, const api::KafkaCluster& cluster,
                  plan::ControllerReply& answer) {
   // Waiting does not give a partition with a single replica a second one, so these prevent only a stop that
   // would delete them.
-  const Result<admin::StopAnswer> said = brokers.may_stop(
+  const Result<metadata::MayStopReply> said = brokers.may_stop(
       {.node = BrokerId(answer.question.broker),
        .holder = plan::permit_holder(cluster),
        .ttl = kPermitTime,
@@ -46,9 +46,9 @@ void ask_to_stop(admin::ClusterAdmin& brokers, const api::KafkaCluster& cluster,
     answer.error = said.error().to_string();
     return;
   }
-  answer.is_granted = said->granted;
+  answer.is_granted = said->is_granted();
   answer.refusals_total = said->refusals_total;
-  for (const admin::StopRefusal& one : said->refusals) {
+  for (const metadata::StopRefusal& one : said->refusals) {
     answer.refusals.push_back({.rule = word(one.rule),
                                .partition = one.partition ? one.partition->to_string() : std::string(),
                                .words = one.words,
@@ -56,12 +56,12 @@ void ask_to_stop(admin::ClusterAdmin& brokers, const api::KafkaCluster& cluster,
   }
 }
 
-void take_moves(const Result<admin::Moves>& begun, plan::ControllerReply& answer) {
+void take_moves(const Result<metadata::MovePlan>& begun, plan::ControllerReply& answer) {
   if (!begun) {
     answer.error = begun.error().to_string();
     return;
   }
-  answer.moves = begun->moving + begun->total;
+  answer.moves = begun->moving + begun->total();
   answer.moves_left = begun->left;
   answer.moves_remaining = begun->remaining;
 }
@@ -117,7 +117,7 @@ std::optional<plan::OwnTopicFacts> own_topic_of(admin::Client& kafka, const api:
 
 // Whether the broker counts as running although no controller confirms it. During an election, and shortly before the
 // controller unfences the broker, it does. After that, an isolated broker may need the restart to find the others.
-bool is_here(const admin::BrokerSelf& broker) {
+bool is_here(const rpc::BrokerSelf& broker) {
   constexpr Timestamp kElectionsMaxMs = 15'000;
   return broker.isolated ? broker.now_ms - broker.isolated_since_ms < kElectionsMaxMs : !broker.fenced;
 }
@@ -137,16 +137,14 @@ void ask_it_itself(KafkaClients& clients, const api::KafkaCluster& cluster, cons
     answer = std::move(its);
     return;
   }
-  for (const Result<admin::BrokerSelf>& broker : (*client)->ask_each()) answer.is_here = broker && is_here(*broker);
+  for (const Result<rpc::BrokerSelf>& broker : (*client)->ask_each()) answer.is_here = broker && is_here(*broker);
 }
 
 void add_sizes(KafkaClients& clients, const api::KafkaCluster& cluster, plan::ClusterObserved& observed) {
   const auto client = brokers_of(clients, cluster, observed.pods, plan::cluster_id_of(cluster, observed));
   if (!client) return;
-  for (const Result<admin::BrokerSelf>& self : (*client)->ask_each()) {
-    for (admin::BrokerState& broker : observed.kafka.brokers) {
-      if (self && broker.id == self->id) broker.log_bytes = self->log_bytes;
-    }
+  for (const Result<rpc::BrokerSelf>& self : (*client)->ask_each()) {
+    if (self) observed.kafka.log_bytes[self->id] = self->log_bytes;
   }
 }
 
@@ -199,7 +197,7 @@ plan::KafkaFacts kafka_facts(KafkaClients& clients, const api::KafkaCluster& clu
                              const plan::ClusterObserved& observed) {
   const auto client = brokers_of(clients, cluster, observed.pods, plan::cluster_id_of(cluster, observed));
   if (!client) return {.error = client.error().to_string()};
-  const Result<admin::ClusterState> state = (*client)->describe();
+  const Result<metadata::ClusterReport> state = (*client)->describe();
   if (!state) return {.error = state.error().to_string()};
   plan::KafkaFacts facts{.is_reachable = true,
                          .cluster_id = state->cluster_id,
@@ -210,7 +208,7 @@ plan::KafkaFacts kafka_facts(KafkaClients& clients, const api::KafkaCluster& clu
                          .leaderless = state->leaderless,
                          .under_min_isr = state->under_min_isr,
                          .replicas_being_added = state->replicas_being_added};
-  for (const admin::VoterState& voter : state->voters) {
+  for (const metadata::VoterReport& voter : state->voters) {
     facts.voters.push_back(voter.id.value());
     if (!voter.live) facts.silent_voters.push_back(voter.id.value());
   }

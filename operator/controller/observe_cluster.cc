@@ -205,14 +205,14 @@ plan::KeptFacts kept_facts(KafkaClients& clients, const api::KafkaCluster& clust
   const auto brokers = brokers_of(clients, cluster, running, plan::cluster_id_of(cluster, observed));
   if (!brokers) return kept;
   std::pair<int64_t, int64_t> newest{-1, -1};
-  for (const Result<admin::BrokerSelf>& broker : (*brokers)->ask_each()) {
+  for (const Result<rpc::BrokerSelf>& broker : (*brokers)->ask_each()) {
     if (!broker) continue;
-    const admin::QuorumSelf& log = broker->quorum;
+    const rpc::QuorumSelf& log = broker->quorum;
     kept.logs.push_back({broker->id.value(), log.last, log.last_term, log.is_log_aside});
     if (std::pair(log.last_term, log.last) <= newest) continue;
     newest = {log.last_term, log.last};
     kept.voters.clear();
-    for (const admin::QuorumVoter& voter : log.voters) kept.voters.push_back(voter.id.value());
+    for (const metadata::VoterImage& voter : log.voters) kept.voters.push_back(voter.id.value());
   }
   std::sort(kept.logs.begin(), kept.logs.end(), [](const auto& a, const auto& b) { return a.broker < b.broker; });
   return kept;

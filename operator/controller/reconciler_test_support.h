@@ -102,8 +102,8 @@ class ReconcilerTest : public testing::Test {
   }
   // Checks that the operator has a permit for the broker, and that no partition needs it.
   void stop_broker(int32_t id) {
-    const admin::ClusterState before = brokers_.state();
-    if (const admin::BrokerState* broker = before.find(BrokerId(id)); broker != nullptr && !broker->fenced) {
+    const metadata::ClusterReport before = brokers_.state();
+    if (const metadata::BrokerReport* broker = before.find(BrokerId(id)); broker != nullptr && !broker->fenced) {
       EXPECT_EQ(brokers_.holder_of(id), "the operator of KafkaCluster default/orders") << "it went without a permit";
     }
     brokers_.stop_broker(id);

@@ -146,19 +146,20 @@ void plan_advertised(const api::KafkaCluster& now, const ClusterObserved& observ
                      Plan& plan) {
   if (!observed.kafka.is_certain()) return;
   const desired::Addresses known = present_of(now, observed, defaults).addresses;
-  for (const admin::BrokerState& broker : observed.kafka.brokers) {
+  for (const metadata::BrokerReport& broker : observed.kafka.brokers) {
     std::string moved;
     for (const api::ListenerSpec& listener : now.listeners) {
       const auto address = known.find(desired::external_service_name(now, listener, broker.id.value()));
       const std::string name = desired::variable_part(listener.name);
-      const admin::Address* const told = broker.find_listener(name);
+      const metadata::ListenerEndpoint* const told = broker.find_listener(name);
       if (address == known.end() || told == nullptr) continue;
       const PodFacts* const pod = observed.find_pod(broker.id.value());
       const std::string node = pod == nullptr ? "" : pod->host_ip;
       const std::string& host = address->second.host.empty() ? node : address->second.host;
       if (host.empty()) continue;
       const std::string is_at = host_port(host, address->second.port);
-      if (told->to_string() != is_at) moved.append(moved.empty() ? "" : ",").append(name).append("://").append(is_at);
+      if (host_port(told->host, told->port) == is_at) continue;
+      moved.append(moved.empty() ? "" : ",").append(name).append("://").append(is_at);
     }
     if (moved.empty()) continue;
     plan.steps.emplace_back(

@@ -70,7 +70,7 @@ struct NeededFacts {
   bool quorum = false;   // ClusterObserved::quorum
   bool live = false;     // ClusterObserved::live
   bool offsets = false;  // ClusterObserved::offsets and transactions
-  bool sizes = false;    // admin::BrokerState::log_bytes
+  bool sizes = false;    // KafkaFacts::log_bytes
 };
 NeededFacts needed_facts(const api::KafkaCluster& cluster, const ClusterObserved& observed);
 

@@ -78,7 +78,7 @@ TEST_F(ClusterPlan, clients_are_told_the_new_address_of_a_load_balancer_and_nobo
     seen_.owned.emplace_back(std::move(balanced));
   }
   for (PodFacts& pod : seen_.pods) pod.template_hash = hash();
-  for (admin::BrokerState& broker : seen_.kafka.brokers) broker.listeners = {{"PUBLIC", {"192.0.2.2", 9094}}};
+  for (metadata::BrokerReport& broker : seen_.kafka.brokers) broker.listeners = {{"PUBLIC", "192.0.2.2", 9094}};
   const auto told = [&] {
     std::string result;
     for (const Step& step : plan().steps) {
@@ -89,7 +89,7 @@ TEST_F(ClusterPlan, clients_are_told_the_new_address_of_a_load_balancer_and_nobo
     return result;
   };
   EXPECT_EQ(told(), "");
-  seen_.kafka.brokers[1].listeners = {{"PUBLIC", {"192.0.2.1", 9094}}};
+  seen_.kafka.brokers[1].listeners = {{"PUBLIC", "192.0.2.1", 9094}};
   EXPECT_EQ(told(), "1 PUBLIC://192.0.2.2:9094");
   EXPECT_EQ(disruptive(plan()), 0);
 }
@@ -372,7 +372,7 @@ TEST_F(ClusterPlan, status_has_the_rows_that_users_read) {
 }
 
 TEST_F(ClusterPlan, the_brokers_rows_say_what_metadata_says_and_nothing_while_it_says_nothing) {
-  seen_.kafka.brokers = {{.id = BrokerId{0}, .fenced = false, .rack = "a", .leaders = 10, .replicas = 30}};
+  seen_.kafka.brokers = {{.id = BrokerId{0}, .fenced = false, .rack = "a", .counts = {.replicas = 30, .leaders = 10}}};
   EXPECT_EQ(cluster_status(cluster(), seen_, plan(), defaults_)["brokers"], Json::array({{{"id", 0},
                                                                                           {"pod", "orders-kafka-0"},
                                                                                           {"ready", true},

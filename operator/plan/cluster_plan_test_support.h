@@ -17,7 +17,7 @@ namespace millrace::plan {
 
 using kube::Json;
 
-inline admin::BrokerState live_broker(int32_t id) { return {.id = BrokerId{id}, .fenced = false}; }
+inline metadata::BrokerReport live_broker(int32_t id) { return {.id = BrokerId{id}, .fenced = false}; }
 
 // KafkaCluster `orders` of one broker, up and equal to its specification; each test changes what it is about.
 class ClusterPlanTest : public testing::Test {

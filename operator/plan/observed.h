@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "operator/admin/cluster_state.h"
+#include "broker/metadata/commands/admin_types.h"
 #include "operator/kube/object.h"
 #include "operator/plan/observed_claims.h"
 #include "operator/plan/replicas.h"
@@ -79,19 +79,22 @@ struct KafkaFacts {
   std::string cluster_id;
   std::string no_controller;  // why the facts come from one broker's last view; "" if they come from the controller
   int32_t controller = -1;
-  std::vector<admin::BrokerState> brokers;  // registered brokers
-  std::vector<int32_t> voters;              // voters of the metadata quorum, by id
-  std::vector<int32_t> silent_voters;       // voters that are away, or behind with the metadata log
-  int32_t partitions = 0;                   // number of partitions of all topics
-  int32_t leaderless = 0;                   // partitions without a leader
-  int32_t under_min_isr = 0;                // partitions with a leader that reject writes with acks=all
-  int32_t replicas_being_added = 0;         // by reassignments, and not yet in sync
+  std::vector<metadata::BrokerReport> brokers;  // registered brokers
+  std::vector<int32_t> voters;                  // voters of the metadata quorum, by id
+  std::vector<int32_t> silent_voters;           // voters that are away, or behind with the metadata log
+  int32_t partitions = 0;                       // number of partitions of all topics
+  int32_t leaderless = 0;                       // partitions without a leader
+  int32_t under_min_isr = 0;                    // partitions with a leader that reject writes with acks=all
+  int32_t replicas_being_added = 0;             // by reassignments, and not yet in sync
+
+  // The size of each broker's partitions. It has only the brokers that were asked for it and answered.
+  std::map<BrokerId, uint64_t> log_bytes{};
 
   // is_certain(): whether the facts come from the controller. trouble(): the reason if they do not.
   bool is_certain() const { return is_reachable && no_controller.empty(); }
   const std::string& trouble() const { return is_reachable ? no_controller : error; }
-  const admin::BrokerState* find(int32_t id) const {
-    for (const admin::BrokerState& broker : brokers) {
+  const metadata::BrokerReport* find(int32_t id) const {
+    for (const metadata::BrokerReport& broker : brokers) {
       if (broker.id.value() == id) return &broker;
     }
     return nullptr;

@@ -159,8 +159,8 @@ class FakeCluster::FakeClient final : public Client {
     if (cluster_.operated_ == nullptr) return Error{Errc::unsupported_version, "DescribeQuorum"};
     QuorumDescription result{.high_watermark = 10};
     const std::set<int32_t> voters = cluster_.operated_->voters();
-    for (const BrokerState& broker : cluster_.operated_->state().brokers) {
-      const QuorumMember member{broker.id, *Uuid::parse(broker.directory_id), broker.fenced ? 0 : 10};
+    for (const metadata::BrokerReport& broker : cluster_.operated_->state().brokers) {
+      const QuorumMember member{broker.id, broker.directory_id, broker.fenced ? 0 : 10};
       (voters.contains(broker.id.value()) ? result.voters : result.observers).push_back(member);
     }
     return result;

@@ -12,31 +12,31 @@ class FakeClusterAdmin::FakeClient final : public ClusterAdmin {
   FakeClient(FakeClusterAdmin& cluster, ClusterAdminOptions options)
       : cluster_(cluster), options_(std::move(options)) {}
 
-  Result<ClusterState> describe() override {
+  Result<metadata::ClusterReport> describe() override {
     MutexLock lock(cluster_.mutex_);
     TRY(cluster_.begin("describe"));
     return cluster_.describe();
   }
 
-  std::vector<Result<BrokerSelf>> ask_each() override {
+  std::vector<Result<rpc::BrokerSelf>> ask_each() override {
     MutexLock lock(cluster_.mutex_);
-    std::vector<Result<BrokerSelf>> result;
+    std::vector<Result<rpc::BrokerSelf>> result;
     for (const io::Endpoint& address : options_.brokers) result.push_back(cluster_.self_at(address));
     return result;
   }
 
   const std::vector<io::Endpoint>& addresses() const override { return options_.brokers; }
 
-  Result<StopAnswer> may_stop(const StopQuestion& question) override {
+  Result<metadata::MayStopReply> may_stop(const metadata::MayStop& question) override {
     MutexLock lock(cluster_.mutex_);
     TRY(cluster_.begin_change("may_stop"));
     TRY_ASSIGN(Broker * broker, cluster_.find(question.node.value()));
-    StopAnswer answer = cluster_.judge(question);
-    if (!answer.granted) return answer;
-    const std::optional<StopPermit> held = cluster_.permit_of(question.node.value());
+    metadata::MayStopReply answer = cluster_.judge(question);
+    if (!answer.is_granted()) return answer;
+    const std::optional<metadata::StopPermit> held = cluster_.permit_of(question.node.value());
     const Timestamp now = cluster_.clock_.wall_ms();
     answer.expires_ms = now + question.ttl.count();
-    broker->permit = StopPermit{question.holder, held ? held->granted_ms : now, answer.expires_ms};
+    broker->permit = metadata::StopPermit{question.holder, held ? held->granted_ms : now, answer.expires_ms};
     TRY(cluster_.end_change("may_stop", held ? "" : "permit " + std::to_string(question.node.value())));
     return answer;
   }
@@ -45,19 +45,19 @@ class FakeClusterAdmin::FakeClient final : public ClusterAdmin {
     MutexLock lock(cluster_.mutex_);
     TRY(cluster_.begin_change("release_permit"));
     TRY_ASSIGN(Broker * broker, cluster_.find(node.value()));
-    const std::optional<StopPermit> held = cluster_.permit_of(node.value());
+    const std::optional<metadata::StopPermit> held = cluster_.permit_of(node.value());
     if (held && held->holder != holder) return Error{Errc::policy_violation, held->holder + " holds the permit"};
     broker->permit.reset();
     TRY(cluster_.end_change("release_permit", held ? "release " + std::to_string(node.value()) : ""));
     return held.has_value();
   }
 
-  Result<Drained> drain_leadership(BrokerId node) override {
+  Result<metadata::DrainLeadershipReply> drain_leadership(BrokerId node) override {
     MutexLock lock(cluster_.mutex_);
     TRY(cluster_.begin_change("drain_leadership"));
     TRY(cluster_.find(node.value()));
     TRY(cluster_.end_change("drain_leadership", "drain " + std::to_string(node.value())));
-    return Drained{};
+    return metadata::DrainLeadershipReply{};
   }
 
   Status decommission(BrokerId node, int32_t moves_max) override {
@@ -65,7 +65,7 @@ class FakeClusterAdmin::FakeClient final : public ClusterAdmin {
     TRY(cluster_.begin_change("decommission"));
     TRY_ASSIGN(Broker * broker, cluster_.find(node.value()));
     const bool is_new = !broker->decommission.has_value();
-    if (is_new) broker->decommission = Decommission{.since_ms = cluster_.clock_.wall_ms()};
+    if (is_new) broker->decommission = metadata::DecommissionProgress{.since_ms = cluster_.clock_.wall_ms()};
     broker->decommission->moves_max = moves_max == 0 ? 20 : moves_max;
     cluster_.planned(node.value(), broker->decommission->moves_max, /*begin=*/true);
     return cluster_.end_change("decommission", is_new ? "decommission " + std::to_string(node.value()) : "");
@@ -81,24 +81,24 @@ class FakeClusterAdmin::FakeClient final : public ClusterAdmin {
     return was;
   }
 
-  Result<Moves> plan_decommission(BrokerId node) override {
+  Result<metadata::MovePlan> plan_decommission(BrokerId node) override {
     MutexLock lock(cluster_.mutex_);
     TRY(cluster_.begin("plan_decommission"));
     TRY(cluster_.find(node.value()));
     return cluster_.planned(node.value(), 1'000, /*begin=*/false);
   }
 
-  Result<Moves> plan_rebalance() override {
+  Result<metadata::MovePlan> plan_rebalance() override {
     MutexLock lock(cluster_.mutex_);
     TRY(cluster_.begin("plan_rebalance"));
     return cluster_.planned(std::nullopt, 1'000, /*begin=*/false);
   }
 
-  Result<Moves> rebalance(int32_t moves_max) override {
+  Result<metadata::MovePlan> rebalance(int32_t moves_max) override {
     MutexLock lock(cluster_.mutex_);
     TRY(cluster_.begin_change("rebalance"));
-    Moves begun = cluster_.planned(std::nullopt, moves_max == 0 ? 20 : moves_max, /*begin=*/true);
-    TRY(cluster_.end_change("rebalance", begun.total > 0 ? "move " + std::to_string(begun.total) : ""));
+    metadata::MovePlan begun = cluster_.planned(std::nullopt, moves_max == 0 ? 20 : moves_max, /*begin=*/true);
+    TRY(cluster_.end_change("rebalance", begun.total() > 0 ? "move " + std::to_string(begun.total()) : ""));
     return begun;
   }
 
@@ -254,14 +254,14 @@ void FakeClusterAdmin::on_change(std::function<std::optional<Error>(bool is_done
   hook_ = std::move(hook);
 }
 
-ClusterState FakeClusterAdmin::state() const {
+metadata::ClusterReport FakeClusterAdmin::state() const {
   MutexLock lock(mutex_);
   return describe();
 }
 
 std::optional<std::string> FakeClusterAdmin::holder_of(int32_t id) const {
   MutexLock lock(mutex_);
-  const std::optional<StopPermit> permit = permit_of(id);
+  const std::optional<metadata::StopPermit> permit = permit_of(id);
   return permit ? std::optional(permit->holder) : std::nullopt;
 }
 

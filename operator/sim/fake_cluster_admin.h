@@ -58,7 +58,7 @@ class FakeClusterAdmin {
   void on_change(std::function<std::optional<Error>(bool is_done)> hook);
 
   // ---- state
-  ClusterState state() const;
+  metadata::ClusterReport state() const;
   std::optional<std::string> holder_of(int32_t id) const;  // holder of a valid permit
   int32_t replicas_on(int32_t id) const;
   // Whether every partition with several replicas has min.insync.replicas in sync, or all its replicas if it has fewer.
@@ -74,8 +74,8 @@ class FakeClusterAdmin {
   struct Broker {
     int64_t epoch = 0;
     bool fenced = true;
-    std::optional<StopPermit> permit;
-    std::optional<Decommission> decommission;
+    std::optional<metadata::StopPermit> permit;
+    std::optional<metadata::DecommissionProgress> decommission;
   };
   struct Partition {
     std::vector<int32_t> replicas;  // if the partition is moving: its new replicas
@@ -94,21 +94,22 @@ class FakeClusterAdmin {
   Status begin_change(const std::string& call) REQUIRES(mutex_);
   Status end_change(const std::string& call, const std::string& words) REQUIRES(mutex_);
   Result<Broker*> find(int32_t id) REQUIRES(mutex_);
-  std::optional<StopPermit> permit_of(int32_t id) const REQUIRES(mutex_);
+  std::optional<metadata::StopPermit> permit_of(int32_t id) const REQUIRES(mutex_);
   bool is_gone(int32_t id) const REQUIRES(mutex_);  // fenced, or has a permit to stop
   int32_t others_of(const std::set<int32_t>& ids, int32_t node) const REQUIRES(mutex_);
-  StopAnswer judge(const StopQuestion& question) REQUIRES(mutex_);
-  void judge_partitions(const StopQuestion& question, StopAnswer& answer) REQUIRES(mutex_);
+  metadata::MayStopReply judge(const metadata::MayStop& question) REQUIRES(mutex_);
+  void judge_partitions(const metadata::MayStop& question, metadata::MayStopReply& answer) REQUIRES(mutex_);
   bool takes_replicas(int32_t id) const REQUIRES(mutex_);
   std::optional<int32_t> other_for(const Partition& partition) const REQUIRES(mutex_);
   int32_t count(int32_t id) const REQUIRES(mutex_);
   int32_t moving() const REQUIRES(mutex_);
-  Moves planned(std::optional<int32_t> leaving, int32_t moves_max, bool begin) REQUIRES(mutex_);
+  metadata::MovePlan planned(std::optional<int32_t> leaving, int32_t moves_max, bool begin) REQUIRES(mutex_);
   std::optional<std::pair<int32_t, int32_t>> uneven(const std::map<int32_t, int32_t>& load) const;
-  BrokerState broker_state(int32_t id, const Broker& broker) const REQUIRES(mutex_);
-  Decommission progress(int32_t id, const Decommission& so_far) const REQUIRES(mutex_);
-  ClusterState describe() const REQUIRES(mutex_);
-  Result<BrokerSelf> self_at(const io::Endpoint& address) const REQUIRES(mutex_);
+  metadata::BrokerReport broker_state(int32_t id, const Broker& broker) const REQUIRES(mutex_);
+  metadata::DecommissionProgress progress(int32_t id, const metadata::DecommissionProgress& so_far) const
+      REQUIRES(mutex_);
+  metadata::ClusterReport describe() const REQUIRES(mutex_);
+  Result<rpc::BrokerSelf> self_at(const io::Endpoint& address) const REQUIRES(mutex_);
 
   const Clock& clock_;
   mutable Mutex mutex_;  // a leaf

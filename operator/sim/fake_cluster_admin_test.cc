@@ -18,7 +18,7 @@ class FakeClusterAdminTest : public testing::Test {
     admin_ = *fake_.connector()->connect(
         {.brokers = {{"127.0.0.1", FakeClusterAdmin::rpc_port(0)}, {"127.0.0.1", FakeClusterAdmin::rpc_port(1)}}});
   }
-  StopAnswer may_stop(int32_t id, const std::string& holder = "a") {
+  metadata::MayStopReply may_stop(int32_t id, const std::string& holder = "a") {
     return *admin_->may_stop({.node = BrokerId(id), .holder = holder, .ttl = std::chrono::seconds(10)});
   }
   void move_until_done() {
@@ -31,30 +31,30 @@ class FakeClusterAdminTest : public testing::Test {
 };
 
 TEST_F(FakeClusterAdminTest, one_permit_at_a_time_where_two_would_take_too_much) {
-  EXPECT_TRUE(may_stop(0).granted);
-  EXPECT_TRUE(may_stop(0).granted) << "asking again keeps it";
-  const StopAnswer other = may_stop(0, "b");
-  ASSERT_FALSE(other.granted);
-  EXPECT_EQ(other.refusals[0].rule, StopRefusal::Rule::other_permit);
-  const StopAnswer next = may_stop(1);
-  ASSERT_FALSE(next.granted);
-  EXPECT_EQ(next.refusals[0].rule, StopRefusal::Rule::quorum_majority);
-  EXPECT_EQ(next.refusals[1].rule, StopRefusal::Rule::min_insync);
+  EXPECT_TRUE(may_stop(0).is_granted());
+  EXPECT_TRUE(may_stop(0).is_granted()) << "asking again keeps it";
+  const metadata::MayStopReply other = may_stop(0, "b");
+  ASSERT_FALSE(other.is_granted());
+  EXPECT_EQ(other.refusals[0].rule, metadata::StopRule::other_permit);
+  const metadata::MayStopReply next = may_stop(1);
+  ASSERT_FALSE(next.is_granted());
+  EXPECT_EQ(next.refusals[0].rule, metadata::StopRule::quorum_majority);
+  EXPECT_EQ(next.refusals[1].rule, metadata::StopRule::min_insync);
   EXPECT_EQ(next.refusals[1].partition->to_string(), "t-0");
   EXPECT_TRUE(*admin_->release_permit(BrokerId(0), "a"));
   EXPECT_FALSE(*admin_->release_permit(BrokerId(0), "a"));
-  EXPECT_TRUE(may_stop(1).granted);
+  EXPECT_TRUE(may_stop(1).is_granted());
   clock_.advance(std::chrono::seconds(10));
-  EXPECT_TRUE(may_stop(0).granted) << "the other one has expired";
+  EXPECT_TRUE(may_stop(0).is_granted()) << "the other one has expired";
 }
 
 TEST_F(FakeClusterAdminTest, a_broker_that_is_away_counts_until_it_is_in_sync_again) {
   fake_.stop_broker(1);
-  EXPECT_FALSE(may_stop(0).granted);
+  EXPECT_FALSE(may_stop(0).is_granted());
   fake_.start_broker(1, /*in_sync=*/false);
-  EXPECT_EQ(may_stop(0).refusals[0].rule, StopRefusal::Rule::min_insync);
+  EXPECT_EQ(may_stop(0).refusals[0].rule, metadata::StopRule::min_insync);
   fake_.sync(1);
-  EXPECT_TRUE(may_stop(0).granted);
+  EXPECT_TRUE(may_stop(0).is_granted());
 }
 
 TEST_F(FakeClusterAdminTest, a_decommission_moves_all_that_others_can_take) {

@@ -15,7 +15,7 @@ int32_t FakeClusterAdmin::Partition::needed() const {
   return std::min(min_insync, static_cast<int32_t>(replicas.size()));
 }
 
-std::optional<StopPermit> FakeClusterAdmin::permit_of(int32_t id) const {
+std::optional<metadata::StopPermit> FakeClusterAdmin::permit_of(int32_t id) const {
   const auto found = brokers_.find(id);
   if (found == brokers_.end() || !found->second.permit) return std::nullopt;
   return found->second.permit->expires_ms <= clock_.wall_ms() ? std::nullopt : found->second.permit;
@@ -33,13 +33,13 @@ int32_t FakeClusterAdmin::others_of(const std::set<int32_t>& ids, int32_t node) 
   return count;
 }
 
-StopAnswer FakeClusterAdmin::judge(const StopQuestion& question) {
+metadata::MayStopReply FakeClusterAdmin::judge(const metadata::MayStop& question) {
   const int32_t node = question.node.value();
-  const std::optional<StopPermit> held = permit_of(node);
+  const std::optional<metadata::StopPermit> held = permit_of(node);
   const bool down = brokers_.at(node).fenced;
-  StopAnswer answer;
+  metadata::MayStopReply answer;
   if (held && held->holder != question.holder) {
-    answer.refusals.push_back({.rule = StopRefusal::Rule::other_permit,
+    answer.refusals.push_back({.rule = metadata::StopRule::other_permit,
                                .since_ms = held->granted_ms,
                                .words = held->holder + " holds the permit to stop " + name_of(BrokerId{node})});
   } else if (!(held && down)) {
@@ -47,7 +47,7 @@ StopAnswer FakeClusterAdmin::judge(const StopQuestion& question) {
     const int32_t remaining = others_of(voters_, node);
     const bool is_alone = voters_.size() == 1 && question.accept_single_replicas;
     if (voters_.contains(node) && !down && !is_alone && remaining < majority) {
-      answer.refusals.push_back({.rule = StopRefusal::Rule::quorum_majority,
+      answer.refusals.push_back({.rule = metadata::StopRule::quorum_majority,
                                  .words = "the metadata quorum needs " + std::to_string(majority) + " of its " +
                                           std::to_string(voters_.size()) + " members and would have " +
                                           std::to_string(remaining) + " without " + name_of(BrokerId{node})});
@@ -55,20 +55,19 @@ StopAnswer FakeClusterAdmin::judge(const StopQuestion& question) {
     if (!down) judge_partitions(question, answer);
   }
   answer.refusals_total = static_cast<int32_t>(answer.refusals.size());
-  answer.granted = answer.refusals.empty();
   return answer;
 }
 
-void FakeClusterAdmin::judge_partitions(const StopQuestion& question, StopAnswer& answer) {
+void FakeClusterAdmin::judge_partitions(const metadata::MayStop& question, metadata::MayStopReply& answer) {
   const int32_t node = question.node.value();
   for (const auto& [name, partition] : partitions_) {
     if (!partition.in_sync.contains(node)) continue;
     if (question.accept_single_replicas && partition.replicas.size() == 1) continue;
     const int32_t remaining = others_of(partition.in_sync, node);
     if (remaining >= partition.needed()) continue;
-    const PartitionName named{name.first, name.second};
+    const metadata::PartitionName named{name.first, PartitionIndex{name.second}};
     answer.refusals.push_back(
-        {.rule = remaining == 0 ? StopRefusal::Rule::no_other_leader : StopRefusal::Rule::min_insync,
+        {.rule = remaining == 0 ? metadata::StopRule::no_other_leader : metadata::StopRule::min_insync,
          .partition = named,
          .words = "partition " + named.to_string() + " needs " + std::to_string(partition.needed()) +
                   " in-sync replicas and would have " + std::to_string(remaining) + " without " +
@@ -111,8 +110,8 @@ std::optional<std::pair<int32_t, int32_t>> FakeClusterAdmin::uneven(const std::m
 
 // Plans moves that empty the broker `leaving`, or without one, moves that spread replicas evenly. With `begin` it
 // starts them, but only until `moves_max` are in progress.
-Moves FakeClusterAdmin::planned(std::optional<int32_t> leaving, int32_t moves_max, bool begin) {
-  Moves result{.moving = moving()};
+metadata::MovePlan FakeClusterAdmin::planned(std::optional<int32_t> leaving, int32_t moves_max, bool begin) {
+  metadata::MovePlan result{.moving = moving()};
   std::map<int32_t, int32_t> load;
   for (const auto& [id, broker] : brokers_) {
     if (!takes_replicas(id)) continue;
@@ -135,17 +134,16 @@ Moves FakeClusterAdmin::planned(std::optional<int32_t> leaving, int32_t moves_ma
       ++load[*to];
     }
     if (!to) continue;
-    if (begin && result.moving + result.total >= moves_max) {
+    if (begin && result.moving + result.total() >= moves_max) {
       ++result.left;
       continue;
     }
-    Move move{.partition = {name.first, name.second}};
+    metadata::PlannedMove move{.partition = {name.first, PartitionIndex{name.second}}};
     for (const int32_t id : partition.replicas) move.before.emplace_back(id);
     std::vector<int32_t> after = partition.replicas;
     std::replace(after.begin(), after.end(), *from, *to);
     for (const int32_t id : after) move.after.emplace_back(id);
     result.moves.push_back(std::move(move));
-    ++result.total;
     if (!begin) continue;
     partition.replicas = std::move(after);
     partition.leaves = from;
@@ -153,42 +151,43 @@ Moves FakeClusterAdmin::planned(std::optional<int32_t> leaving, int32_t moves_ma
   return result;
 }
 
-Decommission FakeClusterAdmin::progress(int32_t id, const Decommission& so_far) const {
-  Decommission result = so_far;
+metadata::DecommissionProgress FakeClusterAdmin::progress(int32_t id,
+                                                          const metadata::DecommissionProgress& so_far) const {
+  metadata::DecommissionProgress result = so_far;
   for (const auto& [name, partition] : partitions_) {
     if (!partition.has(id)) continue;
-    ++result.left;
+    ++result.partitions_left;
     if (partition.leaves) {
       ++result.moving;
     } else if (!other_for(partition) && result.stuck++ == 0) {
-      result.first_stuck = PartitionName{name.first, name.second};
+      result.first_stuck = metadata::PartitionName{name.first, PartitionIndex{name.second}};
     }
   }
   return result;
 }
 
-BrokerState FakeClusterAdmin::broker_state(int32_t id, const Broker& broker) const {
-  BrokerState result{.id = BrokerId(id), .epoch = broker.epoch, .fenced = broker.fenced};
-  result.directory_id = Uuid::from_random(1, static_cast<uint64_t>(id) + 1).to_string();
+metadata::BrokerReport FakeClusterAdmin::broker_state(int32_t id, const Broker& broker) const {
+  metadata::BrokerReport result{.id = BrokerId(id), .epoch = broker.epoch, .fenced = broker.fenced};
+  result.directory_id = Uuid::from_random(1, static_cast<uint64_t>(id) + 1);
   result.rpc = {"127.0.0.1", rpc_port(id)};
-  result.listeners = {{"plain", {"127.0.0.1", static_cast<uint16_t>(9092 + id)}}};
-  result.cpu_permille = cpu_permille_;
+  result.listeners = {{"plain", "127.0.0.1", static_cast<uint16_t>(9092 + id)}};
+  result.load.cpu_permille = cpu_permille_;
   if (disk_percent_) {
-    result.disk_used_bytes = *disk_percent_;
-    result.disk_free_bytes = 100 - *disk_percent_;
+    result.load.disk_used_bytes = *disk_percent_;
+    result.load.disk_free_bytes = 100 - *disk_percent_;
   }
   result.permit = permit_of(id);
   if (broker.decommission) result.decommission = progress(id, *broker.decommission);
   for (const auto& [name, partition] : partitions_) {
-    result.replicas += partition.has(id) ? 1 : 0;
-    result.in_sync += partition.has(id) && partition.in_sync.contains(id) ? 1 : 0;
-    result.leaders += !partition.in_sync.empty() && *partition.in_sync.begin() == id ? 1 : 0;
+    result.counts.replicas += partition.has(id) ? 1 : 0;
+    result.counts.in_sync += partition.has(id) && partition.in_sync.contains(id) ? 1 : 0;
+    result.counts.leaders += !partition.in_sync.empty() && *partition.in_sync.begin() == id ? 1 : 0;
   }
   return result;
 }
 
-ClusterState FakeClusterAdmin::describe() const {
-  ClusterState result{.cluster_id = "fake", .no_controller = no_controller_, .now_ms = clock_.wall_ms()};
+metadata::ClusterReport FakeClusterAdmin::describe() const {
+  metadata::ClusterReport result{.cluster_id = "fake", .no_controller = no_controller_, .now_ms = clock_.wall_ms()};
   result.replicas_being_added = moving();
   for (const auto& [id, broker] : brokers_) {
     result.brokers.push_back(broker_state(id, broker));
@@ -205,20 +204,20 @@ ClusterState FakeClusterAdmin::describe() const {
   return result;
 }
 
-Result<BrokerSelf> FakeClusterAdmin::self_at(const io::Endpoint& address) const {
+Result<rpc::BrokerSelf> FakeClusterAdmin::self_at(const io::Endpoint& address) const {
   const int32_t id = address.port - rpc_port(0);
   const auto found = brokers_.find(id);
   if (!reachable_ || found == brokers_.end() || found->second.fenced) {
     return Error{Errc::connection_refused, address.to_string()};
   }
-  BrokerSelf result{.id = BrokerId(id), .cluster_id = "fake", .version = "0.1.0", .fenced = false};
+  rpc::BrokerSelf result{.id = BrokerId(id), .cluster_id = "fake", .version = "0.1.0", .fenced = false};
   result.quorum.last = result.quorum.last_term = 1;
   result.isolated = !no_controller_.empty();
   result.isolated_since_ms = no_controller_since_;
   result.now_ms = clock_.wall_ms();
   for (const int32_t voter : voters_) {
-    result.quorum.voters.push_back({BrokerId(voter), Uuid::from_random(1, static_cast<uint64_t>(voter) + 1).to_string(),
-                                    Address{"127.0.0.1", rpc_port(voter)}});
+    result.quorum.voters.push_back(
+        {BrokerId(voter), Uuid::from_random(1, static_cast<uint64_t>(voter) + 1), {"127.0.0.1", rpc_port(voter)}});
   }
   return result;
 }

@@ -8,10 +8,9 @@
 #include "tests/sim/faults.h"
 #include "tests/sim/operator_side.h"
 
-#include "broker/rpc/admin_codec.h"
 #include "broker/rpc/wire/admin.pb.h"
+#include "broker/rpc/wire/admin_codec.h"
 #include "operator/admin/client.h"
-#include "operator/admin/cluster_codec.h"
 
 namespace millrace::sim {
 namespace {
@@ -32,34 +31,29 @@ class SimAdmin final : public admin::ClusterAdmin {
   SimAdmin(Cluster& cluster, admin::ClusterAdminOptions options) : cluster_(cluster), options_(std::move(options)) {}
 
   const std::vector<io::Endpoint>& addresses() const override { return options_.brokers; }
-  std::vector<Result<admin::BrokerSelf>> ask_each() override {
-    std::vector<Result<admin::BrokerSelf>> answers;
+  std::vector<Result<rpc::BrokerSelf>> ask_each() override {
+    std::vector<Result<rpc::BrokerSelf>> answers;
     for (const io::Endpoint& at : options_.brokers) {
-      answers.push_back(exchange<admin::BrokerSelf>(node_of(at), [](BrokerRun& broker, const auto& settle) {
-        v1::BrokerSelf reply;
-        rpc::encode(broker.self(), reply);
-        settle(admin::decode(reply));
-      }));
+      answers.push_back(
+          exchange<rpc::BrokerSelf>(node_of(at), [](BrokerRun& broker, const auto& settle) { settle(broker.self()); }));
     }
     return answers;
   }
 
   // The calls overlap, as those of the product's client do.
-  Result<admin::ClusterState> describe() override {
-    TRY_ASSIGN(const control::ControllerCall decoded, rpc::decode(v1::DescribeClusterRequest{}));
+  Result<metadata::ClusterReport> describe() override {
     std::vector<Awaited<ControllerAnswer>> calls;
     TimePoint next = cluster_.world().clock.now();
     for (;;) {
       const auto answered = std::find_if(calls.begin(), calls.end(), [](auto& call) { return *call && **call; });
       if (answered != calls.end()) {
         const Result<ControllerAnswer>& answer = (*answered)->value();
-        v1::ClusterReport reply;
-        rpc::encode(std::get<metadata::ClusterReport>(*answer), reply);
-        return admin::decode(reply);
+        return std::get<metadata::ClusterReport>(*answer);
       }
       const bool is_waiting = std::any_of(calls.begin(), calls.end(), [](auto& call) { return !*call; });
       if (calls.size() < options_.brokers.size() && (!is_waiting || cluster_.world().clock.now() >= next)) {
-        calls.push_back(send<ControllerAnswer>(node_of(options_.brokers[calls.size()]), asking(decoded)));
+        calls.push_back(
+            send<ControllerAnswer>(node_of(options_.brokers[calls.size()]), asking(metadata::DescribeCluster{})));
         next = cluster_.world().clock.now() + kNextBrokerAfter;
       } else if (is_waiting) {
         cluster_.step();
@@ -68,77 +62,50 @@ class SimAdmin final : public admin::ClusterAdmin {
       }
     }
   }
-  Result<admin::StopAnswer> may_stop(const admin::StopQuestion& question) override {
-    v1::MayStopRequest request;
-    admin::encode(question, request);
-    return ask<metadata::MayStopReply, v1::MayStopReply>(request);
+  Result<metadata::MayStopReply> may_stop(const metadata::MayStop& question) override {
+    return ask<metadata::MayStopReply, v1::MayStopRequest>(question);
   }
   Result<bool> release_permit(BrokerId node, const std::string& holder) override {
-    v1::ReleasePermitRequest request;
-    request.set_node(node.value());
-    request.set_holder(holder);
-    return was_so(request);
+    return was_so(ask<control::WasSo, v1::ReleasePermitRequest>(metadata::ReleasePermit{node, holder}));
   }
-  Result<admin::Drained> drain_leadership(BrokerId node) override {
-    v1::DrainLeadershipRequest request;
-    request.set_node(node.value());
-    return ask<metadata::DrainLeadershipReply, v1::DrainLeadershipReply>(request);
+  Result<metadata::DrainLeadershipReply> drain_leadership(BrokerId node) override {
+    return ask<metadata::DrainLeadershipReply, v1::DrainLeadershipRequest>(metadata::DrainLeadership{node});
   }
   Status decommission(BrokerId node, int32_t moves_max) override {
-    v1::DecommissionRequest request;
-    request.set_node(node.value());
-    request.set_moves_max(moves_max);
-    return done(request);
+    return ask<Unit, v1::DecommissionRequest>(metadata::Decommission{node, moves_max});
   }
   Result<bool> cancel_decommission(BrokerId node) override {
-    v1::CancelDecommissionRequest request;
-    request.set_node(node.value());
-    return was_so(request);
+    return was_so(ask<control::WasSo, v1::CancelDecommissionRequest>(metadata::CancelDecommission{node}));
   }
-  Result<admin::Moves> plan_decommission(BrokerId node) override {
-    v1::PlanMovesRequest request;
-    request.set_decommission(node.value());
-    return ask<metadata::MovePlan, v1::MovesReply>(request);
+  Result<metadata::MovePlan> plan_decommission(BrokerId node) override {
+    return ask<metadata::MovePlan, v1::PlanMovesRequest>(metadata::PlanMoves{node});
   }
-  Result<admin::Moves> plan_rebalance() override {
-    v1::PlanMovesRequest request;
-    request.set_rebalance(true);
-    return ask<metadata::MovePlan, v1::MovesReply>(request);
+  Result<metadata::MovePlan> plan_rebalance() override {
+    return ask<metadata::MovePlan, v1::PlanMovesRequest>(metadata::PlanMoves{});
   }
-  Result<admin::Moves> rebalance(int32_t moves_max) override {
-    v1::RebalanceRequest request;
-    request.set_moves_max(moves_max);
-    return ask<metadata::MovePlan, v1::MovesReply>(request);
+  Result<metadata::MovePlan> rebalance(int32_t moves_max) override {
+    return ask<metadata::MovePlan, v1::RebalanceRequest>(metadata::Rebalance{moves_max});
   }
   Status unregister(BrokerId node) override {
-    v1::UnregisterRequest request;
-    request.set_node(node.value());
-    return done(request);
+    return ask<Unit, v1::UnregisterRequest>(metadata::UnregisterBroker{node});
   }
 
  private:
-  template <class Answer, class Reply, class Request>
-  auto ask(const Request& request) -> Result<decltype(admin::decode(std::declval<Reply>()))> {
-    TRY_ASSIGN(const ControllerAnswer answer, call(request));
-    Reply reply;
-    rpc::encode(std::get<Answer>(answer), reply);
-    return admin::decode(reply);
+  // The command passes through the codec, which checks it and fills in defaults as it does in a real broker.
+  template <class Answer, class Request, class Command>
+  Result<Answer> ask(const Command& command) {
+    Request request;
+    rpc::encode(command, request);
+    TRY_ASSIGN(const Command decoded, rpc::decode(request));
+    TRY_ASSIGN(const ControllerAnswer answer, call(decoded));
+    return std::get<Answer>(answer);
   }
-  template <class Request>
-  Result<bool> was_so(const Request& request) {
-    TRY_ASSIGN(const ControllerAnswer answer, call(request));
-    return std::get<control::WasSo>(answer).was_so;
-  }
-  template <class Request>
-  Status done(const Request& request) {
-    TRY_ASSIGN(const ControllerAnswer answer, call(request));
-    ENSURE(std::holds_alternative<Unit>(answer));
-    return ok();
+  static Result<bool> was_so(const Result<control::WasSo>& answer) {
+    if (!answer) return answer.error();
+    return answer->was_so;
   }
 
-  template <class Request>
-  Result<ControllerAnswer> call(const Request& request) {
-    TRY_ASSIGN(const control::ControllerCall decoded, rpc::decode(request));
+  Result<ControllerAnswer> call(const control::ControllerCall& decoded) {
     Error last{Errc::connection_refused, "no broker"};
     for (const io::Endpoint& at : options_.brokers) {
       Result<ControllerAnswer> answer = exchange<ControllerAnswer>(node_of(at), asking(decoded));

@@ -11,6 +11,7 @@
 #include "broker/base/result.h"
 #include "broker/base/strong_id.h"
 #include "broker/base/uuid.h"
+#include "broker/metadata/commands/admin_types.h"
 #include "broker/metadata/commands/partition_commands.h"
 #include "broker/metadata/image/broker_load.h"
 #include "broker/metadata/image/cluster_image.h"
@@ -50,11 +51,6 @@ struct BrokerGone {
   int64_t epoch = -1;  // of its registration; stale_broker_epoch if a newer one exists
 };
 inline constexpr std::chrono::minutes kGoneDoubted{1};
-// Removes a broker. Refused with policy_violation while a partition has a replica on it or while it is a member of the
-// quorum, because those replicas would count for ever. Kafka removes any broker.
-struct UnregisterBroker {
-  BrokerId id;
-};
 
 // ---- heartbeats
 struct BrokerHeartbeat {
@@ -91,88 +87,6 @@ struct TickReply {
   Duration pause{kTickInterval};  // until the next tick; shorter if a broker's session ends earlier
   int32_t partitions_changed = 0;
   std::string awaited{};  // awaited_after_loss(), for the controller's log
-};
-
-// ---- permits to stop a node
-struct MayStop {
-  BrokerId node;
-  std::string holder;  // who asks; the same holder may renew its permit
-  std::chrono::milliseconds ttl{0};
-  // Ignore partitions with one replica and a quorum with one member. They are unavailable during a restart of their
-  // broker in any case.
-  bool accept_single_replicas = false;
-};
-enum class StopRule : uint8_t { other_permit, min_insync, no_other_leader, quorum_majority };
-struct StopRefusal {
-  StopRule rule = StopRule::min_insync;
-  std::optional<PartitionName> partition;  // the partition that the rule protects
-  Timestamp since_ms = kNoTimestamp;       // wall time when the reason began, if known
-  std::string words;                       // the refusal as one sentence
-};
-struct MayStopReply {
-  std::vector<StopRefusal> refusals;  // none: granted; otherwise at most kNamedPartitionsMax
-  int32_t refusals_total = 0;
-  Timestamp expires_ms = kNoTimestamp;  // by the controller's wall clock
-
-  std::optional<StopRefusal> refusal() const {
-    return refusals.empty() ? std::nullopt : std::optional(refusals.front());
-  }
-};
-struct ReleasePermit {
-  BrokerId node;
-  std::string holder;  // policy_violation if another holder has the permit; not_found if there is none
-};
-
-// ---- moves a node's leaderships to in-sync replicas without a permit. The balance of preferred leaders moves them
-// back later, unless the node has a permit.
-struct DrainLeadership {
-  BrokerId node;
-};
-struct DrainLeadershipReply {
-  int32_t moved = 0;
-  int32_t left = 0;                       // partitions that no other broker can lead now
-  std::vector<PartitionName> first_left;  // at most kNamedPartitionsMax of them
-  bool more = false;                      // kPartitionsPerCommandMax was reached: repeat the command
-};
-
-// ---- decommission
-inline constexpr int32_t kDecommissionMovesDefault = 20;
-struct Decommission {
-  BrokerId node;
-  int32_t moves_max = kDecommissionMovesDefault;  // partitions that move off the node at a time
-};
-struct CancelDecommission {  // also cancels the moves in progress
-  BrokerId node;
-};
-struct DecommissionProgress {
-  Timestamp since_ms = kNoTimestamp;  // none: not being decommissioned
-  int32_t moves_max = 0;
-  int32_t partitions_left = 0;  // partitions with a replica on the node
-  int32_t moving = 0;
-  int32_t stuck = 0;  // partitions that are not moving because no other broker may take them
-  std::optional<PartitionName> first_stuck;
-  std::optional<std::chrono::milliseconds> remaining;  // estimate from the pace that this controller has seen
-};
-
-// ---- moves of replicas
-inline constexpr int32_t kRebalanceMovesDefault = 20;
-// Starts moves that distribute replicas evenly (plan_rebalance()). At most `moves_max` partitions move at a time,
-// including moves that others started. Repeat until nothing moves and nothing is left.
-struct Rebalance {
-  int32_t moves_max = kRebalanceMovesDefault;
-};
-struct PlannedMove {
-  PartitionName partition;
-  std::vector<BrokerId> before;  // replicas, preferred leader first
-  std::vector<BrokerId> after;
-  friend bool operator==(const PlannedMove&, const PlannedMove&) = default;
-};
-struct MovePlan {
-  std::vector<PlannedMove> moves;
-  int32_t moving = 0;                                    // partitions that were already moving, by any request
-  int32_t left = 0;                                      // minimum number of moves that would follow these
-  int32_t stuck = 0;                                     // replicas that should move but cannot
-  std::optional<std::chrono::milliseconds> remaining{};  // of all other moves; see DecommissionProgress::remaining
 };
 
 // ---- features

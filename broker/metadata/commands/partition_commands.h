@@ -19,6 +19,7 @@ namespace millrace::metadata {
 struct PartitionName {
   std::string topic;
   PartitionIndex partition;
+  std::string to_string() const { return topic + "-" + std::to_string(partition.value()); }
   friend auto operator<=>(const PartitionName&, const PartitionName&) = default;
 };
 

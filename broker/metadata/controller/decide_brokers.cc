@@ -65,7 +65,7 @@ Status check_replacement(const ControllerState& state, const RegisterBroker& com
   }
   const std::chrono::milliseconds session{effective_broker_int(state.image(), kBrokerSessionTimeoutMs, context.config)};
   const bool is_silent = context.now.monotonic - state.liveness.last_heard(command.id) > session;
-  const std::vector<QuorumView::Voter> voters = quorum_of(context).voters;
+  const std::vector<VoterReport> voters = quorum_of(context).voters;
   const bool votes =
       std::any_of(voters.begin(), voters.end(), [&](const auto& one) { return one.id == command.id && one.live; });
   if (!known.fenced || votes || !(is_silent || state.liveness.is_gone(command.id))) {
@@ -206,7 +206,7 @@ Decision<Status> decide(const ControllerState& state, const UnregisterBroker& co
   const int32_t replicas = state.index.counts(id).replicas;
   const auto is_it = [&](const auto& voter) { return voter.id == id; };
   const auto& voters = state.image().voters;
-  const std::vector<QuorumView::Voter> seen = quorum_of(context).voters;
+  const std::vector<VoterReport> seen = quorum_of(context).voters;
   if (state.image().find_broker(id) == nullptr) {
     decision.reply = Error{Errc::broker_not_registered, name_of(id)};
   } else if (replicas > 0) {

@@ -81,7 +81,7 @@ void note_partitions(MayStopReply& reply, const ControllerState& state, const Ma
 std::optional<StopRefusal> quorum_needs(const ClusterImage& image, const MayStop& command,
                                         const DecisionContext& context) {
   const BrokerId node = command.node;
-  const std::vector<QuorumView::Voter> voters = quorum_of(context).voters;
+  const std::vector<VoterReport> voters = quorum_of(context).voters;
   if (command.accept_single_replicas && voters.size() == 1) return {};  // the log has a single replica, too
   // A voter that is not live is already missing, so the quorum does not need it.
   if (std::none_of(voters.begin(), voters.end(), [&](const auto& voter) { return voter.id == node && voter.live; })) {
@@ -89,7 +89,7 @@ std::optional<StopRefusal> quorum_needs(const ClusterImage& image, const MayStop
   }
   Timestamp since = kNoTimestamp;
   size_t remaining = 0;
-  for (const QuorumView::Voter& voter : voters) {
+  for (const VoterReport& voter : voters) {
     const StopPermit* permit = find_permit(image, voter.id, context.now.wall_ms);
     if (voter.id == node) continue;
     if (permit != nullptr) since = std::max(since, permit->granted_ms);

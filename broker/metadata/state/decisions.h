@@ -3,6 +3,7 @@
 #include <functional>
 
 #include "broker/machine/decision.h"
+#include "broker/metadata/commands/admin_types.h"
 #include "broker/metadata/commands/commands.h"
 #include "broker/metadata/config/topic_config.h"
 #include "broker/metadata/records/records.h"
@@ -13,11 +14,7 @@ struct ControllerState;
 
 // The metadata quorum as its leader sees it. Without voters no rule protects the quorum.
 struct QuorumView {
-  struct Voter {
-    BrokerId id;
-    bool live = false;  // the leader itself, or a member that answered recently and has caught up
-  };
-  std::vector<Voter> voters;
+  std::vector<VoterReport> voters;
   std::string recovery{};        // name of the recovery (raft::Recovery) by which the leader's log became that of all
   std::vector<BrokerId> lost{};  // by that recovery: brokers whose data directories were lost
 };

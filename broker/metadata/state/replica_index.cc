@@ -33,9 +33,9 @@ void ReplicaIndex::apply(const ClusterImage& before, const MetadataRecord& recor
   }
 }
 
-ReplicaIndex::Counts ReplicaIndex::counts(BrokerId id) const {
+ReplicaCounts ReplicaIndex::counts(BrokerId id) const {
   const auto found = brokers_.find(id);
-  return found == brokers_.end() ? Counts{} : found->second.counts;
+  return found == brokers_.end() ? ReplicaCounts{} : found->second.counts;
 }
 
 const std::map<Uuid, int32_t>& ReplicaIndex::topics(BrokerId id) const {

@@ -7,6 +7,7 @@
 
 #include "broker/base/strong_id.h"
 #include "broker/base/uuid.h"
+#include "broker/metadata/commands/admin_types.h"
 #include "broker/metadata/image/cluster_image.h"
 #include "broker/metadata/records/records.h"
 
@@ -19,11 +20,6 @@ namespace millrace::metadata {
 class ReplicaIndex {
  public:
   using Partition = std::pair<Uuid, PartitionIndex>;
-  struct Counts {
-    int32_t replicas = 0;
-    int32_t leaders = 0;
-    int32_t in_sync = 0;
-  };
 
   ReplicaIndex() = default;
   explicit ReplicaIndex(const ClusterImage& image);
@@ -31,7 +27,7 @@ class ReplicaIndex {
   // Call before the record is applied to the image.
   void apply(const ClusterImage& before, const MetadataRecord& record);
 
-  Counts counts(BrokerId id) const;
+  ReplicaCounts counts(BrokerId id) const;
   const std::map<Uuid, int32_t>& topics(BrokerId id) const;  // with the number of the broker's replicas in each
   const std::set<Partition>& leaderless() const { return leaderless_; }
   const std::set<Partition>& seeking() const { return seeking_; }  // PartitionImage::seeks_longest_log()
@@ -45,7 +41,7 @@ class ReplicaIndex {
 
  private:
   struct OfBroker {
-    Counts counts;
+    ReplicaCounts counts;
     std::map<Uuid, int32_t> topics;
   };
   void add(const Uuid& topic, PartitionIndex index, const PartitionImage& state);

@@ -79,15 +79,16 @@ int get_brokers(World& world, Output output, const std::vector<ClusterView>& clu
   for (const ClusterView& cluster : clusters) {
     for (const BrokerRow& row : broker_rows(cluster, world.brokers, is_running)) {
       list.push_back(to_json(row));
-      const std::optional<admin::BrokerState>& said = row.said;
-      const auto count = [&](int32_t admin::BrokerState::*field, std::optional<int64_t> seen = {}) {
-        return said ? std::to_string(*said.*field) : number(seen);
+      const std::optional<metadata::BrokerReport>& said = row.said;
+      const auto count = [&](int32_t metadata::ReplicaCounts::*field, std::optional<int64_t> seen = {}) {
+        return said ? std::to_string(said->counts.*field) : number(seen);
       };
       table.add({cluster.name, std::to_string(row.pod.id), row.state, row.votes ? yes_no(*row.votes) : "",
-                 count(&admin::BrokerState::leaders, row.pod.leaders),
-                 count(&admin::BrokerState::replicas, row.pod.partitions), count(&admin::BrokerState::in_sync),
-                 said ? said->rack : row.pod.rack, said && said->permit ? said->permit->holder : "",
-                 said ? progress_words(said->decommission) : "", said ? seconds(said->heard_ago) : "", row.pod.kafka,
+                 count(&metadata::ReplicaCounts::leaders, row.pod.leaders),
+                 count(&metadata::ReplicaCounts::replicas, row.pod.partitions),
+                 count(&metadata::ReplicaCounts::in_sync), said ? said->rack : row.pod.rack,
+                 said && said->permit ? said->permit->holder : "", said ? progress_words(said->decommission) : "",
+                 said ? seconds(said->heard_ago) : "", row.pod.kafka,
                  row.pod.pid == 0 ? "" : std::to_string(row.pod.pid), std::to_string(row.pod.restarts)});
     }
   }

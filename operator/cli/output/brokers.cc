@@ -70,13 +70,13 @@ std::vector<BrokerRow> broker_rows(const ClusterView& cluster, admin::ClusterAdm
                                    bool is_running) {
   std::map<int64_t, BrokerRow> rows;
   for (const BrokerView& pod : cluster.brokers) rows[pod.id].pod = pod;
-  Result<admin::ClusterState> told = Error{Errc::connection_refused, ""};
+  Result<metadata::ClusterReport> told = Error{Errc::connection_refused, ""};
   if (is_running) {
     if (const auto client = connect(cluster, connector)) told = (*client)->describe();
   }
   const bool is_certain = told && told->no_controller.empty();
   if (told) {
-    for (const admin::BrokerState& one : told->brokers) {
+    for (const metadata::BrokerReport& one : told->brokers) {
       BrokerRow& row = rows[one.id.value()];
       row.said = one;
       row.pod.cluster = cluster.name;
@@ -85,7 +85,7 @@ std::vector<BrokerRow> broker_rows(const ClusterView& cluster, admin::ClusterAdm
   }
   std::set<int64_t> voters;
   if (is_certain) {
-    for (const admin::VoterState& voter : told->voters) voters.insert(voter.id.value());
+    for (const metadata::VoterReport& voter : told->voters) voters.insert(voter.id.value());
   }
   std::vector<BrokerRow> result;
   for (auto& [id, row] : rows) {
@@ -96,10 +96,11 @@ std::vector<BrokerRow> broker_rows(const ClusterView& cluster, admin::ClusterAdm
   return result;
 }
 
-std::string progress_words(const std::optional<admin::Decommission>& decommission) {
+std::string progress_words(const std::optional<metadata::DecommissionProgress>& decommission) {
   if (!decommission) return "";
-  if (decommission->left == 0) return "nothing left";
-  std::string words = std::to_string(decommission->left) + " left, " + std::to_string(decommission->moving) + " moving";
+  if (decommission->partitions_left == 0) return "nothing left";
+  std::string words =
+      std::to_string(decommission->partitions_left) + " left, " + std::to_string(decommission->moving) + " moving";
   if (decommission->stuck > 0) words += ", " + std::to_string(decommission->stuck) + " stuck";
   if (decommission->first_stuck) words += " (" + decommission->first_stuck->to_string() + ")";
   if (decommission->remaining) words += ", " + plan::about(*decommission->remaining);
@@ -123,15 +124,15 @@ Json to_json(const BrokerRow& row) {
   if (row.pod.partitions) result["partitions"] = *row.pod.partitions;
   result["rack"] = text(row.pod.rack);
   if (!row.said) return result;
-  const admin::BrokerState& said = *row.said;
-  result["leaders"] = said.leaders;
-  result["partitions"] = said.replicas;
-  result["inSync"] = said.in_sync;
+  const metadata::BrokerReport& said = *row.said;
+  result["leaders"] = said.counts.leaders;
+  result["partitions"] = said.counts.replicas;
+  result["inSync"] = said.counts.in_sync;
   result["rack"] = text(said.rack);
   result["heardAgoMs"] = said.heard_ago ? Json(said.heard_ago->count()) : Json(nullptr);
-  if (said.cpu_permille >= 0) result["cpuPercent"] = said.cpu_permille / 10.0;
-  result["diskUsedBytes"] = said.disk_used_bytes;
-  result["diskFreeBytes"] = said.disk_free_bytes;
+  if (said.load.cpu_permille >= 0) result["cpuPercent"] = said.load.cpu_permille / 10.0;
+  result["diskUsedBytes"] = said.load.disk_used_bytes;
+  result["diskFreeBytes"] = said.load.disk_free_bytes;
   result["permit"] = nullptr;
   if (said.permit) {
     result["permit"] = {{"holder", said.permit->holder},
@@ -141,7 +142,7 @@ Json to_json(const BrokerRow& row) {
   result["decommission"] = nullptr;
   if (const auto& leaves = said.decommission) {
     result["decommission"] = {{"since", kube::time_text(leaves->since_ms)},
-                              {"left", leaves->left},
+                              {"left", leaves->partitions_left},
                               {"moving", leaves->moving},
                               {"stuck", leaves->stuck},
                               {"remainingMs", leaves->remaining ? Json(leaves->remaining->count()) : Json(nullptr)}};
@@ -153,14 +154,14 @@ Json to_json(const BrokerRow& row) {
 std::optional<QuorumTrouble> quorum_trouble(const ClusterView& cluster, admin::ClusterAdminConnector& connector) {
   const auto client = connect(cluster, connector);
   if (!client) return std::nullopt;  // no broker has been started yet
-  const Result<admin::ClusterState> told = (*client)->describe();
+  const Result<metadata::ClusterReport> told = (*client)->describe();
   if (told && told->no_controller.empty()) return std::nullopt;
 
   const std::vector<BrokerId> ids = askable(cluster).ids;
-  const std::vector<Result<admin::BrokerSelf>> each = (*client)->ask_each();
+  const std::vector<Result<rpc::BrokerSelf>> each = (*client)->ask_each();
   std::set<BrokerId> answered;
   std::map<BrokerId, std::string> silent;
-  const admin::QuorumSelf* newest = nullptr;
+  const rpc::QuorumSelf* newest = nullptr;
   Timestamp since = kNoTimestamp;
   for (size_t i = 0; i < each.size(); ++i) {
     if (!each[i]) {
@@ -168,7 +169,7 @@ std::optional<QuorumTrouble> quorum_trouble(const ClusterView& cluster, admin::C
       continue;
     }
     answered.insert(each[i]->id);
-    const admin::QuorumSelf& quorum = each[i]->quorum;
+    const rpc::QuorumSelf& quorum = each[i]->quorum;
     if (newest == nullptr || quorum.last > newest->last) newest = &quorum;
     const Timestamp lost = each[i]->isolated ? each[i]->isolated_since_ms : kNoTimestamp;
     if (lost != kNoTimestamp && (since == kNoTimestamp || lost < since)) since = lost;
@@ -180,7 +181,7 @@ std::optional<QuorumTrouble> quorum_trouble(const ClusterView& cluster, admin::C
   }
   std::string missing;
   size_t there = 0;
-  for (const admin::QuorumVoter& voter : newest->voters) {
+  for (const metadata::VoterImage& voter : newest->voters) {
     if (answered.contains(voter.id)) {
       ++there;
       continue;

@@ -17,8 +17,8 @@ struct BrokerRow {
   // gone (no pod), or unknown (no broker answers). For Kubernetes, where this command cannot reach the brokers: ready
   // or unready.
   std::string state;
-  std::optional<bool> votes;               // whether the broker is a voter of the metadata quorum
-  std::optional<admin::BrokerState> said;  // reported by the controller; nothing: unknown, or no answer
+  std::optional<bool> votes;                   // whether the broker is a voter of the metadata quorum
+  std::optional<metadata::BrokerReport> said;  // reported by the controller; nothing: unknown, or no answer
 };
 
 // Uses `connector` only while the cluster runs. Sorted by id.
@@ -35,6 +35,6 @@ struct QuorumTrouble {
 std::optional<QuorumTrouble> quorum_trouble(const ClusterView& cluster, admin::ClusterAdminConnector& connector);
 
 // "3 left, 2 moving, about 40 s"; "" if the broker is not being decommissioned.
-std::string progress_words(const std::optional<admin::Decommission>& decommission);
+std::string progress_words(const std::optional<metadata::DecommissionProgress>& decommission);
 
 }  // namespace millrace::cli

@@ -95,8 +95,8 @@ TEST_F(ClusterAddresses, brokers_tell_clients_the_address_of_their_node_that_the
       R"({"name":"a","port":9094,"type":"nodeport","service":{"nodePort":"{id+31000}"},
           "advertised":{"nodeAddress":"ExternalIP"}})");
   seen_.pods[0].node_addresses = {{"InternalIP", "10.0.0.0"}, {"ExternalIP", "192.0.2.10"}};
-  seen_.kafka.brokers[0].listeners = {{"A", {"10.0.0.0", 31000}}};
-  seen_.kafka.brokers[1].listeners = {{"A", {"10.0.0.1", 31001}}};
+  seen_.kafka.brokers[0].listeners = {{"A", "10.0.0.0", 31000}};
+  seen_.kafka.brokers[1].listeners = {{"A", "10.0.0.1", 31001}};
   EXPECT_EQ(bootstrap(), "192.0.2.10:31000,10.0.0.1:31001");
   EXPECT_EQ(told_to_brokers(), "0 A://192.0.2.10:31000 ");
   EXPECT_EQ(disruptive(plan()), 0);
@@ -114,7 +114,7 @@ TEST_F(ClusterAddresses, a_service_that_kubernetes_refuses_delays_its_own_broker
 
 TEST_F(ClusterAddresses, a_changed_node_port_is_told_to_running_brokers) {
   have_listener(R"({"name":"a","port":9094,"type":"nodeport"})");
-  seen_.kafka.brokers[0].listeners = {{"A", {"10.0.0.0", 29999}}};
+  seen_.kafka.brokers[0].listeners = {{"A", "10.0.0.0", 29999}};
   EXPECT_EQ(told_to_brokers(), "0 A://10.0.0.0:30000 ");
 }
 

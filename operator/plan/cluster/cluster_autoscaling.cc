@@ -53,20 +53,20 @@ Bounds bounds_of(const api::KafkaCluster& cluster, int32_t needed) {
 }
 
 // The first broker that does not report its use of CPU. Empty if all do.
-std::string silent_one(const std::vector<admin::BrokerState>& brokers) {
-  for (const admin::BrokerState& broker : brokers) {
-    if (broker.cpu_permille < 0) return name_of(broker.id);
+std::string silent_one(const std::vector<metadata::BrokerReport>& brokers) {
+  for (const metadata::BrokerReport& broker : brokers) {
+    if (broker.load.cpu_permille < 0) return name_of(broker.id);
   }
   return brokers.empty() ? "the cluster" : "";
 }
 
-std::vector<Use> uses_of(const api::Autoscaling& wanted, const std::vector<admin::BrokerState>& brokers) {
+std::vector<Use> uses_of(const api::Autoscaling& wanted, const std::vector<metadata::BrokerReport>& brokers) {
   Use cpu{"their CPU time", 0, wanted.target_cpu_percent};
   Use disk{"their disks", 0, wanted.target_disk_percent};
-  for (const admin::BrokerState& broker : brokers) {
-    cpu.percent += broker.cpu_permille / 10.0;
-    const auto used = static_cast<double>(broker.disk_used_bytes);
-    const double all = used + static_cast<double>(broker.disk_free_bytes);
+  for (const metadata::BrokerReport& broker : brokers) {
+    cpu.percent += broker.load.cpu_permille / 10.0;
+    const auto used = static_cast<double>(broker.load.disk_used_bytes);
+    const double all = used + static_cast<double>(broker.load.disk_free_bytes);
     if (all > 0) disk.percent += 100 * used / all;
   }
   const auto count = static_cast<double>(std::max<size_t>(1, brokers.size()));
@@ -118,7 +118,7 @@ void scale(const api::KafkaCluster& cluster, const Advice& advice, Plan& plan) {
 }  // namespace
 
 Advice advise(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
-  const std::vector<admin::BrokerState>& brokers = observed.kafka.brokers;
+  const std::vector<metadata::BrokerReport>& brokers = observed.kafka.brokers;
   const Bounds bounds = bounds_of(cluster, observed.widest ? observed.widest->replicas : 0);
   Advice advice{.replicas = std::clamp(cluster.replicas, bounds.min, bounds.max)};
   if (advice.replicas != cluster.replicas) {

@@ -20,10 +20,10 @@ class Autoscaling : public ClusterPlanTest {
   }
   void want(const char* autoscaling) { spec()["autoscaling"] = Json::parse(autoscaling); }
   void be_busy(int32_t cpu_percent, int32_t disk_percent = 10) {
-    for (admin::BrokerState& broker : seen_.kafka.brokers) {
-      broker.cpu_permille = 10 * cpu_percent;
-      broker.disk_used_bytes = static_cast<uint64_t>(disk_percent);
-      broker.disk_free_bytes = static_cast<uint64_t>(100 - disk_percent);
+    for (metadata::BrokerReport& broker : seen_.kafka.brokers) {
+      broker.load.cpu_permille = 10 * cpu_percent;
+      broker.load.disk_used_bytes = static_cast<uint64_t>(disk_percent);
+      broker.load.disk_free_bytes = static_cast<uint64_t>(100 - disk_percent);
     }
   }
   int32_t advised() { return advise(cluster(), seen_).replicas; }
@@ -96,7 +96,7 @@ TEST_F(Autoscaling, a_status_at_rest_is_the_same_each_time) {
 TEST_F(Autoscaling, nothing_is_done_without_everybodys_word) {
   be_busy(90);
   EXPECT_EQ(pass(), Words{});
-  seen_.kafka.brokers[1].cpu_permille = -1;
+  seen_.kafka.brokers[1].load.cpu_permille = -1;
   EXPECT_EQ(pass(seconds(500)), Words{});
   EXPECT_EQ(object_["status"]["autoscaling"]["reason"], "the CPU usage of broker 1 is unknown");
   be_busy(90);

@@ -50,10 +50,10 @@ Condition availability(const ClusterObserved& observed) {
             std::to_string(kafka.under_min_isr) + of_all +
                 "reject writes with acks=all, because they have fewer in-sync replicas than min.insync.replicas"};
   }
-  for (const admin::BrokerState& broker : kafka.brokers) {
-    if (broker.fenced || broker.unreadable_leaders == 0) continue;
+  for (const metadata::BrokerReport& broker : kafka.brokers) {
+    if (broker.fenced || broker.load.unreadable_leaders == 0) continue;
     return {type, ConditionStatus::no, "UnreadablePartitions",
-            name_of(broker.id) + " cannot read " + std::to_string(broker.unreadable_leaders) +
+            name_of(broker.id) + " cannot read " + std::to_string(broker.load.unreadable_leaders) +
                 " of the partitions that it leads; its log names them and the cause"};
   }
   return {type, ConditionStatus::yes, "AllPartitionsServed", ""};
@@ -69,7 +69,7 @@ std::optional<Condition> why_not_serving(const ClusterObserved& observed) {
   if (!kafka.is_certain()) return no("NoController", "the brokers have no controller: " + kafka.no_controller);
   std::string down;
   for (const PodFacts& pod : observed.pods) {
-    const admin::BrokerState* const broker = kafka.find(pod.ordinal);
+    const metadata::BrokerReport* const broker = kafka.find(pod.ordinal);
     if (broker != nullptr && broker->fenced) down.append(down.empty() ? "" : ", ").append(pod.name);
   }
   if (!down.empty()) return no("BrokersNotReady", "the controller counts the brokers of these pods as down: " + down);
@@ -80,27 +80,27 @@ std::optional<Condition> why_not_serving(const ClusterObserved& observed) {
 
 bool has_lagging_replicas(const KafkaFacts& kafka) {
   int64_t out_of_sync = 0;
-  for (const admin::BrokerState& broker : kafka.brokers) out_of_sync += broker.out_of_sync();
+  for (const metadata::BrokerReport& broker : kafka.brokers) out_of_sync += broker.out_of_sync();
   return kafka.is_certain() && out_of_sync > kafka.replicas_being_added;
 }
 
-std::string lag_words(const admin::BrokerState& broker) {
-  return std::to_string(broker.out_of_sync()) + " of the " + std::to_string(broker.replicas) + " replicas on " +
+std::string lag_words(const metadata::BrokerReport& broker) {
+  return std::to_string(broker.out_of_sync()) + " of the " + std::to_string(broker.counts.replicas) + " replicas on " +
          name_of(broker.id) + " are not in sync";
 }
 
 void tell_of_replicas(const KafkaFacts& kafka, Plan& plan, Condition& progressing) {
-  for (const admin::BrokerState& broker : kafka.brokers) {
-    if (broker.fenced || broker.unreadable_replicas == 0) continue;
+  for (const metadata::BrokerReport& broker : kafka.brokers) {
+    if (broker.fenced || broker.load.unreadable_replicas == 0) continue;
     warn("UnreadableReplicas",
-         name_of(broker.id) + " cannot read " + std::to_string(broker.unreadable_replicas) +
+         name_of(broker.id) + " cannot read " + std::to_string(broker.load.unreadable_replicas) +
              " of its replicas; its log names them and the cause",
          plan);
   }
   if (!has_lagging_replicas(kafka) || progressing.status != ConditionStatus::no) return;
   progressing = {progressing.type, ConditionStatus::yes, std::string(kCatchingUp),
                  "restarts and evictions wait until all replicas are in sync"};
-  for (const admin::BrokerState& broker : kafka.brokers) {
+  for (const metadata::BrokerReport& broker : kafka.brokers) {
     if (broker.out_of_sync() > 0) plan.blocked_by.push_back({"InSync", name_of(broker.id), lag_words(broker)});
   }
   plan.check_again = std::min(plan.check_again, kCheckMoves);

@@ -28,7 +28,7 @@ std::optional<Condition> why_not_serving(const ClusterObserved& observed);
 bool has_lagging_replicas(const KafkaFacts& kafka);
 
 // "3 of the 12 replicas on broker 2 are not in sync".
-std::string lag_words(const admin::BrokerState& broker);
+std::string lag_words(const metadata::BrokerReport& broker);
 
 // Reports replicas that lag or cannot be read. Changes `progressing` if it has nothing else to say.
 void tell_of_replicas(const KafkaFacts& kafka, Plan& plan, Condition& progressing);

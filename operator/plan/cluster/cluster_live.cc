@@ -59,7 +59,7 @@ void plan_racks(const api::KafkaCluster& cluster, const ClusterObserved& observe
   if (!cluster.rack || !observed.kafka.is_certain()) return;
   std::string without;
   for (const PodFacts& pod : observed.pods) {
-    const admin::BrokerState* const broker = observed.kafka.find(pod.ordinal);
+    const metadata::BrokerReport* const broker = observed.kafka.find(pod.ordinal);
     if (pod.rack.empty() && !pod.node.empty()) without += (without.empty() ? "" : ", ") + pod.node;
     if (broker == nullptr || pod.rack.empty() || broker->rack == pod.rack) continue;
     plan.steps.emplace_back(AlterBrokerConfig{.broker = pod.ordinal, .changes = {{"broker.rack", pod.rack}}});

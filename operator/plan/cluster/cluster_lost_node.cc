@@ -35,7 +35,7 @@ std::string why_needed(int32_t lost, int32_t brokers, const ClusterObserved& obs
     const bool is_there = pod != nullptr && pod->is_ready && !pod->is_deleting;
     if (id != lost && !is_there) return name_of(BrokerId{id}) + " is not ready yet";
   }
-  for (const admin::BrokerState& broker : kafka.brokers) {
+  for (const metadata::BrokerReport& broker : kafka.brokers) {
     if (broker.id.value() == lost) continue;
     if (broker.shutting_down || broker.permit) return name_of(broker.id) + " is about to stop";
     if (std::string why = not_back(broker, observed.find_pod(broker.id.value()), kafka); !why.empty()) return why;
@@ -43,12 +43,12 @@ std::string why_needed(int32_t lost, int32_t brokers, const ClusterObserved& obs
   for (const int32_t id : kafka.silent_voters) {
     if (id != lost) return name_of(BrokerId{id}) + " does not follow the metadata log";
   }
-  const admin::BrokerState* const broker = kafka.find(lost);
+  const metadata::BrokerReport* const broker = kafka.find(lost);
   if (broker == nullptr) return "";
   if (!broker->fenced) return name_of(broker->id) + " still counts as running";
-  if (broker->in_sync == 0) return "";
-  return "the lost volume has the last copy of " + std::to_string(broker->in_sync) + " of its " +
-         std::to_string(broker->replicas) +
+  if (broker->counts.in_sync == 0) return "";
+  return "the lost volume has the last copy of " + std::to_string(broker->counts.in_sync) + " of its " +
+         std::to_string(broker->counts.replicas) +
          " partitions. Bring the node back, or give these partitions up: delete the topics, or run an unclean leader "
          "election";
 }

@@ -25,8 +25,8 @@ class LostNode : public ClusterPlanTest {
                               .size = "1Gi",
                               .cluster_id = "c1",
                               .has_log = true});
-      admin::BrokerState& broker = seen_.kafka.brokers.at(static_cast<size_t>(i));
-      broker.replicas = broker.in_sync = 4;
+      metadata::BrokerReport& broker = seen_.kafka.brokers.at(static_cast<size_t>(i));
+      broker.counts.replicas = broker.counts.in_sync = 4;
     }
     settle();
     for (const int32_t id : lost) {
@@ -34,9 +34,9 @@ class LostNode : public ClusterPlanTest {
       pod.is_ready = false;
       pod.lost_node = "worker";
       pod.created = kube::time_text(kCreated);
-      admin::BrokerState& broker = seen_.kafka.brokers.at(static_cast<size_t>(id));
+      metadata::BrokerReport& broker = seen_.kafka.brokers.at(static_cast<size_t>(id));
       broker.fenced = true;
-      broker.in_sync = 0;
+      broker.counts.in_sync = 0;
     }
   }
   // Writes the status, as the operator does after each pass, and lets time pass.
@@ -118,7 +118,7 @@ TEST_F(LostNode, a_volume_stays_while_a_node_runs_its_pod_or_its_pod_ends) {
 
 TEST_F(LostNode, the_last_copy_of_a_partition_is_never_given_up) {
   wait_long();
-  seen_.kafka.brokers[1].in_sync = 2;
+  seen_.kafka.brokers[1].counts.in_sync = 2;
   expect_to_wait_for("the lost volume has the last copy of 2 of its 4 partitions");
 }
 
@@ -143,7 +143,7 @@ TEST_F(LostNode, nothing_is_replaced_while_another_broker_is_away_stops_or_refil
   seen_.kafka.brokers[0].permit = {.holder = "somebody who drains its node"};
   expect_to_wait_for("broker 0 is about to stop");
   seen_ = rest;
-  seen_.kafka.brokers[0].in_sync = 3;
+  seen_.kafka.brokers[0].counts.in_sync = 3;
   expect_to_wait_for("1 of the 4 replicas on broker 0 are not in sync");
 }
 

@@ -15,6 +15,11 @@ namespace millrace::plan {
 
 namespace {
 
+// Returns "" if the broker's directory is unknown, so that it matches no member of the quorum.
+std::string directory_text(const metadata::BrokerReport& broker) {
+  return broker.directory_id.is_zero() ? std::string() : broker.directory_id.to_string();
+}
+
 bool has_voter(const std::vector<int32_t>& ids, int32_t id) {
   return std::find(ids.begin(), ids.end(), id) != ids.end();
 }
@@ -28,11 +33,11 @@ const QuorumMemberFacts* find(const std::vector<QuorumMemberFacts>& members, int
 // Reports why a running broker cannot vote yet. Brokers that do not run are reported elsewhere.
 bool may_vote(int32_t id, const ClusterObserved& observed, Plan& plan) {
   const PodFacts* const pod = observed.find_pod(id);
-  const admin::BrokerState* const broker = observed.kafka.find(id);
+  const metadata::BrokerReport* const broker = observed.kafka.find(id);
   if (pod == nullptr || !pod->is_ready || pod->is_deleting || broker == nullptr || broker->fenced) return false;
   plan.check_again = std::min(plan.check_again, kCheckSoon);
   const QuorumMemberFacts* const member = observed.quorum ? find(observed.quorum->observers, id) : nullptr;
-  if (member != nullptr && member->directory == broker->directory_id && member->is_caught_up) return true;
+  if (member != nullptr && member->directory == directory_text(*broker) && member->is_caught_up) return true;
   plan.blocked_by.push_back(
       {"Quorum", name_of(BrokerId{id}),
        name_of(BrokerId{id}) + " becomes a voter of the metadata quorum when it has the whole metadata log"});
@@ -40,8 +45,8 @@ bool may_vote(int32_t id, const ClusterObserved& observed, Plan& plan) {
 }
 
 void add_voter(int32_t id, const ClusterObserved& observed, Plan& plan) {
-  const admin::BrokerState& broker = *observed.kafka.find(id);
-  plan.steps.push_back(AddVoter{id, broker.directory_id, broker.rpc.host, broker.rpc.port});
+  const metadata::BrokerReport& broker = *observed.kafka.find(id);
+  plan.steps.push_back(AddVoter{id, directory_text(broker), broker.rpc.host, broker.rpc.port});
   plan.notes.push_back({false, "VoterAdded", name_of(BrokerId{id}) + " is now a voter of the metadata quorum"});
 }
 
@@ -56,8 +61,8 @@ void remove_voter(int32_t id, const ClusterObserved& observed, Plan& plan) {
 // Leaving brokers keep their vote until all replicas have moved, because until then they may still stay.
 bool may_lose_vote(int32_t id, int32_t wanted, const ClusterObserved& observed) {
   if (id < wanted) return true;
-  for (const admin::BrokerState& broker : observed.kafka.brokers) {
-    if (broker.id.value() >= id && (!broker.decommission || broker.decommission->left > 0)) return false;
+  for (const metadata::BrokerReport& broker : observed.kafka.brokers) {
+    if (broker.id.value() >= id && (!broker.decommission || broker.decommission->partitions_left > 0)) return false;
   }
   return true;
 }

@@ -22,10 +22,10 @@ bool is_lopsided(const ClusterObserved& observed) {
   int64_t total = 0;
   int64_t least = INT64_MAX;
   const auto count = static_cast<int64_t>(observed.kafka.brokers.size());
-  for (const admin::BrokerState& broker : observed.kafka.brokers) {
+  for (const metadata::BrokerReport& broker : observed.kafka.brokers) {
     if (broker.fenced) return false;
-    total += broker.replicas;
-    least = std::min<int64_t>(least, broker.replicas);
+    total += broker.counts.replicas;
+    least = std::min<int64_t>(least, broker.counts.replicas);
   }
   return count > 1 && 2 * least * count < total && total - least * count >= 2 * count;
 }

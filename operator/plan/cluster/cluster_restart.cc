@@ -30,7 +30,7 @@ struct Source {
 
 constexpr int kWaits = 5;  // rank of pods that must not restart now
 
-bool lags(const admin::BrokerState& broker, const KafkaFacts& kafka) {
+bool lags(const metadata::BrokerReport& broker, const KafkaFacts& kafka) {
   return broker.out_of_sync() > 0 && has_lagging_replicas(kafka);
 }
 
@@ -44,7 +44,7 @@ bool is_due(const PodFacts& pod, const std::string& wanted_hash, const ClusterOb
 int rank_of(const PodFacts& pod, const std::string& holder, const Source& source, const ClusterObserved& observed) {
   const KafkaFacts& kafka = observed.kafka;
   if (source.is_waited_for_by(pod)) return kWaits;
-  const admin::BrokerState* const broker = kafka.find(pod.ordinal);
+  const metadata::BrokerReport* const broker = kafka.find(pod.ordinal);
   if (!pod.is_ready) return broker == nullptr || broker->fenced ? 0 : 1;
   if (broker != nullptr && (broker->is_permitted_to(holder) || lags(*broker, kafka))) return 2;
   return pod.ordinal == kafka.controller ? 4 : 3;
@@ -87,7 +87,7 @@ void wait_for_pods(const api::KafkaCluster& cluster, const PodFacts& chosen, con
 // back permits of restarts, and no restart waits for them.
 void look_at_permits(const std::string& holder, int32_t staying, int32_t brokers, const PodFacts* chosen,
                      const ClusterObserved& observed, Plan& plan) {
-  for (const admin::BrokerState& broker : observed.kafka.brokers) {
+  for (const metadata::BrokerReport& broker : observed.kafka.brokers) {
     const int32_t id = broker.id.value();
     const bool leaves = id >= staying;
     if (leaves && id + 1 >= brokers) continue;
@@ -107,7 +107,7 @@ void look_at_permits(const std::string& holder, int32_t staying, int32_t brokers
 // due for a restart themselves do not count, because they may need it to catch up.
 void wait_for_replicas(const std::string& holder, int32_t staying, const std::string& wanted_hash,
                        const PodFacts& chosen, const ClusterObserved& observed, Plan& plan) {
-  for (const admin::BrokerState& broker : observed.kafka.brokers) {
+  for (const metadata::BrokerReport& broker : observed.kafka.brokers) {
     const PodFacts* const pod = observed.find_pod(broker.id.value());
     if (pod == nullptr || !pod->is_ready || pod->ordinal >= staying || is_due(*pod, wanted_hash, observed)) continue;
     if (broker.is_permitted_to(holder) || !lags(broker, observed.kafka)) continue;
@@ -144,7 +144,7 @@ std::string why_no_refill(const api::KafkaCluster& cluster, const ClusterObserve
   const KafkaFacts& kafka = observed.kafka;
   const auto voters = static_cast<size_t>(desired::voters_of(cluster.replicas));
   if (voters == 1) return "only one broker votes on metadata. Raise spec.replicas to 3";
-  for (const admin::BrokerState& broker : kafka.brokers) {
+  for (const metadata::BrokerReport& broker : kafka.brokers) {
     if (std::string why = not_back(broker, observed.find_pod(broker.id.value()), kafka); !why.empty()) return why;
   }
   const bool is_whole = kafka.voters.size() >= voters && kafka.silent_voters.empty();
@@ -154,9 +154,9 @@ std::string why_no_refill(const api::KafkaCluster& cluster, const ClusterObserve
 // Why the disk of a broker that is not ready may have the last copy of some data; "" if it has none.
 std::string why_last_copy(const PodFacts& chosen, const ClusterObserved& observed) {
   const KafkaFacts& kafka = observed.kafka;
-  const admin::BrokerState* const broker = kafka.find(chosen.ordinal);
+  const metadata::BrokerReport* const broker = kafka.find(chosen.ordinal);
   // A partition without a leader may wait for a replica that is no longer in its in-sync set.
-  if (kafka.is_certain() && (broker == nullptr || (broker->in_sync == 0 && kafka.leaderless == 0))) return "";
+  if (kafka.is_certain() && (broker == nullptr || (broker->counts.in_sync == 0 && kafka.leaderless == 0))) return "";
   return "the disk may have the last copy of some data. To give that data up, delete the pod";
 }
 
@@ -193,7 +193,7 @@ void wait_for_permit(const PodFacts& pod, const std::string& what_for, const Con
 bool may_restart_unready(const PodFacts& pod, const ClusterObserved& observed, Plan& plan) {
   const ControllerReply* const answer = answer_about(pod, observed, plan);
   if (answer == nullptr || answer->is_granted) return answer != nullptr;
-  const admin::BrokerState* const broker = observed.kafka.find(pod.ordinal);
+  const metadata::BrokerReport* const broker = observed.kafka.find(pod.ordinal);
   const bool was_there = observed.kafka.is_certain() && broker != nullptr && !broker->fenced;
   if (answer->refusals.empty() && !was_there && !answer->is_here) return true;
   wait_for_permit(pod, "restart", *answer, plan);
@@ -214,7 +214,7 @@ bool restarts_need_refill(const api::KafkaCluster& cluster, const ClusterObserve
   return cluster.storage.type == api::StorageType::ephemeral && cluster.replicas > 1 && has_served(cluster, observed);
 }
 
-std::string not_back(const admin::BrokerState& broker, const PodFacts* pod, const KafkaFacts& kafka) {
+std::string not_back(const metadata::BrokerReport& broker, const PodFacts* pod, const KafkaFacts& kafka) {
   const std::string name = name_of(broker.id);
   if (pod == nullptr || pod->is_deleting || !pod->is_ready) return name + " is not ready yet";
   if (!kafka.no_controller.empty()) return "it is unknown whether " + name + " is in sync: " + kafka.no_controller;

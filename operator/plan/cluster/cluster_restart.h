@@ -12,7 +12,7 @@ namespace millrace::plan {
 bool ask_to_stop(const PodFacts& pod, const std::string& what_for, const ClusterObserved& observed, Plan& plan);
 // Why the broker has not recovered from its restart yet. "" if it has. A ready broker may still lack records that were
 // written while it was away.
-std::string not_back(const admin::BrokerState& broker, const PodFacts* pod, const KafkaFacts& kafka);
+std::string not_back(const metadata::BrokerReport& broker, const PodFacts* pod, const KafkaFacts& kafka);
 // Releases permits that are no longer needed. Then adds one of these, if a pod is outdated: the restart of the next
 // pod, what that restart waits for, or the question whether the broker may stop. Brokers numbered `staying` and higher
 // are leaving; plan_scale() uses the permits to stop them.

@@ -11,7 +11,7 @@ class ClusterRestart : public ClusterPlanTest {
  protected:
   ClusterRestart() { have_brokers(3); }
   void outdate(int32_t ordinal) { seen_.pods[static_cast<size_t>(ordinal)].template_hash = "old"; }
-  admin::BrokerState& broker(int32_t id) { return seen_.kafka.brokers[static_cast<size_t>(id)]; }
+  metadata::BrokerReport& broker(int32_t id) { return seen_.kafka.brokers[static_cast<size_t>(id)]; }
   void expect_block(const std::string& rule, const std::string& object, const std::string& words) {
     const Plan made = plan();
     EXPECT_EQ(disruptive(made), 0) << words;
@@ -56,24 +56,24 @@ TEST_F(ClusterRestart, without_a_controller_nobody_is_asked_and_nothing_that_ser
 
 TEST_F(ClusterRestart, the_next_waits_until_the_one_before_is_ready_let_in_and_in_sync_and_its_permit_is_given_back) {
   outdate(1);
-  broker(0).permit = admin::StopPermit{.holder = holder_};
+  broker(0).permit = metadata::StopPermit{.holder = holder_};
   broker(0).fenced = true;
   expect_block("InSync", "broker 0", "broker 0 is not part of the cluster yet");
   broker(0).fenced = false;
-  broker(0).replicas = 10;
-  broker(0).in_sync = 7;
+  broker(0).counts.replicas = 10;
+  broker(0).counts.in_sync = 7;
   expect_block("InSync", "broker 0", "3 of the 10 replicas on broker 0 are not in sync");
-  broker(0).in_sync = 10;
+  broker(0).counts.in_sync = 10;
   EXPECT_EQ(steps(), (Words{"release the permit to stop broker 0", "restart pod orders-kafka-1"}));
   seen_.pods[1] = pod(1);
   EXPECT_EQ(steps(), Words{"release the permit to stop broker 0"}) << "also when nothing is left to restart";
-  broker(0).permit = admin::StopPermit{.holder = "somebody else"};
+  broker(0).permit = metadata::StopPermit{.holder = "somebody else"};
   EXPECT_EQ(steps(), Words{}) << "what others hold is theirs";
 }
 
 TEST_F(ClusterRestart, after_a_crash_the_broker_whose_permit_is_held_goes_on) {
   for (int32_t i = 0; i < 3; ++i) outdate(i);
-  broker(1).permit = admin::StopPermit{.holder = holder_};
+  broker(1).permit = metadata::StopPermit{.holder = holder_};
   EXPECT_EQ(steps(), Words{"restart pod orders-kafka-1"}) << "before the pod was deleted";
   seen_.pods[1] = pod(1);
   seen_.pods[1].is_ready = false;
@@ -97,7 +97,7 @@ TEST_F(ClusterRestart, an_ephemeral_broker_restarts_only_while_the_others_can_re
   seen_.kafka.silent_voters = {1};
   expect_block("EphemeralStorage", "pod orders-kafka-0", "not all voters have the metadata log");
   seen_.kafka.silent_voters.clear();
-  ++seen_.kafka.brokers[1].replicas;
+  ++seen_.kafka.brokers[1].counts.replicas;
   expect_block("EphemeralStorage", "pod orders-kafka-1", "on broker 1 are not in sync");
 }
 
@@ -106,14 +106,14 @@ TEST_F(ClusterRestart, an_ephemeral_broker_that_is_down_keeps_a_disk_that_may_ha
   seen_.owned = desired::objects_of(cluster(), defaults_, "c1");
   seen_.pods[0].is_ready = false;
   seen_.kafka.brokers[0].fenced = true;
-  seen_.kafka.brokers[0].in_sync = 0;
+  seen_.kafka.brokers[0].counts.in_sync = 0;
   EXPECT_EQ(steps(), Words{"restart pod orders-kafka-0"});
   answer_ = {.error = "timed out"};
   expect_block("Permit", "pod orders-kafka-0", "timed out");
   seen_.kafka.leaderless = 1;
   expect_block("EphemeralStorage", "pod orders-kafka-0", "last copy");
   seen_.kafka.leaderless = 0;
-  seen_.kafka.brokers[0].in_sync = 1;
+  seen_.kafka.brokers[0].counts.in_sync = 1;
   expect_block("EphemeralStorage", "pod orders-kafka-0", "last copy");
   seen_.kafka = {.is_reachable = false, .error = "connection refused"};
   expect_block("EphemeralStorage", "pod orders-kafka-0", "last copy");
@@ -166,7 +166,7 @@ TEST_F(ClusterRestart, a_broker_that_counts_as_gone_waits_for_no_permit_and_goes
 
 TEST_F(ClusterRestart, a_broker_that_leaves_after_another_one_gives_the_permit_of_its_restart_back) {
   have_brokers(5);
-  broker(3).permit = broker(4).permit = admin::StopPermit{.holder = holder_};
+  broker(3).permit = broker(4).permit = metadata::StopPermit{.holder = holder_};
   Plan made;
   plan_restart(cluster(), 3, hash(), seen_, made);
   ASSERT_EQ(made.steps.size(), 1u) << "broker 4 goes next, under its permit";
@@ -194,9 +194,9 @@ TEST_F(ClusterRestart, never_are_two_brokers_down_by_our_hand) {
       one.is_ready = (bits & 2) == 0;
       one.is_deleting = (bits & 4) != 0;
       const bool is_gone = (bits & 8) != 0;
-      admin::BrokerState& facts = now.seen.kafka.brokers[static_cast<size_t>(i)];
-      if (bits & 16) facts.replicas = facts.in_sync + 1;
-      if (bits & 32) facts.permit = admin::StopPermit{.holder = holder_};
+      metadata::BrokerReport& facts = now.seen.kafka.brokers[static_cast<size_t>(i)];
+      if (bits & 16) facts.counts.replicas = facts.counts.in_sync + 1;
+      if (bits & 32) facts.permit = metadata::StopPermit{.holder = holder_};
       if (!is_gone) now.seen.pods.push_back(one);
       now.going += is_gone || one.is_deleting ? 1 : 0;
       now.is_outdated = now.is_outdated || (!is_gone && !one.is_deleting && (bits & 1) != 0);
@@ -244,7 +244,7 @@ class LargeClusterRestart : public ClusterRestart {
     seen_.pods[static_cast<size_t>(id)] = pod(id);
     seen_.pods[static_cast<size_t>(id)].is_ready = false;
     broker(id).fenced = true;
-    broker(id).permit = admin::StopPermit{.holder = holder_};
+    broker(id).permit = metadata::StopPermit{.holder = holder_};
   }
 };
 
@@ -285,7 +285,7 @@ TEST_F(ClusterRestart, the_brokers_of_a_small_cluster_restart_one_at_a_time) {
   have_brokers(5);
   for (int32_t i = 2; i < 5; ++i) outdate(i);
   seen_.pods[1].is_ready = false;
-  broker(1).permit = admin::StopPermit{.holder = holder_};
+  broker(1).permit = metadata::StopPermit{.holder = holder_};
   EXPECT_EQ(steps(), Words{});
 }
 

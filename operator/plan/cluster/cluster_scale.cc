@@ -39,14 +39,15 @@ std::string lack_of_room(const api::KafkaCluster& cluster, const ClusterObserved
   uint64_t moves = 0;
   uint64_t room = UINT64_MAX;
   int32_t fullest = 0;
-  for (const admin::BrokerState& broker : observed.kafka.brokers) {
-    const uint64_t disk = broker.disk_used_bytes + broker.disk_free_bytes;
+  for (const metadata::BrokerReport& broker : observed.kafka.brokers) {
+    const uint64_t disk = broker.load.disk_used_bytes + broker.load.disk_free_bytes;
     if (broker.id.value() >= cluster.replicas) {
       if (broker.decommission) return "";
-      moves += broker.log_bytes;
+      const auto size = observed.kafka.log_bytes.find(broker.id);
+      if (size != observed.kafka.log_bytes.end()) moves += size->second;
     } else if (disk > 0) {
       const uint64_t usable = disk / 100 * kFullPercentMax;
-      const uint64_t left = usable - std::min(usable, broker.disk_used_bytes);
+      const uint64_t left = usable - std::min(usable, broker.load.disk_used_bytes);
       if (left < room) fullest = broker.id.value();
       room = std::min(room, left);
     }
@@ -60,8 +61,8 @@ std::string lack_of_room(const api::KafkaCluster& cluster, const ClusterObserved
          " % full. No broker is removed. Increase spec.storage.size or shorten the retention of topics first";
 }
 
-std::string progress_of(int32_t broker, const admin::Decommission& facts) {
-  std::string words = name_of(BrokerId{broker}) + " is leaving: " + std::to_string(facts.left) +
+std::string progress_of(int32_t broker, const metadata::DecommissionProgress& facts) {
+  std::string words = name_of(BrokerId{broker}) + " is leaving: " + std::to_string(facts.partitions_left) +
                       " partitions still have a replica on it, " + std::to_string(facts.moving) + " of them are moving";
   if (facts.stuck > 0) {
     words += "; no other broker can take " + (facts.first_stuck ? facts.first_stuck->to_string() : "a partition") +
@@ -86,7 +87,7 @@ class Leaving {
       : now_(now), observed_(observed), defaults_(defaults), plan_(plan) {}
 
   // All leaving brokers stop taking replicas at once, so that no replica moves twice.
-  void decommission(const admin::BrokerState& broker) {
+  void decommission(const metadata::BrokerReport& broker) {
     if (broker.decommission) return;
     plan_.steps.push_back(DecommissionBroker{broker.id.value()});
     plan_.notes.push_back(
@@ -96,9 +97,9 @@ class Leaving {
   // The next step for the broker whose turn it is.
   void go(int32_t id) {
     plan_.check_again = std::min(plan_.check_again, kCheckMoves);
-    const admin::BrokerState* const broker = observed_.kafka.find(id);
+    const metadata::BrokerReport* const broker = observed_.kafka.find(id);
     if (broker != nullptr && !broker->decommission) return;
-    if (broker != nullptr && broker->decommission->left > 0) {
+    if (broker != nullptr && broker->decommission->partitions_left > 0) {
       return block("Decommission", id, progress_of(id, *broker->decommission));
     }
     const std::vector<int32_t>& voters = observed_.kafka.voters;
@@ -120,11 +121,11 @@ class Leaving {
     plan_.blocked_by.push_back({rule, name_of(BrokerId{id}), message});
   }
 
-  void take_pod(int32_t id, const admin::BrokerState* broker) {
+  void take_pod(int32_t id, const metadata::BrokerReport* broker) {
     if (plan_.ask || has_disruptive(plan_) || !plan_.blocked_by.empty()) return;
     const std::string holder = permit_holder(now_);
     for (const PodFacts& pod : observed_.pods) {
-      const admin::BrokerState* const facts = observed_.kafka.find(pod.ordinal);
+      const metadata::BrokerReport* const facts = observed_.kafka.find(pod.ordinal);
       const bool is_held = facts != nullptr && facts->is_permitted_to(holder);
       if (pod.ordinal != id && (pod.is_deleting || is_held)) {
         return block("OneAtATime", pod.ordinal,
@@ -148,8 +149,9 @@ class Leaving {
 bool has_to_go(const api::KafkaCluster& cluster, const api::KafkaCluster& now, const ClusterObserved& observed) {
   const auto& brokers = observed.kafka.brokers;
   return cluster.replicas < now.replicas ||
-         std::any_of(brokers.begin(), brokers.end(),
-                     [&](const admin::BrokerState& one) { return one.id.value() >= now.replicas || one.decommission; });
+         std::any_of(brokers.begin(), brokers.end(), [&](const metadata::BrokerReport& one) {
+           return one.id.value() >= now.replicas || one.decommission;
+         });
 }
 
 // A topic of the brokers with more replicas than the smaller cluster has brokers; empty: none.
@@ -201,7 +203,7 @@ void plan_scale(int32_t wanted, const api::KafkaCluster& now, const ClusterObser
   if (!observed.kafka.is_certain()) return;
   Leaving leaving(now, observed, defaults, plan);
   int32_t highest = now.replicas - 1;
-  for (const admin::BrokerState& broker : observed.kafka.brokers) {
+  for (const metadata::BrokerReport& broker : observed.kafka.brokers) {
     highest = std::max(highest, broker.id.value());
     if (broker.id.value() >= wanted) {
       leaving.decommission(broker);

@@ -8,6 +8,9 @@
 namespace millrace::plan {
 namespace {
 
+Uuid directory_of(int32_t id) { return Uuid::from_random(1, static_cast<uint64_t>(id) + 1); }
+QuorumMemberFacts member_of(int32_t id, bool is_caught_up) { return {id, directory_of(id).to_string(), is_caught_up}; }
+
 class ClusterScale : public ClusterPlanTest {
  protected:
   ClusterScale() { have(4, 3); }
@@ -18,11 +21,11 @@ class ClusterScale : public ClusterPlanTest {
     seen_.kafka.voters.clear();
     seen_.quorum.emplace();
     for (int32_t id = 0; id < count; ++id) {
-      admin::BrokerState& one = broker(id);
-      one.replicas = one.in_sync = 9;
-      one.directory_id = "d" + std::to_string(id);
+      metadata::BrokerReport& one = broker(id);
+      one.counts.replicas = one.counts.in_sync = 9;
+      one.directory_id = directory_of(id);
       one.rpc = {"h", 9091};
-      const QuorumMemberFacts member{id, one.directory_id, true};
+      const QuorumMemberFacts member = member_of(id, true);
       if (id < desired::voters_of(count)) {
         seen_.kafka.voters.push_back(id);
         seen_.quorum->voters.push_back(member);
@@ -32,10 +35,10 @@ class ClusterScale : public ClusterPlanTest {
     }
     seen_.widest = WidestTopic{"payments", 3};
   }
-  admin::BrokerState& broker(int32_t id) { return seen_.kafka.brokers.at(static_cast<size_t>(id)); }
+  metadata::BrokerReport& broker(int32_t id) { return seen_.kafka.brokers.at(static_cast<size_t>(id)); }
   void drained(int32_t id) {
-    broker(id).replicas = broker(id).in_sync = 0;
-    broker(id).decommission = admin::Decommission{};
+    broker(id).counts.replicas = broker(id).counts.in_sync = 0;
+    broker(id).decommission = metadata::DecommissionProgress{};
   }
   void shrink_set(int32_t replicas) {
     Json set = seen_.owned.back().json();
@@ -53,7 +56,7 @@ TEST_F(ClusterScale, a_broker_leaves_step_by_step) {
   EXPECT_EQ(steps(), Words{"decommission broker 3"});
   EXPECT_EQ(progressing().reason, "ScalingDown");
   EXPECT_EQ(ready().status, ConditionStatus::yes) << "it serves all the while";
-  broker(3).decommission = admin::Decommission{.left = 9, .moving = 2};
+  broker(3).decommission = metadata::DecommissionProgress{.partitions_left = 9, .moving = 2};
   EXPECT_EQ(steps(), Words{});
   EXPECT_EQ(blocked(),
             "Decommission: broker 3 is leaving: 9 partitions still have a replica on it, 2 of them are moving");
@@ -61,8 +64,8 @@ TEST_F(ClusterScale, a_broker_leaves_step_by_step) {
   EXPECT_EQ(blocked(),
             "Decommission: broker 3 is leaving: 9 partitions still have a replica on it, 2 of them are moving; about "
             "40 s left");
-  broker(3).decommission =
-      admin::Decommission{.left = 9, .stuck = 2, .first_stuck = admin::PartitionName{"payments", 4}};
+  broker(3).decommission = metadata::DecommissionProgress{
+      .partitions_left = 9, .stuck = 2, .first_stuck = metadata::PartitionName{"payments", PartitionIndex{4}}};
   EXPECT_NE(blocked().find("no other broker can take payments-4 and 1 others"), std::string::npos) << blocked();
   drained(3);
   EXPECT_EQ(steps(), Words{"remove broker 3"});
@@ -96,7 +99,7 @@ TEST_F(ClusterScale, a_broker_is_removed_only_when_the_controller_agrees) {
 
 TEST_F(ClusterScale, the_permit_of_a_removal_is_kept_until_the_broker_has_left) {
   drained(3);
-  broker(3).permit = admin::StopPermit{.holder = holder_};
+  broker(3).permit = metadata::StopPermit{.holder = holder_};
   EXPECT_EQ(steps(), Words{"remove broker 3"}) << "an operator before this one was granted it";
   spec()["replicas"] = 4;
   EXPECT_EQ(steps(), (Words{"release the permit to stop broker 3", "cancel the decommission of broker 3"}));
@@ -111,7 +114,7 @@ TEST_F(ClusterScale, an_ephemeral_cluster_does_not_shrink_to_one_broker) {
 
 TEST_F(ClusterScale, fewer_brokers_than_a_topic_has_replicas_is_refused_and_names_it) {
   spec()["replicas"] = 2;
-  broker(3).decommission = admin::Decommission{.left = 9};
+  broker(3).decommission = metadata::DecommissionProgress{.partitions_left = 9};
   EXPECT_EQ(steps(), Words{"cancel the decommission of broker 3"}) << "what was begun is taken back";
   broker(3).decommission.reset();
   EXPECT_EQ(steps(), Words{});
@@ -161,7 +164,7 @@ TEST_F(ClusterScale, the_state_of_transactions_has_as_many_replicas_as_the_clust
 }
 
 TEST_F(ClusterScale, nobody_leaves_and_nobody_is_kept_while_it_cannot_be_said_who_may) {
-  broker(3).decommission = admin::Decommission{.left = 0};
+  broker(3).decommission = metadata::DecommissionProgress{.partitions_left = 0};
   seen_.widest.reset();
   EXPECT_EQ(steps(), Words{});
   EXPECT_NE(blocked().find("it is unknown which replicas are on the brokers"), std::string::npos) << blocked();
@@ -171,7 +174,7 @@ TEST_F(ClusterScale, nobody_leaves_and_nobody_is_kept_while_it_cannot_be_said_wh
 }
 
 TEST_F(ClusterScale, editing_the_number_back_cancels_what_was_begun) {
-  broker(3).decommission = admin::Decommission{.left = 4, .moving = 1};
+  broker(3).decommission = metadata::DecommissionProgress{.partitions_left = 4, .moving = 1};
   spec()["replicas"] = 4;
   EXPECT_EQ(steps(), Words{"cancel the decommission of broker 3"});
   EXPECT_EQ(ready().status, ConditionStatus::yes);
@@ -181,7 +184,7 @@ TEST_F(ClusterScale, all_that_leave_stop_taking_replicas_at_once_and_go_one_afte
   have(6, 4);
   EXPECT_EQ(steps(), (Words{"decommission broker 4", "decommission broker 5"}));
   drained(4);
-  broker(5).decommission = admin::Decommission{.left = 1, .moving = 1};
+  broker(5).decommission = metadata::DecommissionProgress{.partitions_left = 1, .moving = 1};
   EXPECT_EQ(steps(), Words{}) << "the highest first";
   drained(5);
   EXPECT_EQ(steps(), Words{"remove broker 4 from the metadata quorum"}) << "three voters are enough for four";
@@ -196,8 +199,8 @@ TEST_F(ClusterScale, a_restart_goes_before_a_removal_and_neither_joins_the_other
   seen_.pods[0].template_hash = "old";
   EXPECT_EQ(steps(), Words{"restart pod orders-kafka-0"});
   seen_.pods[0] = pod(0);
-  broker(0).permit = admin::StopPermit{.holder = holder_};
-  broker(0).in_sync = 8;
+  broker(0).permit = metadata::StopPermit{.holder = holder_};
+  broker(0).counts.in_sync = 8;
   EXPECT_EQ(steps(), Words{"apply PodDisruptionBudget shop/orders-kafka"}) << "the one that was restarted is not back";
   EXPECT_NE(blocked().find("leaves when pod orders-kafka-0 is ready again"), std::string::npos) << blocked();
 }
@@ -207,7 +210,7 @@ TEST_F(ClusterScale, claims_go_with_their_broker_when_they_are_to) {
   spec()["storage"]["deleteClaim"] = true;
   seen_.claims = {{.name = "data-orders-kafka-3", .uid = "u3", .ordinal = 3, .cluster_id = "c1"}};
   EXPECT_EQ(steps(), Words{}) << "its broker did not leave, it may have all that is left of something";
-  seen_.kafka.brokers.push_back({.id = BrokerId{3}, .decommission = admin::Decommission{}});
+  seen_.kafka.brokers.push_back({.id = BrokerId{3}, .decommission = metadata::DecommissionProgress{}});
   EXPECT_EQ(steps(), (Words{"mark claim data-orders-kafka-3", "unregister broker 3"}));
   seen_.claims[0].is_empty_handed = true;
   EXPECT_EQ(steps(), Words{"unregister broker 3"}) << "not before it has left";
@@ -222,24 +225,24 @@ TEST_F(ClusterScale, brokers_stay_whose_data_would_fill_the_disks_of_the_others)
   seen_.widest = WidestTopic{"payments", 2};
   seen_.offsets = OwnTopicFacts{.replicas = 2};
   constexpr uint64_t kGiB = uint64_t{1} << 30;
-  for (admin::BrokerState& one : seen_.kafka.brokers) {
-    one.log_bytes = one.disk_used_bytes = 60 * kGiB;
-    one.disk_free_bytes = 40 * kGiB;
+  for (metadata::BrokerReport& one : seen_.kafka.brokers) {
+    seen_.kafka.log_bytes[one.id] = one.load.disk_used_bytes = 60 * kGiB;
+    one.load.disk_free_bytes = 40 * kGiB;
   }
   EXPECT_EQ(steps(), Words{});
   EXPECT_EQ(ready().reason, "CannotScaleDown");
   for (const char* part : {"120.0 GiB would move", "60.0 GiB to each", "room for 30.0 GiB", "spec.storage.size"}) {
     EXPECT_NE(ready().message.find(part), std::string::npos) << ready().message;
   }
-  for (admin::BrokerState& one : seen_.kafka.brokers) one.disk_free_bytes = 140 * kGiB;
+  for (metadata::BrokerReport& one : seen_.kafka.brokers) one.load.disk_free_bytes = 140 * kGiB;
   EXPECT_EQ(steps(), (Words{"decommission broker 2", "decommission broker 3"}));
 }
 
 TEST_F(ClusterScale, the_first_votes_are_given_when_all_who_are_to_vote_can) {
   have(3, 3);
   seen_.kafka.voters = {0};
-  seen_.quorum->voters = {{0, "d0", true}};
-  seen_.quorum->observers = {{1, "d1", true}, {2, "d2", true}};
+  seen_.quorum->voters = {member_of(0, true)};
+  seen_.quorum->observers = {member_of(1, true), member_of(2, true)};
   seen_.pods.pop_back();
   EXPECT_EQ(steps(), Words{}) << "of two voters none may be lost";
   seen_.pods.push_back(pod(2));
@@ -249,8 +252,8 @@ TEST_F(ClusterScale, the_first_votes_are_given_when_all_who_are_to_vote_can) {
 TEST_F(ClusterScale, one_broker_that_does_not_come_keeps_the_others_from_no_vote) {
   have(5, 5);
   seen_.kafka.voters = {0};
-  seen_.quorum->voters = {{0, "d0", true}};
-  seen_.quorum->observers = {{1, "d1", true}, {2, "d2", true}, {3, "d3", true}, {4, "d4", true}};
+  seen_.quorum->voters = {member_of(0, true)};
+  seen_.quorum->observers = {member_of(1, true), member_of(2, true), member_of(3, true), member_of(4, true)};
   seen_.pods.pop_back();
   EXPECT_EQ(steps(), Words{"add broker 1 to the metadata quorum"});
   seen_.kafka.voters = {0, 1};
@@ -262,7 +265,7 @@ TEST_F(ClusterScale, one_broker_that_does_not_come_keeps_the_others_from_no_vote
 TEST_F(ClusterScale, a_broker_that_is_not_ready_gets_its_configuration_before_anybody_gets_a_vote) {
   have(3, 3);
   seen_.kafka.voters = {0};
-  seen_.quorum->observers = {{1, "d1", true}, {2, "d2", true}};
+  seen_.quorum->observers = {member_of(1, true), member_of(2, true)};
   seen_.pods[0].is_ready = false;
   EXPECT_EQ(steps(), Words{"add broker 1 to the metadata quorum"});
   seen_.pods[0].template_hash = "old";
@@ -272,13 +275,13 @@ TEST_F(ClusterScale, a_broker_that_is_not_ready_gets_its_configuration_before_an
 TEST_F(ClusterScale, voters_are_added_one_at_a_time_once_they_have_the_log) {
   have(5, 5);
   seen_.kafka.voters = {0, 1, 2};
-  seen_.quorum->observers = {{3, "d3", false}, {4, "d4", true}};
+  seen_.quorum->observers = {member_of(3, false), member_of(4, true)};
   EXPECT_EQ(steps(), Words{});
   EXPECT_NE(blocked().find("broker 3 becomes a voter of the metadata quorum when it has the whole metadata log"),
             std::string::npos);
   seen_.quorum->observers[0].is_caught_up = true;
   EXPECT_EQ(steps(), Words{"add broker 3 to the metadata quorum"});
-  broker(3).directory_id = "another";
+  broker(3).directory_id = directory_of(99);
   EXPECT_EQ(steps(), Words{}) << "it has come back with an empty disk";
   seen_.kafka.voters = {0, 1, 2, 3};
   EXPECT_EQ(steps(), Words{"add broker 4 to the metadata quorum"});
@@ -295,7 +298,7 @@ TEST_F(ClusterScale, quorum_follows_replicas) {
 
 TEST_F(ClusterScale, replicas_move_to_a_broker_that_has_far_fewer_until_all_is_even) {
   have(4, 4);
-  broker(3).replicas = broker(3).in_sync = 0;
+  broker(3).counts.replicas = broker(3).counts.in_sync = 0;
   answer_ = {.moves = 5, .moves_left = 2};
   EXPECT_EQ(plan_cluster(cluster(), seen_, defaults_).ask, (Question{Question::Kind::count_moves, 0}))
       << "it is said first, so that it is not forgotten";
@@ -306,13 +309,13 @@ TEST_F(ClusterScale, replicas_move_to_a_broker_that_has_far_fewer_until_all_is_e
   answer_.moves_remaining = std::chrono::minutes(12);
   EXPECT_EQ(progressing().message,
             "replicas are moving to brokers that have fewer: 5 moves in progress, 2 to follow; about 12 min left");
-  broker(3).replicas = broker(3).in_sync = 6;
+  broker(3).counts.replicas = broker(3).counts.in_sync = 6;
   EXPECT_TRUE(plan_cluster(cluster(), seen_, defaults_).ask) << "it goes on although the worst is over";
   answer_ = {};
   EXPECT_EQ(progressing().reason, "UpToDate");
   object_.erase("status");
   EXPECT_FALSE(plan_cluster(cluster(), seen_, defaults_).ask) << "a small difference is none of ours";
-  broker(3).replicas = broker(3).in_sync = 0;
+  broker(3).counts.replicas = broker(3).counts.in_sync = 0;
   seen_.pods[1].is_ready = false;
   EXPECT_FALSE(plan_cluster(cluster(), seen_, defaults_).ask) << "not while anything else is to be done";
 }
@@ -343,19 +346,19 @@ TEST_F(ClusterScale, never_is_a_broker_taken_away_that_others_need) {
     for (int id = 0; id < 2; ++id) {
       const int bits = mask >> (3 + 5 * id);
       const int32_t which = 2 + id;
-      if (bits & 1) broker(which).decommission = admin::Decommission{.left = (bits & 2) ? 3 : 0};
+      if (bits & 1) broker(which).decommission = metadata::DecommissionProgress{.partitions_left = (bits & 2) ? 3 : 0};
       if (bits & 4) seen_.pods[static_cast<size_t>(which)].template_hash = "old";
       if (bits & 8) seen_.pods[static_cast<size_t>(which)].is_deleting = true;
-      if (bits & 16) broker(which).permit = admin::StopPermit{.holder = holder_};
+      if (bits & 16) broker(which).permit = metadata::StopPermit{.holder = holder_};
     }
     const Plan made = plan();
     ASSERT_LE(disruptive(made), 1) << mask;
     for (const Step& step : made.steps) {
       const auto* removal = std::get_if<RemoveBroker>(&step);
       if (removal == nullptr) continue;
-      const admin::BrokerState& gone = broker(removal->broker);
+      const metadata::BrokerReport& gone = broker(removal->broker);
       ASSERT_EQ(removal->broker, 3) << mask << ": the highest";
-      ASSERT_TRUE(gone.decommission && gone.decommission->left == 0) << mask;
+      ASSERT_TRUE(gone.decommission && gone.decommission->partitions_left == 0) << mask;
       ASSERT_GE(removal->set.number_at({"spec", "replicas"}), seen_.widest->replicas) << mask;
       ASSERT_FALSE(seen_.pods[2].is_deleting) << mask;
       ASSERT_EQ(std::count(seen_.kafka.voters.begin(), seen_.kafka.voters.end(), 3), 0) << mask;
@@ -365,7 +368,7 @@ TEST_F(ClusterScale, never_is_a_broker_taken_away_that_others_need) {
 
 TEST_F(ClusterScale, no_rebalance_begins_if_the_racks_allow_no_move) {
   have(4, 4);
-  broker(3).replicas = broker(3).in_sync = 0;
+  broker(3).counts.replicas = broker(3).counts.in_sync = 0;
   answer_ = {};
   EXPECT_EQ(progressing().reason, "UpToDate");
 }

@@ -19,11 +19,12 @@ std::vector<api::BrokerStatus> brokers(const ClusterObserved& observed) {
   std::vector<api::BrokerStatus> result;
   for (const PodFacts& pod : observed.pods) {
     api::BrokerStatus row{.id = pod.ordinal, .pod = pod.name, .ready = pod.is_ready};
-    const auto known = std::find_if(observed.kafka.brokers.begin(), observed.kafka.brokers.end(),
-                                    [&](const admin::BrokerState& broker) { return broker.id.value() == pod.ordinal; });
+    const auto known =
+        std::find_if(observed.kafka.brokers.begin(), observed.kafka.brokers.end(),
+                     [&](const metadata::BrokerReport& broker) { return broker.id.value() == pod.ordinal; });
     if (known != observed.kafka.brokers.end()) {
-      row.leaders = known->leaders;
-      row.partitions = known->replicas;
+      row.leaders = known->counts.leaders;
+      row.partitions = known->counts.replicas;
       if (!known->rack.empty()) row.rack = known->rack;
     }
     result.push_back(std::move(row));

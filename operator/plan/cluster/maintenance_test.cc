@@ -97,7 +97,7 @@ TEST_F(Maintenance, restarts_on_one_machine_wait_for_no_window) {
 }
 
 TEST_F(Maintenance, a_permit_is_given_back_when_the_window_ends_before_the_restart) {
-  seen_.kafka.brokers[1].permit = admin::StopPermit{.holder = holder_};
+  seen_.kafka.brokers[1].permit = metadata::StopPermit{.holder = holder_};
   EXPECT_EQ(steps(), Words{"release the permit to stop broker 1"});
 }
 

@@ -9,7 +9,7 @@ namespace {
 constexpr int32_t kBrokersMin = 6;  // in smaller clusters, each broker is a large part of the capacity
 constexpr int32_t kAwayOneIn = 3;   // at most this part of the brokers is away
 
-bool serves(const PodFacts* pod, const admin::BrokerState* broker) {
+bool serves(const PodFacts* pod, const metadata::BrokerReport* broker) {
   return pod != nullptr && pod->is_ready && !pod->is_deleting && broker != nullptr && !broker->fenced &&
          broker->out_of_sync() == 0;
 }
@@ -23,7 +23,7 @@ RestartGroup::RestartGroup(const api::KafkaCluster& cluster, std::string_view wa
   bool is_proven = false;
   for (int32_t id = 0; id < cluster.replicas; ++id) {
     const PodFacts* const pod = observed.find_pod(id);
-    const admin::BrokerState* const broker = observed.kafka.find(id);
+    const metadata::BrokerReport* const broker = observed.kafka.find(id);
     if (serves(pod, broker)) {
       is_proven = is_proven || pod->template_hash == wanted_hash;
       continue;
@@ -36,7 +36,7 @@ RestartGroup::RestartGroup(const api::KafkaCluster& cluster, std::string_view wa
 }
 
 bool RestartGroup::is_near(int32_t broker, const ClusterObserved& observed) const {
-  const admin::BrokerState* const known = observed.kafka.find(broker);
+  const metadata::BrokerReport* const known = observed.kafka.find(broker);
   return known != nullptr && !rack_.empty() && known->rack == rack_;
 }
 

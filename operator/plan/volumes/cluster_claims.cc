@@ -45,7 +45,7 @@ MarkClaim marked(const api::KafkaCluster& cluster, const ClaimFacts& claim, cons
 // True if the broker of the claim serves in the cluster with this id. It has compared the id with that of its data.
 bool is_proved_by_broker(const ClaimFacts& claim, const std::string& id, const ClusterObserved& observed) {
   const PodFacts* const pod = observed.find_pod(claim.ordinal);
-  const admin::BrokerState* const broker = observed.kafka.find(claim.ordinal);
+  const metadata::BrokerReport* const broker = observed.kafka.find(claim.ordinal);
   return observed.kafka.is_certain() && observed.kafka.cluster_id == id && pod != nullptr && pod->is_ready &&
          !pod->is_deleting && broker != nullptr && !broker->fenced;
 }
@@ -157,8 +157,9 @@ std::optional<Condition> missing_brokers(const api::KafkaCluster& now, const Clu
   int32_t highest = 0;
   // The controller counts a lost broker as alive, and as a leader, until its session ends.
   bool is_alive = false;
-  for (const admin::BrokerState& broker : kafka.brokers) {
-    if (broker.id.value() < now.replicas || broker.replicas == 0 || observed.find_pod(broker.id.value()) != nullptr)
+  for (const metadata::BrokerReport& broker : kafka.brokers) {
+    if (broker.id.value() < now.replicas || broker.counts.replicas == 0 ||
+        observed.find_pod(broker.id.value()) != nullptr)
       continue;
     names.push_back(name_of(broker.id));
     highest = std::max(highest, broker.id.value());

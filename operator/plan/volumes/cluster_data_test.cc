@@ -130,7 +130,9 @@ TEST_F(ClusterData, made_again_with_fewer_brokers_than_have_data_it_says_how_man
   settle();
   seen_.kafka.partitions = 8;
   seen_.kafka.leaderless = 2;
-  seen_.kafka.brokers.push_back({.id = BrokerId{3}, .replicas = 2, .decommission = admin::Decommission{.left = 2}});
+  seen_.kafka.brokers.push_back({.id = BrokerId{3},
+                                 .counts = {.replicas = 2},
+                                 .decommission = metadata::DecommissionProgress{.partitions_left = 2}});
   EXPECT_EQ(ready().reason, "MissingBrokers");
   EXPECT_NE(ready().message.find("Set spec.replicas to 4"), std::string::npos) << ready().message;
   seen_.kafka.leaderless = 0;

@@ -33,9 +33,10 @@ double percent_of(int32_t id, const ClusterObserved& observed) {
   // A broker that finds no space at all does not start, so it reports nothing.
   const PodFacts* const pod = observed.find_pod(id);
   if (pod != nullptr && pod->has_ended && pod->trouble.find(kNoSpace) != std::string::npos) return 100;
-  const admin::BrokerState* const broker = observed.kafka.find(id);
-  const uint64_t all = broker == nullptr || broker->fenced ? 0 : broker->disk_used_bytes + broker->disk_free_bytes;
-  return all == 0 ? 0 : 100 * static_cast<double>(broker->disk_used_bytes) / static_cast<double>(all);
+  const metadata::BrokerReport* const broker = observed.kafka.find(id);
+  const uint64_t all =
+      broker == nullptr || broker->fenced ? 0 : broker->load.disk_used_bytes + broker->load.disk_free_bytes;
+  return all == 0 ? 0 : 100 * static_cast<double>(broker->load.disk_used_bytes) / static_cast<double>(all);
 }
 
 struct Disks {

@@ -31,9 +31,9 @@ class ClusterGrowth : public ClusterPlanTest {
     settle();
   }
   void fill(int32_t broker, uint64_t percent) {
-    admin::BrokerState& state = seen_.kafka.brokers.at(static_cast<size_t>(broker));
-    state.disk_used_bytes = percent;
-    state.disk_free_bytes = 100 - percent;
+    metadata::BrokerReport& state = seen_.kafka.brokers.at(static_cast<size_t>(broker));
+    state.load.disk_used_bytes = percent;
+    state.load.disk_free_bytes = 100 - percent;
   }
   // What the operator, the storage provider and the StatefulSet controller do in time.
   void grow_all() {

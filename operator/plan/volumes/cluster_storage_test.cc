@@ -83,8 +83,8 @@ TEST_F(GrowthBesidePendingClaim, takes_one_step) {
                   {.name = "b", .ordinal = 1, .size = "125Gi", .cluster_id = "c1", .is_pending = true}};
   seen_.owned.clear();
   settle();
-  seen_.kafka.brokers[0].disk_used_bytes = 90;
-  seen_.kafka.brokers[0].disk_free_bytes = 10;
+  seen_.kafka.brokers[0].load.disk_used_bytes = 90;
+  seen_.kafka.brokers[0].load.disk_free_bytes = 10;
   for (int pass = 0; pass < 10; ++pass) {
     for (const Step& step : plan().steps) {
       if (const auto* replaced = std::get_if<ReplaceSet>(&step)) seen_.owned.back() = replaced->set;

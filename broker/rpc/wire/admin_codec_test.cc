@@ -1,14 +1,13 @@
-#include "broker/rpc/admin_codec.h"
+#include "broker/rpc/wire/admin_codec.h"
 
 #include <gtest/gtest.h>
 
-#include "broker/rpc/admin_test_support.h"
 #include "broker/rpc/wire/admin.pb.h"
+#include "broker/rpc/wire/admin_codec_test_support.h"
 
 namespace millrace::rpc {
 namespace {
 
-using control::ControllerCall;
 using metadata::PartitionName;
 using std::chrono::milliseconds;
 
@@ -26,9 +25,9 @@ Message sent(const Value& value) {
 // Encodes the request, reads it, and returns the result.
 template <class Message, class Command>
 Command read_back(const Command& command) {
-  const Result<ControllerCall> read = decode(sent<Message>(command));
+  const Result<Command> read = decode(sent<Message>(command));
   EXPECT_TRUE(read) << read.error().to_string();
-  return std::get<Command>(*read);
+  return *read;
 }
 
 TEST(AdminCodec, a_question_whether_a_broker_may_stop_arrives_as_it_was_asked) {
@@ -61,9 +60,9 @@ TEST(AdminCodec, the_other_commands_arrive_as_they_were_given) {
     EXPECT_EQ(read_back<v1::DecommissionRequest>(metadata::Decommission{node, -7}).moves_max, -7);
     EXPECT_EQ(read_back<v1::CancelDecommissionRequest>(metadata::CancelDecommission{node}).node, node);
     EXPECT_EQ(read_back<v1::UnregisterRequest>(metadata::UnregisterBroker{node}).id, node);
-    EXPECT_EQ(read_back<v1::PlanMovesRequest>(control::PlanMoves{node}).decommission, node);
+    EXPECT_EQ(read_back<v1::PlanMovesRequest>(metadata::PlanMoves{node}).decommission, node);
   }
-  EXPECT_EQ(read_back<v1::PlanMovesRequest>(control::PlanMoves{}).decommission, std::nullopt);
+  EXPECT_EQ(read_back<v1::PlanMovesRequest>(metadata::PlanMoves{}).decommission, std::nullopt);
   EXPECT_EQ(read_back<v1::RebalanceRequest>(metadata::Rebalance{INT32_MAX}).moves_max, INT32_MAX);
 }
 
@@ -111,7 +110,11 @@ TEST(AdminCodec, an_answer_that_cannot_be_understood_is_never_taken_for_a_permit
   v1::MayStopReply wire;
   EXPECT_EQ(decode(wire).error().code, Errc::malformed) << "neither grants nor refuses";
   wire.add_refusals();
-  EXPECT_EQ(decode(wire).error().code, Errc::malformed) << "a rule that is not known";
+  wire.mutable_refusals(0)->set_rule(static_cast<v1::StopRefusal::Rule>(99));
+  const auto later = decode(wire);
+  ASSERT_TRUE(later) << "a later release may add rules";
+  EXPECT_FALSE(later->is_granted());
+  EXPECT_EQ(later->refusals.at(0).rule, metadata::StopRule::unknown);
   wire.mutable_refusals(0)->set_rule(v1::StopRefusal::MIN_INSYNC);
   EXPECT_TRUE(decode(wire));
   wire.set_granted(true);
@@ -144,6 +147,22 @@ TEST(AdminCodec, moves_arrive_as_they_were_planned) {
   EXPECT_EQ(read.stuck, plan.stuck);
   EXPECT_EQ(read.remaining, plan.remaining);
   EXPECT_EQ(decode(sent<v1::MovesReply>(metadata::MovePlan{})).remaining, std::nullopt) << "not known is not at once";
+}
+
+TEST(AdminCodec, the_total_of_a_plan_includes_moves_that_are_not_listed) {
+  const auto wire = sent<v1::MovesReply>(metadata::MovePlan{.moves = {{kPartition, {}, {}}}, .unlisted = 40});
+  EXPECT_EQ(wire.moves_total(), 41);
+  EXPECT_EQ(decode(wire).total(), 41);
+}
+
+TEST(AdminCodec, absent_parts_of_a_report_are_unknown) {
+  v1::ClusterReport wire;
+  wire.add_brokers();
+  const auto read = decode(wire);
+  ASSERT_TRUE(read);
+  EXPECT_EQ(read->no_controller, "");
+  EXPECT_EQ(read->brokers.at(0).load.cpu_permille, -1);
+  EXPECT_TRUE(read->brokers.at(0).directory_id.is_zero());
 }
 
 TEST(AdminCodec, a_report_arrives_as_it_was_made) {
@@ -237,6 +256,11 @@ TEST(AdminCodec, what_a_broker_knows_itself_is_told_whole) {
   EXPECT_EQ(wire.quorum().voters(1).directory_id(), "");
   EXPECT_EQ(wire.log_bytes(), UINT64_MAX);
   EXPECT_EQ(wire.now_ms(), 123);
+
+  const auto read = decode(wire);
+  ASSERT_TRUE(read) << read.error().to_string();
+  EXPECT_EQ(read->quorum.voters, self.quorum.voters);
+  EXPECT_EQ(sent<v1::BrokerSelf>(*read).SerializeAsString(), wire.SerializeAsString());
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
-#include "broker/rpc/admin_codec.h"
+#include "broker/rpc/wire/admin_codec.h"
 
+#include <algorithm>
 #include <limits>
 
 #include "broker/rpc/wire/admin.pb.h"
@@ -7,7 +8,6 @@
 namespace millrace::rpc {
 namespace {
 
-using control::ControllerCall;
 using std::chrono::milliseconds;
 
 constexpr int64_t kNoDuration = -1;
@@ -46,10 +46,12 @@ v1::StopRefusal::Rule to_wire(metadata::StopRule rule) {
       return v1::StopRefusal::NO_OTHER_LEADER;
     case metadata::StopRule::quorum_majority:
       return v1::StopRefusal::QUORUM_MAJORITY;
+    case metadata::StopRule::unknown:
+      break;
   }
   return v1::StopRefusal::UNKNOWN;
 }
-Result<metadata::StopRule> read(v1::StopRefusal::Rule rule) {
+metadata::StopRule read(v1::StopRefusal::Rule rule) {
   switch (rule) {
     case v1::StopRefusal::OTHER_PERMIT:
       return metadata::StopRule::other_permit;
@@ -60,7 +62,7 @@ Result<metadata::StopRule> read(v1::StopRefusal::Rule rule) {
     case v1::StopRefusal::QUORUM_MAJORITY:
       return metadata::StopRule::quorum_majority;
     default:
-      return Error{Errc::malformed, "an unknown rule refuses the stop"};
+      return metadata::StopRule::unknown;
   }
 }
 
@@ -74,6 +76,16 @@ v1::QuorumSelf::Role to_wire(QuorumSelf::Role role) {
       break;
   }
   return v1::QuorumSelf::FOLLOWER;
+}
+QuorumSelf::Role read(v1::QuorumSelf::Role role) {
+  switch (role) {
+    case v1::QuorumSelf::LEADER:
+      return QuorumSelf::Role::leader;
+    case v1::QuorumSelf::CANDIDATE:
+      return QuorumSelf::Role::candidate;
+    default:
+      return QuorumSelf::Role::follower;
+  }
 }
 
 Status check_holder(const std::string& holder) {
@@ -170,64 +182,63 @@ void encode(const metadata::MayStop& from, v1::MayStopRequest& to) {
   to.set_ttl_ms(from.ttl.count());
   to.set_accept_single_replicas(from.accept_single_replicas);
 }
-Result<ControllerCall> decode(const v1::MayStopRequest& from) {
+Result<metadata::MayStop> decode(const v1::MayStopRequest& from) {
   TRY(check_holder(from.holder()));
-  return ControllerCall(metadata::MayStop{.node = BrokerId{from.node()},
-                                          .holder = from.holder(),
-                                          .ttl = milliseconds(from.ttl_ms()),
-                                          .accept_single_replicas = from.accept_single_replicas()});
+  return metadata::MayStop{.node = BrokerId{from.node()},
+                           .holder = from.holder(),
+                           .ttl = milliseconds(from.ttl_ms()),
+                           .accept_single_replicas = from.accept_single_replicas()};
 }
 
 void encode(const metadata::ReleasePermit& from, v1::ReleasePermitRequest& to) {
   to.set_node(from.node.value());
   to.set_holder(from.holder);
 }
-Result<ControllerCall> decode(const v1::ReleasePermitRequest& from) {
+Result<metadata::ReleasePermit> decode(const v1::ReleasePermitRequest& from) {
   TRY(check_holder(from.holder()));
-  return ControllerCall(metadata::ReleasePermit{.node = BrokerId{from.node()}, .holder = from.holder()});
+  return metadata::ReleasePermit{.node = BrokerId{from.node()}, .holder = from.holder()};
 }
 
 void encode(const metadata::DrainLeadership& from, v1::DrainLeadershipRequest& to) { to.set_node(from.node.value()); }
-Result<ControllerCall> decode(const v1::DrainLeadershipRequest& from) {
-  return ControllerCall(metadata::DrainLeadership{BrokerId{from.node()}});
+Result<metadata::DrainLeadership> decode(const v1::DrainLeadershipRequest& from) {
+  return metadata::DrainLeadership{BrokerId{from.node()}};
 }
 
 void encode(const metadata::Decommission& from, v1::DecommissionRequest& to) {
   to.set_node(from.node.value());
   to.set_moves_max(from.moves_max);
 }
-Result<ControllerCall> decode(const v1::DecommissionRequest& from) {
-  return ControllerCall(metadata::Decommission{
+Result<metadata::Decommission> decode(const v1::DecommissionRequest& from) {
+  return metadata::Decommission{
       .node = BrokerId{from.node()},
-      .moves_max = from.moves_max() == 0 ? metadata::kDecommissionMovesDefault : from.moves_max()});
+      .moves_max = from.moves_max() == 0 ? metadata::kDecommissionMovesDefault : from.moves_max()};
 }
 
 void encode(const metadata::CancelDecommission& from, v1::CancelDecommissionRequest& to) {
   to.set_node(from.node.value());
 }
-Result<ControllerCall> decode(const v1::CancelDecommissionRequest& from) {
-  return ControllerCall(metadata::CancelDecommission{BrokerId{from.node()}});
+Result<metadata::CancelDecommission> decode(const v1::CancelDecommissionRequest& from) {
+  return metadata::CancelDecommission{BrokerId{from.node()}};
 }
 
 void encode(const metadata::Rebalance& from, v1::RebalanceRequest& to) { to.set_moves_max(from.moves_max); }
-Result<ControllerCall> decode(const v1::RebalanceRequest& from) {
-  return ControllerCall(
-      metadata::Rebalance{from.moves_max() == 0 ? metadata::kRebalanceMovesDefault : from.moves_max()});
+Result<metadata::Rebalance> decode(const v1::RebalanceRequest& from) {
+  return metadata::Rebalance{from.moves_max() == 0 ? metadata::kRebalanceMovesDefault : from.moves_max()};
 }
 
-void encode(const control::PlanMoves& from, v1::PlanMovesRequest& to) {
+void encode(const metadata::PlanMoves& from, v1::PlanMovesRequest& to) {
   if (from.decommission) {
     to.set_decommission(from.decommission->value());
   } else {
     to.set_rebalance(true);
   }
 }
-Result<ControllerCall> decode(const v1::PlanMovesRequest& from) {
+Result<metadata::PlanMoves> decode(const v1::PlanMovesRequest& from) {
   switch (from.what_case()) {
     case v1::PlanMovesRequest::kDecommission:
-      return ControllerCall(control::PlanMoves{BrokerId{from.decommission()}});
+      return metadata::PlanMoves{BrokerId{from.decommission()}};
     case v1::PlanMovesRequest::kRebalance:
-      return ControllerCall(control::PlanMoves{});
+      return metadata::PlanMoves{};
     case v1::PlanMovesRequest::WHAT_NOT_SET:
       break;
   }
@@ -235,16 +246,16 @@ Result<ControllerCall> decode(const v1::PlanMovesRequest& from) {
 }
 
 void encode(const metadata::UnregisterBroker& from, v1::UnregisterRequest& to) { to.set_node(from.id.value()); }
-Result<ControllerCall> decode(const v1::UnregisterRequest& from) {
-  return ControllerCall(metadata::UnregisterBroker{BrokerId{from.node()}});
+Result<metadata::UnregisterBroker> decode(const v1::UnregisterRequest& from) {
+  return metadata::UnregisterBroker{BrokerId{from.node()}};
 }
 
-Result<ControllerCall> decode(const v1::DescribeClusterRequest&) { return ControllerCall(control::DescribeCluster{}); }
+Result<metadata::DescribeCluster> decode(const v1::DescribeClusterRequest&) { return metadata::DescribeCluster{}; }
 
 // ---- replies
 
 void encode(const metadata::MayStopReply& from, v1::MayStopReply& to) {
-  to.set_granted(from.refusals.empty());
+  to.set_granted(from.is_granted());
   to.set_expires_ms(from.expires_ms);
   for (const metadata::StopRefusal& refusal : from.refusals) {
     v1::StopRefusal& item = *to.add_refusals();
@@ -259,13 +270,13 @@ Result<metadata::MayStopReply> decode(const v1::MayStopReply& from) {
   metadata::MayStopReply to{.refusals = {}, .refusals_total = from.refusals_total(), .expires_ms = from.expires_ms()};
   for (const v1::StopRefusal& item : from.refusals()) {
     metadata::StopRefusal& refusal = to.refusals.emplace_back();
-    TRY_ASSIGN(refusal.rule, read(item.rule()));
+    refusal.rule = read(item.rule());
     if (item.has_partition()) refusal.partition = read(item.partition());
     refusal.since_ms = item.since_ms();
     refusal.words = item.words();
   }
   // `granted` and the list of refusals must agree. Otherwise a broker could be stopped without a permit.
-  if (from.granted() != to.refusals.empty()) return Error{Errc::malformed, "an answer that both grants and refuses"};
+  if (from.granted() != to.is_granted()) return Error{Errc::malformed, "an answer that both grants and refuses"};
   return to;
 }
 
@@ -288,7 +299,7 @@ void encode(const metadata::MovePlan& from, v1::MovesReply& to) {
     for (const BrokerId id : move.before) item.add_before(id.value());
     for (const BrokerId id : move.after) item.add_after(id.value());
   }
-  to.set_moves_total(static_cast<int32_t>(from.moves.size()));
+  to.set_moves_total(from.total());
   to.set_moving(from.moving);
   to.set_left(from.left);
   to.set_stuck(from.stuck);
@@ -299,7 +310,8 @@ metadata::MovePlan decode(const v1::MovesReply& from) {
                         .moving = from.moving(),
                         .left = from.left(),
                         .stuck = from.stuck(),
-                        .remaining = read_duration(from.left_ms())};
+                        .remaining = read_duration(from.left_ms()),
+                        .unlisted = std::max(from.moves_total(), from.moves_size()) - from.moves_size()};
   for (const v1::MovesReply::Move& item : from.moves()) {
     metadata::PlannedMove& move = to.moves.emplace_back();
     move.partition = read(item.partition());
@@ -327,6 +339,7 @@ metadata::BrokerLoad decode(const v1::BrokerLoad& from) {
 void encode(const metadata::ClusterReport& from, v1::ClusterReport& to) {
   to.set_cluster_id(from.cluster_id);
   to.set_controller(from.controller.value());
+  to.set_no_controller(from.no_controller);
   to.set_metadata_offset(from.applied.value());
   to.set_now_ms(from.now_ms);
   to.set_topics(from.topics);
@@ -335,7 +348,7 @@ void encode(const metadata::ClusterReport& from, v1::ClusterReport& to) {
   to.set_under_min_isr(from.under_min_isr);
   to.set_replicas_being_added(from.replicas_being_added);
   for (const metadata::BrokerReport& broker : from.brokers) fill(*to.add_brokers(), broker);
-  for (const metadata::QuorumView::Voter& voter : from.voters) {
+  for (const metadata::VoterReport& voter : from.voters) {
     v1::VoterReport& item = *to.add_voters();
     item.set_id(voter.id.value());
     item.set_live(voter.live);
@@ -344,6 +357,7 @@ void encode(const metadata::ClusterReport& from, v1::ClusterReport& to) {
 Result<metadata::ClusterReport> decode(const v1::ClusterReport& from) {
   metadata::ClusterReport to{.cluster_id = from.cluster_id(),
                              .controller = BrokerId{from.controller()},
+                             .no_controller = from.no_controller(),
                              .applied = Offset{from.metadata_offset()},
                              .now_ms = from.now_ms(),
                              .topics = from.topics(),
@@ -386,6 +400,34 @@ void encode(const BrokerSelf& from, v1::BrokerSelf& to) {
   to.set_log_bytes(from.log_bytes);
   to.set_keys_digest(from.keys_digest);
   to.set_now_ms(from.now_ms);
+}
+Result<BrokerSelf> decode(const v1::BrokerSelf& from) {
+  BrokerSelf to{.id = BrokerId{from.id()},
+                .cluster_id = from.cluster_id(),
+                .version = from.version(),
+                .waits_for = from.waits_for(),
+                .fenced = from.fenced(),
+                .isolated = from.isolated(),
+                .isolated_since_ms = from.isolated_since_ms(),
+                .quorum = {.role = read(from.quorum().role()),
+                           .leader = BrokerId{from.quorum().leader()},
+                           .term = from.quorum().term(),
+                           .committed = from.quorum().committed(),
+                           .last = from.quorum().last(),
+                           .last_term = from.quorum().last_term(),
+                           .is_log_aside = from.quorum().log_aside(),
+                           .voters = {}},
+                .log_bytes = from.log_bytes(),
+                .now_ms = from.now_ms(),
+                .keys_digest = from.keys_digest()};
+  for (const v1::QuorumVoter& item : from.quorum().voters()) {
+    metadata::VoterImage& voter = to.quorum.voters.emplace_back();
+    voter.id = BrokerId{item.id()};
+    TRY_ASSIGN(voter.directory_id, read_directory(item.directory_id()));
+    voter.rpc.host = item.rpc().host();
+    TRY_ASSIGN(voter.rpc.port, port_of(item.rpc()));
+  }
+  return to;
 }
 
 }  // namespace millrace::rpc
