@@ -44,7 +44,6 @@ class ClusterAdmin {
   // `moves_max` is the number of partitions that move at a time; 0: the default. describe() reports the progress.
   virtual Status decommission(BrokerId node, int32_t moves_max) = 0;
   virtual Result<bool> cancel_decommission(BrokerId node) = 0;  // returns whether the broker was decommissioned
-  virtual Result<metadata::MovePlan> plan_decommission(BrokerId node) = 0;
   virtual Result<metadata::MovePlan> plan_rebalance() = 0;
   // Starts the next moves. Repeat the call until metadata::MovePlan::is_done().
   virtual Result<metadata::MovePlan> rebalance(int32_t moves_max) = 0;

@@ -73,12 +73,6 @@ class GrpcClusterAdmin final : public ClusterAdmin {
     TRY_ASSIGN(const auto reply, ask<v1::CancelDecommissionReply>(&Stub::CancelDecommission, request));
     return reply.was_decommissioned();
   }
-  Result<metadata::MovePlan> plan_decommission(BrokerId node) override {
-    v1::PlanMovesRequest request;
-    rpc::encode(metadata::PlanMoves{node}, request);
-    TRY_ASSIGN(const auto reply, ask<v1::MovesReply>(&Stub::PlanMoves, request));
-    return rpc::decode(reply);
-  }
   Result<metadata::MovePlan> plan_rebalance() override {
     v1::PlanMovesRequest request;
     rpc::encode(metadata::PlanMoves{}, request);

@@ -109,16 +109,14 @@ TEST(GrpcClusterAdmin, moves_replicas_and_plans_to) {
   EXPECT_EQ(step->moves.at(0).after, (std::vector{BrokerId{3}, BrokerId{2}}));
   EXPECT_FALSE(step->is_done());
   EXPECT_EQ(admin->plan_rebalance()->total(), 3) << "a plan is of all moves";
-  EXPECT_EQ(admin->plan_decommission(BrokerId{0})->left, 0);
   EXPECT_EQ(std::get<metadata::Rebalance>(broker.calls().at(0)).moves_max, 7);
   EXPECT_EQ(std::get<metadata::PlanMoves>(broker.calls().at(1)).decommission, std::nullopt);
-  EXPECT_EQ(std::get<metadata::PlanMoves>(broker.calls().at(2)).decommission, BrokerId{0});
 
   broker.answer(ControllerAnswer(Unit{}));
   EXPECT_TRUE(admin->decommission(BrokerId{4}, 0));
-  EXPECT_EQ(std::get<metadata::Decommission>(broker.calls().at(3)).moves_max, metadata::kDecommissionMovesDefault);
+  EXPECT_EQ(std::get<metadata::Decommission>(broker.calls().at(2)).moves_max, metadata::kDecommissionMovesDefault);
   EXPECT_TRUE(admin->unregister(BrokerId{4}));
-  EXPECT_EQ(std::get<metadata::UnregisterBroker>(broker.calls().at(4)).id, BrokerId{4});
+  EXPECT_EQ(std::get<metadata::UnregisterBroker>(broker.calls().at(3)).id, BrokerId{4});
 }
 
 TEST(GrpcClusterAdmin, describes_the_cluster_as_the_controller_sees_it) {

@@ -81,13 +81,6 @@ class FakeClusterAdmin::FakeClient final : public ClusterAdmin {
     return was;
   }
 
-  Result<metadata::MovePlan> plan_decommission(BrokerId node) override {
-    MutexLock lock(cluster_.mutex_);
-    TRY(cluster_.begin("plan_decommission"));
-    TRY(cluster_.find(node.value()));
-    return cluster_.planned(node.value(), 1'000, /*begin=*/false);
-  }
-
   Result<metadata::MovePlan> plan_rebalance() override {
     MutexLock lock(cluster_.mutex_);
     TRY(cluster_.begin("plan_rebalance"));

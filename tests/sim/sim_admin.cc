@@ -77,9 +77,6 @@ class SimAdmin final : public admin::ClusterAdmin {
   Result<bool> cancel_decommission(BrokerId node) override {
     return was_so(ask<control::WasSo, v1::CancelDecommissionRequest>(metadata::CancelDecommission{node}));
   }
-  Result<metadata::MovePlan> plan_decommission(BrokerId node) override {
-    return ask<metadata::MovePlan, v1::PlanMovesRequest>(metadata::PlanMoves{node});
-  }
   Result<metadata::MovePlan> plan_rebalance() override {
     return ask<metadata::MovePlan, v1::PlanMovesRequest>(metadata::PlanMoves{});
   }
