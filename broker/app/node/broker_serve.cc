@@ -62,8 +62,8 @@ void Broker::open_partitions(const metadata::ImagePointer& image, metadata::Gone
        .listener = &clients.progress,
        .on_space = [this] { loops_.apply->post([this] { on_image(images.load()); }); },
        .isr_watch = membership.isr_keeper.get(),
-       .threads = platform_.log_opening_threads,
-       .gone = std::move(gone)},
+       .gone = std::move(gone),
+       .threads = platform_.log_opening_threads},
       image);
   if (!opened) {
     if (events_.on_fatal) events_.on_fatal(opened.error());

@@ -41,7 +41,6 @@ void GroupView::for_each_topic(const std::function<void(const std::string&)>& vi
 }
 
 ConsumerTimes GroupView::times_of(std::string_view group, const ConsumerConfig& config) const {
-  using ConsumerTimes;
   ConsumerTimes times = config.times;
   if (assignment_interval_) times.assignment_interval = *assignment_interval_;
   const auto take = [&](std::chrono::milliseconds ConsumerTimes::*field, std::optional<int32_t> own) {

@@ -10,7 +10,6 @@ namespace {
 using namespace std::chrono_literals;
 
 TEST(GroupView, the_values_of_a_group_override_those_of_the_broker_within_its_limits) {
-  using ConsumerTimes;
   auto configs = std::make_shared<metadata::GroupConfigs>();
   configs->put("own", {{"consumer.session.timeout.ms", "50000"}, {"consumer.assignment.interval.ms", "0"}});
   configs->put("beyond", {{"consumer.session.timeout.ms", "1"}, {"consumer.heartbeat.interval.ms", "99000"}});
