@@ -36,9 +36,9 @@ struct GroupCoordinatorOptions {
 };
 
 // The consumer groups in the partitions of __consumer_offsets that this broker leads. Handlers send commands. The owner
-// (host/) reports changes of leadership with begin_load(), finish_load() and unload(). Thread-safe. Calls `done` exactly
-// once, on any thread, possibly before the command returns, and only after the decision is committed to the partition.
-// `done` must not block.
+// (host/) reports changes of leadership with begin_load(), finish_load() and unload(). Thread-safe. Calls `done`
+// exactly once, on any thread, possibly before the command returns, and only after the decision is committed to the
+// partition. `done` must not block.
 //
 // Requests for a group that is being loaded wait. Heartbeats are answered `none` at once, so that no member loses its
 // place because of the load. If a load takes longer than offsets.commit.timeout.ms, requests stop waiting for it.
