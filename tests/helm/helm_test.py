@@ -49,7 +49,7 @@ def deployment(*words, **options):
 
 def metrics_of_programs():
     """The names of all metrics in the sources that write /metrics."""
-    files = [file for folder in ("broker/app", "operator/app") for file in (TOP / folder).iterdir() if file.suffix in (".cc", ".h")]
+    files = [file for folder in ("broker/app", "operator/app") for file in (TOP / folder).rglob("*") if file.suffix in (".cc", ".h")]
     return set(re.findall(r'"((?:millrace|process)_[a-z_]+)"', "".join(file.read_text() for file in files)))
 
 

@@ -27,7 +27,8 @@ app::NodeConfig config_of(const Machine& machine) {
   return config;
 }
 
-app::Platform platform_of(World& world, const Machine& machine) {
+app::Platform platform_of(World& world, const Machine& machine,
+                          std::function<void(const metadata::ImagePointer&)> on_image) {
   return {.clock = machine.clock,
           .random = machine.random,
           .fs = machine.fs,
@@ -37,7 +38,8 @@ app::Platform platform_of(World& world, const Machine& machine) {
           .flusher_threads = 0,
           .log_opening_threads = 1,
           .snapshot_entries = 60,
-          .trailing_entries = 40};
+          .trailing_entries = 40,
+          .on_image = std::move(on_image)};
 }
 
 }  // namespace
@@ -50,7 +52,7 @@ BrokerRun::BrokerRun(World& world, const Machine& machine, Events events)
       raft_link_(world.links, machine.id),
       controller_link_(world.links, machine.id),
       peer_transport_(world.peers, machine.id),
-      broker_(config_, platform_of(world, machine),
+      broker_(config_, platform_of(world, machine, [this](const auto& image) { on_image(image); }),
               {.on_serving = [this] { on_serving(); }, .on_fatal = events_.on_end, .on_refused = events_.on_end}) {}
 
 BrokerRun::~BrokerRun() { *alive_ = false; }
@@ -63,9 +65,6 @@ Status BrokerRun::start() {
   TRY(broker_.open_storage());
   reactor_->inner().pause_until(TimePoint::max());  // until the broker serves
   TRY(broker_.open_server({reactor_}));
-  broker_.images.subscribe([this](const metadata::ImagePointer&, const metadata::ImagePointer& now) {
-    if (*alive_) events_.on_image(now);
-  });
   TRY(broker_.open_quorum({.background = new_loop(),
                            .replication = new_loop(),
                            .quorum = quorum_loop_,
@@ -78,6 +77,10 @@ Status BrokerRun::start() {
   broker_.join(config_.rpc.port, [] { return metadata::BrokerLoad{}; });
   flush_soon();
   return ok();
+}
+
+void BrokerRun::on_image(const metadata::ImagePointer& image) const {
+  if (*alive_) events_.on_image(image);
 }
 
 void BrokerRun::on_serving() {

@@ -61,11 +61,14 @@ class BrokerRun {
   control::MetadataQuorum* quorum() { return broker_.quorum.member.get(); }
   metadata::ImagePointer image() const { return broker_.images.load(); }
   const Uuid& incarnation() const { return broker_.incarnation(); }
-  replication::PartitionManager* partitions() { return is_serving() ? broker_.replicas.partitions.get() : nullptr; }
+  replication::PartitionManager* partitions() {
+    return broker_.applies_images() ? broker_.replicas.partitions.get() : nullptr;
+  }
   const replication::ReplicationMetrics& replication_metrics() const { return broker_.replicas.metrics; }
 
  private:
   NodeLoop* new_loop();
+  void on_image(const metadata::ImagePointer& image) const;
   void on_serving();
   void flush_soon();
   // Returns a function that runs `action` between two steps, unless the process has ended by then.

@@ -67,6 +67,9 @@ class Broker final : public control::BrokerLifecycleEvents {
   Timestamp isolated_since_ms() const { return isolated_since_ms_; }
   std::string waits_for() const EXCLUDES(mutex_);  // why the broker does not serve yet
 
+  // The replicas follow the images, which begins shortly before is_serving(). Call it on the apply loop.
+  bool applies_images() const { return stage_ == Stage::serves; }
+
   // In the order of their creation.
   metadata::ImageStore images;
   StoragePart disk;
@@ -84,6 +87,7 @@ class Broker final : public control::BrokerLifecycleEvents {
   void on_not_registered(const Error& why) override;
   void on_state(bool fenced, bool isolated) override;
   void on_image(const metadata::ImagePointer& now);
+  void apply_to_components(const metadata::ImagePointer& now);
   void begin_to_serve();
   void open_partitions(const metadata::ImagePointer& image, metadata::GoneReplicas gone);
   void open_coordinators();

@@ -152,8 +152,12 @@ void Broker::start_serving() {
 
 void Broker::on_image(const metadata::ImagePointer& now) {
   disk.contacts->apply(*now);
-  if (stage_ == Stage::waits) return begin_to_serve();
-  if (stage_ == Stage::opens) return;
+  if (stage_ == Stage::waits) begin_to_serve();
+  if (stage_ == Stage::serves) apply_to_components(now);
+  if (platform_.on_image) platform_.on_image(now);
+}
+
+void Broker::apply_to_components(const metadata::ImagePointer& now) {
   replicas.partitions->apply(now);
   membership.isr_keeper->apply(now);
   replicas.replicator->apply(now);

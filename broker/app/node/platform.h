@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <string>
 
 #include "broker/app/node/open_files.h"
@@ -9,6 +10,7 @@
 #include "broker/io/file_system.h"
 #include "broker/io/network.h"
 #include "broker/io/random.h"
+#include "broker/metadata/image/cluster_image.h"
 #include "broker/raft/node/node.h"
 #include "broker/replication/links/peer_transport.h"
 #include "broker/storage/log/flusher.h"
@@ -29,6 +31,8 @@ struct Platform {
   // The simulation lowers these, so that its short runs make and send snapshots of the metadata log.
   int64_t snapshot_entries = raft::NodeOptions{}.snapshot_entries;
   int64_t trailing_entries = raft::NodeOptions{}.core.trailing_entries;
+  // Called on the apply loop right after the broker has acted on an image. May be empty.
+  std::function<void(const metadata::ImagePointer&)> on_image{};
 };
 
 // The event loops besides those of client connections. Heartbeats of the quorum and of brokers have their own, so that
