@@ -1,5 +1,6 @@
 #include "broker/replication/log_copy.h"
 
+#include "broker/base/crc32c.h"
 #include "broker/metadata/state/partition_rules.h"
 #include "broker/protocol/batch_header.h"
 
@@ -10,7 +11,10 @@ bool lacks_records(BytesView batches) {
   while (batches.size() >= protocol::kBatchHeaderBytes) {
     const protocol::BatchHeader header = protocol::BatchHeader::decode(batches.data());
     if (!header.is_plausible() || header.total_bytes() > batches.size()) return false;  // the log refuses it
-    if (header.record_count <= header.last_offset_delta) return true;
+    if (header.record_count <= header.last_offset_delta) {
+      // The counts of a corrupt batch mean nothing, and the log refuses it.
+      return header.crc == crc32c(batches.first(header.total_bytes()).subspan(protocol::kAttributesAt));
+    }
     batches = batches.subspan(header.total_bytes());
   }
   return false;

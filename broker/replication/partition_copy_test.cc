@@ -58,11 +58,11 @@ class PartitionCopyTest : public ::testing::Test {
   }
   bool asks_to_start_over() { return partition_->position(epoch_)->mends_from == Offset{0}; }
   // Receives a batch with one record. If it has more offsets, compaction has removed their records.
-  bool receive(int64_t offset, int32_t offsets = 1) {
+  bool receive(int64_t offset, int32_t offsets = 1, uint32_t checksum_error = 0) {
     Bytes batch = testing::make_batch({"a"});
     store_big_endian<int32_t>(batch.mutable_data() + protocol::kLastOffsetDeltaAt, offsets - 1);
     store_big_endian<uint32_t>(batch.mutable_data() + protocol::kCrcAt,
-                               crc32c(batch.view().subspan(protocol::kAttributesAt)));
+                               crc32c(batch.view().subspan(protocol::kAttributesAt)) ^ checksum_error);
     store_big_endian<int64_t>(batch.mutable_data() + protocol::kBaseOffsetAt, offset);
     store_big_endian<int32_t>(batch.mutable_data() + protocol::kLeaderEpochAt, epoch_.value());
     const Data::Entry data{.leader_epoch = epoch_, .high_watermark = Offset{100}, .batches = {batch}};
@@ -94,6 +94,15 @@ TEST_F(PartitionCopyTest, a_replica_that_was_moved_away_and_back_starts_over_at_
   follow(Role::added, kFirst, 2);  // after a broken link
   EXPECT_TRUE(receive(1, 4));
   EXPECT_FALSE(asks_to_start_over());
+}
+
+TEST_F(PartitionCopyTest, a_batch_that_was_corrupted_in_transit_is_not_taken_for_a_gap) {
+  follow(Role::in_sync, kFirst, 1);
+  ASSERT_TRUE(receive(0));
+  follow(Role::added, kFirst, 2);
+  EXPECT_FALSE(receive(1, 4, /*checksum_error=*/1));
+  EXPECT_FALSE(asks_to_start_over());
+  EXPECT_TRUE(receive(1));
 }
 
 TEST_F(PartitionCopyTest, a_copy_does_not_continue_over_gaps_of_another_leader) {
