@@ -11,14 +11,14 @@ file(GLOB seeds ${CMAKE_SOURCE_DIR}/tests/data/manifest_fuzz/* ${CMAKE_SOURCE_DI
 if(MILLRACE_FUZZ)
   get_target_property(own operator_convert SOURCES)
   millrace_batches(tables manifest_fuzz_tables broker
-    SRCS metadata/acl.cc metadata/client_quotas.cc metadata/connection_overrides.cc metadata/effective_config.cc
+    SRCS metadata/image/acl.cc metadata/image/client_quotas.cc metadata/config/connection_overrides.cc metadata/config/effective_config.cc
          properties/former_properties.cc properties/kafka_demands.cc properties/kafka_properties.cc properties/properties.cc)
   # The converter needs one function of each. Without sanitizers, the linker drops the others and all that they call.
   millrace_batches(reserved manifest_fuzz_reserved operator/desired SRCS config_map.cc security.cc)
   set_source_files_properties(${reserved} PROPERTIES COMPILE_OPTIONS -fno-sanitize=all)
   set(broker ${CMAKE_SOURCE_DIR}/broker)
   millrace_fuzzer(manifest_fuzz SRCS manifest_fuzz.cc ${own} ${tables} ${reserved}
-    ${broker}/metadata/idle_config.cc ${broker}/metadata/metadata_config.cc ${broker}/metadata/topic_config.cc
+    ${broker}/metadata/config/idle_config.cc ${broker}/metadata/config/metadata_config.cc ${broker}/metadata/config/topic_config.cc
     ${broker}/security/security_config.cc
     LIBS operator_api SEEDS ${seeds})
   target_compile_options(manifest_fuzz PRIVATE -ffunction-sections -fdata-sections)
