@@ -21,9 +21,7 @@ void PeerRoute::serve(control::BrokerRequest request, control::ControllerDone do
 void PeerRoute::call(BrokerId broker, Bytes frame, Duration timeout, Done done) {
   if (broker == self_) return call_self(std::move(frame), timeout, std::move(done));
   channel_.call(broker, control::BrokerRequest{std::move(frame)}, timeout,
-                [calls = calls_, done = std::move(done)](Result<control::ControllerAnswer> answer) {
-                  MutexLock lock(calls->mutex);
-                  if (calls->is_closed) return;
+                [done = std::move(done)](Result<control::ControllerAnswer> answer) {
                   if (!answer) return done(std::move(answer).error());
                   auto* reply = std::get_if<control::ForwardedReply>(&*answer);
                   if (reply == nullptr) return done(Error{Errc::malformed, "another call's answer"});

@@ -1,9 +1,7 @@
 #pragma once
 
 #include <atomic>
-#include <memory>
 
-#include "broker/base/mutex.h"
 #include "broker/control/controller_calls.h"
 #include "broker/io/event_loop.h"
 #include "broker/server/forwarded_requests.h"
@@ -26,18 +24,8 @@ class PeerRoute final : public server::PeerChannel {
   void serve(control::BrokerRequest request, control::ControllerDone done);
   // Begins to serve requests with these handlers (ForwardedRequests::Origin::brokers), which outlive the route.
   void open(server::ForwardedRequests& handlers) { handlers_.store(&handlers, std::memory_order_release); }
-  // Drops the replies of other brokers from now on. When it returns, none is being handled.
-  void close() {
-    MutexLock lock(calls_->mutex);
-    calls_->is_closed = true;
-  }
 
  private:
-  // Outlives the route, because the channel may answer calls later.
-  struct Calls {
-    Mutex mutex;  // held while a reply is passed on, which must not call the route
-    bool is_closed GUARDED_BY(mutex) = false;
-  };
   void serve_frame(Bytes frame, Done done);
   void call_self(Bytes frame, Duration timeout, Done done);
 
@@ -45,7 +33,6 @@ class PeerRoute final : public server::PeerChannel {
   io::EventLoop& loop_;
   control::ControllerChannel& channel_;
   std::atomic<server::ForwardedRequests*> handlers_{nullptr};
-  const std::shared_ptr<Calls> calls_ = std::make_shared<Calls>();
 };
 
 }  // namespace millrace::forwarding

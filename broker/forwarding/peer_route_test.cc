@@ -97,12 +97,5 @@ TEST_F(PeerRouteTest, another_brokers_request_travels_as_a_call_and_comes_back) 
   EXPECT_TRUE((**answer)->markers.empty());
 }
 
-TEST_F(PeerRouteTest, replies_that_come_after_the_end_are_dropped) {
-  const Answer answer = send(2);
-  route.close();
-  remote[0](Error{Errc::connection_closed, {}});
-  EXPECT_FALSE(*answer);
-}
-
 }  // namespace
 }  // namespace millrace::forwarding

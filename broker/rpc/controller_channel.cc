@@ -69,6 +69,10 @@ class Service final : public UnaryService {
 
 void GrpcControllerChannel::call(BrokerId controller, control::ControllerCall call, Duration timeout,
                                  control::ControllerDone done) {
+  done = [calls = calls_, done = std::move(done)](Result<control::ControllerAnswer> answer) {
+    const MutexLock lock(calls->mutex);
+    if (!calls->is_closed) done(std::move(answer));
+  };
   auto channel = channels_.to(controller, Purpose::control);
   auto outgoing = std::make_shared<Outgoing>();
   const Identity& self = channels_.self();
@@ -90,7 +94,7 @@ void GrpcControllerChannel::call(BrokerId controller, control::ControllerCall ca
   auto& async = *outgoing->stub->async();
   async.Call(
       &outgoing->context, &outgoing->request, &outgoing->answer,
-      [outgoing, done = std::move(done), &self, controller](const grpc::Status& status) {
+      [outgoing, done = std::move(done), self, controller](const grpc::Status& status) {
         if (!status.ok()) {
           return done(error_of(outgoing->context, status)
                           .value_or(to_error(status, "controller on broker " + std::to_string(controller.value()))));
@@ -98,6 +102,11 @@ void GrpcControllerChannel::call(BrokerId controller, control::ControllerCall ca
         if (const Status who = check_identity(outgoing->context, self, controller); !who) return done(who.error());
         done(decode(outgoing->answer));
       });
+}
+
+void GrpcControllerChannel::close() {
+  const MutexLock lock(calls_->mutex);
+  calls_->is_closed = true;
 }
 
 std::unique_ptr<UnaryService> make_controller_service(const Identity& self, Admission admission,

@@ -231,6 +231,22 @@ TEST_F(ControllerChannelTest, a_call_without_an_answer_times_out) {
   EXPECT_EQ(answer.error().code, Errc::timed_out);
 }
 
+TEST_F(ControllerChannelTest, calls_that_end_after_the_close_reach_no_caller) {
+  auto channel = std::make_unique<GrpcControllerChannel>(*channels_);
+  std::atomic<int> answers{0};
+  std::promise<void> released;
+  std::shared_ptr<void> held(nullptr, [&released](void*) { released.set_value(); });
+  channel->call(BrokerId{1}, control::EnsureOffsetsTopic{}, std::chrono::seconds(30),
+                [&answers, held = std::move(held)](const Result<ControllerAnswer>&) { ++answers; });
+  channel->close();
+  channel.reset();
+  channels_.reset();
+  EXPECT_EQ(answers, 0) << "the server answers no call of this test";
+  server_->stop(Duration::zero());
+  released.get_future().wait();
+  EXPECT_EQ(answers, 0);
+}
+
 TEST_F(ControllerChannelTest, a_broker_whose_address_is_unknown_is_not_called) {
   EXPECT_EQ(call(9, control::EnsureOffsetsTopic{}).error().code, Errc::not_found);
 }

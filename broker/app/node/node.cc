@@ -182,7 +182,6 @@ Status Node::State::stop() {
   security.stop();
   await([this](Broker::Done done) { broker.stop_quorum(std::move(done)); });
   peers.disconnect();
-  if (broker.quorum.peer_route) broker.quorum.peer_route->close();
   if (transactions) {
     run_on(*transactions, [] {});  // answers requests that have just ended
     transactions->stop();

@@ -96,6 +96,7 @@ Status PeerNetwork::listen(rpc::AdminBackend& admin) {
 void PeerNetwork::disconnect() {
   if (raft_transport_) run_on(*quorum_loop_, [this] { raft_transport_->stop(); });
   if (server_) server_->stop(Duration::zero());
+  if (controller_channel_) controller_channel_->close();
 }
 
 void PeerNetwork::stop_loops() {
