@@ -28,6 +28,7 @@ constexpr size_t kAckedAfterHealMin = 100;
 constexpr Duration kLeavingMax = seconds(4), kPatienceOfClients = seconds(2);
 constexpr Duration kOutageMax = seconds(2) + kLeavingMax + kPatienceOfClients;
 constexpr Duration kFormingAnewMax = seconds(5);  // for a group whose members wait for each other and an answer
+constexpr Duration kMissedCompaction = seconds(16);
 constexpr int32_t kBrokersMax = 5;
 // After the repair, until an operator has applied the newest manifest. It restarts and moves brokers one after another.
 constexpr Duration kReconcilingMax = seconds(600);
@@ -237,6 +238,19 @@ Outcome Cluster::run() {
   };
   if (!run_until(is_well, kSettlingMax)) {
     trace.violation("progress after repair", describe());
+  }
+  // These two schedules take long and leave traces only if nothing else happens, so random faults rarely complete them.
+  if (!trace.failed_check() && scope_.moves_back && !operator_) {
+    faults_->miss_compaction(kMissedCompaction);
+    run_until([] { return false; }, kMissedCompaction);
+    faults_->end();
+    if (!run_until(is_well, kSettlingMax)) trace.violation("progress after repair", describe());
+  }
+  if (!trace.failed_check() && scope_.has_remade_topics && scope_.has_lagging_metadata) {
+    const Duration lag = within(500, 4000);
+    faults_->remake_topics_behind_one_broker(lag);
+    run_until([] { return false; }, lag + kPatienceOfClients);
+    if (!run_until(is_well, kSettlingMax)) trace.violation("progress after repair", describe());
   }
   if (!trace.failed_check() && faults_->fail_one()) {
     see_service_go_on();

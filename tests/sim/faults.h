@@ -23,6 +23,12 @@ class Faults {
   // One machine fails, or one way between two, until end(). A majority of the quorum's voters is well. False when
   // there is no such machine.
   bool fail_one();
+  // In a healthy cluster: deletes topics and creates them again while one broker's metadata lags for that time. The
+  // topics stay until the end of the run, where a transaction that was left open in them shows.
+  void remake_topics_behind_one_broker(Duration lag);
+  // In a healthy cluster: a broker is down until end(). Within that time, its replica of the compacted topic moves
+  // away, the other replicas remove tombstones, and the replica moves back.
+  void miss_compaction(Duration time);
   void hang_when_called(SimNode& node);  // now and then, as the operator calls it
   // While one machine has failed: the partition has one replica, which is to move there.
   bool moves_alone(const Place& place) const { return moving_alone_.contains(place); }

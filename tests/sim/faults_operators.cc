@@ -3,6 +3,7 @@
 
 #include "tests/sim/cluster.h"
 #include "tests/sim/faults.h"
+#include "tests/sim/passing_client.h"
 
 namespace millrace::sim {
 
@@ -185,13 +186,26 @@ void Faults::move_away_and_back(SimNode& node) {
   cluster_.world().trace.count("replicas moved away and back");
   node.crash("killed");
   move(place, without);
-  cluster_.world().later(cluster_.within(3000, 5000), [this, place, with] { move(place, with); });
+  cluster_.world().later(cluster_.within(3000, 5000), [this, place, with] {
+    if (phase_ == Phase::chaos) move(place, with);
+  });
   come_back(node, cluster_.within(5100, 6000));
+}
+
+void Faults::miss_compaction(Duration time) {
+  const Place place{"latest", 0};
+  const std::vector<BrokerId> with = cluster_.state(place)->replicas;
+  phase_ = Phase::one_fails;
+  knock();
+  cluster_.world().trace.count("replicas that miss a compaction");
+  cluster_.node(with.back()).crash("killed");
+  cluster_.world().later(time / 8, [this, place, with] { move(place, {with.begin(), with.end() - 1}); });
+  cluster_.world().later(time * 7 / 8, [this, place, with] { move(place, with); });
 }
 
 void Faults::move(const Place& place, std::vector<BrokerId> replicas) {
   SimNode* controller = cluster_.controller();
-  if (phase_ != Phase::chaos || controller == nullptr) return;
+  if (phase_ == Phase::repaired || controller == nullptr) return;
   metadata::AlterReassignments command;
   command.partitions.push_back(
       {.partition = {place.first, PartitionIndex{place.second}}, .replicas = std::move(replicas)});
@@ -214,6 +228,19 @@ void Faults::change_voters() {
   (quorum.*change)(chosen.name, milliseconds(3000), [&world](const Result<Unit>& done) {
     if (done) world.trace.count("changes of the quorum made");
   });
+}
+
+void Faults::remake_topics_behind_one_broker(Duration lag) {
+  SimNode* const controller = cluster_.controller();
+  SimNode& node = cluster_.any_node();
+  if (controller == nullptr || controller == &node || !node.is_serving()) return;
+  cluster_.world().trace.count("topics made again behind one broker");
+  node.run()->hold_metadata(lag);
+  const std::shared_ptr<metadata::Controller> asked = controller->run()->quorum()->host().controller();
+  for (const std::string name : PassingClient::kTopics) {
+    asked->delete_topics({.topics = {name}}, [](const auto&) {});
+    asked->create_topics({.topics = {{.name = name, .partitions = 2, .replication_factor = 3}}}, [](const auto&) {});
+  }
 }
 
 // There are few names, so that returning brokers find topics that were deleted and created again.

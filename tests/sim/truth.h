@@ -25,8 +25,13 @@ struct Value {
   int64_t producer = 0;
   int64_t number = 0;
   std::string to_string() const { return std::to_string(producer) + ":" + std::to_string(number); }
-  std::string key() const { return std::to_string(producer) + "/" + std::to_string(number % kKeys); }
-  bool deletes() const { return number % 7 == 6; }
+  // A producer deletes its keys at the end of each series and never uses them again. A deleted key that comes back
+  // therefore stays visible until the end of the run.
+  static constexpr int64_t kSeries = 60;
+  std::string key() const {
+    return std::to_string(producer) + "/" + std::to_string(number / kSeries * kKeys + number % kKeys);
+  }
+  bool deletes() const { return number % 7 == 6 || number % kSeries >= kSeries - kKeys; }
   static Value parse(const std::string& text);
   friend auto operator<=>(const Value&, const Value&) = default;
 };
