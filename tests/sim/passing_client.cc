@@ -160,7 +160,11 @@ void PassingClient::read_from(int64_t offset, size_t which) {
                  }
                  const int64_t next = look_at(name, answer.records, offset);
                  if (next > offset && next < answer.high_watermark) return read_from(next, which);
-                 look_for_lost(name);
+                 if (has_more(name, answer.high_watermark)) {
+                   found_ += " the high watermark of " + name + " is below the end of its log;";
+                 } else {
+                   look_for_lost(name);
+                 }
                  read(which + 1);
                });
 }
@@ -179,6 +183,16 @@ int64_t PassingClient::look_at(const std::string& topic, const protocol::Records
                                      topic + " offset " + std::to_string(stored.offset) + " has " + stored.value);
   }
   return from;
+}
+
+// A new leader has all acknowledged records, but its high watermark lags until its followers have answered.
+bool PassingClient::has_more(const std::string& topic, int64_t high_watermark) const {
+  const metadata::PartitionImage* const state = cluster_.state({topic, 0});
+  if (state == nullptr || state->leader == kNoBroker) return true;
+  const auto replica = cluster_.node(state->leader).find(topic, 0);
+  if (replica == nullptr) return true;
+  const auto offsets = replica->offsets_of_log();
+  return !offsets || offsets->log_end.value() > high_watermark;
 }
 
 void PassingClient::look_for_lost(const std::string& topic) {

@@ -55,6 +55,7 @@ class PassingClient {
   void read(size_t which);
   void read_from(int64_t offset, size_t which);
   int64_t look_at(const std::string& topic, const protocol::Records& records, int64_t from);
+  bool has_more(const std::string& topic, int64_t high_watermark) const;
   void look_for_lost(const std::string& topic);
   void end(Attempt& attempt, const std::string& topic, bool is_answered, bool is_confirmed);
   Uuid id_of(const std::string& topic) const;
