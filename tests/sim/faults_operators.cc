@@ -232,7 +232,8 @@ void Faults::change_voters() {
 
 void Faults::remake_topics_behind_one_broker(Duration lag) {
   SimNode* const controller = cluster_.controller();
-  SimNode& node = cluster_.any_node();
+  const BrokerId coordinator = cluster_.coordinator_of(PassingClient::kGroup);
+  SimNode& node = cluster_.world().random.chance(3) ? cluster_.any_node() : cluster_.node(coordinator);
   if (controller == nullptr || controller == &node || !node.is_serving()) return;
   cluster_.world().trace.count("topics made again behind one broker");
   node.run()->hold_metadata(lag);

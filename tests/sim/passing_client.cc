@@ -17,7 +17,6 @@ namespace {
 using std::chrono::milliseconds;
 
 constexpr int16_t kCommitVersion = 8;
-const std::string kGroup = "without-members";
 
 }  // namespace
 
@@ -33,7 +32,10 @@ void PassingClient::step() {
   io::sim::SimRandom& random = cluster_.world().random;
   const std::string topic = kTopics[random.below(kTopics.size())];
   if (cluster_.image().find_topic(topic) == nullptr) return again(20);
-  if (random.chance(2)) return write(topic);
+  // After the repair, a topic gets one offset, because a later one would hide its loss.
+  const Attempts& offsets = known_[topic].offsets;
+  const bool has_offset = !offsets.empty() && offsets.rbegin()->second.stays(id_of(topic));
+  if (random.chance(2) || (cluster_.is_healed() && has_offset)) return write(topic);
   commit(topic);
 }
 

@@ -23,6 +23,7 @@ class Cluster;
 class PassingClient {
  public:
   static constexpr std::array kTopics{"passing-0", "passing-1", "passing-2"};
+  static constexpr const char* kGroup = "without-members";
 
   explicit PassingClient(Cluster& cluster);
   void start() { step(); }
