@@ -1,0 +1,111 @@
+#include "broker/planner/layout.h"
+
+#include <limits>
+
+namespace millrace::planner {
+namespace {
+
+constexpr uint32_t kNoRow = std::numeric_limits<uint32_t>::max();
+constexpr uint32_t kScannedPartitionsMax = 8;
+
+}  // namespace
+
+Layout::Layout(const Cluster& cluster)
+    : cluster_(cluster),
+      replicas_(cluster.replicas),
+      totals_(cluster.brokers.size()),
+      topic_replicas_(cluster.topics.size()) {
+  for (Slot broker = 0; broker < cluster.brokers.size(); ++broker) {
+    if (is_active(broker)) active_.push_back(broker);
+  }
+  uint32_t rows = 0;
+  rows_.reserve(cluster.topics.size());
+  for (const Range& topic : cluster.topics) rows_.push_back(topic.size() > kScannedPartitionsMax ? rows++ : kNoRow);
+  counts_.resize(size_t{2} * rows * cluster.brokers.size());
+  for (Index at = 0; at < cluster.partitions.size(); ++at) {
+    topic_replicas_[partition(at).topic] += partition(at).replica_count;
+    for (const Slot broker : replicas(at)) account(at, broker, 1);
+  }
+  for (const Totals& totals : totals_) peak_bytes_.push_back(totals.bytes);
+}
+
+size_t Layout::cell(uint32_t topic, Slot broker, Role role) const {
+  return 2 * (rows_[topic] * totals_.size() + broker) + (role == Role::leader ? 1 : 0);
+}
+
+int32_t Layout::count(uint32_t topic, Slot broker, Role role) const {
+  if (rows_[topic] != kNoRow) return counts_[cell(topic, broker, role)];
+  int32_t found = 0;
+  for (Index at = cluster_.topics[topic].begin; at < cluster_.topics[topic].end; ++at) {
+    found += (role == Role::leader ? leader(at) == broker : holds(at, broker)) ? 1 : 0;
+  }
+  return found;
+}
+
+int64_t Layout::topic_total(uint32_t topic, Role role) const {
+  return role == Role::leader ? cluster_.topics[topic].size() : topic_replicas_[topic];
+}
+
+std::vector<std::vector<Index>> Layout::movable_by_broker() const {
+  std::vector<std::vector<Index>> lists(totals_.size());
+  for (Index at = 0; at < cluster_.partitions.size(); ++at) {
+    if (partition(at).mobility != Mobility::movable) continue;
+    for (const Slot broker : replicas(at)) lists[broker].push_back(at);
+  }
+  return lists;
+}
+
+bool Layout::uses_rack(Index at, uint32_t in, Slot except) const {
+  const std::span<const Slot> all = replicas(at);
+  return std::any_of(all.begin(), all.end(), [&](Slot broker) { return broker != except && rack(broker) == in; });
+}
+
+bool Layout::has_room(Index at, Slot to, double fill_max) const {
+  const double capacity = cluster_.brokers[to].capacity_bytes;
+  const double taken = held(at, to) ? totals_[to].bytes : peak_bytes_[to];  // the peak includes a replica that returns
+  return capacity <= 0 || taken + partition(at).bytes <= fill_max * capacity;
+}
+
+void Layout::account(Index at, Slot broker, int32_t sign) {
+  const Partition& facts = partition(at);
+  const int32_t leads = leader(at) == broker ? sign : 0;
+  Totals& totals = totals_[broker];
+  totals.load += sign * load_on(at, broker);
+  totals.bytes += sign * facts.bytes;
+  totals.replicas += sign;
+  totals.leaders += leads;
+  if (rows_[facts.topic] == kNoRow) return;
+  counts_[cell(facts.topic, broker, Role::replica)] += sign;
+  counts_[cell(facts.topic, broker, Role::leader)] += leads;
+}
+
+void Layout::apply(const Step& step) {
+  const auto& [at, from, to, role] = step;
+  const std::span<Slot> all = std::span(replicas_).subspan(partition(at).first_replica, partition(at).replica_count);
+  account(at, from, -1);
+  if (role == Role::leader) {
+    account(at, to, -1);
+    std::iter_swap(all.begin(), std::find(all.begin(), all.end(), to));
+    account(at, from, 1);
+  } else {
+    *std::find(all.begin(), all.end(), from) = to;
+    if (!held(at, from)) peak_bytes_[from] -= partition(at).bytes;
+    if (!held(at, to)) peak_bytes_[to] += partition(at).bytes;
+  }
+  account(at, to, 1);
+}
+
+void Layout::move(Index at, Slot from, Slot to) { apply(journal_.emplace_back(Step{at, from, to, Role::replica})); }
+
+void Layout::lead(Index at, Slot follower) {
+  apply(journal_.emplace_back(Step{at, leader(at), follower, Role::leader}));
+}
+
+void Layout::undo_to(size_t steps) {
+  for (; journal_.size() > steps; journal_.pop_back()) {
+    const Step& last = journal_.back();
+    apply({last.partition, last.to, last.from, last.role});
+  }
+}
+
+}  // namespace millrace::planner

@@ -1,0 +1,92 @@
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <span>
+#include <vector>
+
+#include "broker/planner/cluster.h"
+#include "broker/planner/planner.h"
+
+namespace millrace::planner {
+
+// What a count counts.
+enum class Role : uint8_t { replica, leader };
+
+// The placement that a plan has reached so far, with its sums. It borrows the cluster.
+class Layout {
+ public:
+  explicit Layout(const Cluster& cluster);
+
+  const Cluster& cluster() const { return cluster_; }
+  const Partition& partition(Index at) const { return cluster_.partitions[at]; }
+  const std::vector<Slot>& active() const { return active_; }
+  bool is_active(Slot broker) const { return cluster_.brokers[broker].state == BrokerState::active; }
+  uint32_t rack(Slot broker) const { return cluster_.brokers[broker].rack; }
+  const std::vector<Totals>& totals() const { return totals_; }
+  const Totals& operator[](Slot broker) const { return totals_[broker]; }
+
+  std::span<const Slot> replicas(Index at) const {
+    return std::span(replicas_).subspan(partition(at).first_replica, partition(at).replica_count);
+  }
+  Slot leader(Index at) const { return replicas_[partition(at).first_replica]; }
+  bool holds(Index at, Slot broker) const { return contains(replicas(at), broker); }
+  bool held(Index at, Slot broker) const { return contains(cluster_.replicas_of(at), broker); }  // before the plan
+  double load_on(Index at, Slot broker) const {
+    return leader(at) == broker ? partition(at).leader_load : partition(at).follower_load;
+  }
+  double load_of_leading(Index at) const { return partition(at).leader_load - partition(at).follower_load; }
+  int32_t count(Slot broker, Role role) const {
+    return role == Role::leader ? totals_[broker].leaders : totals_[broker].replicas;
+  }
+  int32_t count(uint32_t topic, Slot broker, Role role) const;
+  int64_t topic_total(uint32_t topic, Role role) const;
+  // The movable partitions that have a replica on each broker.
+  std::vector<std::vector<Index>> movable_by_broker() const;
+
+  // Whether a replica other than the one on `except` is in that rack.
+  bool uses_rack(Index at, uint32_t rack, Slot except) const;
+  bool keeps_racks(Index at, Slot from, Slot to) const {
+    return rack(from) == rack(to) || !uses_rack(at, rack(to), from) || uses_rack(at, rack(from), from);
+  }
+  // Replicas that leave the broker do not count as free space, because they may leave last.
+  bool has_room(Index at, Slot to, double fill_max) const;
+  bool may_move(Index at, Slot from, Slot to) const {
+    return !holds(at, to) && keeps_racks(at, from, to) && has_room(at, to, kFillMax);
+  }
+  // The bytes that a move adds to the plan. They are negative if it takes back an earlier move.
+  double cost(Index at, Slot from, Slot to) const {
+    return partition(at).bytes * ((held(at, to) ? 0 : 1) - (held(at, from) ? 0 : 1));
+  }
+
+  void move(Index at, Slot from, Slot to);  // the new replica leads if the old one did
+  void lead(Index at, Slot follower);
+  size_t steps() const { return journal_.size(); }
+  void undo_to(size_t steps);
+
+ private:
+  struct Step {
+    Index partition;
+    Slot from, to;
+    Role role;
+  };
+  static bool contains(std::span<const Slot> slots, Slot broker) {
+    return std::find(slots.begin(), slots.end(), broker) != slots.end();
+  }
+  void apply(const Step& step);
+  void account(Index at, Slot broker, int32_t sign);
+  size_t cell(uint32_t topic, Slot broker, Role role) const;
+
+  const Cluster& cluster_;
+  std::vector<Slot> active_;
+  std::vector<Slot> replicas_;
+  std::vector<Totals> totals_;
+  std::vector<double> peak_bytes_;  // by broker: its bytes before the plan, and all that it receives
+  std::vector<int64_t> topic_replicas_;
+  // Only topics with many partitions have a row of counts, so that memory grows with replicas and not with topics.
+  std::vector<uint32_t> rows_;
+  std::vector<int32_t> counts_;
+  std::vector<Step> journal_;
+};
+
+}  // namespace millrace::planner

@@ -1,0 +1,128 @@
+#include "broker/planner/planner.h"
+
+#include <functional>
+
+#include "broker/planner/passes.h"
+
+namespace millrace::planner {
+namespace {
+
+constexpr int kRoundsMax = 6;  // a move for one goal can make room for a move for another
+
+void obey_hard_rules(Layout& layout, const Tolerances& tolerances, const Goals& goals) {
+  if (!goals.copies) return;
+  evacuate(layout, tolerances);
+  if (!goals.weighs_load) return;
+  repair_racks(layout, tolerances);
+  relieve_full_disks(layout, tolerances);
+}
+
+void even_numbers(Layout& layout, const Tolerances& tolerances, const Goals& goals, size_t steps_max = SIZE_MAX) {
+  if (goals.copies) spread(layout, tolerances, Role::replica, steps_max);
+  spread(layout, tolerances, Role::leader, steps_max);
+}
+
+void even_load(Layout& layout, const Tolerances& tolerances, const Goals& goals) {
+  even_load_by_leaders(layout, tolerances);
+  if (!goals.copies) return;
+  const size_t steps = layout.steps();
+  even_load_by_replicas(layout, tolerances);
+  if (layout.steps() > steps) even_load_by_leaders(layout, tolerances);
+}
+
+// Whether `pass` lowers a value above `threshold` by `gain`. It compares the values in descending order, because an
+// excess that only moves to another broker is no gain.
+bool improves(Layout& layout, const std::function<double(Slot)>& value, double threshold, double gain,
+              const std::function<void()>& pass) {
+  const auto descending = [&] {
+    std::vector<double> values;
+    for (const Slot broker : layout.active()) values.push_back(value(broker));
+    std::sort(values.begin(), values.end(), std::greater());
+    return values;
+  };
+  const std::vector<double> before = descending();
+  if (before.empty() || before.front() <= threshold) return false;
+  const size_t steps = layout.steps();
+  pass();
+  const std::vector<double> after = descending();
+  layout.undo_to(steps);
+  for (size_t i = 0; i < before.size() && before[i] > threshold; ++i) {
+    if (before[i] - after[i] >= gain) return true;
+  }
+  return false;
+}
+
+std::optional<Move> move_of(const Layout& layout, Index at) {
+  const std::span<const Slot> before = layout.cluster().replicas_of(at), now = layout.replicas(at);
+  const auto is_new = [&](Slot broker) { return !layout.held(at, broker); };
+  const auto copies = static_cast<uint32_t>(std::count_if(now.begin(), now.end(), is_new));
+  if (copies == 0 && now.front() == before.front()) return std::nullopt;
+  return Move{.partition = at, .replicas = {now.begin(), now.end()}, .copies = copies};
+}
+
+Plan plan_of(const Layout& layout, std::vector<Totals> before) {
+  const Cluster& cluster = layout.cluster();
+  Plan plan{.before = std::move(before), .after = layout.totals()};
+  const auto is_leaving = [&](Slot broker) { return cluster.brokers[broker].state == BrokerState::leaving; };
+  for (Index at = 0; at < cluster.partitions.size(); ++at) {
+    const std::span<const Slot> now = layout.replicas(at);
+    if (std::any_of(now.begin(), now.end(), is_leaving)) plan.stuck.push_back(at);
+    std::optional<Move> move = move_of(layout, at);
+    if (!move) continue;
+    plan.copied_bytes += move->copies * layout.partition(at).bytes;
+    plan.moves.push_back(*std::move(move));
+  }
+  const auto key = [&](const Move& move) {
+    const Partition& partition = layout.partition(move.partition);
+    return std::pair(move.copies > 0, move.copies * partition.bytes / (partition.leader_load + 1));
+  };
+  std::stable_sort(plan.moves.begin(), plan.moves.end(), [&](const Move& a, const Move& b) { return key(a) < key(b); });
+  return plan;
+}
+
+}  // namespace
+
+std::vector<Totals> totals_of(const Cluster& cluster) { return Layout(cluster).totals(); }
+
+bool needs_moves(const Cluster& cluster, const Goals& goals) {
+  Layout layout(cluster);
+  const Tolerances tolerances(layout, goals, Tolerances::For::check);
+  obey_hard_rules(layout, tolerances, goals);
+  even_numbers(layout, tolerances, goals, /*steps_max=*/1);
+  if (layout.steps() > 0) return true;
+  if (!goals.weighs_load) return false;
+  const auto load = [&](Slot broker) { return layout[broker].load; };
+  const auto fill = [&](Slot broker) { return tolerances.fill(broker); };
+  return improves(layout, load, tolerances.load_threshold(), tolerances.load_unit(),
+                  [&] { even_load(layout, tolerances, goals); }) ||
+         (goals.copies && improves(layout, fill, tolerances.fill_threshold(), tolerances.fill_unit(),
+                                   [&] { even_disks(layout, tolerances); }));
+}
+
+// The numbers come first although load has priority. Their moves take no broker above the aim for load, and they
+// usually even out most of it.
+Plan plan_balance(const Cluster& cluster, const Goals& goals) {
+  Layout layout(cluster);
+  std::vector<Totals> before = layout.totals();
+  const Tolerances tolerances(layout, goals, Tolerances::For::plan);
+  for (int round = 0; round < kRoundsMax; ++round) {
+    const size_t steps = layout.steps();
+    obey_hard_rules(layout, tolerances, goals);
+    even_numbers(layout, tolerances, goals);
+    if (goals.weighs_load) even_load(layout, tolerances, goals);
+    if (goals.weighs_load && goals.copies) even_disks(layout, tolerances);
+    if (layout.steps() == steps) break;
+  }
+  Plan plan = plan_of(layout, std::move(before));
+  if (goals.weighs_load) plan.obstacle = find_obstacle(layout, tolerances);
+  return plan;
+}
+
+Plan plan_evacuation(const Cluster& cluster) {
+  Layout layout(cluster);
+  std::vector<Totals> before = layout.totals();
+  evacuate(layout, Tolerances(layout, Goals(), Tolerances::For::plan));
+  return plan_of(layout, std::move(before));
+}
+
+}  // namespace millrace::planner

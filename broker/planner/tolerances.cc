@@ -1,0 +1,50 @@
+#include "broker/planner/tolerances.h"
+
+#include <cmath>
+
+namespace millrace::planner {
+
+Tolerances::Tolerances(const Layout& layout, const Goals& goals, For purpose)
+    : layout_(layout),
+      weighs_load_(goals.weighs_load),
+      count_share_(purpose == For::check ? goals.threshold : goals.threshold / 2),
+      disk_weights_(layout.totals().size(), 1) {
+  const std::vector<Broker>& brokers = layout.cluster().brokers;
+  const auto count = static_cast<double>(std::max<size_t>(1, layout.active().size()));
+  for (Slot broker = 0; broker < brokers.size(); ++broker) {
+    if (brokers[broker].state == BrokerState::unavailable) continue;
+    load_mean_ += layout[broker].load / count;
+    fill_mean_ += layout[broker].bytes / count;
+  }
+  load_unit_ = goals.threshold / 2 * std::max(load_mean_, kLoadFloor);
+  fill_unit_ = goals.threshold * std::max(fill_mean_, kBytesFloor);
+  const double slack_of_floor = load_unit_ - goals.threshold / 2 * load_mean_;
+  load_ceiling_ = purpose == For::plan ? load_aim() : load_mean_ + slack_of_floor / 2;
+
+  double capacity_mean = 0;
+  for (const Slot broker : layout.active()) {
+    if (brokers[broker].capacity_bytes <= 0) return;
+    capacity_mean += brokers[broker].capacity_bytes / count;
+  }
+  for (const Slot broker : layout.active()) disk_weights_[broker] = brokers[broker].capacity_bytes / capacity_mean;
+}
+
+Band Tolerances::band_for(int64_t total) const {
+  const double mean = static_cast<double>(total) / static_cast<double>(std::max<size_t>(1, layout_.active().size()));
+  // The tolerance counts only in whole replicas, so that small topics are spread exactly.
+  const double slack = std::floor(mean * count_share_);
+  return {static_cast<int32_t>(std::floor(mean) - slack), static_cast<int32_t>(std::ceil(mean) + slack)};
+}
+
+Band Tolerances::band(Role role) const {
+  const Cluster& cluster = layout_.cluster();
+  return band_for(static_cast<int64_t>(role == Role::leader ? cluster.partitions.size() : cluster.replicas.size()));
+}
+
+bool Tolerances::allows_in_topic(Index at, Slot from, Slot to, Role role) const {
+  const uint32_t topic = layout_.partition(at).topic;
+  const int32_t at_source = layout_.count(topic, from, role), at_target = layout_.count(topic, to, role);
+  return at_source > at_target || band(topic, role).allows(at_source, at_target);
+}
+
+}  // namespace millrace::planner

@@ -1,0 +1,65 @@
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "broker/planner/layout.h"
+
+namespace millrace::planner {
+
+// The numbers of replicas or leaders that a broker may have.
+struct Band {
+  int32_t low = 0;
+  int32_t high = 0;
+  // Whether one should move from a broker that has `from` to a broker that has `to`.
+  bool needs(int32_t from, int32_t to) const { return from - to >= 2 && (from > high || to < low); }
+  // Whether such a move, made for another goal, does no harm.
+  bool allows(int32_t from, int32_t to) const { return from > to || (from > low && to < high); }
+};
+
+// The goals in absolute numbers. The means do not change while replicas move between active brokers.
+//
+// A check whether a plan should begin is more reluctant than the plan itself: it accepts larger differences, and lets
+// lesser goals add less load to a broker. The gap between the two makes the cluster come to rest.
+class Tolerances {
+ public:
+  enum class For : uint8_t { check, plan };
+  Tolerances(const Layout& layout, const Goals& goals, For purpose);
+
+  double load_unit() const { return load_unit_; }  // half of the threshold, as load
+  double load_aim() const { return load_mean_ + load_unit_; }
+  double load_threshold() const { return load_mean_ + 2 * load_unit_; }
+  double load_mean() const { return load_mean_; }
+  // Whether a lesser goal than load may add that much load to the broker.
+  bool allows_load(Slot broker, double added) const {
+    return !weighs_load_ || added < 1 || layout_[broker].load + added <= load_ceiling_;
+  }
+  bool has_load() const { return weighs_load_ && load_mean_ > load_unit_; }
+
+  // A broker's bytes, scaled to a disk of the mean size.
+  double fill(Slot broker, double added = 0) const { return (layout_[broker].bytes + added) / disk_weights_[broker]; }
+  double fill_unit() const { return fill_unit_; }
+  double fill_aim() const { return fill_mean_ + fill_unit_; }
+  double fill_threshold() const { return fill_mean_ + 2 * fill_unit_; }
+  double fill_mean() const { return fill_mean_; }
+
+  Band band(uint32_t topic, Role role) const { return band_for(layout_.topic_total(topic, role)); }
+  Band band(Role role) const;
+  // Whether a move keeps the numbers of the partition's topic, or the numbers of all topics together, in their band.
+  bool allows_in_topic(Index at, Slot from, Slot to, Role role) const;
+  bool allows_in_total(Slot from, Slot to, Role role) const {
+    return band(role).allows(layout_.count(from, role), layout_.count(to, role));
+  }
+
+ private:
+  Band band_for(int64_t total) const;
+
+  const Layout& layout_;
+  bool weighs_load_;
+  double count_share_;
+  double load_mean_ = 0, load_unit_ = 0, load_ceiling_ = 0;
+  double fill_mean_ = 0, fill_unit_ = 0;
+  std::vector<double> disk_weights_;
+};
+
+}  // namespace millrace::planner
