@@ -102,7 +102,9 @@ void BrokerLifecycle::beat() {
                                 .may_wait = sent_ < may_wait_until_,
                                 .load = options_.load ? options_.load() : metadata::BrokerLoad(),
                                 .log_ends = options_.log_ends ? options_.log_ends() : std::vector<metadata::LogEnd>(),
-                                .tells_log_ends = options_.log_ends != nullptr},
+                                .tells_log_ends = options_.log_ends != nullptr,
+                                .partition_loads = options_.partition_loads ? options_.partition_loads()
+                                                                            : std::vector<metadata::PartitionLoad>()},
       options_.heartbeat, [this, alive = alive_](const Result<ControllerAnswer>& answer) {
         if (*alive) on_heartbeat(answer);
       });

@@ -31,6 +31,7 @@ struct BrokerLifecycleOptions {
   std::function<uint64_t()> failed_writes;
   std::function<metadata::BrokerLoad()> load;               // empty: not measured
   std::function<std::vector<metadata::LogEnd>()> log_ends;  // for partitions that seek the longest log; may be empty
+  std::function<std::vector<metadata::PartitionLoad>()> partition_loads{};  // the next portion; may be empty
 };
 
 // Events of a broker's membership, called on the loop.

@@ -29,7 +29,8 @@ inline constexpr std::array<std::string_view, std::variant_size_v<ControllerCall
     "unregister_broker",
     "describe_cluster",
     "ensure_transactions_topic",
-    "broker_request"};
+    "broker_request",
+    "preview_balance"};
 
 // The outcome of a call to the controller, in the order of the names below.
 enum class CallOutcome : uint8_t { answered, refused, timed_out };

@@ -59,11 +59,11 @@ using ControllerCall =
                  metadata::AllocateProducerIds, EnsureOffsetsTopic, AutoCreateTopic, ForwardedRequest,
                  metadata::MayStop, metadata::ReleasePermit, metadata::DrainLeadership, metadata::Decommission,
                  metadata::CancelDecommission, metadata::Rebalance, metadata::PlanMoves, metadata::UnregisterBroker,
-                 metadata::DescribeCluster, EnsureTransactionsTopic, BrokerRequest>;
+                 metadata::DescribeCluster, EnsureTransactionsTopic, BrokerRequest, metadata::PreviewBalance>;
 using ControllerAnswer =
     std::variant<metadata::RegisterBrokerReply, metadata::BrokerHeartbeatReply, metadata::AlterPartitionReply,
                  metadata::ProducerIdBlock, OffsetsTopicReply, Unit, ForwardedReply, metadata::MayStopReply, WasSo,
-                 metadata::DrainLeadershipReply, metadata::MovePlan, metadata::ClusterReport>;
+                 metadata::DrainLeadershipReply, metadata::MovePlan, metadata::ClusterReport, metadata::BalancePreview>;
 
 using ControllerDone = std::function<void(Result<ControllerAnswer>)>;
 

@@ -55,7 +55,9 @@ struct ControllerHost::Active {
   std::shared_ptr<metadata::LocalController> controller;
 };
 
-ControllerHost::ControllerHost(ControllerHostOptions options) : options_(std::move(options)) {}
+ControllerHost::ControllerHost(ControllerHostOptions options)
+    : options_(std::move(options)),
+      balancer_(options_.planning_loop != nullptr ? *options_.planning_loop : *options_.loop, *options_.clock) {}
 ControllerHost::~ControllerHost() { follow(); }
 
 void ControllerHost::lead(metadata::ImagePointer image, raft::Tenure tenure, metadata::FormerController former) {
@@ -89,6 +91,7 @@ void ControllerHost::lead(metadata::ImagePointer image, raft::Tenure tenure, met
   }
   kLog.info("this broker is now the controller", {{"offset", from}});
   options_.loop->post([this, waiting = std::weak_ptr<Active>(active)] { tick(waiting); });
+  balancer_.run(std::shared_ptr<metadata::LocalController>(active, active->controller.get()));
 }
 
 void ControllerHost::follow() {
@@ -184,6 +187,7 @@ ControllerDone if_confirmed(const Quorum& quorum, ControllerDone done) {
 
 struct Ask {
   metadata::LocalController& controller;
+  BalancerRunner& balancer;
   const Quorum& quorum;
   const std::function<void(ForwardedRequest, ControllerDone)>& serve_forwarded;
   ControllerDone done;
@@ -247,6 +251,7 @@ struct Ask {
   void operator()(metadata::PlanMoves call) {
     controller.plan_moves(call.decommission, answering<metadata::MovePlan>(std::move(done)));
   }
+  void operator()(metadata::PreviewBalance call) { balancer.preview(controller, call, std::move(done)); }
   void operator()(metadata::UnregisterBroker call) {
     controller.unregister_broker(call, answering<Unit>(std::move(done)));
   }
@@ -295,7 +300,11 @@ void ControllerHost::serve(BrokerId caller, ControllerCall call, ControllerDone 
     }
     done(std::move(answer));
   };
-  std::visit([&](auto& of) { Ask{*active, *options_.quorum, serve_forwarded, std::move(held)}(std::move(of)); }, call);
+  std::visit(
+      [&](auto& of) {
+        Ask{*active, balancer_, *options_.quorum, serve_forwarded, std::move(held)}(std::move(of));
+      },
+      call);
 }
 
 }  // namespace millrace::control

@@ -6,6 +6,7 @@
 
 #include "broker/base/mutex.h"
 #include "broker/base/once_each.h"
+#include "broker/control/balancer_runner.h"
 #include "broker/control/control_metrics.h"
 #include "broker/control/quorum.h"
 #include "broker/io/event_loop.h"
@@ -29,6 +30,7 @@ struct ControllerHostOptions {
   std::function<void(raft::Tenure)> on_failed;
   ControlMetrics* metrics = nullptr;          // may be null
   std::function<bool()> is_short_of_space{};  // see metadata::ControllerOptions
+  io::EventLoop* planning_loop = nullptr;     // runs the planner; null: `loop` does
 };
 
 // Runs the cluster's controller while this broker leads the metadata quorum. The controller starts from the committed
@@ -67,6 +69,7 @@ class ControllerHost final : public ControllerServer {
   void note_refused(BrokerId broker, const Error& why);
 
   const ControllerHostOptions options_;
+  BalancerRunner balancer_;
   mutable Mutex mutex_;
   std::shared_ptr<Active> active_ GUARDED_BY(mutex_);
   std::atomic<bool> active_flag_{false};

@@ -29,7 +29,9 @@ TEST(LoadMeter, tells_the_share_of_the_last_minute) {
   EXPECT_EQ(meter.load(), metadata::BrokerLoad()) << "nothing is known yet";
   busy = 0.5;
   scheduler.run_for(seconds(11));
-  EXPECT_EQ(meter.load(), (metadata::BrokerLoad{.cpu_permille = 250, .disk_used_bytes = 100, .disk_free_bytes = 30}));
+  EXPECT_EQ(meter.load().cpu_permille, 250);
+  EXPECT_EQ(meter.load().disk_used_bytes, 100U);
+  EXPECT_EQ(meter.load().disk_free_bytes, 30U);
   busy = 2;
   scheduler.run_for(seconds(30));
   EXPECT_GT(meter.load().cpu_permille, 250);
@@ -39,6 +41,28 @@ TEST(LoadMeter, tells_the_share_of_the_last_minute) {
   loop->pause_until(clock.now() + seconds(300));
   scheduler.run_for(seconds(302));
   EXPECT_EQ(meter.load().cpu_permille, 1000) << "also after a long pause, as of a compaction";
+}
+
+TEST(LoadMeter, throttling_counts_as_usage_and_a_surge_shows_within_seconds) {
+  io::sim::SimClock clock;
+  io::sim::SimScheduler scheduler(clock, 1);
+  const std::unique_ptr<io::sim::SimEventLoop> loop = scheduler.make_loop();
+  const TimePoint surge = clock.now() + seconds(100);
+  const auto surged = [&] { return std::max(0.0, std::chrono::duration<double>(clock.now() - surge).count()); };
+  LoadMeter meter({.loop = loop.get(),
+                   .clock = &clock,
+                   .cpu_seconds = [&] { return 0.1 * surged(); },
+                   .cpus = 0.2,
+                   .disk = [] { return io::DiskSpace(); },
+                   .throttled_seconds = [&] { return 0.8 * surged(); },
+                   .received_bytes = [&] { return static_cast<uint64_t>(4'000 * surged()); },
+                   .sent_bytes = [&] { return static_cast<uint64_t>(8'000 * surged()); }});
+  scheduler.run_for(seconds(116));
+  using metadata::UsageRates;
+  EXPECT_EQ(meter.load().recent,
+            (UsageRates{.cpu_permille = 900, .cpu_millicores = 100, .received_bytes = 4'000, .sent_bytes = 8'000}));
+  EXPECT_EQ(meter.load().minute,
+            (UsageRates{.cpu_permille = 300, .cpu_millicores = 25, .received_bytes = 1'000, .sent_bytes = 2'000}));
 }
 
 TEST(LoadMeter, a_process_may_use_a_part_of_its_machine) {

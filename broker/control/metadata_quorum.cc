@@ -45,7 +45,8 @@ MetadataQuorum::MetadataQuorum(MetadataQuorumOptions options)
                                                                  .features = options_.features,
                                                                  .on_failed = std::move(failed),
                                                                  .metrics = options_.metrics,
-                                                                 .is_short_of_space = options_.is_short_of_space});
+                                                                 .is_short_of_space = options_.is_short_of_space,
+                                                                 .planning_loop = options_.planning_loop});
 }
 
 // Answers all waiting changes of voters before the controller host is destroyed, because the answers use it.

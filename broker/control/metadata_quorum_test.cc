@@ -87,6 +87,7 @@ class LostVotersTest : public QuorumTest {
     ASSERT_TRUE(make_topic("old"));
     ASSERT_TRUE(until([this] { return has(4, "old") && has(5, "old"); }));
     ASSERT_TRUE(until([this] { return last_of(4) == last_of(1) && last_of(5) == last_of(1); }));
+    scheduler_.run_for(milliseconds(100));  // until the logs are on disk
     end_ = last_of(1);
     for (const int id : {4, 5}) kill(id);
     for (const int id : {1, 2, 3}) lose_disk(id);

@@ -1,7 +1,7 @@
 broker_library(metadata COLD
   PARTS image config commands records state placement controller
   SRCS
-    config/added_listeners.cc config/connection_overrides.cc config/effective_config.cc config/group_config.cc
+    config/added_listeners.cc config/balancing_config.cc config/connection_overrides.cc config/effective_config.cc config/group_config.cc
     config/group_config_table.cc config/idle_config.cc config/idle_notices.cc config/metadata_config.cc
     config/topic_config.cc
     controller/controller.cc controller/decide_acls.cc controller/decide_brokers.cc controller/decide_configs.cc
@@ -10,10 +10,12 @@ broker_library(metadata COLD
     controller/decide_quotas.cc controller/decide_tick.cc controller/decide_tokens.cc controller/decide_topics.cc
     controller/decide_users.cc
     image/image_store.cc image/listener.cc image/topic_name.cc
-    placement/decide_decommission.cc placement/decide_growth.cc placement/decide_reassignment.cc
-    placement/decide_rebalance.cc placement/leader_balance.cc placement/placement.cc placement/spread.cc
+    placement/balancer.cc placement/balancer_moves.cc placement/decide_decommission.cc placement/decide_growth.cc placement/decide_reassignment.cc
+    placement/decide_rebalance.cc placement/leader_balance.cc placement/placement.cc placement/preview.cc
+    placement/survey.cc
     records/access_records.cc records/image_builder.cc records/image_builder_access.cc records/records.cc
-    state/accepted_loss.cc state/cluster_report.cc state/controller_state.cc state/log_search.cc
+    state/accepted_loss.cc state/balancer_state.cc state/cluster_report.cc state/controller_state.cc state/load_table.cc
+    state/log_search.cc
     state/partition_changes.cc state/partition_rules.cc state/replica_index.cc
   HOT
     image/acl.cc image/client_quotas.cc image/cluster_image.cc
@@ -23,11 +25,10 @@ broker_library(metadata COLD
     controller/decide_brokers_test.cc controller/decide_configs_test.cc controller/decide_drain_test.cc
     controller/decide_features_test.cc controller/decide_heartbeat_test.cc controller/decide_partitions_test.cc
     controller/decide_permits_test.cc controller/decide_quotas_test.cc controller/decide_topics_test.cc
-    placement/decide_reassignment_test.cc placement/decide_rebalance_test.cc placement/placement_test.cc
+    placement/balancer_test.cc placement/decide_reassignment_test.cc placement/decide_rebalance_test.cc placement/placement_test.cc
     records/image_builder_test.cc records/records_test.cc
     state/accepted_loss_test.cc state/cluster_report_test.cc state/log_search_test.cc state/partition_rules_test.cc
   APART
     config/group_config_table.cc config/idle_config.cc config/metadata_config.cc config/topic_config.cc
-    placement/spread.cc
   LONG ClusterHistory.*
-  DEPS machine)
+  DEPS machine planner)

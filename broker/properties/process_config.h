@@ -140,12 +140,20 @@ inline constexpr ConfigKey kStrimziMetrics{
     .type = ConfigType::boolean,
     .fallback = "false",
     .doc = "Whether /metrics also lists metrics under the names that Strimzi's dashboards and alerts use."};
+inline constexpr ConfigKey kMetricsTopicsMax{
+    .name = "millrace.metrics.topics.max",
+    .type = ConfigType::int32,
+    .fallback = "500",
+    .min = 0,
+    .doc =
+        "Largest number of topics whose throughput and size /metrics lists by name, with four series each. The broker "
+        "chooses the topics with the most traffic and data, and sums up the rest under the name (other)."};
 
 inline constexpr std::array kProcessConfig{
-    kNodeId,        kListeners,         kListenerProtocols,   kControllerListenerNames,
-    kLogDirs,       kHttpListener,      kClusterId,           kClusterHome,
-    kQuorumVoters,  kMetadataLogCreate, kMetadataLogRecovery, kMetadataLogLost,
-    kRpcListener,   kRpcAdvertised,     kStopPermitMs,        kControlledShutdownMs,
-    kStrimziMetrics};
+    kNodeId,         kListeners,         kListenerProtocols,   kControllerListenerNames,
+    kLogDirs,        kHttpListener,      kClusterId,           kClusterHome,
+    kQuorumVoters,   kMetadataLogCreate, kMetadataLogRecovery, kMetadataLogLost,
+    kRpcListener,    kRpcAdvertised,     kStopPermitMs,        kControlledShutdownMs,
+    kStrimziMetrics, kMetricsTopicsMax};
 
 }  // namespace millrace::properties

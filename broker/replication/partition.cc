@@ -146,6 +146,7 @@ void Partition::account_for(Appended& appended, Acks acks, size_t size, Bytes fo
   if (!appended.info.duplicate) {
     marks_.appended(log_->log_end(), size);
     traffic_.written_bytes += size;
+    ++traffic_.writes;
     traffic_.written_records += static_cast<uint64_t>(log_->log_end().value() - appended.info.first_offset.value());
     if (leader_ != nullptr) {
       leader_->appended({appended.info.first_offset, log_->log_end(), std::move(for_followers)}, clock_.now());

@@ -69,6 +69,7 @@ Result<FetchResult> Partition::fetch_locked(Offset from, size_t bytes_max, bool 
     TRY_ASSIGN(result.aborted, log_->aborted_in(result.read));
   }
   traffic_.read_bytes += result.read.size_bytes();
+  ++traffic_.reads;
   return result;
 }
 

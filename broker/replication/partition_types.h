@@ -109,6 +109,8 @@ struct ClientTraffic {
   uint64_t written_bytes = 0;
   uint64_t written_records = 0;
   uint64_t read_bytes = 0;
+  uint64_t writes = 0;
+  uint64_t reads = 0;  // that returned records
 };
 
 // A partition's state for metrics.

@@ -103,6 +103,8 @@ class Service final : public UnaryService {
     serve_forwarded<control::WasSo, v1::CancelDecommissionRequest, v1::CancelDecommissionReply>(
         "/millrace.rpc.v1.ClusterAdmin/CancelDecommission", "cancel a decommission");
     serve_forwarded<MovePlan, v1::RebalanceRequest, v1::MovesReply>("/millrace.rpc.v1.ClusterAdmin/Rebalance");
+    serve_forwarded<metadata::BalancePreview, v1::PreviewBalanceRequest, v1::BalancePreview>(
+        "/millrace.rpc.v1.ClusterAdmin/PreviewBalance");
     serve_forwarded<Unit, v1::UnregisterRequest, v1::UnregisterReply>("/millrace.rpc.v1.ClusterAdmin/Unregister",
                                                                       "unregister");
   }

@@ -61,7 +61,8 @@ std::vector<ControllerCall> one_of_each_call() {
           metadata::UnregisterBroker{BrokerId{4}},
           metadata::DescribeCluster{},
           control::EnsureTransactionsTopic{},
-          control::BrokerRequest{Bytes::copy_of("abc")}};
+          control::BrokerRequest{Bytes::copy_of("abc")},
+          metadata::PreviewBalance{6}};
 }
 
 std::string serialized(const ControllerCall& call) {
@@ -85,6 +86,49 @@ TEST(ControllerCodec, every_call_arrives_as_it_was_made) {
   EXPECT_EQ(broker.listeners.at(0).port, 65535);
   EXPECT_EQ(broker.features.at("f"), (metadata::FeatureRange{1, 3}));
   EXPECT_EQ(broker.previous_epoch, -1);
+}
+
+TEST(ControllerCodec, a_heartbeat_carries_its_portion_of_the_load_in_few_bytes) {
+  metadata::BrokerHeartbeat beat{.id = BrokerId{4}};
+  beat.load = {.minute = metadata::UsageRates{1, 2, 3, 4}, .recent = metadata::UsageRates{5, 6, 7, 8}, .log_bytes = 0};
+  for (uint32_t i = 0; i < metadata::kPartitionLoadsPerHeartbeatMax; ++i) {
+    beat.partition_loads.push_back({Uuid::from_random(1, i / 10), PartitionIndex{static_cast<int32_t>(i % 10)},
+                                    5'000'000'000, 1'000'000, 2'000'000, 6'000, 3'000, 60});
+  }
+  v1::ControllerCall wire;
+  encode(ControllerCall(beat), wire);
+  EXPECT_LT(wire.ByteSizeLong(), 32U << 10);
+  const auto read = std::get<metadata::BrokerHeartbeat>(*decode(wire));
+  EXPECT_EQ(read.load, beat.load);
+  EXPECT_EQ(read.partition_loads, beat.partition_loads);
+}
+
+TEST(ControllerCodec, what_the_balancer_says_arrives_as_it_was_given) {
+  const metadata::BalancePreview preview{
+      .brokers = {{BrokerId{1}, metadata::BrokerShare{1, 2, 3, 4}, {}}, {BrokerId{2}, {}, metadata::BrokerShare{}}},
+      .moves = {{{"t", PartitionIndex{3}}, {BrokerId{1}}, {BrokerId{2}}}},
+      .leader_moves = 5,
+      .replica_moves = 6,
+      .bytes = 7,
+      .duration = std::chrono::seconds(8),
+      .stuck = 9,
+      .obstacle = "a",
+      .doubt = "b"};
+  v1::ControllerAnswer wire;
+  encode(ControllerAnswer(preview), wire);
+  EXPECT_EQ(std::get<metadata::BalancePreview>(*decode(wire)), preview);
+  metadata::ClusterReport report;
+  report.balancer = {metadata::BalancingMode::automatic,
+                     std::chrono::seconds(1),
+                     metadata::BalancerPhase::moving,
+                     "w",
+                     2,
+                     3,
+                     std::chrono::seconds(4),
+                     5,
+                     6};
+  encode(ControllerAnswer(report), wire);
+  EXPECT_EQ(std::get<metadata::ClusterReport>(*decode(wire)).balancer, report.balancer);
 }
 
 TEST(ControllerCodec, there_is_one_of_each_call) {

@@ -55,6 +55,22 @@ void fill(v1::ControllerCall& call, const metadata::BrokerHeartbeat& from) {
     item.set_end(end.end.value());
   }
   to.set_tells_log_ends(from.tells_log_ends);
+  v1::TopicLoad* topic = nullptr;
+  for (size_t i = 0; i < from.partition_loads.size(); ++i) {
+    const metadata::PartitionLoad& load = from.partition_loads[i];
+    if (topic == nullptr || load.topic != from.partition_loads[i - 1].topic) {
+      topic = to.add_topic_loads();
+      topic->set_topic_id(to_wire(load.topic));
+    }
+    auto& item = *topic->add_partitions();
+    item.set_index(load.partition.value());
+    item.set_size_bytes(load.size_bytes);
+    item.set_written_bytes(load.written_bytes);
+    item.set_read_bytes(load.read_bytes);
+    item.set_writes(load.writes);
+    item.set_reads(load.reads);
+    item.set_measured_seconds(load.measured_seconds);
+  }
 }
 void fill(v1::ControllerCall& call, const metadata::AlterPartition& from) {
   auto& to = *call.mutable_alter_partition();
@@ -107,6 +123,9 @@ void fill(v1::ControllerCall& call, const metadata::CancelDecommission& from) {
 }
 void fill(v1::ControllerCall& call, const metadata::Rebalance& from) { encode(from, *call.mutable_rebalance()); }
 void fill(v1::ControllerCall& call, const metadata::PlanMoves& from) { encode(from, *call.mutable_plan_moves()); }
+void fill(v1::ControllerCall& call, const metadata::PreviewBalance& from) {
+  encode(from, *call.mutable_preview_balance());
+}
 void fill(v1::ControllerCall& call, const metadata::UnregisterBroker& from) {
   encode(from, *call.mutable_unregister());
 }
@@ -168,6 +187,13 @@ Result<ControllerCall> read(const v1::BrokerHeartbeat& from) {
                            .end = Offset{item.end()}});
   }
   to.tells_log_ends = from.tells_log_ends();
+  for (const v1::TopicLoad& topic : from.topic_loads()) {
+    TRY_ASSIGN(const Uuid id, uuid_from_wire(topic.topic_id()));
+    for (const auto& item : topic.partitions()) {
+      to.partition_loads.push_back({id, PartitionIndex{item.index()}, item.size_bytes(), item.written_bytes(),
+                                    item.read_bytes(), item.writes(), item.reads(), item.measured_seconds()});
+    }
+  }
   return ControllerCall(std::move(to));
 }
 
@@ -252,6 +278,9 @@ void fill(v1::ControllerAnswer& answer, const metadata::DrainLeadershipReply& fr
   encode(from, *answer.mutable_drain_leadership());
 }
 void fill(v1::ControllerAnswer& answer, const metadata::MovePlan& from) { encode(from, *answer.mutable_moves()); }
+void fill(v1::ControllerAnswer& answer, const metadata::BalancePreview& from) {
+  encode(from, *answer.mutable_preview());
+}
 void fill(v1::ControllerAnswer& answer, const metadata::ClusterReport& from) {
   encode(from, *answer.mutable_cluster());
 }
@@ -338,6 +367,8 @@ Result<ControllerCall> decode(const v1::ControllerCall& from) {
       return ControllerCall(control::EnsureTransactionsTopic{});
     case v1::ControllerCall::kBrokerRequest:
       return ControllerCall(control::BrokerRequest{Bytes::copy_of(from.broker_request().frame())});
+    case v1::ControllerCall::kPreviewBalance:
+      return as_call(decode(from.preview_balance()));
     case v1::ControllerCall::BODY_NOT_SET:
       break;
   }
@@ -381,6 +412,8 @@ Result<ControllerAnswer> decode(const v1::ControllerAnswer& from) {
       return ControllerAnswer(decode(from.moves()));
     case v1::ControllerAnswer::kCluster:
       return as_answer(decode(from.cluster()));
+    case v1::ControllerAnswer::kPreview:
+      return ControllerAnswer(decode(from.preview()));
     case v1::ControllerAnswer::BODY_NOT_SET:
       break;
   }

@@ -47,6 +47,8 @@ class ClusterAdmin {
   virtual Result<metadata::MovePlan> plan_rebalance() = 0;
   // Starts the next moves. Repeat the call until metadata::MovePlan::is_done().
   virtual Result<metadata::MovePlan> rebalance(int32_t moves_max) = 0;
+  // Brokers of releases without a balancer fail with unsupported_version.
+  virtual Result<metadata::BalancePreview> preview_balance(const metadata::PreviewBalance& request) = 0;
   // Errors: policy_violation while the broker has replicas or is a member of the quorum; overloaded if the call must be
   // repeated to continue.
   virtual Status unregister(BrokerId node) = 0;

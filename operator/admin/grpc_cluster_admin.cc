@@ -85,6 +85,12 @@ class GrpcClusterAdmin final : public ClusterAdmin {
     TRY_ASSIGN(const auto reply, ask<v1::MovesReply>(&Stub::Rebalance, request));
     return rpc::decode(reply);
   }
+  Result<metadata::BalancePreview> preview_balance(const metadata::PreviewBalance& wanted) override {
+    v1::PreviewBalanceRequest request;
+    rpc::encode(wanted, request);
+    TRY_ASSIGN(const auto reply, ask<v1::BalancePreview>(&Stub::PreviewBalance, request));
+    return rpc::decode(reply);
+  }
   Status unregister(BrokerId node) override {
     v1::UnregisterRequest request;
     rpc::encode(metadata::UnregisterBroker{node}, request);

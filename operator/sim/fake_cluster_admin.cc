@@ -95,6 +95,11 @@ class FakeClusterAdmin::FakeClient final : public ClusterAdmin {
     return begun;
   }
 
+  // The fake cluster is of a release without a balancer.
+  Result<metadata::BalancePreview> preview_balance(const metadata::PreviewBalance&) override {
+    return Error{Errc::unsupported_version, "PreviewBalance"};
+  }
+
   Status unregister(BrokerId node) override {
     MutexLock lock(cluster_.mutex_);
     TRY(cluster_.begin_change("unregister"));

@@ -14,6 +14,7 @@
 #include "broker/protocol/api_key.h"
 #include "operator/app/api_metrics.h"
 #include "operator/app/metrics_text.h"
+#include "operator/app/status_metrics.h"
 
 namespace millrace::manual {
 namespace {
@@ -149,7 +150,8 @@ std::string broker_page(bool with_strimzi) {
       .raft = &raft,
       .quorum = std::move(quorum),
       .image = image.image(),
-      .load = {.cpu_permille = 0},
+      .load = {.cpu_permille = 0, .minute = metadata::UsageRates()},
+      .topics = {{.topic = "payments"}},
       .lags = {.rows = {{.group = "billing", .topic = "payments", .partition = PartitionIndex{0}}}},
       .version = "1"};
   if (with_strimzi) {
@@ -158,12 +160,24 @@ std::string broker_page(bool with_strimzi) {
   return app::metrics_page(sources);
 }
 
+// The operator's metrics of a cluster whose status has every field.
+std::string status_page() {
+  controller::ResourceStatuses statuses;
+  statuses.note(*kube::Object::parse(R"({"kind": "KafkaCluster", "metadata": {"namespace": "shop", "name": "orders"},
+      "spec": {"replicas": 3},
+      "status": {"checkedAt": "1970-01-01T00:00:00Z", "readyReplicas": 3, "load": {"utilizationPercent": 1},
+                 "autoscaling": {"replicas": 3},
+                 "balancing": {"state": "Off", "movesLeft": 0, "bytesLeft": 0, "completedMoves": 0}}})"));
+  return app::metrics_text(statuses.summary(), 0);
+}
+
 std::string broker_metrics(const std::vector<Family>& families) {
   struct Section {
     std::string_view begins, title;
     std::vector<Family> families{};
   };
-  std::vector<Section> sections{{"millrace_storage_", "Storage"},
+  std::vector<Section> sections{{"millrace_topic_", "Topics"},
+                                {"millrace_storage_", "Storage"},
                                 {"millrace_server_", "Connections and requests"},
                                 {"millrace_coordinator_", "Consumer groups"},
                                 {"millrace_group_", "Lag of consumer groups"},
@@ -194,7 +208,8 @@ std::string metrics_page() {
       families_of(app::metrics_text(controller::ControllerMetrics(), Duration(0), controller::UserCertificate()) +
                   app::metrics_text(kube::http::ApiMetrics(), true));
   return std::string(kHead) + broker_metrics(own) + std::string(kStrimziHead) + metrics_table(strimzi) +
-         "## Operator\n\n" + metrics_table(operators);
+         "## Operator\n\n" + metrics_table(operators) + "### Resources and clusters\n\n" +
+         metrics_table(families_of(status_page()));
 }
 
 }  // namespace millrace::manual

@@ -12,7 +12,8 @@ add_test(NAME sim.same_seed_same_run COMMAND cluster_sim --seeds 3 --twice)
 set_tests_properties(sim.seeds sim.same_seed_same_run PROPERTIES LABELS sim TIMEOUT 900 COST 100 FIXTURES_REQUIRED test_programs)
 # Runs the following seeds for MILLRACE_SIM_SECONDS. It starts late, when only tests that mostly wait are left.
 add_test(NAME sim.long COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --seed 16 --timed)
-set_tests_properties(sim.long PROPERTIES LABELS "sim;slow" TIMEOUT 100000 COST 2 FIXTURES_REQUIRED test_programs)
+add_test(NAME sim.balancer COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --balancer --seeds 6)
+set_tests_properties(sim.long sim.balancer PROPERTIES LABELS "sim;slow" TIMEOUT 100000 COST 2 FIXTURES_REQUIRED test_programs)
 
 # Checks that the bugs of `./dev mutants` still fit the source.
 add_test(NAME sim.mutants_apply COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/mutants/prove.py --check)

@@ -22,6 +22,7 @@ ConfigValues broker_config() {
           {"group.consumer.heartbeat.interval.ms", "200"},
           {"group.consumer.assignment.interval.ms", "300"},
           {"leader.imbalance.check.interval.seconds", "5"},
+          {"millrace.balancing.cooldown.seconds", "5"},
           {"default.replication.factor", "3"},
           {"producer.id.expiration.ms", month_ms},
           {"millrace.producer.ids.per.partition.max", "16"},

@@ -71,7 +71,8 @@ Status BrokerRun::start() {
                            .quorum_disk = new_loop(),
                            .apply = apply_loop_,
                            .control = new_loop(),
-                           .transactions = transactions_loop_},
+                           .transactions = transactions_loop_,
+                           .load = new_loop()},
                           {.raft = &raft_link_, .replication = &peer_transport_, .controller = &controller_link_}));
   world_.links.open(machine_.id, {.raft = &quorum()->node(), .controller = &quorum()->host()});
   broker_.join(config_.rpc.port, [] { return metadata::BrokerLoad{}; });

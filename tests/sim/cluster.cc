@@ -65,7 +65,9 @@ Cluster::Cluster(uint64_t seed, bool print, Scope scope) : world_(seed, print), 
   bit_rot_ = std::make_unique<BitRot>(*this);
   record_ages_ = std::make_unique<RecordAges>(*this);
   for (int32_t id = first; id < first + count; ++id) {
-    const ConfigValues values = scope.has_own_files ? own_broker_config(world_.random) : broker_config();
+    ConfigValues values = scope.has_own_files ? own_broker_config(world_.random) : broker_config();
+    if (scope.has_balancer)
+      values.insert({{"millrace.balancing.mode", "auto"}, {"millrace.balancing.after.seconds", "2"}});
     nodes_.push_back(std::make_unique<SimNode>(
         world_, BrokerId{id}, voters, values, seed * 16 + 5 + static_cast<uint64_t>(id),
         SimNode::Events{.on_image = [this](BrokerId broker, const auto& image) { see(broker, image); },
@@ -252,6 +254,7 @@ Outcome Cluster::run() {
     run_until([] { return false; }, lag + kPatienceOfClients);
     if (!run_until(is_well, kSettlingMax)) trace.violation("progress after repair", describe());
   }
+  if (!trace.failed_check() && scope_.has_balancer) see_balancer_rest();
   if (!trace.failed_check() && faults_->fail_one()) {
     see_service_go_on();
     faults_->end();
@@ -273,6 +276,33 @@ Outcome Cluster::run() {
           .failed_check = trace.failed_check(),
           .trace = trace.failed_check() ? trace.tail() : "",
           .counters = trace.counters()};
+}
+
+// Clients go on meanwhile. The rest must last for several cooldowns, so that the cooldown alone does not explain it.
+void Cluster::see_balancer_rest() {
+  constexpr Duration kRest = seconds(15), kBalancingMax = seconds(180);
+  const TimePoint deadline = world_.clock.now() + kBalancingMax;
+  const auto latest = std::make_shared<metadata::BalancerReport>();
+  TimePoint active = world_.clock.now();
+  uint64_t moves = 0;
+  while (world_.clock.now() - active < kRest && !world_.trace.failed_check()) {
+    if (world_.clock.now() > deadline) {
+      return world_.trace.violation("the balancer comes to rest", std::to_string(moves) + " moves; " + latest->words);
+    }
+    if (SimNode* const node = controller()) {
+      node->run()->quorum()->host().controller()->describe_cluster(
+          [latest](const Result<metadata::ClusterReport>& report) {
+            if (report && report->balancer) *latest = *report->balancer;
+          });
+    }
+    run_until([] { return false; }, seconds(1));
+    const uint64_t now = latest->leader_moves + latest->replica_moves;
+    const bool has_moved = std::exchange(moves, now) != now;
+    const bool is_judging =
+        latest->phase == metadata::BalancerPhase::balanced || latest->phase == metadata::BalancerPhase::imbalanced;
+    if (has_moved || !is_judging) active = world_.clock.now();
+  }
+  world_.trace.count("moves of the last balancer", moves);
 }
 
 void Cluster::see_service_go_on() {

@@ -112,6 +112,7 @@ class Cluster {
  private:
   bool run_until(const std::function<bool()>& done, Duration limit);
   void see(BrokerId broker, const metadata::ImagePointer& image);
+  void see_balancer_rest();
   void see_service_go_on();  // while one machine has failed
   void newest_changes(const metadata::ImagePointer& image);
   void note_moves(const metadata::ClusterImage& now);

@@ -29,6 +29,7 @@ constexpr Part kParts[] = {
     {"--move-back", &Scope::moves_back, "replicas that move away and back while their broker is down"},
     {"--many-producers", &Scope::has_many_producers, "more producers than a partition remembers"},
     {"--unopened-logs", &Scope::has_unopened_logs, "logs that their brokers cannot open"},
+    {"--balancer", &Scope::has_balancer, "a balancer that moves leaders and replicas within seconds"},
 };
 
 // Parts that no run has together.

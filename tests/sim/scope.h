@@ -26,6 +26,7 @@ struct Scope {
   bool moves_back = false;             // replicas move away and back while their broker is down
   bool has_many_producers = false;     // more than a partition remembers
   bool has_unopened_logs = false;      // brokers run although they cannot open some logs
+  bool has_balancer = false;           // that acts within seconds
   bool is_operated = false;            // an operator starts, restarts and moves the brokers
 };
 

@@ -83,6 +83,9 @@ class SimAdmin final : public admin::ClusterAdmin {
   Result<metadata::MovePlan> rebalance(int32_t moves_max) override {
     return ask<metadata::MovePlan, v1::RebalanceRequest>(metadata::Rebalance{moves_max});
   }
+  Result<metadata::BalancePreview> preview_balance(const metadata::PreviewBalance& request) override {
+    return ask<metadata::BalancePreview, v1::PreviewBalanceRequest>(request);
+  }
   Status unregister(BrokerId node) override {
     return ask<Unit, v1::UnregisterRequest>(metadata::UnregisterBroker{node});
   }

@@ -167,6 +167,7 @@ void SimOperator::apply() {
                                        {"metadata", {{"name", kCluster.name}, {"namespace", kCluster.name_space}}},
                                        {"spec",
                                         {{"replicas", replicas_},
+                                         {"balancing", {{"afterSeconds", cluster_.scope().has_balancer ? 2 : 300}}},
                                          {"storage", {{"type", "persistent-claim"}, {"size", "1Gi"}}},
                                          {"config", std::move(config)}}}});
   const Result<kube::Object> applied = store_->apply(wanted, kHuman);

@@ -138,6 +138,23 @@ void add_load(Page& page, const metadata::BrokerLoad& load) {
                "Share of its available CPU time that the broker used over the last minute, from 0 to 1.",
                load.cpu_permille / 1000.0);
   }
+  page.start("millrace_cpu_throttled_seconds_total",
+             "Length of the scheduler periods in which the broker's container reached its CPU limit, in seconds. It "
+             "stays 0 without a limit.",
+             MetricType::Counter);
+  page.amount(io::posix::throttled_seconds());
+  if (load.minute) {
+    page.gauge("millrace_load_cpu_ratio",
+               "CPU usage over the last minute as the autoscaler counts it, from 0 to 1. Time in which the broker was "
+               "throttled counts as fully used.",
+               load.minute->cpu_permille / 1000.0);
+    page.gauge("millrace_load_received_bytes_per_second",
+               "Traffic from clients and other brokers over the last minute, in bytes per second.",
+               static_cast<double>(load.minute->received_bytes));
+    page.gauge("millrace_load_sent_bytes_per_second",
+               "Traffic to clients and other brokers over the last minute, in bytes per second.",
+               static_cast<double>(load.minute->sent_bytes));
+  }
   page.gauge("millrace_disk_used_bytes", "Used space on the data directory's disk, in bytes.",
              static_cast<double>(load.disk_used_bytes));
   page.gauge("millrace_disk_free_bytes", "Free space on the data directory's disk, in bytes.",
@@ -185,6 +202,7 @@ std::string metrics_page(const MetricSources& sources) {
              "Log messages that the broker dropped because nothing read its standard error.", MetricType::Counter);
   page.count(Logger::dropped_lines());
   add_load(page, sources.load);
+  add_topic_totals(page, sources.topics);
   add_storage(page, *sources.storage);
   page.gauge("millrace_storage_reserve_missing_bytes",
              "Missing part of the disk space that the broker reserves for the metadata log, in bytes. While it is not "

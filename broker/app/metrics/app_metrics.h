@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "broker/app/metrics/app_metrics_topics.h"
 #include "broker/control/control_metrics.h"
 #include "broker/groups/coordinator_metrics.h"
 #include "broker/groups/host/group_lag.h"
@@ -38,12 +39,6 @@ struct PartitionCounts {
   void add(const replication::PartitionSummary& one);
 };
 
-// A replica on this broker.
-struct PartitionRow {
-  replication::TopicPartition id;
-  replication::PartitionSummary summary;
-};
-
 class Page;
 
 // The sources of the values in /metrics. Borrowed.
@@ -68,6 +63,7 @@ struct MetricSources {
   PartitionCounts partitions;
   metadata::BrokerLoad load;
   std::optional<std::vector<PartitionRow>> rows;  // set with millrace.metrics.strimzi.compatible
+  std::vector<TopicRow> topics{};
   coordinator::GroupLags lags;
   size_t tail_bytes = 0;
   bool is_controller = false;

@@ -3,7 +3,6 @@
 #include <atomic>
 #include <utility>
 
-#include "broker/io/http_server.h"
 #include "broker/io/posix/epoll_event_loop.h"
 #include "broker/io/posix/epoll_network.h"
 
@@ -14,16 +13,19 @@ using Reply = std::function<void(io::HttpResponse)>;
 struct HttpEndpoints::State {
   ~State();
   void handle(const io::HttpRequest& request, Reply reply);
+  void handle_plan(std::optional<std::string> brokers, Reply reply);
   io::HttpResponse make_page(const std::string& path) const;
 
   HttpOptions options;
   io::posix::EpollNetwork network;
   std::unique_ptr<io::posix::EpollEventLoop> connections, probes, metrics;
   std::unique_ptr<io::HttpServer> server;
-  std::atomic<size_t> queued_probes{0}, queued_metrics{0};  // requests that are not answered yet
+  std::atomic<size_t> queued_probes{0}, queued_metrics{0}, queued_plans{0};  // requests that are not answered yet
+  std::atomic<bool> is_closing{false};
 };
 
 HttpEndpoints::State::~State() {
+  is_closing = true;
   if (metrics) metrics->stop();
   if (probes) probes->stop();
   if (connections) connections->stop();
@@ -36,6 +38,12 @@ void HttpEndpoints::State::handle(const io::HttpRequest& request, Reply reply) {
   if (request.path == "/version") {
     return reply({.type = "application/json", .body = "{\"version\":\"" + options.version + "\"}\n"});
   }
+  if (options.plan) {
+    constexpr std::string_view kPlanPrefix = "/plan/";
+    if (request.path == "/plan") return handle_plan(std::nullopt, std::move(reply));
+    if (request.path.starts_with(kPlanPrefix))
+      return handle_plan(request.path.substr(kPlanPrefix.size()), std::move(reply));
+  }
   if (request.path != "/metrics" && request.path != "/readyz") return reply({.status = 404, .body = "no such page\n"});
   const bool is_probe = request.path == "/readyz";
   std::atomic<size_t>& queued = is_probe ? queued_probes : queued_metrics;
@@ -44,6 +52,19 @@ void HttpEndpoints::State::handle(const io::HttpRequest& request, Reply reply) {
   (is_probe ? probes : metrics)->post([this, &queued, path = request.path, reply = std::move(reply)] {
     io::HttpResponse page = make_page(path);
     --queued;
+    reply(std::move(page));
+  });
+}
+
+void HttpEndpoints::State::handle_plan(std::optional<std::string> brokers, Reply reply) {
+  const auto unavailable = [](const std::string& why) {
+    return io::HttpResponse{.status = 503, .type = "application/json", .body = R"({"message":")" + why + "\"}\n"};
+  };
+  if (queued_plans.load() >= kPlansMax) return reply(unavailable("the broker is waiting for other plans; try again"));
+  ++queued_plans;
+  metrics->post([this, unavailable, brokers = std::move(brokers), reply = std::move(reply)] {
+    io::HttpResponse page = is_closing ? unavailable("the broker is stopping") : options.plan(brokers);
+    --queued_plans;
     reply(std::move(page));
   });
 }

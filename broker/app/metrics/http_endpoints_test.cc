@@ -1,5 +1,6 @@
 #include "broker/app/metrics/http_endpoints.h"
 
+#include <atomic>
 #include <future>
 #include <thread>
 
@@ -93,6 +94,43 @@ TEST(HttpEndpoints, health_is_told_beside_silent_clients_and_a_page_that_takes_l
   scraper.join();
   loop->stop();
   silent.clear();
+}
+
+TEST(HttpEndpoints, the_plan_gets_the_rest_of_its_path) {
+  HttpOptions planning = options(0);
+  planning.plan = [](std::optional<std::string_view> brokers) {
+    return io::HttpResponse{.body = std::string(brokers.value_or("none"))};
+  };
+  const auto endpoints = HttpEndpoints::open(std::move(planning)).value();
+  httplib::Client client("127.0.0.1", endpoints->at().port);
+  const auto body = [&](const char* path) {
+    const auto answer = client.Get(path);
+    return answer ? answer->body : std::string("no answer");
+  };
+  EXPECT_EQ(body("/plan"), "none");
+  EXPECT_EQ(body("/plan/5"), "5");
+  EXPECT_EQ(body("/plan/"), "");
+  EXPECT_EQ(body("/planet"), "no such page\n");
+}
+
+TEST(HttpEndpoints, plans_beyond_the_limit_are_refused_at_once) {
+  std::promise<void> release;
+  HttpOptions planning = options(0);
+  planning.plan = [released = release.get_future().share()](std::optional<std::string_view>) {
+    released.wait_for(std::chrono::seconds(4));
+    return io::HttpResponse{};
+  };
+  const auto endpoints = HttpEndpoints::open(std::move(planning)).value();
+  std::atomic<size_t> refused{0};
+  std::vector<std::thread> clients;
+  for (size_t i = 0; i <= HttpEndpoints::kPlansMax; ++i) {
+    clients.emplace_back([&] {
+      const auto answer = httplib::Client("127.0.0.1", endpoints->at().port).Get("/plan");
+      if (answer && answer->status == 503 && refused++ == 0) release.set_value();
+    });
+  }
+  for (std::thread& client : clients) client.join();
+  EXPECT_EQ(refused.load(), 1u);
 }
 
 TEST(HttpEndpoints, a_port_that_is_taken_is_refused) {

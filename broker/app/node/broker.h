@@ -92,6 +92,7 @@ class Broker final : public control::BrokerLifecycleEvents {
   void open_partitions(const metadata::ImagePointer& image, metadata::GoneReplicas gone);
   void open_coordinators();
   void start_serving();
+  void measure_partitions();
 
   const NodeConfig& config_;
   const Platform platform_;

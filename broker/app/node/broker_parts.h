@@ -8,6 +8,7 @@
 #include "broker/control/controller_proxy.h"
 #include "broker/control/isr_changer.h"
 #include "broker/control/metadata_quorum.h"
+#include "broker/control/partition_meter.h"
 #include "broker/control/quorum_contacts.h"
 #include "broker/forwarding/forwarding.h"
 #include "broker/forwarding/peer_route.h"
@@ -68,6 +69,7 @@ struct MembershipPart {
   control::LostQuorum lost_quorum;
   std::unique_ptr<forwarding::ForwardingRoute> route;
   std::unique_ptr<server::ProducerIds> producer_ids;
+  control::PartitionMeter partition_meter;
   std::unique_ptr<control::BrokerLifecycle> lifecycle;
   std::unique_ptr<control::IsrChanger> isr_changer;
   std::unique_ptr<replication::IsrKeeper> isr_keeper;

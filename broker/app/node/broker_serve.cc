@@ -148,6 +148,18 @@ void Broker::start_serving() {
     if (has_state_) replicas.replicator->set_isolated(is_isolated_);  // on_state() could not set this before
   });
   membership.lifecycle->hurry();
+  loops_.load->post([this] { measure_partitions(); });
+}
+
+void Broker::measure_partitions() {
+  if (is_stopping_) return;
+  std::vector<control::PartitionMeter::Replica> all;
+  for (const auto& partition : replicas.partitions->all()) {
+    const replication::PartitionSummary now = partition->summary();
+    all.push_back({partition->topic_id(), partition->id().partition, now.leads, now.bytes, now.traffic});
+  }
+  membership.partition_meter.measure(clock().now(), all);
+  loops_.load->run_after(control::PartitionMeter::kMeasureEvery, [this] { measure_partitions(); });
 }
 
 void Broker::on_image(const metadata::ImagePointer& now) {

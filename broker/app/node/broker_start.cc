@@ -179,7 +179,8 @@ Status Broker::open_quorum(Loops loops, Transports transports, std::function<voi
                                             .features = metadata::own_features(),
                                             .metrics = &quorum.metrics,
                                             .on_applied = [this] { disk.contacts->set_current(); },
-                                            .is_short_of_space = [this] { return disk.dir->reserve().is_low(); }}));
+                                            .is_short_of_space = [this] { return disk.dir->reserve().is_low(); },
+                                            .planning_loop = loops.load}));
   control::ControllerHost& host = quorum.member->host();
   host.serve_forwarded = [this](control::ForwardedRequest request, control::ControllerDone done) {
     forwarding::serve_forwarded(*quorum.forwarded, std::move(request), std::move(done));
@@ -238,6 +239,7 @@ void Broker::join(uint16_t rpc_port, std::function<metadata::BrokerLoad()> measu
     const replication::UnreadableReplicas unreadable = replicas.partitions->unreadable();
     measured.unreadable_replicas = unreadable.all;
     measured.unreadable_leaders = unreadable.led;
+    measured.log_bytes = membership.partition_meter.log_bytes();
     return measured;
   };
   membership.lifecycle = std::make_unique<control::BrokerLifecycle>(
@@ -257,7 +259,8 @@ void Broker::join(uint16_t rpc_port, std::function<metadata::BrokerLoad()> measu
           .log_ends =
               [this] {
                 return is_serving() ? replicas.partitions->sought_log_ends() : std::vector<metadata::LogEnd>();
-              }},
+              },
+          .partition_loads = [this] { return membership.partition_meter.take(); }},
       *this);
   membership.isr_changer = std::make_unique<control::IsrChanger>(
       client, *loops_.control, [this] { return std::pair(config_.id, membership.lifecycle->epoch()); });

@@ -112,6 +112,7 @@ metadata::ClusterReport BrokerStatus::last_seen() const {
   metadata::ClusterReport report =
       report_of(*state, {.monotonic = clock.now(), .wall_ms = clock.wall_ms()}, {}, broker_.config_view());
   report.cluster_id = broker_.disk.dir->meta().cluster_id;  // known even before the first image
+  report.balancer.reset();
   report.controller = broker_.quorum.member->leader();
   return report;
 }

@@ -1,11 +1,13 @@
 #include "broker/app/node/node.h"
 
+#include <functional>
 #include <optional>
 #include <thread>
 
 #include "broker/app/logger.h"
 #include "broker/app/metrics/app_metrics.h"
 #include "broker/app/metrics/http_endpoints.h"
+#include "broker/app/metrics/plan_page.h"
 #include "broker/app/metrics/slow_page.h"
 #include "broker/app/node/await.h"
 #include "broker/app/node/broker_status.h"
@@ -35,6 +37,7 @@ struct Node::State {
   NodeEvents opening_the_gate(NodeEvents events);
   Status open();
   Status open_server();
+  void open_load_meter();
   Status open_quorum();
   std::string metrics() const;
   Status stop();
@@ -47,14 +50,15 @@ struct Node::State {
   std::unique_ptr<EpollEventLoop> background;
   Broker broker;
   NodeSecurity security{config, fs, clock, broker.images};
-  std::unique_ptr<EpollEventLoop> quorum_disk, apply, transactions;
+  std::unique_ptr<EpollEventLoop> quorum_disk, apply, transactions, load;
   PeerNetwork peers{broker, security, clock, network};
   BrokerStatus status{
       broker,
       {.refusal = [this] { return peers.refusal(); }, .keys_digest = [this] { return security.keys_digest(); }}};
   std::unique_ptr<control::LoadMeter> load_meter;
   std::vector<std::unique_ptr<EpollEventLoop>> reactors;
-  std::optional<Gate> accepting;  // blocks the loop that accepts connections
+  std::optional<Gate> accepting;     // blocks the loop that accepts connections
+  mutable TopicTotals topic_totals;  // each scrape updates them
   std::unique_ptr<HttpEndpoints> http;
   bool is_stopped = false;
 };
@@ -80,21 +84,21 @@ Status Node::State::open() {
   TRY(security.open());
   TRY(broker.open_storage());
   TRY_ASSIGN(background, EpollEventLoop::start("background"));
-  load_meter = std::make_unique<control::LoadMeter>(
-      control::LoadMeterOptions{.loop = background.get(),
-                                .clock = &clock,
-                                .cpu_seconds = &io::posix::cpu_seconds,
-                                .cpus = io::posix::usable_cpus(),
-                                .disk = [this] { return fs.disk_space(broker.disk.dir->path()); }});
+  TRY_ASSIGN(load, EpollEventLoop::start("load"));
   TRY(open_server());
+  open_load_meter();
   TRY(open_quorum());
-  TRY_ASSIGN(http, HttpEndpoints::open({.at = config.http,
-                                        .metrics = [this] { return metrics(); },
-                                        .not_ready = [this] { return status.not_ready(); },
-                                        .note = [this] { return status.readiness_note(); },
-                                        .version = kBuildVersion,
-                                        .slow = [this] { return slow_page(*broker.clients.server, config.id, clock); },
-                                        .wrap = security.http_wrapper()}));
+  TRY_ASSIGN(
+      http,
+      HttpEndpoints::open(
+          {.at = config.http,
+           .metrics = [this] { return metrics(); },
+           .not_ready = [this] { return status.not_ready(); },
+           .note = [this] { return status.readiness_note(); },
+           .version = kBuildVersion,
+           .slow = [this] { return slow_page(*broker.clients.server, config.id, clock); },
+           .plan = [this](auto brokers) { return plan_page(std::bind_front(&BrokerStatus::ask, &status), brokers); },
+           .wrap = security.http_wrapper()}));
   broker.join(peers.at().port, [this] { return load_meter->load(); });
   return ok();
 }
@@ -113,6 +117,20 @@ Status Node::State::open_server() {
   return broker.open_server(std::move(loops), [this](server::ServerOptions& options) { security.protect(options); });
 }
 
+void Node::State::open_load_meter() {
+  const server::ServerMetrics& clients = broker.clients.server->metrics();
+  const replication::ReplicationMetrics& peer_bytes = broker.replicas.metrics;
+  load_meter = std::make_unique<control::LoadMeter>(control::LoadMeterOptions{
+      .loop = load.get(),
+      .clock = &clock,
+      .cpu_seconds = &io::posix::cpu_seconds,
+      .cpus = io::posix::usable_cpus(),
+      .disk = [this] { return fs.disk_space(broker.disk.dir->path()); },
+      .throttled_seconds = &io::posix::throttled_seconds,
+      .received_bytes = [&] { return clients.received_bytes.value() + peer_bytes.received_bytes.value(); },
+      .sent_bytes = [&] { return clients.sent_bytes.value() + peer_bytes.sent_bytes.value(); }});
+}
+
 Status Node::State::open_quorum() {
   TRY_ASSIGN(quorum_disk, EpollEventLoop::start("quorum-disk"));
   TRY_ASSIGN(apply, EpollEventLoop::start("metadata"));
@@ -120,7 +138,8 @@ Status Node::State::open_quorum() {
   Loops loops{.background = background.get(),
               .quorum_disk = quorum_disk.get(),
               .apply = apply.get(),
-              .transactions = transactions.get()};
+              .transactions = transactions.get(),
+              .load = load.get()};
   TRY_ASSIGN(const Transports transports, peers.connect(loops));
   TRY(broker.open_quorum(loops, transports, [this](BrokerId peer) { peers.on_other_log(peer); }));
   security.write_audit_through(*broker.quorum.peer_route);
@@ -158,12 +177,15 @@ std::string Node::State::metrics() const {
     sources.partitions.offline = partitions.unreadable().unopened;
     sources.stray_bytes = partitions.stray_bytes();
     if (!broker.is_stopping()) sources.lags = broker.coordinators.group_lag->measure();
-    if (config_bool(config.values, properties::kStrimziMetrics)) sources.rows.emplace();
+    std::vector<PartitionRow> rows;
     for (const auto& partition : partitions.all()) {
       const replication::PartitionSummary summary = partition->summary();
       sources.partitions.add(summary);
-      if (sources.rows) sources.rows->push_back({partition->id(), summary});
+      rows.push_back({partition->id(), summary});
     }
+    const auto topics_max = static_cast<size_t>(config_int(config.values, properties::kMetricsTopicsMax));
+    sources.topics = topic_totals.update(rows, topics_max);
+    if (config_bool(config.values, properties::kStrimziMetrics)) sources.rows = std::move(rows);
   }
   return metrics_page(sources);
 }
@@ -187,7 +209,7 @@ Status Node::State::stop() {
     transactions->stop();
   }
   peers.stop_loops();
-  for (EpollEventLoop* loop : {quorum_disk.get(), apply.get(), background.get()}) {
+  for (EpollEventLoop* loop : {load.get(), quorum_disk.get(), apply.get(), background.get()}) {
     if (loop != nullptr) loop->stop();
   }
   Status closed = broker.close();

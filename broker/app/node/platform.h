@@ -45,6 +45,7 @@ struct Loops {
   io::EventLoop* apply = nullptr;  // applies the metadata log and publishes images
   io::EventLoop* control = nullptr;
   io::EventLoop* transactions = nullptr;  // requests of other brokers, which may write to a slow disk
+  io::EventLoop* load = nullptr;          // measures load, and runs the planner while this broker is the controller
 };
 
 // The transports to other brokers.

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
+#include <optional>
+#include <string>
 #include <thread>
 
 #include <sched.h>
@@ -26,13 +28,23 @@ double cpu_seconds_in(const rusage& usage) {
   return seconds(usage.ru_utime) + seconds(usage.ru_stime);
 }
 
-// Returns the container's CPU limit: its CPU time in each period, divided by the period. Reads cgroup v2, then v1.
-double quota_cpus(double otherwise) {
+// The container may use `quota` microseconds of CPU time in each `period`.
+struct CpuLimit {
+  double quota = 0;
+  double period = 0;
+  const char* statistics = nullptr;  // the path
+};
+
+// Reads cgroup v2, then v1.
+std::optional<CpuLimit> cpu_limit() {
   double quota = 0, period = 0;
-  if (std::ifstream("/sys/fs/cgroup/cpu.max") >> quota >> period && period > 0) return quota / period;
+  if (std::ifstream("/sys/fs/cgroup/cpu.max") >> quota >> period && period > 0) {
+    return CpuLimit{quota, period, "/sys/fs/cgroup/cpu.stat"};
+  }
   const bool is_there = (std::ifstream("/sys/fs/cgroup/cpu/cpu.cfs_quota_us") >> quota) &&
                         (std::ifstream("/sys/fs/cgroup/cpu/cpu.cfs_period_us") >> period);
-  return is_there && quota > 0 && period > 0 ? quota / period : otherwise;
+  if (!is_there || quota <= 0 || period <= 0) return std::nullopt;
+  return CpuLimit{quota, period, "/sys/fs/cgroup/cpu/cpu.stat"};
 }
 
 }  // namespace
@@ -59,7 +71,19 @@ double usable_cpus() {
   CPU_ZERO(&set);
   const bool is_known = ::sched_getaffinity(0, sizeof set, &set) == 0;
   const double cpus = is_known ? std::max(1, CPU_COUNT(&set)) : std::max(1u, std::thread::hardware_concurrency());
-  return std::min(cpus, quota_cpus(cpus));
+  const std::optional<CpuLimit> limit = cpu_limit();
+  return limit ? std::min(cpus, limit->quota / limit->period) : cpus;
+}
+
+double throttled_seconds() {
+  const std::optional<CpuLimit> limit = cpu_limit();
+  if (!limit) return 0;
+  std::ifstream statistics(limit->statistics);
+  std::string name;
+  for (double value = 0; statistics >> name >> value;) {
+    if (name == "nr_throttled") return value * limit->period * 1e-6;
+  }
+  return 0;
 }
 
 }  // namespace millrace::io::posix

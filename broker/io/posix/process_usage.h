@@ -16,5 +16,7 @@ double cpu_seconds();  // only this value, for one system call
 
 // The number of CPUs that this process may use at once: those of its affinity mask, or its container's share.
 double usable_cpus();
+// The length of all scheduler periods in which the process's container has reached its CPU limit. 0 without a limit.
+double throttled_seconds();
 
 }  // namespace millrace::io::posix

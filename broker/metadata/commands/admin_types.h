@@ -11,6 +11,7 @@
 #include "broker/base/strong_id.h"
 #include "broker/base/uuid.h"
 #include "broker/metadata/commands/partition_commands.h"
+#include "broker/metadata/config/balancing_config.h"
 #include "broker/metadata/image/broker_load.h"
 #include "broker/metadata/image/cluster_image.h"
 
@@ -83,8 +84,8 @@ struct DecommissionProgress {
 
 // ---- moves of replicas
 inline constexpr int32_t kRebalanceMovesDefault = 20;
-// Starts moves that distribute replicas evenly (plan_rebalance()). At most `moves_max` partitions move at a time,
-// including moves that others started. Repeat until nothing moves and nothing is left.
+// Starts moves that distribute replicas and leaders evenly (plan_rebalance()). At most `moves_max` partitions move at a
+// time, including moves that others started. Repeat until nothing moves and nothing is left.
 struct Rebalance {
   int32_t moves_max = kRebalanceMovesDefault;
 };
@@ -107,6 +108,55 @@ struct MovePlan {
 
   int32_t total() const { return static_cast<int32_t>(moves.size()) + unlisted; }
   bool is_done() const { return total() == 0 && moving == 0 && left == 0; }
+};
+
+// ---- the balancer. Load is in bytes per second, with requests counted as bytes; see placement/survey.h.
+enum class BalancerPhase : uint8_t {
+  off,
+  suspended,   // the controller cannot judge the balance now
+  balanced,    // or no move would improve the balance
+  imbalanced,  // moves are planned, but it is too early for them or the mode forbids them
+  moving,
+};
+struct BalancerReport {
+  BalancingMode mode = BalancingMode::off;
+  std::chrono::seconds after{0};
+  BalancerPhase phase = BalancerPhase::off;
+  std::string words;       // why it is suspended, or why the busiest broker stays busier than the others
+  int32_t moves_left = 0;  // planned or in progress
+  uint64_t bytes_left = 0;
+  std::optional<std::chrono::milliseconds> remaining{};
+  uint64_t leader_moves = 0;  // that this controller has completed
+  uint64_t replica_moves = 0;
+  friend bool operator==(const BalancerReport&, const BalancerReport&) = default;
+};
+struct PreviewBalance {            // result: BalancePreview; changes nothing
+  std::optional<int32_t> brokers;  // plan for this number of brokers; the highest ids leave
+};
+struct BrokerShare {
+  uint64_t load = 0;
+  uint64_t bytes = 0;
+  int32_t replicas = 0;
+  int32_t leaders = 0;
+  friend bool operator==(const BrokerShare&, const BrokerShare&) = default;
+};
+struct BrokerForecast {
+  BrokerId id;
+  std::optional<BrokerShare> before;  // none: a new broker
+  std::optional<BrokerShare> after;   // none: it has left
+  friend bool operator==(const BrokerForecast&, const BrokerForecast&) = default;
+};
+struct BalancePreview {
+  std::vector<BrokerForecast> brokers;
+  std::vector<PlannedMove> moves;  // the first ones
+  int32_t leader_moves = 0;
+  int32_t replica_moves = 0;
+  uint64_t bytes = 0;
+  std::chrono::milliseconds duration{0};
+  int32_t stuck = 0;     // partitions that cannot move away from a leaving broker
+  std::string obstacle;  // why the busiest broker would stay busier than the others; "": it would not
+  std::string doubt;     // why the balancer would not act on these numbers; "": it would
+  friend bool operator==(const BalancePreview&, const BalancePreview&) = default;
 };
 
 // ---- removal of a broker
@@ -142,6 +192,7 @@ struct BrokerReport {
   ReplicaCounts counts;
   std::optional<StopPermit> permit;  // an unexpired permit
   std::optional<DecommissionProgress> decommission;
+  std::optional<uint64_t> partition_load{};  // of its replicas, as the balancer last saw it
 
   int32_t out_of_sync() const { return counts.replicas - counts.in_sync; }
   bool is_permitted_to(std::string_view holder) const { return permit && permit->holder == holder; }
@@ -162,10 +213,11 @@ struct ClusterReport {
   int32_t topics = 0;
   int32_t partitions = 0;
   int32_t leaderless = 0;
-  int32_t under_min_isr = 0;          // partitions with a leader that refuse writes with acks=all
-  int32_t replicas_being_added = 0;   // by reassignments, and not yet in sync
-  std::vector<BrokerReport> brokers;  // by id
-  std::vector<VoterReport> voters;    // as the controller sees them; empty without a controller
+  int32_t under_min_isr = 0;                 // partitions with a leader that refuse writes with acks=all
+  int32_t replicas_being_added = 0;          // by reassignments, and not yet in sync
+  std::vector<BrokerReport> brokers;         // by id
+  std::vector<VoterReport> voters;           // as the controller sees them; empty without a controller
+  std::optional<BalancerReport> balancer{};  // none: without a controller, or from an older release
 
   const BrokerReport* find(BrokerId id) const {
     for (const BrokerReport& broker : brokers) {

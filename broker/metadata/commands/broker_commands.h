@@ -16,6 +16,7 @@
 #include "broker/metadata/image/broker_load.h"
 #include "broker/metadata/image/cluster_image.h"
 #include "broker/metadata/image/log_end.h"
+#include "broker/metadata/image/partition_load.h"
 
 namespace millrace::metadata {
 
@@ -63,6 +64,7 @@ struct BrokerHeartbeat {
   BrokerLoad load{};
   std::vector<LogEnd> log_ends{};
   bool tells_log_ends = false;  // false for brokers of older releases
+  std::vector<PartitionLoad> partition_loads{};
 };
 struct BrokerHeartbeatReply {
   bool is_caught_up = false;  // the broker's image has its own registration, and so all earlier records

@@ -1,5 +1,7 @@
 #include "broker/metadata/config/metadata_config.h"
 
+#include "broker/metadata/config/balancing_config.h"
+
 namespace millrace::metadata {
 namespace {
 
@@ -40,6 +42,11 @@ constexpr std::array kTable{
     kLeaderRebalanceEnable,
     kLeaderImbalanceCheckSeconds,
     kLeaderImbalancePercentage,
+    kBalancingMode,
+    kBalancingAfterSeconds,
+    kBalancingThresholdPercent,
+    kBalancingCooldownSeconds,
+    kBalancingMovesMax,
     kRack,
     kAdvertisedListeners,
     // Defaults of topic configurations. topic_config.cc names them beside the topic keys.

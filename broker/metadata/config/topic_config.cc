@@ -134,6 +134,10 @@ constexpr std::array kTable{
                                  "Timestamp of stored records: the time that the producer set (CreateTime), or the "
                                  "time at which the broker appended the record (LogAppendTime)."),
                    .synonyms = {{{"log.message.timestamp.type"}}}},
+    TopicConfigKey{.key = one_of(kBalancingEnable, boolean, "true", "",
+                                 "Whether the balancer may move the topic's leaders and replicas. They move away from "
+                                 "a broker that is decommissioned in any case."),
+                   .is_internal = true},
     TopicConfigKey{.key = ConfigKey{.name = kMinCleanableDirtyRatio,
                                     .type = float64,
                                     .fallback = "0.5",

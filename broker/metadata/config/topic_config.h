@@ -15,6 +15,7 @@ namespace millrace::metadata {
 
 // Names of the topic configurations that have an effect, for reading values of effective_topic_config().
 namespace topic_config {
+inline constexpr std::string_view kBalancingEnable = "millrace.balancing.enable";
 inline constexpr std::string_view kCleanupPolicy = "cleanup.policy";
 inline constexpr std::string_view kGzipLevel = "compression.gzip.level";
 inline constexpr std::string_view kLz4Level = "compression.lz4.level";
@@ -60,7 +61,7 @@ struct TopicConfigKey {
   // valid value is accepted.
   std::string_view missing{};
   bool is_old = false;       // removed in Kafka 4; described only if it is set
-  bool is_internal = false;  // Kafka does not document it; described only if it is set
+  bool is_internal = false;  // Kafka lacks it or does not document it; described only if it is set
   std::string_view idle{};   // the reason why the key has no effect; empty: it has one
 };
 

@@ -5,6 +5,7 @@
 #include "broker/base/mutex.h"
 #include "broker/machine/runner.h"
 #include "broker/metadata/config/min_insync.h"
+#include "broker/metadata/placement/balancer.h"
 #include "broker/metadata/placement/moves.h"
 #include "broker/metadata/state/accepted_loss.h"
 #include "broker/metadata/state/controller_state.h"
@@ -22,11 +23,11 @@ Decision<Result<MovePlan>> decide_plan(const ControllerState& state, std::option
                                        TimePoint now) {
   Decision<Result<MovePlan>> decision{.records = {}, .reply = MovePlan{}, .also = {}};
   if (!decommission) {
-    decision.reply = plan_rebalance(state.image(), kPlannedMovesMax);
+    decision.reply = plan_rebalance(state, kPlannedMovesMax, now);
   } else if (state.image().find_broker(*decommission) == nullptr) {
     decision.reply = Error{Errc::broker_not_registered, "broker " + std::to_string(decommission->value())};
   } else {
-    decision.reply = plan_decommission(state, *decommission, kPlannedMovesMax);
+    decision.reply = plan_decommission(state, *decommission, kPlannedMovesMax, now);
   }
   if (decision.reply) decision.reply->remaining = remaining_of(state, *decision.reply, now);
   return decision;
@@ -105,6 +106,16 @@ class MachineController final : public LocalController {
                                machine::Now now) { return decide_plan(state, decommission, now.monotonic); },
                 std::move(done));
   }
+  void survey(SurveyFor purpose, Done<BalancerSurvey> done) override {
+    machine_->submit(
+        [this, purpose](const ControllerState& state, machine::Now now) {
+          return Decision<BalancerSurvey>{.reply = survey_balance(state, purpose, context_at(now))};
+        },
+        std::move(done));
+  }
+  void take_assessment(Assessment assessment, Done<std::string> done) override {
+    submit(std::move(assessment), std::move(done));
+  }
   void describe_cluster(Done<ClusterReport> done) override {
     machine_->submit(
         [this](const ControllerState& state, machine::Now now) {
@@ -175,7 +186,7 @@ class MachineController final : public LocalController {
           if (waits_for_deletion(state, *command, context_at(now))) {
             return Decided{.records = {}, .reply = Errc::would_block, .also = {}};
           }
-          Decision<CreateTopicsReply> decision = decide(state.image(), *command, context_at(now));
+          Decision<CreateTopicsReply> decision = decide(state.image(), *command, context_at(now, &state));
           return Decided{std::move(decision.records), std::move(decision.reply), std::move(decision.also)};
         },
         Done<CreateTopicsReply>([this, creation](Result<CreateTopicsReply> reply) {
@@ -200,14 +211,18 @@ class MachineController final : public LocalController {
     for (Creation& creation : waiting) create(std::move(creation));
   }
 
-  DecisionContext context_at(machine::Now now) const {
-    return {.config = config_, .new_uuid = new_uuid_, .now = now, .quorum = quorum_};
+  DecisionContext context_at(machine::Now now, const ControllerState* state = nullptr) const {
+    return {.config = config_,
+            .new_uuid = new_uuid_,
+            .now = now,
+            .quorum = quorum_,
+            .pressures = state == nullptr ? nullptr : &state->balancer.pressures};
   }
   // Passes the arguments that the command's decide() takes.
   template <class Command>
   auto decision_of(Command command) const {
     return [this, command = std::move(command)](const ControllerState& state, machine::Now now) {
-      [[maybe_unused]] const DecisionContext context = context_at(now);
+      [[maybe_unused]] const DecisionContext context = context_at(now, &state);
       if constexpr (requires { decide(state, command, context); }) {
         return decide(state, command, context);
       } else if constexpr (requires { decide(state.image(), command, context); }) {

@@ -15,6 +15,10 @@
 
 namespace millrace::metadata {
 
+struct Assessment;
+struct BalancerSurvey;
+enum class SurveyFor : uint8_t;
+
 // The controller's interface for request handlers and for app/. Every call returns at once and calls `done` exactly
 // once, on the thread that committed the answer; a handler then posts to its own loop. Thread-safe. Errors of a whole
 // call: overloaded, message_too_large, shutting_down; disk_full (nothing changed, and nothing will until there is
@@ -89,6 +93,9 @@ class LocalController : public Controller {
   // Returns the moves that a decommission of the broker would start, or a rebalance if no broker is given. Lists at
   // most kPlannedMovesMax of them.
   virtual void plan_moves(std::optional<BrokerId> decommission, Done<MovePlan> done) = 0;
+  // The two steps of the balancer that need the controller's state; see placement/balancer.h.
+  virtual void survey(SurveyFor purpose, Done<BalancerSurvey> done) = 0;
+  virtual void take_assessment(Assessment assessment, Done<std::string> done) = 0;
   virtual void describe_cluster(Done<ClusterReport> done) = 0;
   virtual void set_voters(SetVoters command, Done<Unit> done) = 0;  // call after each change of the quorum
   virtual void stop() = 0;                                          // see machine::Runner::stop()

@@ -136,6 +136,7 @@ Decision<Result<BrokerHeartbeatReply>> decide(const ControllerState& state, cons
     contact.wants_shutdown = command.want_shutdown;
     contact.load = command.load;
     contact.tells_log_ends = command.tells_log_ends;
+    after.loads.note(command.id, command.partition_loads, after.image(), now);
     after.searches.note(command.id, command.log_ends);
     if (std::exchange(contact.is_gone, false)) contact.was_not_gone = now;
   };

@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "broker/metadata/config/metadata_config.h"
+#include "broker/metadata/placement/balancer.h"
 #include "broker/metadata/state/accepted_loss.h"
 #include "broker/metadata/state/decisions.h"
 #include "broker/metadata/state/partition_changes.h"
@@ -64,6 +65,7 @@ Decision<TickReply> decide(const ControllerState& state, const Tick&, const Deci
   bool complete = true;
   bool tried = false;
   bool balanced = false;
+  BalancerStep step;
   const uint64_t causes = state.index.causes();
   if (!silent.empty()) {
     complete = fence_silent(changes, silent, context.now.wall_ms);
@@ -71,12 +73,14 @@ Decision<TickReply> decide(const ControllerState& state, const Tick&, const Deci
   } else {
     if (state.causes_seen != causes) tried = complete = changes.settle_waiting();
     if (changes.size() == 0) complete = elect_longest_logs(changes, state, context) && complete;
-    if (changes.size() == 0) drain_decommissioned(changes, state);
+    if (changes.size() == 0) drain_decommissioned(changes, state, now);
+    if (changes.size() == 0 && state.balancer.is_moving()) step = advance_balancer(changes, state, context);
     if (changes.size() == 0) balanced = balance_leaders(changes, state, context);
   }
   decision.reply.pause = found.next;
   decision.reply.partitions_changed = static_cast<int32_t>(changes.size());
-  decision.reply.more = !complete || (changes.size() > 0 && !balanced);
+  decision.reply.more =
+      !complete || (changes.size() > 0 && !balanced && step.started.empty() && step.completed.empty());
   expire_permits(changes, state.image(), context.now.wall_ms);
   if (silent.empty() && changes.size() == 0 && state.index.leaderless().empty()) {
     end_accepted_loss(changes.records(), state.image());
@@ -89,6 +93,7 @@ Decision<TickReply> decide(const ControllerState& state, const Tick&, const Deci
     if (tried) after.causes_seen = causes;
     if (balanced) after.balanced_at = now;
     after.searches.follow(after.index.seeking(), now);
+    note_step(after.balancer, step, now);
     note_pace(after, now);
     note_moves(after, now);
   };

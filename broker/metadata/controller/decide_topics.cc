@@ -68,7 +68,8 @@ Result<std::vector<Replicas>> plan_placement(const ClusterImage& image, const Ne
                                                std::to_string(kPartitionsPerCommandMax) +
                                                " that one request can create"};
   }
-  return place_partitions(image, {}, partitions, or_default(topic.replication_factor, kDefaultReplicationFactor), seed);
+  return place_partitions(image, {}, partitions, or_default(topic.replication_factor, kDefaultReplicationFactor), seed,
+                          pressures_of(context));
 }
 
 Status check_free(const ClusterImage& image, const std::string& name, const std::set<std::string>& folded_new) {

@@ -1,6 +1,6 @@
 #include <algorithm>
-#include <map>
 
+#include "broker/metadata/placement/balancer.h"
 #include "broker/metadata/placement/moves.h"
 #include "broker/metadata/placement/reassignment.h"
 #include "broker/metadata/state/decisions.h"
@@ -12,83 +12,56 @@ namespace {
 
 constexpr int32_t kDecommissionMovesMax = 1'000;
 
-// Brokers that can take over a replica. The best one has the smallest (shares a rack with another replica, replicas).
-class Replacements {
- public:
-  explicit Replacements(const ControllerState& state) : image_(state.image()) {
-    for (const auto& [id, broker] : image_.brokers) {
-      if (broker.takes_replicas()) load_[id] = state.index.counts(id).replicas;
-    }
-  }
-
-  BrokerId find(const PartitionImage& partition, BrokerId node) const {
-    BrokerId best = kNoBroker;
-    std::pair<bool, int32_t> best_cost;
-    for (const auto& [id, load] : load_) {
-      if (holds(partition.replicas, id)) continue;
-      const std::pair<bool, int32_t> cost{shares_rack(partition, node, id), load};
-      if (best != kNoBroker && cost >= best_cost) continue;
-      best = id;
-      best_cost = cost;
-    }
-    return best;
-  }
-  void use(BrokerId id) { ++load_[id]; }
-
- private:
-  bool shares_rack(const PartitionImage& partition, BrokerId node, BrokerId candidate) const {
-    const std::string& rack = image_.find_broker(candidate)->rack;
-    return std::any_of(partition.replicas.begin(), partition.replicas.end(), [&](BrokerId id) {
-      const BrokerImage* broker = image_.find_broker(id);
-      return id != node && broker != nullptr && broker->rack == rack;
-    });
-  }
-  const ClusterImage& image_;
-  std::map<BrokerId, int32_t> load_;
+// The plan for one broker. It counts as leaving, whether its decommission has begun or not.
+struct Evacuation {
+  Survey survey;
+  std::vector<planner::Move> moves;
+  std::vector<planner::Index> stuck;
+  int32_t moving = 0;  // also by other requests
 };
 
-enum class Move : uint8_t { none, under_way, possible, stuck };
-
-Move move_of(const Replacements& replacements, const PartitionImage& partition, BrokerId node) {
-  if (!holds(partition.replicas, node)) return Move::none;
-  if (partition.reassigning()) return Move::under_way;  // also one that another request began
-  // Without a leader, a new replica has no source for its records.
-  const bool movable = partition.leader != kNoBroker && replacements.find(partition, node) != kNoBroker;
-  return movable ? Move::possible : Move::stuck;
+Evacuation evacuation_of(const ControllerState& state, BrokerId node, TimePoint now) {
+  Evacuation result{.survey = survey_of(state, now)};
+  planner::Cluster& cluster = result.survey.cluster;
+  const std::optional<planner::Slot> slot = result.survey.slot_of(node);
+  if (!slot) return result;
+  for (planner::Broker& broker : cluster.brokers) {
+    if (broker.state == planner::BrokerState::leaving) broker.state = planner::BrokerState::unavailable;
+  }
+  cluster.brokers[*slot].state = planner::BrokerState::leaving;
+  planner::Plan plan = planner::plan_evacuation(cluster);
+  result.moves = std::move(plan.moves);
+  for (const planner::Index at : plan.stuck) {
+    const PartitionName name = result.survey.name_of(at);
+    if (!state.image().find_partition(name.topic, name.partition)->reassigning()) result.stuck.push_back(at);
+  }
+  for (const auto& [topic, index] : state.index.moving()) {
+    const PartitionImage& partition = state.image().find_topic(topic)->partitions[static_cast<size_t>(index.value())];
+    result.moving += holds(partition.replicas, node) ? 1 : 0;
+  }
+  return result;
 }
 
-std::vector<BrokerId> replaced(std::vector<BrokerId> replicas, BrokerId node, BrokerId by) {
-  std::replace(replicas.begin(), replicas.end(), node, by);
-  return replicas;
-}
-
-void drain(PartitionChanges& changes, const ControllerState& state, const BrokerImage& broker,
-           Replacements& replacements) {
+void drain(PartitionChanges& changes, const ControllerState& state, const BrokerImage& broker, TimePoint now) {
   int32_t under_way = 0;
-  for_each_of(state, {broker.id}, [&](const TopicImage&, PartitionIndex, const PartitionImage& now) {
-    if (holds(now.removing, broker.id)) ++under_way;
-    return true;
-  });
-  for_each_of(state, {broker.id}, [&](const TopicImage& topic, PartitionIndex index, const PartitionImage& now) {
-    if (under_way >= broker.decommission_moves_max || changes.full()) return false;
-    if (changes.changed(topic, index) || move_of(replacements, now, broker.id) != Move::possible) return true;
-    const BrokerId by = replacements.find(now, broker.id);
-    Result<PartitionImage> wanted = retargeted(now, replaced(now.replicas, broker.id, by));
-    if (!wanted || !changes.settle(topic, index, std::move(*wanted))) return true;
-    replacements.use(by);
-    ++under_way;
-    return true;
-  });
+  for (const auto& [topic, index] : state.index.moving()) {
+    const PartitionImage& partition = state.image().find_topic(topic)->partitions[static_cast<size_t>(index.value())];
+    under_way += holds(partition.removing, broker.id) ? 1 : 0;
+  }
+  if (under_way >= std::min(broker.decommission_moves_max, state.index.counts(broker.id).replicas)) return;
+  const Evacuation evacuation = evacuation_of(state, broker.id, now);
+  for (const planner::Move& move : evacuation.moves) {
+    if (under_way >= broker.decommission_moves_max || changes.full()) return;
+    if (start_move(changes, state.image(), evacuation.survey.move_of(move))) ++under_way;
+  }
 }
 
 }  // namespace
 
-void drain_decommissioned(PartitionChanges& changes, const ControllerState& state) {
-  std::optional<Replacements> replacements;
+// One broker at a time, so that the plan for the next one sees these moves.
+void drain_decommissioned(PartitionChanges& changes, const ControllerState& state, TimePoint now) {
   for (const auto& [id, broker] : state.image().brokers) {
-    if (!broker.decommissioned() || state.index.counts(id).replicas == 0) continue;
-    if (!replacements) replacements.emplace(state);
-    drain(changes, state, broker, *replacements);
+    if (broker.decommissioned() && changes.size() == 0) drain(changes, state, broker, now);
   }
 }
 
@@ -167,33 +140,24 @@ DecommissionProgress decommission_progress(const ControllerState& state, BrokerI
   progress.moves_max = broker->decommission_moves_max;
   progress.partitions_left = state.index.counts(node).replicas;
   progress.remaining = remaining_of(state, node, now);
-  const Replacements replacements(state);
-  for_each_of(state, {node}, [&](const TopicImage& topic, PartitionIndex index, const PartitionImage& now_is) {
-    const Move move = move_of(replacements, now_is, node);
-    if (move == Move::under_way) ++progress.moving;
-    if (move == Move::stuck && progress.stuck++ == 0) progress.first_stuck = PartitionName{topic.name, index};
-    return true;
-  });
+  if (progress.partitions_left == 0) return progress;
+  const Evacuation evacuation = evacuation_of(state, node, now);
+  progress.moving = evacuation.moving;
+  progress.stuck = static_cast<int32_t>(evacuation.stuck.size());
+  if (progress.stuck > 0) progress.first_stuck = evacuation.survey.name_of(evacuation.stuck.front());
   return progress;
 }
 
-MovePlan plan_decommission(const ControllerState& state, BrokerId node, int32_t moves_max) {
-  MovePlan plan;
-  Replacements replacements(state);
-  for_each_of(state, {node}, [&](const TopicImage& topic, PartitionIndex index, const PartitionImage& now) {
-    const Move move = move_of(replacements, now, node);
-    if (move == Move::under_way) ++plan.moving;
-    if (move == Move::stuck) ++plan.stuck;
-    if (move != Move::possible) return true;
-    const BrokerId by = replacements.find(now, node);
-    replacements.use(by);
-    if (static_cast<int32_t>(plan.moves.size()) < moves_max) {
-      plan.moves.push_back({{topic.name, index}, now.replicas, replaced(now.replicas, node, by)});
+MovePlan plan_decommission(const ControllerState& state, BrokerId node, int32_t moves_max, TimePoint now) {
+  const Evacuation evacuation = evacuation_of(state, node, now);
+  MovePlan plan{.moving = evacuation.moving, .stuck = static_cast<int32_t>(evacuation.stuck.size())};
+  for (const planner::Move& move : evacuation.moves) {
+    if (plan.total() < moves_max) {
+      plan.moves.push_back(evacuation.survey.named(move));
     } else {
       ++plan.left;
     }
-    return true;
-  });
+  }
   return plan;
 }
 

@@ -7,7 +7,8 @@
 namespace millrace::metadata {
 namespace {
 
-Result<std::vector<Replicas>> plan_growth(const ClusterImage& image, const GrowTopic& grow) {
+Result<std::vector<Replicas>> plan_growth(const ClusterImage& image, const GrowTopic& grow,
+                                          const DecisionContext& context) {
   const TopicImage* topic = image.find_topic(grow.name);
   if (topic == nullptr) return Error{Errc::unknown_topic_or_partition, "topic " + grow.name};
   if (is_internal_topic(grow.name)) {
@@ -27,8 +28,8 @@ Result<std::vector<Replicas>> plan_growth(const ClusterImage& image, const GrowT
   }
   const size_t factor = replicas_before(topic->partitions.front()).size();
   if (!grow.assignments) {
-    return place_partitions(image, topic->partitions, added, static_cast<int32_t>(factor),
-                            std::hash<Uuid>{}(topic->id));
+    return place_partitions(image, topic->partitions, added, static_cast<int32_t>(factor), std::hash<Uuid>{}(topic->id),
+                            pressures_of(context));
   }
   if (grow.assignments->size() != static_cast<size_t>(added)) {
     return Error{Errc::invalid_replica_assignment, std::to_string(added) +
@@ -58,7 +59,7 @@ Decision<CreatePartitionsReply> decide(const ClusterImage& image, const CreatePa
       }
       continue;
     }
-    Result<std::vector<Replicas>> plan = plan_growth(image, grow);
+    Result<std::vector<Replicas>> plan = plan_growth(image, grow, context);
     if (plan && made + plan->size() > static_cast<size_t>(kPartitionsPerCommandMax)) {
       plan = Error{Errc::policy_violation,
                    "one request can create at most " + std::to_string(kPartitionsPerCommandMax) + " partitions"};

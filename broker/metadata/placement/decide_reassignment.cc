@@ -130,11 +130,17 @@ Decision<AlterReassignmentsReply> decide(const ControllerState& state, const Alt
                                          const DecisionContext& context) {
   Decision<AlterReassignmentsReply> decision;
   PartitionChanges changes(state, context);
+  std::vector<ReplicaIndex::Partition> reassigned;
   for (const AlterReassignments::Item& item : command.partitions) {
     decision.reply.partitions.emplace_back(
         item.partition, reassign(changes, state.image(), item, command.allow_replication_factor_change));
+    if (!decision.reply.partitions.back().second) continue;
+    reassigned.emplace_back(state.image().find_topic(item.partition.topic)->id, item.partition.partition);
   }
   decision.records = changes.take_records();
+  decision.also = [reassigned = std::move(reassigned), now = context.now.monotonic](ControllerState& after) {
+    for (const ReplicaIndex::Partition& partition : reassigned) after.balancer.moved[partition] = {now, true};
+  };
   return decision;
 }
 

@@ -132,13 +132,17 @@ TEST(Rebalance, no_partition_comes_to_lie_in_fewer_racks) {
   TestCluster cluster(3, true);
   ASSERT_TRUE(cluster.create({.name = "t", .partitions = 12, .replication_factor = 3}));
   cluster.add_broker(3, "a");
-  const MovePlan plan = plan_rebalance(cluster.image(), 1000);
-  EXPECT_EQ(plan.moves.size(), 6u) << "the broker in the same rack shares its replicas, the others cannot";
-  for (const PlannedMove& move : plan.moves) EXPECT_TRUE(holds(move.before, BrokerId{0}));
+  const MovePlan plan = plan_rebalance(cluster.state, 1000, cluster.now.monotonic);
+  const auto copies = [](const PlannedMove& move) { return holds(move.after, BrokerId{3}); };
+  EXPECT_EQ(std::ranges::count_if(plan.moves, copies), 6) << "only the broker in the same rack shares its replicas";
+  for (const PlannedMove& move : plan.moves) {
+    EXPECT_TRUE(holds(move.after, BrokerId{1}) && holds(move.after, BrokerId{2}));
+  }
   EXPECT_EQ(plan.left, 0);
   EXPECT_GT(plan.stuck, 0);
   ASSERT_TRUE(cluster(Rebalance{1000}));
-  EXPECT_EQ(plan_rebalance(cluster.image(), 1000).moves.size(), 0u) << "moves that are under way count as done";
+  EXPECT_EQ(plan_rebalance(cluster.state, 1000, cluster.now.monotonic).moves.size(), plan.moves.size() - 6)
+      << "moves that are under way count as done";
 }
 
 TEST(Rebalance, from_any_placement_it_ends_with_even_loads) {
@@ -157,7 +161,7 @@ TEST(Rebalance, from_any_placement_it_ends_with_even_loads) {
       replicas = ids;
     }
     cluster.place("t", placement);
-    const MovePlan plan = plan_rebalance(cluster.image(), 1000);
+    const MovePlan plan = plan_rebalance(cluster.state, 1000, cluster.now.monotonic);
     std::map<int, int> loads;
     std::map<int, std::vector<BrokerId>> after;
     for (const PlannedMove& move : plan.moves) {
@@ -184,12 +188,12 @@ TEST(Rebalance, from_any_placement_it_ends_with_even_loads) {
 TEST(PlanDecommission, says_what_would_move_and_what_cannot) {
   TestCluster cluster(3);
   cluster.place("t", {{0, 1}, {0, 1, 2}, {1, 2}});
-  const MovePlan plan = plan_decommission(cluster.state, BrokerId{0}, 1000);
+  const MovePlan plan = plan_decommission(cluster.state, BrokerId{0}, 1000, cluster.now.monotonic);
   ASSERT_EQ(plan.moves.size(), 1u);
   EXPECT_EQ(plan.moves[0].before, brokers({0, 1}));
   EXPECT_EQ(plan.moves[0].after, brokers({2, 1}));
   EXPECT_EQ(plan.stuck, 1) << "three replicas need three brokers";
-  EXPECT_EQ(plan_decommission(cluster.state, BrokerId{0}, 0).left, 1);
+  EXPECT_EQ(plan_decommission(cluster.state, BrokerId{0}, 0, cluster.now.monotonic).left, 1);
 }
 
 }  // namespace

@@ -8,12 +8,10 @@ namespace millrace::metadata {
 // Plans for moves of replicas, computed from the state without side effects. A plan lists at most `moves_max` moves.
 inline constexpr int32_t kPlannedMovesMax = 1'000;
 
-// Plans to distribute replicas over the brokers that accept them: alive, not shutting down, not being decommissioned.
-// In the end no broker has two replicas more than another, unless a partition would then be in fewer racks. Each move
-// goes from the fullest broker to the emptiest. It prefers topics with more replicas on the fullest broker than on
-// the emptiest, and a preferred leader's replica if the fullest broker has more of those. Partitions that are already
-// moving count as moved and stay untouched, as do partitions without a leader. With moves_max 0 it only counts.
-MovePlan plan_rebalance(const ClusterImage& image, int32_t moves_max);
+// Plans to even out the numbers of replicas and leaders, of each topic and in total, whatever their load. In the end no
+// active broker has two more than another, unless racks or disks prevent it. Partitions that are already moving count
+// as moved and stay untouched, as do partitions without a leader. Moves of replicas come first.
+MovePlan plan_rebalance(const ControllerState& state, int32_t moves_max, TimePoint now);
 
 // Estimates how long `plan` and the current moves will take at the pace so far. Returns nothing if no move has
 // completed yet.
@@ -21,6 +19,6 @@ std::optional<std::chrono::milliseconds> remaining_of(const ControllerState& sta
                                                       TimePoint now);
 
 // Lists the moves of a decommission of `node`, started or not.
-MovePlan plan_decommission(const ControllerState& state, BrokerId node, int32_t moves_max);
+MovePlan plan_decommission(const ControllerState& state, BrokerId node, int32_t moves_max, TimePoint now);
 
 }  // namespace millrace::metadata

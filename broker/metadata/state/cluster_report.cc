@@ -56,7 +56,8 @@ ClusterReport report_of(const ControllerState& state, machine::Now now, const Qu
                        .under_min_isr = under_min_isr(state, config),
                        .replicas_being_added = replicas_being_added(state),
                        .brokers = {},
-                       .voters = quorum.voters};
+                       .voters = quorum.voters,
+                       .balancer = report_of(state.balancer, image, balancing_settings(image, config))};
   for (const auto& [id, broker] : image.brokers) {
     const Liveness::Contact* const contact = state.liveness.find(id);
     BrokerReport& each = report.brokers.emplace_back();
@@ -76,6 +77,8 @@ ClusterReport report_of(const ControllerState& state, machine::Now now, const Qu
             .decommission = {}};
     const auto permit = image.permits.find(id);
     if (permit != image.permits.end() && permit->second.expires_ms > now.wall_ms) each.permit = permit->second;
+    const auto load = state.balancer.loads.find(id);
+    if (load != state.balancer.loads.end()) each.partition_load = load->second;
     if (broker.decommissioned()) each.decommission = decommission_progress(state, id, now.monotonic);
   }
   return report;

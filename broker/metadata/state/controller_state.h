@@ -9,7 +9,9 @@
 #include "broker/metadata/image/broker_load.h"
 #include "broker/metadata/image/recent_deletions.h"
 #include "broker/metadata/records/image_builder.h"
+#include "broker/metadata/state/balancer_state.h"
 #include "broker/metadata/state/decisions.h"
+#include "broker/metadata/state/load_table.h"
 #include "broker/metadata/state/log_search.h"
 #include "broker/metadata/state/replica_index.h"
 
@@ -96,6 +98,8 @@ struct ControllerState {
   std::optional<TimePoint> ticked_at;
   std::map<BrokerId, DrainPace> pace;  // of brokers being decommissioned
   std::optional<MovePace> move_pace;   // none: no recent moves
+  LoadTable loads;
+  BalancerState balancer;
 };
 
 // Whether a topic of the command has the name of a deleted one that some broker may still have. See RecentDeletions.

@@ -7,6 +7,7 @@
 #include "broker/metadata/commands/commands.h"
 #include "broker/metadata/config/topic_config.h"
 #include "broker/metadata/records/records.h"
+#include "broker/planner/new_partitions.h"
 
 namespace millrace::metadata {
 
@@ -31,8 +32,12 @@ struct DecisionContext {
   BrokerConfigView config;         // for defaults such as num.partitions
   std::function<Uuid()> new_uuid;  // for new topics; the id is in the records, so a replay does not need it
   machine::Now now;
-  std::function<QuorumView()> quorum;  // called by few decisions; empty: there is no quorum
+  std::function<QuorumView()> quorum;             // called by few decisions; empty: there is no quorum
+  const planner::Pressures* pressures = nullptr;  // for new partitions; null: none are known
 };
+inline planner::Pressures pressures_of(const DecisionContext& context) {
+  return context.pressures == nullptr ? planner::Pressures() : *context.pressures;
+}
 inline QuorumView quorum_of(const DecisionContext& context) { return context.quorum ? context.quorum() : QuorumView{}; }
 
 template <class Reply>

@@ -7,7 +7,7 @@ namespace millrace::metadata {
 // Background work of a tick; see decide_tick.cc.
 
 // Starts reassignments away from brokers that are being decommissioned, up to each one's limit.
-void drain_decommissioned(PartitionChanges& changes, const ControllerState& state);
+void drain_decommissioned(PartitionChanges& changes, const ControllerState& state, TimePoint now);
 
 // Records the state of each decommission when this controller first sees it.
 void note_pace(ControllerState& state, TimePoint now);

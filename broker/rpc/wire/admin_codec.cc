@@ -94,7 +94,75 @@ Status check_holder(const std::string& holder) {
                "the name of a permit's holder can have at most " + std::to_string(kHolderBytesMax) + " bytes"};
 }
 
+void fill(v1::MovesReply::Move& to, const metadata::PlannedMove& from) {
+  fill(*to.mutable_partition(), from.partition);
+  for (const BrokerId id : from.before) to.add_before(id.value());
+  for (const BrokerId id : from.after) to.add_after(id.value());
+}
+metadata::PlannedMove read(const v1::MovesReply::Move& from) {
+  metadata::PlannedMove to{.partition = read(from.partition())};
+  for (const int32_t id : from.before()) to.before.emplace_back(id);
+  for (const int32_t id : from.after()) to.after.emplace_back(id);
+  return to;
+}
+
+void fill(v1::BrokerShare& to, const metadata::BrokerShare& from) {
+  to.set_load(from.load);
+  to.set_bytes(from.bytes);
+  to.set_replicas(from.replicas);
+  to.set_leaders(from.leaders);
+}
+metadata::BrokerShare read(const v1::BrokerShare& from) {
+  return {from.load(), from.bytes(), from.replicas(), from.leaders()};
+}
+
 // ---- parts of a report
+
+void fill(v1::UsageRates& to, const metadata::UsageRates& from) {
+  to.set_cpu_permille(from.cpu_permille);
+  to.set_cpu_millicores(from.cpu_millicores);
+  to.set_received_bytes(from.received_bytes);
+  to.set_sent_bytes(from.sent_bytes);
+}
+metadata::UsageRates read(const v1::UsageRates& from) {
+  return {from.cpu_permille(), from.cpu_millicores(), from.received_bytes(), from.sent_bytes()};
+}
+
+constexpr std::pair<metadata::BalancerPhase, v1::BalancerReport::Phase> kPhases[] = {
+    {metadata::BalancerPhase::suspended, v1::BalancerReport::SUSPENDED},
+    {metadata::BalancerPhase::off, v1::BalancerReport::OFF},
+    {metadata::BalancerPhase::balanced, v1::BalancerReport::BALANCED},
+    {metadata::BalancerPhase::imbalanced, v1::BalancerReport::IMBALANCED},
+    {metadata::BalancerPhase::moving, v1::BalancerReport::MOVING}};
+
+void fill(v1::BalancerReport& to, const metadata::BalancerReport& from) {
+  to.set_mode(std::string(to_string(from.mode)));
+  to.set_after_seconds(static_cast<int32_t>(from.after.count()));
+  for (const auto& [ours, on_wire] : kPhases) {
+    if (ours == from.phase) to.set_phase(on_wire);
+  }
+  to.set_words(from.words);
+  to.set_moves_left(from.moves_left);
+  to.set_bytes_left(from.bytes_left);
+  to.set_left_ms(to_wire(from.remaining));
+  to.set_leader_moves(from.leader_moves);
+  to.set_replica_moves(from.replica_moves);
+}
+metadata::BalancerReport read(const v1::BalancerReport& from) {
+  metadata::BalancerReport to{.mode = metadata::balancing_mode_of(from.mode()).value_or(metadata::BalancingMode::off),
+                              .after = std::chrono::seconds(from.after_seconds()),
+                              .phase = metadata::BalancerPhase::suspended,
+                              .words = from.words(),
+                              .moves_left = from.moves_left(),
+                              .bytes_left = from.bytes_left(),
+                              .remaining = read_duration(from.left_ms()),
+                              .leader_moves = from.leader_moves(),
+                              .replica_moves = from.replica_moves()};
+  for (const auto& [ours, on_wire] : kPhases) {
+    if (on_wire == from.phase()) to.phase = ours;
+  }
+  return to;
+}
 
 void fill(v1::BrokerReport& to, const metadata::BrokerReport& from) {
   to.set_id(from.id.value());
@@ -105,6 +173,7 @@ void fill(v1::BrokerReport& to, const metadata::BrokerReport& from) {
   to.set_state_since_ms(from.state_since_ms);
   to.set_heard_ago_ms(to_wire(from.heard_ago));
   encode(from.load, *to.mutable_load());
+  if (from.partition_load) to.set_partition_load(*from.partition_load);
   to.set_rack(from.rack);
   for (const metadata::ListenerEndpoint& listener : from.listeners) {
     v1::Listener& item = *to.add_listeners();
@@ -155,6 +224,7 @@ Result<metadata::BrokerReport> read(const v1::BrokerReport& from) {
   to.state_since_ms = from.state_since_ms();
   to.heard_ago = read_duration(from.heard_ago_ms());
   if (from.has_load()) to.load = decode(from.load());
+  if (from.has_partition_load()) to.partition_load = from.partition_load();
   to.rack = from.rack();
   for (const v1::Listener& listener : from.listeners()) {
     TRY_ASSIGN(const uint16_t port, port_of(listener.at()));
@@ -245,6 +315,13 @@ Result<metadata::PlanMoves> decode(const v1::PlanMovesRequest& from) {
   return Error{Errc::malformed, "the request asks neither for a decommission nor for a rebalance"};
 }
 
+void encode(const metadata::PreviewBalance& from, v1::PreviewBalanceRequest& to) {
+  if (from.brokers) to.set_brokers(*from.brokers);
+}
+Result<metadata::PreviewBalance> decode(const v1::PreviewBalanceRequest& from) {
+  return metadata::PreviewBalance{from.has_brokers() ? std::optional(from.brokers()) : std::nullopt};
+}
+
 void encode(const metadata::UnregisterBroker& from, v1::UnregisterRequest& to) { to.set_node(from.id.value()); }
 Result<metadata::UnregisterBroker> decode(const v1::UnregisterRequest& from) {
   return metadata::UnregisterBroker{BrokerId{from.node()}};
@@ -293,12 +370,7 @@ metadata::DrainLeadershipReply decode(const v1::DrainLeadershipReply& from) {
 }
 
 void encode(const metadata::MovePlan& from, v1::MovesReply& to) {
-  for (const metadata::PlannedMove& move : from.moves) {
-    v1::MovesReply::Move& item = *to.add_moves();
-    fill(*item.mutable_partition(), move.partition);
-    for (const BrokerId id : move.before) item.add_before(id.value());
-    for (const BrokerId id : move.after) item.add_after(id.value());
-  }
+  for (const metadata::PlannedMove& move : from.moves) fill(*to.add_moves(), move);
   to.set_moves_total(from.total());
   to.set_moving(from.moving);
   to.set_left(from.left);
@@ -312,12 +384,40 @@ metadata::MovePlan decode(const v1::MovesReply& from) {
                         .stuck = from.stuck(),
                         .remaining = read_duration(from.left_ms()),
                         .unlisted = std::max(from.moves_total(), from.moves_size()) - from.moves_size()};
-  for (const v1::MovesReply::Move& item : from.moves()) {
-    metadata::PlannedMove& move = to.moves.emplace_back();
-    move.partition = read(item.partition());
-    for (const int32_t id : item.before()) move.before.emplace_back(id);
-    for (const int32_t id : item.after()) move.after.emplace_back(id);
+  for (const v1::MovesReply::Move& item : from.moves()) to.moves.push_back(read(item));
+  return to;
+}
+
+void encode(const metadata::BalancePreview& from, v1::BalancePreview& to) {
+  for (const metadata::BrokerForecast& broker : from.brokers) {
+    v1::BalancePreview::Broker& item = *to.add_brokers();
+    item.set_id(broker.id.value());
+    if (broker.before) fill(*item.mutable_before(), *broker.before);
+    if (broker.after) fill(*item.mutable_after(), *broker.after);
   }
+  for (const metadata::PlannedMove& move : from.moves) fill(*to.add_moves(), move);
+  to.set_leader_moves(from.leader_moves);
+  to.set_replica_moves(from.replica_moves);
+  to.set_bytes(from.bytes);
+  to.set_duration_ms(from.duration.count());
+  to.set_stuck(from.stuck);
+  to.set_obstacle(from.obstacle);
+  to.set_doubt(from.doubt);
+}
+metadata::BalancePreview decode(const v1::BalancePreview& from) {
+  metadata::BalancePreview to{.leader_moves = from.leader_moves(),
+                              .replica_moves = from.replica_moves(),
+                              .bytes = from.bytes(),
+                              .duration = milliseconds(from.duration_ms()),
+                              .stuck = from.stuck(),
+                              .obstacle = from.obstacle(),
+                              .doubt = from.doubt()};
+  for (const v1::BalancePreview::Broker& item : from.brokers()) {
+    to.brokers.push_back({.id = BrokerId{item.id()},
+                          .before = item.has_before() ? std::optional(read(item.before())) : std::nullopt,
+                          .after = item.has_after() ? std::optional(read(item.after())) : std::nullopt});
+  }
+  for (const v1::MovesReply::Move& item : from.moves()) to.moves.push_back(read(item));
   return to;
 }
 
@@ -327,13 +427,19 @@ void encode(const metadata::BrokerLoad& from, v1::BrokerLoad& to) {
   to.set_disk_free_bytes(from.disk_free_bytes);
   to.set_unreadable_replicas(from.unreadable_replicas);
   to.set_unreadable_leaders(from.unreadable_leaders);
+  if (from.minute) fill(*to.mutable_minute(), *from.minute);
+  if (from.recent) fill(*to.mutable_recent(), *from.recent);
+  if (from.log_bytes) to.set_log_bytes(*from.log_bytes);
 }
 metadata::BrokerLoad decode(const v1::BrokerLoad& from) {
   return {.cpu_permille = from.cpu_permille(),
           .disk_used_bytes = from.disk_used_bytes(),
           .disk_free_bytes = from.disk_free_bytes(),
           .unreadable_replicas = from.unreadable_replicas(),
-          .unreadable_leaders = from.unreadable_leaders()};
+          .unreadable_leaders = from.unreadable_leaders(),
+          .minute = from.has_minute() ? std::optional(read(from.minute())) : std::nullopt,
+          .recent = from.has_recent() ? std::optional(read(from.recent())) : std::nullopt,
+          .log_bytes = from.has_log_bytes() ? std::optional(from.log_bytes()) : std::nullopt};
 }
 
 void encode(const metadata::ClusterReport& from, v1::ClusterReport& to) {
@@ -348,6 +454,7 @@ void encode(const metadata::ClusterReport& from, v1::ClusterReport& to) {
   to.set_under_min_isr(from.under_min_isr);
   to.set_replicas_being_added(from.replicas_being_added);
   for (const metadata::BrokerReport& broker : from.brokers) fill(*to.add_brokers(), broker);
+  if (from.balancer) fill(*to.mutable_balancer(), *from.balancer);
   for (const metadata::VoterReport& voter : from.voters) {
     v1::VoterReport& item = *to.add_voters();
     item.set_id(voter.id.value());
@@ -371,6 +478,7 @@ Result<metadata::ClusterReport> decode(const v1::ClusterReport& from) {
     TRY_ASSIGN(metadata::BrokerReport broker, read(item));
     to.brokers.push_back(std::move(broker));
   }
+  if (from.has_balancer()) to.balancer = read(from.balancer());
   for (const v1::VoterReport& item : from.voters()) to.voters.push_back({BrokerId{item.id()}, item.live()});
   return to;
 }

@@ -6,6 +6,7 @@
 
 namespace millrace::rpc {
 namespace v1 {
+class BalancePreview;
 class BrokerLoad;
 class BrokerSelf;
 class CancelDecommissionRequest;
@@ -18,6 +19,7 @@ class MayStopReply;
 class MayStopRequest;
 class MovesReply;
 class PlanMovesRequest;
+class PreviewBalanceRequest;
 class RebalanceRequest;
 class ReleasePermitRequest;
 class UnregisterRequest;
@@ -37,6 +39,8 @@ void encode(const metadata::Decommission& from, v1::DecommissionRequest& to);
 void encode(const metadata::CancelDecommission& from, v1::CancelDecommissionRequest& to);
 void encode(const metadata::Rebalance& from, v1::RebalanceRequest& to);
 void encode(const metadata::PlanMoves& from, v1::PlanMovesRequest& to);
+void encode(const metadata::PreviewBalance& from, v1::PreviewBalanceRequest& to);
+Result<metadata::PreviewBalance> decode(const v1::PreviewBalanceRequest& from);
 void encode(const metadata::UnregisterBroker& from, v1::UnregisterRequest& to);
 
 Result<metadata::MayStop> decode(const v1::MayStopRequest& from);
@@ -54,6 +58,8 @@ void encode(const metadata::DrainLeadershipReply& from, v1::DrainLeadershipReply
 void encode(const metadata::MovePlan& from, v1::MovesReply& to);
 void encode(const metadata::ClusterReport& from, v1::ClusterReport& to);
 void encode(const BrokerSelf& from, v1::BrokerSelf& to);
+void encode(const metadata::BalancePreview& from, v1::BalancePreview& to);
+metadata::BalancePreview decode(const v1::BalancePreview& from);
 void encode(const metadata::BrokerLoad& from, v1::BrokerLoad& to);
 
 Result<metadata::MayStopReply> decode(const v1::MayStopReply& from);

@@ -1,0 +1,60 @@
+#include "broker/control/partition_meter.h"
+
+#include <set>
+
+#include <gtest/gtest.h>
+
+namespace millrace::control {
+namespace {
+
+class PartitionMeterTest : public testing::Test {
+ protected:
+  // The partition is written at that many bytes per second.
+  metadata::PartitionLoad after(int duration, uint64_t rate) {
+    for (int passed = 0; passed < duration; passed += 5) {
+      now_ += std::chrono::seconds(5);
+      replica_.traffic.written_bytes += 5 * rate;
+      meter_.measure(now_, std::span(&replica_, 1));
+    }
+    const std::vector<metadata::PartitionLoad> loads = meter_.take();
+    return loads.empty() ? metadata::PartitionLoad() : loads.front();
+  }
+
+  PartitionMeter meter_;
+  TimePoint now_{std::chrono::hours(1)};
+  PartitionMeter::Replica replica_{Uuid::from_random(1, 2), PartitionIndex{0}, true, 700, {}};
+};
+
+TEST_F(PartitionMeterTest, a_rate_is_right_at_once_and_follows_a_change_within_minutes) {
+  EXPECT_EQ(after(5, 1'000).measured_seconds, 0U);
+  EXPECT_EQ(after(5, 1'000).written_bytes, 1'000U);
+  EXPECT_EQ(after(1'000, 1'000).measured_seconds, metadata::kMeasuredFullySeconds);
+  EXPECT_EQ(after(60, 0).written_bytes, 500U);
+  EXPECT_EQ(meter_.log_bytes(), 700U);
+}
+
+TEST_F(PartitionMeterTest, measuring_begins_again_with_a_new_leadership_or_a_new_log) {
+  after(100, 1'000);
+  replica_.leads = false;
+  EXPECT_EQ(after(5, 0), metadata::PartitionLoad());
+  replica_.leads = true;
+  EXPECT_EQ(after(10, 50).written_bytes, 50U);
+  replica_.traffic = {};
+  EXPECT_EQ(after(10, 1).written_bytes, 1U);
+}
+
+TEST_F(PartitionMeterTest, every_partition_gets_its_turn_in_small_portions_however_rare_heartbeats_are) {
+  std::vector<PartitionMeter::Replica> all(20'000, replica_);
+  for (size_t i = 0; i < all.size(); ++i) all[i].partition = PartitionIndex{static_cast<int32_t>(i)};
+  std::set<PartitionIndex> reported;
+  for (int heartbeat = 0; heartbeat < 20; ++heartbeat) {
+    if (heartbeat % 5 == 0) meter_.measure(now_ += std::chrono::seconds(5), all);
+    const std::vector<metadata::PartitionLoad> portion = meter_.take();
+    EXPECT_LE(portion.size(), metadata::kPartitionLoadsPerHeartbeatMax);
+    for (const metadata::PartitionLoad& load : portion) reported.insert(load.partition);
+  }
+  EXPECT_EQ(reported.size(), all.size());
+}
+
+}  // namespace
+}  // namespace millrace::control

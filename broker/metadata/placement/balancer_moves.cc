@@ -1,0 +1,123 @@
+// Carries out the balancer's plan, a few moves in each tick.
+
+#include <algorithm>
+
+#include "broker/metadata/placement/balancer.h"
+#include "broker/metadata/placement/reassignment.h"
+
+namespace millrace::metadata {
+namespace {
+
+constexpr size_t kChangesPerTickMax = 200;  // each change of a leader makes clients fetch metadata
+constexpr std::chrono::minutes kAbsenceMax{1};
+
+const PartitionImage* find_partition(const ClusterImage& image, const ReplicaIndex::Partition& partition) {
+  const TopicImage* const topic = image.find_topic(partition.first);
+  return topic == nullptr ? nullptr : &topic->partitions[static_cast<size_t>(partition.second.value())];
+}
+
+bool is_heading_for(const PartitionImage& partition, const std::vector<BrokerId>& target) {
+  return partition.replicas.size() == target.size() + partition.removing.get().size() &&
+         std::equal(target.begin(), target.end(), partition.replicas.begin());
+}
+
+bool waits_for_absent_broker(const PartitionImage& partition, const ClusterImage& image, Timestamp now_ms) {
+  const std::vector<BrokerId>& adding = partition.adding.get();
+  return std::any_of(adding.begin(), adding.end(), [&](BrokerId id) {
+    const BrokerImage& broker = *image.find_broker(id);
+    return broker.fenced && std::chrono::milliseconds(now_ms - broker.state_since_ms) > kAbsenceMax;
+  });
+}
+
+void follow_started(PartitionChanges& changes, const ControllerState& state, const DecisionContext& context,
+                    BalancerStep& step) {
+  const ClusterImage& image = state.image();
+  for (const auto& [partition, started] : state.balancer.started) {
+    if (changes.size() >= kChangesPerTickMax) return;
+    const PartitionImage* const now = find_partition(image, partition);
+    if (now == nullptr || !is_heading_for(*now, started.move.after)) {
+      step.dropped.push_back(partition);
+      continue;
+    }
+    const TopicImage& topic = *image.find_topic(partition.first);
+    if (now->reassigning()) {
+      if (!waits_for_absent_broker(*now, image, context.now.wall_ms)) continue;
+      if (Result<PartitionImage> before = cancelled(*now)) changes.settle(topic, partition.second, *std::move(before));
+      step.dropped.push_back(partition);
+      continue;
+    }
+    const BrokerId preferred = now->replicas.front();
+    if (now->leader != preferred) {
+      const bool can_lead = holds(now->isr, preferred) && changes.standing().remains(preferred);
+      if (!can_lead && context.now.monotonic - started.at < kAbsenceMax) continue;
+      if (can_lead) changes.settle(topic, partition.second, *now, {.prefer_first = true});
+    }
+    step.completed.push_back(partition);
+  }
+}
+
+void start_queued(PartitionChanges& changes, const ControllerState& state, const DecisionContext& context,
+                  BalancerStep& step) {
+  const BalancerState& balancer = state.balancer;
+  const ClusterImage& image = state.image();
+  const BalancingSettings settings = balancing_settings(image, context.config);
+  if (settings.mode != balancer.mode || !settings.moves() || balancer.brokers != active_brokers(image) ||
+      !why_unsettled(state, context.now.wall_ms).empty()) {
+    step.taken = balancer.queue.size();
+    return;
+  }
+  size_t moving = state.index.moving().size();
+  for (const PartitionMove& move : balancer.queue) {
+    if (changes.size() >= kChangesPerTickMax) return;
+    if (move.copies && moving >= static_cast<size_t>(settings.moves_max)) return;
+    ++step.taken;
+    const auto moved = balancer.moved.find(move.partition);
+    if (moved != balancer.moved.end() && moved->second.by_user) continue;
+    const TopicImage* const topic = image.find_topic(move.partition.first);
+    if (topic == nullptr || opts_out_of_balancing(*topic) || !start_move(changes, image, move)) continue;
+    step.started.push_back(move);
+    if (move.copies) ++moving;
+  }
+}
+
+}  // namespace
+
+bool start_move(PartitionChanges& changes, const ClusterImage& image, const PartitionMove& move) {
+  const PartitionImage* const now = find_partition(image, move.partition);
+  if (now == nullptr || now->replicas != move.before || now->reassigning() || now->leader == kNoBroker) return false;
+  const TopicImage& topic = *image.find_topic(move.partition.first);
+  if (changes.changed(topic, move.partition.second)) return false;
+  Result<PartitionImage> wanted = retargeted(*now, move.after);
+  const bool moves_leader = !move.copies && changes.standing().remains(move.after.front());
+  return wanted && changes.settle(topic, move.partition.second, *std::move(wanted), {.prefer_first = moves_leader});
+}
+
+BalancerStep advance_balancer(PartitionChanges& changes, const ControllerState& state, const DecisionContext& context) {
+  BalancerStep step;
+  follow_started(changes, state, context, step);
+  if (!state.balancer.queue.empty()) start_queued(changes, state, context, step);
+  return step;
+}
+
+void note_step(BalancerState& balancer, const BalancerStep& step, TimePoint now) {
+  constexpr uint64_t kTellingBytesMin = uint64_t{16} << 20;
+  balancer.queue.erase(balancer.queue.begin(), balancer.queue.begin() + static_cast<std::ptrdiff_t>(step.taken));
+  const auto end = [&](const ReplicaIndex::Partition& partition) {
+    balancer.started.erase(partition);
+    balancer.moved[partition].at = now;
+  };
+  for (const ReplicaIndex::Partition& partition : step.completed) {
+    const PartitionMove& move = balancer.started.at(partition).move;
+    ++(move.copies ? balancer.replica_moves : balancer.leader_moves);
+    balancer.plan_bytes_done += move.bytes;
+    end(partition);
+  }
+  std::for_each(step.dropped.begin(), step.dropped.end(), end);
+  for (const PartitionMove& move : step.started) balancer.started[move.partition] = {move, now};
+  if (!step.completed.empty() && balancer.plan_bytes_done >= kTellingBytesMin && now > balancer.plan_began) {
+    balancer.bytes_per_second = static_cast<double>(balancer.plan_bytes_done) /
+                                std::chrono::duration<double>(now - balancer.plan_began).count();
+  }
+}
+
+}  // namespace millrace::metadata
