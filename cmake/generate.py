@@ -2,6 +2,7 @@
 """Rewrites the committed files that are derived from crds/, deploy/monitoring/ and the Helm chart.
 
 - helm/millrace/files/ has copies of crds/ and deploy/monitoring/, because a chart can read only its own files.
+- deploy/monitoring/prometheus/rules.yml has the alerts of deploy/monitoring/rules.yaml as a rules file of plain Prometheus.
 - helm/millrace/README.md describes the chart's values.
 - deploy/kubernetes/install.yaml is the output of the chart. Without helm, only the CRDs in it are updated.
 - docs/custom-resources.md is the reference of the CRDs.
@@ -13,6 +14,7 @@ import re
 import shutil
 import subprocess
 import sys
+import textwrap
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -102,11 +104,18 @@ def chart_readme() -> str:
     return README_HEAD + "".join(rows)
 
 
+def plain_rules() -> str:
+    """The `spec` of a PrometheusRule has the format of a rules file."""
+    spec = (TOP / "deploy/monitoring/rules.yaml").read_text().partition("\nspec:\n")[2]
+    return "# Generated from deploy/monitoring/rules.yaml by ./dev generate. docs/monitoring.md has a runbook for each alert.\n" + textwrap.dedent(spec)
+
+
 def derived_files(helm: str | None) -> Iterator[tuple[Path, str | None]]:
     """Each derived file with its content, or None if it must not exist. Write each one before taking the next: helm reads the copies."""
     for source, target in COPIES.items():
-        for name in sorted({file.name for folder in (source, target) for file in folder.glob("[!.]*")}):
+        for name in sorted({file.name for folder in (source, target) for file in folder.glob("[!.]*") if file.is_file()}):
             yield target / name, (source / name).read_text() if (source / name).exists() else None
+    yield TOP / "deploy/monitoring/prometheus/rules.yml", plain_rules()
     crds = [file.read_text() for file in sorted((TOP / "crds").glob("*.yaml"))]
     yield INSTALL, render_chart(helm) if helm else replace_crds(INSTALL.read_text(), crds)
     yield CHART / "README.md", chart_readme()

@@ -232,7 +232,7 @@ spec:
                 description: "Broker properties, with the same names as in Apache Kafka. Changing a property causes a rolling restart, except for replication throttles and most topic defaults."
                 additionalProperties: {x-kubernetes-preserve-unknown-fields: true}
               resources:
-                description: "Compute resources of each broker's container."
+                description: "Compute resources of each broker's container. Brokers of new clusters request `100m` of CPU and `128Mi` of memory unless you set a request or limit for that resource."
                 type: object
                 properties:
                   requests: {type: object, additionalProperties: {x-kubernetes-int-or-string: true}, description: "Resource requests, such as `cpu` and `memory`, as in a Kubernetes container."}
@@ -244,18 +244,28 @@ spec:
                 properties:
                   topologyKey: {type: string, minLength: 1, maxLength: 253, description: "Node label whose value becomes the broker's rack, such as `topology.kubernetes.io/zone`."}
               autoscaling:
-                description: "Recommends or sets the number of brokers based on their CPU and disk usage. This field has no effect with `millrace local`."
+                description: "Recommends or sets the number of brokers based on their busiest resource: CPU, network, disk or partitions."
                 type: object
                 x-kubernetes-validations:
                 - {rule: "!has(self.minReplicas) || !has(self.maxReplicas) || self.minReplicas <= self.maxReplicas", message: "minReplicas must not be larger than maxReplicas"}
                 properties:
-                  mode: {type: string, enum: [Advise, Auto], default: Advise, description: "Whether the operator applies its recommendation.\n- `Advise` only writes the recommended number of brokers to `status.autoscaling`.\n- `Auto` also changes `spec.replicas`. Leave that field out of manifests that you apply repeatedly, or each apply resets it."}
+                  mode: {type: string, enum: [Advise, Auto], default: Advise, description: "Whether the operator applies its recommendation.\n- `Advise` only writes the recommended number of brokers to `status.autoscaling`.\n- `Auto` also changes `spec.replicas`. Leave that field out of your manifest. If an apply resets it to 1 or to less than `minReplicas`, the operator restores the current number of brokers."}
                   minReplicas: {type: integer, format: int32, minimum: 1, description: "Minimum number of brokers. If it is not set, `Auto` mode never removes brokers."}
                   maxReplicas: {type: integer, format: int32, minimum: 1, maximum: 1000, description: "Maximum number of brokers. If it is not set, `Auto` mode never adds brokers."}
-                  targetCPUPercent: {type: integer, format: int32, minimum: 10, maximum: 90, default: 60, description: "Target for the brokers' average CPU usage, as a percentage of their CPU limit, or of their node's CPUs if they have no limit."}
-                  targetDiskPercent: {type: integer, format: int32, minimum: 10, maximum: 90, default: 70, description: "Target for the average usage of the brokers' volumes, in percent."}
+                  targetCPUPercent: {type: integer, format: int32, minimum: 10, maximum: 90, default: 60, description: "Target for the brokers' average CPU usage, as a percentage of their CPU limit, or of their node's CPUs if they have no limit. Throttling counts as usage."}
+                  networkCapacity: {type: string, maxLength: 20, pattern: '^[1-9][0-9]*(\.[0-9]+)?([kMGT]|[KMGT]i)?$', description: "Number of bytes per second that a broker can receive, and also send, such as `125M` for 1 Gbit/s. If it is not set, network usage is ignored."}
+                  targetNetworkPercent: {type: integer, format: int32, minimum: 10, maximum: 90, default: 60, description: "Target for the brokers' average network usage in the busier direction, as a percentage of `networkCapacity`."}
+                  targetPartitionsPerBroker: {type: integer, format: int32, minimum: 10, maximum: 1000000, default: 20000, description: "Target for the average number of partition replicas on a broker."}
+                  targetDiskPercent: {type: integer, format: int32, minimum: 10, maximum: 90, default: 70, description: "Target for the average size of the brokers' logs, as a percentage of the space that is available to them."}
                   upAfterSeconds: {type: integer, format: int32, minimum: 0, maximum: 86400, default: 180, description: "Number of seconds for which usage must stay too high before `Auto` mode adds brokers."}
+                  saturatedAfterSeconds: {type: integer, format: int32, minimum: 0, maximum: 86400, default: 20, description: "Replaces `upAfterSeconds`, if it is shorter, while the brokers use at least 90 % of their CPU or network capacity."}
                   downAfterSeconds: {type: integer, format: int32, minimum: 0, maximum: 86400, default: 1800, description: "Number of seconds for which usage must stay low enough before `Auto` mode removes a broker."}
+              balancing:
+                description: "Settings for the balancer, which moves leaders and replicas to even out the brokers' load. Without this field, a new cluster uses `Auto`. A cluster that a release without the balancer created only evens out its leaders and fills new brokers."
+                type: object
+                properties:
+                  mode: {type: string, enum: ["Off", Advise, Auto], default: Auto, description: "What happens about an imbalance.\n- `Off` moves no partitions, not even to new brokers. Write it in quotes, because YAML reads a bare Off as false.\n- `Advise` only reports the planned moves in `status.balancing`.\n- `Auto` also carries them out."}
+                  afterSeconds: {type: integer, format: int32, minimum: 0, maximum: 86400, default: 300, description: "Number of seconds for which an imbalance must last before `Auto` mode moves partitions. New brokers are filled at once, and the wait is at most 30 seconds while a broker's CPU is saturated."}
               metrics:
                 description: "Settings for the brokers' Prometheus metrics."
                 type: object
@@ -448,6 +458,34 @@ spec:
                         object: {type: string, description: "Object that blocks the step."}
                         message: {type: string, description: "Human-readable explanation of why the step is blocked."}
                         since: {type: string, format: date-time, description: "Time at which the step became blocked."}
+              balancing:
+                description: "State of the balancer. It is absent while the cluster has no controller, and if the brokers' release has no balancer."
+                type: object
+                properties:
+                  mode: {type: string, description: "Mode in effect: `Off`, `Advise`, `Auto`, or `Leaders` for an older cluster without `spec.balancing`."}
+                  state: {type: string, description: "One of `Off`, `Suspended`, `Balanced`, `Imbalanced` and `Moving`."}
+                  message: {type: string, description: "Explanation of the state."}
+                  movesLeft: {type: integer, format: int32, description: "Number of partition moves that are planned or in progress."}
+                  bytesLeft: {type: integer, format: int64, description: "Number of bytes that these moves copy."}
+                  completedMoves: {type: integer, format: int64, description: "Number of partition moves that the current controller has completed."}
+              load:
+                description: "Resource usage over the last minute. The operator updates it every 30 seconds, and sooner after a large change. It is absent while the usage is unknown."
+                type: object
+                properties:
+                  utilizationPercent: {type: integer, format: int32, description: "Average usage of the brokers' busiest resource, as a percentage of its capacity."}
+                  resource: {type: string, description: "The busiest resource: `cpu`, `network` or `disk`."}
+                  brokers:
+                    description: "Usage of each broker."
+                    type: array
+                    x-kubernetes-list-type: atomic
+                    items:
+                      type: object
+                      properties:
+                        id: {type: integer, format: int32, description: "ID of the broker."}
+                        cpuPercent: {type: integer, format: int32, description: "CPU usage, as a percentage of the broker's limit."}
+                        receivedBytesPerSecond: {type: integer, format: int64, description: "Traffic from clients and other brokers."}
+                        sentBytesPerSecond: {type: integer, format: int64, description: "Traffic to clients and other brokers."}
+                        logBytes: {type: integer, format: int64, description: "Size of the broker's logs."}
               autoscaling:
                 description: "Recommendation of the autoscaler. It is present only if `spec.autoscaling` is set."
                 type: object
@@ -741,6 +779,7 @@ rules:
   - {apiGroups: [networking.k8s.io], resources: [ingresses], verbs: [list, create, patch, delete]}
   - {apiGroups: [gateway.networking.k8s.io], resources: [tlsroutes], verbs: [list, create, patch, delete]}
   - {apiGroups: [monitoring.coreos.com], resources: [podmonitors], verbs: [list, create, patch, delete]}
+  - {apiGroups: [autoscaling], resources: [horizontalpodautoscalers], verbs: [list]}
   - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [get, list, watch, create, patch, delete]}
 ---
 # Node labels tell the operator the brokers' racks. From nodes and volumes it learns whether a broker's volume went with a node. When someone deletes the

@@ -75,16 +75,33 @@ struct Autoscaling {
   std::optional<int32_t> min_replicas;
   std::optional<int32_t> max_replicas;
   int32_t target_cpu_percent = 60;
+  std::string network_capacity;  // a quantity of bytes per second; "": unknown
+  int32_t target_network_percent = 60;
   int32_t target_disk_percent = 70;
+  int32_t target_partitions = 20'000;
   int32_t up_after_seconds = 180;
+  int32_t saturated_after_seconds = 20;
   int32_t down_after_seconds = 1800;
 };
 template <class Visitor, SameBut<Autoscaling> S>
 void visit_fields(Visitor& visit, S& autoscaling) {
-  auto& [mode, min_replicas, max_replicas, cpu, disk, up_after, down_after] = autoscaling;
+  auto& [mode, min_replicas, max_replicas, cpu, capacity, network, disk, partitions, up_after, saturated_after,
+         down_after] = autoscaling;
   visit("mode", mode), visit("minReplicas", min_replicas), visit("maxReplicas", max_replicas);
   visit("targetCPUPercent", cpu), visit("targetDiskPercent", disk);
+  visit("networkCapacity", capacity), visit("targetNetworkPercent", network);
+  visit("targetPartitionsPerBroker", partitions), visit("saturatedAfterSeconds", saturated_after);
   visit("upAfterSeconds", up_after), visit("downAfterSeconds", down_after);
+}
+
+struct Balancing {
+  std::string mode = "Auto";
+  int32_t after_seconds = 300;
+};
+template <class Visitor, SameBut<Balancing> S>
+void visit_fields(Visitor& visit, S& balancing) {
+  auto& [mode, after_seconds] = balancing;
+  visit("mode", mode), visit("afterSeconds", after_seconds);
 }
 
 struct Metrics {
@@ -138,6 +155,7 @@ struct KafkaClusterSpec {
   std::optional<Resources> resources;
   std::optional<Rack> rack;
   std::optional<Autoscaling> autoscaling;
+  std::optional<Balancing> balancing;
   Metrics metrics;
   Companion pod_monitor;
   Companion pod_disruption_budget;
@@ -153,8 +171,8 @@ struct KafkaClusterSpec {
 };
 template <class Visitor, SameBut<KafkaClusterSpec> S>
 void visit_fields(Visitor& visit, S& spec) {
-  auto& [replicas, version, image, storage, listeners, config, resources, rack, autoscaling, metrics, pod_monitor,
-         pod_disruption_budget, network_policy, maintenance_windows, topic_namespaces, user_namespaces,
+  auto& [replicas, version, image, storage, listeners, config, resources, rack, autoscaling, balancing, metrics,
+         pod_monitor, pod_disruption_budget, network_policy, maintenance_windows, topic_namespaces, user_namespaces,
          namespace_prefixes, authorization, certificates, broker_tls, merged_over] = spec;
   visit("replicas", replicas), visit("version", version), visit("image", image), visit("storage", storage);
   visit("listeners", listeners), visit("config", config), visit("resources", resources), visit("rack", rack);
@@ -162,7 +180,7 @@ void visit_fields(Visitor& visit, S& spec) {
   visit("podMonitor", pod_monitor), visit("podDisruptionBudget", pod_disruption_budget);
   visit("networkPolicy", network_policy), visit("maintenanceWindows", maintenance_windows);
   visit("userNamespaces", user_namespaces), visit("namespacePrefixes", namespace_prefixes);
-  visit("authorization", authorization);
+  visit("authorization", authorization), visit("balancing", balancing);
   visit("certificates", certificates), visit("brokerTls", broker_tls), visit("template", merged_over);
 }
 

@@ -77,6 +77,46 @@ void visit_fields(Visitor& visit, S& autoscaling) {
   visit("replicas", replicas), visit("reason", reason), visit("since", since);
 }
 
+struct BalancingStatus {
+  std::string mode;
+  std::string state;
+  std::string message;
+  int32_t moves_left = 0;
+  int64_t bytes_left = 0;
+  int64_t completed_moves = 0;
+};
+template <class Visitor, SameBut<BalancingStatus> S>
+void visit_fields(Visitor& visit, S& balancing) {
+  auto& [mode, state, message, moves_left, bytes_left, completed_moves] = balancing;
+  visit("mode", mode), visit("state", state), visit("message", message);
+  visit("movesLeft", moves_left), visit("bytesLeft", bytes_left), visit("completedMoves", completed_moves);
+}
+
+struct BrokerLoadStatus {
+  int32_t id = 0;
+  int32_t cpu_percent = 0;
+  std::optional<int64_t> received_bytes;  // per second
+  std::optional<int64_t> sent_bytes;
+  std::optional<int64_t> log_bytes;
+};
+template <class Visitor, SameBut<BrokerLoadStatus> S>
+void visit_fields(Visitor& visit, S& broker) {
+  auto& [id, cpu_percent, received, sent, log_bytes] = broker;
+  visit("id", id), visit("cpuPercent", cpu_percent), visit("logBytes", log_bytes);
+  visit("receivedBytesPerSecond", received), visit("sentBytesPerSecond", sent);
+}
+
+struct LoadStatus {
+  int32_t utilization_percent = 0;
+  std::string resource;
+  std::vector<BrokerLoadStatus> brokers;
+};
+template <class Visitor, SameBut<LoadStatus> S>
+void visit_fields(Visitor& visit, S& load) {
+  auto& [utilization, resource, brokers] = load;
+  visit("utilizationPercent", utilization), visit("resource", resource), visit("brokers", brokers);
+}
+
 struct KafkaClusterStatus {
   std::optional<int64_t> observed_generation;
   std::vector<Condition> conditions;
@@ -90,20 +130,23 @@ struct KafkaClusterStatus {
   std::vector<BrokerStatus> brokers;
   RolloutStatus rollout;
   std::optional<AutoscalingStatus> autoscaling;
+  std::optional<BalancingStatus> balancing;
+  std::optional<LoadStatus> load;
   std::optional<std::string> checked_at;
 };
 template <class Visitor, SameBut<KafkaClusterStatus> S>
 void visit_fields(Visitor& visit, S& status) {
   auto& [generation, conditions, replicas, ready, brokers_ready, selector, cluster_id, version, listeners, brokers,
-         rollout, autoscaling, checked_at] = status;
+         rollout, autoscaling, balancing, load, checked_at] = status;
   visit("observedGeneration", generation), visit("conditions", conditions), visit("replicas", replicas);
   visit("readyReplicas", ready), visit("brokersReady", brokers_ready), visit("selector", selector);
   visit("clusterId", cluster_id);
   visit("version", version), visit("listeners", listeners), visit("brokers", brokers), visit("rollout", rollout);
-  visit("autoscaling", autoscaling), visit("checkedAt", checked_at);
+  visit("autoscaling", autoscaling), visit("balancing", balancing), visit("load", load), visit("checkedAt", checked_at);
 }
 
 kube::Json to_json(const KafkaClusterStatus& status);
+kube::Json to_json(const LoadStatus& load);
 kube::Json to_json(const Condition& condition);
 
 }  // namespace millrace::api

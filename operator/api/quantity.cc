@@ -37,4 +37,10 @@ Result<double> bytes_of(std::string_view quantity) {
   return Error{Errc::malformed, "'" + std::string(quantity) + "' is not a valid quantity"};
 }
 
+Result<double> cpus_of(std::string_view quantity) {
+  if (!quantity.ends_with('m')) return bytes_of(quantity);
+  TRY_ASSIGN(const double thousandths, bytes_of(quantity.substr(0, quantity.size() - 1)));
+  return thousandths / kKilo;
+}
+
 }  // namespace millrace::api

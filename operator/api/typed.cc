@@ -121,6 +121,7 @@ void read_spec(const Json& spec, KafkaUserSpec& into) { read_members(spec, into)
 Json to_json(const KafkaClusterStatus& status) { return written(status); }
 Json to_json(const KafkaTopicStatus& status) { return written(status); }
 Json to_json(const KafkaUserStatus& status) { return written(status); }
+Json to_json(const LoadStatus& load) { return written(load); }
 Json to_json(const Condition& condition) { return written(condition); }
 
 }  // namespace millrace::api

@@ -9,7 +9,8 @@ namespace {
 
 TEST(MetricsText, tells_passes_by_kind_and_outcome) {
   controller::ControllerMetrics metrics;
-  metrics.topic_passes.add(3);
+  metrics.topic_passes.add(7);
+  metrics.topic_invalid.add(4);
   metrics.topic_failures.add(1);
   metrics.pass_duration.record(std::chrono::milliseconds(3));
   const std::string text =
@@ -20,6 +21,7 @@ TEST(MetricsText, tells_passes_by_kind_and_outcome) {
       << text;
   EXPECT_NE(text.find("millrace_operator_reconciliations_total{kind=\"KafkaTopic\",outcome=\"failed\"} 1"),
             std::string::npos);
+  EXPECT_NE(text.find("{kind=\"KafkaTopic\",outcome=\"invalid\"} 4"), std::string::npos);
   EXPECT_NE(text.find("millrace_operator_reconcile_seconds_count 1"), std::string::npos);
   EXPECT_NE(text.find("millrace_operator_oldest_pass_seconds 2.5"), std::string::npos);
   EXPECT_EQ(text.find("process_resident_memory_bytes 0"), std::string::npos);

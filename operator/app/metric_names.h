@@ -11,7 +11,8 @@ struct MetricName {
 };
 
 inline constexpr MetricName kReconciliations{"millrace_operator_reconciliations_total",
-                                             "Reconciliations, by kind of object and outcome."};
+                                             "Reconciliations, by kind of object and outcome. The outcome is invalid "
+                                             "if a value in the object's specification was rejected."};
 inline constexpr MetricName kReconcileSeconds{"millrace_operator_reconcile_seconds",
                                               "Duration of a reconciliation, in seconds."};
 inline constexpr MetricName kOldestPass{
@@ -25,6 +26,35 @@ inline constexpr MetricName kUserCertificateExpiry{
 inline constexpr MetricName kQueueDropped{
     "millrace_operator_queue_dropped_total",
     "Objects that the operator did not queue because the queue was full. A later resync finds them."};
+
+// Metrics from the statuses of resources.
+inline constexpr MetricName kResources{"millrace_operator_resources",
+                                       "Resources, by kind and by whether they are ready."};
+inline constexpr MetricName kOmittedResources{"millrace_operator_omitted_resources",
+                                              "Resources that have no series of their own, because their kind has more "
+                                              "than 1,000. Those that are ready are omitted first."};
+inline constexpr MetricName kResourceCondition{
+    "millrace_operator_resource_condition",
+    "A condition of a KafkaCluster, KafkaTopic or KafkaUser, as labels. The value is always 1."};
+inline constexpr MetricName kDesiredBrokers{"millrace_cluster_desired_brokers",
+                                            "Brokers that a KafkaCluster specifies."};
+inline constexpr MetricName kReadyBrokers{"millrace_cluster_ready_brokers", "Ready brokers of a KafkaCluster."};
+inline constexpr MetricName kRecommendedBrokers{
+    "millrace_cluster_recommended_brokers",
+    "Brokers that the autoscaler recommends. It is absent without spec.autoscaling."};
+inline constexpr MetricName kUtilization{
+    "millrace_cluster_utilization_ratio",
+    "Average usage of the brokers' busiest resource (CPU, network or disk), where 1 is their full capacity. It is "
+    "absent while the usage is unknown or older than 90 seconds."};
+inline constexpr MetricName kBalancerState{"millrace_cluster_balancer_state",
+                                           "1 for the current state of the balancer, and 0 for the other states."};
+inline constexpr MetricName kBalancerMovesLeft{"millrace_cluster_balancer_moves_left",
+                                               "Partition moves of the balancer that are planned or in progress."};
+inline constexpr MetricName kBalancerBytesLeft{"millrace_cluster_balancer_bytes_left",
+                                               "Data that the balancer's remaining moves copy, in bytes."};
+inline constexpr MetricName kBalancerMoves{
+    "millrace_cluster_balancer_moves_total",
+    "Partition moves that the balancer of the current controller has completed."};
 
 // Names that Prometheus' own client libraries use for every process.
 inline constexpr MetricName kCpuSeconds{"process_cpu_seconds_total",

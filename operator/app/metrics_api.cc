@@ -17,10 +17,10 @@ class MetricsApi final : public httplib::SSLServer {
  public:
   MetricsApi(kube::Client& kube, const Clock& clock)
       : SSLServer([](SSL_CTX&) { return true; }), tls_(kube, clock), lags_(kube, clock, lag::http_scraper(clock)) {
-    set_pre_routing_handler([this, &clock](const httplib::Request& request, httplib::Response& response) {
+    set_pre_routing_handler([this, &kube, &clock](const httplib::Request& request, httplib::Response& response) {
       if (request.method != "GET") return HandlerResponse::Unhandled;
-      const kube::http::HttpAnswer answer =
-          lag::answer_metrics_request(lags_, request.path, request.get_param_value("labelSelector"), clock.wall_ms());
+      const kube::http::HttpAnswer answer = lag::answer_metrics_request(
+          kube, lags_, request.path, request.get_param_value("labelSelector"), clock.wall_ms());
       response.status = answer.status;
       response.set_content(answer.body, "application/json");
       return HandlerResponse::Handled;

@@ -29,9 +29,13 @@ ClientMetric counted(uint64_t value, std::vector<ClientMetric::Label> labels = {
   return metric;
 }
 
-void add_passes(MetricFamily& family, const char* kind, uint64_t passes, uint64_t failures) {
-  family.metric.push_back(counted(passes - failures, {{"kind", kind}, {"outcome", "ok"}}));
-  family.metric.push_back(counted(failures, {{"kind", kind}, {"outcome", "failed"}}));
+void add_passes(MetricFamily& family, const char* kind, const Counter& passes, const Counter& failures,
+                const Counter& invalid) {
+  // Read the passes last: a pass that ends in between must not make the number of successes negative.
+  const uint64_t failed = failures.value(), rejected = invalid.value();
+  family.metric.push_back(counted(passes.value() - failed - rejected, {{"kind", kind}, {"outcome", "ok"}}));
+  family.metric.push_back(counted(failed, {{"kind", kind}, {"outcome", "failed"}}));
+  family.metric.push_back(counted(rejected, {{"kind", kind}, {"outcome", "invalid"}}));
 }
 
 MetricFamily gauge(const MetricName& name, double value) {
@@ -59,13 +63,9 @@ ClientMetric histogram(const DurationHistogram& durations) {
 std::string metrics_text(const controller::ControllerMetrics& metrics, Duration oldest_pass,
                          const std::optional<controller::UserCertificate>& first_to_expire) {
   MetricFamily passes = family(kReconciliations, MetricType::Counter);
-  // Read failures before passes: a pass that ends in between must not make the number of successes negative.
-  const uint64_t cluster_failures = metrics.cluster_failures.value();
-  const uint64_t topic_failures = metrics.topic_failures.value();
-  const uint64_t user_failures = metrics.user_failures.value();
-  add_passes(passes, "KafkaCluster", metrics.cluster_passes.value(), cluster_failures);
-  add_passes(passes, "KafkaTopic", metrics.topic_passes.value(), topic_failures);
-  add_passes(passes, "KafkaUser", metrics.user_passes.value(), user_failures);
+  add_passes(passes, "KafkaCluster", metrics.cluster_passes, metrics.cluster_failures, metrics.cluster_invalid);
+  add_passes(passes, "KafkaTopic", metrics.topic_passes, metrics.topic_failures, metrics.topic_invalid);
+  add_passes(passes, "KafkaUser", metrics.user_passes, metrics.user_failures, metrics.user_invalid);
   MetricFamily duration = family(kReconcileSeconds, MetricType::Histogram);
   duration.metric.push_back(histogram(metrics.pass_duration));
   MetricFamily dropped = family(kQueueDropped, MetricType::Counter);

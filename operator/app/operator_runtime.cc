@@ -2,11 +2,13 @@
 
 #include "operator/admin/grpc_cluster_admin.h"
 #include "operator/app/metrics_text.h"
+#include "operator/app/status_metrics.h"
 
 namespace millrace::app {
 
 Result<std::unique_ptr<OperatorRuntime>> OperatorRuntime::start(const RuntimeOptions& options) {
   std::unique_ptr<OperatorRuntime> runtime(new OperatorRuntime());
+  runtime->clock_ = options.clock;
   TRY_ASSIGN(runtime->loop_, io::posix::EpollEventLoop::start("admin"));
   runtime->kafka_ = std::make_unique<admin::WireConnector>(
       admin::WireOptions{.network = &runtime->network_, .loop = runtime->loop_.get()});
@@ -29,7 +31,8 @@ OperatorRuntime::~OperatorRuntime() {
 }
 
 std::string OperatorRuntime::metrics() const {
-  return metrics_text(controller_->metrics(), controller_->longest_pass(), controller_->first_to_expire());
+  return metrics_text(controller_->metrics(), controller_->longest_pass(), controller_->first_to_expire()) +
+         metrics_text(controller_->statuses(), clock_->wall_ms());
 }
 
 std::string product_version() { return MILLRACE_VERSION; }

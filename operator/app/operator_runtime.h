@@ -34,6 +34,7 @@ class OperatorRuntime {
  private:
   OperatorRuntime() = default;
 
+  const Clock* clock_ = nullptr;
   io::posix::EpollNetwork network_;
   std::unique_ptr<io::posix::EpollEventLoop> loop_;
   std::unique_ptr<admin::WireConnector> kafka_;

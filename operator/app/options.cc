@@ -79,7 +79,7 @@ std::variant<Options, int> parse_options(int argc, const char* const* argv, std:
       .add_option_function<std::string>(
           "--external-metrics-listen",
           [&](const std::string& text) { options.external_metrics = endpoint_of("--external-metrics-listen", text); },
-          "Serve the lag of consumer groups to the API server at this address, as external.metrics.k8s.io")
+          "Serve consumer lag and cluster utilization to the API server at this address, as external.metrics.k8s.io")
       ->type_name("[HOST]:PORT");
   command.add_option("--image", options.image, "Image of the brokers, unless their KafkaCluster sets spec.image")
       ->capture_default_str();

@@ -30,6 +30,7 @@ const std::vector<Right>& rights() {
       {"networking.k8s.io", "ingresses", {"list", "create", "patch", "delete"}, false, true},
       {"gateway.networking.k8s.io", "tlsroutes", {"list", "create", "patch", "delete"}, false, true},
       {"monitoring.coreos.com", "podmonitors", {"list", "create", "patch", "delete"}},
+      {"autoscaling", "horizontalpodautoscalers", {"list"}, false, true},
       {"policy", "poddisruptionbudgets", {"get", "list", "watch", "create", "patch", "delete"}},
   };
   return kRights;

@@ -1,6 +1,7 @@
 // get, describe, why and `local status`.
 
 #include "operator/cli/cli_test_support.h"
+#include "operator/cli/output/brokers.h"
 #include "operator/cli/output/views.h"
 
 namespace millrace::cli {
@@ -121,6 +122,65 @@ TEST_F(CliTest, brokers_on_kubernetes_are_listed_with_what_their_pods_and_the_op
   set_status("Pod", "local-kafka-0", R"({"conditions":[{"type":"Ready","status":"True"}]})");
   EXPECT_EQ(get(world_, {.kind = "brokers", .output = Output::json}, *store_, true), kDone);
   EXPECT_EQ(Json::parse(out())[0]["state"], "ready");
+}
+
+TEST_F(CliTest, the_load_of_brokers_comes_from_the_status_only_if_they_cannot_be_asked) {
+  have_brokers();
+  brokers_.set_cpu_permille(250);
+  set_status("KafkaCluster", "local", R"({"observedGeneration":1,"load":{"brokers":[{"id":0,"cpuPercent":61,
+      "receivedBytesPerSecond":1572864,"sentBytesPerSecond":512,"logBytes":2147483648}]}})");
+  const auto first_broker = [this](bool is_running) {
+    EXPECT_EQ(get(world_, {.kind = "brokers", .output = Output::json}, *store_, is_running), kDone);
+    return Json(Json::parse(out())[0]);
+  };
+  EXPECT_EQ(first_broker(true)["cpuPercent"], 25);
+  EXPECT_FALSE(first_broker(false).contains("cpuPercent")) << "a stopped cluster has no load";
+  brokers_.set_reachable(false);
+  EXPECT_EQ(first_broker(true)["cpuPercent"], 61);
+  EXPECT_EQ(first_broker(true)["logBytes"], int64_t{1} << 31);
+  EXPECT_EQ(get(world_, {.kind = "brokers"}, *store_, true), kDone);
+  const std::string text = out();
+  EXPECT_NE(text.find("RESTARTS  CPU  IN        OUT     LOGS\n"), std::string::npos) << text;
+  EXPECT_NE(text.find("0         61%  1.5MiB/s  512B/s  2.0GiB\n"), std::string::npos) << text;
+}
+
+TEST_F(CliTest, the_load_of_a_broker_has_the_rates_of_its_last_minute) {
+  BrokerRow broker;
+  broker.said.emplace().load = {.cpu_permille = 125,
+                                .minute = metadata::UsageRates{.received_bytes = 1, .sent_bytes = 2},
+                                .recent = metadata::UsageRates{.received_bytes = 8, .sent_bytes = 9},
+                                .log_bytes = 3};
+  const Json said = to_json(broker);
+  EXPECT_EQ(said["cpuPercent"], 12.5);
+  EXPECT_EQ(said["receivedBytesPerSecond"], 1);
+  EXPECT_EQ(said["sentBytesPerSecond"], 2);
+  EXPECT_EQ(said["logBytes"], 3);
+}
+
+TEST_F(CliTest, why_and_the_status_tell_of_balancing_and_autoscaling) {
+  ASSERT_EQ(apply_path("/m"), kDone);
+  set_status("KafkaCluster", "local", R"({"observedGeneration":1,
+      "balancing":{"mode":"Auto","state":"Balanced","message":"the brokers are balanced"},
+      "autoscaling":{"replicas":5,"reason":"too\u001bbusy","since":"2026-01-01T00:00:00Z"}})");
+  out();
+  EXPECT_EQ(why(world_, {.name = "local"}, *store_, true), kDone);
+  const std::string text = out();
+  EXPECT_TRUE(
+      text.ends_with("Balancing (Auto): the brokers are balanced\n"
+                     "Autoscaling recommends 5 brokers since 2026-01-01T00:00:00Z: too\\x1bbusy\n"))
+      << text;
+  EXPECT_EQ(why(world_, {.name = "local", .output = Output::json}, *store_, true), kDone);
+  EXPECT_EQ(Json::parse(out())["autoscaling"]["replicas"], 5);
+  EXPECT_EQ(status_json(*view_clusters(*store_, "", true))["clusters"][0]["balancing"]["state"], "Balanced");
+  EXPECT_FALSE(status_json(*view_clusters(*store_, "", false))["clusters"][0].contains("balancing"));
+}
+
+TEST_F(CliTest, plan_names_the_cluster_or_the_brokers_that_it_cannot_ask) {
+  EXPECT_EQ(show_plan(world_, {.name = "nope"}, *store_, nullptr), kFailed);
+  EXPECT_EQ(err(), "millrace: namespace default has no KafkaCluster nope\n");
+  have_brokers();
+  EXPECT_EQ(show_plan(world_, {}, *store_, nullptr), kFailed);
+  EXPECT_TRUE(err().starts_with("millrace: local-kafka-0: the broker has no address yet\nmillrace: local-kafka-1: "));
 }
 
 TEST_F(CliTest, a_killed_broker_is_down_in_the_status_before_the_operator_says_so) {

@@ -34,11 +34,13 @@ class Parser {
     add_local();
     add_objects();
     add_slow();
+    add_plan();
     add_convert();
     add_topic_verbs(app_, line_.cluster);
     add_records_verbs(app_, line_.cluster);
     add_group_verbs(app_, line_.cluster);
     add_config_verbs(app_, line_.cluster);
+    add_bench_verb(app_, line_.cluster);
     add_kafka_topics(app_, line_.cluster);
     add_kafka_console(app_, line_.cluster);
     add_kafka_groups(app_, line_.cluster);
@@ -163,6 +165,23 @@ class Parser {
         ->capture_default_str()
         ->check(CLI::PositiveNumber);
     output(slow, "table or json");
+  }
+
+  void add_plan() {
+    constexpr int32_t kReplicasMax = 1'000;  // The controller has the same limit.
+    CLI::App* const preview =
+        object_verb("plan", "Preview the balancer's moves, and each broker's load before and after them", Verb::plan);
+    preview->add_option("cluster", line_.name, "Default: the only cluster of the namespace");
+    preview->add_option("--replicas", line_.replicas, "Plan for this number of brokers. Default: the current number")
+        ->type_name("N")
+        ->check(CLI::Range(1, kReplicasMax).description(""));
+    preview->add_option("--limit", line_.limit, "Number of moves to list in the table")
+        ->capture_default_str()
+        ->check(CLI::Range(0, INT32_MAX).description(""));
+    one_of(preview->add_option_function<std::string>(
+               "-o,--output", [this](const std::string& word) { line_.output = kOutputs.at(word); },
+               "Output format. Default: table"),
+           {"table", "json"});
   }
 
   void add_convert() {

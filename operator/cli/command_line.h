@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <iosfwd>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
@@ -11,7 +12,19 @@
 
 namespace millrace::cli {
 
-enum class Verb : uint8_t { local_up, local_status, local_down, apply, get, describe, remove, why, slow, convert };
+enum class Verb : uint8_t {
+  local_up,
+  local_status,
+  local_down,
+  apply,
+  get,
+  describe,
+  remove,
+  why,
+  slow,
+  plan,
+  convert
+};
 enum class Output : uint8_t { table, yaml, json };
 
 struct CommandLine {
@@ -25,9 +38,10 @@ struct CommandLine {
   std::string path;                    // -f
   std::vector<std::string> paths;      // -f of convert; "-": standard input
   std::string kind;                    // get, describe, delete
-  std::string name;                    // describe, delete, why, slow
+  std::string name;                    // describe, delete, why, slow, plan
   std::vector<std::string> addresses;  // --http of slow
-  size_t limit = 20;                   // slow
+  size_t limit = 20;                   // slow, plan
+  std::optional<int32_t> replicas;     // plan
   Output output = Output::table;
   bool detach = false;
   bool is_background = false;  // the background process of --detach

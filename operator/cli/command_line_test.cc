@@ -63,6 +63,30 @@ TEST(CommandLineTest, convert_takes_several_files_as_shells_expand_them) {
   EXPECT_TRUE(line.is_name_space_given);
 }
 
+TEST(CommandLineTest, plan_takes_a_possible_number_of_brokers) {
+  const auto line = std::get<CommandLine>(parse({"-o", "json", "plan", "orders", "--replicas", "5"}));
+  EXPECT_EQ(line.verb, Verb::plan);
+  EXPECT_EQ(line.name, "orders");
+  EXPECT_EQ(line.replicas, 5);
+  EXPECT_EQ(line.output, Output::json);
+  EXPECT_FALSE(std::get<CommandLine>(parse({"plan"})).replicas.has_value());
+  for (const char* const wrong : {"0", "1001", "five"}) {
+    EXPECT_EQ(std::get<int>(parse({"plan", "--replicas", wrong})), kUsage) << wrong;
+  }
+}
+
+TEST(CommandLineTest, bench_takes_quantities_with_units_within_their_limits) {
+  std::string said;
+  const auto parsed = parse({"bench", "t", "--rate", "20k", "-d", "5m", "-s", "4KiB", "--create", "-p", "3"}, &said);
+  ASSERT_TRUE(std::holds_alternative<CommandLine>(parsed)) << said;
+  EXPECT_TRUE(std::get<CommandLine>(parsed).cluster.ends_cleanly);
+  for (const char* const wrong :
+       {"--rate=0", "--rate=1.5", "--rate=9223372036854775807M", "--duration=-1", "--duration=3days",
+        "--record-size=17MiB", "--connections=0", "--timeout=0", "--acks=0", "--partitions=3"}) {
+    EXPECT_EQ(std::get<int>(parse({"bench", "t", wrong})), kUsage) << wrong;
+  }
+}
+
 TEST(CommandLineTest, an_unknown_verb_is_named) {
   std::ostringstream out;
   std::ostringstream err;

@@ -31,6 +31,13 @@ TEST_F(CompletionTest, verbs_options_and_their_values_are_completed) {
   EXPECT_EQ(at({"records", "consume", "t", "-o", ""}).words, (Words{"text", "json", "hex", "base64"}));
 }
 
+TEST_F(CompletionTest, bench_completes_its_topic_and_its_options) {
+  add_bench_verb(app_, command_);
+  EXPECT_TRUE(at({"bench", "--rate", "5k", ""}).has_topics);
+  EXPECT_EQ(at({"bench", "t", "--sk"}).words, Words{"--skew"});
+  EXPECT_EQ(at({"bench", "t", "--acks", ""}).words, (Words{"all", "1"}));
+}
+
 TEST_F(CompletionTest, names_come_from_the_cluster_where_a_topic_or_a_group_is_expected) {
   EXPECT_TRUE(at({"topic", "delete", "a", ""}).has_topics) << "another one";
   EXPECT_TRUE(at({"records", "produce", "-b", "h:1", ""}).has_topics);

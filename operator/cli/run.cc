@@ -23,8 +23,9 @@ int run_on(kube::Client& kube, World& world, const CommandLine& line, bool is_ru
     case Verb::why:
       return why(world, line, kube, is_running);
     case Verb::slow:
+    case Verb::plan:
       if (!is_running) return fail(world, "the local cluster is stopped; start it with `millrace local up`");
-      return slow(world, line, kube, /*proxy=*/nullptr);
+      return (line.verb == Verb::slow ? slow : show_plan)(world, line, kube, /*proxy=*/nullptr);
     case Verb::local_up:
     case Verb::local_status:
     case Verb::local_down:
@@ -42,6 +43,7 @@ int run_on_kubernetes(World& world, CommandLine line) {
   kube::http::ApiClient kube(
       {.access = *access, .fs = &world.fs, .clock = &world.clock, .run_plugin = app::plugin_runner(runner)});
   if (line.verb == Verb::slow) return slow(world, line, kube, &kube);
+  if (line.verb == Verb::plan) return show_plan(world, line, kube, &kube);
   return run_on(kube, world, line, /*is_running=*/true);
 }
 

@@ -24,6 +24,7 @@ int why(World& world, const CommandLine& line, kube::Client& kube, bool is_runni
 // `proxy` reaches the pods on Kubernetes; null: the brokers run on this machine.
 int slow(World& world, const CommandLine& line, kube::Client& kube, kube::http::ApiClient* proxy);
 int slow_at_addresses(World& world, const CommandLine& line);
+int show_plan(World& world, const CommandLine& line, kube::Client& kube, kube::http::ApiClient* proxy);
 
 // Prints KafkaClusters and KafkaTopics made of manifests for Strimzi's operator, and on standard error what they lack.
 int convert(World& world, const CommandLine& line, app::Signals& signals);

@@ -7,6 +7,7 @@
 
 #include "operator/controller/logger.h"
 #include "operator/controller/observe.h"
+#include "operator/controller/spec_errors.h"
 #include "operator/desired/names.h"
 #include "operator/kube/time.h"
 
@@ -122,6 +123,13 @@ void Controller::add_all(const std::vector<kube::ObjectKey>& keys) {
 
 void Controller::on_event(const Watched& watched, const kube::WatchEvent& event) {
   if (event.change == kube::Change::lost) return add(lost_key(watched));
+  if (watched.kind.starts_with("Kafka")) {
+    if (event.change == kube::Change::deleted) {
+      statuses_.forget(event.object.key());
+    } else {
+      statuses_.note(event.object);
+    }
+  }
   if (watched.kind == "KafkaTopic") return on_topic(event);
   if (watched.kind == "KafkaCluster") return on_cluster(event);
   if (watched.kind == "KafkaUser") return on_user(event);
@@ -214,7 +222,9 @@ Status Controller::watch_again(const kube::ObjectKey& key) {
   watched->watch.reset();
   TRY(watch(*watched));
   kLog.info("watch restarted", {{"kind", watched->kind}, {"namespace", watched->name_space}});
-  return look_at_all(watched->name_space);
+  TRY(look_at_all(watched->name_space));
+  add_all(statuses_.keys(watched->kind, watched->name_space));  // a pass over a deleted resource ends its metrics
+  return ok();
 }
 
 Status Controller::look_at_all(const std::string& name_space) {
@@ -285,12 +295,17 @@ void Controller::work_on(const kube::ObjectKey& key) {
   (is_cluster ? metrics_.cluster_passes : is_user ? metrics_.user_passes : metrics_.topic_passes).add();
   if (outcome) {
     queue_.forget_failures(key);
+    if (!outcome->exists) statuses_.forget(key);
     if (outcome->did_steps) {
       queue_.add(key);
     } else if (outcome->exists) {
       queue_.add(key, outcome->check_again);
     }
   } else if (outcome.error().code == Errc::conflict) {  // somebody else changed the object: try again
+    queue_.add_after_failure(key);
+  } else if (is_spec_error(outcome.error().code)) {
+    (is_cluster ? metrics_.cluster_invalid : is_user ? metrics_.user_invalid : metrics_.topic_invalid).add();
+    kLog.info("specification rejected", {{"object", key.to_string()}, {"error", outcome.error().to_string()}});
     queue_.add_after_failure(key);
   } else {
     (is_cluster ? metrics_.cluster_failures : is_user ? metrics_.user_failures : metrics_.topic_failures).add();

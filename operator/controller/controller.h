@@ -13,6 +13,7 @@
 #include "operator/admin/client.h"
 #include "operator/admin/cluster_admin.h"
 #include "operator/controller/controller_metrics.h"
+#include "operator/controller/controller_statuses.h"
 #include "operator/controller/queue.h"
 #include "operator/controller/reconciler.h"
 #include "operator/kube/client.h"
@@ -44,6 +45,8 @@ class Controller {
   Duration longest_pass() const { return queue_.longest_work(); }
   // The certificate of a KafkaUser that expires first. Thread-safe.
   std::optional<UserCertificate> first_to_expire() const;
+  // The conditions of the resources, and the statuses of the clusters. Thread-safe.
+  StatusSummary statuses() const { return statuses_.summary(); }
   // Empty if all watches work and the queue makes progress; otherwise the problem. Thread-safe.
   std::string why_not_ready() const;
 
@@ -78,6 +81,7 @@ class Controller {
   const ControllerOptions options_;
   const std::vector<std::string> name_spaces_;  // watched namespaces; "": all
   ControllerMetrics metrics_;
+  ResourceStatuses statuses_;
   Queue queue_;
   Queue checks_;  // clusters for HealthChecks; they have their own threads, because all workers may hang
   Reconciler reconciler_;

@@ -13,12 +13,15 @@ struct UserCertificate {
 
 // Counters of the operator's own work. app/ defines the names of the metrics.
 struct ControllerMetrics {
-  Counter cluster_passes;  // finished reconciliations of KafkaClusters, including failed ones
+  Counter cluster_passes;  // finished reconciliations of KafkaClusters, including failed and invalid ones
   Counter cluster_failures;
+  Counter cluster_invalid;  // ended by a mistake in the specification
   Counter topic_passes;
   Counter topic_failures;
+  Counter topic_invalid;
   Counter user_passes;
   Counter user_failures;
+  Counter user_invalid;
   DurationHistogram pass_duration;
   Gauge queue_keys;      // objects that wait for reconciliation
   Counter dropped_keys;  // objects dropped because the queue was full

@@ -204,9 +204,37 @@ TEST_F(ControllerTest, a_watch_that_fell_behind_is_made_again_and_what_went_mean
   run();
   EXPECT_EQ(topic_state("second"), "ready");
   EXPECT_EQ(topic_state("f"), "ready");
+  EXPECT_EQ(controller_->statuses().counts.at("KafkaTopic").ready, 5u) << "the deleted topic has no metrics";
   apply(topic("g"));
   run();
   EXPECT_EQ(topic_state("g"), "ready") << "the new watch tells of what comes";
+}
+
+TEST_F(ControllerTest, the_conditions_of_a_resource_are_known_until_it_is_deleted) {
+  start();
+  apply(cluster() + topic("a") + topic("b", "replicas: 5"));
+  run();
+  wait_and_run(plan::kCheckSoon);
+  const StatusSummary summary = controller_->statuses();
+  ASSERT_EQ(summary.resources.size(), 3u);
+  EXPECT_EQ(summary.resources.front().key.name, "b");
+  EXPECT_EQ(summary.resources.front().conditions.front().reason, "TooFewBrokers");
+  EXPECT_EQ(summary.clusters.size(), 1u);
+  ASSERT_TRUE(store_->remove({"KafkaTopic", "default", "b"}, "").has_value());
+  run();
+  EXPECT_EQ(controller_->statuses().resources.size(), 2u);
+}
+
+TEST_F(ControllerTest, a_mistyped_property_is_not_a_failure_of_the_operator) {
+  start();
+  apply(cluster());
+  run();
+  wait_and_run(plan::kCheckSoon);
+  kafka_.fail_next("create_topic", {Errc::invalid_config, "topic a: no such key"});
+  apply(topic("a", "config: {retension.ms: 1}"));
+  run();
+  EXPECT_EQ(controller_->metrics().topic_invalid.value(), 1u);
+  EXPECT_EQ(controller_->metrics().topic_failures.value(), 0u);
 }
 
 TEST_F(ControllerTest, news_that_come_twice_change_nothing) {

@@ -7,7 +7,9 @@
 #include "operator/controller/observe.h"
 #include "operator/controller/status.h"
 #include "operator/kube/time.h"
+#include "operator/plan/cluster/cluster_balancing.h"
 #include "operator/plan/cluster/cluster_health.h"
+#include "operator/plan/cluster/cluster_usage.h"
 #include "operator/plan/cluster_plan.h"
 
 namespace millrace::controller {
@@ -30,6 +32,13 @@ std::vector<plan::Condition> corrections(const kube::Object& cluster, const plan
     result.push_back(available);
   }
   return result;
+}
+
+bool differs_much(const kube::Object& cluster, const std::optional<api::LoadStatus>& load) {
+  constexpr int64_t kPercentagePoints = 10;
+  if (cluster.has({"status", "load"}) != load.has_value()) return true;
+  return load && std::abs(cluster.number_at({"status", "load", "utilizationPercent"}) - load->utilization_percent) >=
+                     kPercentagePoints;
 }
 
 }  // namespace
@@ -59,10 +68,13 @@ kube::Object HealthChecks::newest_version(const kube::Object& cluster) {
   return found != known_.end() && found->second.cluster.uid() == cluster.uid() ? found->second.cluster : cluster;
 }
 
-Status HealthChecks::write(const kube::Object& cluster, const std::vector<plan::Condition>& corrected) {
+Status HealthChecks::write(const kube::Object& cluster, const std::vector<plan::Condition>& corrected,
+                           const std::optional<api::LoadStatus>& load) {
   if (!cluster.has({"status", "conditions"})) return ok();
   Json status = with_conditions(cluster.json()["status"], corrected, clock_.wall_ms());
   status["checkedAt"] = kube::time_text(clock_.wall_ms());
+  status.erase("load");
+  if (load) status["load"] = api::to_json(*load);
   TRY(write_status(kube_, cluster, std::move(status)));
   return ok();
 }
@@ -89,13 +101,17 @@ HealthChecks::Found HealthChecks::check(const kube::ObjectKey& key) {
   const std::vector<plan::Condition> corrected =
       observed ? corrections(newest, *observed) : std::vector<plan::Condition>();
   const bool is_at_rest = field_of(newest, plan::kProgressing, "reason") == "UpToDate";
-  const bool has_news = !corrected.empty() || (observed && is_at_rest && plan::has_lagging_replicas(observed->kafka));
+  const bool has_news =
+      !corrected.empty() ||
+      (observed && is_at_rest &&
+       (plan::has_lagging_replicas(observed->kafka) || plan::has_balancing_news(newest, observed->kafka)));
+  const std::optional<api::LoadStatus> load = observed ? plan::load_status(*cluster, observed->kafka) : std::nullopt;
   const TimePoint now = clock_.now();
-  if (!corrected.empty() || !known.renewed || now - *known.renewed >= kRenewal) {
-    Status written = write(newest, corrected);
+  if (!corrected.empty() || differs_much(newest, load) || !known.renewed || now - *known.renewed >= kRenewal) {
+    Status written = write(newest, corrected, load);
     if (!written && written.error().code == Errc::conflict && !corrected.empty()) {  // the watch lags, or is lost
       const Result<kube::Object> read = kube_.get(key);
-      if (read && read->uid() == object.uid()) written = write(*read, corrected);
+      if (read && read->uid() == object.uid()) written = write(*read, corrected, load);
     }
     if (!written) kLog.debug("health check not written", {{"error", written.error().to_string()}});
     const MutexLock lock(mutex_);

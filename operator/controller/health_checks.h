@@ -8,6 +8,7 @@
 
 #include "broker/base/clock.h"
 #include "broker/base/mutex.h"
+#include "operator/api/kafka_cluster_status.h"
 #include "operator/controller/kafka_clients.h"
 #include "operator/kube/client.h"
 #include "operator/plan/observed.h"
@@ -16,8 +17,9 @@
 namespace millrace::controller {
 
 // Compares the status of each KafkaCluster with its brokers, apart from its reconciliations, which may rest for half a
-// minute or wait for a broker that hangs. A check takes Ready away, corrects Available, and renews status.checkedAt.
-// Only a reconciliation makes a cluster Ready. A check reads from the API server only after a conflict. Thread-safe.
+// minute or wait for a broker that hangs. A check takes Ready away, corrects Available, and renews status.checkedAt
+// and status.load. Only a reconciliation makes a cluster Ready. A check reads from the API server only after a
+// conflict. Thread-safe.
 class HealthChecks {
  public:
   static constexpr std::chrono::seconds kInterval{2};
@@ -47,7 +49,8 @@ class HealthChecks {
   };
 
   kube::Object newest_version(const kube::Object& cluster) EXCLUDES(mutex_);
-  Status write(const kube::Object& cluster, const std::vector<plan::Condition>& corrected);
+  Status write(const kube::Object& cluster, const std::vector<plan::Condition>& corrected,
+               const std::optional<api::LoadStatus>& load);
 
   kube::Client& kube_;
   KafkaClients& clients_;

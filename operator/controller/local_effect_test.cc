@@ -15,6 +15,7 @@
 #include "operator/local/pod_command.h"
 #include "operator/local/stateful_sets.h"
 #include "operator/local/store.h"
+#include "operator/plan/cluster/cluster_balancing.h"
 #include "operator/plan/cluster_data.h"
 #include "operator/plan/cluster_plan.h"
 
@@ -88,7 +89,20 @@ Json footprint(const api::KafkaCluster& cluster) {
   return result;
 }
 
-// What happens to `field` of `spec`: "effect", "refused" or "named". `base` is `spec` without the field.
+// What the plan for a running cluster says about balancing and the number of brokers.
+Json planned(const api::KafkaCluster& cluster) {
+  const plan::ClusterObserved seen{.kafka = {.is_reachable = true, .balancer = metadata::BalancerReport()}};
+  plan::Plan made;
+  plan::plan_balancing(cluster, seen, made);
+  Json result{plan::plan_cluster(cluster, seen, {.version = "1", .is_local = true}).advice.has_value()};
+  for (const plan::Step& step : made.steps) {
+    for (const auto& [name, value] : std::get<plan::AlterBrokerConfig>(step).changes)
+      result.push_back(value.value_or(""));
+  }
+  return result;
+}
+
+// What happens to `field` of `spec`: "effect", "planned", "refused" or "named". `base` is `spec` without the field.
 std::string fate(const Json& base, const Json& spec, const std::string& field) {
   const auto before = api::KafkaCluster::from(cluster_object(base));
   const auto after = api::KafkaCluster::from(cluster_object(spec));
@@ -101,6 +115,7 @@ std::string fate(const Json& base, const Json& spec, const std::string& field) {
   if (!plan::faults(*after, {.version = "1", .is_local = true}).empty()) result += "refused ";
   if (is_named) result += "named ";
   if (footprint(*before) != footprint(*after)) result += "effect ";
+  if (planned(*before) != planned(*after)) result += "planned ";
   if (!result.empty()) result.pop_back();
   return result.empty() ? "ignored in silence" : result;
 }
@@ -188,13 +203,19 @@ TEST(LocalEffect, every_field_of_the_schema_does_something_is_refused_or_is_name
       {"/resources/requests", {{"cpu", 1}}, "named"},
       {"/resources/limits", {{"memory", "1Gi"}}, "named"},
       {"/rack/topologyKey", "zone", "named"},
-      {"/autoscaling/mode", "Auto", "named"},
-      {"/autoscaling/minReplicas", 1, "named"},
-      {"/autoscaling/maxReplicas", 3, "named"},
-      {"/autoscaling/targetCPUPercent", 50, "named"},
-      {"/autoscaling/targetDiskPercent", 50, "named"},
-      {"/autoscaling/upAfterSeconds", 5, "named"},
-      {"/autoscaling/downAfterSeconds", 5, "named"},
+      {"/autoscaling/mode", "Auto", "planned"},
+      {"/autoscaling/minReplicas", 1, "planned"},
+      {"/autoscaling/maxReplicas", 3, "planned"},
+      {"/autoscaling/targetCPUPercent", 50, "planned"},
+      {"/autoscaling/networkCapacity", "1G", "planned"},
+      {"/autoscaling/targetNetworkPercent", 50, "planned"},
+      {"/autoscaling/targetDiskPercent", 50, "planned"},
+      {"/autoscaling/targetPartitionsPerBroker", 50, "planned"},
+      {"/autoscaling/upAfterSeconds", 5, "planned"},
+      {"/autoscaling/saturatedAfterSeconds", 5, "planned"},
+      {"/autoscaling/downAfterSeconds", 5, "planned"},
+      {"/balancing/mode", "Advise", "planned"},
+      {"/balancing/afterSeconds", 5, "planned"},
       {"/metrics/strimziCompatible", true, "effect"},
       {"/podMonitor/enabled", false, "named"},
       {"/podMonitor/labels", {{"a", "b"}}, "named"},

@@ -148,11 +148,22 @@ void add_sizes(KafkaClients& clients, const api::KafkaCluster& cluster, plan::Cl
   }
 }
 
+void add_forecast(KafkaClients& clients, const api::KafkaCluster& cluster, int32_t brokers,
+                  plan::ClusterObserved& observed) {
+  const auto client = brokers_of(clients, cluster, observed.pods, plan::cluster_id_of(cluster, observed));
+  if (!client) return;
+  if (Result<metadata::BalancePreview> forecast = (*client)->preview_balance({brokers})) {
+    observed.forecast = *std::move(forecast);
+  }
+}
+
 }  // namespace
 
 void look_further(KafkaClients& clients, const api::KafkaCluster& cluster, plan::ClusterObserved& observed) {
   const plan::NeededFacts needed = plan::needed_facts(cluster, observed);
   if (needed.sizes) add_sizes(clients, cluster, observed);
+  observed.forecast.reset();
+  if (needed.forecast) add_forecast(clients, cluster, *needed.forecast, observed);
   if (!needed.topics && !needed.quorum && !needed.live && !needed.offsets) return;
   const Result<LentKafka> kafka = client_of(clients, cluster, observed.pods);
   if (!kafka) return;
@@ -207,7 +218,8 @@ plan::KafkaFacts kafka_facts(KafkaClients& clients, const api::KafkaCluster& clu
                          .partitions = state->partitions,
                          .leaderless = state->leaderless,
                          .under_min_isr = state->under_min_isr,
-                         .replicas_being_added = state->replicas_being_added};
+                         .replicas_being_added = state->replicas_being_added,
+                         .balancer = state->balancer};
   for (const metadata::VoterReport& voter : state->voters) {
     facts.voters.push_back(voter.id.value());
     if (!voter.live) facts.silent_voters.push_back(voter.id.value());

@@ -134,6 +134,21 @@ void add_nodes(kube::Client& kube, const api::KafkaCluster& cluster, std::vector
   }
 }
 
+// KEDA also works through a HorizontalPodAutoscaler. Without the permission to list them, the operator sees none.
+Result<std::string> other_autoscaler_of(kube::Client& kube, const api::KafkaCluster& cluster) {
+  const Result<std::vector<kube::Object>> all = kube.list("HorizontalPodAutoscaler", cluster.name_space, {});
+  if (!all && (all.error().code == Errc::permission_denied || all.error().code == Errc::not_found))
+    return std::string();
+  TRY(all);
+  for (const kube::Object& one : *all) {
+    if (one.text_at({"spec", "scaleTargetRef", "kind"}) == "KafkaCluster" &&
+        one.text_at({"spec", "scaleTargetRef", "name"}) == cluster.name) {
+      return one.name();
+    }
+  }
+  return std::string();
+}
+
 // False for a pending claim that names its volume or its data source: it has data.
 bool is_empty_request(const kube::Object& claim) {
   return claim.text_at({"status", "phase"}) == "Pending" && claim.text_at({"spec", "volumeName"}).empty() &&
@@ -282,6 +297,9 @@ Result<plan::ClusterObserved> observe_objects(kube::Client& kube, const api::Kaf
   explain_growth(kube, cluster.name_space, result.claims);
   explain_by_events(kube, claims, cluster, result);
   TRY(find_lost_nodes(kube, claims, cluster, result));
+  if (cluster.autoscaling && cluster.autoscaling->mode == "Auto") {
+    TRY_ASSIGN(result.other_autoscaler, other_autoscaler_of(kube, cluster));
+  }
   if (asks_for_nodes(cluster)) add_nodes(kube, cluster, result.pods);
   return result;
 }

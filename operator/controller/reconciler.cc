@@ -5,9 +5,11 @@
 #include <utility>
 
 #include "operator/api/kafka_topic.h"
+#include "operator/api/kafka_user.h"
 #include "operator/controller/events.h"
 #include "operator/controller/logger.h"
 #include "operator/controller/observe.h"
+#include "operator/controller/spec_errors.h"
 #include "operator/controller/status.h"
 #include "operator/controller/user_pass.h"
 #include "operator/desired/keys.h"
@@ -82,6 +84,7 @@ Result<Outcome> Reconciler::reconcile(const kube::ObjectKey& key) {
     return Outcome{.exists = false};
   }
   if (key.kind == "KafkaUser") {
+    if (const auto user = api::KafkaUser::from(*object); !user) return refuse_spec(*object, user.error());
     TRY_ASSIGN(const auto next, reconcile_user({kube_, clients_, clusters_, clock_.wall_ms()}, *object));
     return Outcome{.check_again = next};
   }
@@ -206,6 +209,14 @@ Result<Outcome> Reconciler::reconcile_cluster(const kube::Object& object, uint64
     const char* const rule = done.error().code == Errc::overloaded ? "AskedToWait" : "StepFailed";
     const std::string words = done.error().to_string();
     add_block({rule, object.key().to_string(), words}, plan);
+    for (plan::Condition& condition : plan.conditions) {
+      // A cluster that does not serve keeps the reason for that.
+      const bool is_replaced =
+          condition.type == plan::kReady && (condition.status == plan::ConditionStatus::yes || observed.pods.empty());
+      if (is_replaced && is_spec_error(done.error().code)) {
+        condition = {condition.type, plan::ConditionStatus::no, "InvalidSpec", done.error().context, true};
+      }
+    }
     if (done.error().code == Errc::permission_denied && !is_told(object, words)) {
       write_event(kube_, object, {true, "StepRefused", words}, clock_.wall_ms());
     }
@@ -263,9 +274,9 @@ Result<Outcome> Reconciler::reconcile_topic(kube::Object object) {
       if (code == Errc::topic_already_exists) return Outcome{.check_again = kNewsTime};
       // The next pass makes a new plan, or repeats a request that did not arrive.
       if (admin::is_unreachable(code) || code == Errc::conflict) return done.error();
-      plan.conditions = {
-          {std::string(plan::kReady), plan::ConditionStatus::no, "KafkaRefused", done.error().context, true}};
-      write_event(kube_, object, {true, "KafkaRefused", done.error().context}, clock_.wall_ms());
+      const char* const reason = is_spec_error(code) ? "InvalidSpec" : "KafkaRefused";
+      plan.conditions = {{std::string(plan::kReady), plan::ConditionStatus::no, reason, done.error().context, true}};
+      write_event(kube_, object, {true, reason, done.error().context}, clock_.wall_ms());
       TRY(write(object, plan::topic_status(*topic, observed), plan));
       return done.error();
     }

@@ -155,7 +155,7 @@ TEST_F(ReconcilerTest, a_refusal_by_kafka_becomes_a_condition_with_its_words) {
   apply(topic("a", "partitions: 1, config: {nonsense: 1}"));
   const auto outcome = reconciler_->reconcile({"KafkaTopic", "default", "a"});
   ASSERT_FALSE(outcome.has_value()) << "it is tried again later";
-  EXPECT_EQ(topic_state("a"), "KafkaRefused");
+  EXPECT_EQ(topic_state("a"), "InvalidSpec");
   settle();
   EXPECT_EQ(topic_state("a"), "ready");
 }

@@ -18,8 +18,8 @@ if(MILLRACE_FUZZ)
   set_source_files_properties(${reserved} PROPERTIES COMPILE_OPTIONS -fno-sanitize=all)
   set(broker ${CMAKE_SOURCE_DIR}/broker)
   millrace_fuzzer(manifest_fuzz SRCS manifest_fuzz.cc ${own} ${tables} ${reserved}
-    ${broker}/metadata/config/idle_config.cc ${broker}/metadata/config/metadata_config.cc ${broker}/metadata/config/topic_config.cc
-    ${broker}/security/security_config.cc
+    ${broker}/metadata/config/balancing_config.cc ${broker}/metadata/config/idle_config.cc ${broker}/metadata/config/metadata_config.cc
+    ${broker}/metadata/config/topic_config.cc ${broker}/security/security_config.cc
     LIBS operator_api SEEDS ${seeds})
   target_compile_options(manifest_fuzz PRIVATE -ffunction-sections -fdata-sections)
   target_link_options(manifest_fuzz PRIVATE LINKER:--gc-sections)

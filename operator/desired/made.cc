@@ -23,7 +23,7 @@ const std::string kKnowsData = "knowsData";
 Json relevant(const kube::Object& cluster) {
   Json spec = api::with_defaults(cluster).json()["spec"];
   for (const char* member :
-       {"replicas", "autoscaling", "topicNamespaces", "podMonitor", "podDisruptionBudget", "networkPolicy",
+       {"replicas", "autoscaling", "balancing", "topicNamespaces", "podMonitor", "podDisruptionBudget", "networkPolicy",
         "maintenanceWindows", "userNamespaces", "namespacePrefixes", "certificates", "brokerTls"})
     spec.erase(member);
   spec["storage"] = spec["storage"]["type"];

@@ -55,6 +55,10 @@ inline constexpr std::string_view kPaused = "millrace.dev/paused";
 inline constexpr std::string_view kProtect = "millrace.dev/protect";
 // On the ConfigMap: the properties that the operator has set on running brokers.
 inline constexpr std::string_view kLiveKeys = "millrace.dev/live-config";
+// On the ConfigMap and the StatefulSet of a cluster that was created with the balancer and resource requests as
+// defaults. Clusters without it keep the defaults that they began with.
+inline constexpr std::string_view kDefaults = "millrace.dev/defaults";
+inline constexpr std::string_view kCurrentDefaults = "2";
 inline constexpr std::string_view kContainer = "kafka";
 inline constexpr std::string_view kDataVolume = "data";
 inline constexpr std::string_view kConfigVolume = "config";

@@ -19,13 +19,16 @@ std::vector<kube::Object> objects_of(const api::KafkaCluster& cluster, const Def
   const bool know_data = keep_what_was_made(cluster, cluster_id, before, image == defaults.image, set, map);
   // Brokers of another image may not know these properties. Unknown ones in the main file prevent their start.
   if (defaults.is_local || know_data) {
-    Json& file = map["data"][std::string(kConfigFile)];
+    kube::Json& file = map["data"][std::string(kConfigFile)];
     file = file.get<std::string>() + data_yaml(cluster, present);
   } else {
     map["data"][std::string(kOptionalFile)] = data_yaml(cluster, present);
   }
   // A copy in case somebody deletes the ConfigMap. An annotation of the pod template would restart the brokers.
   if (!present.has_log.empty()) set["metadata"]["annotations"][std::string(kHasLog)] = present.has_log;
+  if (const std::string version = cluster.object.annotation(kDefaults); !version.empty()) {
+    for (kube::Json* object : {&map, &set}) (*object)["metadata"]["annotations"][std::string(kDefaults)] = version;
+  }
   // The API server rejects changes of volumeClaimTemplates.
   if (present.set != nullptr && present.set->has({"spec", "volumeClaimTemplates"})) {
     set["spec"]["volumeClaimTemplates"] = present.set->json()["spec"]["volumeClaimTemplates"];

@@ -135,6 +135,19 @@ Json security_context(const Defaults& defaults) {
   return result;
 }
 
+// Without requests, a broker gets almost no CPU time on a busy node, and misses the heartbeats of its quorum.
+// Kubernetes takes a limit as the request if there is none.
+void add_default_requests(Json& pod) {
+  for (Json& each : pod["spec"]["containers"]) {
+    if (each.value("name", "") != kContainer) continue;
+    for (const auto& [resource, amount] : {std::pair("cpu", "100m"), std::pair("memory", "128Mi")}) {
+      const kube::Object given(each);
+      if (given.has({"resources", "requests", resource}) || given.has({"resources", "limits", resource})) continue;
+      each["resources"]["requests"][resource] = amount;
+    }
+  }
+}
+
 Json pod_template(const api::KafkaCluster& cluster, const Defaults& defaults, const std::string& cluster_id) {
   Json labels = broker_labels(cluster);
   if (cluster.metrics.strimzi_compatible) {  // Strimzi's dashboards select by these
@@ -166,6 +179,7 @@ Json pod_template(const api::KafkaCluster& cluster, const Defaults& defaults, co
   }
   add_security(cluster, made);
   if (cluster.merged_over.pod) made = merged(std::move(made), cluster.merged_over.pod->json());
+  if (!defaults.is_local && !cluster.object.annotation(kDefaults).empty()) add_default_requests(made);
   if (const std::string restart = cluster.object.annotation(kRestart); !restart.empty()) {
     made["metadata"]["annotations"][std::string(kRestart)] = restart;
   }

@@ -1,7 +1,7 @@
 operator_library(kafka_client
   SRCS
     arrivals.cc assignment.cc backlogs.cc cluster.cc configs.cc connection.cc connection_login.cc fetcher.cc
-    group_offsets.cc groups.cc member.cc offsets.cc placement.cc producer.cc retries.cc sasl.cc
+    group_offsets.cc groups.cc member.cc offsets.cc placement.cc producer.cc producer_id.cc retries.cc sasl.cc
   TESTS
     assignment_test.cc cluster_test.cc fetcher_test.cc member_test.cc placement_test.cc producer_test.cc sasl_test.cc
   DEPS admin

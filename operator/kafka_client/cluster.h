@@ -56,6 +56,7 @@ class Cluster {
   const std::vector<admin::BrokerDescription>& brokers() const { return brokers_; }  // of the last view
   // The leader that the last view of the topic names; kNoBroker if there is none.
   BrokerId leader_of(const TopicPartition& partition) const;
+  const std::vector<io::Endpoint>& bootstrap() const { return bootstrap_; }
   const Wires& wires() const { return wires_; }
 
  private:

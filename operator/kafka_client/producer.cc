@@ -5,8 +5,8 @@
 
 #include "broker/protocol/error_code.h"
 #include "broker/protocol/hash.h"
-#include "broker/protocol/messages/init_producer_id.h"
 #include "operator/admin/error_words.h"
+#include "operator/kafka_client/producer_id.h"
 
 namespace millrace::kafka_client {
 
@@ -15,12 +15,6 @@ using protocol::ErrorCode;
 namespace {
 
 constexpr size_t kRequestBytesMax = 8u << 20;
-
-// Kafka's sequence numbers wrap to 0.
-Sequence after(Sequence from, size_t count) {
-  const int64_t sum = int64_t{from.value()} + static_cast<int64_t>(count);
-  return Sequence(static_cast<int32_t>(sum & INT32_MAX));
-}
 
 }  // namespace
 
@@ -44,26 +38,10 @@ Status Producer::start() {
 
 // Without an id, the producer still works, but it repeats nothing whose outcome is unknown.
 Status Producer::get_id() {
-  protocol::InitProducerIdRequest request;
-  request.transactional_id.reset();  // no transactions
-  constexpr int16_t kStableVersion = 5;
-  for (const TimePoint begin = cluster_.wires().arrivals->clock().now();;) {
-    TRY_ASSIGN(Connection* const connection, cluster_.any());
-    const Result<protocol::InitProducerIdResponse> response = connection->call(request, kStableVersion);
-    if (!response && response.error().code == Errc::unsupported_version) return ok();
-    TRY(response);
-    if (response->error_code == 0) {
-      id_ = ProducerId(response->producer_id);
-      epoch_ = ProducerEpoch(response->producer_epoch);
-      return ok();
-    }
-    if (!may_pass(response->error_code)) return ok();
-    if (cluster_.wires().arrivals->clock().now() - begin > kFailureMax) {
-      return Error{Errc::timed_out, connection->address().to_string() +
-                                        " gives no producer id: " + admin::words_of(response->error_code)};
-    }
-    TRY(cluster_.wires().arrivals->pause());
-  }
+  TRY_ASSIGN(const ProducerIdentity identity, new_producer_id(cluster_));
+  id_ = identity.id;
+  epoch_ = identity.epoch;
+  return ok();
 }
 
 PartitionIndex Producer::choose(const NewRecord& record) {
@@ -115,7 +93,7 @@ Status Producer::add(const NewRecord& record) {
 
 void Producer::seal(Lane& lane) {
   const Sequence sequence = id_ == kNoProducerId ? kNoSequence : lane.next_sequence;
-  lane.next_sequence = after(lane.next_sequence, lane.numbers.size());
+  lane.next_sequence = sequence_after(lane.next_sequence, lane.numbers.size());
   lane.building.producer(id_, epoch_, sequence);
   open_bytes_ -= std::min(open_bytes_, lane.building.size_bytes());
   lane.ready.push_back({lane.building.build(), std::exchange(lane.numbers, {}), sequence});
@@ -272,7 +250,7 @@ Status Producer::split(Lane& lane) {
   const size_t half = records.size() / 2;
   for (const auto& [begin, end] : {std::pair(half, records.size()), std::pair(size_t{0}, half)}) {
     protocol::RecordBatchBuilder builder(options_.codec);
-    const Sequence sequence = whole.sequence == kNoSequence ? kNoSequence : after(whole.sequence, begin);
+    const Sequence sequence = whole.sequence == kNoSequence ? kNoSequence : sequence_after(whole.sequence, begin);
     builder.producer(id_, epoch_, sequence);
     for (size_t i = begin; i < end; ++i) {
       const auto view = [](const std::optional<Bytes>& bytes) {

@@ -27,6 +27,7 @@ constexpr std::array kKinds{
     Kind{"TLSRoute", "gateway.networking.k8s.io/v1", "tlsroutes", ""},
     Kind{"PodMonitor", "monitoring.coreos.com/v1", "podmonitors", "pmon"},
     Kind{"Deployment", "apps/v1", "deployments", "deploy"},
+    Kind{"HorizontalPodAutoscaler", "autoscaling/v2", "horizontalpodautoscalers", "hpa"},
     Kind{"Lease", "coordination.k8s.io/v1", "leases", ""},
     Kind{"Node", "v1", "nodes", "no", Scope::cluster},
     Kind{"PersistentVolume", "v1", "persistentvolumes", "pv", Scope::cluster},

@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "operator/kube/time.h"
+#include "operator/lag/utilization.h"
 
 namespace millrace::lag {
 
@@ -23,10 +24,11 @@ bool is_label_value(std::string_view text) {
          std::all_of(text.begin(), text.end(), [&](char c) { return is_alnum(c) || c == '-' || c == '_' || c == '.'; });
 }
 
-Result<kube::Labels> labels_in(std::string_view selector) {
-  const auto wrong = [](const std::string& why) {
+Result<kube::Labels> labels_in(std::string_view selector, bool is_of_group) {
+  const auto wrong = [is_of_group](const std::string& why) {
     return Error{Errc::invalid_argument,
-                 why + "; use matchLabels with cluster and group, and optionally topic and namespace"};
+                 why + (is_of_group ? "; use matchLabels with cluster and group, and optionally topic and namespace"
+                                    : "; use matchLabels with cluster, and optionally namespace")};
   };
   kube::Labels labels;
   while (!selector.empty()) {
@@ -34,26 +36,28 @@ Result<kube::Labels> labels_in(std::string_view selector) {
     selector.remove_prefix(std::min(term.size() + 1, selector.size()));
     const std::string name = term.substr(0, term.find('='));
     const std::string value = term.substr(std::min(term.find_first_not_of('=', name.size()), term.size()));
-    const bool is_known = name == "cluster" || name == "group" || name == "topic" || name == "namespace";
+    const bool is_known =
+        name == "cluster" || name == "namespace" || (is_of_group && (name == "group" || name == "topic"));
     if (!is_known || !is_label_value(value) || !labels.emplace(name, value).second) {
       return wrong("the selector cannot have \"" + term + "\"");
     }
   }
-  for (const std::string name : {"cluster", "group"}) {
-    if (!labels.contains(name)) return wrong("the selector lacks " + name);
-  }
+  if (!labels.contains("cluster")) return wrong("the selector lacks cluster");
+  if (is_of_group && !labels.contains("group")) return wrong("the selector lacks group");
   return labels;
 }
 
 Json resource_list() {
   Json resources = Json::array();
-  for (const Measure& measure : kMeasures) {
-    resources.push_back({{"name", std::string(measure.name)},
+  const auto add = [&](std::string_view name) {
+    resources.push_back({{"name", std::string(name)},
                          {"singularName", ""},
                          {"namespaced", true},
                          {"kind", kListKind},
                          {"verbs", Json::array({"get"})}});
-  }
+  };
+  for (const Measure& measure : kMeasures) add(measure.name);
+  add(kUtilizationMetric);
   return {{"kind", "APIResourceList"}, {"apiVersion", "v1"}, {"groupVersion", kGroupVersion}, {"resources", resources}};
 }
 
@@ -62,7 +66,15 @@ std::string quantity_of(double value) {
   return thousandths % 1000 == 0 ? std::to_string(thousandths / 1000) : std::to_string(thousandths) + "m";
 }
 
-Result<Json> get(ClusterLags& lags, std::string_view path, std::string_view selector, Timestamp now) {
+Result<double> find_utilization(kube::Client& kube, const kube::ObjectKey& key, Timestamp now) {
+  const Result<kube::Object> cluster = kube.get(key);
+  if (cluster) return utilization_of(*cluster, now);
+  if (cluster.error().code == Errc::not_found) return Error{Errc::not_found, key.to_string() + " does not exist"};
+  return cluster.error();
+}
+
+Result<Json> get(kube::Client& kube, ClusterLags& lags, std::string_view path, std::string_view selector,
+                 Timestamp now) {
   const std::string root = std::string("/apis/") + kGroupVersion, namespaces = root + "/namespaces/";
   if (path == root || path == root + "/") return resource_list();
   if (!path.starts_with(namespaces)) return Error{Errc::not_found, "the path does not exist"};
@@ -71,17 +83,18 @@ Result<Json> get(ClusterLags& lags, std::string_view path, std::string_view sele
   const std::string name(path.substr(std::min(name_space.size() + 1, path.size())));
   const auto measure =
       std::find_if(kMeasures.begin(), kMeasures.end(), [&](const Measure& one) { return one.name == name; });
-  if (measure == kMeasures.end() || !is_label_value(name_space)) {
+  const bool is_lag = measure != kMeasures.end();
+  if ((!is_lag && name != kUtilizationMetric) || !is_label_value(name_space)) {
     return Error{Errc::not_found, "namespace " + name_space + " has no metric " + name};
   }
-  TRY_ASSIGN(kube::Labels labels, labels_in(selector));
+  TRY_ASSIGN(kube::Labels labels, labels_in(selector, is_lag));
   Json item{{"metricName", name}, {"metricLabels", labels}, {"timestamp", kube::time_text(now)}};
   labels.emplace("namespace", name_space);
   const LagQuery query{.cluster = {"KafkaCluster", labels["namespace"], labels["cluster"]},
                        .group = labels["group"],
                        .topic = labels["topic"],
                        .measure = static_cast<size_t>(measure - kMeasures.begin())};
-  TRY_ASSIGN(const double value, lags.find(query));
+  TRY_ASSIGN(const double value, is_lag ? lags.find(query) : find_utilization(kube, query.cluster, now));
   item["value"] = quantity_of(value);
   // One item, because an autoscaler adds all items up. That would be wrong for seconds.
   return Json{
@@ -99,9 +112,9 @@ Json failure_of(const Error& error) {
 
 }  // namespace
 
-kube::http::HttpAnswer answer_metrics_request(ClusterLags& lags, std::string_view path, std::string_view selector,
-                                              Timestamp now) {
-  const Result<Json> got = get(lags, path, selector, now);
+kube::http::HttpAnswer answer_metrics_request(kube::Client& kube, ClusterLags& lags, std::string_view path,
+                                              std::string_view selector, Timestamp now) {
+  const Result<Json> got = get(kube, lags, path, selector, now);
   const Json body = got ? *got : failure_of(got.error());
   return {.status = body.value("code", 200), .body = body.dump(-1, ' ', false, Json::error_handler_t::replace)};
 }

@@ -41,7 +41,7 @@ class ExternalMetrics : public StoreTest {
   // The value, or the status and its message.
   std::string ask(const std::string& selector = "cluster=orders,group=billing",
                   const std::string& path = "kafka/millrace_group_lag_records") {
-    const auto answer = answer_metrics_request(lags_, kRoot + "/namespaces/" + path, selector, 0);
+    const auto answer = answer_metrics_request(*store_, lags_, kRoot + "/namespaces/" + path, selector, 0);
     const Json body = Json::parse(answer.body);
     if (answer.status == 200) return body["items"][0].value("value", "");
     return std::to_string(answer.status) + " " + body.value("message", "");
@@ -93,6 +93,28 @@ TEST_F(ExternalMetrics, mistyped_names_are_errors_and_never_a_lag_of_zero) {
   for (const std::string term : {"topics=a", "topic!=a", "topic in (a)", "topic", "group=b", "namespace=..", "\xff"}) {
     EXPECT_TRUE(ask("cluster=orders,group=billing," + term).starts_with("400 the selector cannot have")) << term;
   }
+}
+
+TEST_F(ExternalMetrics, the_utilization_of_a_cluster_is_served_only_while_it_is_known_and_fresh) {
+  const std::string path = "kafka/millrace_cluster_utilization_ratio";
+  EXPECT_EQ(ask("cluster=orders", path), "404 KafkaCluster kafka/orders does not exist");
+  const Json metadata{{"namespace", "kafka"}, {"name", "orders"}};
+  const Json cluster{{"apiVersion", "millrace.dev/v1alpha1"}, {"kind", "KafkaCluster"}, {"metadata", metadata}};
+  ASSERT_TRUE(store_->create(kube::Object(cluster)).has_value());
+  const auto checked_at = [&](const char* time) {
+    const Json status{{"checkedAt", time}, {"load", {{"utilizationPercent", 72}}}};
+    ASSERT_TRUE(
+        store_->update_status(store_->get({"KafkaCluster", "kafka", "orders"})->with_status(status)).has_value());
+  };
+  const std::string unknown = "503 the utilization of KafkaCluster kafka/orders is unknown: ";
+  EXPECT_EQ(ask("cluster=orders", path), unknown + "not all brokers report their usage");
+  checked_at("1970-01-01T00:00:00Z");
+  EXPECT_EQ(ask("cluster=orders", path), "720m");
+  EXPECT_EQ(ask("cluster=orders,namespace=kafka", "shop/millrace_cluster_utilization_ratio"), "720m");
+  EXPECT_TRUE(ask("cluster=orders,group=billing", path).starts_with("400 the selector cannot have"));
+  EXPECT_TRUE(ask("", path).starts_with("400 the selector lacks cluster"));
+  checked_at("1970-01-01T00:02:00Z");
+  EXPECT_EQ(ask("cluster=orders", path), unknown + "no operator has checked the brokers in the last 90 seconds");
 }
 
 TEST(LagPage, damaged_and_oversized_pages_are_refused) {

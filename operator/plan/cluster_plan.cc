@@ -12,12 +12,12 @@
 #include "operator/kube/text_hash.h"
 #include "operator/plan/cluster/cluster_addresses.h"
 #include "operator/plan/cluster/cluster_autoscaling.h"
+#include "operator/plan/cluster/cluster_balancing.h"
 #include "operator/plan/cluster/cluster_health.h"
 #include "operator/plan/cluster/cluster_live.h"
 #include "operator/plan/cluster/cluster_lost_node.h"
 #include "operator/plan/cluster/cluster_offsets.h"
 #include "operator/plan/cluster/cluster_quorum.h"
-#include "operator/plan/cluster/cluster_rebalance.h"
 #include "operator/plan/cluster/cluster_restart.h"
 #include "operator/plan/cluster/cluster_scale.h"
 #include "operator/plan/cluster/cluster_security.h"
@@ -85,6 +85,32 @@ void warn_of_ignored(const api::KafkaCluster& cluster, const desired::Defaults& 
   if (!fields.empty()) warn("IgnoredLocally", "these fields have no effect on the local backend: " + fields, plan);
   const std::string names = join(properties_without_meaning(cluster, defaults), ", ");
   if (!names.empty()) warn("IgnoredProperties", "Millrace ignores these properties in spec.config: " + names, plan);
+}
+
+// Waits until all pods have nodes, so that the list is complete.
+void warn_of_unfitness(const api::KafkaCluster& cluster, const ClusterObserved& observed, Plan& plan) {
+  std::set<std::string> nodes;
+  for (const PodFacts& pod : observed.pods) nodes.insert(pod.node);
+  if (nodes.empty() || nodes.contains("")) return;
+  std::vector<std::string> faults;
+  if (cluster.storage.type == api::StorageType::ephemeral) faults.emplace_back("its storage is ephemeral");
+  const auto factor = cluster.config.find("default.replication.factor");
+  if (cluster.replicas == 1) {
+    faults.emplace_back("it has only one broker");
+  } else if (factor != cluster.config.end() && factor->second == "1") {
+    faults.emplace_back("its topics have one replica by default");
+  }
+  if (nodes.size() == 1 && observed.pods.size() > 1) faults.emplace_back("all its brokers run on one node");
+  if (!faults.empty()) warn("NotForProduction", "the cluster is unfit for production: " + join(faults, ", "), plan);
+}
+
+// The version of the defaults that the cluster was created with; see desired::kDefaults.
+std::string defaults_of(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
+  const bool has_begun = owned(observed, "ConfigMap", desired::config_map_name(cluster.name)) != nullptr ||
+                         !observed.pods.empty() || !cluster.object.text_at({"status", "clusterId"}).empty() ||
+                         std::any_of(observed.claims.begin(), observed.claims.end(),
+                                     [](const ClaimFacts& claim) { return claim.has_log; });
+  return has_begun ? remembered(cluster, observed, desired::kDefaults) : std::string(desired::kCurrentDefaults);
 }
 
 // Brokers keep the pods that an earlier operator made. This reports that the present operator would make other ones.
@@ -240,6 +266,7 @@ api::KafkaCluster followed(const api::KafkaCluster& cluster, const ClusterObserv
   if (!restarted.empty() && cluster.object.annotation(desired::kRestart).empty()) {
     remember(desired::kRestart, restarted);
   }
+  remember(desired::kDefaults, defaults_of(cluster, observed));
   remember(desired::kLogFrom, log_from(result, observed));
   result.storage.size = volume_size(result, observed);
   follow_security(observed, result);
@@ -291,7 +318,7 @@ Plan plan_cluster(const api::KafkaCluster& given, const ClusterObserved& observe
     if (allows_no_eviction(observed)) plan_budget(cluster, observed, plan);
     return plan;
   }
-  if (!defaults.is_local && !keep_in_bounds(given, plan)) {
+  if (!keep_in_bounds(given, now.replicas, observed, plan)) {
     plan.conditions = {ready_condition(now, observed), availability(observed)};
     plan_budget(cluster, observed, plan);
     return plan;
@@ -328,9 +355,11 @@ Plan plan_cluster(const api::KafkaCluster& given, const ClusterObserved& observe
   std::rotate(plan.steps.begin() + growth, plan.steps.begin() + others, plan.steps.end());
   plan_lost_node(now, brokers.value_or(0), observed, plan);
   std::optional<Condition> moves;
-  if (is_settled) moves = plan_rebalance(cluster, observed, plan);
+  if (is_settled) moves = plan_balancing(now, observed, plan);
   const bool is_at_rest = is_settled && !moves && !plan.ask && !is_changing(plan) && observed.kafka.is_certain();
-  if (!defaults.is_local) plan_autoscaling(given, observed, is_at_rest, plan);
+  give_up_refused_scale_down(given, now.replicas, observed, plan);
+  plan_autoscaling(given, observed, is_at_rest, plan);
+  note_balancing(cluster, observed.kafka, plan);
 
   if (plan.conditions.empty()) plan.conditions.push_back(ready_condition(now, observed));
   if (now.replicas < wanted_brokers && plan.conditions.back().status == ConditionStatus::yes) {
@@ -358,6 +387,7 @@ Plan plan_cluster(const api::KafkaCluster& given, const ClusterObserved& observe
   tell_of_replicas(observed.kafka, plan, plan.conditions.back());
   warn_of_secrets_and_routes(cluster, observed, plan);
   warn_of_ignored(cluster, defaults, plan);
+  if (!defaults.is_local) warn_of_unfitness(cluster, observed, plan);
   if (plan.warning) plan.conditions.push_back(*plan.warning);
   offer_update(now, hash, observed, defaults, plan);
   if (!is_ready || is_outdated(seen, hash)) plan.check_again = kCheckSoon;

@@ -16,6 +16,7 @@ inline constexpr std::string_view kReady = "Ready";
 inline constexpr std::string_view kAvailable = "Available";  // clients are served, even during a restart
 inline constexpr std::string_view kProgressing = "Progressing";
 inline constexpr std::string_view kPaused = "Paused", kRebalancing = "Rebalancing";  // reasons of Progressing
+inline constexpr std::string_view kCannotScaleDown = "CannotScaleDown";              // a reason of Ready
 // Present and true while the brokers run as another release of the operator created them.
 inline constexpr std::string_view kUpdateAvailable = "UpdateAvailable";
 // True while part of the specification is not followed. It never blocks anything.
@@ -66,11 +67,12 @@ int32_t ready_count(const std::vector<PodFacts>& pods);
 
 // The additional facts that a plan needs. They are expensive to read, so they are read only on request.
 struct NeededFacts {
-  bool topics = false;   // ClusterObserved::widest
-  bool quorum = false;   // ClusterObserved::quorum
-  bool live = false;     // ClusterObserved::live
-  bool offsets = false;  // ClusterObserved::offsets and transactions
-  bool sizes = false;    // KafkaFacts::log_bytes
+  bool topics = false;              // ClusterObserved::widest
+  bool quorum = false;              // ClusterObserved::quorum
+  bool live = false;                // ClusterObserved::live
+  bool offsets = false;             // ClusterObserved::offsets and transactions
+  bool sizes = false;               // KafkaFacts::log_bytes
+  std::optional<int32_t> forecast;  // ClusterObserved::forecast, for this number of brokers
 };
 NeededFacts needed_facts(const api::KafkaCluster& cluster, const ClusterObserved& observed);
 

@@ -89,6 +89,7 @@ struct KafkaFacts {
 
   // The size of each broker's partitions. It has only the brokers that were asked for it and answered.
   std::map<BrokerId, uint64_t> log_bytes{};
+  std::optional<metadata::BalancerReport> balancer{};  // none: the controller is of an older release, or there is none
 
   // is_certain(): whether the facts come from the controller. trouble(): the reason if they do not.
   bool is_certain() const { return is_reachable && no_controller.empty(); }
@@ -165,6 +166,8 @@ struct ClusterObserved {
   KeptFacts kept;                  // read while there is no controller
   // The cluster-wide dynamic configuration of the brokers. Read if NeededFacts ask for it; none: no answer.
   std::optional<std::map<std::string, std::string>> live;
+  std::optional<metadata::BalancePreview> forecast;  // for NeededFacts::forecast; none: no answer
+  std::string other_autoscaler;         // a HorizontalPodAutoscaler of this cluster; read in autoscaling mode Auto
   std::set<std::string> missing_kinds;  // kinds that this Kubernetes cluster does not have, or that are out of reach
   bool supports_tls = false;            // see cluster_security.h
 

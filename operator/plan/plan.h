@@ -37,7 +37,9 @@ struct Block {
 struct Advice {
   int32_t replicas = 0;
   std::string reason;
-  int64_t since_ms = -1;  // when the recommendation became higher, lower or equal to the current number
+  int64_t since_ms = -1;     // when the recommendation became higher, lower or equal to the current number
+  bool is_for_load = false;  // more brokers help only if they can take over CPU or network load
+  bool is_saturated = false;
 };
 
 // A Kubernetes Event about the object.

@@ -62,10 +62,10 @@ class Chart(unittest.TestCase):
 
     def test_dashboards_and_alerts_name_metrics_that_there_are(self):
         there = metrics_of_programs()
-        for file in (TOP / "deploy/monitoring").iterdir():
+        for file in (TOP / "deploy/monitoring").glob("*.*"):
             named = set(re.findall(r"\b(?:millrace|process)_[a-z_]+", file.read_text())) - {"millrace_dev_cluster"}
             self.assertGreater(len(named), 3)
-            self.assertEqual({name for name in named if name.removesuffix("_bucket") not in there}, set(), file)
+            self.assertEqual({name for name in named if re.sub("_(bucket|sum)$", "", name) not in there}, set(), file)
 
     def test_it_brings_dashboards_and_alerts_where_asked(self):
         made = {one["kind"]: one for one in objects("--set", "metrics.dashboards.enabled=true", "--set", "metrics.rules.enabled=true")}

@@ -177,7 +177,7 @@ class OneBroker(LocalCluster):
         self.up()
         self.assertTrue(self.status()["ready"])
         fields = ["spec.image", "spec.storage.size", "spec.storage.class", "spec.listeners[outer].type", "spec.resources", "spec.rack",
-                  "spec.autoscaling", "spec.template.pod.spec.nodeSelector"]
+                  "spec.template.pod.spec.nodeSelector"]
         said = "these fields have no effect on the local backend: " + ", ".join(fields)
         self.assertIn(said, self.described("cluster", "local"))
         why = self.millrace("why", "local", "--data-dir", self.data).stdout.decode()
@@ -338,6 +338,15 @@ class ThreeBrokers(LocalCluster):
         missing = set(writer.acked) - {value for read in values.values() for value in read}
         self.assertEqual(missing, set(), "acknowledged records are missing")
         return values
+
+    def test_the_plan_and_the_list_of_brokers_show_load(self):
+        self.up()
+        plan = json.loads(self.millrace("plan", "local", "--replicas", "2", "-o", "json", "--data-dir", self.data).stdout)
+        self.assertEqual([broker["id"] for broker in plan["brokers"]], [0, 1, 2])
+        self.assertGreater(plan["stuck"], 0, "two brokers cannot hold three replicas")
+        self.assertIn("LOAD-BEFORE", self.millrace("plan", "--data-dir", self.data).stdout.decode())
+        self.wait_for("the sizes of the logs", lambda: all("logBytes" in row for row in self.brokers()))
+        self.wait_for("the balancer's state", lambda: "Balancing (" in self.why())
 
     def test_three_brokers_form_a_cluster_keep_their_ports_and_stop_together(self):
         said = self.up()

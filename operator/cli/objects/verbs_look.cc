@@ -10,6 +10,7 @@
 #include "operator/cli/output/outcomes.h"
 #include "operator/cli/output/table.h"
 #include "operator/cli/output/text.h"
+#include "operator/cli/output/units.h"
 #include "operator/cli/output/views.h"
 #include "operator/cli/verbs.h"
 #include "operator/controller/status.h"
@@ -72,10 +73,14 @@ std::string seconds(std::optional<std::chrono::milliseconds> time) {
   return std::to_string(time->count() / 1000) + "." + std::to_string(time->count() % 1000 / 100) + "s";
 }
 
+std::string optional_size(std::optional<uint64_t> bytes, const char* suffix = "") {
+  return bytes ? size_cell(static_cast<double>(*bytes)) + suffix : "";
+}
+
 int get_brokers(World& world, Output output, const std::vector<ClusterView>& clusters, bool is_running) {
   Json list = Json::array();
   Table table({"CLUSTER", "ID", "STATE", "VOTES", "LEADERS", "PARTITIONS", "IN-SYNC", "RACK", "PERMIT", "DECOMMISSION",
-               "HEARD", "KAFKA", "PID", "RESTARTS"});
+               "HEARD", "KAFKA", "PID", "RESTARTS", "CPU", "IN", "OUT", "LOGS"});
   for (const ClusterView& cluster : clusters) {
     for (const BrokerRow& row : broker_rows(cluster, world.brokers, is_running)) {
       list.push_back(to_json(row));
@@ -83,13 +88,16 @@ int get_brokers(World& world, Output output, const std::vector<ClusterView>& clu
       const auto count = [&](int32_t metadata::ReplicaCounts::*field, std::optional<int64_t> seen = {}) {
         return said ? std::to_string(said->counts.*field) : number(seen);
       };
-      table.add({cluster.name, std::to_string(row.pod.id), row.state, row.votes ? yes_no(*row.votes) : "",
-                 count(&metadata::ReplicaCounts::leaders, row.pod.leaders),
-                 count(&metadata::ReplicaCounts::replicas, row.pod.partitions),
-                 count(&metadata::ReplicaCounts::in_sync), said ? said->rack : row.pod.rack,
-                 said && said->permit ? said->permit->holder : "", said ? progress_words(said->decommission) : "",
-                 said ? seconds(said->heard_ago) : "", row.pod.kafka,
-                 row.pod.pid == 0 ? "" : std::to_string(row.pod.pid), std::to_string(row.pod.restarts)});
+      const LoadView load = row.load();
+      table.add(
+          {cluster.name, std::to_string(row.pod.id), row.state, row.votes ? yes_no(*row.votes) : "",
+           count(&metadata::ReplicaCounts::leaders, row.pod.leaders),
+           count(&metadata::ReplicaCounts::replicas, row.pod.partitions), count(&metadata::ReplicaCounts::in_sync),
+           said ? said->rack : row.pod.rack, said && said->permit ? said->permit->holder : "",
+           said ? progress_words(said->decommission) : "", said ? seconds(said->heard_ago) : "", row.pod.kafka,
+           row.pod.pid == 0 ? "" : std::to_string(row.pod.pid), std::to_string(row.pod.restarts),
+           load.cpu_percent ? decimal_text(*load.cpu_percent, 0) + "%" : "", optional_size(load.received_bytes, "/s"),
+           optional_size(load.sent_bytes, "/s"), optional_size(load.log_bytes)});
     }
   }
   if (output == Output::table) {
@@ -205,7 +213,9 @@ int print_why(World& world, const kube::Object& cluster, const std::vector<Block
     if (one.type != plan::kWarning || one.status != "True") continue;
     warnings.push_back({{"reason", one.reason}, {"message", one.message}});
   }
-  print_json(world.out, {{"running", is_running}, {"blocked", blocked}, {"warnings", warnings}});
+  Json result{{"running", is_running}, {"blocked", blocked}, {"warnings", warnings}};
+  if (is_running) add_scaling(scaling_of(cluster), result);
+  print_json(world.out, result);
   return kDone;
 }
 
@@ -286,6 +296,7 @@ int why(World& world, const CommandLine& line, kube::Client& kube, bool is_runni
   } else {
     table.print(world.out);
   }
+  print_scaling(world.out, scaling_of(*object));
   for (const ConditionView& one : conditions_of(*object)) {
     if (one.type == plan::kWarning && one.status == "True") {
       world.out << "Warning: KafkaCluster " << line.name << ", " << one.reason << ": " << printable(one.message)

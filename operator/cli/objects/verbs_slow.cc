@@ -1,21 +1,15 @@
 // The verb `slow`: reads the page /slow of each broker, and prints the slowest requests of all.
 
 #include <algorithm>
-#include <iomanip>
 #include <nlohmann/json.hpp>
 #include <ostream>
-#include <sstream>
 
-#include <httplib.h>
-
-#include "broker/base/host_port.h"
+#include "operator/cli/objects/broker_pages.h"
 #include "operator/cli/output/outcomes.h"
 #include "operator/cli/output/table.h"
 #include "operator/cli/output/text.h"
-#include "operator/cli/output/views.h"
+#include "operator/cli/output/units.h"
 #include "operator/cli/verbs.h"
-#include "operator/desired/names.h"
-#include "operator/kube/http/api_client.h"
 #include "operator/kube/time.h"
 
 namespace millrace::cli {
@@ -24,8 +18,6 @@ namespace {
 using kube::Json;
 
 constexpr const char* kSlowPath = "/slow";
-constexpr std::chrono::seconds kPageTimeout{5};
-constexpr size_t kPageBytesMax = 1 << 20;
 constexpr const char* kNoSlowPage =
     "the answer is not a list of slow requests; the address must be the millrace.http.listener of a broker that has "
     "the page /slow";
@@ -39,28 +31,10 @@ struct SlowRow {
   Json request;
 };
 
-Result<std::string> read_page(const std::string& address) {
-  const std::optional<HostPort> at = parse_host_port(address);
-  if (!at) return Error{Errc::not_found, "the broker has no address yet"};
-  httplib::Client client(at->host, at->port);
-  client.set_connection_timeout(kPageTimeout);
-  client.set_read_timeout(kPageTimeout);
-  std::string text;
-  const httplib::Result answer = client.Get(
-      kSlowPath, [&text](const char* bytes, size_t size) { return text.append(bytes, size).size() <= kPageBytesMax; });
-  if (!answer)
-    return Error{Errc::connection_refused,
-                 "no HTTP answer; check that the broker runs and that its millrace.http.listener is " + address};
-  return text;
-}
-
-std::string milliseconds_text(const Json& value) {
-  std::ostringstream text;
-  text << std::fixed << std::setprecision(1) << value.get<double>();
-  return text.str();
-}
+std::string milliseconds_text(const Json& value) { return decimal_text(value.get<double>(), 1); }
 
 Result<std::vector<SlowRow>> parse_page(const Result<std::string>& text) {
+  if (!text && text.error().code == Errc::unsupported_version) return Error{Errc::malformed, kNoSlowPage};
   TRY(text);
   std::vector<SlowRow> rows;
   try {
@@ -115,32 +89,20 @@ int print_slowest(World& world, const CommandLine& line, const Pages& pages) {
   return code;
 }
 
-Result<ClusterView> chosen_cluster(const CommandLine& line, kube::Client& kube) {
-  TRY_ASSIGN(std::vector<ClusterView> clusters, view_clusters(kube, line.name_space, /*is_running=*/true));
-  std::erase_if(clusters, [&](const ClusterView& one) { return !line.name.empty() && one.name != line.name; });
-  if (clusters.size() == 1) return std::move(clusters.front());
-  const std::string what = !clusters.empty() ? "several clusters; name one, such as " + clusters.front().name
-                                             : "no KafkaCluster" + (line.name.empty() ? "" : " " + line.name);
-  return Error{Errc::not_found, "namespace " + line.name_space + " has " + what};
-}
-
 }  // namespace
 
 int slow_at_addresses(World& world, const CommandLine& line) {
   Pages pages;
-  for (const std::string& address : line.addresses) pages.emplace_back(address, read_page(address));
+  for (const std::string& address : line.addresses) pages.emplace_back(address, read_page(address, {kSlowPath}));
   return print_slowest(world, line, pages);
 }
 
 int slow(World& world, const CommandLine& line, kube::Client& kube, kube::http::ApiClient* proxy) {
   const Result<ClusterView> cluster = chosen_cluster(line, kube);
   if (!cluster) return fail(world, cluster.error().context);
-  if (cluster->brokers.empty()) return fail(world, "KafkaCluster " + cluster->name + " has no brokers yet");
   Pages pages;
   for (const BrokerView& broker : cluster->brokers) {
-    pages.emplace_back(broker.pod, proxy == nullptr ? read_page(broker.http)
-                                                    : proxy->read_from_pod({"Pod", cluster->name_space, broker.pod},
-                                                                           desired::kHttpPort, kSlowPath));
+    pages.emplace_back(broker.pod, read_page(*cluster, broker, proxy, {kSlowPath}));
   }
   return print_slowest(world, line, pages);
 }

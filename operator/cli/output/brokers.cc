@@ -66,6 +66,17 @@ std::string state_of(const BrokerRow& row, bool was_told, bool is_running) {
 
 }  // namespace
 
+LoadView BrokerRow::load() const {
+  if (!said) return pod.load;
+  LoadView view{.log_bytes = said->load.log_bytes};
+  if (said->load.cpu_permille >= 0) view.cpu_percent = said->load.cpu_permille / 10.0;
+  if (const auto& minute = said->load.minute) {
+    view.received_bytes = minute->received_bytes;
+    view.sent_bytes = minute->sent_bytes;
+  }
+  return view;
+}
+
 std::vector<BrokerRow> broker_rows(const ClusterView& cluster, admin::ClusterAdminConnector& connector,
                                    bool is_running) {
   std::map<int64_t, BrokerRow> rows;
@@ -123,6 +134,11 @@ Json to_json(const BrokerRow& row) {
   if (row.pod.leaders) result["leaders"] = *row.pod.leaders;
   if (row.pod.partitions) result["partitions"] = *row.pod.partitions;
   result["rack"] = text(row.pod.rack);
+  const LoadView load = row.load();
+  if (load.cpu_percent) result["cpuPercent"] = *load.cpu_percent;
+  if (load.received_bytes) result["receivedBytesPerSecond"] = *load.received_bytes;
+  if (load.sent_bytes) result["sentBytesPerSecond"] = *load.sent_bytes;
+  if (load.log_bytes) result["logBytes"] = *load.log_bytes;
   if (!row.said) return result;
   const metadata::BrokerReport& said = *row.said;
   result["leaders"] = said.counts.leaders;
@@ -130,7 +146,6 @@ Json to_json(const BrokerRow& row) {
   result["inSync"] = said.counts.in_sync;
   result["rack"] = text(said.rack);
   result["heardAgoMs"] = said.heard_ago ? Json(said.heard_ago->count()) : Json(nullptr);
-  if (said.load.cpu_permille >= 0) result["cpuPercent"] = said.load.cpu_permille / 10.0;
   result["diskUsedBytes"] = said.load.disk_used_bytes;
   result["diskFreeBytes"] = said.load.disk_free_bytes;
   result["permit"] = nullptr;

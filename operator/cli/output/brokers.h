@@ -19,6 +19,9 @@ struct BrokerRow {
   std::string state;
   std::optional<bool> votes;                   // whether the broker is a voter of the metadata quorum
   std::optional<metadata::BrokerReport> said;  // reported by the controller; nothing: unknown, or no answer
+
+  // From the controller's report if there is one, otherwise from the status of the KafkaCluster.
+  LoadView load() const;
 };
 
 // Uses `connector` only while the cluster runs. Sorted by id.

@@ -74,6 +74,25 @@ void add_status(const kube::Object& cluster, std::vector<BrokerView>& brokers) {
   }
 }
 
+void add_status_load(const kube::Object& cluster, std::vector<BrokerView>& brokers) {
+  if (!cluster.has({"status", "load", "brokers"})) return;
+  for (const Json& entry : cluster.json()["status"]["load"]["brokers"]) {
+    if (!entry.is_object()) continue;
+    const kube::Object said(entry);
+    const auto amount = [&](const char* field) {
+      const int64_t value = said.number_at({field}, -1);
+      return value < 0 ? std::nullopt : std::optional(static_cast<uint64_t>(value));
+    };
+    for (BrokerView& broker : brokers) {
+      if (broker.id != said.number_at({"id"}, -1)) continue;
+      if (const auto percent = amount("cpuPercent")) broker.load.cpu_percent = static_cast<double>(*percent);
+      broker.load.received_bytes = amount("receivedBytesPerSecond");
+      broker.load.sent_bytes = amount("sentBytesPerSecond");
+      broker.load.log_bytes = amount("logBytes");
+    }
+  }
+}
+
 Json text_or_null(const std::string& text) { return text.empty() ? Json(nullptr) : Json(text); }
 Json number_or_null(std::optional<int64_t> number) { return number ? Json(*number) : Json(nullptr); }
 
@@ -133,6 +152,10 @@ Result<std::vector<ClusterView>> view_clusters(kube::Client& kube, const std::st
                               .restarts = pod.restarts});
     }
     add_status(object, view.brokers);
+    if (is_running) {
+      add_status_load(object, view.brokers);
+      view.scaling = scaling_of(object);
+    }
     // The pods show a failed broker earlier than the cluster's status.
     if (view.is_ready && view.ready < view.wanted) {
       view.is_ready = false;
@@ -171,6 +194,7 @@ Json status_json(const std::vector<ClusterView>& clusters) {
                     {"bootstrap", text_or_null(cluster.bootstrap)},
                     {"brokers", std::move(brokers)},
                     {"topics", std::move(topics)}});
+    add_scaling(cluster.scaling, list.back());
   }
   return {{"clusters", std::move(list)}};
 }

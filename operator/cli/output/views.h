@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "operator/cli/output/scaling.h"
 #include "operator/kube/client.h"
 
 // Objects as commands show them. This file prints nothing.
@@ -17,6 +18,14 @@ struct ConditionView {
   std::string reason;
   std::string message;
   std::string since;
+};
+
+// The resources that a broker uses. Rates are averages over a minute. A member is empty if it is unknown.
+struct LoadView {
+  std::optional<double> cpu_percent;
+  std::optional<uint64_t> received_bytes;  // per second
+  std::optional<uint64_t> sent_bytes;      // per second
+  std::optional<uint64_t> log_bytes;
 };
 
 struct BrokerView {
@@ -34,6 +43,7 @@ struct BrokerView {
   std::optional<int64_t> leaders;
   std::optional<int64_t> partitions;
   std::string rack;
+  LoadView load;  // empty while the local cluster is stopped
 };
 
 struct TopicView {
@@ -59,6 +69,7 @@ struct ClusterView {
   std::string bootstrap;
   std::vector<BrokerView> brokers;
   std::vector<TopicView> topics;
+  ScalingView scaling;  // empty while the local cluster is stopped
 
   // For people: without the namespace if it is the default one.
   std::string title() const;

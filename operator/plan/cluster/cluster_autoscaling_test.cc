@@ -26,6 +26,23 @@ class Autoscaling : public ClusterPlanTest {
       broker.load.disk_free_bytes = static_cast<uint64_t>(100 - disk_percent);
     }
   }
+  // As brokers with a balancer report it.
+  void report(int32_t cpu_percent, uint64_t sent_bytes = 0) {
+    be_busy(cpu_percent);
+    for (metadata::BrokerReport& broker : seen_.kafka.brokers) {
+      broker.load.minute = broker.load.recent = {.cpu_permille = 10 * cpu_percent, .sent_bytes = sent_bytes};
+      broker.load.log_bytes = 0;
+    }
+    seen_.kafka.balancer = {
+        .mode = metadata::BalancingMode::leaders, .after = seconds(300), .phase = metadata::BalancerPhase::balanced};
+    forecast(100, 50);
+  }
+  // The load of the busiest broker.
+  void forecast(uint64_t before, uint64_t after, std::string obstacle = "") {
+    seen_.forecast = {.brokers = {{BrokerId{0}, metadata::BrokerShare{before}, metadata::BrokerShare{after}}},
+                      .obstacle = std::move(obstacle)};
+  }
+  std::string reason() { return object_["status"]["autoscaling"]["reason"]; }
   int32_t advised() { return advise(cluster(), seen_).replicas; }
   // Makes a plan, and keeps the status for the next pass, like the operator.
   std::vector<std::string> pass(seconds later = seconds(0)) {
@@ -164,6 +181,108 @@ TEST_F(Autoscaling, replicas_outside_of_the_bounds_are_put_right_before_any_brok
   EXPECT_EQ(steps(), Words{"scale to 9"});
   want(R"({"mode":"Auto","minReplicas":500,"maxReplicas":1000})");
   EXPECT_EQ(steps(), Words{"scale to 100"}) << "no cluster has more";
+}
+
+TEST_F(Autoscaling, saturated_brokers_are_doubled_within_a_minute) {
+  report(95);
+  EXPECT_EQ(pass(), Words{});
+  EXPECT_LE(plan().check_again, seconds(5));
+  EXPECT_EQ(needed_facts(cluster(), seen_).forecast, 6);
+  EXPECT_EQ(pass(seconds(20)), Words{"scale to 6"});
+}
+
+TEST_F(Autoscaling, the_busiest_resource_decides) {
+  want(R"({"mode":"Auto","maxReplicas":9,"networkCapacity":"100M","targetPartitionsPerBroker":1000})");
+  report(10, 80'000'000);
+  EXPECT_EQ(advise(cluster(), seen_).reason, "brokers use 80 % of their network capacity; the target is 60 %");
+  EXPECT_EQ(advised(), 4);
+  for (metadata::BrokerReport& broker : seen_.kafka.brokers) broker.counts = {1'500, 500, 1'500};
+  EXPECT_EQ(advised(), 5);
+}
+
+TEST_F(Autoscaling, a_hot_partition_adds_no_broker_and_the_status_names_its_topic) {
+  report(95);
+  forecast(100, 97, "partition 7 of topic orders alone has more load than one broker's share");
+  EXPECT_EQ(pass(), Words{});
+  EXPECT_EQ(pass(seconds(10'000)), Words{});
+  EXPECT_TRUE(reason().starts_with("more brokers would not help, because partition 7 of topic orders")) << reason();
+}
+
+TEST_F(Autoscaling, one_saturated_broker_is_left_to_the_balancer) {
+  report(20);
+  seen_.kafka.brokers[1].load.minute->cpu_permille = 990;
+  seen_.kafka.balancer->phase = metadata::BalancerPhase::imbalanced;
+  EXPECT_EQ(pass(), Words{});
+  EXPECT_EQ(pass(seconds(10'000)), Words{});
+  EXPECT_EQ(reason(), "broker 1 uses nearly all of its CPU time; balancing can relieve it without more brokers");
+}
+
+TEST_F(Autoscaling, no_broker_comes_on_bad_data_or_if_it_would_get_no_partitions) {
+  const auto stays_because = [this](const std::string& words) {
+    pass();
+    EXPECT_EQ(pass(seconds(1'000)), Words{}) << words;
+    EXPECT_NE(reason().find(words), std::string::npos) << reason();
+    report(95);
+  };
+  report(95);
+  seen_.forecast.reset();
+  stays_because("the controller has not forecast the effect");
+  seen_.forecast->doubt = "broker 2 reports no load";
+  stays_because("broker 2 reports no load");
+  seen_.kafka.brokers[0].load.recent->cpu_permille = 1'000'000;
+  stays_because("broker 0 reports an impossible usage");
+  spec()["balancing"] = {{"mode", "Off"}};
+  seen_.kafka.balancer->mode = metadata::BalancingMode::off;
+  stays_because("spec.balancing.mode is Off");
+}
+
+TEST_F(Autoscaling, a_horizontal_pod_autoscaler_gets_no_competition) {
+  report(95);
+  seen_.other_autoscaler = "brokers";
+  pass();
+  EXPECT_EQ(pass(seconds(1'000)), Words{});
+  EXPECT_EQ(warning().reason, "TwoAutoscalers");
+}
+
+TEST_F(Autoscaling, a_cpu_limit_is_the_capacity_also_where_nothing_enforces_it) {
+  defaults_.is_local = true;
+  spec()["resources"] = {{"limits", {{"cpu", "200m"}}}};
+  report(2);
+  for (metadata::BrokerReport& broker : seen_.kafka.brokers) broker.load.minute->cpu_millicores = 160;
+  EXPECT_EQ(advised(), 4);
+}
+
+TEST_F(Autoscaling, busy_brokers_stay_when_the_manifest_stops_naming_replicas) {
+  have_brokers(8);
+  be_busy(64);
+  spec().erase("replicas");
+  EXPECT_EQ(steps(), Words{"scale to 8"});
+}
+
+TEST_F(Autoscaling, a_scale_down_that_would_be_refused_is_neither_begun_nor_kept) {
+  have_brokers(4);
+  be_busy(10);
+  const uint64_t used[] = {88, 30, 20, 20};
+  for (size_t i = 0; i < 4; ++i) {
+    metadata::BrokerReport& broker = seen_.kafka.brokers[i];
+    seen_.kafka.log_bytes[broker.id] = broker.load.disk_used_bytes = used[i] << 30;
+    broker.load.disk_free_bytes = (100 - used[i]) << 30;
+  }
+  EXPECT_EQ(pass(), Words{});
+  EXPECT_EQ(pass(seconds(1'801)), Words{});
+  EXPECT_NE(reason().find("would lack disk space"), std::string::npos) << reason();
+  spec()["replicas"] = 3;
+  EXPECT_EQ(pass(), Words{"scale to 4"});
+}
+
+TEST_F(Autoscaling, data_of_others_on_a_shared_disk_adds_no_broker) {
+  be_busy(1, 80);
+  for (metadata::BrokerReport& broker : seen_.kafka.brokers) broker.load.log_bytes = 1;
+  EXPECT_EQ(advised(), 3);
+  be_busy(1, 80);
+  spec()["storage"] = {{"type", "ephemeral"}};
+  for (metadata::BrokerReport& broker : seen_.kafka.brokers) broker.load.log_bytes.reset();
+  EXPECT_EQ(advised(), 3) << "older brokers do not report the size of their logs";
 }
 
 // With a steady load the number of brokers settles after a change, and never changes twice in a window.

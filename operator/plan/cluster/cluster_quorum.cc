@@ -75,12 +75,15 @@ NeededFacts needed_facts(const api::KafkaCluster& cluster, const ClusterObserved
   std::sort(voters.begin(), voters.end());
   const int32_t count = desired::voters_of(cluster.replicas);
   const bool as_wanted = static_cast<int32_t>(voters.size()) == count && (count == 0 || voters.back() == count - 1);
-  const bool may_shrink = cluster.autoscaling && advise(cluster, observed).replicas < cluster.replicas;
+  const int32_t advised = cluster.autoscaling ? advise(cluster, observed).replicas : cluster.replicas;
+  const bool may_shrink = advised < cluster.replicas;
+  const bool needs_forecast = advised != cluster.replicas && cluster.replicas == now && observed.kafka.balancer;
   return {.topics = cluster.replicas < now || may_shrink,
           .quorum = observed.kafka.is_certain() && !voters.empty() && !as_wanted,
           .live = observed.kafka.is_certain() && !live_keys(cluster, observed).empty(),
           .offsets = observed.kafka.is_certain() && ready_count(observed.pods) >= now,
-          .sizes = observed.kafka.is_certain() && cluster.replicas < now};
+          .sizes = observed.kafka.is_certain() && (cluster.replicas < now || may_shrink),
+          .forecast = needs_forecast ? std::optional(advised) : std::nullopt};
 }
 
 void plan_quorum(int32_t wanted, const ClusterObserved& observed, Plan& plan) {

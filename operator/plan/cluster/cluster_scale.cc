@@ -178,7 +178,7 @@ std::optional<int32_t> brokers_wanted(const api::KafkaCluster& cluster, const ap
   if (cluster.replicas >= now.replicas) return cluster.replicas;
   const auto refuse = [&](const std::string& message) {
     plan.blocked_by.push_back({"ScaleDown", about, message});
-    plan.conditions.push_back({std::string(kReady), ConditionStatus::no, "CannotScaleDown", message, true});
+    plan.conditions.push_back({std::string(kReady), ConditionStatus::no, std::string(kCannotScaleDown), message, true});
     return now.replicas;
   };
   if (cluster.storage.type == api::StorageType::ephemeral && cluster.replicas == 1) {
@@ -196,6 +196,12 @@ std::optional<int32_t> brokers_wanted(const api::KafkaCluster& cluster, const ap
     widest = {std::string(own), wanted};
   }
   return refuse(refusal_of(cluster, widest));
+}
+
+bool may_shrink_to(const api::KafkaCluster& smaller, const ClusterObserved& observed) {
+  const std::string_view own = own_topic_in_the_way(smaller, observed);
+  return lack_of_room(smaller, observed).empty() &&
+         (own.empty() || own_topic_replicas(smaller, own) <= smaller.replicas);
 }
 
 void plan_scale(int32_t wanted, const api::KafkaCluster& now, const ClusterObserved& observed,

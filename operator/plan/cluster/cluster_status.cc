@@ -6,6 +6,7 @@
 #include "operator/desired/names.h"
 #include "operator/kube/time.h"
 #include "operator/plan/cluster/cluster_addresses.h"
+#include "operator/plan/cluster/cluster_balancing.h"
 #include "operator/plan/cluster_objects.h"
 #include "operator/plan/cluster_plan.h"
 
@@ -87,7 +88,11 @@ Json cluster_status(const api::KafkaCluster& cluster, const ClusterObserved& obs
                           .reason = plan.advice->reason,
                           .since = kube::time_text(plan.advice->since_ms)};
   }
-  return api::to_json(status);
+  status.balancing = balancing_status(observed.kafka);
+  Json result = api::to_json(status);
+  // The health checks write it.
+  if (cluster.object.has({"status", "load"})) result["load"] = cluster.object.json()["status"]["load"];
+  return result;
 }
 
 }  // namespace millrace::plan

@@ -104,11 +104,13 @@ std::vector<std::string> ignored_locally(const api::KafkaCluster& cluster) {
   for (const api::ListenerSpec& listener : cluster.listeners) {
     if (listener.type != "internal") add_external(cluster.object.json()["spec"]["listeners"], listener.name, found);
   }
-  if (cluster.resources) found.emplace_back("spec.resources");
+  // Autoscaling takes a CPU limit as the capacity of a broker, although nothing enforces it.
+  const bool is_capacity = cluster.autoscaling && cluster.resources && cluster.resources->requests.empty() &&
+                           cluster.resources->limits.size() == 1 && cluster.resources->limits.contains("cpu");
+  if (cluster.resources && !is_capacity) found.emplace_back("spec.resources");
   if (!cluster.user_namespaces.empty()) found.emplace_back("spec.userNamespaces");
   if (cluster.object.has({"spec", "certificates"})) found.emplace_back("spec.certificates");
   if (cluster.rack) found.emplace_back("spec.rack");
-  if (cluster.autoscaling) found.emplace_back("spec.autoscaling");
   if (!cluster.maintenance_windows.empty()) found.emplace_back("spec.maintenanceWindows");
   for (const char* companion : {"podMonitor", "podDisruptionBudget", "networkPolicy"}) {
     if (cluster.object.has({"spec", companion})) found.push_back(std::string("spec.") + companion);

@@ -18,7 +18,7 @@ class ClusterGrowth : public ClusterPlanTest {
     have_brokers(3);
     spec()["storage"] = {{"type", "persistent-claim"}, {"size", "10Gi"}, {"autoGrow", {{"maxSize", "20Gi"}}}};
     seen_.now_ms = 100 * kHour;
-    for (PodFacts& pod : seen_.pods) pod.node = "n";
+    for (PodFacts& pod : seen_.pods) pod.node = "node-of-" + pod.name;
     for (int32_t i = 0; i < 3; ++i) {
       seen_.claims.push_back({.name = "data-" + std::to_string(i),
                               .ordinal = i,

@@ -40,7 +40,8 @@ spec:
   config: {min.insync.replicas: 2, log.retention.hours: 72, compression.type: producer, unclean.leader.election.enable: false}
   resources: {requests: {cpu: 500m, memory: 1Gi}, limits: {memory: 2Gi}}
   rack: {topologyKey: topology.kubernetes.io/zone}
-  autoscaling: {mode: Advise, minReplicas: 3, maxReplicas: 9}
+  autoscaling: {mode: Advise, minReplicas: 3, maxReplicas: 9, networkCapacity: 125M}
+  balancing: {mode: "Off", afterSeconds: 600}
   podMonitor: {enabled: true, labels: {release: prometheus}}
   podDisruptionBudget: {enabled: false}
   networkPolicy: {labels: {team: a}}

@@ -1,0 +1,91 @@
+#include "operator/app/status_metrics.h"
+
+#include <utility>
+#include <vector>
+
+#include <prometheus/metric_family.h>
+#include <prometheus/text_serializer.h>
+
+#include "operator/app/metric_names.h"
+#include "operator/lag/utilization.h"
+
+namespace millrace::app {
+namespace {
+
+class StatusPage {
+ public:
+  using Labels = std::vector<prometheus::ClientMetric::Label>;
+
+  void start(const MetricName& name, prometheus::MetricType type = prometheus::MetricType::Gauge) {
+    families_.push_back({std::string(name.name), std::string(name.help), type, {}});
+  }
+  void row(double value, Labels labels) {
+    prometheus::ClientMetric& metric = families_.back().metric.emplace_back();
+    metric.label = std::move(labels);
+    metric.gauge.value = metric.counter.value = value;
+  }
+  // Prometheus reserves the label `namespace` for the namespace of the operator's pod.
+  void row(double value, const kube::ObjectKey& resource, Labels labels) {
+    labels.insert(labels.begin(), {{"resource_namespace", resource.name_space}, {"name", resource.name}});
+    row(value, std::move(labels));
+  }
+  std::string text() const { return prometheus::TextSerializer().Serialize(families_); }
+
+ private:
+  std::vector<prometheus::MetricFamily> families_;
+};
+
+void add_conditions(StatusPage& page, const controller::StatusSummary& statuses) {
+  page.start(kResources);
+  for (const auto& [kind, counts] : statuses.counts) {
+    page.row(static_cast<double>(counts.ready), {{"kind", kind}, {"ready", "true"}});
+    page.row(static_cast<double>(counts.not_ready), {{"kind", kind}, {"ready", "false"}});
+  }
+  page.start(kOmittedResources);
+  for (const auto& [kind, counts] : statuses.counts) page.row(static_cast<double>(counts.omitted), {{"kind", kind}});
+  page.start(kResourceCondition);
+  for (const auto& [key, conditions] : statuses.resources) {
+    for (const controller::ResourceCondition& one : conditions) {
+      page.row(1, key, {{"kind", key.kind}, {"condition", one.type}, {"status", one.status}, {"reason", one.reason}});
+    }
+  }
+}
+
+void add_clusters(StatusPage& page, const std::vector<kube::Object>& clusters, Timestamp now) {
+  const auto field = [&](const MetricName& name, std::initializer_list<std::string_view> path,
+                         prometheus::MetricType type = prometheus::MetricType::Gauge) {
+    page.start(name, type);
+    for (const kube::Object& cluster : clusters) {
+      if (cluster.has(path)) page.row(static_cast<double>(cluster.number_at(path)), cluster.key(), {});
+    }
+  };
+  field(kDesiredBrokers, {"spec", "replicas"});
+  field(kReadyBrokers, {"status", "readyReplicas"});
+  field(kRecommendedBrokers, {"status", "autoscaling", "replicas"});
+  page.start(kUtilization);
+  for (const kube::Object& cluster : clusters) {
+    if (const Result<double> ratio = lag::utilization_of(cluster, now)) page.row(*ratio, cluster.key(), {});
+  }
+  page.start(kBalancerState);
+  for (const kube::Object& cluster : clusters) {
+    const std::string current = cluster.text_at({"status", "balancing", "state"});
+    if (current.empty()) continue;
+    for (const char* const state : {"Off", "Suspended", "Balanced", "Imbalanced", "Moving"}) {
+      page.row(current == state ? 1 : 0, cluster.key(), {{"state", state}});
+    }
+  }
+  field(kBalancerMovesLeft, {"status", "balancing", "movesLeft"});
+  field(kBalancerBytesLeft, {"status", "balancing", "bytesLeft"});
+  field(kBalancerMoves, {"status", "balancing", "completedMoves"}, prometheus::MetricType::Counter);
+}
+
+}  // namespace
+
+std::string metrics_text(const controller::StatusSummary& statuses, Timestamp now) {
+  StatusPage page;
+  add_conditions(page, statuses);
+  add_clusters(page, statuses.clusters, now);
+  return page.text();
+}
+
+}  // namespace millrace::app

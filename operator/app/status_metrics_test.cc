@@ -1,0 +1,78 @@
+#include "operator/app/status_metrics.h"
+
+#include <nlohmann/json.hpp>
+
+#include <gtest/gtest.h>
+
+#include "operator/lag/utilization.h"
+
+namespace millrace::app {
+namespace {
+
+class StatusMetrics : public testing::Test {
+ protected:
+  void note(const char* kind, const char* name, const char* status) {
+    statuses_.note(kube::Object(kube::Json{{"kind", kind},
+                                           {"metadata", {{"namespace", "shop"}, {"name", name}}},
+                                           {"spec", {{"replicas", 3}}},
+                                           {"status", kube::Json::parse(status)}}));
+  }
+  // Returns the value of the series whose name and labels begin with `series`, or "absent".
+  std::string value(const std::string& series, Timestamp now = 0, size_t resources_max = 10) const {
+    const std::string page = metrics_text(statuses_.summary(resources_max), now);
+    const size_t line = page.find("\n" + series);
+    if (line == std::string::npos) return "absent";
+    const size_t end = page.find('\n', line + 1), begin = page.rfind(' ', end) + 1;
+    return page.substr(begin, end - begin);
+  }
+  static std::string condition_of(const std::string& name) {
+    return R"(millrace_operator_resource_condition{resource_namespace="shop",name=")" + name + "\",";
+  }
+
+  controller::ResourceStatuses statuses_;
+};
+
+TEST_F(StatusMetrics, each_condition_is_a_series_and_ready_is_never_missing) {
+  note("KafkaTopic", "new", "{}");
+  note("KafkaTopic", "typo", R"({"conditions": [{"type": "Stalled", "status": "True", "reason": "InvalidSpec"},
+                                               {"type": "Ready", "status": "False", "reason": "InvalidSpec"}]})");
+  EXPECT_EQ(value(condition_of("new") + R"(kind="KafkaTopic",condition="Ready",status="Unknown")"), "1");
+  EXPECT_EQ(value(condition_of("typo") + R"(kind="KafkaTopic",condition="Ready",status="False",reason="InvalidSpec")"),
+            "1");
+  EXPECT_EQ(value(condition_of("typo") + R"(kind="KafkaTopic",condition="Stalled",status="True")"), "1");
+  statuses_.forget({"KafkaTopic", "shop", "typo"});
+  EXPECT_EQ(value(condition_of("typo")), "absent");
+}
+
+TEST_F(StatusMetrics, resources_that_are_not_ready_take_precedence_at_the_limit) {
+  const char* const ready = R"({"conditions": [{"type": "Ready", "status": "True"}]})";
+  note("KafkaTopic", "a", ready);
+  note("KafkaTopic", "b", "{}");
+  note("KafkaUser", "c", ready);
+  EXPECT_EQ(value(condition_of("a"), 0, 1), "absent");
+  EXPECT_EQ(value(condition_of("b"), 0, 1), "1");
+  EXPECT_EQ(value(condition_of("c"), 0, 1), "1");
+  EXPECT_EQ(value(R"(millrace_operator_resources{kind="KafkaTopic",ready="true"})", 0, 1), "1");
+  EXPECT_EQ(value(R"(millrace_operator_omitted_resources{kind="KafkaTopic"})", 0, 1), "1");
+}
+
+TEST_F(StatusMetrics, a_cluster_has_series_only_for_what_its_status_knows) {
+  note("KafkaCluster", "orders", "{}");
+  EXPECT_EQ(value("millrace_cluster_desired_brokers"), "3");
+  for (const std::string name : {"recommended_brokers", "utilization_ratio", "balancer_"}) {
+    EXPECT_EQ(value("millrace_cluster_" + name), "absent") << name;
+  }
+  note("KafkaCluster", "orders", R"({"checkedAt": "1970-01-01T00:00:00Z", "load": {"utilizationPercent": 75},
+      "readyReplicas": 2, "autoscaling": {"replicas": 5}, "balancing": {"state": "Moving", "movesLeft": 7}})");
+  EXPECT_EQ(value("millrace_cluster_ready_brokers"), "2");
+  EXPECT_EQ(value("millrace_cluster_recommended_brokers"), "5");
+  EXPECT_EQ(value("millrace_cluster_balancer_moves_left"), "7");
+  const std::string state = R"(millrace_cluster_balancer_state{resource_namespace="shop",name="orders",state=)";
+  EXPECT_EQ(value(state + "\"Moving"), "1");
+  EXPECT_EQ(value(state + "\"Balanced"), "0");
+  EXPECT_EQ(value(std::string(lag::kUtilizationMetric), 90'000), "0.75");
+  EXPECT_EQ(value(std::string(lag::kUtilizationMetric), 90'001), "absent");
+}
+
+}  // namespace
+}  // namespace millrace::app
