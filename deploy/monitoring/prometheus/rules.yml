@@ -1,0 +1,170 @@
+# Generated from deploy/monitoring/rules.yaml by ./dev generate. docs/monitoring.md has a runbook for each alert.
+groups:
+- name: millrace-brokers
+  rules:
+  # The three cases: no broker answers, the operator no longer finds any broker ready, or the brokers have disappeared and
+  # no operator is left to tell whether the cluster was deleted.
+  - alert: MillraceClusterDown
+    expr: |
+      max by (namespace, millrace_dev_cluster) (up{millrace_dev_cluster!=""}) == 0
+      or max by (namespace, millrace_dev_cluster) (label_replace(label_replace(
+        millrace_cluster_ready_brokers and on (resource_namespace, name) max_over_time(millrace_cluster_ready_brokers[1d]) > 0,
+        "namespace", "$1", "resource_namespace", "(.*)"), "millrace_dev_cluster", "$1", "name", "(.*)")) == 0
+      or (max by (namespace, millrace_dev_cluster) (max_over_time(up{millrace_dev_cluster!=""}[1h]))
+        unless on (namespace, millrace_dev_cluster) up unless on () millrace_operator_queue_objects)
+    for: 3m
+    labels: {severity: critical}
+    annotations:
+      summary: 'No broker of cluster {{ $labels.namespace }}/{{ $labels.millrace_dev_cluster }} is up'
+  - alert: MillraceClusterAbsent
+    expr: |
+      max by (namespace, millrace_dev_cluster) (label_replace(label_replace(millrace_cluster_ready_brokers,
+        "namespace", "$1", "resource_namespace", "(.*)"), "millrace_dev_cluster", "$1", "name", "(.*)")) > 0
+      unless on (namespace, millrace_dev_cluster) up
+    for: 10m
+    labels: {severity: warning}
+    annotations:
+      summary: 'Prometheus does not scrape the brokers of cluster {{ $labels.namespace }}/{{ $labels.millrace_dev_cluster }}, so their alerts cannot fire'
+  - alert: MillraceBrokerDown
+    expr: max by (namespace, millrace_dev_cluster, pod) (up{millrace_dev_cluster!=""}) == 0
+    for: 5m
+    labels: {severity: warning}
+    annotations:
+      summary: 'Broker {{ $labels.namespace }}/{{ $labels.pod }} does not answer'
+  # Without an operator, the registered brokers are the expected ones.
+  - alert: MillraceBrokerAbsent
+    expr: |
+      (max by (namespace, millrace_dev_cluster) (label_replace(label_replace(millrace_cluster_desired_brokers,
+        "namespace", "$1", "resource_namespace", "(.*)"), "millrace_dev_cluster", "$1", "name", "(.*)"))
+        or max by (namespace, millrace_dev_cluster) (sum without (state) (millrace_control_brokers)))
+      - count by (namespace, millrace_dev_cluster) (up{millrace_dev_cluster!=""}) > 0
+    for: 10m
+    labels: {severity: warning}
+    annotations:
+      summary: '{{ $value }} brokers of cluster {{ $labels.namespace }}/{{ $labels.millrace_dev_cluster }} are missing from the targets of Prometheus'
+  - alert: MillracePartitionsWithoutLeader
+    expr: max by (namespace, millrace_dev_cluster) (millrace_control_leaderless_partitions) > 0
+    for: 1m
+    labels: {severity: critical}
+    annotations:
+      summary: '{{ $value }} partitions of cluster {{ $labels.namespace }}/{{ $labels.millrace_dev_cluster }} have no leader, so clients cannot read or write them'
+      description: 'Run `millrace why`, or read status.rollout.blockedBy of the KafkaCluster, to see which brokers the partitions need.'
+  - alert: MillraceWritesRefused
+    expr: sum by (namespace, millrace_dev_cluster) (millrace_replication_under_min_isr_partitions) > 0
+    for: 1m
+    labels: {severity: critical}
+    annotations:
+      summary: '{{ $value }} partitions of cluster {{ $labels.namespace }}/{{ $labels.millrace_dev_cluster }} reject writes with acks=all'
+      description: These partitions have fewer in-sync replicas than min.insync.replicas.
+  - alert: MillraceNoController
+    expr: sum by (namespace, millrace_dev_cluster) (millrace_control_is_controller) == 0
+    for: 1m
+    labels: {severity: critical}
+    annotations:
+      summary: 'Cluster {{ $labels.namespace }}/{{ $labels.millrace_dev_cluster }} has no controller'
+      description: The metadata quorum has no majority. Partitions with a live leader still serve clients, but no leader, topic or configuration can change.
+  - alert: MillraceReplicasMissing
+    expr: sum by (namespace, millrace_dev_cluster) (millrace_replication_under_replicated_partitions) > 0
+    for: 15m
+    labels: {severity: warning}
+    annotations:
+      summary: '{{ $value }} partitions of cluster {{ $labels.namespace }}/{{ $labels.millrace_dev_cluster }} have been under-replicated for 15 minutes'
+  - alert: MillraceDiskFull
+    expr: millrace_storage_reserve_missing_bytes > 0
+    for: 1m
+    labels: {severity: critical}
+    annotations:
+      summary: 'The disk of broker {{ $labels.namespace }}/{{ $labels.pod }} is full, so it accepts no records'
+      description: Raise spec.storage.size, or lower the topics' retention. The broker accepts records again as soon as it has free space.
+  - alert: MillraceDiskFillsUp
+    expr: millrace_disk_free_bytes < 0.2 * millrace_disk_used_bytes and predict_linear(millrace_disk_free_bytes[6h], 86400) < 0
+    for: 15m
+    labels: {severity: warning}
+    annotations:
+      summary: 'The disk of broker {{ $labels.namespace }}/{{ $labels.pod }} will be full within a day'
+      description: Raise spec.storage.size, lower the topics' retention, or let spec.autoscaling add brokers.
+  - alert: MillraceDamagedRecords
+    expr: millrace_damaged_partitions > 0
+    for: 15m
+    labels: {severity: critical}
+    annotations:
+      summary: '{{ $value }} partitions on broker {{ $labels.namespace }}/{{ $labels.pod }} have damaged records, and no other replica has an intact copy'
+  - alert: MillraceBrokerCutOff
+    expr: millrace_control_isolated > 0
+    for: 1m
+    labels: {severity: warning}
+    annotations:
+      summary: 'Broker {{ $labels.namespace }}/{{ $labels.pod }} cannot reach a controller'
+  - alert: MillraceCertificateExpires
+    expr: millrace_security_certificate_expiry_timestamp_seconds - time() < 7 * 86400
+    for: 1h
+    labels: {severity: warning}
+    annotations:
+      summary: 'The certificate of listener {{ $labels.listener }} on broker {{ $labels.namespace }}/{{ $labels.pod }} expires within a week'
+  - alert: MillraceKeysUnusable
+    expr: millrace_security_unusable_sources > 0
+    for: 15m
+    labels: {severity: warning}
+    annotations:
+      summary: 'Broker {{ $labels.namespace }}/{{ $labels.pod }} cannot use a changed file or the signing keys of tokens, and keeps the previous ones; it logs the reason'
+- name: millrace-consumers
+  rules:
+  # Two brokers may report a group while its coordinator changes, so the inner max removes duplicates.
+  - alert: MillraceConsumerLagGrows
+    expr: |
+      deriv(sum by (namespace, millrace_dev_cluster, group, topic) (
+        max by (namespace, millrace_dev_cluster, group, topic, partition) (millrace_group_lag_records))[10m:1m]) > 0
+      and max by (namespace, millrace_dev_cluster, group, topic) (max_over_time(millrace_group_lag_seconds[2m])) > 300
+    for: 15m
+    labels: {severity: warning}
+    annotations:
+      summary: 'Consumer group {{ $labels.group }} of cluster {{ $labels.namespace }}/{{ $labels.millrace_dev_cluster }} keeps falling behind{{ with $labels.topic }} on topic {{ . }}{{ end }}'
+- name: millrace-resources
+  rules:
+  # The label namespace is that of the resource, so that the alert can go to its owners. Topics and users that only wait for
+  # their cluster are left out, because the cluster has its own alert.
+  - alert: MillraceResourceNotReady
+    expr: |
+      max by (kind, namespace, name) (label_replace(
+        millrace_operator_resource_condition{condition="Ready",status!="True"}
+        unless millrace_operator_resource_condition{kind!="KafkaCluster",reason=~"WaitingForCluster|KafkaUnreachable|PartitionsWithoutLeader"},
+        "namespace", "$1", "resource_namespace", "(.*)"))
+    for: 15m
+    labels: {severity: warning}
+    annotations:
+      summary: '{{ $labels.kind }} {{ $labels.namespace }}/{{ $labels.name }} has not been ready for 15 minutes'
+      description: The reason and the message of its condition Ready say why.
+- name: millrace-operator
+  rules:
+  # Only an operator that reconciles exports millrace_operator_queue_objects. One that is on standby or lacks rights does not.
+  - alert: MillraceOperatorDown
+    expr: count by (namespace) (max_over_time(millrace_operator_queue_objects[1h])) unless on (namespace) millrace_operator_queue_objects
+    for: 5m
+    labels: {severity: critical}
+    annotations:
+      summary: 'No operator in namespace {{ $labels.namespace }} is active'
+      description: The brokers keep serving, but nothing applies changes, scales clusters or renews certificates.
+  - alert: MillraceOperatorAbsent
+    expr: absent_over_time(millrace_operator_queue_objects[50m])
+    for: 10m
+    labels: {severity: warning}
+    annotations:
+      summary: Prometheus has no recent metrics of an active operator
+  - alert: MillraceUserCertificateExpires
+    expr: millrace_operator_user_certificate_expiry_timestamp_seconds - time() < 7 * 86400
+    for: 1h
+    labels: {severity: warning}
+    annotations:
+      summary: 'The certificate of KafkaUser {{ $labels.user_namespace }}/{{ $labels.user }} expires within a week'
+  - alert: MillraceOperatorFails
+    expr: sum by (kind) (rate(millrace_operator_reconciliations_total{outcome="failed"}[10m])) > 0
+    for: 30m
+    labels: {severity: warning}
+    annotations:
+      summary: 'Reconciliation of {{ $labels.kind }}s has been failing for 30 minutes; the operator logs the reason'
+  - alert: MillraceOperatorHangs
+    expr: millrace_operator_oldest_pass_seconds > 120
+    for: 5m
+    labels: {severity: warning}
+    annotations:
+      summary: 'A reconciliation by operator {{ $labels.namespace }}/{{ $labels.pod }} hangs, so the object that it reconciles stays unchanged'

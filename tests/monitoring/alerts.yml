@@ -1,0 +1,407 @@
+# Cases for `promtool test rules`. Series have one sample a minute, and a check without exp_alerts expects no alert.
+rule_files: [../../deploy/monitoring/prometheus/rules.yml]
+evaluation_interval: 1m
+tests:
+- name: one broker stops answering, and then all do
+  interval: 1m
+  input_series:
+  - {series: 'up{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0"}', values: 1x4 0x30}
+  - {series: 'up{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-1"}', values: 1x19 0x15}
+  - {series: 'up{namespace="shop",pod="other-application"}', values: 0x30}
+  alert_rule_test:
+  - {alertname: MillraceBrokerDown, eval_time: 9m}
+  - alertname: MillraceBrokerDown
+    eval_time: 11m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: shop, millrace_dev_cluster: orders, pod: orders-kafka-0}
+      exp_annotations:
+        summary: 'Broker shop/orders-kafka-0 does not answer'
+  - {alertname: MillraceClusterDown, eval_time: 19m}
+  - alertname: MillraceClusterDown
+    eval_time: 24m
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: shop, millrace_dev_cluster: orders}
+      exp_annotations:
+        summary: 'No broker of cluster shop/orders is up'
+
+- name: the pods of a cluster disappear while the operator watches
+  interval: 1m
+  input_series:
+  - {series: 'up{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0"}', values: 1x4 stale}
+  - {series: 'millrace_cluster_ready_brokers{namespace="millrace",resource_namespace="shop",name="orders"}', values: 1x4 0x120}
+  - {series: 'millrace_operator_queue_objects{namespace="millrace",pod="a"}', values: 0x125}
+  alert_rule_test:
+  - {alertname: MillraceClusterDown, eval_time: 7m}
+  - alertname: MillraceClusterDown
+    eval_time: 9m
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: shop, millrace_dev_cluster: orders}
+      exp_annotations:
+        summary: 'No broker of cluster shop/orders is up'
+  - alertname: MillraceClusterDown
+    eval_time: 120m
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: shop, millrace_dev_cluster: orders}
+      exp_annotations:
+        summary: 'No broker of cluster shop/orders is up'
+  - {alertname: MillraceClusterAbsent, eval_time: 30m}
+
+- name: the brokers and the operator disappear together
+  interval: 1m
+  input_series:
+  - {series: 'up{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0"}', values: 1x4 stale}
+  - {series: 'millrace_operator_queue_objects{namespace="millrace",pod="a"}', values: 0x4 stale}
+  alert_rule_test:
+  - alertname: MillraceClusterDown
+    eval_time: 9m
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: shop, millrace_dev_cluster: orders}
+      exp_annotations:
+        summary: 'No broker of cluster shop/orders is up'
+
+- name: a deleted cluster is not down
+  interval: 1m
+  input_series:
+  - {series: 'up{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0"}', values: 1x4 stale}
+  - {series: 'millrace_cluster_ready_brokers{namespace="millrace",resource_namespace="shop",name="orders"}', values: 1x4 stale}
+  - {series: 'millrace_operator_queue_objects{namespace="millrace",pod="a"}', values: 0x30}
+  alert_rule_test:
+  - {alertname: MillraceClusterDown, eval_time: 20m}
+  - {alertname: MillraceClusterAbsent, eval_time: 20m}
+
+- name: a cluster that has never started is not down
+  interval: 1m
+  input_series:
+  - {series: 'millrace_cluster_ready_brokers{namespace="millrace",resource_namespace="shop",name="orders"}', values: 0x30}
+  - {series: 'millrace_operator_queue_objects{namespace="millrace",pod="a"}', values: 0x30}
+  alert_rule_test:
+  - {alertname: MillraceClusterDown, eval_time: 20m}
+
+- name: Prometheus begins to scrape a running cluster late
+  interval: 1m
+  input_series:
+  - {series: 'millrace_cluster_ready_brokers{namespace="millrace",resource_namespace="shop",name="orders"}', values: 3x30}
+  - {series: 'up{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0"}', values: _x20 1x10}
+  - {series: 'millrace_operator_queue_objects{namespace="millrace",pod="a"}', values: 0x30}
+  alert_rule_test:
+  - alertname: MillraceClusterAbsent
+    eval_time: 11m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: shop, millrace_dev_cluster: orders}
+      exp_annotations:
+        summary: 'Prometheus does not scrape the brokers of cluster shop/orders, so their alerts cannot fire'
+  - {alertname: MillraceClusterAbsent, eval_time: 21m}
+  - {alertname: MillraceClusterDown, eval_time: 11m}
+
+- name: a new broker is never scheduled
+  interval: 1m
+  input_series:
+  - {series: 'millrace_cluster_desired_brokers{namespace="millrace",resource_namespace="shop",name="orders"}', values: 2x19 3x20}
+  - {series: 'up{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0"}', values: 1x40}
+  - {series: 'up{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-1"}', values: 1x40}
+  alert_rule_test:
+  - {alertname: MillraceBrokerAbsent, eval_time: 19m}
+  - alertname: MillraceBrokerAbsent
+    eval_time: 31m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: shop, millrace_dev_cluster: orders}
+      exp_annotations:
+        summary: '1 brokers of cluster shop/orders are missing from the targets of Prometheus'
+
+- name: a registered broker has no target, and there is no operator
+  interval: 1m
+  input_series:
+  - {series: 'up{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0"}', values: 1x20}
+  - {series: 'millrace_control_brokers{namespace="shop",millrace_dev_cluster="orders",state="serving"}', values: 1x20}
+  - {series: 'millrace_control_brokers{namespace="shop",millrace_dev_cluster="orders",state="fenced"}', values: 1x20}
+  alert_rule_test:
+  - alertname: MillraceBrokerAbsent
+    eval_time: 11m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: shop, millrace_dev_cluster: orders}
+      exp_annotations:
+        summary: '1 brokers of cluster shop/orders are missing from the targets of Prometheus'
+
+- name: partitions lose their leader
+  interval: 1m
+  input_series:
+  - {series: 'millrace_control_leaderless_partitions{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0"}', values: 0x19 2x6}
+  alert_rule_test:
+  - {alertname: MillracePartitionsWithoutLeader, eval_time: 19m}
+  - alertname: MillracePartitionsWithoutLeader
+    eval_time: 22m
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: shop, millrace_dev_cluster: orders}
+      exp_annotations:
+        summary: '2 partitions of cluster shop/orders have no leader, so clients cannot read or write them'
+        description: Run `millrace why`, or read status.rollout.blockedBy of the KafkaCluster, to see which brokers the partitions need.
+
+- name: partitions fall below min.insync.replicas
+  interval: 1m
+  input_series:
+  - {series: 'millrace_replication_under_min_isr_partitions{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0"}', values: 0x19 2x6}
+  alert_rule_test:
+  - {alertname: MillraceWritesRefused, eval_time: 19m}
+  - alertname: MillraceWritesRefused
+    eval_time: 22m
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: shop, millrace_dev_cluster: orders}
+      exp_annotations:
+        summary: '2 partitions of cluster shop/orders reject writes with acks=all'
+        description: These partitions have fewer in-sync replicas than min.insync.replicas.
+
+- name: the quorum loses its majority
+  interval: 1m
+  input_series:
+  - {series: 'millrace_control_is_controller{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0"}', values: 1x19 0x6}
+  alert_rule_test:
+  - {alertname: MillraceNoController, eval_time: 19m}
+  - alertname: MillraceNoController
+    eval_time: 22m
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: shop, millrace_dev_cluster: orders}
+      exp_annotations:
+        summary: 'Cluster shop/orders has no controller'
+        description: The metadata quorum has no majority. Partitions with a live leader still serve clients, but no leader, topic or configuration can change.
+
+- name: replicas stay out of sync
+  interval: 1m
+  input_series:
+  - {series: 'millrace_replication_under_replicated_partitions{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0"}', values: 0x19 2x20}
+  alert_rule_test:
+  - {alertname: MillraceReplicasMissing, eval_time: 19m}
+  - alertname: MillraceReplicasMissing
+    eval_time: 36m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: shop, millrace_dev_cluster: orders}
+      exp_annotations:
+        summary: '2 partitions of cluster shop/orders have been under-replicated for 15 minutes'
+
+- name: a disk is full
+  interval: 1m
+  input_series:
+  - {series: 'millrace_storage_reserve_missing_bytes{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0"}', values: 0x19 4096x6}
+  alert_rule_test:
+  - {alertname: MillraceDiskFull, eval_time: 19m}
+  - alertname: MillraceDiskFull
+    eval_time: 22m
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: shop, millrace_dev_cluster: orders, pod: orders-kafka-0}
+      exp_annotations:
+        summary: 'The disk of broker shop/orders-kafka-0 is full, so it accepts no records'
+        description: Raise spec.storage.size, or lower the topics' retention. The broker accepts records again as soon as it has free space.
+
+- name: one nearly full disk fills up, and another is steady
+  interval: 1m
+  input_series:
+  - {series: 'millrace_disk_free_bytes{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0"}', values: 1000-5x60}
+  - {series: 'millrace_disk_used_bytes{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0"}', values: 9000+5x60}
+  - {series: 'millrace_disk_free_bytes{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-1"}', values: 1000x60}
+  - {series: 'millrace_disk_used_bytes{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-1"}', values: 9000x60}
+  alert_rule_test:
+  - {alertname: MillraceDiskFillsUp, eval_time: 10m}
+  - alertname: MillraceDiskFillsUp
+    eval_time: 30m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: shop, millrace_dev_cluster: orders, pod: orders-kafka-0}
+      exp_annotations:
+        summary: 'The disk of broker shop/orders-kafka-0 will be full within a day'
+        description: Raise spec.storage.size, lower the topics' retention, or let spec.autoscaling add brokers.
+
+- name: records stay damaged
+  interval: 1m
+  input_series:
+  - {series: 'millrace_damaged_partitions{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0"}', values: 0x19 2x20}
+  alert_rule_test:
+  - {alertname: MillraceDamagedRecords, eval_time: 19m}
+  - alertname: MillraceDamagedRecords
+    eval_time: 36m
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: shop, millrace_dev_cluster: orders, pod: orders-kafka-0}
+      exp_annotations:
+        summary: '2 partitions on broker shop/orders-kafka-0 have damaged records, and no other replica has an intact copy'
+
+- name: a broker is cut off
+  interval: 1m
+  input_series:
+  - {series: 'millrace_control_isolated{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0"}', values: 0x19 1x6}
+  alert_rule_test:
+  - {alertname: MillraceBrokerCutOff, eval_time: 19m}
+  - alertname: MillraceBrokerCutOff
+    eval_time: 22m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: shop, millrace_dev_cluster: orders, pod: orders-kafka-0}
+      exp_annotations:
+        summary: 'Broker shop/orders-kafka-0 cannot reach a controller'
+
+- name: a broker gets a certificate that expires soon
+  interval: 1m
+  input_series:
+  - series: 'millrace_security_certificate_expiry_timestamp_seconds{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0",listener="tls"}'
+    values: 9000000x19 500000x65
+  alert_rule_test:
+  - {alertname: MillraceCertificateExpires, eval_time: 19m}
+  - alertname: MillraceCertificateExpires
+    eval_time: 81m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: shop, millrace_dev_cluster: orders, pod: orders-kafka-0, listener: tls}
+      exp_annotations:
+        summary: 'The certificate of listener tls on broker shop/orders-kafka-0 expires within a week'
+
+- name: a key file is unusable
+  interval: 1m
+  input_series:
+  - {series: 'millrace_security_unusable_sources{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0"}', values: 0x19 1x20}
+  alert_rule_test:
+  - {alertname: MillraceKeysUnusable, eval_time: 19m}
+  - alertname: MillraceKeysUnusable
+    eval_time: 36m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: shop, millrace_dev_cluster: orders, pod: orders-kafka-0}
+      exp_annotations:
+        summary: 'Broker shop/orders-kafka-0 cannot use a changed file or the signing keys of tokens, and keeps the previous ones; it logs the reason'
+
+- name: only a group that is far behind and falls further back raises the alert
+  interval: 1m
+  input_series:
+  - {series: 'millrace_group_lag_records{namespace="shop",millrace_dev_cluster="orders",group="stuck",topic="payments",partition="0"}', values: 0+100x40}
+  - {series: 'millrace_group_lag_seconds{namespace="shop",millrace_dev_cluster="orders",group="stuck",topic="payments",partition="0"}', values: 0+60x40}
+  - {series: 'millrace_group_lag_records{namespace="shop",millrace_dev_cluster="orders",group="steady",topic="payments",partition="0"}', values: 5000x40}
+  - {series: 'millrace_group_lag_seconds{namespace="shop",millrace_dev_cluster="orders",group="steady",topic="payments",partition="0"}', values: 900x40}
+  - series: 'millrace_group_lag_records{namespace="shop",millrace_dev_cluster="orders",group="recovering",topic="payments",partition="0"}'
+    values: 9000-100x40
+  - series: 'millrace_group_lag_seconds{namespace="shop",millrace_dev_cluster="orders",group="recovering",topic="payments",partition="0"}'
+    values: 900x40
+  - {series: 'millrace_group_lag_records{namespace="shop",millrace_dev_cluster="orders",group="prompt",topic="payments",partition="0"}', values: 0+100x40}
+  - {series: 'millrace_group_lag_seconds{namespace="shop",millrace_dev_cluster="orders",group="prompt",topic="payments",partition="0"}', values: 2x40}
+  alert_rule_test:
+  - {alertname: MillraceConsumerLagGrows, eval_time: 15m}
+  - alertname: MillraceConsumerLagGrows
+    eval_time: 25m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: shop, millrace_dev_cluster: orders, group: stuck, topic: payments}
+      exp_annotations:
+        summary: 'Consumer group stuck of cluster shop/orders keeps falling behind on topic payments'
+
+- name: a broker reports only the total lag of a group
+  interval: 1m
+  input_series:
+  - {series: 'millrace_group_lag_records{namespace="shop",millrace_dev_cluster="orders",group="stuck"}', values: 0+100x40}
+  - {series: 'millrace_group_lag_seconds{namespace="shop",millrace_dev_cluster="orders",group="stuck"}', values: 0+60x40}
+  alert_rule_test:
+  - alertname: MillraceConsumerLagGrows
+    eval_time: 25m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: shop, millrace_dev_cluster: orders, group: stuck}
+      exp_annotations:
+        summary: 'Consumer group stuck of cluster shop/orders keeps falling behind'
+
+- name: a cluster is not ready for changing reasons, and its topic waits
+  interval: 1m
+  input_series:
+  - series: 'millrace_operator_resource_condition{resource_namespace="shop",kind="KafkaCluster",name="orders",condition="Ready",status="False",reason="BrokersNotReady"}'
+    values: 1x7 stale
+  - series: 'millrace_operator_resource_condition{resource_namespace="shop",kind="KafkaCluster",name="orders",condition="Ready",status="False",reason="KafkaUnreachable"}'
+    values: _x8 1x20
+  - series: 'millrace_operator_resource_condition{resource_namespace="shop",kind="KafkaTopic",name="payments",condition="Ready",status="False",reason="WaitingForCluster"}'
+    values: 1x30
+  - series: 'millrace_operator_resource_condition{resource_namespace="shop",kind="KafkaUser",name="anna",condition="Ready",status="True",reason="UpToDate"}'
+    values: 1x30
+  alert_rule_test:
+  - {alertname: MillraceResourceNotReady, eval_time: 14m}
+  - alertname: MillraceResourceNotReady
+    eval_time: 16m
+    exp_alerts:
+    - exp_labels: {severity: warning, kind: KafkaCluster, namespace: shop, name: orders}
+      exp_annotations:
+        summary: 'KafkaCluster shop/orders has not been ready for 15 minutes'
+        description: The reason and the message of its condition Ready say why.
+
+- name: a typo alerts the resource's owner, and not the operator's
+  interval: 1m
+  input_series:
+  - series: 'millrace_operator_resource_condition{resource_namespace="shop",kind="KafkaTopic",name="typo",condition="Ready",status="False",reason="InvalidSpec"}'
+    values: 1x60
+  - {series: 'millrace_operator_reconciliations_total{kind="KafkaTopic",outcome="invalid"}', values: 0+1x60}
+  - {series: 'millrace_operator_reconciliations_total{kind="KafkaTopic",outcome="failed"}', values: 0x60}
+  alert_rule_test:
+  - {alertname: MillraceOperatorFails, eval_time: 60m}
+  - alertname: MillraceResourceNotReady
+    eval_time: 60m
+    exp_alerts:
+    - exp_labels: {severity: warning, kind: KafkaTopic, namespace: shop, name: typo}
+      exp_annotations:
+        summary: 'KafkaTopic shop/typo has not been ready for 15 minutes'
+        description: The reason and the message of its condition Ready say why.
+
+- name: reconciliations keep failing
+  interval: 1m
+  input_series:
+  - {series: 'millrace_operator_reconciliations_total{kind="KafkaTopic",outcome="failed"}', values: 0+1x60}
+  alert_rule_test:
+  - alertname: MillraceOperatorFails
+    eval_time: 35m
+    exp_alerts:
+    - exp_labels: {severity: warning, kind: KafkaTopic}
+      exp_annotations:
+        summary: 'Reconciliation of KafkaTopics has been failing for 30 minutes; the operator logs the reason'
+
+- name: one operator takes over from another, and later dies
+  interval: 1m
+  input_series:
+  - {series: 'millrace_operator_queue_objects{namespace="millrace",pod="a"}', values: 0x9 stale}
+  - {series: 'millrace_operator_queue_objects{namespace="millrace",pod="b"}', values: _x11 0x18 stale}
+  alert_rule_test:
+  - {alertname: MillraceOperatorDown, eval_time: 20m}
+  - alertname: MillraceOperatorDown
+    eval_time: 36m
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: millrace}
+      exp_annotations:
+        summary: 'No operator in namespace millrace is active'
+        description: The brokers keep serving, but nothing applies changes, scales clusters or renews certificates.
+  - {alertname: MillraceOperatorAbsent, eval_time: 36m}
+  - alertname: MillraceOperatorAbsent
+    eval_time: 90m
+    exp_alerts:
+    - exp_labels: {severity: warning}
+      exp_annotations:
+        summary: 'Prometheus has no recent metrics of an active operator'
+
+- name: the only operator never becomes active
+  interval: 1m
+  input_series:
+  - {series: 'millrace_operator_leader{namespace="millrace",pod="a"}', values: 0x20}
+  alert_rule_test:
+  - alertname: MillraceOperatorAbsent
+    eval_time: 11m
+    exp_alerts:
+    - exp_labels: {severity: warning}
+      exp_annotations:
+        summary: 'Prometheus has no recent metrics of an active operator'
+
+- name: a reconciliation hangs
+  interval: 1m
+  input_series:
+  - {series: 'millrace_operator_oldest_pass_seconds{namespace="millrace",pod="a"}', values: 0+60x20}
+  alert_rule_test:
+  - {alertname: MillraceOperatorHangs, eval_time: 5m}
+  - alertname: MillraceOperatorHangs
+    eval_time: 10m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: millrace, pod: a}
+      exp_annotations:
+        summary: 'A reconciliation by operator millrace/a hangs, so the object that it reconciles stays unchanged'
+
+- name: a user's certificate is not renewed
+  interval: 1m
+  input_series:
+  - {series: 'millrace_operator_user_certificate_expiry_timestamp_seconds{user_namespace="shop",user="anna"}', values: 606000x90}
+  alert_rule_test:
+  - {alertname: MillraceUserCertificateExpires, eval_time: 70m}
+  - alertname: MillraceUserCertificateExpires
+    eval_time: 85m
+    exp_alerts:
+    - exp_labels: {severity: warning, user_namespace: shop, user: anna}
+      exp_annotations:
+        summary: 'The certificate of KafkaUser shop/anna expires within a week'
