@@ -8,7 +8,7 @@ usage: bench.py BIN_DIRECTORY [--rounds N] [--only PART,...] [--bootstrap HOST:P
 
 The parts start, memory, latency, throughput, image, cluster, partitions, upkeep and reactions measure Millrace alone. The
 parts transactions, overhead, joining and tls also start Apache Kafka and measure both. A reaction that takes longer than
-its limit fails the run.
+its limit fails the run. The part scaling runs only if --only names it; it takes half an hour on Kubernetes.
 
 --bootstrap measures throughput and latency of another broker, for example Apache Kafka, with the same programs.
 
@@ -47,6 +47,7 @@ import harness  # noqa: E402
 import image  # noqa: E402
 import partitions  # noqa: E402
 import reactions  # noqa: E402
+import scaling  # noqa: E402
 import upkeep  # noqa: E402
 import versus  # noqa: E402
 from programs import cpu_seconds, load, resident_mib  # noqa: E402
@@ -233,8 +234,9 @@ def main():
     many = [] if arguments.bootstrap else partitions.measured(arguments.only.split(","), arguments.rounds)
     disturbed = [] if arguments.bootstrap else upkeep.measured(arguments.only.split(","), arguments.rounds)
     reacted = [] if arguments.bootstrap else reactions.measured(arguments.only.split(","), arguments.rounds)
+    scaled = scaling.measured(arguments.only.split(","), arguments.work)
     figures = {}
-    for rows in itertools.chain(measured(arguments), measured_image(arguments), measured_clusters(arguments), many, disturbed, reacted, compared, with_tls):
+    for rows in itertools.chain(scaled, measured(arguments), measured_image(arguments), measured_clusters(arguments), many, disturbed, reacted, compared, with_tls):
         for name, value in rows.items():
             figures.setdefault(name, []).append(value)
     print(f"{'figure':44} {'median':>10} {'least':>10} {'most':>10}   runs")
