@@ -125,7 +125,7 @@ class Spread {
     const auto leaders = [&](Slot broker) {
       return topic_ ? layout_.count(*topic_, broker, Role::leader) : layout_[broker].leaders;
     };
-    const int32_t more_leaders = leaders(from) - leaders(to);
+    const int64_t more_leaders = leaders(from) - leaders(to);
     const bool wants_leader =
         more_leaders >= 2 &&
         2 * more_leaders * static_cast<int64_t>(layout_.cluster().replicas.size()) >=

@@ -354,6 +354,7 @@ Plan plan_cluster(const api::KafkaCluster& given, const ClusterObserved& observe
   // Let volumes grow last. Many storage classes refuse that, which must not delay other steps.
   std::rotate(plan.steps.begin() + growth, plan.steps.begin() + others, plan.steps.end());
   plan_lost_node(now, brokers.value_or(0), observed, plan);
+  plan_balancer_stop(now, observed.kafka, plan);
   std::optional<Condition> moves;
   if (is_settled) moves = plan_balancing(now, observed, plan);
   const bool is_at_rest = is_settled && !moves && !plan.ask && !is_changing(plan) && observed.kafka.is_certain();

@@ -117,7 +117,7 @@ def skewed() -> dict[str, float]:
         def balancing() -> Json:
             return dict(cluster.status().get("balancing", {}))
 
-        with cluster.loaded(timeline, 2 * WAIT_SECONDS_MAX, "--partitions", 200, "--skew", 1, "--rate", SKEWED_RATE, "--linger", 50, "--consume"):
+        with cluster.loaded(timeline, 2 * WAIT_SECONDS_MAX, "--partitions", 200, "--skew", 1, "--rate", SKEWED_RATE, "--linger", 1000, "--consume"):
             time.sleep(95)  # status.load then covers a whole minute of load
             before = cluster.status()
             cluster.wait(lambda: balancing().get("state") == "Balanced")

@@ -18,7 +18,9 @@ std::optional<BalancingMode> balancing_mode_of(std::string_view text) {
   return std::nullopt;
 }
 
-BalancingSettings balancing_settings(const ClusterImage& image, const BrokerConfigView& config) {
+BalancingSettings balancing_settings(const ClusterImage& image, const BrokerConfigView& controller) {
+  BrokerConfigView config = controller;
+  config.self = kNoBroker;  // a dynamic value for one broker would apply only while that broker is the controller
   const auto number = [&](const ConfigKey& key) { return effective_broker_int(image, key, config); };
   return {
       .mode = balancing_mode_of(effective_broker_config(image, kBalancingMode, config)).value_or(BalancingMode::off),

@@ -21,11 +21,20 @@ bool is_heading_for(const PartitionImage& partition, const std::vector<BrokerId>
          std::equal(target.begin(), target.end(), partition.replicas.begin());
 }
 
-bool waits_for_absent_broker(const PartitionImage& partition, const ClusterImage& image, Timestamp now_ms) {
+bool is_disk_full(const Liveness::Contact* contact) {
+  constexpr double kFreeBytesMin = 1 << 20;
+  if (contact == nullptr || !contact->load.log_bytes || contact->load.disk_used_bytes == 0) return false;
+  const auto free = static_cast<double>(contact->load.disk_free_bytes);
+  const auto own = static_cast<double>(*contact->load.log_bytes);
+  return free < kFreeBytesMin || own > planner::kFull * (own + free);
+}
+
+bool cannot_complete(const PartitionImage& partition, const ControllerState& state, Timestamp now_ms) {
   const std::vector<BrokerId>& adding = partition.adding.get();
   return std::any_of(adding.begin(), adding.end(), [&](BrokerId id) {
-    const BrokerImage& broker = *image.find_broker(id);
-    return broker.fenced && std::chrono::milliseconds(now_ms - broker.state_since_ms) > kAbsenceMax;
+    const BrokerImage& broker = *state.image().find_broker(id);
+    return broker.fenced ? std::chrono::milliseconds(now_ms - broker.state_since_ms) > kAbsenceMax
+                         : is_disk_full(state.liveness.find(id));
   });
 }
 
@@ -41,7 +50,7 @@ void follow_started(PartitionChanges& changes, const ControllerState& state, con
     }
     const TopicImage& topic = *image.find_topic(partition.first);
     if (now->reassigning()) {
-      if (!waits_for_absent_broker(*now, image, context.now.wall_ms)) continue;
+      if (!cannot_complete(*now, state, context.now.wall_ms)) continue;
       if (Result<PartitionImage> before = cancelled(*now)) changes.settle(topic, partition.second, *std::move(before));
       step.dropped.push_back(partition);
       continue;

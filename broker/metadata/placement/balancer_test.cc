@@ -37,8 +37,8 @@ class BalancerTest : public testing::Test {
       for (size_t i = 0; i < topic->partitions.size(); ++i) {
         if (topic->partitions[i].leader != broker.id) continue;
         const uint64_t rate = rates_[{name, static_cast<int>(i)}];
-        beat.partition_loads.push_back({topic->id, PartitionIndex{static_cast<int32_t>(i)}, 1'000'000, rate, rate, 0, 0,
-                                        kMeasuredFullySeconds});
+        beat.partition_loads.push_back(
+            {topic->id, PartitionIndex{static_cast<int32_t>(i)}, 1'000'000, rate, rate, 0, 0, kMeasuredFullySeconds});
       }
     }
     if (falsify_) falsify_(beat);
@@ -233,6 +233,52 @@ TEST_F(BalancerTest, moves_to_a_broker_that_stays_away_are_cancelled) {
   EXPECT_EQ(cluster_.state.index.counts(BrokerId{3}).replicas, 0);
 }
 
+TEST_F(BalancerTest, moves_to_a_broker_whose_disk_fills_up_are_cancelled) {
+  create("t", 12);
+  cluster_.add_broker(3);
+  replicas_catch_up_ = false;
+  run(seconds(10));
+  ASSERT_FALSE(cluster_.state.index.moving().empty());
+  falsify_ = [](BrokerHeartbeat& beat) { beat.load.disk_used_bytes = beat.id == BrokerId{3} ? 1'000'000'000 : 0; };
+  run(seconds(10));
+  EXPECT_TRUE(cluster_.state.index.moving().empty());
+  EXPECT_NE(status().phase, BalancerPhase::moving);
+}
+
+TEST_F(BalancerTest, a_decommission_cancels_the_moves_of_a_former_controller_to_a_broker_that_is_down) {
+  create("t", 12);
+  cluster_.add_broker(3);
+  replicas_catch_up_ = false;
+  run(seconds(10));
+  ASSERT_FALSE(cluster_.state.index.moving().empty());
+  cluster_.fence(3);
+  cluster_.state.balancer = {};
+  ASSERT_TRUE(cluster_(Decommission{BrokerId{3}, 10}));
+  run(seconds(2));
+  EXPECT_EQ(cluster_.state.index.counts(BrokerId{3}).replicas, 0);
+}
+
+TEST_F(BalancerTest, a_decommission_waits_for_the_sizes_of_partitions_but_not_for_ever) {
+  cluster_.add_broker(3);
+  create("t", 12);
+  falsify_ = [](BrokerHeartbeat& beat) { beat.partition_loads = {}; };
+  ASSERT_TRUE(cluster_(Decommission{BrokerId{3}, 10}));
+  EXPECT_EQ(run(seconds(100)), 0);
+  run(seconds(30));
+  EXPECT_EQ(cluster_.state.index.counts(BrokerId{3}).replicas, 0);
+}
+
+TEST_F(BalancerTest, a_broker_that_returns_leads_again_within_the_time_that_an_imbalance_may_last) {
+  set(kBalancingAfterSeconds, "10");
+  create("t", 12);
+  cluster_.fence(2);
+  cluster_.fence(2, false);
+  for (int i = 0; i < 12; ++i) ASSERT_TRUE(cluster_.set_isr("t", {0, 1, 2}, i));
+  ASSERT_EQ(*leaders_of("t").begin(), 0);
+  run(seconds(11));
+  EXPECT_EQ(leaders_of("t"), (std::multiset{4, 4, 4}));
+}
+
 TEST_F(BalancerTest, a_topic_that_is_created_again_in_the_middle_of_a_plan_is_not_moved_by_it) {
   create("t", 60);
   cluster_.add_broker(3);
@@ -281,7 +327,8 @@ TEST(LoadTable, a_new_leader_takes_over_the_load_of_its_predecessor_gradually) {
   const Uuid id = cluster.image().find_topic("t")->id;
   LoadTable table;
   const auto written_after = [&](int broker, uint64_t rate, uint32_t measured) {
-    const PartitionLoad load{.topic = id, .partition = PartitionIndex{0}, .written_bytes = rate, .measured_seconds = measured};
+    const PartitionLoad load{
+        .topic = id, .partition = PartitionIndex{0}, .written_bytes = rate, .measured_seconds = measured};
     table.note(BrokerId{broker}, std::span(&load, 1), cluster.image(), cluster.now.monotonic);
     return table.of(id)[0].traffic.written_bytes;
   };

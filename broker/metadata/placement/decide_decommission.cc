@@ -42,13 +42,45 @@ Evacuation evacuation_of(const ControllerState& state, BrokerId node, TimePoint 
   return result;
 }
 
+// A new controller knows neither the sizes of partitions nor the free disk space. Brokers of older releases report no
+// sizes, and a faulty broker must not block a decommission for good.
+bool awaits_sizes(const ControllerState& state, BrokerId node, TimePoint now) {
+  const auto pace = state.pace.find(node);
+  if (pace != state.pace.end() && now - pace->second.since >= LoadTable::kStaleAfter) return false;
+  for (const BrokerId id : active_brokers(state.image())) {
+    if (state.liveness.find(id) == nullptr) return true;
+  }
+  for (const auto& [name, topic] : state.image().topics()) {
+    const std::span<const LoadTable::Entry> entries = state.loads.of(topic->id);
+    for (size_t i = 0; i < topic->partitions.size(); ++i) {
+      const BrokerId leader = topic->partitions[i].leader;
+      if (leader == kNoBroker || (i < entries.size() && (entries[i].measured || entries[i].size_bytes > 0))) continue;
+      const Liveness::Contact* const contact = state.liveness.find(leader);
+      if (contact == nullptr || contact->load.log_bytes) return true;
+    }
+  }
+  return false;
+}
+
+// A broker that is down cannot complete the moves to it, and it may never come back.
+void cancel_moves_to(PartitionChanges& changes, const ControllerState& state, BrokerId node) {
+  for_each_of(state, {node}, [&](const TopicImage& topic, PartitionIndex index, const PartitionImage& now) {
+    if (!holds(now.adding, node) || changes.full()) return true;
+    if (Result<PartitionImage> wanted = cancelled(now)) changes.settle(topic, index, std::move(*wanted));
+    return true;
+  });
+}
+
 void drain(PartitionChanges& changes, const ControllerState& state, const BrokerImage& broker, TimePoint now) {
+  if (broker.fenced) cancel_moves_to(changes, state, broker.id);
+  if (changes.size() > 0) return;
   int32_t under_way = 0;
   for (const auto& [topic, index] : state.index.moving()) {
     const PartitionImage& partition = state.image().find_topic(topic)->partitions[static_cast<size_t>(index.value())];
     under_way += holds(partition.removing, broker.id) ? 1 : 0;
   }
   if (under_way >= std::min(broker.decommission_moves_max, state.index.counts(broker.id).replicas)) return;
+  if (awaits_sizes(state, broker.id, now)) return;
   const Evacuation evacuation = evacuation_of(state, broker.id, now);
   for (const planner::Move& move : evacuation.moves) {
     if (under_way >= broker.decommission_moves_max || changes.full()) return;

@@ -1,5 +1,6 @@
 #include <map>
 
+#include "broker/metadata/config/balancing_config.h"
 #include "broker/metadata/config/metadata_config.h"
 #include "broker/metadata/state/upkeep.h"
 
@@ -28,9 +29,16 @@ std::map<BrokerId, Share> shares_of(const ClusterImage& image) {
 bool balance_leaders(PartitionChanges& changes, const ControllerState& state, const DecisionContext& context) {
   const ClusterImage& image = state.image();
   if (effective_broker_config(image, kLeaderRebalanceEnable, context.config) != "true") return false;
-  const std::chrono::seconds interval{effective_broker_int(image, kLeaderImbalanceCheckSeconds, context.config)};
+  std::chrono::seconds interval{effective_broker_int(image, kLeaderImbalanceCheckSeconds, context.config)};
+  int64_t percentage = effective_broker_int(image, kLeaderImbalancePercentage, context.config);
+  // The balancer plans with the preferred leaders, so its balance is real only if all of them lead.
+  if (const BalancingSettings balancing = balancing_settings(image, context.config);
+      balancing.mode == BalancingMode::automatic) {
+    constexpr std::chrono::seconds kIntervalMin{5};
+    interval = std::min(interval, std::max(balancing.after, kIntervalMin));
+    percentage = 0;
+  }
   if (context.now.monotonic - state.balanced_at < interval) return false;
-  const int64_t percentage = effective_broker_int(image, kLeaderImbalancePercentage, context.config);
   std::map<BrokerId, Share> shares = shares_of(image);
   for (const auto& [name, topic] : image.topics()) {
     for (size_t i = 0; i < topic->partitions.size(); ++i) {

@@ -64,7 +64,7 @@ class BenchRun {
     // A user who may write to a topic that exists need not have the permission to create it.
     TRY_ASSIGN(kafka_client::ClusterView seen, cluster.view(std::vector{name}));
     if (!seen.topics.empty()) return ok();
-    const Status made = session_.admin().create_topic(*request_.create);
+    Status made = session_.admin().create_topic(*request_.create);
     if (!made && made.error().code != Errc::topic_already_exists) return made;
     // The broker that answers may learn of the topic later than the controller.
     for (const TimePoint limit = world_.clock.now() + kNewTopicPatience; world_.clock.now() < limit;) {

@@ -56,7 +56,7 @@ void print_plan_brokers(std::ostream& out, const nlohmann::json& brokers) {
     const nlohmann::json& after = broker.at("after");
     const auto change = [&](const char* field, auto to_text) {
       const std::string from = to_text(amount_in(before, field)), to = to_text(amount_in(after, field));
-      return from == to ? from : from + " -> " + to;
+      return from == to ? from : std::string(from).append(" -> ").append(to);
     };
     const auto whole = [](double count) { return decimal_text(count, 0); };
     table.add({std::to_string(broker.at("id").get<int64_t>()),

@@ -25,6 +25,11 @@ BalancingMode mode_of(const api::KafkaCluster& now) {
   return now.balancing->mode == "Advise" ? BalancingMode::advise : BalancingMode::off;
 }
 
+bool must_stop(const api::KafkaCluster& now, const BalancerReport& balancer) {
+  const auto moves = [](BalancingMode mode) { return metadata::BalancingSettings{.mode = mode}.moves(); };
+  return moves(balancer.mode) && !moves(mode_of(now));
+}
+
 void configure(const api::KafkaCluster& now, const BalancerReport& balancer, Plan& plan) {
   const int32_t after = now.balancing.value_or(api::Balancing()).after_seconds;
   AlterBrokerConfig step;
@@ -75,7 +80,7 @@ bool has_empty_broker(const KafkaFacts& kafka) {
 std::optional<Condition> plan_balancing(const api::KafkaCluster& now, const ClusterObserved& observed, Plan& plan) {
   const BalancingMode mode = mode_of(now);
   const std::optional<BalancerReport>& balancer = observed.kafka.balancer;
-  if (balancer) configure(now, *balancer, plan);
+  if (balancer && !must_stop(now, *balancer)) configure(now, *balancer, plan);
   if (mode == BalancingMode::leaders || (mode == BalancingMode::automatic && !balancer)) {
     return plan_rebalance(now, observed, plan);
   }
@@ -85,6 +90,12 @@ std::optional<Condition> plan_balancing(const api::KafkaCluster& now, const Clus
   if (balancer->phase != BalancerPhase::moving && !is_about_to_move) return std::nullopt;
   plan.check_again = std::min(plan.check_again, kCheckMoves);
   return Condition{std::string(kProgressing), ConditionStatus::yes, std::string(kRebalancing), message_of(*balancer)};
+}
+
+void plan_balancer_stop(const api::KafkaCluster& now, const KafkaFacts& kafka, Plan& plan) {
+  if (!kafka.is_certain() || !kafka.balancer || !must_stop(now, *kafka.balancer)) return;
+  configure(now, *kafka.balancer, plan);
+  std::rotate(plan.steps.begin(), plan.steps.end() - 1, plan.steps.end());
 }
 
 void note_balancing(const api::KafkaCluster& cluster, const KafkaFacts& kafka, Plan& plan) {

@@ -30,7 +30,9 @@ class Balancing : public ClusterPlanTest {
     }
     return "";
   }
-  Json resources() { return seen_.owned.back().json()["spec"]["template"]["spec"]["containers"][0].value("resources", Json()); }
+  Json resources() {
+    return seen_.owned.back().json()["spec"]["template"]["spec"]["containers"][0].value("resources", Json());
+  }
   Words events() {
     const Plan made = plan();
     object_["status"] = cluster_status(cluster(), seen_, made, defaults_);
@@ -49,6 +51,15 @@ TEST_F(Balancing, an_existing_cluster_only_evens_out_leaders_and_keeps_its_pods)
   EXPECT_EQ(mode_set(), "auto");
   settle();
   EXPECT_EQ(hash_now(), before);
+}
+
+TEST_F(Balancing, the_balancer_is_turned_off_before_brokers_are_added) {
+  seen_.kafka.balancer->mode = BalancingMode::automatic;
+  spec()["balancing"] = {{"mode", "Off"}};
+  spec()["replicas"] = 5;
+  ASSERT_GT(plan().steps.size(), 1U);
+  EXPECT_TRUE(std::holds_alternative<AlterBrokerConfig>(plan().steps.front()));
+  EXPECT_EQ(mode_set(), "off");
 }
 
 TEST_F(Balancing, a_new_cluster_is_balanced_and_requests_resources_also_after_its_config_map_is_lost) {
@@ -102,7 +113,8 @@ TEST_F(Balancing, one_warning_lists_what_is_unfit_for_production) {
   for (PodFacts& pod : seen_.pods) pod.node = "n";
   seen_.owned.clear();
   settle();
-  EXPECT_EQ(warning().message, "the cluster is unfit for production: its storage is ephemeral, all its brokers run on one node");
+  EXPECT_EQ(warning().message,
+            "the cluster is unfit for production: its storage is ephemeral, all its brokers run on one node");
 }
 
 TEST_F(Balancing, the_utilization_is_that_of_the_busiest_resource_and_unknown_while_a_broker_is_down) {

@@ -150,7 +150,8 @@ class Secure(unittest.TestCase):
 
         def warning():
             kubectl("annotate", "kafkacluster", self.NAME, f"look={time.time()}", "--overwrite")  # saves waiting for the next look
-            return condition(get("kafkacluster", self.NAME), "Warning").get("message", "")
+            messages = condition(get("kafkacluster", self.NAME), "Warning").get("message", "").split("; ")
+            return "; ".join(one for one in messages if not one.startswith("the cluster is unfit for production"))
 
         self.assertIn("cannot use Secret given", warning())
         keys = Keys("/CN=given", Keys("/CN=authority"), hosts="DNS:another.example")
