@@ -3,7 +3,7 @@
 #include "broker/planner/layout.h"
 #include "broker/planner/tolerances.h"
 
-// The passes of which a plan consists. Each improves the layout for one rule or goal, in a bounded number of steps.
+// The planner calls these functions in turn. Each makes a bounded number of moves for one rule or goal.
 namespace millrace::planner {
 
 // hard_rules.cc
