@@ -40,6 +40,8 @@ class Spread {
     std::vector<Index> movable;  // may have partitions that have left since
     size_t cursor = 0;           // where the next search in `movable` begins
     bool is_exhausted = false;
+    std::vector<uint32_t> closed_racks;  // a search has found no replica that may move to them
+    std::optional<size_t> dead_end_at;   // the layout's steps when a search for a chain has failed beyond it
   };
   struct Hop {
     Index partition;
@@ -51,6 +53,8 @@ class Spread {
       broker.count = 0;
       broker.movable.clear();
       broker.is_exhausted = false;
+      broker.closed_racks.clear();
+      broker.dead_end_at.reset();
     }
     for (Index at = range.begin; at < range.end; ++at) {
       const std::span<const Slot> all = layout_.replicas(at);
@@ -92,10 +96,15 @@ class Spread {
     brokers_[to].movable.push_back(at);
   }
 
-  bool move_replica(Slot from) {
+  // Closed racks come last, because the search for them is long and usually fails again.
+  bool move_replica(Slot from) { return move_replica(from, /*to_closed=*/false) || move_replica(from, true); }
+
+  bool move_replica(Slot from, bool to_closed) {
+    std::vector<uint32_t>& closed = brokers_[from].closed_racks;
+    const auto is_closed = [&](Slot to) { return std::count(closed.begin(), closed.end(), layout_.rack(to)) > 0; };
     targets_.clear();
     for (const Slot to : layout_.active()) {
-      if (needs(from, to)) targets_.push_back(to);
+      if (needs(from, to) && is_closed(to) == to_closed) targets_.push_back(to);
     }
     while (!targets_.empty()) {
       const Slot to =
@@ -106,6 +115,7 @@ class Spread {
         note(*at, from, to);
         return true;
       }
+      if (!is_rack_open && !to_closed) closed.push_back(layout_.rack(to));
       std::erase_if(targets_, [&](Slot other) {
         return other == to || (!is_rack_open && layout_.rack(other) == layout_.rack(to));
       });
@@ -169,7 +179,7 @@ class Spread {
           if (is_end) {
             if (!end || rank(to) < rank(end->second)) end.emplace(at, to);
             ++compared;
-          } else if (!needs(from, to)) {
+          } else if (!needs(from, to) && brokers_[to].dead_end_at != layout_.steps()) {
             hops_[to] = Hop{at, via};
             targets_.push_back(to);
           }
@@ -180,6 +190,7 @@ class Spread {
       hops_[end->second] = Hop{end->first, via};
       return follow_chain(from, end->second);
     }
+    for (const Slot reached : targets_) brokers_[reached].dead_end_at = layout_.steps();
     return false;
   }
 
