@@ -107,8 +107,9 @@ Result<ClusterView> Cluster::view(const std::optional<std::vector<std::string>>&
       continue;
     }
     result.topics.push_back(admin::topic_of(topic));
-    for (const auto& partition : result.topics.back().partitions) {
-      leaders_[{result.topics.back().name, partition.index}] = partition.leader;
+    for (const auto& partition : topic.partitions) {
+      leaders_[{result.topics.back().name, PartitionIndex(partition.partition_index)}] = {
+          BrokerId(partition.leader_id), LeaderEpoch(partition.leader_epoch)};
     }
   }
   std::sort(result.topics.begin(), result.topics.end(), [](const auto& a, const auto& b) { return a.name < b.name; });
@@ -124,7 +125,12 @@ Result<ClusterView> Cluster::view_existing(const std::vector<std::string>& names
 
 BrokerId Cluster::leader_of(const TopicPartition& partition) const {
   const auto known = leaders_.find(partition);
-  return known == leaders_.end() ? kNoBroker : known->second;
+  return known == leaders_.end() ? kNoBroker : known->second.first;
+}
+
+LeaderEpoch Cluster::leader_epoch_of(const TopicPartition& partition) const {
+  const auto known = leaders_.find(partition);
+  return known == leaders_.end() ? kNoLeaderEpoch : known->second.second;
 }
 
 Result<Connection*> Cluster::at_group_coordinator(const std::string& group, Purpose purpose) {

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <tuple>
+#include <utility>
 #include <vector>
 
 #include "operator/admin/client.h"
@@ -56,6 +57,7 @@ class Cluster {
   const std::vector<admin::BrokerDescription>& brokers() const { return brokers_; }  // of the last view
   // The leader that the last view of the topic names; kNoBroker if there is none.
   BrokerId leader_of(const TopicPartition& partition) const;
+  LeaderEpoch leader_epoch_of(const TopicPartition& partition) const;  // kNoLeaderEpoch if it is unknown
   const std::vector<io::Endpoint>& bootstrap() const { return bootstrap_; }
   const Wires& wires() const { return wires_; }
 
@@ -71,7 +73,7 @@ class Cluster {
   const std::vector<io::Endpoint> bootstrap_;
   std::map<Place, std::unique_ptr<Connection>, Before> connections_;
   std::vector<admin::BrokerDescription> brokers_;
-  std::map<TopicPartition, BrokerId> leaders_;
+  std::map<TopicPartition, std::pair<BrokerId, LeaderEpoch>> leaders_;
 };
 
 }  // namespace millrace::kafka_client

@@ -86,6 +86,8 @@ Status Fetcher::send(Connection& leader, std::vector<const TopicPartition*> part
     asked.push_back(*partition);
     auto& wanted = request.topics.back().partitions.emplace_back();
     wanted.partition = partition->index.value();
+    // Without the epoch, a former leader would keep serving the partition as a follower.
+    wanted.current_leader_epoch = cluster_.leader_epoch_of(*partition).value();
     wanted.fetch_offset = state.fetched.value();
     wanted.partition_max_bytes = kPartitionBytesMax;
   }

@@ -152,6 +152,23 @@ TEST_F(FetcherTest, a_reader_goes_on_where_one_with_an_open_request_stopped) {
   EXPECT_TRUE(read_once(next)) << "a member of a group has a new reader after each distribution";
 }
 
+TEST_F(FetcherTest, the_reader_leaves_a_former_leader_that_would_serve_it_as_a_follower) {
+  FakeTopic topic({0});
+  topic.append_value(0, "before");
+  std::atomic<int32_t> served_by = -1;
+  topic.on_fetch([&](int32_t broker, Offset offset, Answer& answer) {
+    if (answer.records.size() == 0) return;
+    served_by = broker;
+    if (offset != Offset(0)) return;
+    topic.lead(0, 1);
+    topic.append_value(0, "after");
+  });
+  const auto values = read(topic, {std::nullopt}, 2);
+  ASSERT_TRUE(values.has_value()) << values.error().context;
+  EXPECT_EQ(*values, (std::vector<std::string>{"before", "after"}));
+  EXPECT_EQ(served_by, 1);
+}
+
 TEST_F(FetcherTest, each_partition_is_the_first_in_some_request) {
   FakeTopic topic({0, 0, 0});
   for (int32_t partition = 0; partition < 3; ++partition) topic.append_value(partition, std::to_string(partition));

@@ -45,6 +45,7 @@ class FakeTopic {
   void lead(int32_t partition, int32_t broker) {
     MutexLock lock(mutex_);
     leaders_[static_cast<size_t>(partition)] = broker;
+    ++logs_[static_cast<size_t>(partition)].leader_epoch;
   }
   void on_produce(OnProduce hook) { on_produce_ = std::move(hook); }  // before the first request
   void on_fetch(OnFetch hook) { on_fetch_ = std::move(hook); }
@@ -75,6 +76,7 @@ class FakeTopic {
   struct Log {
     std::vector<Bytes> batches;
     int64_t end = 0;
+    int32_t leader_epoch = 0;
   };
 
   static std::string text_of(const protocol::Record& record) { return std::string(as_text(record.value->view())); }
@@ -116,6 +118,7 @@ class FakeTopic {
       auto& partition = topic.partitions.emplace_back();
       partition.partition_index = static_cast<int32_t>(i);
       partition.leader_id = leaders_[i];
+      partition.leader_epoch = logs_[i].leader_epoch;
     }
     return response;
   }
@@ -154,7 +157,11 @@ class FakeTopic {
           if (protocol::BatchHeader::decode(batch.data()).last_offset().value() < asked.fetch_offset) continue;
           records.insert(records.end(), batch.data(), batch.data() + batch.size());
         }
-        answer.records = Bytes::adopt(std::move(records));
+        if (asked.current_leader_epoch >= 0 && asked.current_leader_epoch < log.leader_epoch) {
+          answer.error_code = static_cast<int16_t>(protocol::ErrorCode::fenced_leader_epoch);
+        } else {
+          answer.records = Bytes::adopt(std::move(records));
+        }
       }
       if (on_fetch_) on_fetch_(broker, Offset(asked.fetch_offset), answer);
       answers.partitions.push_back(std::move(answer));
