@@ -1,6 +1,5 @@
 #pragma once
 
-#include <array>
 #include <chrono>
 #include <map>
 #include <optional>
@@ -29,8 +28,12 @@ class PartitionMeter {
     uint64_t size_bytes = 0;
     replication::ClientTraffic traffic;
   };
+  struct Requests {  // that the broker has served since its start
+    uint64_t produces = 0;
+    uint64_t fetches = 0;
+  };
   // `replicas` are all of this broker's. Call it on one thread.
-  void measure(TimePoint now, std::span<const Replica> replicas) EXCLUDES(mutex_);
+  void measure(TimePoint now, std::span<const Replica> replicas, Requests requests) EXCLUDES(mutex_);
 
   // Returns the next portion of a measurement. A new measurement replaces the last one only after all its portions were
   // taken, so that every partition gets its turn. Any thread.
@@ -40,13 +43,15 @@ class PartitionMeter {
  private:
   struct History {
     TimePoint began;
-    std::array<uint64_t, 4> counters{};
-    std::array<double, 4> weighted_counts{};
-    double weighted_seconds = 0;
+    replication::ClientTraffic counters;
+    double seconds = 0, written_bytes = 0, read_bytes = 0, writes = 0, reads = 0;  // weighted sums
   };
+
+  const History* history_of(const Replica& replica) const;
 
   std::map<std::pair<Uuid, PartitionIndex>, History> led_;
   TimePoint measured_{};
+  Requests requests_;
   mutable Mutex mutex_;  // a leaf lock
   std::vector<metadata::PartitionLoad> untaken_ GUARDED_BY(mutex_);
   std::optional<uint64_t> log_bytes_ GUARDED_BY(mutex_);

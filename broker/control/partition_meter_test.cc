@@ -14,7 +14,7 @@ class PartitionMeterTest : public testing::Test {
     for (int passed = 0; passed < duration; passed += 5) {
       now_ += std::chrono::seconds(5);
       replica_.traffic.written_bytes += 5 * rate;
-      meter_.measure(now_, std::span(&replica_, 1));
+      meter_.measure(now_, std::span(&replica_, 1), {});
     }
     const std::vector<metadata::PartitionLoad> loads = meter_.take();
     return loads.empty() ? metadata::PartitionLoad() : loads.front();
@@ -43,12 +43,24 @@ TEST_F(PartitionMeterTest, measuring_begins_again_with_a_new_leadership_or_a_new
   EXPECT_EQ(after(10, 1).written_bytes, 1U);
 }
 
+TEST_F(PartitionMeterTest, partitions_share_the_requests_that_carry_several_of_them) {
+  std::vector<PartitionMeter::Replica> all(8, replica_);
+  for (size_t i = 0; i < all.size(); ++i) all[i].partition = PartitionIndex{static_cast<int32_t>(i)};
+  meter_.measure(now_, all, {.produces = 5, .fetches = 5});
+  for (PartitionMeter::Replica& replica : all) replica.traffic.writes = replica.traffic.reads = 640;
+  // Each Produce request has all partitions. Fetch requests have one, or return nothing.
+  meter_.measure(now_ + std::chrono::minutes(1), all, {.produces = 645, .fetches = 10'000});
+  const metadata::PartitionLoad load = meter_.take().at(0);
+  EXPECT_EQ(load.writes, 150U);
+  EXPECT_EQ(load.reads, 640U);
+}
+
 TEST_F(PartitionMeterTest, every_partition_gets_its_turn_in_small_portions_however_rare_heartbeats_are) {
   std::vector<PartitionMeter::Replica> all(20'000, replica_);
   for (size_t i = 0; i < all.size(); ++i) all[i].partition = PartitionIndex{static_cast<int32_t>(i)};
   std::set<PartitionIndex> reported;
   for (int heartbeat = 0; heartbeat < 20; ++heartbeat) {
-    if (heartbeat % 5 == 0) meter_.measure(now_ += std::chrono::seconds(5), all);
+    if (heartbeat % 5 == 0) meter_.measure(now_ += std::chrono::seconds(5), all, {});
     const std::vector<metadata::PartitionLoad> portion = meter_.take();
     EXPECT_LE(portion.size(), metadata::kPartitionLoadsPerHeartbeatMax);
     for (const metadata::PartitionLoad& load : portion) reported.insert(load.partition);

@@ -158,7 +158,14 @@ void Broker::measure_partitions() {
     const replication::PartitionSummary now = partition->summary();
     all.push_back({partition->topic_id(), partition->id().partition, now.leads, now.bytes, now.traffic});
   }
-  membership.partition_meter.measure(clock().now(), all);
+  control::PartitionMeter::Requests requests;
+  for (size_t row = 0; row < clients.services.handlers.size(); ++row) {
+    const protocol::ApiKey api = clients.services.handlers[row].api;
+    const uint64_t count = clients.server->metrics().apis[row].requests.value();
+    if (api == protocol::ApiKey::produce) requests.produces += count;
+    if (api == protocol::ApiKey::fetch) requests.fetches += count;
+  }
+  membership.partition_meter.measure(clock().now(), all, requests);
   loops_.load->run_after(control::PartitionMeter::kMeasureEvery, [this] { measure_partitions(); });
 }
 
