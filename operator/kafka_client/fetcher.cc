@@ -154,7 +154,7 @@ void Fetcher::check_progress(const TopicPartition& partition, const Answer& answ
   if (answer.records.size() > 0) {
     failures.emplace(partition, Error{Errc::malformed, at + "the broker does not send the whole record batch"});
   } else if (!state.end) {
-    retries_.worked(partition);
+    return;
   } else if (end >= state.end->value()) {
     // Compaction may have removed the last records before the end of a range.
     state.fetched = std::max(state.fetched, *state.end);
@@ -178,8 +178,11 @@ Status Fetcher::handle(const TopicPartition& partition, Answer& answer, Failures
     failures.emplace(partition, why);
     return ok();
   }
-  if (!answer.records.is_bytes() || answer.records.size() == 0) return ok();
   State& state = states_.at(partition);
+  if (!answer.records.is_bytes() || answer.records.size() == 0) {
+    if (!state.end) retries_.worked(partition);
+    return ok();
+  }
   const Bytes& batches = answer.records.bytes();
   // Knows the next offset before the records are read, so that the next request is on its way meanwhile.
   size_t whole = 0;

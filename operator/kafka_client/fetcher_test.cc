@@ -169,6 +169,29 @@ TEST_F(FetcherTest, the_reader_leaves_a_former_leader_that_would_serve_it_as_a_f
   EXPECT_EQ(served_by, 1);
 }
 
+TEST_F(FetcherTest, an_idle_partition_beside_a_busy_one_may_change_its_leader_again_much_later) {
+  FakeTopic topic({0, 0});
+  topic.append_value(0, "a");
+  std::optional<TimePoint> first_change;
+  int later_answers = 0;
+  topic.on_fetch([&](int32_t, Offset, Answer& answer) {
+    if (answer.partition_index == 0) return topic.append_value(0, later_answers > 5 ? "end" : "a");
+    const bool is_later = first_change && clock_.now() - *first_change > 2 * kFailureMax;
+    if (!first_change || (is_later && ++later_answers == 1)) topic.lead(1, 0);
+    if (!first_change) first_change = clock_.now();
+  });
+  ASSERT_TRUE(cluster(topic.bootstrap()).view(std::nullopt).has_value());
+  Fetcher fetcher(*cluster_,
+                  {{{"t", PartitionIndex(0)}, {.begin = Offset(0)}}, {{"t", PartitionIndex(1)}, {.begin = Offset(0)}}});
+  for (bool has_ended = false; !has_ended;) {
+    const Result<bool> read = fetcher.read(std::chrono::seconds(1), [&](const ReadRecord& record) {
+      has_ended = as_text(*record.value) == "end";
+      return true;
+    });
+    ASSERT_TRUE(read.has_value()) << read.error().context;
+  }
+}
+
 TEST_F(FetcherTest, each_partition_is_the_first_in_some_request) {
   FakeTopic topic({0, 0, 0});
   for (int32_t partition = 0; partition < 3; ++partition) topic.append_value(partition, std::to_string(partition));
