@@ -16,8 +16,8 @@ FROM ${BINARIES} AS binaries
 
 FROM debian:${DEBIAN_RELEASE}-slim AS system
 RUN . /etc/os-release && case $VERSION_CODENAME in \
-      bookworm) libraries="libc-ares2 libcpp-httplib0.11 libspdlog1.10 libssl3 libyaml-cpp0.7" ;; \
-      trixie) libraries="libcares2 libcpp-httplib0.18 libspdlog1.15 libssl3t64 libyaml-cpp0.8" ;; \
+      bookworm) libraries="libc-ares2 libcpp-httplib0.11 libspdlog1.10 libssl3 libtinyxml2-9 libyaml-cpp0.7" ;; \
+      trixie) libraries="libcares2 libcpp-httplib0.18 libspdlog1.15 libssl3t64 libtinyxml2-11 libyaml-cpp0.8" ;; \
       *) echo "DEBIAN_RELEASE must be trixie or bookworm" >&2; exit 1 ;; \
     esac \
  && apt-get update \

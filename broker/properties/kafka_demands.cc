@@ -46,7 +46,6 @@ constexpr auto kDemands = std::to_array<Demand>({
     // Data directories, and membership in the cluster.
     {"metadata.log.dir", "", "the metadata log is always in log.dirs"},
     {"cordoned.log.dirs", "", "the broker has a single data directory, which cannot be cordoned"},
-    {"remote.log.storage.system.enable", "false", "tiered storage is not supported, so all records stay in log.dirs"},
     {"process.roles", "broker", "every broker stores partitions; a node cannot be a controller only"},
     {"controller.quorum.bootstrap.servers", "", "controller.quorum.voters replaces it"},
     {"controller.quorum.auto.join.enable", "false",

@@ -260,7 +260,6 @@ constexpr auto kKafkaProperties = std::to_array<std::string_view>({
     "remote.log.storage.manager.class.name",
     "remote.log.storage.manager.class.path",
     "remote.log.storage.manager.impl.prefix",
-    "remote.log.storage.system.enable",
     "replica.fetch.backoff.ms",
     "replica.fetch.max.bytes",
     "replica.fetch.min.bytes",

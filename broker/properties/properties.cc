@@ -8,6 +8,7 @@
 #include "broker/metadata/config/connection_overrides.h"
 #include "broker/metadata/config/metadata_config.h"
 #include "broker/metadata/config/topic_config.h"
+#include "broker/objects/objects_config.h"
 #include "broker/properties/kafka_properties.h"
 #include "broker/properties/process_config.h"
 #include "broker/replication/replication_config.h"
@@ -49,6 +50,7 @@ std::span<const KeyGroup> key_groups() {
                                  KeyGroup{"Security", security::security_config()},
                                  KeyGroup{"Topics, leadership and heartbeats", metadata::metadata_config()},
                                  KeyGroup{"Storage", storage::kStorageConfig},
+                                 KeyGroup{"Object storage", objects::kObjectsConfig},
                                  KeyGroup{"Replication and log maintenance", replication::kReplicationConfig},
                                  KeyGroup{"Consumer groups", coordinator::kCoordinatorConfig},
                                  KeyGroup{"Transactions", transactions::kTransactionConfig}};

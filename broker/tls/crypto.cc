@@ -23,6 +23,12 @@ std::string digest(Hash hash, std::string_view data) {
   return result;
 }
 
+std::string md5(std::string_view data) {
+  std::string result(16, '\0');
+  ENSURE(EVP_Digest(data.data(), data.size(), writable_octets(result), nullptr, EVP_md5(), nullptr) == 1);
+  return result;
+}
+
 std::string hmac(Hash hash, std::string_view key, std::string_view data) {
   std::string result(size_of(hash), '\0');
   ENSURE(HMAC(algorithm_of(hash), never_null(key).data(), static_cast<int>(key.size()), octets(data), data.size(),

@@ -13,6 +13,7 @@ enum class Hash : uint8_t { sha256, sha512 };
 constexpr size_t size_of(Hash hash) { return hash == Hash::sha256 ? 32 : 64; }
 
 std::string digest(Hash hash, std::string_view data);
+std::string md5(std::string_view data);  // only as a checksum
 std::string hmac(Hash hash, std::string_view key, std::string_view data);
 // PBKDF2. The result has size_of(hash) bytes.
 std::string salted_password(Hash hash, std::string_view password, std::string_view salt, int32_t iterations);

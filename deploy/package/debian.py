@@ -28,6 +28,7 @@ LICENCES = {
     "re2": "BSD-3-Clause",
     "snappy": "BSD-3-Clause",
     "spdlog": "MIT",
+    "tinyxml2": "Zlib",
     "xxhash": "BSD-2-Clause",
     "yaml-cpp": "MIT",
     "zlib": "Zlib",

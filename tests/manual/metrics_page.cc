@@ -134,6 +134,7 @@ std::string broker_page(bool with_strimzi) {
                           raft::NodeStatus::Follower::Kind::observer}) {
     quorum.followers.push_back({.member = {.node = self, .directory = {}}, .kind = kind});
   }
+  const objects::ObjectMetrics object_store;
   app::MetricSources sources{
       .storage = &storage,
       .coordinator = &coordinator,
@@ -153,7 +154,8 @@ std::string broker_page(bool with_strimzi) {
       .load = {.cpu_permille = 0, .minute = metadata::UsageRates()},
       .topics = {{.topic = "payments"}},
       .lags = {.rows = {{.group = "billing", .topic = "payments", .partition = PartitionIndex{0}}}},
-      .version = "1"};
+      .version = "1",
+      .object_store = &object_store};
   if (with_strimzi) {
     sources.rows = {{.id = {"payments", PartitionIndex{0}}, .summary = {.leads = true}}};
   }

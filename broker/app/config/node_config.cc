@@ -11,6 +11,7 @@
 #include "broker/base/host_port.h"
 #include "broker/metadata/config/metadata_config.h"
 #include "broker/metadata/image/listener.h"
+#include "broker/objects/objects_config.h"
 #include "broker/properties/process_config.h"
 #include "broker/properties/properties.h"
 #include "broker/security/security_config.h"
@@ -309,6 +310,15 @@ Status read_security(NodeConfig& config) {
   return ok();
 }
 
+Status read_object_store(NodeConfig& config) {
+  TRY_ASSIGN(config.object_store, objects::read_settings(config.values));
+  if (!config.object_store && config.values.contains(objects::kBucket.name)) {
+    config.warnings.push_back(std::string(objects::kBucket.name) + " has no effect, because " +
+                              std::string(objects::kEnable.name) + " is false");
+  }
+  return ok();
+}
+
 Status read_all(io::FileSystem& fs, const ConfigSources& sources, NodeConfig& config) {
   Problems problems;
   TRY_ASSIGN(const std::vector<Setting> settings, collect(fs, sources, config, problems));
@@ -327,6 +337,7 @@ Status read_all(io::FileSystem& fs, const ConfigSources& sources, NodeConfig& co
     problems.add(std::string(properties::kHttpListener.name) + ": " + http.error().context);
   }
   problems.add(read_rpc(config));
+  problems.add(read_object_store(config));
   TRY(problems.outcome());
   TRY(read_security(config));
   config.cluster_id = config_string(config.values, properties::kClusterId);

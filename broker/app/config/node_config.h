@@ -11,6 +11,7 @@
 #include "broker/base/strong_id.h"
 #include "broker/io/file_system.h"
 #include "broker/metadata/image/cluster_image.h"
+#include "broker/objects/settings.h"
 #include "broker/security/settings.h"
 #include "broker/server/server.h"
 
@@ -34,6 +35,7 @@ struct ConfigSources {
 struct NodeConfig {
   ConfigValues values;  // normalized; only properties that were set, and no secrets
   security::Settings security;
+  std::optional<objects::Settings> object_store;
   std::vector<std::string> warnings;  // to be logged once
   BrokerId id;
   std::string data_dir;

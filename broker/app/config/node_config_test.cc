@@ -174,14 +174,18 @@ TEST_F(NodeConfigTest, older_names_of_properties_work_and_the_newer_ones_beat_th
 TEST_F(NodeConfigTest, what_asks_for_protection_or_a_place_of_data_that_is_not_there_is_refused) {
   EXPECT_NE(refusal({"authorizer.class.name=Mine"}).find("StandardAuthorizer"), std::string::npos);
   for (const char* wrong : {"principal.builder.class=Mine", "process.roles=controller", "metadata.log.dir=/m",
-                            "remote.log.storage.system.enable=true", "controller.quorum.bootstrap.servers=a:9093",
-                            "client.quota.callback.class=Mine"}) {
+                            "controller.quorum.bootstrap.servers=a:9093", "client.quota.callback.class=Mine"}) {
     EXPECT_NE(refusal({wrong}).find("; remove the property to start the broker"), std::string::npos) << wrong;
   }
   for (const char* harmless : {"authorizer.class.name=", "process.roles=broker,controller",
                                "security.inter.broker.protocol=PLAINTEXT", "remote.log.storage.system.enable=false"}) {
     EXPECT_EQ(refusal({harmless}), "accepted") << harmless;
   }
+}
+
+TEST_F(NodeConfigTest, tiered_storage_as_apache_kafka_configures_it_is_refused) {
+  const std::string why = refusal({"remote.log.storage.system.enable=true", "remote.log.storage.manager.class.name=A"});
+  EXPECT_NE(why.find("millrace.s3.bucket is missing"), std::string::npos) << why;
 }
 
 TEST_F(NodeConfigTest, a_listener_of_a_protocol_that_does_not_exist_is_refused) {

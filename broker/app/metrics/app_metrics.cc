@@ -208,6 +208,7 @@ std::string metrics_page(const MetricSources& sources) {
              "Missing part of the disk space that the broker reserves for the metadata log, in bytes. While it is not "
              "0, the disk is full and partitions accept no records.",
              static_cast<double>(sources.reserve_missing_bytes));
+  add_object_store(page, sources);
   add_server(page, *sources.server, sources.handlers);
   add_request_stages(page, sources);
   add_quotas(page, sources);

@@ -11,6 +11,7 @@
 #include "broker/groups/coordinator_metrics.h"
 #include "broker/groups/host/group_lag.h"
 #include "broker/metadata/image/cluster_image.h"
+#include "broker/objects/object_metrics.h"
 #include "broker/raft/node/node.h"
 #include "broker/replication/partition_types.h"
 #include "broker/replication/replication_metrics.h"
@@ -70,6 +71,7 @@ struct MetricSources {
   bool is_isolated = false;
   std::string version;
   std::function<void(Page&)> add_security{};
+  const objects::ObjectMetrics* object_store = nullptr;  // null without an object store
 };
 
 // Metrics of the broker's role in the cluster: app_metrics_cluster.cc.
@@ -82,6 +84,8 @@ void add_request_stages(Page& page, const MetricSources& sources);
 // Lag of consumer groups: app_metrics_groups.cc. The second function uses the names of Kafka Exporter.
 void add_group_lag(Page& page, const coordinator::GroupLags& lags);
 void add_exporter_groups(Page& page, const coordinator::GroupLags& lags);
+// The object store, if there is one: app_metrics_objects.cc.
+void add_object_store(Page& page, const MetricSources& sources);
 // The same values under the names that dashboards and alerts for Strimzi use: app_metrics_strimzi.cc.
 void add_strimzi(Page& page, const MetricSources& sources);
 

@@ -12,6 +12,7 @@
 #include "broker/app/node/await.h"
 #include "broker/app/node/broker_status.h"
 #include "broker/app/node/gate.h"
+#include "broker/app/node/node_objects.h"
 #include "broker/app/node/peer_network.h"
 #include "broker/control/load_meter.h"
 #include "broker/io/posix/boot_id.h"
@@ -39,6 +40,7 @@ struct Node::State {
   Status open_server();
   void open_load_meter();
   Status open_quorum();
+  metadata::BrokerLoad reported_load() const;
   std::string metrics() const;
   Status stop();
 
@@ -56,6 +58,7 @@ struct Node::State {
       broker,
       {.refusal = [this] { return peers.refusal(); }, .keys_digest = [this] { return security.keys_digest(); }}};
   std::unique_ptr<control::LoadMeter> load_meter;
+  std::unique_ptr<NodeObjects> object_store;  // null without one
   std::vector<std::unique_ptr<EpollEventLoop>> reactors;
   std::optional<Gate> accepting;     // blocks the loop that accepts connections
   mutable TopicTotals topic_totals;  // each scrape updates them
@@ -87,6 +90,9 @@ Status Node::State::open() {
   TRY_ASSIGN(load, EpollEventLoop::start("load"));
   TRY(open_server());
   open_load_meter();
+  if (config.object_store) {
+    TRY_ASSIGN(object_store, NodeObjects::open(config, fs, clock, random, *load));
+  }
   TRY(open_quorum());
   TRY_ASSIGN(
       http,
@@ -99,7 +105,7 @@ Status Node::State::open() {
            .slow = [this] { return slow_page(*broker.clients.server, config.id, clock); },
            .plan = [this](auto brokers) { return plan_page(std::bind_front(&BrokerStatus::ask, &status), brokers); },
            .wrap = security.http_wrapper()}));
-  broker.join(peers.at().port, [this] { return load_meter->load(); });
+  broker.join(peers.at().port, [this] { return reported_load(); });
   return ok();
 }
 
@@ -146,6 +152,12 @@ Status Node::State::open_quorum() {
   return peers.listen(status);
 }
 
+metadata::BrokerLoad Node::State::reported_load() const {
+  metadata::BrokerLoad result = load_meter->load();
+  if (object_store) result.object_store_problem = object_store->problem();
+  return result;
+}
+
 std::string Node::State::metrics() const {
   server::Server& server = *broker.clients.server;
   control::MetadataQuorum& quorum = *broker.quorum.member;
@@ -166,9 +178,10 @@ std::string Node::State::metrics() const {
                         .quorum = quorum.node().status(),
                         .image = broker.images.load(),
                         .partitions = {},
-                        .load = load_meter->load(),
+                        .load = reported_load(),
                         .version = kBuildVersion};
   sources.add_security = [this](Page& page) { security.add_metrics(page); };
+  if (object_store) sources.object_store = &object_store->metrics();
   sources.is_controller = quorum.host().is_active();
   if (broker.is_serving()) {
     replication::PartitionManager& partitions = *broker.replicas.partitions;
@@ -214,6 +227,7 @@ Status Node::State::stop() {
   }
   Status closed = broker.close();
   broker.destroy();
+  object_store.reset();
   peers.close_port();
   return closed;
 }

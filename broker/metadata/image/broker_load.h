@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 
 namespace millrace::metadata {
 
@@ -29,6 +30,8 @@ struct BrokerLoad {
   std::optional<UsageRates> minute{};
   std::optional<UsageRates> recent{};   // over the last 15 seconds
   std::optional<uint64_t> log_bytes{};  // of its replicas; a broker that reports it also reports PartitionLoad
+  // Why the last check of the object store failed. "": it passed; none: there is no store, or no result yet.
+  std::optional<std::string> object_store_problem{};
 
   friend bool operator==(const BrokerLoad&, const BrokerLoad&) = default;
 };

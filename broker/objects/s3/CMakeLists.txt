@@ -1,0 +1,10 @@
+find_package(nlohmann_json REQUIRED)
+find_package(tinyxml2 REQUIRED)
+broker_library(objects/s3 COLD
+  SRCS
+    client_pool.cc connection.cc credential_cache.cc credential_source.cc documents.cc failures.cc http_client.cc
+    s3_client.cc s3_store.cc signature.cc
+  TESTS credential_source_test.cc http_client_test.cc s3_store_test.cc signature_test.cc
+  DEPS io/posix objects tls
+  TEST_DEPS io/sim
+  LIBS nlohmann_json::nlohmann_json PkgConfig::httplib tinyxml2::tinyxml2)

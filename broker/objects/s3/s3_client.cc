@@ -1,0 +1,145 @@
+#include "broker/objects/s3/s3_client.h"
+
+#include <algorithm>
+#include <charconv>
+#include <utility>
+
+#include "broker/objects/s3/documents.h"
+#include "broker/objects/s3/failures.h"
+#include "broker/objects/s3/signature.h"
+#include "broker/tls/base64.h"
+#include "broker/tls/crypto.h"
+
+namespace millrace::objects {
+namespace {
+
+constexpr size_t kListingBytesMax = size_t{8} << 20;  // 1,000 keys of 1,024 escaped bytes
+
+bool has_error_code(const HttpResponse& response, std::string_view code) {
+  const std::optional<ErrorDocument> error = read_error(response.body.text());
+  return error && error->code == code;
+}
+
+// S3 can report an error with the status 200.
+bool is_success(const HttpResponse& response) {
+  return (response.status == 200 || response.status == 204) && !read_error(response.body.text());
+}
+
+// Whether the body is the requested range, or the part of it that the object has.
+bool is_range(const HttpResponse& response, ByteRange range) {
+  const size_t size = response.body.size();
+  if (size > range.size) return false;
+  if (response.status == 200) {  // a server may send the whole object if the range covers it
+    return range.position == 0 && response.headers.contains("etag") &&
+           response.header("content-length") == std::to_string(size);
+  }
+  if (response.status != 206 || size == 0) return false;
+  const uint64_t end = range.position + size;
+  const std::string expected = "bytes " + std::to_string(range.position) + "-" + std::to_string(end - 1) + "/";
+  const std::string told = response.header("content-range");
+  return size == range.size ? told.starts_with(expected) : told == expected + std::to_string(end);
+}
+
+}  // namespace
+
+HttpRequest S3Client::request_for(const char* method, const std::string& key) const {
+  HttpRequest request{.method = method, .url = context_.settings.bucket_url};
+  request.url.target += percent_encoded(context_.settings.prefix + key, "/");
+  return request;
+}
+
+Status S3Client::put(const std::string& key, const Bytes& content) {
+  HttpRequest request = request_for("PUT", key);
+  request.body = content;
+  // All stores verify this checksum, unlike the newer ones.
+  request.headers = {{"content-md5", tls::to_base64(tls::md5(content.text()))},
+                     {"content-type", "application/octet-stream"}};
+  // A web server that is no store may accept any request, but it sends no ETag for a PUT.
+  return call(Operation::put, request,
+              [](const HttpResponse& response) { return is_success(response) && response.headers.contains("etag"); });
+}
+
+Result<Bytes> S3Client::get(const std::string& key, ByteRange range) {
+  HttpRequest request = request_for("GET", key);
+  request.headers["range"] =
+      "bytes=" + std::to_string(range.position) + "-" + std::to_string(range.position + range.size - 1);
+  request.response_bytes_max = std::max(request.response_bytes_max, range.size);
+  Bytes bytes;
+  TRY(call(Operation::get, request, [&](const HttpResponse& response) {
+    if (!is_range(response, range)) return response.status == 416;  // the object ends before the range
+    bytes = response.body;
+    return true;
+  }));
+  return bytes;
+}
+
+Result<Listing> S3Client::list(const std::string& prefix, const std::string& page) {
+  const std::string& own_prefix = context_.settings.prefix;
+  const std::string whole_prefix = own_prefix + prefix;
+  std::map<std::string, std::string> parameters{{"list-type", "2"}, {"prefix", whole_prefix}};
+  if (!page.empty()) parameters["continuation-token"] = page;
+  HttpRequest request{.method = "GET", .url = context_.settings.bucket_url, .response_bytes_max = kListingBytesMax};
+  if (request.url.target != "/") request.url.target.pop_back();
+  request.url.target += "?" + canonical_query(parameters);
+  std::optional<Listing> listing;
+  TRY(call(Operation::list, request, [&](const HttpResponse& response) {
+    listing = response.status == 200 ? read_listing(response.body.text()) : std::nullopt;
+    return listing && (page.empty() || listing->next_page != page) &&
+           std::all_of(listing->entries.begin(), listing->entries.end(),
+                       [&](const Listing::Entry& entry) { return entry.key.starts_with(whole_prefix); });
+  }));
+  for (Listing::Entry& entry : listing->entries) entry.key.erase(0, own_prefix.size());
+  return *std::move(listing);
+}
+
+// Google Cloud Storage answers 404 for a missing object.
+Status S3Client::remove(const std::string& key) {
+  return call(Operation::remove, request_for("DELETE", key), [](const HttpResponse& response) {
+    return is_success(response) || (response.status == 404 && has_error_code(response, "NoSuchKey"));
+  });
+}
+
+Status S3Client::call(Operation operation, const HttpRequest& request, const Accept& accept) {
+  using Remedy = Failure::Remedy;
+  const RetryLimits& limits = context_.retries;
+  const TimePoint deadline = context_.clock.now() + limits.time;
+  Duration backoff = limits.first_backoff;
+  bool has_replaced_credentials = false;
+  for (int attempt = 1;; ++attempt, backoff *= 2) {
+    TRY_ASSIGN(const Credentials credentials, context_.credentials.get());
+    const Result<HttpResponse> response = send(operation, request, credentials);
+    if (response && accept(*response)) return ok();
+    const Failure failure =
+        response ? failure_of(*response, context_.settings, credentials)
+                 : Failure{response.error(), response.error().code == Errc::io ? Remedy::retry : Remedy::none};
+    if (failure.error.code != Errc::not_found) context_.metrics.of(operation).failed_requests.add();
+    const bool needs_credentials = failure.remedy == Remedy::new_credentials ||
+                                   (failure.remedy == Remedy::recent_credentials && !context_.credentials.is_recent());
+    if (needs_credentials && !std::exchange(has_replaced_credentials, true)) {
+      TRY_ASSIGN(const Credentials replacement, context_.credentials.replace(credentials));
+      if (replacement != credentials) continue;
+    }
+    const Duration pause =
+        backoff / 2 + Duration(context_.random.below(static_cast<uint64_t>(backoff.count()) / 2 + 1));
+    if (failure.remedy != Remedy::retry || attempt >= limits.attempts || context_.clock.now() + pause > deadline) {
+      return failure.error;
+    }
+    if (context_.stop.wait(pause)) return Error{Errc::shutting_down, "the broker is stopping"};
+  }
+}
+
+Result<HttpResponse> S3Client::send(Operation operation, HttpRequest request, const Credentials& credentials) {
+  ObjectMetrics& metrics = context_.metrics;
+  sign(request, credentials, context_.settings.region, context_.clock.wall_ms());
+  const TimePoint began = context_.clock.now();
+  Result<HttpResponse> response = http_.send(request);
+  metrics.of(operation).requests.add();
+  metrics.of(operation).durations.record(context_.clock.now() - began);
+  if (response) {
+    metrics.sent_bytes.add(request.body.size());
+    metrics.received_bytes.add(response->body.size());
+  }
+  return response;
+}
+
+}  // namespace millrace::objects

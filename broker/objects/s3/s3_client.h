@@ -1,0 +1,55 @@
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "broker/io/random.h"
+#include "broker/objects/object_metrics.h"
+#include "broker/objects/object_store.h"
+#include "broker/objects/s3/credential_cache.h"
+#include "broker/objects/s3/http_client.h"
+#include "broker/objects/settings.h"
+
+namespace millrace::objects {
+
+struct RetryLimits {
+  int attempts = 8;
+  Duration first_backoff = std::chrono::milliseconds(50);  // it doubles with each attempt, and has jitter
+  Duration time = std::chrono::seconds(15);                // no attempt begins later
+};
+
+// What all clients of a store share.
+struct S3Context {
+  const Settings& settings;
+  HttpOptions http;
+  RetryLimits retries;
+  const Clock& clock;
+  io::Random& random;
+  CredentialCache& credentials;
+  ObjectMetrics& metrics;
+  const StopSignal& stop;
+};
+
+// The operations of ObjectStore as blocking calls on one connection. For one thread.
+class S3Client {
+ public:
+  explicit S3Client(const S3Context& context) : context_(context), http_(context.http, context.clock, context.stop) {}
+
+  Status put(const std::string& key, const Bytes& content);
+  Result<Bytes> get(const std::string& key, ByteRange range);
+  Result<Listing> list(const std::string& prefix, const std::string& page);
+  Status remove(const std::string& key);
+
+ private:
+  // Returns whether the response is the expected one.
+  using Accept = std::function<bool(const HttpResponse&)>;
+
+  HttpRequest request_for(const char* method, const std::string& key) const;
+  Status call(Operation operation, const HttpRequest& request, const Accept& accept);
+  Result<HttpResponse> send(Operation operation, HttpRequest request, const Credentials& credentials);
+
+  const S3Context& context_;
+  HttpClient http_;
+};
+
+}  // namespace millrace::objects

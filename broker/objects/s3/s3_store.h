@@ -1,0 +1,30 @@
+#pragma once
+
+#include <memory>
+
+#include "broker/objects/s3/credential_source.h"
+#include "broker/objects/s3/s3_client.h"
+
+namespace millrace::objects {
+
+struct S3Options {
+  Settings settings;
+  Environment environment;
+  io::FileSystem* fs = nullptr;
+  const Clock* clock = nullptr;
+  io::Random* random = nullptr;
+  ObjectMetrics* metrics = nullptr;
+
+  HttpOptions http{};  // its CA file is taken from the settings
+  RetryLimits retries{};
+  Duration credentials_pause = std::chrono::seconds(1);
+  // Reads have threads of their own, so that they never wait behind uploads. These limits apply to each kind.
+  size_t threads_max = 8;
+  size_t waiting_max = 1024;
+};
+
+// Opens a bucket in Amazon S3 or a compatible store. It does not wait for the store or for credentials. Destroying the
+// store ends all its calls, and waits for their callbacks.
+Result<std::unique_ptr<ObjectStore>> open_s3_store(S3Options options);
+
+}  // namespace millrace::objects
