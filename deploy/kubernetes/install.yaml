@@ -266,6 +266,42 @@ spec:
                 properties:
                   mode: {type: string, enum: ["Off", Advise, Auto], default: Auto, description: "What happens about an imbalance.\n- `Off` moves no partitions, not even to new brokers. Write it in quotes, because YAML reads a bare Off as false.\n- `Advise` only reports the planned moves in `status.balancing`.\n- `Auto` also carries them out."}
                   afterSeconds: {type: integer, format: int32, minimum: 0, maximum: 86400, default: 300, description: "Number of seconds for which an imbalance must last before `Auto` mode moves partitions. New brokers are filled at once, and the wait is at most 30 seconds while a broker's CPU is saturated."}
+              objectStorage:
+                description: "A bucket in Amazon S3 or a compatible object store. The brokers check that they can use it, and the condition `ObjectStorageReady` shows the result. They do not store records in it yet. A change restarts the brokers, one at a time."
+                type: object
+                required: [bucket, credentials]
+                x-kubernetes-validations:
+                - {rule: "has(self.endpoint) || has(self.region)", message: "set region for Amazon S3, or endpoint for another store"}
+                properties:
+                  bucket: {type: string, minLength: 3, maxLength: 222, description: "Name of the bucket, which must exist."}
+                  prefix: {type: string, maxLength: 256, description: "Prefix of all keys that the cluster uses, such as `kafka/orders`."}
+                  endpoint: {type: string, minLength: 1, maxLength: 300, description: "URL of the object store, without the bucket, such as `https://storage.googleapis.com`. Leave it out for Amazon S3."}
+                  region: {type: string, minLength: 1, maxLength: 64, description: "Region of the bucket. It is required for Amazon S3. With `endpoint`, it defaults to `us-east-1`."}
+                  addressing: {type: string, enum: [auto, path, virtual-host], description: "Where requests name the bucket. Defaults to `auto`.\n- `path` names it in the path of the URL.\n- `virtual-host` names it in the host name.\n- `auto` uses `virtual-host` if `endpoint` is not set and the bucket's name allows it, and `path` otherwise."}
+                  caSecretRef:
+                    description: "Secret in the cluster's namespace that has CA certificates under the key `ca.crt`. Brokers verify `endpoint` and `credentials.stsEndpoint` with these CAs instead of the system's."
+                    type: object
+                    required: [name]
+                    properties:
+                      name: {type: string, minLength: 1, maxLength: 253, description: "Name of the Secret."}
+                  credentials:
+                    description: "Source of the brokers' credentials. Brokers never fall back to another source."
+                    type: object
+                    required: [type]
+                    x-kubernetes-validations:
+                    - {rule: "has(self.secretRef) == (self.type == 'secret')", message: "the field secretRef and the type secret need each other"}
+                    - {rule: "has(self.roleARN) == (self.type == 'web-identity')", message: "the field roleARN and the type web-identity need each other"}
+                    - {rule: "!has(self.stsEndpoint) || self.type == 'web-identity'", message: "stsEndpoint needs type web-identity"}
+                    properties:
+                      type: {type: string, maxLength: 20, enum: [secret, web-identity, pod-identity, environment], description: "Kind of source.\n- `secret` reads the Secret that `secretRef` names.\n- `web-identity` exchanges a token of the brokers' service account for temporary credentials (IRSA).\n- `pod-identity` gets temporary credentials from EKS Pod Identity.\n- `environment` reads the variables `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`, which you set in `template.pod`, or in the shell that starts a local cluster."}
+                      secretRef:
+                        description: "Secret in the cluster's namespace with the keys `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and, optionally, `AWS_SESSION_TOKEN`. Brokers use new values without a restart."
+                        type: object
+                        required: [name]
+                        properties:
+                          name: {type: string, minLength: 1, maxLength: 253, description: "Name of the Secret."}
+                      roleARN: {type: string, minLength: 1, maxLength: 2048, description: "ARN of the IAM role that the brokers assume. The role must trust the service account `CLUSTER-kafka` with the audience `sts.amazonaws.com`."}
+                      stsEndpoint: {type: string, minLength: 1, maxLength: 300, description: "URL of the security token service. Defaults to the one of AWS in `region`, unless `endpoint` names another store."}
               metrics:
                 description: "Settings for the brokers' Prometheus metrics."
                 type: object
@@ -391,7 +427,7 @@ spec:
             properties:
               observedGeneration: {type: integer, format: int64, description: "The `metadata.generation` that this status describes. It is -1 until the operator has seen the resource."}
               conditions:
-                description: "Conditions of the cluster. Each has the following meaning when it is true.\n- `Ready`: All brokers are ready, and all partitions can be read and written.\n- `Available`: All partitions are serving clients, although a broker may be restarting.\n- `Progressing`: The operator is making a change, or replicas are catching up.\n- `Reconciling`: The cluster does not match its spec yet.\n- `Stalled`: The cluster cannot reach its spec until you intervene.\n- `Warning`: Something needs attention, but does not block the operator.\n- `UpdateAvailable`: The operator was upgraded, and a rolling restart would update the broker pods."
+                description: "Conditions of the cluster. Each has the following meaning when it is true.\n- `Ready`: All brokers are ready, and all partitions can be read and written.\n- `Available`: All partitions are serving clients, although a broker may be restarting.\n- `Progressing`: The operator is making a change, or replicas are catching up.\n- `Reconciling`: The cluster does not match its spec yet.\n- `Stalled`: The cluster cannot reach its spec until you intervene.\n- `Warning`: Something needs attention, but does not block the operator.\n- `ObjectStorageReady`: All running brokers can use the bucket. It is present only with `spec.objectStorage`.\n- `UpdateAvailable`: The operator was upgraded, and a rolling restart would update the broker pods."
                 type: array
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]

@@ -13,6 +13,7 @@
 #include "operator/api/condition.h"
 #include "operator/api/listener.h"
 #include "operator/api/namespace_prefixes.h"
+#include "operator/api/object_storage.h"
 #include "operator/kube/object.h"
 
 // The types for crds/kafkaclusters.yaml. visit_fields() lists the members of each struct for readers and writers. Its
@@ -150,6 +151,7 @@ struct KafkaClusterSpec {
   std::string version;
   std::string image;
   Storage storage;
+  std::optional<ObjectStorage> object_storage;
   std::vector<ListenerSpec> listeners;
   Config config;
   std::optional<Resources> resources;
@@ -171,16 +173,16 @@ struct KafkaClusterSpec {
 };
 template <class Visitor, SameBut<KafkaClusterSpec> S>
 void visit_fields(Visitor& visit, S& spec) {
-  auto& [replicas, version, image, storage, listeners, config, resources, rack, autoscaling, balancing, metrics,
-         pod_monitor, pod_disruption_budget, network_policy, maintenance_windows, topic_namespaces, user_namespaces,
-         namespace_prefixes, authorization, certificates, broker_tls, merged_over] = spec;
+  auto& [replicas, version, image, storage, object_storage, listeners, config, resources, rack, autoscaling, balancing,
+         metrics, pod_monitor, pod_disruption_budget, network_policy, maintenance_windows, topic_namespaces,
+         user_namespaces, namespace_prefixes, authorization, certificates, broker_tls, merged_over] = spec;
   visit("replicas", replicas), visit("version", version), visit("image", image), visit("storage", storage);
   visit("listeners", listeners), visit("config", config), visit("resources", resources), visit("rack", rack);
   visit("autoscaling", autoscaling), visit("metrics", metrics), visit("topicNamespaces", topic_namespaces);
   visit("podMonitor", pod_monitor), visit("podDisruptionBudget", pod_disruption_budget);
   visit("networkPolicy", network_policy), visit("maintenanceWindows", maintenance_windows);
   visit("userNamespaces", user_namespaces), visit("namespacePrefixes", namespace_prefixes);
-  visit("authorization", authorization), visit("balancing", balancing);
+  visit("authorization", authorization), visit("balancing", balancing), visit("objectStorage", object_storage);
   visit("certificates", certificates), visit("brokerTls", broker_tls), visit("template", merged_over);
 }
 

@@ -31,6 +31,23 @@ bool is_service_name(const std::string& name) {
   return !begins_with_digit && name.find('.') == std::string::npos;
 }
 
+void check_object_storage(const ObjectStorage& storage, std::vector<Problem>& problems) {
+  const std::string at = "/spec/objectStorage";
+  const StorageCredentials& credentials = storage.credentials;
+  if (storage.endpoint.empty() && storage.region.empty()) {
+    problems.push_back({at, "set region for Amazon S3, or endpoint for another store"});
+  }
+  if (credentials.secret_ref.has_value() != (credentials.type == kFromSecret)) {
+    problems.push_back({at + "/credentials", "the field secretRef and the type secret need each other"});
+  }
+  if (credentials.role_arn.empty() == (credentials.type == kFromWebIdentity)) {
+    problems.push_back({at + "/credentials", "the field roleARN and the type web-identity need each other"});
+  }
+  if (!credentials.sts_endpoint.empty() && credentials.type != kFromWebIdentity) {
+    problems.push_back({at + "/credentials", "stsEndpoint needs type web-identity"});
+  }
+}
+
 void check_cluster(const kube::Object& after, const kube::Object* before, std::vector<Problem>& problems) {
   if (after.name().size() > kClusterNameMax) {
     problems.push_back(
@@ -76,6 +93,7 @@ void check_cluster(const kube::Object& after, const kube::Object* before, std::v
   KafkaClusterSpec spec;
   read_spec(after.json()["spec"], spec);
   for (Problem& problem : listener_problems(after.name(), spec)) problems.push_back(std::move(problem));
+  if (spec.object_storage) check_object_storage(*spec.object_storage, problems);
 }
 
 void check_topic(const kube::Object& after, const kube::Object* before, std::vector<Problem>& problems) {

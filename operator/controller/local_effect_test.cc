@@ -140,6 +140,8 @@ TEST(LocalEffect, every_field_of_the_schema_does_something_is_refused_or_is_name
   outside["listeners"][0]["type"] = "loadbalancer";
   Json on_nodes = base;
   on_nodes["listeners"][0]["type"] = "nodeport";
+  Json with_bucket = base;
+  with_bucket["objectStorage"] = {{"bucket", "kafka"}, {"region", "a"}, {"credentials", {{"type", "environment"}}}};
   const struct {
     const char* field;
     Json value;
@@ -216,6 +218,16 @@ TEST(LocalEffect, every_field_of_the_schema_does_something_is_refused_or_is_name
       {"/autoscaling/downAfterSeconds", 5, "planned"},
       {"/balancing/mode", "Advise", "planned"},
       {"/balancing/afterSeconds", 5, "planned"},
+      {"/objectStorage/bucket", "other", "effect"},
+      {"/objectStorage/prefix", "a", "effect"},
+      {"/objectStorage/endpoint", "https://example.com", "effect"},
+      {"/objectStorage/region", "other", "effect"},
+      {"/objectStorage/addressing", "path", "effect"},
+      {"/objectStorage/caSecretRef/name", "a", "refused effect"},
+      {"/objectStorage/credentials/type", "pod-identity", "refused effect"},
+      {"/objectStorage/credentials/secretRef/name", "a", "refused effect"},
+      {"/objectStorage/credentials/roleARN", "a", "refused effect"},
+      {"/objectStorage/credentials/stsEndpoint", "https://example.com", "refused effect"},
       {"/metrics/strimziCompatible", true, "effect"},
       {"/podMonitor/enabled", false, "named"},
       {"/podMonitor/labels", {{"a", "b"}}, "named"},
@@ -238,6 +250,7 @@ TEST(LocalEffect, every_field_of_the_schema_does_something_is_refused_or_is_name
     const bool is_outside = std::count(field.begin(), field.end(), '/') > 3;
     const Json& without = field.starts_with("/storage/") && field != "/storage/type" ? claims
                           : field.ends_with("nodeAddress")                           ? on_nodes
+                          : field.starts_with("/objectStorage/")                     ? with_bucket
                           : is_outside                                               ? outside
                                                                                      : base;
     Json with = without;
@@ -249,8 +262,16 @@ TEST(LocalEffect, every_field_of_the_schema_does_something_is_refused_or_is_name
     }
     if (field == "/storage/autoGrow/atPercent") with["storage"]["autoGrow"]["maxSize"] = "2Gi";
     if (field.starts_with("/authorization")) with["authorization"]["enabled"] = true;
-    if (field.ends_with("caSecretRef/name")) with["listeners"][0]["authentication"][0]["type"] = "tls";
-    if (field.ends_with("Ref/name") || field.ends_with("dnsNames/0")) with["listeners"][0]["tls"] = true;
+    if (field.starts_with("/objectStorage/")) {
+      Json& credentials = with["objectStorage"]["credentials"];
+      if (credentials.contains("secretRef")) credentials["type"] = "secret";
+      if (field.ends_with("roleARN") || field.ends_with("stsEndpoint")) {
+        credentials.update({{"type", "web-identity"}, {"roleARN", "a"}});
+      }
+    } else {
+      if (field.ends_with("caSecretRef/name")) with["listeners"][0]["authentication"][0]["type"] = "tls";
+      if (field.ends_with("Ref/name") || field.ends_with("dnsNames/0")) with["listeners"][0]["tls"] = true;
+    }
     Json& first = with["listeners"][0];
     const auto is_in = [&](const char* part) { return field.find(part) != std::string::npos; };
     if (is_in("File") || is_in("/oauth/") || is_in("/ingress/")) first["tls"] = true;

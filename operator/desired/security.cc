@@ -7,6 +7,7 @@
 #include "operator/desired/keys.h"
 #include "operator/desired/metadata.h"
 #include "operator/desired/names.h"
+#include "operator/desired/pod_parts.h"
 
 namespace millrace::desired {
 namespace {
@@ -105,12 +106,6 @@ api::Config security_properties(const api::KafkaCluster& cluster) {
   return config;
 }
 
-void mount(Json volume, const char* path, Json& pod) {
-  pod["spec"]["containers"][0]["volumeMounts"].push_back(
-      {{"name", volume["name"]}, {"mountPath", path}, {"readOnly", true}});
-  pod["spec"]["volumes"].push_back(std::move(volume));
-}
-
 // With this token the brokers read the keys that sign the tokens of clients. Their account has no other right.
 Json token_volume() {
   return Json::parse(R"({"name": "millrace-token", "projected": {"sources": [
@@ -178,10 +173,7 @@ std::string dropped_security_setting(const api::KafkaCluster& cluster) {
 void add_security(const api::KafkaCluster& followed, Json& pod) {
   if (broker_tls_of(followed) == BrokerTls::disabled) return;
   pod["metadata"]["annotations"][std::string(kBrokerTls)] = to_string(broker_tls_of(followed));
-  Json& arguments = pod["spec"]["containers"][0]["args"];
-  for (const auto& [name, value] : security_properties(followed)) {
-    arguments.insert(arguments.end(), {"--set", std::string(name).append("=").append(value)});
-  }
+  for (const auto& [name, value] : security_properties(followed)) set_property(name, value, pod);
   mount({{"name", "millrace-keys"}, {"secret", {{"secretName", keys_secret_name(followed.name)}}}}, kKeysPath, pod);
   if (std::any_of(followed.listeners.begin(), followed.listeners.end(),
                   [](const api::ListenerSpec& listener) { return offers(listener, api::kByServiceAccount); })) {

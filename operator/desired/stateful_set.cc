@@ -4,6 +4,7 @@
 #include "operator/desired/external.h"
 #include "operator/desired/metadata.h"
 #include "operator/desired/names.h"
+#include "operator/desired/object_storage.h"
 #include "operator/desired/quorum.h"
 #include "operator/desired/security.h"
 #include "operator/kube/text_hash.h"
@@ -178,6 +179,7 @@ Json pod_template(const api::KafkaCluster& cluster, const Defaults& defaults, co
     made["spec"]["topologySpreadConstraints"] = spread(cluster);
   }
   add_security(cluster, made);
+  add_object_storage(cluster, made);
   if (cluster.merged_over.pod) made = merged(std::move(made), cluster.merged_over.pod->json());
   if (!defaults.is_local && !cluster.object.annotation(kDefaults).empty()) add_default_requests(made);
   if (const std::string restart = cluster.object.annotation(kRestart); !restart.empty()) {

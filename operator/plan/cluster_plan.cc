@@ -16,6 +16,7 @@
 #include "operator/plan/cluster/cluster_health.h"
 #include "operator/plan/cluster/cluster_live.h"
 #include "operator/plan/cluster/cluster_lost_node.h"
+#include "operator/plan/cluster/cluster_object_storage.h"
 #include "operator/plan/cluster/cluster_offsets.h"
 #include "operator/plan/cluster/cluster_quorum.h"
 #include "operator/plan/cluster/cluster_restart.h"
@@ -386,6 +387,7 @@ Plan plan_cluster(const api::KafkaCluster& given, const ClusterObserved& observe
   plan.conditions.push_back(moves ? *moves : progressing(is_outdated(seen, hash), is_leaving, is_ready));
   postponed.tell(plan, plan.conditions.back());
   tell_of_replicas(observed.kafka, plan, plan.conditions.back());
+  tell_of_object_storage(cluster, hash, observed, plan);
   warn_of_secrets_and_routes(cluster, observed, plan);
   warn_of_ignored(cluster, defaults, plan);
   if (!defaults.is_local) warn_of_unfitness(cluster, observed, plan);

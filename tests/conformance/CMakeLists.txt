@@ -52,11 +52,13 @@ conformance_test(three_brokers 300)
 conformance_test(transactions 600)
 set_tests_properties(conformance.released PROPERTIES RESOURCE_LOCK port_9092)  # its local clusters remember their ports
 
-# These take long, or need privileges, Go, Node.js or other shells.
+# These take long, or need privileges, Go, MinIO, Node.js or other shells.
 conformance_test(full_disk 120 slow)
 conformance_test(go_clients 900 slow)
 conformance_test(ip_families 120 slow)
 conformance_test(javascript_clients 600 slow)
+conformance_test(object_store 600 slow)
+set_tests_properties(conformance.object_store PROPERTIES RESOURCE_LOCK port_9092)
 conformance_test(other_shells 120 slow)
 conformance_test(quorum 600 slow)
 conformance_test(reassignment 600 slow)

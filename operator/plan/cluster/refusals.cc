@@ -4,6 +4,7 @@
 
 #include "broker/properties/properties.h"
 #include "operator/desired/desired.h"
+#include "operator/plan/cluster/cluster_object_storage.h"
 #include "operator/plan/cluster/cluster_security.h"
 #include "operator/plan/cluster_plan.h"
 
@@ -35,6 +36,7 @@ std::vector<SpecFault> faults(const api::KafkaCluster& cluster, const desired::D
                                          defaults.version + ": leave spec.version empty"});
   }
   add_security_faults(cluster, defaults, result);
+  add_object_storage_faults(cluster, defaults, result);
   for (const auto& [name, value] : cluster.config) {
     if (desired::is_reserved_property(name)) {
       result.push_back({kNotSupported, "spec.config sets " + name + ", which only the operator may set: remove it"});

@@ -42,6 +42,14 @@ spec:
   rack: {topologyKey: topology.kubernetes.io/zone}
   autoscaling: {mode: Advise, minReplicas: 3, maxReplicas: 9, networkCapacity: 125M}
   balancing: {mode: "Off", afterSeconds: 600}
+  objectStorage:
+    bucket: kafka
+    prefix: clusters/orders
+    endpoint: https://s3.example.com
+    region: eu-west-1
+    addressing: path
+    caSecretRef: {name: store-ca}
+    credentials: {type: web-identity, roleARN: "arn:aws:iam::123456789012:role/kafka", stsEndpoint: "https://sts.example.com"}
   podMonitor: {enabled: true, labels: {release: prometheus}}
   podDisruptionBudget: {enabled: false}
   networkPolicy: {labels: {team: a}}

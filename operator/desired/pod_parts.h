@@ -1,0 +1,23 @@
+#pragma once
+
+#include <nlohmann/json.hpp>
+#include <string>
+#include <utility>
+
+#include "operator/kube/object.h"
+
+// Additions to the broker's container in a pod template.
+namespace millrace::desired {
+
+inline void set_property(const std::string& name, const std::string& value, kube::Json& pod) {
+  kube::Json& arguments = pod["spec"]["containers"][0]["args"];
+  arguments.insert(arguments.end(), {"--set", name + "=" + value});
+}
+
+inline void mount(kube::Json volume, const char* path, kube::Json& pod) {
+  pod["spec"]["containers"][0]["volumeMounts"].push_back(
+      {{"name", volume["name"]}, {"mountPath", path}, {"readOnly", true}});
+  pod["spec"]["volumes"].push_back(std::move(volume));
+}
+
+}  // namespace millrace::desired

@@ -1,0 +1,72 @@
+#include "operator/plan/cluster/cluster_object_storage.h"
+
+#include "operator/plan/cluster_plan_test_support.h"
+
+namespace millrace::plan {
+namespace {
+
+class ObjectStorageStatus : public ClusterPlanTest {
+ protected:
+  ObjectStorageStatus() {
+    spec()["objectStorage"] = {{"bucket", "kafka"}, {"region", "r"}, {"credentials", {{"type", "pod-identity"}}}};
+    have_brokers(3);
+    settle();
+  }
+  void report(std::initializer_list<std::optional<std::string>> problems) {
+    size_t id = 0;
+    for (const auto& problem : problems) seen_.kafka.brokers[id++].load.object_store_problem = problem;
+  }
+  Condition condition() {
+    for (const Condition& one : plan().conditions) {
+      if (one.type == kObjectStorageReady) return one;
+    }
+    return {};
+  }
+};
+
+TEST_F(ObjectStorageStatus, is_true_only_if_all_running_brokers_have_passed_with_the_current_spec) {
+  report({"", "", std::nullopt});
+  EXPECT_EQ(condition().reason, "NotChecked");
+  seen_.kafka.brokers[2].fenced = true;
+  EXPECT_EQ(condition().status, ConditionStatus::yes);
+  seen_.kafka.no_controller = "none";
+  EXPECT_EQ(condition().reason, "NoReport");
+  seen_.kafka.no_controller.clear();
+  spec()["objectStorage"]["bucket"] = "other";
+  EXPECT_EQ(condition().reason, "RestartPending");
+  spec().erase("objectStorage");
+  EXPECT_EQ(condition().type, "");
+}
+
+TEST_F(ObjectStorageStatus, a_failure_is_a_warning_but_the_cluster_stays_ready) {
+  report({"", "cannot write objects: a", "cannot write objects: b"});
+  EXPECT_EQ(condition().status, ConditionStatus::no);
+  EXPECT_EQ(warning().message, "broker 1 cannot write objects: a; the check fails on brokers 1, 2");
+  EXPECT_EQ(ready().status, ConditionStatus::yes);
+}
+
+TEST_F(ObjectStorageStatus, only_a_change_is_news) {
+  report({"", "", ""});
+  object_["status"] = cluster_status(cluster(), seen_, plan(), defaults_);
+  object_["status"]["conditions"].push_back({{"type", kObjectStorageReady}, {"message", condition().message}});
+  EXPECT_FALSE(has_object_storage_news(cluster(), seen_));
+  report({"cannot write objects"});
+  EXPECT_TRUE(has_object_storage_news(cluster(), seen_));
+}
+
+TEST_F(ObjectStorageStatus, settings_that_would_keep_brokers_from_starting_restart_none) {
+  spec()["objectStorage"]["endpoint"] = "minio:9000";
+  EXPECT_EQ(ready().message, "spec.objectStorage.endpoint must begin with https:// or http://");
+  EXPECT_EQ(disruptive(plan()), 0);
+  spec()["objectStorage"]["endpoint"] = "http://minio:9000";
+  spec()["objectStorage"]["credentials"] = {{"type", "web-identity"}, {"roleARN", "a"}};
+  EXPECT_TRUE(ready().message.starts_with("spec.objectStorage.credentials.stsEndpoint is required"));
+  spec().erase("objectStorage");
+  spec()["config"] = {{"remote.log.storage.system.enable", true}};
+  EXPECT_EQ(ready().message, "spec.config sets remote.log.storage.system.enable: use spec.objectStorage instead");
+  spec()["config"] = {{"remote.log.storage.system.enable", false}};
+  EXPECT_TRUE(faults(cluster(), defaults_).empty());
+}
+
+}  // namespace
+}  // namespace millrace::plan
