@@ -8,8 +8,6 @@
 namespace millrace::objects {
 namespace {
 
-using Remedy = Failure::Remedy;
-
 struct KnownError {
   std::string_view name;
   Errc code;

@@ -8,14 +8,15 @@
 
 namespace millrace::objects {
 
+enum class Remedy : uint8_t {
+  none,
+  retry,
+  new_credentials,
+  // The cause is usually a missing permission, but AWS gives the same answer for a revoked session.
+  recent_credentials,
+};
+
 struct Failure {
-  enum class Remedy : uint8_t {
-    none,
-    retry,
-    new_credentials,
-    // The cause is usually a missing permission, but AWS gives the same answer for a revoked session.
-    recent_credentials,
-  };
   Error error;  // as ObjectStore describes it
   Remedy remedy = Remedy::none;
 };

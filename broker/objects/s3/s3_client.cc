@@ -100,7 +100,6 @@ Status S3Client::remove(const std::string& key) {
 }
 
 Status S3Client::call(Operation operation, const HttpRequest& request, const Accept& accept) {
-  using Remedy = Failure::Remedy;
   const RetryLimits& limits = context_.retries;
   const TimePoint deadline = context_.clock.now() + limits.time;
   Duration backoff = limits.first_backoff;
