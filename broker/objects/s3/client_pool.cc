@@ -20,7 +20,7 @@ void ClientPool::run(Task task) {
 }
 
 Status ClientPool::admit() {
-  if (is_stopped_) return Error{Errc::shutting_down, "the broker is stopping"};
+  if (is_stopped_) return stopped_error();
   const size_t tasks = running_ + waiting_.size();
   if (tasks >= threads_max_ + waiting_max_) return Error{Errc::overloaded, "too many requests wait for the store"};
   if (tasks < workers_.size() || workers_.size() == threads_max_) return ok();

@@ -92,7 +92,7 @@ Status Connection::wait(int events, const Patience& patience) const {
   const TimePoint end = std::min(patience.deadline, patience.clock.now() + patience.silence_max);
   pollfd wanted{.fd = socket_, .events = static_cast<short>(events)};
   do {
-    if (patience.stop.is_set()) return Error{Errc::shutting_down, "the broker is stopping"};
+    if (patience.stop.is_set()) return stopped_error();
     if (patience.clock.now() > end) return Error{Errc::io, "the request to " + origin_ + " has timed out"};
   } while (::poll(&wanted, 1, kStopDelayMsMax) <= 0);
   return ok();

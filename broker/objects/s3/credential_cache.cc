@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "broker/objects/logger.h"
+#include "broker/objects/s3/stop_signal.h"
 
 namespace millrace::objects {
 namespace {
@@ -32,7 +33,7 @@ void CredentialCache::stop() {
 Result<Credentials> CredentialCache::get() {
   const MutexLock lock(mutex_);
   while (fetches_ == 0 && !is_stopped_) changed_.wait(mutex_);
-  if (is_stopped_) return Error{Errc::shutting_down, "the broker is stopping"};
+  if (is_stopped_) return stopped_error();
   const bool is_usable = current_ && (!current_->expires_ms || *current_->expires_ms > clock_.wall_ms());
   if (failure_ && !is_usable) return *failure_;
   return *current_;
@@ -44,7 +45,7 @@ Result<Credentials> CredentialCache::replace(const Credentials& refused) {
   is_wanted_ = true;
   changed_.notify_all();
   for (const uint64_t before = fetches_; fetches_ == before && !is_stopped_;) changed_.wait(mutex_);
-  if (is_stopped_) return Error{Errc::shutting_down, "the broker is stopping"};
+  if (is_stopped_) return stopped_error();
   if (failure_) return *failure_;
   return *current_;
 }

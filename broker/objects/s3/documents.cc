@@ -12,7 +12,7 @@
 namespace millrace::objects {
 namespace {
 
-// Follows a path of elements, any of which may be missing.
+// An XML element that may be missing. The children of a missing element are missing too, so look-ups can be chained.
 using Element = tinyxml2::XMLConstHandle;
 
 // A document that cannot be parsed has no elements.

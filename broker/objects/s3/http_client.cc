@@ -117,8 +117,7 @@ HttpClient::~HttpClient() = default;
 
 // Each new connection looks up the host and reads the CA file again.
 Result<HttpResponse> HttpClient::send(const HttpRequest& request) {
-  const Error stopping{Errc::shutting_down, "the broker is stopping"};
-  if (stop_.is_set()) return stopping;
+  if (stop_.is_set()) return stopped_error();
   const Url& url = request.url;
   Patience patience{clock_, stop_, clock_.now() + options_.request_timeout, options_.silence_timeout};
   std::unique_ptr<Connection> connection = std::move(idle_);
@@ -129,7 +128,7 @@ Result<HttpResponse> HttpClient::send(const HttpRequest& request) {
   }
   try {
     Result<HttpResponse> response = Exchange(request, *connection, patience).run();
-    if (!response && stop_.is_set()) return stopping;
+    if (!response && stop_.is_set()) return stopped_error();
     if (response && response->status < 500 && !equal_ignoring_case(response->header("connection"), "close")) {
       idle_ = std::move(connection);
       idle_origin_ = url.origin();

@@ -1,7 +1,6 @@
 #include "broker/objects/s3/s3_client.h"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 #include "broker/objects/s3/documents.h"
@@ -123,7 +122,7 @@ Status S3Client::call(Operation operation, const HttpRequest& request, const Acc
     if (failure.remedy != Remedy::retry || attempt >= limits.attempts || context_.clock.now() + pause > deadline) {
       return failure.error;
     }
-    if (context_.stop.wait(pause)) return Error{Errc::shutting_down, "the broker is stopping"};
+    if (context_.stop.wait(pause)) return stopped_error();
   }
 }
 

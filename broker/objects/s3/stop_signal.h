@@ -4,8 +4,11 @@
 
 #include "broker/base/clock.h"
 #include "broker/base/mutex.h"
+#include "broker/base/result.h"
 
 namespace millrace::objects {
+
+inline Error stopped_error() { return {Errc::shutting_down, "the broker is stopping"}; }
 
 // Tells threads that block to end their work. Thread-safe.
 class StopSignal {
