@@ -37,7 +37,7 @@ ObjectStore::Done<T> StoreCheck::then(const char* verb, std::function<void(const
 
 void StoreCheck::write() {
   if (key_.empty()) key_ = "checks/" + name_ + "-" + std::to_string(random_.next());
-  store_.put(key_, Bytes::copy_of(key_), then<Unit>("write", [this](const Unit&) { read(); }));
+  store_.put(key_, content_of(Bytes::copy_of(key_)), then<Unit>("write", [this](const Unit&) { read(); }));
 }
 
 void StoreCheck::read() {

@@ -12,10 +12,10 @@ namespace {
 using std::chrono::seconds;
 
 struct FaultyStore final : ObjectStore {
-  void put(std::string key, Bytes content, Done<Unit> done) override {
+  void put(std::string key, Content content, Done<Unit> done) override {
     ++puts;
     if (fault == "hang") return;
-    if (fault != "put") objects[key] = content;
+    if (fault != "put") objects[key] = content.head;
     done(unless("put", Unit()));
   }
   void get(std::string key, ByteRange range, Done<Bytes> done) override {

@@ -104,7 +104,7 @@ Result<Credentials> CredentialSource::from_web_identity() {
              http_.send({.method = "POST",
                          .url = settings_.sts,
                          .headers = {{"content-type", "application/x-www-form-urlencoded"}},
-                         .body = Bytes::copy_of(form)}));
+                         .body = content_of(Bytes::copy_of(form))}));
   std::optional<Credentials> credentials = read_assumed_role(response.body.text());
   if (response.status == 200 && credentials) return *std::move(credentials);
   std::string told = "HTTP " + std::to_string(response.status);

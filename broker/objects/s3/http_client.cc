@@ -34,11 +34,15 @@ class Exchange final : private httplib::Stream, private httplib::ClientImpl {
     wire.path = request_.url.target;
     wire.headers = {{"Host", request_.url.authority()}, {"User-Agent", "millrace"}, {"Accept-Encoding", "identity"}};
     wire.headers.insert(request_.headers.begin(), request_.headers.end());
-    if (!request_.body.empty()) {
+    if (request_.body.size() > 0) {
       wire.content_length_ = request_.body.size();
-      wire.content_provider_ = [this](size_t offset, size_t left, httplib::DataSink& sink) {
-        const size_t size = std::min(left, kWriteBytesMax);
-        return sink.write(request_.body.text().data() + offset, size) && note_progress(size);
+      wire.content_provider_ = [this](size_t /*offset*/, size_t /*left*/, httplib::DataSink& sink) {
+        const Status sent = for_each_chunk(request_.body, [&](BytesView chunk) -> Status {
+          if (sink.write(as_text(chunk).data(), chunk.size()) && note_progress(chunk.size())) return ok();
+          return failure_.value_or(stopped_error());
+        });
+        if (!sent) fail(sent.error());
+        return sent.has_value();
       };
     }
     wire.content_receiver = [this](const char* data, size_t size, uint64_t /*offset*/, uint64_t total) {
@@ -56,7 +60,6 @@ class Exchange final : private httplib::Stream, private httplib::ClientImpl {
   }
 
  private:
-  static constexpr size_t kWriteBytesMax = size_t{256} << 10;
   // httplib reads lines byte by byte without a limit, and a long status line overflows the stack of its std::regex.
   static constexpr size_t kLineBytesMax = size_t{4} << 10, kHeaderBytesMax = size_t{64} << 10;
 

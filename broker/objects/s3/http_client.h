@@ -6,6 +6,7 @@
 
 #include "broker/base/bytes.h"
 #include "broker/base/clock.h"
+#include "broker/objects/object_store.h"
 #include "broker/objects/s3/stop_signal.h"
 #include "broker/objects/url.h"
 
@@ -17,7 +18,7 @@ struct HttpRequest {
   std::string method;
   Url url;  // its target is sent as it is
   Headers headers{};
-  Bytes body{};
+  Content body{};
   size_t response_bytes_max = size_t{1} << 20;
 };
 
@@ -51,7 +52,8 @@ class HttpClient {
   HttpClient(const HttpClient&) = delete;
   HttpClient& operator=(const HttpClient&) = delete;
 
-  // Blocks. Errors: io if another attempt may succeed, invalid_config if not, and shutting_down.
+  // Blocks. Errors: io if another attempt may succeed, invalid_config if not, corrupt for a damaged request body, and
+  // shutting_down.
   Result<HttpResponse> send(const HttpRequest& request);
 
  private:

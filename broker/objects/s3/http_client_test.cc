@@ -69,7 +69,7 @@ TEST_F(HttpClientTest, headers_and_handshakes_that_trickle_end_with_the_stop_or_
 }
 
 TEST_F(HttpClientTest, a_refusal_during_a_large_upload_is_read) {
-  request_.body = Bytes::adopt(std::vector<std::byte>(size_t{32} << 20));
+  request_.body = content_of(Bytes::adopt(std::vector<std::byte>(size_t{32} << 20)));
   EXPECT_EQ(exchange("HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\n\r\n", ""), "403");
 }
 

@@ -1,13 +1,16 @@
 #include "broker/objects/s3/s3_client.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
+
+#include <openssl/evp.h>
 
 #include "broker/objects/s3/documents.h"
 #include "broker/objects/s3/failures.h"
 #include "broker/objects/s3/signature.h"
 #include "broker/tls/base64.h"
-#include "broker/tls/crypto.h"
+#include "broker/tls/openssl.h"
 
 namespace millrace::objects {
 namespace {
@@ -39,6 +42,21 @@ bool is_range(const HttpResponse& response, ByteRange range) {
   return size == range.size ? told.starts_with(expected) : told == expected + std::to_string(end);
 }
 
+Result<std::string> md5_of(const Content& content) {
+  const auto checked = [](bool has_worked) -> Status {
+    if (has_worked) return ok();
+    return Error{Errc::invalid_config, "MD5 is not available: " + tls::last_reason()};
+  };
+  const tls::Owned<EVP_MD_CTX, EVP_MD_CTX_free> state(EVP_MD_CTX_new());
+  TRY(checked(state && EVP_DigestInit_ex(state.get(), EVP_md5(), nullptr) == 1));
+  TRY(for_each_chunk(content, [&](BytesView chunk) {
+    return checked(EVP_DigestUpdate(state.get(), chunk.data(), chunk.size()) == 1);
+  }));
+  std::array<unsigned char, 16> digest{};
+  TRY(checked(EVP_DigestFinal_ex(state.get(), digest.data(), nullptr) == 1));
+  return std::string(digest.begin(), digest.end());
+}
+
 }  // namespace
 
 HttpRequest S3Client::request_for(const char* method, const std::string& key) const {
@@ -47,12 +65,12 @@ HttpRequest S3Client::request_for(const char* method, const std::string& key) co
   return request;
 }
 
-Status S3Client::put(const std::string& key, const Bytes& content) {
+Status S3Client::put(const std::string& key, const Content& content) {
   HttpRequest request = request_for("PUT", key);
   request.body = content;
+  TRY_ASSIGN(const std::string md5, md5_of(content));
   // All stores verify this checksum, unlike the newer ones.
-  request.headers = {{"content-md5", tls::to_base64(tls::md5(content.text()))},
-                     {"content-type", "application/octet-stream"}};
+  request.headers = {{"content-md5", tls::to_base64(md5)}, {"content-type", "application/octet-stream"}};
   // A web server that is no store may accept any request, but it sends no ETag for a PUT.
   return call(Operation::put, request,
               [](const HttpResponse& response) { return is_success(response) && response.headers.contains("etag"); });

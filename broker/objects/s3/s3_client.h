@@ -35,7 +35,7 @@ class S3Client {
  public:
   explicit S3Client(const S3Context& context) : context_(context), http_(context.http, context.clock, context.stop) {}
 
-  Status put(const std::string& key, const Bytes& content);
+  Status put(const std::string& key, const Content& content);
   Result<Bytes> get(const std::string& key, ByteRange range);
   Result<Listing> list(const std::string& prefix, const std::string& page);
   Status remove(const std::string& key);

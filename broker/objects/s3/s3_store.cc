@@ -20,7 +20,7 @@ class S3Store final : public ObjectStore {
   S3Store(const S3Store&) = delete;
   S3Store& operator=(const S3Store&) = delete;
 
-  void put(std::string key, Bytes content, Done<Unit> done) override {
+  void put(std::string key, Content content, Done<Unit> done) override {
     ENSURE(!key.empty() && content.size() <= kObjectBytesMax);
     run(others_, std::move(done), &S3Client::put, std::move(key), std::move(content));
   }

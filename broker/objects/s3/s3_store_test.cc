@@ -45,7 +45,7 @@ class S3StoreTest : public testing::Test {
     return future;
   }
   std::future<Status> start_put(const std::string& key = "k", const Bytes& content = Bytes::copy_of("hello")) {
-    return start<Unit>(&ObjectStore::put, key, content);
+    return start<Unit>(&ObjectStore::put, key, content_of(content));
   }
   Result<Bytes> get(ByteRange range, const std::string& key = "k") {
     return start<Bytes>(&ObjectStore::get, key, range).get();
