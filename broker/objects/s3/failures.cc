@@ -28,6 +28,7 @@ constexpr auto kKnownErrors = std::to_array<KnownError>({
     {"PermanentRedirect", Errc::invalid_config, Remedy::none, "the bucket has another endpoint or region"},
     {"AuthorizationHeaderMalformed", Errc::invalid_config, Remedy::none, "the region or the access key is wrong"},
     {"BadDigest", Errc::io, Remedy::retry, "the object was damaged on its way to the store"},
+    {"XAmzContentChecksumMismatch", Errc::io, Remedy::retry, "the object was damaged on its way to the store"},
     {"IncompleteBody", Errc::io, Remedy::retry, "the object did not reach the store completely"},
     {"RequestTimeout", Errc::io, Remedy::retry, "the object did not reach the store in time"},
     {"SlowDown", Errc::io, Remedy::retry, "the store limits the rate of requests"},

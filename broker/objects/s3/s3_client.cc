@@ -16,6 +16,7 @@ namespace millrace::objects {
 namespace {
 
 constexpr size_t kListingBytesMax = size_t{8} << 20;  // 1,000 keys of 1,024 escaped bytes
+constexpr const char* kCrcHeader = "x-amz-checksum-crc32c";
 
 bool has_error_code(const HttpResponse& response, std::string_view code) {
   const std::optional<ErrorDocument> error = read_error(response.body.text());
@@ -25,6 +26,18 @@ bool has_error_code(const HttpResponse& response, std::string_view code) {
 // S3 can report an error with the status 200.
 bool is_success(const HttpResponse& response) {
   return (response.status == 200 || response.status == 204) && !read_error(response.body.text());
+}
+
+// A web server that is no store may accept any request, but it sends no ETag for a PUT.
+bool is_stored(const HttpResponse& response) { return is_success(response) && response.headers.contains("etag"); }
+
+std::string big_endian(uint32_t crc) {
+  return {static_cast<char>(crc >> 24), static_cast<char>(crc >> 16), static_cast<char>(crc >> 8),
+          static_cast<char>(crc)};
+}
+
+bool confirms(const HttpResponse& response, uint32_t crc) {
+  return response.header(kCrcHeader) == tls::to_base64(big_endian(crc));
 }
 
 // Whether the body is the requested range, or the part of it that the object has.
@@ -65,15 +78,55 @@ HttpRequest S3Client::request_for(const char* method, const std::string& key) co
   return request;
 }
 
-Status S3Client::put(const std::string& key, const Content& content) {
+HttpRequest S3Client::put_request(const std::string& key, const Content& content, const char* header,
+                                  std::string_view checksum) const {
   HttpRequest request = request_for("PUT", key);
   request.body = content;
+  request.headers = {{header, tls::to_base64(checksum)}, {"content-type", "application/octet-stream"}};
+  return request;
+}
+
+// All stores verify MD5, but it costs several times as much CPU as the rest of an upload.
+Status S3Client::put(const std::string& key, const Content& content) {
+  if (content.tail.source && context_.checksum.allows_crc([this] { return probe_crc(); })) {
+    bool is_confirmed = false;
+    Status stored = call(Operation::put, put_request(key, content, kCrcHeader, big_endian(content.crc32c)),
+                         [&](const HttpResponse& response) {
+                           is_confirmed = confirms(response, content.crc32c);
+                           return is_stored(response);
+                         });
+    const bool may_lack_support = stored ? !is_confirmed : stored.error().code == Errc::invalid_config;
+    if (!may_lack_support) return stored;
+    context_.checksum.record(CrcSupport::unknown);
+  }
   TRY_ASSIGN(const std::string md5, md5_of(content));
-  // All stores verify this checksum, unlike the newer ones.
-  request.headers = {{"content-md5", tls::to_base64(md5)}, {"content-type", "application/octet-stream"}};
-  // A web server that is no store may accept any request, but it sends no ETag for a PUT.
-  return call(Operation::put, request,
-              [](const HttpResponse& response) { return is_success(response) && response.headers.contains("etag"); });
+  return call(Operation::put, put_request(key, content, "content-md5", md5), is_stored);
+}
+
+// An upload waits for the probe, so nothing is retried. All brokers write the same bytes to the same key and never read
+// them, so failed probes leave at most one object behind.
+CrcSupport S3Client::probe_crc() {
+  const Result<Credentials> credentials = context_.credentials.get();
+  if (!credentials) return CrcSupport::unknown;
+  const std::string key = "checks/crc32c";
+  const Content content = content_of(Bytes::copy_of(key));
+  const auto put_with = [&](uint32_t crc) {
+    return send(Operation::put, put_request(key, content, kCrcHeader, big_endian(crc)), *credentials);
+  };
+  Result<HttpResponse> response = put_with(content.crc32c ^ 1);
+  const bool refuses_wrong =
+      response && response->status == 400 &&
+      (has_error_code(*response, "BadDigest") || has_error_code(*response, "XAmzContentChecksumMismatch"));
+  if (refuses_wrong) response = put_with(content.crc32c);
+  if (!response) return CrcSupport::unknown;
+  if (!is_stored(*response)) {
+    const bool is_unsupported =
+        (response->status == 400 || response->status == 501) &&
+        failure_of(*response, context_.settings, *credentials).error.code == Errc::invalid_config;
+    return is_unsupported ? CrcSupport::absent : CrcSupport::unknown;
+  }
+  (void)send(Operation::remove, request_for("DELETE", key), *credentials);
+  return refuses_wrong && confirms(*response, content.crc32c) ? CrcSupport::verified : CrcSupport::absent;
 }
 
 Result<Bytes> S3Client::get(const std::string& key, ByteRange range) {

@@ -6,6 +6,7 @@
 #include "broker/io/random.h"
 #include "broker/objects/object_metrics.h"
 #include "broker/objects/object_store.h"
+#include "broker/objects/s3/checksum_choice.h"
 #include "broker/objects/s3/credential_cache.h"
 #include "broker/objects/s3/http_client.h"
 #include "broker/objects/settings.h"
@@ -28,6 +29,7 @@ struct S3Context {
   CredentialCache& credentials;
   ObjectMetrics& metrics;
   const StopSignal& stop;
+  ChecksumChoice& checksum;
 };
 
 // The operations of ObjectStore as blocking calls on one connection. For one thread.
@@ -45,6 +47,9 @@ class S3Client {
   using Accept = std::function<bool(const HttpResponse&)>;
 
   HttpRequest request_for(const char* method, const std::string& key) const;
+  HttpRequest put_request(const std::string& key, const Content& content, const char* header,
+                          std::string_view checksum) const;
+  CrcSupport probe_crc();
   Status call(Operation operation, const HttpRequest& request, const Accept& accept);
   Result<HttpResponse> send(Operation operation, HttpRequest request, const Credentials& credentials);
 

@@ -50,8 +50,10 @@ class S3Store final : public ObjectStore {
   CredentialSource source_{options_.settings, options_.environment, *options_.fs, credentials_http_};
   CredentialCache credentials_{[this] { return source_.fetch(); }, *options_.clock, options_.credentials_pause,
                                options_.metrics->credential_failures};
+  ChecksumChoice checksum_{*options_.clock};
   const S3Context context_{options_.settings, options_.http, options_.retries,  *options_.clock,
-                           *options_.random,  credentials_,  *options_.metrics, stop_};
+                           *options_.random,  credentials_,  *options_.metrics, stop_,
+                           checksum_};
   ClientPool reads_{context_, options_.threads_max, options_.waiting_max};
   ClientPool others_{context_, options_.threads_max, options_.waiting_max};
 };

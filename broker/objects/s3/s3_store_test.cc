@@ -4,11 +4,15 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <netinet/in.h>
 
 #include "broker/io/posix/kernel_random.h"
 #include "broker/io/posix/real_clock.h"
 #include "broker/io/sim/sim_file_system.h"
 #include "broker/objects/s3/server_test_support.h"
+#include "broker/objects/source_test_support.h"
+#include "broker/tls/base64.h"
+#include "broker/tls/crypto.h"
 
 namespace millrace::objects {
 namespace {
@@ -29,6 +33,27 @@ void send_range(Response& response, const std::string& range, const std::string&
   response.body = body;
 }
 
+constexpr const char* kCrc = "x-amz-checksum-crc32c";
+
+void echo_crc(size_t /*count*/, const Request& request, Response& response) {
+  accept_put(response);
+  response.set_header(kCrc, request.get_header_value(kCrc));
+}
+
+void verify_crc(size_t count, const Request& request, Response& response) {
+  const uint32_t crc = htonl(crc32c(as_bytes(request.body)));
+  const std::string right = tls::to_base64(as_text(std::as_bytes(std::span(&crc, 1))));
+  if (!request.has_header(kCrc) || request.get_header_value(kCrc) == right) return echo_crc(count, request, response);
+  refuse_with(response, 400, "BadDigest");
+}
+
+void ignore_crc(size_t /*count*/, const Request& /*request*/, Response& response) { accept_put(response); }
+
+void refuse_crc(size_t /*count*/, const Request& request, Response& response) {
+  accept_put(response);
+  if (request.has_header(kCrc)) refuse_with(response, 400, "InvalidArgument");
+}
+
 class S3StoreTest : public testing::Test {
  protected:
   void serve(ScriptedServer::Script script) {
@@ -47,6 +72,19 @@ class S3StoreTest : public testing::Test {
   std::future<Status> start_put(const std::string& key = "k", const Bytes& content = Bytes::copy_of("hello")) {
     return start<Unit>(&ObjectStore::put, key, content_of(content));
   }
+  Status put(const Content& content, const std::string& key = "k") {
+    return start<Unit>(&ObjectStore::put, key, content).get();
+  }
+  // Returns the checksums of all requests for the key "k".
+  std::string checksums() const {
+    std::string all;
+    for (const Request& request : server_->requests()) {
+      if (request.target != "/kafka/p/k") continue;
+      if (request.has_header(kCrc)) all += "crc ";
+      if (request.get_header_value("Content-MD5") == tls::to_base64(tls::md5(request.body))) all += "md5 ";
+    }
+    return all;
+  }
   Result<Bytes> get(ByteRange range, const std::string& key = "k") {
     return start<Bytes>(&ObjectStore::get, key, range).get();
   }
@@ -55,6 +93,8 @@ class S3StoreTest : public testing::Test {
   }
   Status remove(const std::string& key = "k") { return start<Unit>(&ObjectStore::remove, key).get(); }
 
+  const std::shared_ptr<TextSource> source_ = std::make_shared<TextSource>("-a" + std::string(500'000, 'b') + "c");
+  const Content streamed_ = content_with_tail(source_);
   io::posix::RealClock clock_;
   io::posix::KernelRandom random_;
   io::sim::SimFileSystem fs_;
@@ -90,6 +130,62 @@ TEST_F(S3StoreTest, a_transient_failure_is_retried_with_the_same_bytes) {
   }
   EXPECT_EQ(metrics_.of(Operation::put).requests.value(), 18U);
   EXPECT_EQ(metrics_.of(Operation::put).failed_requests.value(), 12U);
+}
+
+TEST_F(S3StoreTest, a_tail_is_streamed_with_its_crc_if_the_store_verifies_that) {
+  serve([](size_t count, const Request& request, Response& response) {
+    if (count == 3) return refuse_with(response, 400, "XAmzContentChecksumMismatch");
+    verify_crc(count, request, response);
+  });
+  for (int i = 0; i < 2; ++i) EXPECT_TRUE(put(streamed_).has_value());
+  EXPECT_EQ(checksums(), "crc crc crc ");
+  ASSERT_EQ(server_->requests().size(), 6U);
+  EXPECT_EQ(server_->requests()[2].method, "DELETE");
+  EXPECT_TRUE(server_->requests().back().body == "head" + source_->text.substr(1));
+  EXPECT_EQ(source_->bytes_read, 3 * streamed_.tail.size);
+  EXPECT_LE(source_->largest_read, kChunkBytesMax);
+  EXPECT_EQ(metrics_.of(Operation::put).failed_requests.value(), 1U);
+}
+
+TEST_F(S3StoreTest, md5_stays_unless_the_probe_succeeds) {
+  const auto refusing = [](size_t requests, const char* code) -> ScriptedServer::Script {
+    return [=](size_t count, const Request& request, Response& response) {
+      count < requests ? refuse_with(response, 400, code) : echo_crc(count, request, response);
+    };
+  };
+  const ScriptedServer::Script stores[] = {ignore_crc, echo_crc, refuse_crc, refusing(1, "RequestTimeout"),
+                                           refusing(2, "BadDigest")};
+  for (const auto& store : stores) {
+    serve(store);
+    EXPECT_TRUE(put(streamed_).has_value());
+    EXPECT_EQ(checksums(), "md5 ");
+  }
+}
+
+TEST_F(S3StoreTest, md5_returns_when_the_store_no_longer_confirms_the_crc) {
+  for (const auto later : {ignore_crc, refuse_crc}) {
+    serve([later](size_t count, const Request& request, Response& response) {
+      (count < 3 ? verify_crc : later)(count, request, response);
+    });
+    EXPECT_TRUE(put(streamed_).has_value());
+    EXPECT_EQ(checksums(), "crc md5 ");
+  }
+}
+
+TEST_F(S3StoreTest, damaged_content_never_reaches_the_store_completely) {
+  Content wrong = streamed_, longer = streamed_;
+  ++wrong.crc32c;
+  ++longer.tail.size;
+  for (const auto store : {verify_crc, ignore_crc}) {
+    serve(store);
+    const auto failing = std::make_shared<TextSource>(source_->text);
+    failing->fails_after = 2 * kChunkBytesMax;
+    for (const Content& content : {wrong, longer, content_with_tail(failing)}) {
+      const Status status = put(content);
+      EXPECT_TRUE(!status && status.error().code == Errc::corrupt);
+    }
+    EXPECT_EQ(checksums(), "");
+  }
 }
 
 TEST_F(S3StoreTest, a_lasting_failure_names_its_cause) {
@@ -258,9 +354,10 @@ TEST_F(S3StoreTest, DISABLED_a_real_store_keeps_the_contract) {
   store_ = *open_s3_store(options_);
   std::string text;
   while (text.size() < size_t{24} << 20) text += std::to_string(random_.next());
-  const Bytes large = Bytes::copy_of(text);
+  const auto source = std::make_shared<TextSource>("-" + text);
+  const Bytes large = Bytes::copy_of("head" + text);
   const std::string odd = "other/a b+c=d&%\xc3\xa9";
-  ASSERT_TRUE(start_put(odd, large).get().has_value());
+  ASSERT_TRUE(put(content_with_tail(source), odd).has_value());
   EXPECT_TRUE(get({0, kObjectBytesMax}, odd).value() == large);
   EXPECT_TRUE(get({1'000'000, 5'000'000}, odd).value() == large.slice(1'000'000, 5'000'000));
   EXPECT_TRUE(get({large.size() - 3, 10}, odd).value() == large.slice(large.size() - 3, 3));
