@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <utility>
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -10,18 +11,6 @@
 #include <unistd.h>
 
 namespace millrace::objects {
-
-Result<TlsContext> client_context(const std::string& ca_file) {
-  TlsContext context(SSL_CTX_new(TLS_client_method()));
-  if (!context) return Error{Errc::io, "TLS cannot be set up: " + tls::last_reason()};
-  SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION);
-  SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, nullptr);
-  const int loaded = ca_file.empty() ? SSL_CTX_set_default_verify_paths(context.get())
-                                     : SSL_CTX_load_verify_file(context.get(), ca_file.c_str());
-  if (loaded != 1)
-    return Error{Errc::invalid_config, "the CA file " + ca_file + " is missing or has no PEM certificates"};
-  return context;
-}
 
 Result<std::unique_ptr<Connection>> Connection::open(const Url& url, SSL_CTX* tls, Duration connect_timeout,
                                                      const Patience& patience) {
@@ -99,19 +88,19 @@ Status Connection::wait(int events, const Patience& patience) const {
 }
 
 // Does not block. Returns the events to wait for, or 0 if there are unread bytes or the stream has ended.
-int Connection::receive() {
+int Connection::receive(std::span<char> into) {
   if (!unread_.empty() || has_ended_) return 0;
   ssize_t size = 0;
   if (tls_) {
     ERR_clear_error();
-    size = SSL_read(tls_.get(), buffer_.data(), static_cast<int>(buffer_.size()));
+    size = SSL_read(tls_.get(), into.data(), static_cast<int>(into.size()));
     if (const int events = size > 0 ? 0 : events_after(static_cast<int>(size))) return events;
   } else {
-    size = ::recv(socket_, buffer_.data(), buffer_.size(), 0);
+    size = ::recv(socket_, into.data(), into.size(), 0);
     if (size < 0 && (errno == EAGAIN || errno == EINTR)) return POLLIN;
   }
   has_ended_ = size <= 0;
-  if (!has_ended_) unread_ = {buffer_.data(), static_cast<size_t>(size)};
+  if (!has_ended_) unread_ = {into.data(), static_cast<size_t>(size)};
   return 0;
 }
 
@@ -120,6 +109,15 @@ Result<std::string_view> Connection::read(size_t size, const Patience& patience)
   const std::string_view piece = unread_.substr(0, size);
   unread_.remove_prefix(piece.size());
   return piece;
+}
+
+Result<size_t> Connection::read_into(std::span<char> into, const Patience& patience) {
+  if (!unread_.empty()) {
+    TRY_ASSIGN(const std::string_view buffered, read(into.size(), patience));
+    return buffered.copy(into.data(), into.size());
+  }
+  while (const int events = receive(into)) TRY(wait(events, patience));
+  return std::exchange(unread_, {}).size();
 }
 
 Status Connection::write(std::string_view data, const Patience& patience) {

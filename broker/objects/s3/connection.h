@@ -2,6 +2,7 @@
 
 #include <array>
 #include <memory>
+#include <span>
 #include <string>
 
 #include <openssl/ssl.h>
@@ -22,10 +23,6 @@ struct Patience {
   Duration silence_max;
 };
 
-using TlsContext = tls::Owned<SSL_CTX, SSL_CTX_free>;
-// Trusts the CAs of that file, or those of the system for "".
-Result<TlsContext> client_context(const std::string& ca_file);
-
 // A blocking TCP or TLS connection whose every wait has a deadline and can be stopped. For one thread. Errors: io if
 // another attempt may succeed, invalid_config if not, and shutting_down.
 class Connection {
@@ -41,6 +38,8 @@ class Connection {
 
   // Returns up to `size` bytes, which are valid until the next call; none at the end of the stream.
   Result<std::string_view> read(size_t size, const Patience& patience);
+  // Like read(), but receives directly into memory of the caller, which must not be empty. Returns the size.
+  Result<size_t> read_into(std::span<char> into, const Patience& patience);
   // Drops the data once the server has begun to respond or has gone, so that the caller gets to read the reason.
   Status write(std::string_view data, const Patience& patience);
   bool is_reusable();
@@ -49,13 +48,14 @@ class Connection {
   Status connect(const io::posix::SocketAddress& address, const Patience& patience);
   Status shake_hands(SSL_CTX& context, const std::string& host, const Patience& patience);
   Status wait(int events, const Patience& patience) const;
-  int receive();
+  int receive() { return receive(buffer_); }
+  int receive(std::span<char> into);
   int events_after(int tls_result) const;
 
   const std::string origin_;
   const int socket_;
   tls::Owned<SSL, SSL_free> tls_;
-  std::array<char, size_t{64} << 10> buffer_{};
+  std::array<char, size_t{4} << 10> buffer_{};
   std::string_view unread_;
   bool has_ended_ = false;
   bool drops_writes_ = false;

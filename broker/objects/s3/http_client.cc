@@ -1,6 +1,7 @@
 #include "broker/objects/s3/http_client.h"
 
 #include <algorithm>
+#include <charconv>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -48,13 +49,20 @@ class Exchange final : private httplib::Stream, private httplib::ClientImpl {
     wire.content_receiver = [this](const char* data, size_t size, uint64_t /*offset*/, uint64_t total) {
       return keep(as_bytes({data, size}), total);
     };
+    // httplib would copy a body twice, so it is stopped after the headers if the size is known.
+    std::optional<size_t> body_size;
+    wire.response_handler = [&](const httplib::Response& head) {
+      body_size = direct_size(head);
+      return !body_size;
+    };
     httplib::Response answer;
     httplib::Error ignored = httplib::Error::Success;
-    if (!process_request(*this, wire, answer, /*close_connection=*/false, ignored)) {
+    if (!process_request(*this, wire, answer, /*close_connection=*/false, ignored) && !body_size) {
       return failure_.value_or(
           Error{Errc::io, request_.url.origin() + " has closed the connection, or does not respond with HTTP"});
     }
-    HttpResponse response{.status = answer.status, .body = Bytes::adopt(std::move(body_))};
+    HttpResponse response{.status = answer.status};
+    TRY_ASSIGN(response.body, body_size ? read_body(*body_size) : Bytes::adopt(std::move(body_)));
     for (const auto& [name, value] : answer.headers) response.headers.emplace(to_lower(name), value);
     return response;
   }
@@ -63,6 +71,24 @@ class Exchange final : private httplib::Stream, private httplib::ClientImpl {
   // httplib reads lines byte by byte without a limit, and a long status line overflows the stack of its std::regex.
   static constexpr size_t kLineBytesMax = size_t{4} << 10, kHeaderBytesMax = size_t{64} << 10;
 
+  std::optional<size_t> direct_size(const httplib::Response& head) const {
+    if ((head.status != 200 && head.status != 206) || head.has_header("Transfer-Encoding")) return std::nullopt;
+    const std::string text = head.get_header_value("Content-Length");
+    size_t size = 0;
+    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), size);
+    if (error != std::errc() || *end != '\0' || size > request_.response_bytes_max) return std::nullopt;
+    return size;
+  }
+  Result<Bytes> read_body(size_t size) {
+    Bytes body = Bytes::uninitialized(size);
+    for (std::span left(reinterpret_cast<char*>(body.mutable_data()), size); !left.empty();) {
+      TRY_ASSIGN(const size_t received, connection_.read_into(left, patience_));
+      if (received == 0) return Error{Errc::io, request_.url.origin() + " has closed the connection during a response"};
+      if (!note_progress(received)) return stopped_error();
+      left = left.subspan(received);
+    }
+    return body;
+  }
   bool note_progress(size_t body_bytes) {
     patience_.deadline += Duration(std::chrono::seconds(1)) * static_cast<int64_t>(body_bytes) / (1 << 20);
     line_bytes_ = header_bytes_ = 0;
@@ -126,7 +152,7 @@ Result<HttpResponse> HttpClient::send(const HttpRequest& request) {
   std::unique_ptr<Connection> connection = std::move(idle_);
   if (!connection || idle_origin_ != url.origin() || clock_.now() - idle_since_ > kIdleMax ||
       !connection->is_reusable()) {
-    TRY_ASSIGN(const TlsContext tls, url.is_tls ? client_context(options_.ca_file) : TlsContext());
+    TRY_ASSIGN(const TlsContext tls, url.is_tls ? options_.tls->get(options_.ca_file) : TlsContext());
     TRY_ASSIGN(connection, Connection::open(url, tls.get(), options_.connect_timeout, patience));
   }
   try {

@@ -8,6 +8,7 @@
 #include "broker/base/clock.h"
 #include "broker/objects/object_store.h"
 #include "broker/objects/s3/stop_signal.h"
+#include "broker/objects/s3/tls_contexts.h"
 #include "broker/objects/url.h"
 
 namespace millrace::objects {
@@ -39,6 +40,7 @@ struct HttpOptions {
   Duration silence_timeout = std::chrono::seconds(10);
   // A request may take this long, plus one second for each MiB that it has transferred.
   Duration request_timeout = std::chrono::seconds(20);
+  std::shared_ptr<TlsContexts> tls = std::make_shared<TlsContexts>();  // Copies of the options share it.
 };
 
 class Connection;

@@ -54,8 +54,8 @@ class S3Store final : public ObjectStore {
   const S3Context context_{options_.settings, options_.http, options_.retries,  *options_.clock,
                            *options_.random,  credentials_,  *options_.metrics, stop_,
                            checksum_};
-  ClientPool reads_{context_, options_.threads_max, options_.waiting_max};
-  ClientPool others_{context_, options_.threads_max, options_.waiting_max};
+  ClientPool reads_{context_, options_.read_threads_max, options_.waiting_max};
+  ClientPool others_{context_, options_.other_threads_max, options_.waiting_max};
 };
 
 }  // namespace

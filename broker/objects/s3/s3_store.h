@@ -18,9 +18,10 @@ struct S3Options {
   HttpOptions http{};  // its CA file is taken from the settings
   RetryLimits retries{};
   Duration credentials_pause = std::chrono::seconds(1);
-  // Reads have threads of their own, so that they never wait behind uploads. These limits apply to each kind.
-  size_t threads_max = 8;
-  size_t waiting_max = 1024;
+  // Reads have threads of their own, so that they never wait behind uploads. Threads start on demand.
+  size_t read_threads_max = 32;
+  size_t other_threads_max = 12;
+  size_t waiting_max = 1024;  // for each kind
 };
 
 // Opens a bucket in Amazon S3 or a compatible store. It does not wait for the store or for credentials. Destroying the

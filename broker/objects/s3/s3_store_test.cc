@@ -247,6 +247,34 @@ TEST_F(S3StoreTest, a_read_returns_the_range_or_fails) {
   EXPECT_THAT(get({0, 4}).error().context, testing::HasSubstr("larger response"));
 }
 
+TEST_F(S3StoreTest, a_large_body_is_read_completely_and_its_connection_is_kept) {
+  serve([this](size_t count, const Request&, Response& response) {
+    accept_put(response);
+    response.set_content_provider(source_->text.size(), "text/plain",
+                                  [this, count](size_t, size_t size, httplib::DataSink& sink) {
+                                    return sink.write(source_->text.data(), count == 0 ? size - 1 : size) && count > 0;
+                                  });
+  });
+  options_.read_threads_max = 1;
+  store_ = *open_s3_store(options_);
+  for (int i = 0; i < 2; ++i) EXPECT_TRUE(get({0, 1 << 20}).value().text() == source_->text);
+  ASSERT_EQ(server_->requests().size(), 3U);
+  EXPECT_EQ(server_->requests()[1].remote_port, server_->requests()[2].remote_port);
+}
+
+TEST_F(S3StoreTest, thirty_two_reads_and_twelve_uploads_run_at_once) {
+  options_.http.silence_timeout = options_.http.request_timeout = std::chrono::hours(1);
+  serve([this](size_t, const Request&, Response&) { released_.wait(std::chrono::minutes(1)); });
+  const TimePoint deadline = clock_.now() + std::chrono::seconds(20);
+  for (size_t i = 0; i < 44; ++i) {
+    if (i < 32) store_->get("k", {0, 1}, [](const Result<Bytes>&) {});
+    if (i >= 32) store_->put("k", {}, [](const Status&) {});
+    while (server_->requests().size() <= i && clock_.now() < deadline) released_.wait(std::chrono::milliseconds(1));
+  }
+  EXPECT_EQ(server_->requests().size(), 44U);
+  released_.set();
+}
+
 TEST_F(S3StoreTest, a_listing_is_complete_or_fails) {
   const std::string whole =
       "<ListBucketResult><Contents><Key>p/a&amp;b</Key><Size>7</Size></Contents><IsTruncated>true</IsTruncated>"
@@ -321,7 +349,7 @@ TEST_F(S3StoreTest, a_server_that_is_silent_or_trickles_times_out) {
 
 TEST_F(S3StoreTest, hanging_uploads_delay_no_read_fill_a_bounded_queue_and_end_with_the_store) {
   options_.http.silence_timeout = options_.http.request_timeout = std::chrono::hours(1);
-  options_.threads_max = 2;
+  options_.other_threads_max = 2;
   options_.waiting_max = 3;
   serve([this](size_t, const Request& request, Response& response) {
     if (request.method == "PUT") released_.wait(std::chrono::hours(1));

@@ -27,6 +27,7 @@ class ScriptedServer {
       script(count, request, response);
     };
     server_.Get(".*", handler).Put(".*", handler).Post(".*", handler).Delete(".*", handler);
+    server_.new_task_queue = [] { return new httplib::ThreadPool(48); };  // A store has fewer connections.
     server_.set_tcp_nodelay(true);
     port_ = static_cast<uint16_t>(server_.bind_to_any_port("127.0.0.1"));
     thread_ = std::thread([this] { server_.listen_after_bind(); });
