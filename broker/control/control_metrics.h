@@ -30,7 +30,9 @@ inline constexpr std::array<std::string_view, std::variant_size_v<ControllerCall
     "describe_cluster",
     "ensure_transactions_topic",
     "broker_request",
-    "preview_balance"};
+    "preview_balance",
+    "commit_remote_log",
+    "forget_tier"};
 
 // The outcome of a call to the controller, in the order of the names below.
 enum class CallOutcome : uint8_t { answered, refused, timed_out };

@@ -14,6 +14,7 @@
 #include "broker/metadata/commands/broker_commands.h"
 #include "broker/metadata/commands/commands.h"
 #include "broker/metadata/commands/partition_commands.h"
+#include "broker/metadata/commands/tier_commands.h"
 
 namespace millrace::control {
 
@@ -59,7 +60,8 @@ using ControllerCall =
                  metadata::AllocateProducerIds, EnsureOffsetsTopic, AutoCreateTopic, ForwardedRequest,
                  metadata::MayStop, metadata::ReleasePermit, metadata::DrainLeadership, metadata::Decommission,
                  metadata::CancelDecommission, metadata::Rebalance, metadata::PlanMoves, metadata::UnregisterBroker,
-                 metadata::DescribeCluster, EnsureTransactionsTopic, BrokerRequest, metadata::PreviewBalance>;
+                 metadata::DescribeCluster, EnsureTransactionsTopic, BrokerRequest, metadata::PreviewBalance,
+                 metadata::CommitRemoteLog, metadata::ForgetTier>;
 using ControllerAnswer =
     std::variant<metadata::RegisterBrokerReply, metadata::BrokerHeartbeatReply, metadata::AlterPartitionReply,
                  metadata::ProducerIdBlock, OffsetsTopicReply, Unit, ForwardedReply, metadata::MayStopReply, WasSo,

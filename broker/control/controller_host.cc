@@ -252,6 +252,10 @@ struct Ask {
     controller.plan_moves(call.decommission, answering<metadata::MovePlan>(std::move(done)));
   }
   void operator()(metadata::PreviewBalance call) { balancer.preview(controller, call, std::move(done)); }
+  void operator()(metadata::CommitRemoteLog call) {
+    controller.commit_remote_log(call, answering<Unit>(std::move(done)));
+  }
+  void operator()(metadata::ForgetTier call) { controller.forget_tier(call, answering<Unit>(std::move(done))); }
   void operator()(metadata::UnregisterBroker call) {
     controller.unregister_broker(call, answering<Unit>(std::move(done)));
   }

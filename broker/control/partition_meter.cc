@@ -67,7 +67,7 @@ void PartitionMeter::measure(TimePoint now, std::span<const Replica> replicas, R
     const double seconds = std::min<double>(Seconds(now - history.began).count(), metadata::kMeasuredFullySeconds);
     loads.push_back({.topic = replica.topic,
                      .partition = replica.partition,
-                     .size_bytes = replica.size_bytes,
+                     .size_bytes = replica.size_bytes - replica.uploaded_bytes,
                      .written_bytes = static_cast<uint64_t>(std::round(rate(history.written_bytes))),
                      .read_bytes = static_cast<uint64_t>(std::round(rate(history.read_bytes))),
                      .writes = per_minute(history.writes),

@@ -27,6 +27,7 @@ class PartitionMeter {
     bool leads = false;
     uint64_t size_bytes = 0;
     replication::ClientTraffic traffic;
+    uint64_t uploaded_bytes = 0;  // the part of size_bytes that is in the bucket, too
   };
   struct Requests {  // that the broker has served since its start
     uint64_t produces = 0;

@@ -12,7 +12,7 @@ broker_library(handlers COLD
     groups/describe_groups.cc groups/find_coordinator.cc groups/heartbeat.cc groups/join_group.cc groups/leave_group.cc
     groups/list_groups.cc groups/offset_commit.cc groups/offset_delete.cc groups/offset_fetch.cc groups/sync_group.cc
     records/delete_records.cc records/describe_producers.cc records/list_offsets.cc records/measure_lag.cc
-    records/offset_for_leader_epoch.cc
+    records/offset_for_leader_epoch.cc records/remote_searches.cc
     security/alter_user_scram_credentials.cc security/create_acls.cc security/create_delegation_token.cc
     security/delete_acls.cc security/describe_acls.cc security/describe_delegation_token.cc
     security/describe_user_scram_credentials.cc security/expire_delegation_token.cc security/put_user.cc
@@ -38,4 +38,4 @@ broker_library(handlers COLD
     groups/offset_fetch.cc
     records/follower_fetch_test.cc records/produce.cc
   TEST_DEPS io/sim
-  DEPS control groups/host transactions/host)
+  DEPS control tiering groups/host transactions/host)

@@ -8,12 +8,13 @@ broker_library(metadata COLD
     controller/decide_deletion.cc controller/decide_drain.cc controller/decide_features.cc
     controller/decide_heartbeat.cc controller/decide_partitions.cc controller/decide_permits.cc
     controller/decide_quotas.cc controller/decide_tick.cc controller/decide_tokens.cc controller/decide_topics.cc
-    controller/decide_users.cc
-    image/image_store.cc image/listener.cc image/topic_name.cc
+    controller/decide_users.cc controller/decide_tiers.cc
+    image/image_store.cc image/listener.cc image/topic_name.cc image/tiers.cc
     placement/balancer.cc placement/balancer_moves.cc placement/decide_decommission.cc placement/decide_growth.cc placement/decide_reassignment.cc
     placement/decide_rebalance.cc placement/leader_balance.cc placement/placement.cc placement/preview.cc
     placement/survey.cc
     records/access_records.cc records/image_builder.cc records/image_builder_access.cc records/records.cc
+    records/image_builder_tiers.cc records/tier_records.cc
     state/accepted_loss.cc state/balancer_state.cc state/cluster_report.cc state/controller_state.cc state/load_table.cc
     state/log_search.cc
     state/partition_changes.cc state/partition_rules.cc state/replica_index.cc

@@ -6,13 +6,12 @@
 
 namespace millrace::objects {
 
-inline constexpr ConfigKey kEnable{
-    .name = "remote.log.storage.system.enable",
-    .type = ConfigType::boolean,
-    .fallback = "false",
-    .doc =
-        "Whether the broker connects to the object store that the millrace.s3.* properties describe. The broker checks "
-        "that it can use the bucket, but does not store records in it yet."};
+inline constexpr ConfigKey kEnable{.name = "remote.log.storage.system.enable",
+                                   .type = ConfigType::boolean,
+                                   .fallback = "false",
+                                   .doc =
+                                       "Whether the broker connects to the object store that the millrace.s3.* "
+                                       "properties describe. Tiered topics need it on all brokers."};
 inline constexpr ConfigKey kBucket{.name = "millrace.s3.bucket", .doc = "Name of the bucket, which must exist."};
 inline constexpr ConfigKey kPrefix{.name = "millrace.s3.prefix",
                                    .doc = "Prefix of all keys that the cluster uses, such as kafka/orders."};

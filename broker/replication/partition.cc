@@ -41,7 +41,7 @@ Partition::Partition(PartitionOptions options, std::unique_ptr<storage::Log> ope
   throttle_.set(options.config, id_.partition, self_);
   if (log_ == nullptr) return;  // already closed
   // The stored high watermark may lie beyond the records that survived a crash.
-  high_watermark_ = std::min(std::max(options.high_watermark, log_->log_start()), log_->log_end());
+  high_watermark_ = std::min(std::max(options.high_watermark, log_->local_start()), log_->log_end());
   if (options.high_watermark == Offset{0} && log_->log_start() != log_->log_end()) copy_.lose_track();
   damaged_at_ = log_->damaged_at();
   if (damaged_at_ && has_seen_damage_ != nullptr) *has_seen_damage_ = true;
@@ -56,7 +56,8 @@ void Partition::note_kept_start(Offset log_start) {
 }
 
 bool Partition::leads() const {
-  return state_.leader == self_ && (state_.leader_epoch > lost_epoch_ || state_.replicas.size() <= 1);
+  return state_.leader == self_ && (state_.leader_epoch > lost_epoch_ || state_.replicas.size() <= 1) &&
+         !is_behind_bucket_;
 }
 
 Status Partition::check_appendable(Acks acks) const {
@@ -191,6 +192,10 @@ void Partition::set(const PartitionConfig* config, const metadata::PartitionImag
       if (leader_ != nullptr && flushes_every_record() != flushed) push_feeds(after);
     }
     const bool differs = state != nullptr && take_state(*state, after);
+    if (is_behind_bucket_ && remote() == nullptr) {  // tiered storage was disabled
+      is_behind_bucket_ = awaits_resume_ = false;
+      if (leads()) begin_leading(after);
+    }
     if (config != nullptr) {
       advance_high_watermark(after);
       // A limit that was set just now also applies to earlier appends.
@@ -216,6 +221,10 @@ bool Partition::take_state(const metadata::PartitionImage& state, Aftermath& aft
   if (state_.leader_epoch > epoch) {
     unserved_since_ = clock_.now();
     told_replicated_to_ = Offset{0};
+  }
+  if (!led || state_.leader_epoch > epoch) {
+    awaits_resume_ = awaits_resume_ && state_.leader == self_;
+    is_behind_bucket_ = state_.leader == self_ && (awaits_resume_ || !continues_remote_log());
   }
   if (!leads()) {
     if (led) end_leading(after);
@@ -252,7 +261,7 @@ void Partition::begin_leading(Aftermath& after) {
   if (state_.replicas.size() > 1 || state_.isr.size() > 1) {
     leader_ = std::make_unique<LeaderState>(state_, self_, tail_budget_, log_->log_end(), clock_.now());
   }
-  high_watermark_ = std::max(high_watermark_, log_->log_start());
+  high_watermark_ = std::max(high_watermark_, log_->local_start());
   advance_high_watermark(after);
   check_in_sync_set(after);
   plan_flush(after, high_watermark_ < log_->log_end() && (leader_ == nullptr || flushes_every_record()));
@@ -286,6 +295,10 @@ PartitionSummary Partition::summary() const {
   summary.log_start = log_->log_start();
   summary.high_watermark = high_watermark_;
   summary.traffic = traffic_;
+  if (remote() != nullptr) {
+    summary.uploaded_bytes = std::min(uploaded_bytes_, summary.bytes);
+    summary.remote_bytes = remote_->all.bytes;
+  }
   summary.leads = leads();
   if (!summary.leads) return summary;
   summary.is_under_replicated = state_.isr.size() < state_.replicas.size();

@@ -17,6 +17,7 @@
 #include "broker/replication/log_upkeep.h"
 #include "broker/replication/partition_types.h"
 #include "broker/replication/refused_batches.h"
+#include "broker/replication/tiered_log.h"
 #include "broker/replication/transaction_guards.h"
 
 namespace millrace::replication {
@@ -27,12 +28,14 @@ namespace millrace::replication {
 //
 // Errors besides Log's: unknown_topic_or_partition after deletion or close; not_leader; fenced_leader_epoch or
 // unknown_leader_epoch if `expected`, the client's leader epoch (kNoLeaderEpoch: any), is older or newer than this
-// one's. FeedSource, FollowerLog, InSyncLeader and LogUpkeep declare the calls that neither clients nor the image make.
+// one's. FeedSource, FollowerLog, InSyncLeader, LogUpkeep and TieredLog declare the calls that neither clients nor the
+// image make.
 class Partition final : public storage::Flushable,
                         public FeedSource,
                         public FollowerLog,
                         public InSyncLeader,
                         public LogUpkeep,
+                        public TieredLog,
                         public std::enable_shared_from_this<Partition> {
  public:
   Partition(PartitionOptions options, std::unique_ptr<storage::Log> log);
@@ -55,7 +58,7 @@ class Partition final : public storage::Flushable,
   // (not_enough_replicas_after_append).
   Result<bool> is_acknowledged(const Appended& appended) const;
   // Reads up to the high watermark or the last stable offset, at most `copied_bytes_max` of it into memory. Fails with
-  // offset_out_of_range outside [log start, log end].
+  // offset_out_of_range outside [log start, log end]. Returns no records for an offset below the local start.
   Result<FetchResult> fetch(Offset from, size_t bytes_max, bool at_least_one, IsolationLevel isolation,
                             LeaderEpoch expected, size_t copied_bytes_max = SIZE_MAX, ReadFrom whom = ReadFrom::leader);
   PartitionVersion version() const;                         // takes no lock
@@ -87,6 +90,8 @@ class Partition final : public storage::Flushable,
   void set(const PartitionConfig* config, const metadata::PartitionImage* state);  // both at once; null: unchanged
   void set_state(const metadata::PartitionImage& state) { set(nullptr, &state); }
   void set_config(const PartitionConfig& config) { set(&config, nullptr); }
+  // Call it before set() for the same image. The caller removes the returned files.
+  std::vector<std::string> set_remote_log(metadata::RemoteLogPointer remote);
   // FeedSource: partition_leader.cc
   FeedStart begin_feed(const std::shared_ptr<Feed>& feed, const Subscribe::Entry& entry, int64_t broker_epoch) override;
   Result<FeedData> take(Feed& feed, size_t bytes_max, bool at_least_one, Feed::Line line) override;
@@ -109,6 +114,15 @@ class Partition final : public storage::Flushable,
   Result<Ack::Entry> progress(LeaderEpoch epoch) const override;
   Result<bool> correct(LeaderEpoch epoch, const Correction::Entry& correction) override;
   std::optional<Offset> damage() const override;
+  // TieredLog: partition_tiers.cc
+  metadata::RemoteLogPointer remote_log() const override;
+  Result<TierState> tier_state() override;
+  Status maintain_tier(uint64_t bytes, std::vector<std::string>& removed) override;
+  Result<storage::SealedRange> next_upload(const TierState& state, Offset from) override;
+  void note_unreadable(const TierState& state, Offset at) override;
+  Status continue_from_bucket(const TierState& state, const storage::LogHistory& history) override;
+  Status resume_leading(const TierState& state) override;
+
   // storage::Flushable, called on a flusher's thread.
   storage::FlushPlan begin_flush() override;
   void end_flush(const storage::FlushPlan& plan, const Status& outcome) override;
@@ -156,6 +170,16 @@ class Partition final : public storage::Flushable,
   Result<FeedData> take_locked(Feed& feed, size_t bytes_max, bool at_least_one, Feed::Line line) REQUIRES(mutex_);
   Result<FetchResult> fetch_locked(Offset from, size_t bytes_max, bool at_least_one, IsolationLevel isolation,
                                    LeaderEpoch expected, size_t copied_bytes_max, ReadFrom whom) REQUIRES(mutex_);
+  const metadata::RemoteLog* remote() const REQUIRES(mutex_);  // null unless it belongs to the configured tier
+  TierState::Role tier_role() const REQUIRES(mutex_);
+  Status check_tier(const TierState* expected = nullptr) const REQUIRES(mutex_);
+  bool continues_remote_log() const REQUIRES(mutex_);
+  bool has_unexpired_remote_records() const REQUIRES(mutex_);
+  Status take_remote_start(std::vector<std::string>& removed, Aftermath& after) REQUIRES(mutex_);
+  Result<std::optional<Correction::Entry>> offer_skip(const Subscribe::Entry& entry) REQUIRES(mutex_);
+  Result<bool> take_skip(const Correction::Entry& skip) REQUIRES(mutex_);
+  Status skip_log(Offset start, Offset at, const storage::LogHistory& history) REQUIRES(mutex_);
+  void add_remote_backlog(Offset from, storage::Backlog& backlog) const REQUIRES(mutex_);
   void changed() REQUIRES(mutex_);
   void state_changed() REQUIRES(mutex_);
   void notify() const EXCLUDES(mutex_);
@@ -191,6 +215,10 @@ class Partition final : public storage::Flushable,
   CommitMarks marks_ GUARDED_BY(mutex_);
   bool is_cut_off_ GUARDED_BY(mutex_) = false;              // leads but refuses writes; see look_at_isolation()
   mutable uint64_t cut_off_writes_ GUARDED_BY(mutex_) = 0;  // writes refused because of is_cut_off_
+  metadata::RemoteLogPointer remote_ GUARDED_BY(mutex_);
+  bool is_behind_bucket_ GUARDED_BY(mutex_) = false;  // see TierState::Role
+  bool awaits_resume_ GUARDED_BY(mutex_) = false;     // between continue_from_bucket() and resume_leading()
+  uint64_t uploaded_bytes_ GUARDED_BY(mutex_) = 0;    // from the last tier_state()
   RefusedBatches refused_ GUARDED_BY(mutex_);
   TransactionGuards guards_ GUARDED_BY(mutex_);
   ClientTraffic traffic_ GUARDED_BY(mutex_);

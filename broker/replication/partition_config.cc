@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/metadata/config/tiering_config.h"
 #include "broker/storage/storage_config.h"
 
 namespace millrace::replication {
@@ -42,6 +43,25 @@ void set_codec(storage::LogConfig& log, const ConfigValues& values) {
     log.codec = protocol::Codec::zstd;
     log.codec_level = level(keys::kZstdLevel);
   }
+}
+
+void set_tier(storage::LogConfig& log, const ConfigValues& values, const metadata::ClusterImage& image,
+              const metadata::BrokerConfigView& broker) {
+  namespace keys = metadata::topic_config;
+  const auto resolved = [&](std::string_view name, int64_t reference, int64_t referred) {
+    const int64_t value = metadata::topic_config_int(values, name);
+    return value == reference ? referred : value;
+  };
+  log.compact = false;  // the brokers' default policy may have changed since the topic was tiered
+  storage::TierConfig& tier = log.tier;
+  tier.local_retention_ms = resolved(keys::kLocalRetentionMs, metadata::kSameAsRetention, log.retention_ms);
+  tier.local_retention_bytes = resolved(keys::kLocalRetentionBytes, metadata::kSameAsRetention, log.retention_bytes);
+  tier.copy_lag_ms = resolved(keys::kRemoteCopyLagMs, -1, tier.local_retention_ms);
+  tier.copy_lag_bytes = resolved(keys::kRemoteCopyLagBytes, -1, tier.local_retention_bytes);
+  tier.uploads = metadata::topic_config_text(values, keys::kRemoteCopyDisable) != "true";
+  tier.segment_ms = metadata::effective_broker_int(image, metadata::kTieringSegmentMs, broker);
+  tier.segment_bytes =
+      static_cast<int32_t>(metadata::effective_broker_int(image, metadata::kTieringSegmentBytes, broker));
 }
 
 }  // namespace
@@ -88,6 +108,8 @@ PartitionConfig partition_config(const metadata::ClusterImage& image, const meta
   config.log.delete_retention_ms = int64(keys::kDeleteRetentionMs);
   config.log.producer_id_expiration_ms =
       metadata::effective_broker_int(image, storage::kProducerIdExpirationMs, broker);
+  config.log.tier.id = metadata::tier_id_of(topic.config);
+  if (config.log.is_tiered()) set_tier(config.log, values, image, broker);
   return config;
 }
 

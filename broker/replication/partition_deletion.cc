@@ -43,7 +43,9 @@ Result<storage::Log::RetentionWork> Partition::enforce_retention() {
     MutexLock lock(mutex_);
     if (log_ == nullptr) return Errc::unknown_topic_or_partition;
     using Ages = storage::Log::Ages;
-    TRY_ASSIGN(work, log_->enforce_retention(high_watermark_, leads() ? Ages::count : Ages::left_to_leader));
+    TRY_ASSIGN(
+        work, log_->enforce_retention(high_watermark_,
+                                      leads() && !has_unexpired_remote_records() ? Ages::count : Ages::left_to_leader));
     if (work.segments == 0) return work;
     high_watermark_ = std::max(high_watermark_, log_->log_start());
     state_changed();

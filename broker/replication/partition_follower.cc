@@ -174,6 +174,7 @@ Result<bool> Partition::correct(LeaderEpoch epoch, const Correction::Entry& answ
     MutexLock lock(mutex_);
     TRY(check_following(epoch));
     if (answer.action == Correction::Action::mend) return drop_damage();
+    if (answer.action == Correction::Action::skip) return take_skip(answer);
     Offset to = answer.at;
     if (answer.action == Correction::Action::truncate && answer.epoch != kNoLeaderEpoch) {
       // This log may not have the leader's epoch. Then truncates to the end of its largest epoch below that one
@@ -181,7 +182,7 @@ Result<bool> Partition::correct(LeaderEpoch epoch, const Correction::Entry& answ
       const storage::EpochEndOffset own = log_->end_offset_for_epoch(answer.epoch);
       if (own.epoch != kNoLeaderEpoch) to = std::min(to, own.end_offset);
     }
-    bool starts_over = answer.action == Correction::Action::start_over || to < log_->log_start();
+    bool starts_over = answer.action == Correction::Action::start_over || to < log_->local_start();
     const Offset keeps = starts_over ? answer.leader_log_start : to;
     // After an unclean election the leader's log is authoritative, even if it lacks committed records. A replica that
     // is being added may have an old log from before that, because it was removed meanwhile.
@@ -251,7 +252,7 @@ bool Partition::note_damage(Offset from, Aftermath& after) {
 // Damage ends when retention or truncation removes the damaged records.
 std::optional<Offset> Partition::damage_locked() const {
   const bool is_here =
-      damaged_at_ && log_ != nullptr && *damaged_at_ >= log_->log_start() && *damaged_at_ < log_->log_end();
+      damaged_at_ && log_ != nullptr && *damaged_at_ >= log_->local_start() && *damaged_at_ < log_->log_end();
   return is_here ? damaged_at_ : std::nullopt;
 }
 

@@ -67,6 +67,11 @@ FeedStart Partition::begin_feed(const std::shared_ptr<Feed>& feed, const Subscri
     start.answer = leader_->may_mend(*follower, damage_locked())
                        ? Correction::Entry{.number = entry.number, .action = Correction::Action::mend}
                        : compare(*log_, entry);
+    if (!start.answer || start.answer->action != Correction::Action::mend) {
+      Result<std::optional<Correction::Entry>> skip = offer_skip(entry);
+      if (!skip) start = refuse(Refusal::Reason::storage_error);
+      if (skip && skip->has_value()) start.answer = *std::move(skip);
+    }
     if (start.is_accepted()) {
       follower->feed = feed;
       feed->taken = entry.log_end;

@@ -142,6 +142,13 @@ std::string PartitionManager::State::path_of(const TopicPartition& id) const {
   return io::join_path(options.dir->path(), storage::partition_directory_name(id.topic, id.partition));
 }
 
+void PartitionManager::State::give_remote_log(Partition& partition, const Uuid& tier) {
+  metadata::RemoteLogPointer remote = metadata::find_remote_log(*image, {tier, partition.id().partition});
+  if (remote == nullptr) return;
+  std::vector<std::string> removed = partition.set_remote_log(std::move(remote));
+  if (!removed.empty()) remove_later(std::move(removed), partition.file_delete_delay_ms());
+}
+
 void PartitionManager::apply(metadata::ImagePointer image) {
   State& state = *state_;
   const metadata::ImagePointer before = std::exchange(state.image, image);
@@ -150,6 +157,7 @@ void PartitionManager::apply(metadata::ImagePointer image) {
 
   for (const metadata::TopicChange& change : metadata::TopicChanges::between(*before, *image)) {
     if (change.before != nullptr) {
+      state.tiered_topics.erase(metadata::tier_id_of(change.before->config));
       for (size_t i = 0; i < change.before->partitions.size(); ++i) {
         const PartitionIndex index{static_cast<int32_t>(i)};
         const bool stays = change.now != nullptr && change.now->id == change.before->id &&
@@ -165,12 +173,14 @@ void PartitionManager::apply(metadata::ImagePointer image) {
     }
     if (change.now == nullptr) continue;
     const PartitionConfig config = partition_config(*image, *change.now, state.options.config);
+    if (config.log.is_tiered()) state.tiered_topics[config.log.tier.id] = change.now->id;
     for (size_t i = 0; i < change.now->partitions.size(); ++i) {
       const PartitionIndex index{static_cast<int32_t>(i)};
       const metadata::PartitionImage& placed = change.now->partitions[i];
       if (!state.is_here(placed)) continue;
       state.note_seeking(change.now->id, index, placed.seeks_longest_log());
       if (const auto partition = state.table.find(change.now->id, index)) {
+        state.give_remote_log(*partition, config.log.tier.id);
         partition->set(&config, &placed);
       } else if (const auto known = state.missing.find({change.now->name, index}); known != state.missing.end()) {
         known->second.config = config;
@@ -182,6 +192,13 @@ void PartitionManager::apply(metadata::ImagePointer image) {
     }
   }
 
+  const auto give = [&](const metadata::RemoteLogPointer* /*old*/, const metadata::RemoteLogPointer* log) {
+    const auto topic = log == nullptr ? state.tiered_topics.end() : state.tiered_topics.find((*log)->id.tier);
+    if (topic == state.tiered_topics.end()) return;
+    if (const auto partition = find(topic->second, (*log)->id.partition))
+      state.give_remote_log(*partition, topic->first);
+  };
+  decltype(metadata::Tiers::logs)::compare(tiers_of(*before).logs, tiers_of(*image).logs, give);
   // A new log must not inherit the recovery point of an earlier log of the same name.
   if (removed) {
     state.note_missing();

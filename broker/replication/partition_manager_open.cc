@@ -73,6 +73,7 @@ Result<std::unique_ptr<PartitionManager>> PartitionManager::open(PartitionManage
   std::vector<Opening> openings;
   for (const auto& [name, topic] : image->topics()) {
     const PartitionConfig config = partition_config(*image, *topic, state->options.config);
+    if (config.log.is_tiered()) state->tiered_topics[config.log.tier.id] = topic->id;
     for (size_t i = 0; i < topic->partitions.size(); ++i) {
       if (!state->is_here(topic->partitions[i])) continue;
       if (topic->partitions[i].seeks_longest_log()) {
@@ -226,6 +227,7 @@ Result<std::shared_ptr<Partition>> PartitionManager::State::open_one(const Openi
                                                    .high_watermark = fresh ? Offset{0} : opening.high_watermark,
                                                    .lost_epoch = opening.lost_epoch},
                                   std::move(*log));
+  give_remote_log(*partition, opening.config.log.tier.id);
   partition->set_state(opening.state);
   return partition;
 }

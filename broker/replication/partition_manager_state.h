@@ -92,6 +92,7 @@ struct PartitionManager::State {
   // Used only on apply()'s thread.
   metadata::ImagePointer image;
   std::map<TopicPartition, Opening> missing;  // partitions whose logs could not be opened
+  std::map<Uuid, Uuid> tiered_topics;         // topic IDs by tier ID
   bool has_noted_missing = false;             // `unopened` is not empty
 
   void note_seeking(const Uuid& topic, PartitionIndex index, bool seeks) EXCLUDES(seeking_mutex);
@@ -105,7 +106,8 @@ struct PartitionManager::State {
   // Renames it to *-stray, or deletes it if the replica is known to be deleted.
   Status set_aside(const storage::PartitionDirectory& directory);
   void remove_partition(const std::shared_ptr<Partition>& partition);
-  void note_missing() EXCLUDES(checkpoint_mutex);  // call after a change of `missing`
+  void give_remote_log(Partition& partition, const Uuid& tier);  // from `image`
+  void note_missing() EXCLUDES(checkpoint_mutex);                // call after a change of `missing`
 
   // partition_manager_background.cc. These functions also log their failures.
   void write_checkpoints();  // writes all checkpoints; any thread

@@ -11,7 +11,7 @@ Status Partition::check_readable(LeaderEpoch expected, ReadFrom whom) const {
   if (log_ == nullptr) return Errc::unknown_topic_or_partition;
   if (expected != kNoLeaderEpoch && expected < state_.leader_epoch) return Errc::fenced_leader_epoch;
   if (expected != kNoLeaderEpoch && expected > state_.leader_epoch) return Errc::unknown_leader_epoch;
-  if (!leads() && (whom == ReadFrom::leader || is_left_behind())) return Errc::not_leader;
+  if (!leads() && (whom == ReadFrom::leader || is_behind_bucket_ || is_left_behind())) return Errc::not_leader;
   // After a failed flush, a power loss may remove records that the page cache still has. So reads fail.
   if (log_->is_offline()) return Errc::storage_offline;
   return ok();
@@ -29,7 +29,8 @@ PartitionOffsets Partition::offsets_locked() const {
           .last_stable = read_limit(IsolationLevel::read_committed),
           .log_end = log_->log_end(),
           .flushed = log_->flushed_offset(),
-          .cleaned_to = log_->cleaned_to()};
+          .cleaned_to = log_->cleaned_to(),
+          .local_start = log_->local_start()};
 }
 
 Offset Partition::read_limit(IsolationLevel isolation) const {
@@ -59,7 +60,7 @@ Result<FetchResult> Partition::fetch_locked(Offset from, size_t bytes_max, bool 
   FetchResult result{
       .offsets = offsets_locked(), .read = {}, .version = version(), .is_follower = !leads(), .aborted = {}};
   const Offset below = read_limit(isolation);
-  if (from >= below || (bytes_max == 0 && !at_least_one)) return result;
+  if (from >= below || from < result.offsets.local_start || (bytes_max == 0 && !at_least_one)) return result;
   TRY_ASSIGN(result.read, log_->read(from, {.below = below,
                                             .bytes_max = bytes_max,
                                             .at_least_one = at_least_one,
@@ -131,7 +132,9 @@ Result<std::optional<storage::TimestampOffset>> Partition::find_max_timestamp(Is
 Result<storage::Backlog> Partition::backlog(Offset from) {
   MutexLock lock(mutex_);
   TRY(check_readable(kNoLeaderEpoch, ReadFrom::leader));
-  return log_->backlog(from, high_watermark_);
+  TRY_ASSIGN(storage::Backlog backlog, log_->backlog(from, high_watermark_));
+  add_remote_backlog(from, backlog);
+  return backlog;
 }
 
 Result<storage::EpochEndOffset> Partition::end_offset_for_epoch(LeaderEpoch epoch, LeaderEpoch expected,

@@ -12,6 +12,7 @@
 #include "broker/base/strong_id.h"
 #include "broker/base/uuid.h"
 #include "broker/metadata/config/topic_config.h"
+#include "broker/metadata/image/tiers.h"
 #include "broker/replication/isr_changes.h"
 #include "broker/storage/log/flusher.h"
 #include "broker/storage/log/log.h"
@@ -70,6 +71,7 @@ struct PartitionOffsets {
   // What the checkpoint keeps; only from offsets_of_log(). It is 0 until a copy is complete, which tells a restarted
   // broker so; see LogCopy.
   Offset kept_high_watermark{0};
+  Offset local_start{0};  // only the bucket has the records from log_start to here
 };
 
 // The result of an append, with the conditions of its acknowledgement.
@@ -125,6 +127,8 @@ struct PartitionSummary {
   int64_t lag_records_max = 0;     // how many records the slowest replica lacks
   Offset log_start{0}, high_watermark{0};
   ClientTraffic traffic;
+  uint64_t uploaded_bytes = 0;  // the part of `bytes` that is in the bucket, too
+  uint64_t remote_bytes = 0;    // size of the records in the bucket
 };
 
 // The leader's view of another replica.

@@ -9,6 +9,7 @@
 #include "broker/base/bytes.h"
 #include "broker/base/strong_id.h"
 #include "broker/base/uuid.h"
+#include "broker/storage/log/tier_types.h"
 
 namespace millrace::replication {
 
@@ -92,6 +93,7 @@ struct Correction {
     truncate = 1,
     start_over = 2,  // continue at `at` with an empty log: the leader does not have the next records
     mend = 3,        // drop the damaged records and all behind them: no election depends on this replica
+    skip = 4,        // drop the local records and continue at `at`: the bucket has the records before it
   };
   struct Entry {
     SubscriptionNumber number;
@@ -99,6 +101,8 @@ struct Correction {
     LeaderEpoch epoch = kNoLeaderEpoch;
     Offset at;
     Offset leader_log_start{0};
+    Uuid tier_id{};                 // only for skip
+    storage::LogHistory history{};  // only for skip
     friend bool operator==(const Entry&, const Entry&) = default;
   };
   std::vector<Entry> entries;

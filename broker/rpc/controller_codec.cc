@@ -1,5 +1,6 @@
 #include "broker/rpc/controller_codec.h"
 
+#include "broker/metadata/records/records.h"
 #include "broker/rpc/controller.pb.h"
 #include "broker/rpc/wire/admin_codec.h"
 #include "broker/rpc/wire/wire_values.h"
@@ -123,6 +124,18 @@ void fill(v1::ControllerCall& call, const metadata::CancelDecommission& from) {
 }
 void fill(v1::ControllerCall& call, const metadata::Rebalance& from) { encode(from, *call.mutable_rebalance()); }
 void fill(v1::ControllerCall& call, const metadata::PlanMoves& from) { encode(from, *call.mutable_plan_moves()); }
+void fill(v1::ControllerCall& call, const metadata::CommitRemoteLog& from) {
+  v1::CommitRemoteLog& to = *call.mutable_commit_remote_log();
+  to.set_leader(from.leader.value());
+  to.set_broker_epoch(from.broker_epoch);
+  to.set_topic(to_wire(from.topic));
+  to.set_leader_epoch(from.leader_epoch.value());
+  to.set_replaces(from.replaces);
+  to.set_log(std::string(metadata::encode(metadata::RemoteLogRecord{from.log}).text()));
+}
+void fill(v1::ControllerCall& call, const metadata::ForgetTier& from) {
+  call.mutable_forget_tier()->set_tier(to_wire(from.tier));
+}
 void fill(v1::ControllerCall& call, const metadata::PreviewBalance& from) {
   encode(from, *call.mutable_preview_balance());
 }
@@ -195,6 +208,20 @@ Result<ControllerCall> read(const v1::BrokerHeartbeat& from) {
     }
   }
   return ControllerCall(std::move(to));
+}
+
+Result<ControllerCall> read(const v1::CommitRemoteLog& from) {
+  TRY_ASSIGN(const Uuid topic, uuid_from_wire(from.topic()));
+  TRY_ASSIGN(const metadata::MetadataRecord record, metadata::decode_record(as_bytes(from.log())));
+  const auto* const remote = std::get_if<metadata::RemoteLogRecord>(&record);
+  if (remote == nullptr) return Error{Errc::malformed, "the record describes no remote log"};
+  return ControllerCall(metadata::CommitRemoteLog{BrokerId{from.leader()}, from.broker_epoch(), topic,
+                                                  LeaderEpoch{from.leader_epoch()}, from.replaces(), remote->log});
+}
+
+Result<ControllerCall> read(const v1::ForgetTier& from) {
+  TRY_ASSIGN(const Uuid tier, uuid_from_wire(from.tier()));
+  return ControllerCall(metadata::ForgetTier{tier});
 }
 
 Result<ControllerCall> read(const v1::AlterPartition& from) {
@@ -367,6 +394,10 @@ Result<ControllerCall> decode(const v1::ControllerCall& from) {
       return ControllerCall(control::EnsureTransactionsTopic{});
     case v1::ControllerCall::kBrokerRequest:
       return ControllerCall(control::BrokerRequest{Bytes::copy_of(from.broker_request().frame())});
+    case v1::ControllerCall::kCommitRemoteLog:
+      return read(from.commit_remote_log());
+    case v1::ControllerCall::kForgetTier:
+      return read(from.forget_tier());
     case v1::ControllerCall::kPreviewBalance:
       return as_call(decode(from.preview_balance()));
     case v1::ControllerCall::BODY_NOT_SET:

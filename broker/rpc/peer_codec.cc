@@ -52,6 +52,10 @@ void fill(v1::Answer& to, const replication::Correction& from) {
     item.set_epoch(entry.epoch.value());
     item.set_at(entry.at.value());
     item.set_leader_log_start(entry.leader_log_start.value());
+    if (entry.action != replication::Correction::Action::skip) continue;
+    item.set_tier_id(to_wire(entry.tier_id));
+    item.set_producers(entry.history.producers);
+    item.set_epochs(entry.history.epochs);
   }
 }
 void fill(v1::Data& to, const replication::Data& from) {
@@ -165,13 +169,16 @@ Result<replication::PeerMessage> read(const v1::Unsubscribe& from) {
 
 Result<replication::PeerMessage> read(const v1::Answer& from) {
   return each<replication::Correction>(from, [](const auto& entry, auto& to) -> Status {
-    if (entry.action() < v1::Answer::TRUNCATE || entry.action() > v1::Answer::MEND) {
+    if (entry.action() < v1::Answer::TRUNCATE || entry.action() > v1::Answer::SKIP) {
       return Error{Errc::malformed, "an unknown action"};
     }
     to.action = static_cast<replication::Correction::Action>(entry.action());
     to.epoch = LeaderEpoch{entry.epoch()};
     to.at = Offset{entry.at()};
     to.leader_log_start = Offset{entry.leader_log_start()};
+    if (entry.action() != v1::Answer::SKIP) return ok();
+    TRY_ASSIGN(to.tier_id, uuid_from_wire(entry.tier_id()));
+    to.history = {entry.producers(), entry.epochs()};
     return ok();
   });
 }

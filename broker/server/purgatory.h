@@ -24,7 +24,8 @@ namespace millrace::server {
 // that cannot be confused with an address.
 using WatchKey = uint64_t;
 inline WatchKey watch_key(const void* object) { return reinterpret_cast<uintptr_t>(object); }
-inline constexpr WatchKey kPartitionsOpened = 1;  // woken when partitions have been opened here
+inline constexpr WatchKey kPartitionsOpened = 1;     // woken when partitions have been opened here
+inline constexpr WatchKey kRemoteBlocksArrived = 2;  // woken when a download from the bucket has ended
 
 enum class WakeReason : uint8_t { ready, deadline, client_gone, shutting_down };
 

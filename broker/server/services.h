@@ -28,6 +28,9 @@ class Audit;
 class Authorizer;
 struct DelegationSettings;
 }  // namespace millrace::security
+namespace millrace::tiering {
+class RemoteReader;
+}
 namespace millrace::transactions {
 class TransactionCoordinator;
 }
@@ -53,6 +56,7 @@ struct Services {
   const ServerConfig* config = nullptr;  // typed configuration of this broker, constant while it runs
   Purgatory* purgatory = nullptr;
   replication::PartitionManager* partitions = nullptr;
+  tiering::RemoteReader* remote_reader = nullptr;  // null: the broker has no object store
   metadata::ImageStore* images = nullptr;
   FetchSessionCache* fetch_sessions = nullptr;
   FollowerReadMetrics* follower_reads = nullptr;

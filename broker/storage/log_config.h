@@ -5,11 +5,24 @@
 #include <optional>
 
 #include "broker/base/clock.h"
+#include "broker/base/uuid.h"
 #include "broker/protocol/compression.h"
 
 namespace millrace::storage {
 
 enum class TimestampType : uint8_t { create_time = 0, log_append_time = 1 };
+
+// The settings of tiered storage, without Kafka's references to other properties. A negative value means no limit.
+struct TierConfig {
+  Uuid id;                             // zero: the log is not tiered; see metadata::kTierId
+  int64_t local_retention_ms = -1;     // local.retention.ms
+  int64_t local_retention_bytes = -1;  // local.retention.bytes
+  int64_t copy_lag_ms = 0;             // remote.copy.lag.ms
+  int64_t copy_lag_bytes = -1;         // remote.copy.lag.bytes
+  int64_t segment_ms = INT64_MAX;      // millrace.tiering.segment.ms
+  int32_t segment_bytes = INT32_MAX;   // millrace.tiering.segment.bytes
+  bool uploads = false;                // it is tiered, and remote.log.copy.disable is false
+};
 
 // A topic's configuration as the log of a partition uses it: Kafka's topic properties of the same names, with their
 // defaults. Replaced as a whole when the topic's configuration changes. -1 is Kafka's "no limit" where noted.
@@ -40,6 +53,11 @@ struct LogConfig {
   int64_t delete_retention_ms = 86'400'000;                   // delete.retention.ms
 
   int64_t producer_id_expiration_ms = 86'400'000;  // producer.id.expiration.ms, a broker property
+  TierConfig tier{};
+
+  bool is_tiered() const { return !tier.id.is_zero(); }
+  // Size at which a segment is sealed. Unlike segment.bytes, the limit of tiered storage refuses no batch.
+  uint64_t roll_bytes() const { return static_cast<uint64_t>(std::min(segment_bytes_max, tier.segment_bytes)); }
 
   // Age at which a segment is sealed. Only sealed segments are compacted, so max.compaction.lag.ms also limits it.
   int64_t roll_ms() const { return compact ? std::min(segment_ms_max, compaction_lag_ms_max) : segment_ms_max; }

@@ -135,6 +135,7 @@ std::string broker_page(bool with_strimzi) {
     quorum.followers.push_back({.member = {.node = self, .directory = {}}, .kind = kind});
   }
   const objects::ObjectMetrics object_store;
+  const tiering::TieringMetrics tiering;
   app::MetricSources sources{
       .storage = &storage,
       .coordinator = &coordinator,
@@ -155,7 +156,8 @@ std::string broker_page(bool with_strimzi) {
       .topics = {{.topic = "payments"}},
       .lags = {.rows = {{.group = "billing", .topic = "payments", .partition = PartitionIndex{0}}}},
       .version = "1",
-      .object_store = &object_store};
+      .object_store = &object_store,
+      .tiering = &tiering};
   if (with_strimzi) {
     sources.rows = {{.id = {"payments", PartitionIndex{0}}, .summary = {.leads = true}}};
   }

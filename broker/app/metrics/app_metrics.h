@@ -21,6 +21,7 @@
 #include "broker/server/request_times.h"
 #include "broker/server/server_metrics.h"
 #include "broker/storage/storage_metrics.h"
+#include "broker/tiering/tiering_metrics.h"
 #include "broker/transactions/transaction_metrics.h"
 
 namespace millrace::app {
@@ -72,6 +73,7 @@ struct MetricSources {
   std::string version;
   std::function<void(Page&)> add_security{};
   const objects::ObjectMetrics* object_store = nullptr;  // null without an object store
+  const tiering::TieringMetrics* tiering = nullptr;      // likewise
 };
 
 // Metrics of the broker's role in the cluster: app_metrics_cluster.cc.

@@ -2,6 +2,42 @@
 #include "broker/app/metrics/metrics_page.h"
 
 namespace millrace::app {
+namespace {
+
+void add_tiering(Page& page, const tiering::TieringMetrics& metrics) {
+  const auto value = [](const Gauge& gauge) { return static_cast<double>(gauge.value()); };
+  page.gauge("millrace_tiered_remote_bytes",
+             "Size of the records in the bucket, for the partitions that this broker leads.",
+             value(metrics.remote_bytes));
+  page.gauge("millrace_tiered_upload_lag_bytes", "Size of the closed log segments that this broker has yet to upload.",
+             value(metrics.upload_lag_bytes));
+  page.gauge("millrace_tiered_upload_lag_seconds",
+             "Longest time for which a partition has had segments to upload without completing an upload.",
+             value(metrics.upload_lag_ms) / 1000);
+  page.counter("millrace_tiered_uploaded_bytes_total", "Bytes of records whose upload was committed.",
+               metrics.uploaded_bytes);
+  page.counter("millrace_tiered_upload_failures_total", "Failed attempts to upload records or to update a manifest.",
+               metrics.upload_failures);
+  page.counter("millrace_tiered_read_bytes_total",
+               "Bytes of records that Fetch requests have read from the bucket or its cache.", metrics.read_bytes);
+  page.counter("millrace_tiered_read_failures_total", "Reads and searches in the bucket that have failed.",
+               metrics.read_failures);
+  page.counter("millrace_tiered_damaged_reads_total",
+               "Reads and searches that have failed because an object is missing or corrupt.", metrics.damaged_reads);
+  page.gauge("millrace_tiered_cache_bytes", "Memory that holds records from the bucket, including running downloads.",
+             value(metrics.cache_bytes));
+  page.counter("millrace_tiered_deleted_objects_total",
+               "Objects that the broker has deleted because they are not needed any more.", metrics.deleted_objects);
+  page.gauge("millrace_tiered_pending_deletions", "Objects that are waiting for their deletion.",
+             value(metrics.pending_deletions));
+  page.counter("millrace_tiered_rebuilt_manifests_total",
+               "Manifests that the broker has rebuilt from the objects in the bucket.", metrics.repairs);
+  page.gauge("millrace_tiered_other_writer",
+             "1 if another running cluster has the same cluster ID, bucket and prefix, and 0 otherwise.",
+             value(metrics.has_other_writer));
+}
+
+}  // namespace
 
 void add_object_store(Page& page, const MetricSources& sources) {
   if (sources.object_store == nullptr) return;
@@ -31,6 +67,7 @@ void add_object_store(Page& page, const MetricSources& sources) {
                metrics.received_bytes);
   page.counter("millrace_object_store_credential_failures_total",
                "Failed attempts to get or renew the credentials for the object store.", metrics.credential_failures);
+  add_tiering(page, *sources.tiering);
 }
 
 }  // namespace millrace::app

@@ -90,6 +90,7 @@ class Broker final : public control::BrokerLifecycleEvents {
   void apply_to_components(const metadata::ImagePointer& now);
   void begin_to_serve();
   void open_partitions(const metadata::ImagePointer& image, metadata::GoneReplicas gone);
+  void open_tiered_storage();
   void open_coordinators();
   void start_serving();
   void measure_partitions();

@@ -25,7 +25,12 @@
 #include "broker/storage/disk/file_cache.h"
 #include "broker/storage/disk/log_dir.h"
 #include "broker/storage/log/flusher.h"
+#include "broker/tiering/tiering_metrics.h"
 #include "broker/transactions/host/transaction_host.h"
+
+namespace millrace::tiering {
+class TieredStorage;
+}
 
 // The components of a Broker, grouped by the step of the start that creates them.
 namespace millrace::app {
@@ -80,6 +85,8 @@ struct ReplicasPart {
   replication::ReplicationMetrics metrics;
   std::unique_ptr<replication::PartitionManager> partitions;
   std::unique_ptr<replication::Replicator> replicator;
+  tiering::TieringMetrics tiering_metrics;
+  std::shared_ptr<tiering::TieredStorage> tiered_storage;  // null without an object store
 };
 
 // Created after the replicas, which hold the coordinators' logs.

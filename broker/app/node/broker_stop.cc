@@ -85,6 +85,7 @@ void Broker::destroy() {
   coordinators.transactions.reset();
   coordinators.group_lag.reset();
   coordinators.groups.reset();
+  replicas.tiered_storage.reset();
   replicas.partitions.reset();
   membership.isr_keeper.reset();
   membership.isr_changer.reset();

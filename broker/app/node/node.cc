@@ -24,6 +24,7 @@
 #include "broker/io/posix/real_clock.h"
 #include "broker/properties/process_config.h"
 #include "broker/storage/storage_config.h"
+#include "broker/tiering/tiered_storage.h"
 
 namespace millrace::app {
 
@@ -52,7 +53,7 @@ struct Node::State {
   std::unique_ptr<EpollEventLoop> background;
   Broker broker;
   NodeSecurity security{config, fs, clock, broker.images};
-  std::unique_ptr<EpollEventLoop> quorum_disk, apply, transactions, load;
+  std::unique_ptr<EpollEventLoop> quorum_disk, apply, transactions, load, uploads, downloads;
   PeerNetwork peers{broker, security, clock, network};
   BrokerStatus status{
       broker,
@@ -92,6 +93,8 @@ Status Node::State::open() {
   open_load_meter();
   if (config.object_store) {
     TRY_ASSIGN(object_store, NodeObjects::open(config, fs, clock, random, *load));
+    TRY_ASSIGN(uploads, EpollEventLoop::start("uploads"));
+    TRY_ASSIGN(downloads, EpollEventLoop::start("downloads"));
   }
   TRY(open_quorum());
   TRY_ASSIGN(
@@ -145,8 +148,11 @@ Status Node::State::open_quorum() {
               .quorum_disk = quorum_disk.get(),
               .apply = apply.get(),
               .transactions = transactions.get(),
-              .load = load.get()};
-  TRY_ASSIGN(const Transports transports, peers.connect(loops));
+              .load = load.get(),
+              .uploads = uploads.get(),
+              .downloads = downloads.get()};
+  TRY_ASSIGN(Transports transports, peers.connect(loops));
+  if (object_store) transports.objects = &object_store->store();
   TRY(broker.open_quorum(loops, transports, [this](BrokerId peer) { peers.on_other_log(peer); }));
   security.write_audit_through(*broker.quorum.peer_route);
   return peers.listen(status);
@@ -155,6 +161,8 @@ Status Node::State::open_quorum() {
 metadata::BrokerLoad Node::State::reported_load() const {
   metadata::BrokerLoad result = load_meter->load();
   if (object_store) result.object_store_problem = object_store->problem();
+  if (result.object_store_problem == "" && broker.is_serving())
+    result.object_store_problem = broker.replicas.tiered_storage->problem();
   return result;
 }
 
@@ -181,7 +189,11 @@ std::string Node::State::metrics() const {
                         .load = reported_load(),
                         .version = kBuildVersion};
   sources.add_security = [this](Page& page) { security.add_metrics(page); };
-  if (object_store) sources.object_store = &object_store->metrics();
+  if (object_store) {
+    sources.object_store = &object_store->metrics();
+    sources.tiering = &broker.replicas.tiering_metrics;
+    sources.load.object_store_problem = object_store->problem();  // without the problems of single partitions
+  }
   sources.is_controller = quorum.host().is_active();
   if (broker.is_serving()) {
     replication::PartitionManager& partitions = *broker.replicas.partitions;
@@ -214,6 +226,8 @@ Status Node::State::stop() {
     accepting.reset();
   });
   for (const auto& loop : reactors) loop->stop();
+  if (uploads) uploads->stop();
+  if (downloads) downloads->stop();
   security.stop();
   await([this](Broker::Done done) { broker.stop_quorum(std::move(done)); });
   peers.disconnect();

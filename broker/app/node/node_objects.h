@@ -18,6 +18,7 @@ class NodeObjects {
                                                    io::Random& random, io::EventLoop& loop);
 
   std::optional<std::string> problem() const { return check_->problem(); }  // see objects::StoreCheck
+  objects::ObjectStore& store() { return *store_; }
   const objects::ObjectMetrics& metrics() const { return metrics_; }
 
  private:

@@ -11,6 +11,7 @@
 #include "broker/io/network.h"
 #include "broker/io/random.h"
 #include "broker/metadata/image/cluster_image.h"
+#include "broker/objects/object_store.h"
 #include "broker/raft/node/node.h"
 #include "broker/replication/links/peer_transport.h"
 #include "broker/storage/log/flusher.h"
@@ -31,6 +32,7 @@ struct Platform {
   // The simulation lowers these, so that its short runs make and send snapshots of the metadata log.
   int64_t snapshot_entries = raft::NodeOptions{}.snapshot_entries;
   int64_t trailing_entries = raft::NodeOptions{}.core.trailing_entries;
+  std::optional<size_t> manifest_page_objects{};  // likewise, for the pages of tiered storage
   // Called on the apply loop right after the broker has acted on an image. May be empty.
   std::function<void(const metadata::ImagePointer&)> on_image{};
 };
@@ -46,13 +48,16 @@ struct Loops {
   io::EventLoop* control = nullptr;
   io::EventLoop* transactions = nullptr;  // requests of other brokers, which may write to a slow disk
   io::EventLoop* load = nullptr;          // measures load, and runs the planner while this broker is the controller
+  io::EventLoop* uploads = nullptr;       // these two are needed only with an object store
+  io::EventLoop* downloads = nullptr;
 };
 
-// The transports to other brokers.
+// The transports to other brokers and to the bucket.
 struct Transports {
   raft::Transport* raft = nullptr;
   replication::PeerTransport* replication = nullptr;
   control::ControllerChannel* controller = nullptr;
+  objects::ObjectStore* objects = nullptr;  // may be null
 };
 
 }  // namespace millrace::app

@@ -10,6 +10,9 @@
 #include "broker/handlers/records/fetch_operation.h"
 #include "broker/handlers/records/leader_hints.h"
 #include "broker/handlers/rights.h"
+#include "broker/metadata/config/tiering_config.h"
+#include "broker/metadata/config/topic_config.h"
+#include "broker/metadata/image/image_store.h"
 #include "broker/server/purgatory.h"
 #include "broker/server/quota_bucket.h"
 #include "broker/server/server_config.h"
@@ -288,6 +291,11 @@ void handle_fetch(Services& services, RequestContext context, FetchRequest reque
       std::make_shared<Fetch>(services, std::move(context), std::move(limits), std::move(plan), std::move(reply));
   FetchOperation& operation = fetch->operation();
   operation.serve();
+  if (operation.awaits_bucket()) {
+    const int64_t wait_ms =
+        metadata::effective_broker_int(*services.images->load(), metadata::kRemoteFetchWaitMs, *services.broker);
+    request.max_wait_ms = std::max(request.max_wait_ms, static_cast<int32_t>(wait_ms));
+  }
   if (request.max_wait_ms <= 0 || operation.is_complete()) return fetch->send();
   // A waiting fetch keeps its rights, although an ACL may be deleted meanwhile.
   constexpr int32_t kWaitWithAclsMaxMs = 30'000;

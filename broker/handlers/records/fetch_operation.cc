@@ -9,6 +9,7 @@
 #include "broker/metadata/image/image_store.h"
 #include "broker/server/error_map.h"
 #include "broker/server/services.h"
+#include "broker/tiering/remote_reader.h"
 
 namespace millrace::server {
 
@@ -36,7 +37,7 @@ void FetchOperation::serve() {
 }
 
 bool FetchOperation::is_unchanged(const FetchItem& item, size_t limit, bool at_least_one) const {
-  if (!item.was_read || item.error != ErrorCode::none) return false;
+  if (!item.was_read || item.error != ErrorCode::none || item.awaited) return false;
   if (item.partition->version().changes != item.result.version.changes) return false;
   const replication::PartitionOffsets& offsets = item.result.offsets;
   const Offset below =
@@ -53,6 +54,7 @@ void FetchOperation::read(FetchItem& item, size_t limit, bool at_least_one) {
   item.error = ErrorCode::none;
   item.diverging = {};
   item.preferred = kNoBroker;
+  item.awaited.reset();
   if (item.partition == nullptr) {
     PartitionLookup found =
         find_partition(services_, access_, Operation::read, target.topic->name, target.topic->id, target.partition);
@@ -76,6 +78,42 @@ void FetchOperation::read(FetchItem& item, size_t limit, bool at_least_one) {
   }
   item.result = std::move(*result);
   if (const auto* copied = std::get_if<Bytes>(&item.result.read.data)) copied_bytes_ += copied->size();
+  if (target.offset >= item.result.offsets.local_start) return;
+  if (const Status read = read_remote(item); !read) item.error = to_error_code(read.error().code);
+}
+
+// Never fails with offset_out_of_range because of the bucket, which would make the consumer skip records.
+Status FetchOperation::read_remote(FetchItem& item) {
+  if (services_.remote_reader == nullptr) return Errc::io;
+  const metadata::RemoteLogPointer log = item.partition->remote_log();
+  const storage::ReadLimits limits{
+      .below = item.result.offsets.local_start,
+      .bytes_max = std::min(item.limit, kRemoteBytesMax - std::min(kRemoteBytesMax, remote_bytes_)),
+      .at_least_one = item.at_least_one};
+  Offset from = item.target.offset;
+  while (from < limits.below) {
+    const bool is_known = log != nullptr && log->start <= from && from < log->end();
+    Result<tiering::RemoteRead> found =
+        is_known ? services_.remote_reader->read(*log, from, limits) : Errc::would_block;
+    if (!found && found.error().code != Errc::would_block) return found.error();
+    if (!found) {
+      item.awaited.emplace(is_known ? log->id : metadata::RemoteLogId(), from);
+      return ok();
+    }
+    item.result.read = std::move(found->read);
+    item.result.aborted = std::move(found->aborted);
+    remote_bytes_ += item.result.read.size_bytes();
+    if (item.result.read.has_record || found->end <= from) return ok();
+    from = found->end;  // The topic was compacted before it was tiered.
+  }
+  Result<replication::FetchResult> local = item.partition->fetch(from, item.limit, item.at_least_one, limits_.isolation,
+                                                                 item.target.current_epoch, 0, limits_.whom);
+  if (local && local->read.size_bytes() != 0) item.result = *std::move(local);
+  return ok();
+}
+
+bool FetchOperation::awaits_bucket() const {
+  return std::any_of(items_.begin(), items_.end(), [](const FetchItem& item) { return item.awaited.has_value(); });
 }
 
 // A client without a rack takes the broker that it asks for the leader, perhaps because of old metadata. It would take
@@ -127,6 +165,11 @@ bool FetchOperation::is_ready() const {
   for (const FetchItem& item : items_) {
     const replication::PartitionVersion version = item.partition->version();
     if (version.states != item.result.version.states) return true;
+    if (item.awaited) {
+      const auto& [log, offset] = *item.awaited;
+      if (!log.tier.is_zero() && !services_.remote_reader->is_pending(log, offset)) return true;
+      continue;
+    }
     const replication::PartitionVersion& then = item.result.version;
     const uint64_t growth = limits_.isolation == replication::IsolationLevel::read_committed
                                 ? version.stable_bytes - then.stable_bytes
@@ -142,6 +185,7 @@ std::vector<WatchKey> FetchOperation::keys() const {
   std::vector<WatchKey> keys;
   keys.reserve(items_.size());
   for (const FetchItem& item : items_) keys.push_back(watch_key(item.partition.get()));
+  if (awaits_bucket()) keys.push_back(kRemoteBlocksArrived);
   return keys;
 }
 

@@ -35,6 +35,9 @@ struct FetchItem {
 
   BrokerId preferred = kNoBroker;  // the replica to read from instead (KIP-392); nothing was read
 
+  // Set while the records are being downloaded from the bucket. The ID is zero if this broker's metadata lacks them.
+  std::optional<std::pair<metadata::RemoteLogId, Offset>> awaited;
+
   bool is_diverging() const { return diverging.epoch != kNoLeaderEpoch; }
   bool is_redirected() const { return preferred != kNoBroker; }
   size_t bytes() const { return error == protocol::ErrorCode::none ? result.read.size_bytes() : 0; }
@@ -64,6 +67,7 @@ class FetchOperation {
   // Small reads are copied, which is cheaper than a file range. This limits the copied bytes of one reply, because many
   // replies of a client may wait in memory.
   static constexpr size_t kCopiedBytesMax = 128 << 10;
+  static constexpr size_t kRemoteBytesMax = 4 << 20;  // the same for records from the bucket
 
   // Reads the partitions in order within the limits. The first one with records returns at least one batch (KIP-74).
   void serve();
@@ -72,6 +76,7 @@ class FetchOperation {
   // Whether serve() would now return bytes_min, or a partition's state has changed. Called while the fetch waits; reads
   // counters only.
   bool is_ready() const;
+  bool awaits_bucket() const;
   std::vector<WatchKey> keys() const;
 
   const std::vector<FetchItem>& items() const { return items_; }
@@ -79,6 +84,7 @@ class FetchOperation {
 
  private:
   void read(FetchItem& item, size_t limit, bool at_least_one);
+  Status read_remote(FetchItem& item);
   protocol::ErrorCode check_history(FetchItem& item) const;
   protocol::ErrorCode for_client(const FetchItem& item, protocol::ErrorCode error) const;
   protocol::ErrorCode redirect(FetchItem& item) const;
@@ -90,6 +96,7 @@ class FetchOperation {
   const std::string listener_;
   std::vector<FetchItem> items_;
   size_t copied_bytes_ = 0;  // by all reads so far
+  size_t remote_bytes_ = 0;  // likewise
 };
 
 }  // namespace millrace::server

@@ -7,6 +7,7 @@
 
 #include "broker/handlers/handlers.h"
 #include "broker/handlers/records/partition_lookup.h"
+#include "broker/handlers/records/remote_searches.h"
 #include "broker/handlers/rights.h"
 #include "broker/server/error_map.h"
 #include "broker/server/services.h"
@@ -57,19 +58,25 @@ Found find_offset(replication::Partition& partition, int64_t timestamp, Isolatio
                   LeaderEpoch expected) {
   if (timestamp >= 0) return partition.find_by_timestamp(timestamp, isolation, expected);
   TRY_ASSIGN(const replication::PartitionOffsets offsets, partition.offsets(expected));
+  const auto at = [&](Offset offset) {
+    return Offered(storage::TimestampOffset{.offset = offset, .leader_epoch = partition.epoch_at(offset)});
+  };
   switch (static_cast<SpecialTime>(timestamp)) {
     case SpecialTime::latest: {
       const Offset end = isolation == IsolationLevel::read_committed ? offsets.last_stable : offsets.high_watermark;
       return Offered(storage::TimestampOffset{.offset = end, .leader_epoch = partition.leader_epoch()});
     }
     case SpecialTime::earliest:
+      return at(offsets.log_start);
     case SpecialTime::earliest_local:
-      return Offered(
-          storage::TimestampOffset{.offset = offsets.log_start, .leader_epoch = partition.epoch_at(offsets.log_start)});
+      return at(offsets.local_start);
     case SpecialTime::max_timestamp:
       return partition.find_max_timestamp(isolation, expected);
     case SpecialTime::latest_tiered:
+      if (const auto remote = partition.remote_log()) return at(remote->end().previous());
+      break;
     case SpecialTime::earliest_pending_upload:
+      if (const auto tier = partition.tier_state()) return at(std::max(tier->remote.end(), offsets.log_start));
       break;
   }
   return Offered();
@@ -107,6 +114,7 @@ void handle_list_offsets(Services& services, RequestContext context, ListOffsets
 
   const Access access(services, context);
   ListOffsetsResponse response;
+  RemoteSearches remote;
   for (const auto& topic : request.topics) {
     auto& topic_answer = response.topics.emplace_back();
     topic_answer.name = topic.name;
@@ -132,8 +140,14 @@ void handle_list_offsets(Services& services, RequestContext context, ListOffsets
         continue;
       }
       const bool behind = is_behind(*found.partition);  // checked before reading the offset, because this state ends
-      const Found offset =
-          find_offset(*found.partition, asked.timestamp, isolation, LeaderEpoch{asked.current_leader_epoch});
+      Found offset = find_offset(*found.partition, asked.timestamp, isolation, LeaderEpoch{asked.current_leader_epoch});
+      if (offset && (asked.timestamp >= 0 || asked.timestamp == static_cast<int64_t>(SpecialTime::max_timestamp))) {
+        const Status added = remote.add_if_needed(services, *found.partition,
+                                                  {response.topics.size() - 1, topic_answer.partitions.size() - 1},
+                                                  asked.timestamp >= 0 ? std::optional(asked.timestamp) : std::nullopt,
+                                                  offset->value_or(storage::TimestampOffset()).timestamp);
+        if (!added) offset = added.error();
+      }
       if (!offset) {
         answer.error_code = protocol::wire(to_error_code(offset.error().code));
       } else if (behind && depends_on_end(asked.timestamp, *offset)) {
@@ -147,7 +161,7 @@ void handle_list_offsets(Services& services, RequestContext context, ListOffsets
       }
     }
   }
-  reply.send(response);
+  remote.finish(services, context.loop(), request.timeout_ms, std::move(response), std::move(reply));
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include "broker/metadata/config/metadata_config.h"
 #include "broker/metadata/config/min_insync.h"
 #include "broker/metadata/config/topic_config.h"
+#include "broker/metadata/image/tiers.h"
 
 namespace millrace::metadata {
 namespace {
@@ -69,8 +70,12 @@ const ConfigKey* fallback_key(const TopicConfigKey& key, const BrokerConfigView&
   return last;
 }
 
+std::string_view default_of(const TopicConfigKey& key, const ConfigValues& overrides) {
+  return key.key.name == topic_config::kRemoteStorageEnable && overrides.contains(kTierId) ? "true" : key.key.fallback;
+}
+
 std::string value_of(const TopicConfigKey& key, const ConfigValues& overrides, const std::array<Scope, 3>& scopes) {
-  std::string value{key.key.fallback};
+  std::string value{default_of(key, overrides)};
   walk(key, overrides, scopes, [&](std::string_view, const std::string& text, int64_t factor, ConfigSource) {
     value = scaled(text, factor);
     return false;
@@ -132,7 +137,7 @@ std::vector<EffectiveConfig> describe_topic_config(const ClusterImage& image, co
   std::vector<EffectiveConfig> described;
   for (const TopicConfigKey& key : topic_config_table()) {
     EffectiveConfig config{.name = std::string(key.key.name),
-                           .value = std::string(key.key.fallback),
+                           .value = std::string(default_of(key, overrides)),
                            .source = ConfigSource::fallback,
                            .type = key.key.type,
                            .read_only = false,

@@ -7,7 +7,6 @@ namespace millrace::metadata::idle {
 
 inline constexpr std::string_view kNoShareGroups = "share groups are not supported";
 inline constexpr std::string_view kNoStreamsGroups = "streams groups are not supported";
-inline constexpr std::string_view kNoTiering = "tiered storage is not supported";
 inline constexpr std::string_view kNoOffload = "the coordinator computes assignments itself";
 inline constexpr std::string_view kNoPreallocation = "segment files grow as records arrive";
 

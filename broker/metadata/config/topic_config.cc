@@ -5,6 +5,7 @@
 
 #include "broker/metadata/config/idle_reasons.h"
 #include "broker/metadata/config/metadata_config.h"
+#include "broker/metadata/config/tiering_config.h"
 
 namespace millrace::metadata {
 namespace {
@@ -32,6 +33,11 @@ constexpr TopicConfigKey without_effect(const ConfigKey& key, std::string_view w
 // Only the default is accepted, because users would rely on another value.
 constexpr TopicConfigKey default_only(const ConfigKey& key, std::string_view missing) {
   return {.key = key, .missing = missing};
+}
+constexpr TopicConfigKey with_default(std::string_view name, const ConfigKey& of_brokers) {
+  TopicConfigKey key{.key = of_brokers, .synonyms = {{{of_brokers.name}}}};
+  key.key.name = name;
+  return key;
 }
 constexpr TopicConfigKey of_older_kafka(TopicConfigKey key) {
   key.is_old = true;
@@ -86,14 +92,8 @@ constexpr std::array kTable{
         .key = one_of(kLeaderThrottledReplicas, list, "", "",
                       "Leaders to which leader.replication.throttled.rate applies when they send records to replicas "
                       "that are not in sync, each as PARTITION:BROKER. * names all replicas of the topic.")},
-    without_effect(
-        number("local.retention.bytes", int64, "-2", -2,
-               "Maximum size of a partition's local log, in bytes, when tiered storage has a copy of the records."),
-        idle::kNoTiering, "log.local.retention.bytes"),
-    without_effect(
-        number("local.retention.ms", int64, "-2", -2,
-               "Time in milliseconds for which the broker keeps local log segments that tiered storage has a copy of."),
-        idle::kNoTiering, "log.local.retention.ms"),
+    with_default(kLocalRetentionBytes, kLogLocalRetentionBytes),
+    with_default(kLocalRetentionMs, kLogLocalRetentionMs),
     TopicConfigKey{
         .key = number(kMaxCompactionLagMs, int64, kUnlimited, 1,
                       "Maximum time in milliseconds after which a record of a compacted topic is due for compaction."),
@@ -158,22 +158,16 @@ constexpr std::array kTable{
     without_effect(one_of("preallocate", boolean, "false", "",
                           "Whether the broker allocates the full size of a new segment's file at once."),
                    idle::kNoPreallocation, "log.preallocate"),
-    without_effect(number("remote.copy.lag.bytes", int64, "-1", -1,
-                          "Size of log segments, in bytes, at which the broker copies them to tiered storage."),
-                   idle::kNoTiering, "log.remote.copy.lag.bytes"),
-    without_effect(number("remote.copy.lag.ms", int64, "0", -1,
-                          "Age of log segments, in milliseconds, at which the broker copies them to tiered storage."),
-                   idle::kNoTiering, "log.remote.copy.lag.ms"),
-    without_effect(one_of("remote.log.copy.disable", boolean, "false", "",
-                          "Whether the broker stops copying log segments to tiered storage."),
-                   idle::kNoTiering),
-    without_effect(one_of("remote.log.delete.on.disable", boolean, "false", "",
-                          "Whether the broker deletes the topic's data in tiered storage when tiered storage is "
-                          "disabled for the topic."),
-                   idle::kNoTiering),
-    default_only(
-        one_of("remote.storage.enable", boolean, "false", "", "Whether tiered storage is enabled for the topic."),
-        idle::kNoTiering),
+    with_default(kRemoteCopyLagBytes, kLogRemoteCopyLagBytes),
+    with_default(kRemoteCopyLagMs, kLogRemoteCopyLagMs),
+    TopicConfigKey{.key = one_of(kRemoteCopyDisable, boolean, "false", "",
+                                 "Whether a tiered topic stops uploading. Its records in the bucket stay readable.")},
+    TopicConfigKey{.key = one_of(kRemoteDeleteOnDisable, boolean, "false", "",
+                                 "Whether remote.storage.enable=false may delete the topic's records in the bucket.")},
+    TopicConfigKey{.key =
+                       one_of(kRemoteStorageEnable, boolean, "false", "",
+                              "Whether the topic is tiered. The default of a new topic is millrace.tiering.new.topics. "
+                              "A tiered topic stays tiered if you remove the property.")},
     TopicConfigKey{.key = number(kRetentionBytes, int64, "-1", INT64_MIN,
                                  "Maximum size of a partition's log, in bytes. The broker deletes the oldest log "
                                  "segments of a larger log. A negative value means no limit."),

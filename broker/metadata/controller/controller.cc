@@ -5,6 +5,7 @@
 #include "broker/base/mutex.h"
 #include "broker/machine/runner.h"
 #include "broker/metadata/config/min_insync.h"
+#include "broker/metadata/controller/tier_decisions.h"
 #include "broker/metadata/placement/balancer.h"
 #include "broker/metadata/placement/moves.h"
 #include "broker/metadata/state/accepted_loss.h"
@@ -124,6 +125,8 @@ class MachineController final : public LocalController {
         },
         std::move(done));
   }
+  void commit_remote_log(CommitRemoteLog command, Done<Unit> done) override { submit(command, std::move(done)); }
+  void forget_tier(ForgetTier command, Done<Unit> done) override { submit(command, std::move(done)); }
   void set_voters(SetVoters command, Done<Unit> done) override { submit(std::move(command), std::move(done)); }
   void allocate_producer_ids(AllocateProducerIds command, Done<ProducerIdBlock> done) override {
     submit_growth(command, std::move(done));

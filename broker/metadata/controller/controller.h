@@ -8,6 +8,7 @@
 #include "broker/base/result.h"
 #include "broker/machine/log_writer.h"
 #include "broker/metadata/commands/commands.h"
+#include "broker/metadata/commands/tier_commands.h"
 #include "broker/metadata/config/topic_config.h"
 #include "broker/metadata/records/image_builder.h"
 #include "broker/metadata/state/cluster_report.h"
@@ -96,6 +97,8 @@ class LocalController : public Controller {
   // The two steps of the balancer that need the controller's state; see placement/balancer.h.
   virtual void survey(SurveyFor purpose, Done<BalancerSurvey> done) = 0;
   virtual void take_assessment(Assessment assessment, Done<std::string> done) = 0;
+  virtual void commit_remote_log(CommitRemoteLog command, Done<Unit> done) = 0;
+  virtual void forget_tier(ForgetTier command, Done<Unit> done) = 0;
   virtual void describe_cluster(Done<ClusterReport> done) = 0;
   virtual void set_voters(SetVoters command, Done<Unit> done) = 0;  // call after each change of the quorum
   virtual void stop() = 0;                                          // see machine::Runner::stop()

@@ -8,6 +8,7 @@
 #include "broker/metadata/config/group_config.h"
 #include "broker/metadata/config/metadata_config.h"
 #include "broker/metadata/config/min_insync.h"
+#include "broker/metadata/controller/tier_decisions.h"
 #include "broker/metadata/image/features.h"
 #include "broker/metadata/image/level_in_use.h"
 #include "broker/metadata/image/listener.h"
@@ -32,7 +33,7 @@ const ConfigValues kNothing;
 
 // Controllers write these entries, and clients do not change them.
 bool is_hidden(std::string_view name) {
-  return name == kMinInsyncOfController || name == kAcceptedLoss || name == kLevelInUse;
+  return name == kMinInsyncOfController || name == kAcceptedLoss || name == kLevelInUse || name == kTierId;
 }
 
 Result<Subject> find_subject(const ClusterImage& image, const ConfigResource& resource,
@@ -312,7 +313,10 @@ Decision<AlterConfigsReply> decide(const ClusterImage& image, const AlterConfigs
       return Error{Errc::invalid_argument, "the resource appears more than once in the request"};
     }
     TRY_ASSIGN(const Subject subject, find_subject(image, item.resource, context));
-    TRY_ASSIGN(const ConfigValues after, plan(subject, item, command.replace));
+    TRY_ASSIGN(ConfigValues after, plan(subject, item, command.replace));
+    const TopicImage* const topic =
+        subject.type == ConfigResourceType::topic ? image.find_topic(item.resource.name) : nullptr;
+    if (topic != nullptr) TRY(plan_tiering(image, topic, after, context));
     const ConfigValues& before = *subject.current;
     if (after == before) return ok();
     const bool is_group = subject.type == ConfigResourceType::group;
@@ -321,12 +325,17 @@ Decision<AlterConfigsReply> decide(const ClusterImage& image, const AlterConfigs
     changes_groups = changes_groups || is_group;
     add_difference(decision.records, item.resource, before, after);
     add_min_insync_change(decision.records, image, item.resource, before, after);
+    if (topic != nullptr) add_tiering_change(decision.records, image, topic, after);
     return ok();
   };
   for (const AlterConfigs::Item& item : command.resources) {
     decision.reply.resources.emplace_back(item.resource, alter(item));
   }
-  if (changes_groups) add_level_in_use(decision.records, image, kConsumerGroupsLevel);
+  if (changes_groups) {  // first, because a topic of the same request may record a higher level
+    std::vector<machine::Record> level;
+    add_level_in_use(level, image, kConsumerGroupsLevel);
+    decision.records.insert(decision.records.begin(), level.begin(), level.end());
+  }
   return decision;
 }
 

@@ -2,6 +2,7 @@
 #include <set>
 
 #include "broker/metadata/config/metadata_config.h"
+#include "broker/metadata/controller/tier_decisions.h"
 #include "broker/metadata/state/controller_state.h"
 #include "broker/metadata/state/decisions.h"
 
@@ -70,6 +71,7 @@ Decision<DeleteTopicsReply> decide(const ClusterImage& image, const DeleteTopics
       replies.emplace_back(Error{Errc::invalid_topic, topic->name + " is an internal topic and cannot be deleted"});
     } else {
       add(decision.records, RemoveTopicRecord{topic->id});
+      add_tiering_change(decision.records, image, topic, {});
       replies.emplace_back(DeletedTopic{topic->name, topic->id});
       deleted.push_back(topic->name);
     }

@@ -17,6 +17,8 @@ std::string why_no_downgrade(const ClusterImage& image, const UpdateFeatures::It
     return "clients have used transactions, whose records need level " + std::to_string(kTransactionsLevel);
   }
   if (const int64_t used = level_in_use(image); item.level < used) {
+    if (used == kTieringLevel)
+      return "topics have used tiered storage, whose records need level " + std::to_string(used);
     return "clients have set quotas, configurations of groups, ACLs or credentials, whose records need level " +
            std::to_string(used);
   }

@@ -2,6 +2,7 @@
 #include <set>
 
 #include "broker/metadata/config/metadata_config.h"
+#include "broker/metadata/controller/tier_decisions.h"
 #include "broker/metadata/image/features.h"
 #include "broker/metadata/image/topic_name.h"
 #include "broker/metadata/placement/placement.h"
@@ -96,12 +97,14 @@ Result<Plan> plan_topic(const ClusterImage& image, const NewTopic& topic, const 
   TRY(check_free(image, topic.name, folded_new));
   TRY_ASSIGN(ConfigValues config, plan_config(topic));
   TRY(check_topic_config(config));
+  TRY(plan_tiering(image, nullptr, config, context));
   TRY_ASSIGN(std::vector<Replicas> partitions, plan_placement(image, topic, context, seed));
   return Plan{.partitions = std::move(partitions), .config = std::move(config)};
 }
 
 void add_topic(std::vector<machine::Record>& records, const ClusterImage& image, const std::string& name,
                const Uuid& id, const Plan& plan, Timestamp now_ms) {
+  add_tiering_change(records, image, nullptr, plan.config);
   add(records, TopicRecord{id, name});
   for (size_t i = 0; i < plan.partitions.size(); ++i) {
     add(records,

@@ -12,7 +12,7 @@ namespace millrace::metadata {
 // level is finalized, and UpdateFeatures refuses a level that some broker does not support. A new cluster starts at the
 // newest level of its first controller. A broker that does not support the cluster's level is refused.
 inline constexpr std::string_view kVersionFeature = "millrace.version";
-inline constexpr FeatureRange kVersionRange{.min = 1, .max = 5};
+inline constexpr FeatureRange kVersionRange{.min = 1, .max = 6};
 
 // The cluster's finalized level; 0 if it has none.
 inline int16_t version_level(const ClusterImage& image) {
@@ -38,6 +38,9 @@ inline constexpr int16_t kSecurityLevel = 4;
 
 // From this level on, the keys of offsets that are committed in transactions lack the producer's epoch.
 inline constexpr int16_t kRepeatedKeysLevel = 5;
+
+// From this level on, topics can use tiered storage.
+inline constexpr int16_t kTieringLevel = 6;
 
 // The feature levels that this build supports.
 inline FeatureRanges own_features() { return {{std::string(kVersionFeature), kVersionRange}}; }

@@ -12,7 +12,7 @@ namespace millrace::metadata {
 struct PartitionLoad {
   Uuid topic;
   PartitionIndex partition;
-  uint64_t size_bytes = 0;
+  uint64_t size_bytes = 0;     // without uploaded segments, which a move does not copy and a full disk drops
   uint64_t written_bytes = 0;  // per second
   uint64_t read_bytes = 0;
   uint32_t writes = 0;  // per minute

@@ -71,6 +71,7 @@ ImagePointer ImageBuilder::image() {
   own_group_configs_.reset();
   own_acls_.reset();
   own_users_.reset();
+  own_tiers_.reset();
   return image_;
 }
 
@@ -350,6 +351,7 @@ std::vector<MetadataRecord> snapshot_of(const ClusterImage& image) {
     for (const auto& [entity, limits] : image.quotas->entities) records.emplace_back(ClientQuotaRecord{entity, limits});
   }
   add_access_snapshot(image, records);
+  add_tiers_snapshot(image, records);
   records.emplace_back(ProducerIdsRecord{kNoBroker, image.next_producer_id});
   return records;
 }

@@ -61,6 +61,8 @@ class ImageBuilder {
   Status change(const UserRecord& record);
   Status change(const DelegationTokenRecord& record);
   Status change(const LoginSecretRecord& record);
+  Status change(const RemoteLogRecord& record);
+  Status change(const RetiredTierRecord& record);
   void change_group(const ConfigRecord& record);
   ClusterImage& own_image();
   void own_maps();
@@ -73,11 +75,13 @@ class ImageBuilder {
   std::shared_ptr<ClientQuotas> own_quotas_;                // likewise, or null
   std::shared_ptr<GroupConfigs> own_group_configs_;         // likewise, or null
   std::shared_ptr<Acls> own_acls_;                          // likewise, or null
+  std::shared_ptr<Tiers> own_tiers_;                        // likewise, or null
   std::shared_ptr<Users> own_users_;                        // likewise, or null
 };
 
 // Returns a snapshot: records that build `image` from an empty one, in a valid order.
 std::vector<MetadataRecord> snapshot_of(const ClusterImage& image);
 void add_access_snapshot(const ClusterImage& image, std::vector<MetadataRecord>& records);  // a part of it
+void add_tiers_snapshot(const ClusterImage& image, std::vector<MetadataRecord>& records);   // likewise
 
 }  // namespace millrace::metadata

@@ -14,6 +14,7 @@
 #include "broker/metadata/image/client_quotas.h"
 #include "broker/metadata/image/cluster_image.h"
 #include "broker/metadata/records/access_records.h"
+#include "broker/metadata/records/tier_records.h"
 
 namespace millrace::metadata {
 
@@ -147,11 +148,12 @@ struct ClientQuotaRecord {  // from kQuotasLevel on
   friend bool operator==(const ClientQuotaRecord&, const ClientQuotaRecord&) = default;
 };
 
-using MetadataRecord = std::variant<ClusterRecord, FeatureRecord, RegisterBrokerRecord, UnregisterBrokerRecord,
-                                    FenceBrokerRecord, TopicRecord, PartitionRecord, PartitionChangeRecord,
-                                    RemoveTopicRecord, ConfigRecord, ProducerIdsRecord, StopPermitRecord,
-                                    StopPermitEndRecord, VotersRecord, DecommissionRecord, MinInsyncChangedRecord,
-                                    ClientQuotaRecord, AclRecord, UserRecord, DelegationTokenRecord, LoginSecretRecord>;
+using MetadataRecord =
+    std::variant<ClusterRecord, FeatureRecord, RegisterBrokerRecord, UnregisterBrokerRecord, FenceBrokerRecord,
+                 TopicRecord, PartitionRecord, PartitionChangeRecord, RemoveTopicRecord, ConfigRecord,
+                 ProducerIdsRecord, StopPermitRecord, StopPermitEndRecord, VotersRecord, DecommissionRecord,
+                 MinInsyncChangedRecord, ClientQuotaRecord, AclRecord, UserRecord, DelegationTokenRecord,
+                 LoginSecretRecord, RemoteLogRecord, RetiredTierRecord>;
 
 Bytes encode(const MetadataRecord& record);
 

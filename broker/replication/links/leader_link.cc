@@ -83,6 +83,7 @@ void LeaderLink::receive(const Subscribe& subscribe) {
   if (subscribe.entries.size() > kSubscriptionsPerMessageMax) return fail("too many subscriptions in a message");
   Correction answer;
   Refusal refusal;
+  size_t history_bytes = 0;
   for (const Subscribe::Entry& entry : subscribe.entries) {
     if (entry.number <= last_number_ || entry.log_start > entry.log_end || entry.flushed > entry.log_end) {
       return fail("an invalid subscription");
@@ -96,6 +97,13 @@ void LeaderLink::receive(const Subscribe& subscribe) {
     }
     const auto feed = std::make_shared<Feed>(partition, peer_->broker, entry.number, queue_, pulse_);
     FeedStart start = partition->begin_feed(feed, entry, peer_->broker_epoch);
+    if (start.answer && start.answer->action == Correction::Action::skip) {
+      if (history_bytes + link_->unsent_bytes() >= kLinkWindowBytes / 2) {
+        refusal.entries.push_back({entry.number, Refusal::Reason::overloaded});
+        continue;
+      }
+      history_bytes += start.answer->history.producers.size() + start.answer->history.epochs.size();
+    }
     if (start.answer) {
       answer.entries.push_back(*start.answer);
     } else if (start.refusal) {
@@ -172,6 +180,8 @@ void LeaderLink::refuse(const FeedPointer& feed, Refusal::Reason reason) {
 void LeaderLink::skip_to_start(const FeedPointer& feed) {
   const Result<PartitionOffsets> at = feed->partition->offsets_of_log();
   if (!at) return refuse(feed, Refusal::Reason::unknown_partition);
+  // If the records were only evicted, the follower subscribes again and is then told to skip them.
+  if (at->local_start > at->log_start) return refuse(feed, Refusal::Reason::overloaded);
   link_->send(Correction{{{.number = feed->number,
                            .action = Correction::Action::start_over,
                            .at = at->log_start,

@@ -42,14 +42,18 @@ std::optional<Sequence> Log::next_sequence(ProducerId id, ProducerEpoch epoch) c
 }
 std::vector<ActiveProducer> Log::producers() const { return state_->producers.active(); }
 LeaderEpoch Log::epoch_at(Offset at) const { return state_->epochs.at(at); }
-Offset Log::log_start() const { return state_->log_start; }
+Offset Log::log_start() const { return state_->total_start(); }
+Offset Log::local_start() const { return state_->log_start; }
 Offset Log::log_end() const { return state_->end(); }
 Offset Log::segment_start(Offset at) const { return state_->segments[state_->segment_of(at)]->base(); }
 Offset Log::flushed_offset() const { return state_->flushed; }
 bool Log::is_offline() const { return state_->offline; }
 std::optional<Offset> Log::damaged_at() const { return state_->damaged_at; }
 const LogConfig& Log::config() const { return state_->options.config; }
-void Log::set_config(const LogConfig& config) { state_->options.config = config; }
+void Log::set_config(const LogConfig& config) {
+  if (config.tier.id != state_->options.config.tier.id) state_->tiered_start.reset();
+  state_->options.config = config;
+}
 
 uint64_t Log::size_bytes() const {
   uint64_t size = 0;

@@ -18,6 +18,7 @@
 #include "broker/storage/batch/intact_batches.h"
 #include "broker/storage/compaction/cleaning_plan.h"
 #include "broker/storage/log/flush_plan.h"
+#include "broker/storage/log/tier_types.h"
 #include "broker/storage/log_config.h"
 #include "broker/storage/producers/aborted_transactions.h"
 #include "broker/storage/producers/active_producer.h"
@@ -120,7 +121,8 @@ class Log {
   Result<std::vector<AbortedTransaction>> aborted_in(const ReadInfo& read) const;
   LeaderEpoch epoch_at(Offset at) const;  // kNoLeaderEpoch if unknown
 
-  Offset log_start() const;
+  Offset log_start() const;    // includes the records that only the bucket has
+  Offset local_start() const;  // reads and truncations cannot go below it
   Offset log_end() const;
   Offset segment_start(Offset at) const;  // start of the segment that has `at`, or would have it
   Offset flushed_offset() const;          // records below it survive a power loss
@@ -176,6 +178,21 @@ class Log {
   Status truncate_to(Offset to);
   // Drops everything and continues at `at`, for a follower whose leader no longer has the next records.
   Status start_over(Offset at);
+
+  // Tiered storage. The log never accesses the bucket. It drops uploaded segments without advancing its start, and it
+  // keeps their leader epochs. `uploaded_to` must not exceed the committed end of the records in the bucket.
+  Result<TierSizes> tier_sizes(Offset uploaded_to);
+  Status roll_for_tiering();  // seals the active segment if it is old enough
+  // Only segments below this offset are uploaded or evicted. A flush advances it to the start of the active segment.
+  Offset durably_sealed_to() const;
+  // Begins with the batch that has `from`. Fails with offset_out_of_range unless its segment is sealed.
+  Result<SealedRange> sealed_range(Offset from);
+  // Removes the uploaded segments that local.retention.* does not keep, and more until it has freed `bytes`.
+  Result<RetentionWork> evict(Offset uploaded_to, uint64_t bytes = 0);
+  Result<LogHistory> history_at(Offset segment_base);
+  // Like start_over(at), but the records in [start, at) remain part of the log, because the bucket has them. After a
+  // failure or a crash, the log may be empty at `start`.
+  Status skip_to(Offset start, Offset at, const LogHistory& history);
 
   // Call after a flush. Writes producer snapshot and indexes, so that the next open() with clean_shutdown scans
   // nothing.

@@ -32,7 +32,7 @@ Status Log::State::roll_if_due(size_t bytes, Offset last_offset, Timestamp max_t
   const bool offsets_run_out = relative > std::numeric_limits<int32_t>::max();
   if (segment.is_empty() && !offsets_run_out) return ok();
   const LogConfig& config = options.config;
-  const bool full = segment.size() + bytes > static_cast<uint64_t>(config.segment_bytes_max);
+  const bool full = segment.size() + bytes > config.roll_bytes();
   // Uses the records' time if they have one, so that a copy of old records is split like the original.
   const Timestamp age = segment.first_timestamp() >= 0 && max_timestamp >= 0
                             ? max_timestamp - segment.first_timestamp()
@@ -273,8 +273,7 @@ Result<AppendInfo> Log::append_as_follower(Bytes batches, LeaderEpoch epoch_max)
     do {
       run_bytes += headers[next++].total_bytes();
     } while (next < headers.size() &&
-             state.active().size() + run_bytes + headers[next].total_bytes() <=
-                 static_cast<uint64_t>(state.options.config.segment_bytes_max) &&
+             state.active().size() + run_bytes + headers[next].total_bytes() <= state.options.config.roll_bytes() &&
              headers[next].last_offset().value() - state.active().base().value() <=
                  std::numeric_limits<int32_t>::max());
     TRY(state.write_run(batches.view().subspan(run_at, run_bytes)));

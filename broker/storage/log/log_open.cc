@@ -146,6 +146,7 @@ Result<std::unique_ptr<Log>> Log::State::open(io::FileSystem& fs, const LogOptio
   std::sort(bases.begin(), bases.end());
   std::sort(state->snapshots.begin(), state->snapshots.end(),
             [](const State::Snapshot& a, const State::Snapshot& b) { return a.at < b.at; });
+  TRY(state->load_tier_marker(entries, bases.empty() ? Offset{0} : bases.front()));
   TRY(state->open_segments(std::move(bases)));
   // The creation time of the last segment is unknown, so the time of its first record replaces it. If that record has
   // an old time, a start creates one more segment.

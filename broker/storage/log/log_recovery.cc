@@ -35,7 +35,10 @@ Status Log::State::open_segments(std::vector<Offset> bases) {
   TRY(load_epochs());
   if (!complete) {
     // After the recovery point, the records decide about epochs: the checkpoint has no checksum.
-    if (epochs.truncate_end(options.recovery_point)) ++epochs_changes;
+    // Only the checkpoint has the epochs of records that are not local.
+    const Offset known_to =
+        tiered_start ? std::max(options.recovery_point, segments.front()->base()) : options.recovery_point;
+    if (epochs.truncate_end(known_to)) ++epochs_changes;
     TRY(recover_segments(trusted));
     // This process must flush the files that the previous process did not flush.
     ++names;
@@ -55,7 +58,7 @@ Status Log::State::open_segments(std::vector<Offset> bases) {
     return start_over_at(log_start);
   }
   if (epochs.truncate_end(end())) ++epochs_changes;
-  if (epochs.truncate_start(log_start)) ++epochs_changes;
+  if (epochs.truncate_start(total_start())) ++epochs_changes;
   if (options.cleaned_to <= end()) cleaned_to = options.cleaned_to;  // otherwise it belongs to another log
   return load_producers(complete);
 }
@@ -150,11 +153,13 @@ Status Log::State::start_over_at(Offset offset) {
   segments.push_back(std::make_unique<Segment>(place, offset));
   segments.back()->set_created_ms(options.clock->wall_ms());
   log_start = flushed = flushing = cleaned_to = offset;
+  tiered_start.reset();
   if (epochs.truncate_end(Offset(0))) ++epochs_changes;  // the next record may have an older epoch
   producers.clear();
   if (drop_snapshots_above(kNoOffset)) cut_unflushed = true;
   // Reports a failed flush of the directory now: the next one may succeed without the same names.
   if (!dropped && !is_shortage(dropped.error().code)) return dropped;
+  TRY(drop_tiered());
   TRY(flush_cut());
   if (offset > Offset(0)) {
     ++names;

@@ -31,7 +31,7 @@ Status Log::State::remove_front(size_t count, RetentionWork& work) {
   }
   log_start = std::max(log_start, segments.front()->base());
   producers.forget_before(log_start);
-  if (epochs.truncate_start(log_start)) ++epochs_changes;
+  if (epochs.truncate_start(total_start())) ++epochs_changes;
   return ok();
 }
 
@@ -85,6 +85,7 @@ Result<Log::RetentionWork> Log::enforce_retention(Offset below, Ages ages) {
   }
   if (remove != 0) {
     TRY(state.cancel_swap());
+    TRY(state.drop_tiered());
     TRY(state.remove_front(remove, work));
     state.forget_positions();
   }
@@ -98,7 +99,13 @@ Result<Log::RetentionWork> Log::advance_log_start(Offset to) {
   if (to > state.end()) {
     return Error{Errc::offset_out_of_range, state.name() + " ends at " + std::to_string(state.end().value())};
   }
-  if (to <= state.log_start) return work;
+  if (to <= state.total_start()) return work;
+  if (to < state.log_start) {
+    state.tiered_start = to;
+    if (state.epochs.truncate_start(to)) ++state.epochs_changes;
+    return work;
+  }
+  TRY(state.drop_tiered());
   TRY(state.cancel_swap());
   state.log_start = to;
   const size_t holder = state.segment_of(to);

@@ -71,12 +71,14 @@ struct Log::State {
   bool has_flushed_epochs = false;  // the checkpoint was read and has the epochs of all flushed records
   std::unique_ptr<PositionHints> hints;
 
-  Offset log_start{0};
-  Offset flushed{0};                 // records below it survive a power loss
-  bool offline = false;              // a flush failed, or an append could not be undone
-  std::optional<Offset> damaged_at;  // first damaged flushed record that recovery found
-  uint64_t generation = 0;           // number of truncations
-  uint64_t names = 0;                // number of renames in the directory, and how many of them survive a power loss
+  Offset log_start{0};                 // of the local records
+  std::optional<Offset> tiered_start;  // below log_start: the bucket has the records in between
+  std::string tier_marker;             // path of the file that keeps tiered_start over a restart; "": there is none
+  Offset flushed{0};                   // records below it survive a power loss
+  bool offline = false;                // a flush failed, or an append could not be undone
+  std::optional<Offset> damaged_at;    // first damaged flushed record that recovery found
+  uint64_t generation = 0;             // number of truncations
+  uint64_t names = 0;                  // number of renames in the directory, and how many of them survive a power loss
   uint64_t names_flushed = 0;
   bool parent_flushed = true;
   bool cut_unflushed = false;   // truncated segments may return after a power loss: no append is allowed yet
@@ -92,6 +94,7 @@ struct Log::State {
 
   const std::string& name() const { return options.directory; }
   Segment& active() { return *segments.back(); }
+  Offset total_start() const { return tiered_start.value_or(log_start); }
   Offset end() const { return segments.back()->end(); }
   size_t segment_of(Offset offset) const;                    // index of the last segment with base <= offset, or 0
   void go_offline(std::string_view what, const Error& why);  // after `what` happened; only a restart ends it
@@ -164,6 +167,13 @@ struct Log::State {
   std::optional<size_t> find_sources(const CleaningPlan& plan, const CleanedSegment& cleaned) const;
   Status cancel_swap();
   Status finish_swaps(const std::vector<io::DirectoryEntry>& entries);
+
+  // log_tiers.cc
+  Status load_tier_marker(const std::vector<io::DirectoryEntry>& entries, Offset first_base);
+  Status write_tier_marker();
+  Status drop_tiered();  // the log starts at its local start from now on
+  Status continue_at(Offset at, const LogHistory& history);
+  Result<int64_t> age_ms(Segment& segment);
 
   // log_retention.cc
   Status cut(Offset to);

@@ -1,0 +1,102 @@
+#include "broker/tiering/bucket.h"
+
+#include <algorithm>
+
+#include "broker/base/crc32c.h"
+
+namespace millrace::tiering {
+
+Completion<Status> Bucket::put(const std::string& key, objects::Content content) {
+  Completion<Status> stored;
+  store_.put(folder_ + key, std::move(content), stored.callback(loop_));
+  return stored;
+}
+
+Completion<Status> Bucket::remove(const std::string& key) {
+  Completion<Status> removed;
+  store_.remove(folder_ + key, removed.callback(loop_));
+  return removed;
+}
+
+Completion<Result<objects::Listing>> Bucket::list(const std::string& prefix, const std::string& page) {
+  Completion<Result<objects::Listing>> listed;
+  store_.list(folder_ + prefix, page,
+              [done = listed.callback(loop_), size = folder_.size()](Result<objects::Listing> listing) {
+                if (listing) {
+                  for (objects::Listing::Entry& entry : listing->entries) entry.key.erase(0, size);
+                }
+                done(std::move(listing));
+              });
+  return listed;
+}
+
+template <class T>
+Task<Result<T>> Bucket::read(std::string key, objects::ByteRange range, std::function<Result<T>(const Bytes&)> verify) {
+  key.insert(0, folder_);
+  if (range.size == 0 || range.size > objects::kObjectBytesMax)
+    co_return Error{Errc::corrupt, "object " + key + " lacks a section"};
+  for (bool is_retry = false;; is_retry = true) {
+    Completion<Result<Bytes>> got;
+    store_.get(key, range, got.callback(loop_));
+    const Result<Bytes> bytes = co_await got;
+    if (!bytes && bytes.error().code == Errc::not_found)
+      co_return Error{Errc::not_found, "object " + key + " is missing"};
+    if (!bytes) co_return bytes.error();
+    Result<T> verified = verify(*bytes);
+    if (verified) co_return verified;
+    if (is_retry)
+      co_return Error{verified.error().code, "object " + key + " is unreadable, because " + verified.error().context};
+  }
+}
+
+template <class Section>
+Task<Result<Section>> Bucket::read_section(std::string key, uint64_t from, uint64_t to, const ObjectId& id) {
+  return read<Section>(std::move(key), {from, static_cast<size_t>(to - from)},
+                       [id](const Bytes& bytes) { return decode_section<Section>(bytes.view(), id); });
+}
+
+Task<Result<Manifest>> Bucket::read_manifest(const RemoteLogId& log, const ObjectId& id) {
+  return read_section<Manifest>(manifest_key(log, id), 0, kManifestBytesMax, id);
+}
+
+Task<Result<ObjectEntry>> Bucket::read_entry(const RemoteLogId& log, const ObjectName& name) {
+  return read_section<ObjectEntry>(key_of(log, name), 0, kEntryBytesMax, name.id);
+}
+
+Task<Result<AbortedList>> Bucket::read_aborted(RemoteLogId log, const ObjectEntry& object) {
+  if (object.aborted_at == object.history_at) co_return AbortedList();
+  co_return co_await read_section<AbortedList>(key_of(log, object), object.aborted_at, object.history_at, object.id);
+}
+
+Task<Result<storage::LogHistory>> Bucket::read_history(const RemoteLogId& log, const ObjectEntry& object) {
+  return read_section<storage::LogHistory>(key_of(log, object), object.history_at, object.blocks_at, object.id);
+}
+
+Task<Result<Bytes>> Bucket::read_block(const RemoteLogId& log, const ObjectEntry& object, size_t index) {
+  const Block block = object.blocks[index];
+  return read<Bytes>(
+      key_of(log, object), {object.block_position(index), block.bytes}, [block](const Bytes& bytes) -> Result<Bytes> {
+        if (bytes.size() == block.bytes && crc32c(bytes.view()) == block.crc) return bytes;
+        return Error{Errc::corrupt,
+                     "the checksum of the records before offset " + std::to_string(block.end.value()) + " is wrong"};
+      });
+}
+
+// Each request waits for the time that its predecessor is worth. The rate is read again, because it may be raised.
+Task<Done> RateLimit::pay(uint64_t bytes) {
+  using Seconds = std::chrono::duration<double>;
+  if (context_.setting(key_) == INT64_MAX) co_return {};
+  co_await turn_.acquire();
+  while (true) {
+    const Seconds cost(static_cast<double>(last_bytes_) / static_cast<double>(context_.setting(key_)));
+    const Seconds left = cost - (context_.clock->now() - last_at_);
+    if (left <= Seconds::zero()) break;
+    co_await after(loop_, std::chrono::ceil<Duration>(std::min(left, Seconds(1))));
+  }
+  last_at_ = context_.clock->now();
+  last_bytes_ = bytes;
+  turn_.release();
+  co_return {};
+}
+
+}  // namespace millrace::tiering

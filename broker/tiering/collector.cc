@@ -1,0 +1,140 @@
+#include "broker/tiering/collector.h"
+
+#include <algorithm>
+
+namespace millrace::tiering {
+namespace {
+
+constexpr size_t kParallelDeletions = 4;
+// A retired tier is emptied again after this many delays, because uploads may have been under way.
+constexpr int kRetiredDelays = 30;
+
+}  // namespace
+
+void Collector::start() {
+  tasks_.add(ownership_.run());
+  tasks_.add(delete_pending());
+  tasks_.add(delete_retired());
+}
+
+bool Collector::discard(const std::vector<std::string>& keys) {
+  if (pending_.size() + keys.size() > kPendingMax) return false;
+  for (const std::string& key : keys) pending_.push_back({key, context_.clock->now() + delay_});
+  return true;
+}
+
+void Collector::spare(const RemoteLogId& log) {
+  std::erase_if(pending_, [prefix = log_prefix(log)](const Pending& one) { return one.key.starts_with(prefix); });
+  if (sweeping_ == log) sweeping_.reset();
+}
+
+Task<std::vector<std::string>> Collector::remove_all(const std::vector<std::string>& keys) {
+  std::vector<std::string> left;
+  size_t next = 0;
+  while (next < keys.size() && left.empty() && ownership_.may_delete()) {
+    std::vector<Completion<Status>> removals;
+    for (size_t i = next; i < std::min(keys.size(), next + kParallelDeletions); ++i)
+      removals.push_back(bucket_.remove(keys[i]));
+    for (Completion<Status>& removal : removals) {
+      const Status removed = co_await removal;
+      if (removed) context_.metrics->deleted_objects.add();
+      if (!removed) left.push_back(keys[next]);
+      ++next;
+    }
+  }
+  left.insert(left.end(), keys.begin() + static_cast<ptrdiff_t>(next), keys.end());
+  co_return left;
+}
+
+Task<Done> Collector::delete_pending() {
+  while (true) {
+    context_.metrics->pending_deletions.set(static_cast<int64_t>(pending_.size()));
+    std::vector<std::string> due;
+    while (due.size() < kParallelDeletions && !pending_.empty() && pending_.front().due <= context_.clock->now() &&
+           ownership_.may_delete()) {
+      due.push_back(std::move(pending_.front().key));
+      pending_.pop_front();
+    }
+    const std::vector<std::string> left = co_await remove_all(due);
+    discard(left);
+    if (left.size() == due.size()) co_await after(bucket_.loop(), delay_ / 4);
+  }
+}
+
+Task<Result<bool>> Collector::is_listed(const RemoteLog& log, ObjectName name) {
+  if (log.empty()) co_return false;
+  if (name.has_records) {
+    if (name.base < log.all.base || name.end > log.end()) co_return false;
+    CO_TRY_ASSIGN(const ObjectEntry listed, co_await manifests_.find(log, name.base));
+    co_return listed.id == name.id;
+  }
+  CO_TRY_ASSIGN(const ManifestPointer manifest, co_await manifests_.load(log.id, log.manifest));
+  const auto is_live_page = [&](const PageEntry& page) { return page.id == name.id && page.span.end > log.all.base; };
+  co_return name.id == log.manifest || std::any_of(manifest->pages.begin(), manifest->pages.end(), is_live_page);
+}
+
+Task<Status> Collector::sweep(RemoteLog log) {
+  sweeping_ = log.id;
+  ManifestPointer manifest;  // A long sweep outlasts the object, because uploads go on.
+  if (!log.empty()) {
+    CO_TRY_ASSIGN(manifest, co_await manifests_.load(log.id, log.manifest));
+  }
+  std::string page;
+  do {
+    CO_TRY_ASSIGN(const objects::Listing listing, co_await bucket_.list(log_prefix(log.id), page));
+    if (manifest != nullptr) manifests_.remember(log.id, log.manifest, manifest);
+    std::vector<std::string> orphans;
+    for (const objects::Listing::Entry& entry : listing.entries) {
+      const std::optional<ObjectName> name = parse_key(log.id, entry.key);
+      if (!name || name->id.sequence > log.sequence) continue;
+      CO_TRY_ASSIGN(const bool is_needed, co_await is_listed(log, *name));
+      if (!is_needed) orphans.push_back(entry.key);
+    }
+    if (!sweeping_ || !ownership_.may_delete() || !discard(orphans)) co_return Errc::overloaded;
+    page = listing.next_page;
+  } while (!page.empty());
+  co_return ok();
+}
+
+Task<bool> Collector::empty_tier(Uuid tier) {
+  std::string page;
+  do {
+    const Result<objects::Listing> listing = co_await bucket_.list(tier_prefix(tier), page);
+    if (!listing) co_return false;
+    std::vector<std::string> keys;
+    for (const objects::Listing::Entry& entry : listing->entries) keys.push_back(entry.key);
+    const std::vector<std::string> left = co_await remove_all(keys);
+    if (!left.empty()) co_return false;
+    page = listing->next_page;
+  } while (!page.empty());
+  co_return true;
+}
+
+// Only a record of the metadata log lets a broker delete a whole tier. A tier that the metadata does not know may
+// belong to another cluster.
+Task<Done> Collector::delete_retired() {
+  struct Progress {
+    TimePoint due;
+    bool was_emptied = false;
+  };
+  std::map<Uuid, Progress> retired;
+  while (true) {
+    co_await after(bucket_.loop(), delay_ / 2);
+    const metadata::ImagePointer image = context_.images->load();
+    std::erase_if(retired, [&](const auto& each) { return tiers_of(*image).retired.find(each.first) == nullptr; });
+    for (const auto& each : tiers_of(*image).retired)
+      retired.try_emplace(each.first, Progress{context_.clock->now() + delay_});
+    for (auto& each : retired) {
+      if (!context_.is_controller() || !ownership_.may_delete() || context_.clock->now() < each.second.due) continue;
+      const bool is_empty = co_await empty_tier(each.first);
+      if (!is_empty) continue;
+      if (std::exchange(each.second.was_emptied, true)) {
+        context_.call_controller(metadata::ForgetTier{each.first}, [](const auto& /*the next image tells*/) {});
+      } else {
+        each.second.due = context_.clock->now() + kRetiredDelays * delay_;
+      }
+    }
+  }
+}
+
+}  // namespace millrace::tiering

@@ -1,0 +1,55 @@
+#pragma once
+
+#include <deque>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "broker/tiering/manifests.h"
+#include "broker/tiering/ownership.h"
+
+namespace millrace::tiering {
+
+// Deletes the objects that are not needed any more. It runs on the loop of uploads.
+class Collector {
+ public:
+  static constexpr size_t kPendingMax = 16'384;
+
+  Collector(const Context& context, Bucket& bucket, Manifests& manifests)
+      : context_(context), bucket_(bucket), manifests_(manifests) {}
+
+  void start();
+  // Deletes the objects after a delay, because brokers with older metadata may still read them. Returns false if too
+  // many are waiting. A sweep finds those again, and also those that were waiting when the broker stopped.
+  bool discard(const std::vector<std::string>& keys);
+  // Cancels the deletions and the sweep of a log whose manifest is being rebuilt from whatever objects it has.
+  void spare(const RemoteLogId& log);
+  // Discards the objects that `log` does not list and that no later commit can list, because they were written for an
+  // earlier one. Call it for one log at a time. Error: overloaded if it has ended early.
+  Task<Status> sweep(RemoteLog log);
+
+  bool can_sweep() const { return ownership_.may_delete() && pending_.size() < kPendingMax / 2; }
+  bool has_other_writer() const { return ownership_.has_other_writer(); }
+
+ private:
+  struct Pending {
+    std::string key;
+    TimePoint due;
+  };
+  Task<Result<bool>> is_listed(const RemoteLog& log, ObjectName name);
+  Task<std::vector<std::string>> remove_all(const std::vector<std::string>& keys);  // returns those that are left
+  Task<Done> delete_pending();
+  Task<Done> delete_retired();
+  Task<bool> empty_tier(Uuid tier);
+
+  const Context& context_;
+  Bucket& bucket_;
+  Manifests& manifests_;
+  const Duration delay_ = context_.duration(metadata::kTieringDeleteDelayMs);
+  Ownership ownership_{context_, bucket_};
+  std::deque<Pending> pending_;
+  std::optional<RemoteLogId> sweeping_;
+  TaskSet tasks_;
+};
+
+}  // namespace millrace::tiering

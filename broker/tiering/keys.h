@@ -1,0 +1,30 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "broker/tiering/format.h"
+
+// The keys of objects, relative to the cluster's folder in the bucket.
+namespace millrace::tiering {
+
+std::string hex_of(const Uuid& id);
+std::string tier_prefix(const Uuid& tier);
+std::string log_prefix(const RemoteLogId& log);
+
+// What the key of an object tells about it. The keys of objects with records sort by offset.
+struct ObjectName {
+  ObjectId id;
+  bool has_records = false;  // otherwise it is a manifest or a page, and the following members are not set
+  Offset base{0};
+  Offset end{0};
+  LeaderEpoch last_epoch{0};
+};
+
+std::string key_of(const RemoteLogId& log, const ObjectName& name);
+std::string key_of(const RemoteLogId& log, const ObjectEntry& object);
+std::string manifest_key(const RemoteLogId& log, const ObjectId& id);
+std::optional<ObjectName> parse_key(const RemoteLogId& log, std::string_view key);  // nothing for a foreign key
+
+}  // namespace millrace::tiering

@@ -1,0 +1,88 @@
+#include "broker/tiering/manifests.h"
+
+#include <algorithm>
+
+namespace millrace::tiering {
+namespace {
+
+template <class Entry>
+const Entry* first_match(const std::vector<Entry>& entries, Offset from, Timestamp time) {
+  auto at =
+      std::partition_point(entries.begin(), entries.end(), [from](const Entry& one) { return one.span.end <= from; });
+  at = std::find_if(at, entries.end(), [time](const Entry& one) { return one.span.max_timestamp >= time; });
+  return at == entries.end() ? nullptr : &*at;
+}
+
+size_t memory_of(const Manifest& manifest) {
+  constexpr size_t kOverheadBytes = 256;
+  size_t bytes = kOverheadBytes + manifest.pages.size() * sizeof(PageEntry);
+  for (const ObjectEntry& object : manifest.objects) bytes += sizeof object + object.blocks.size() * sizeof(Block);
+  return bytes;
+}
+
+}  // namespace
+
+Task<Result<ManifestPointer>> Manifests::load(RemoteLogId log, ObjectId id) {
+  const Key key(log, id);
+  if (const auto cached = cached_.find(key); cached != cached_.end()) {
+    uses_.splice(uses_.end(), uses_, cached->second.use);
+    co_return cached->second.manifest;
+  }
+  if (!loading_.try_emplace(key).second) {
+    Completion<Result<ManifestPointer>> shared;
+    loading_[key].push_back(shared.callback(bucket_.loop()));
+    co_return co_await shared;
+  }
+  Result<Manifest> read = co_await bucket_.read_manifest(log, id);
+  Result<ManifestPointer> result =
+      read ? Result<ManifestPointer>(std::make_shared<const Manifest>(*std::move(read))) : read.error();
+  if (result) remember(log, id, *result);
+  for (const auto& waiter : loading_[key]) waiter(result);
+  loading_.erase(key);
+  co_return result;
+}
+
+void Manifests::remember(const RemoteLogId& log, const ObjectId& id, ManifestPointer manifest) {
+  forget(log, id);
+  const size_t bytes = memory_of(*manifest);
+  while (!uses_.empty() && bytes_ + bytes > bytes_max_) erase(cached_.find(uses_.front()));
+  bytes_ += bytes;
+  cached_[{log, id}] = {std::move(manifest), bytes, uses_.emplace(uses_.end(), log, id)};
+}
+
+Manifests::Map::iterator Manifests::erase(Map::iterator cached) {
+  bytes_ -= cached->second.bytes;
+  uses_.erase(cached->second.use);
+  return cached_.erase(cached);
+}
+
+void Manifests::forget(const RemoteLogId& log) {
+  for (auto at = cached_.lower_bound({log, {}}); at != cached_.end() && at->first.first == log;) at = erase(at);
+}
+
+void Manifests::forget(const RemoteLogId& log, const ObjectId& id) {
+  if (const auto cached = cached_.find({log, id}); cached != cached_.end()) erase(cached);
+}
+
+Task<Result<ObjectEntry>> Manifests::find(RemoteLog log, Offset from, Timestamp time) {
+  from = std::max(from, log.all.base);
+  if (from >= log.end()) co_return Errc::offset_out_of_range;
+  CO_TRY_ASSIGN(const ManifestPointer manifest, co_await load(log.id, log.manifest));
+  for (const PageEntry* entry = first_match(manifest->pages, from, time); entry != nullptr;
+       entry = first_match(manifest->pages, entry->span.end, time)) {
+    CO_TRY_ASSIGN(const ManifestPointer page, co_await load(log.id, entry->id));
+    if (const ObjectEntry* object = first_match(page->objects, from, time)) co_return *object;
+  }
+  if (const ObjectEntry* object = first_match(manifest->objects, from, time)) co_return *object;
+  co_return Errc::offset_out_of_range;
+}
+
+Task<Result<ObjectEntry>> Manifests::find_cached(RemoteLog log, Offset from) {
+  for (auto at = cached_.lower_bound({log.id, {}}); at != cached_.end() && at->first.first == log.id; ++at) {
+    const std::vector<ObjectEntry>& objects = at->second.manifest->objects;
+    if (objects.front().span.base <= from && from < objects.back().span.end) log.manifest = at->first.second;
+  }
+  return find(log, from);
+}
+
+}  // namespace millrace::tiering

@@ -1,0 +1,126 @@
+#include "broker/tiering/packing.h"
+
+#include <algorithm>
+
+#include "broker/base/crc32c.h"
+#include "broker/protocol/batch_header.h"
+#include "broker/storage/batch/intact_batches.h"
+#include "broker/storage/log/leader_epochs.h"
+
+namespace millrace::tiering {
+namespace {
+
+using protocol::BatchHeader;
+
+constexpr size_t kBlockBytesMax = 1 << 20;  // what clients fetch from one partition by default
+
+// Multiplies two polynomials modulo that of CRC-32C. The highest bit is the coefficient of x^0.
+uint32_t multiply(uint32_t a, uint32_t b) {
+  constexpr uint32_t kPolynomial = 0x82F63B78;
+  uint32_t product = 0;
+  for (; a != 0; a <<= 1) {
+    if ((a >> 31) != 0) product ^= b;
+    b = (b >> 1) ^ ((b & 1) != 0 ? kPolynomial : 0);
+  }
+  return product;
+}
+
+Error damaged_segment(Offset at, const char* reason) {
+  return {Errc::corrupt, "the local log is corrupt at offset " + std::to_string(at.value()) + ": " + reason};
+}
+
+Result<BytesView> read_front(const SourceRange& file, size_t size, Bytes& buffer) {
+  size = std::min(size, file.size);
+  if (buffer.size() < size) buffer = Bytes::uninitialized(size);
+  TRY_ASSIGN(const size_t got, file.source->read_at(file.position, {buffer.mutable_data(), size}));
+  return buffer.view().first(got);
+}
+
+// Returns the intact batches at the front of the range that fit `bytes_max`, but at least one.
+Result<BytesView> read_batches(const storage::SealedRange& range, size_t bytes_max, Bytes& buffer) {
+  TRY_ASSIGN(BytesView bytes, read_front(range.file, bytes_max, buffer));
+  if (bytes.size() >= protocol::kBatchHeaderBytes) {
+    const BatchHeader first = BatchHeader::decode(bytes.data());
+    if (first.is_plausible() && first.total_bytes() > bytes.size() && first.total_bytes() <= range.file.size) {
+      if (first.total_bytes() > objects::kObjectBytesMax)
+        return Error{Errc::message_too_large, "a record batch is larger than 128 MiB"};
+      TRY_ASSIGN(bytes, read_front(range.file, first.total_bytes(), buffer));
+    }
+  }
+  const storage::IntactBatches intact = storage::find_intact(bytes, range.base);
+  if (intact.bytes == 0) return damaged_segment(range.base, intact.reason);
+  return bytes.first(intact.bytes);
+}
+
+Status add_block(ObjectEntry& entry, BytesView batches, const storage::LeaderEpochs& epochs,
+                 storage::SealedRange& range) {
+  Block block{.bytes = static_cast<uint32_t>(batches.size()), .crc = crc32c(batches)};
+  while (!batches.empty()) {
+    const BatchHeader header = BatchHeader::decode(batches.data());
+    const LeaderEpoch expected = epochs.at(header.base_offset);
+    if (expected != kNoLeaderEpoch && expected != header.leader_epoch)
+      return damaged_segment(range.base, "the leader epoch of a batch is wrong");
+    if (header.record_count != 0) block.max_timestamp = std::max(block.max_timestamp, header.max_timestamp);
+    range.base = block.end = header.next_offset();
+    batches = batches.subspan(header.total_bytes());
+  }
+  range.file.position += block.bytes;
+  range.file.size -= block.bytes;
+  entry.blocks.push_back(block);
+  entry.span.end = block.end;
+  entry.span.bytes += block.bytes;
+  entry.span.max_timestamp = std::max(entry.span.max_timestamp, block.max_timestamp);
+  entry.last_epoch = epochs.at(block.end.previous());
+  return ok();
+}
+
+// Sets the positions of the sections in `entry`. Only the last object of a segment has a history.
+Bytes encode_head(ObjectEntry& entry, const storage::SealedRange& range) {
+  AbortedList overlapping = range.aborted;
+  std::erase_if(overlapping,
+                [&](const auto& one) { return one.last < entry.span.base || one.first >= entry.span.end; });
+  const Bytes aborted = overlapping.empty() ? Bytes() : encode_section(overlapping, entry.id);
+  const Bytes history = entry.span.end == range.end ? encode_section(range.history, entry.id) : Bytes();
+  entry.aborted_at = static_cast<uint32_t>(encode_section(entry, entry.id).size());
+  entry.history_at = entry.aborted_at + static_cast<uint32_t>(aborted.size());
+  entry.blocks_at = entry.history_at + static_cast<uint32_t>(history.size());
+  return Bytes::copy_of(
+      std::string(encode_section(entry, entry.id).text()).append(aborted.text()).append(history.text()));
+}
+
+}  // namespace
+
+uint32_t combine_crc32c(uint32_t first, uint32_t second, uint64_t second_bytes) {
+  for (uint32_t shift = 1U << 23; second_bytes != 0; second_bytes >>= 1) {  // x^8 shifts by one byte
+    if ((second_bytes & 1) != 0) first = multiply(first, shift);
+    shift = multiply(shift, shift);
+  }
+  return first ^ second;
+}
+
+Result<PackedObject> pack_object(storage::SealedRange& range, Offset base, size_t bytes_max, ObjectId id,
+                                 Timestamp now_ms) {
+  TRY_ASSIGN(const storage::LeaderEpochs epochs, storage::LeaderEpochs::parse(range.history.epochs));
+  PackedObject packed{.entry = {.id = id, .span = {.base = base}}, .content = {.tail = range.file}};
+  ObjectEntry& entry = packed.entry;
+  Bytes buffer;
+  do {
+    TRY_ASSIGN(const BytesView batches, read_batches(range, std::min(kBlockBytesMax, bytes_max / 4), buffer));
+    if (!entry.blocks.empty() && entry.span.bytes + batches.size() > bytes_max) break;
+    TRY(add_block(entry, batches, epochs, range));
+  } while (range.base < range.end);
+  if (range.base > range.end || entry.blocks.front().end <= base)
+    return damaged_segment(base, "the segment has other offsets than expected");
+  entry.span.ages_from = entry.span.max_timestamp >= 0 ? entry.span.max_timestamp : now_ms;
+
+  objects::Content& content = packed.content;
+  content.head = encode_head(entry, range);
+  content.tail.size = static_cast<size_t>(entry.span.bytes);
+  if (content.size() > objects::kObjectBytesMax)
+    return Error{Errc::message_too_large, "an object would be larger than 128 MiB"};
+  content.crc32c = crc32c(content.head.view());
+  for (const Block& block : entry.blocks) content.crc32c = combine_crc32c(content.crc32c, block.crc, block.bytes);
+  return packed;
+}
+
+}  // namespace millrace::tiering

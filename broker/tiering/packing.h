@@ -1,0 +1,22 @@
+#pragma once
+
+#include "broker/objects/object_store.h"
+#include "broker/tiering/format.h"
+
+namespace millrace::tiering {
+
+struct PackedObject {
+  ObjectEntry entry;
+  objects::Content content;
+};
+
+// Verifies and indexes the first batches of `range`, up to `bytes_max` but at least one, and removes them from it. The
+// object begins at `base`, which lies in the first batch. It refers to the segment's file, and holds no records in
+// memory. After the error corrupt, range.base is the offset of the damaged batch.
+Result<PackedObject> pack_object(storage::SealedRange& range, Offset base, size_t bytes_max, ObjectId id,
+                                 Timestamp now_ms);
+
+// The CRC-32C of two pieces together, from their own.
+uint32_t combine_crc32c(uint32_t first, uint32_t second, uint64_t second_bytes);
+
+}  // namespace millrace::tiering

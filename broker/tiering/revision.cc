@@ -1,0 +1,91 @@
+#include "broker/tiering/revision.h"
+
+#include <algorithm>
+
+namespace millrace::tiering {
+
+Revision::Revision(const Context& context, Bucket& bucket, Manifests& manifests, const RemoteLog& current)
+    : context_(context), bucket_(bucket), manifests_(manifests), current_(current), next_(current) {
+  ++next_.sequence;
+}
+
+void Revision::drop_expired(Manifest& from, const IsExpired& is_expired) {
+  auto kept = from.objects.begin();
+  for (; kept != from.objects.end(); ++kept) {
+    if (kept->span.end <= current_.all.base) continue;  // an earlier commit has dropped it
+    if (!is_expired || !is_expired(kept->span)) break;
+    obsolete_.push_back(key_of(current_.id, *kept));
+  }
+  from.objects.erase(from.objects.begin(), kept);
+  if (!from.objects.empty()) next_.oldest = from.objects.front().span;
+}
+
+Task<Status> Revision::open(IsExpired is_expired) {
+  if (current_.empty()) co_return ok();
+  CO_TRY_ASSIGN(const ManifestPointer loaded, co_await manifests_.load(current_.id, current_.manifest));
+  manifest_ = *loaded;
+  std::vector<PageEntry>& pages = manifest_.pages;
+  std::erase_if(pages, [this](const PageEntry& page) { return page.span.end <= current_.all.base; });
+  if (!is_expired && !pages.empty() && pages.front().span.base == current_.all.base) co_return ok();
+  while (!pages.empty()) {
+    CO_TRY_ASSIGN(const ManifestPointer stored, co_await manifests_.load(current_.id, pages.front().id));
+    Manifest page = *stored;
+    drop_expired(page, is_expired);
+    if (!page.objects.empty()) {
+      pages.front().span = page.span();
+      co_return ok();
+    }
+    obsolete_.push_back(manifest_key(current_.id, pages.front().id));
+    pages.erase(pages.begin());
+    is_expired = nullptr;
+  }
+  drop_expired(manifest_, is_expired);
+  co_return ok();
+}
+
+Completion<Status> Revision::put(const ObjectEntry& object, objects::Content content) {
+  return bucket_.put(written_.emplace_back(key_of(current_.id, object)), std::move(content));
+}
+
+Completion<Status> Revision::put_manifest(const ObjectId& id, const Manifest& manifest) {
+  return bucket_.put(written_.emplace_back(manifest_key(current_.id, id)), encode_section(manifest, id));
+}
+
+Task<Status> Revision::append(ObjectEntry object) {
+  if (manifest_.objects.empty()) {
+    next_.oldest = object.span;
+  } else if (manifest_.objects.back().span.end != object.span.base) {
+    co_return Error{Errc::corrupt, "the manifest does not end at offset " + std::to_string(object.span.base.value())};
+  }
+  if (manifest_.objects.size() >= context_.page_objects) {
+    Manifest page;
+    page.objects.swap(manifest_.objects);
+    manifest_.pages.push_back({new_id(), page.span()});
+    CO_TRY(co_await put_manifest(manifest_.pages.back().id, page));
+  }
+  next_.last_epoch = object.last_epoch;
+  manifest_.objects.push_back(std::move(object));
+  has_appended_ = true;
+  co_return ok();
+}
+
+Task<Result<RemoteLog>> Revision::finish(Offset log_start) {
+  next_.all = manifest_.span();
+  if (manifest_.objects.empty()) {
+    next_.all = next_.oldest = {.base = current_.end(), .end = current_.end()};
+    next_.manifest = {};
+  }
+  // The start stays within the oldest object, so that a log is empty only if it has no objects.
+  next_.start = std::max({current_.start, next_.all.base, std::min(log_start, next_.oldest.end.previous())});
+  if (has_appended_) {
+    next_.manifest = new_id();
+    CO_TRY(co_await put_manifest(next_.manifest, manifest_));
+    manifests_.forget(current_.id, current_.manifest);
+    manifests_.remember(next_.id, next_.manifest, std::make_shared<const Manifest>(std::move(manifest_)));
+  }
+  if (!current_.empty() && next_.manifest != current_.manifest)
+    obsolete_.push_back(manifest_key(current_.id, current_.manifest));
+  co_return next_;
+}
+
+}  // namespace millrace::tiering

@@ -1,0 +1,45 @@
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "broker/tiering/manifests.h"
+
+namespace millrace::tiering {
+
+// Prepares the next commit of a remote log. Nothing that it writes is visible before that commit.
+class Revision {
+ public:
+  // Returns whether to drop the oldest object. It is asked in order, until it refuses one.
+  using IsExpired = std::function<bool(const RemoteSpan&)>;
+
+  Revision(const Context& context, Bucket& bucket, Manifests& manifests, const RemoteLog& current);
+
+  // Loads the manifest, and drops the expired objects among those of one page. A revision that is not opened begins
+  // without objects.
+  Task<Status> open(IsExpired is_expired = {});
+  ObjectId new_id() { return {next_.sequence, context_.random->next()}; }
+  Completion<Status> put(const ObjectEntry& object, objects::Content content);
+  Task<Status> append(ObjectEntry object);
+  // Writes the manifest if objects were appended. Retention therefore works while the bucket is full.
+  Task<Result<RemoteLog>> finish(Offset log_start);
+
+  const std::vector<std::string>& written() const { return written_; }    // to delete if it is never committed
+  const std::vector<std::string>& obsolete() const { return obsolete_; }  // to delete after the commit
+
+ private:
+  void drop_expired(Manifest& from, const IsExpired& is_expired);
+  Completion<Status> put_manifest(const ObjectId& id, const Manifest& manifest);
+
+  const Context& context_;
+  Bucket& bucket_;
+  Manifests& manifests_;
+  const RemoteLog current_;
+  RemoteLog next_;
+  Manifest manifest_;
+  bool has_appended_ = false;
+  std::vector<std::string> written_, obsolete_;
+};
+
+}  // namespace millrace::tiering

@@ -1,0 +1,69 @@
+#pragma once
+
+#include <deque>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "broker/tiering/remote_reader.h"
+#include "broker/tiering/uploader.h"
+
+namespace millrace::tiering {
+
+// The tiered storage of one broker. It checks the tiered partitions at intervals, evicts their uploaded segments, and
+// schedules the steps of those that this broker leads. Destroy it after its loops have stopped.
+class TieredStorage {
+ public:
+  explicit TieredStorage(Context context);
+
+  void start();
+  RemoteReader& reader() { return reader_; }
+  // Completes the sentence "broker 1 …", or is "" if all is well. Any thread.
+  std::string problem() const EXCLUDES(mutex_);
+
+ private:
+  // A tiered partition that this broker leads.
+  struct Led {
+    std::shared_ptr<replication::Partition> partition;
+    uint64_t seen_in = 0;                // the number of the last check that has seen it
+    bool is_busy = false;                // a step is queued or running
+    int failures = 0;                    // in a row
+    int damaged_steps = 0;               // how many of them have found damage in the bucket
+    std::optional<Offset> doubted_at{};  // a consumer has found damage there, which may be in the manifest
+    std::string problem{};
+    TimePoint retry_at{};
+    TimePoint sweep_at{};
+    TimePoint caught_up_at{};  // when nothing was due, or when an upload has last succeeded
+  };
+
+  void check_partitions();
+  double share_to_evict() const;
+  void plan(const std::shared_ptr<replication::Partition>& partition, const replication::TierState& state);
+  Step step_for(const Led& led, const replication::TierState& state) const;
+  void report() EXCLUDES(mutex_);
+  Task<Done> work();
+  Task<bool> take_step(Led& led);  // returns whether another may follow at once
+  Task<Status> verify_manifest(RemoteLog log, Offset at);
+  void note_failure(Led& led, Step step, const Error& why);
+  Task<Done> sweep_partitions();
+
+  const Context context_;
+  const Duration interval_, sweep_interval_;
+  RemoteReader reader_;
+
+  mutable Mutex mutex_;  // a leaf lock
+  std::string problem_ GUARDED_BY(mutex_);
+
+  // Used on the loop of uploads.
+  Bucket bucket_;
+  Manifests manifests_;
+  Collector collector_;
+  Uploader uploader_;
+  std::map<RemoteLogId, Led> led_;
+  std::deque<Led*> due_;
+  uint64_t checks_ = 0;
+  uint64_t evictable_bytes_ = 0;  // at the last check
+  TaskSet workers_, sweeper_;
+};
+
+}  // namespace millrace::tiering

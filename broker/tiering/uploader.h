@@ -1,0 +1,52 @@
+#pragma once
+
+#include "broker/replication/partition.h"
+#include "broker/tiering/collector.h"
+#include "broker/tiering/revision.h"
+
+namespace millrace::tiering {
+
+// The next thing that a partition's leader must do with its remote log.
+enum class Step : uint8_t { none, continue_from_bucket, rebuild, expire, upload };
+Step next_step(const replication::TierState& state, Timestamp now_ms);
+
+// Carries out such steps, each of which ends with at most one commit. It runs on the loop of uploads.
+class Uploader {
+ public:
+  // One step for one partition. Only one may run for a partition at a time.
+  struct Job {
+    replication::Partition& partition;
+    replication::TierState state;
+    size_t segments_max = 1;
+    bool accepts_damage = false;  // earlier attempts have found damage, so it is not transient
+    bool needs_sweep = false;     // set if the step leaves objects that the collector does not know
+  };
+
+  Uploader(const Context& context, Bucket& bucket, Manifests& manifests, Collector& collector)
+      : context_(context), bucket_(bucket), manifests_(manifests), collector_(collector) {}
+
+  // Errors: not_leader if the partition's state has changed; not_found and corrupt if the manifest is damaged; those of
+  // the store and of the disk.
+  Task<Status> run(Step step, Job& job);
+
+ private:
+  static constexpr size_t kParallelUploads = 8;
+
+  Task<Status> prepare(Step step, Job& job, Revision& revision);
+  Task<Status> expire(Job& job, Revision& revision);
+  Task<Status> upload(Job& job, Revision& revision);
+  Task<Status> put(Revision& revision, ObjectEntry object, objects::Content content, bool& has_failed);
+  Task<Status> rebuild(Job& job, Revision& revision);
+  Task<Status> commit(Job& job, RemoteLog next);
+  Task<Result<storage::LogHistory>> read_history(RemoteLog log);
+  Task<Status> continue_from_bucket(Job& job);
+
+  const Context& context_;
+  Bucket& bucket_;
+  Manifests& manifests_;
+  Collector& collector_;
+  Semaphore uploads_{bucket_.loop(), kParallelUploads};
+  RateLimit rate_{context_, bucket_.loop(), metadata::kRemoteCopyRate};
+};
+
+}  // namespace millrace::tiering
