@@ -62,7 +62,9 @@ std::vector<ControllerCall> one_of_each_call() {
           metadata::DescribeCluster{},
           control::EnsureTransactionsTopic{},
           control::BrokerRequest{Bytes::copy_of("abc")},
-          metadata::PreviewBalance{6}};
+          metadata::PreviewBalance{6},
+          metadata::CommitRemoteLog{BrokerId{1}, 2, Uuid::from_random(3, 4), LeaderEpoch{5}, 6, {.sequence = 7}},
+          metadata::ForgetTier{Uuid::from_random(1, 2)}};
 }
 
 std::string serialized(const ControllerCall& call) {

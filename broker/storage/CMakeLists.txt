@@ -20,6 +20,7 @@ broker_library(storage
     log/flusher_test.cc log/log_append_test.cc log/log_backlog_test.cc log/log_close_test.cc log/log_compression_test.cc
     log/log_fuzz_test.cc log/log_read_compacted_test.cc log/log_read_test.cc log/log_recovery_test.cc
     log/log_retention_test.cc log/log_shortage_test.cc log/log_time_test.cc log/log_transactions_test.cc
+    log/log_tiers_test.cc
     producers/producer_state_test.cc
   LONG LogCleanerCrash.* *Fuzz.*
   DEPS io protocol

@@ -194,6 +194,8 @@ void TieredStorage::note_failure(Led& led, Step step, const Error& why) {
   led.retry_at = context_.clock->now() + interval_ * (1 << std::min(led.failures, kBackoffDoublingsMax));
   if (is_damage(why)) ++led.damaged_steps;
   if (++led.failures < kFailuresToReport) return;
+  if (led.damaged_steps > kFailuresToRebuild && is_damage(why) && step != Step::rebuild)
+    return;  // the rebuild says more
   const replication::TopicPartition& id = led.partition->id();
   led.problem = std::string(verb_of(step)) + " partition " + std::to_string(id.partition.value()) + " of topic " +
                 id.topic + ": " + (why.context.empty() ? why.to_string() : why.context);

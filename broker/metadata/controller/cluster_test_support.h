@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "broker/metadata/config/metadata_config.h"
+#include "broker/metadata/config/tiering_config.h"
 #include "broker/metadata/image/features.h"
 #include "broker/metadata/placement/placement.h"
 #include "broker/metadata/records/image_builder.h"
@@ -18,7 +19,11 @@ namespace millrace::metadata {
 class TestCluster {
  public:
   ConfigValues static_config;
-  std::vector<ConfigKey> keys{metadata_config().begin(), metadata_config().end()};
+  std::vector<ConfigKey> keys = [] {
+    std::vector<ConfigKey> all(metadata_config().begin(), metadata_config().end());
+    all.insert(all.end(), kTieringConfig.begin(), kTieringConfig.end());
+    return all;
+  }();
   ControllerState state;
   ImageBuilder& builder = state.builder;  // changes through it bypass the other parts of `state`
   machine::Now now{.monotonic = TimePoint{std::chrono::hours{1}}, .wall_ms = 1'000'000};

@@ -13,7 +13,7 @@ constexpr int8_t kSet = 0, kDelete = 1, kAppend = 2, kSubtract = 3;
 bool is_of_topics_alone(std::string_view name) {
   const TopicConfigKey* key = find_topic_config(name);
   return name.ends_with(".throttled.replicas") || name.starts_with("remote.log.") || name.starts_with("errors.") ||
-         !key->missing.empty() || key->is_old || key->is_internal;
+         name == topic_config::kRemoteStorageEnable || !key->missing.empty() || key->is_old || key->is_internal;
 }
 
 struct ConfigsTest : testing::Test {
@@ -207,6 +207,7 @@ TEST(TopicConfigTable, names_are_sorted_defaults_are_values_and_synonyms_are_bro
     for (const BrokerSynonym& synonym : each.synonyms) {
       if (synonym.name.empty()) break;
       const ConfigKey* broker = find_config_key(each.idle.empty() ? metadata_config() : idle_config(), synonym.name);
+      if (broker == nullptr) broker = find_config_key(kTieringConfig, synonym.name);
       ASSERT_NE(broker, nullptr) << synonym.name;
       EXPECT_TRUE(broker->dynamic) << synonym.name;
     }

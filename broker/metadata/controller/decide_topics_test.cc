@@ -142,7 +142,8 @@ TEST(CreateTopics, the_refusal_of_a_configuration_says_what_to_do) {
   EXPECT_EQ(words("retenton.ms", "1"),
             "unknown topic configuration retenton.ms; did you mean retention.ms?: invalid configuration");
   EXPECT_EQ(words("remote.storage.enable", "true"),
-            "remote.storage.enable=true is refused: tiered storage is not supported; the only accepted value is false: "
+            "remote.storage.enable=true is refused: the cluster has no object store; set spec.objectStorage, or "
+            "remote.log.storage.system.enable on all brokers: "
             "invalid configuration");
   EXPECT_EQ(words("segment.bytes", "7"),
             "value '7' of segment.bytes is outside 1048576 to 2147483647: invalid configuration");

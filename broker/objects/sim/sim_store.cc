@@ -56,7 +56,7 @@ class SimBucket::Connection final : public ObjectStore {
     state_->callbacks[id] = [result, done = std::move(done)] { done(std::move(*result)); };
     const Duration latency = bucket_.between(bucket_.faults.latency_min, bucket_.faults.latency_max);
     const Duration way_back = bucket_.between({}, latency);
-    bucket_.loop_->run_after(latency - way_back, [&bucket = bucket_, state = state_, id, result, effect, way_back] {
+    auto arrive = [&bucket = bucket_, state = state_, id, result, effect, way_back] {
       const BucketFaults& faults = bucket.faults;
       bucket.loop_->run_after(way_back, [state, id] {
         if (const auto callback = state->callbacks.extract(id)) callback.mapped()();
@@ -69,7 +69,9 @@ class SimBucket::Connection final : public ObjectStore {
       }
       Result<T> answer = effect(bucket);
       if (!bucket.strikes(faults.lost_answer)) *result = std::move(answer);
-    });
+    };
+    // Only a loop itself may set its timers, and the caller runs on another one.
+    bucket_.loop_->post([&loop = *bucket_.loop_, way = latency - way_back, arrive] { loop.run_after(way, arrive); });
   }
 
   SimBucket& bucket_;
