@@ -221,6 +221,76 @@ tests:
       exp_annotations:
         summary: '2 partitions on broker shop/orders-kafka-0 have damaged records, and no other replica has an intact copy'
 
+- name: the object store fails briefly, and then for long
+  interval: 1m
+  input_series:
+  - {series: 'millrace_object_store_up{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0"}', values: 1x4 0x2 1x11 0x10}
+  alert_rule_test:
+  - {alertname: MillraceObjectStoreUnusable, eval_time: 7m}
+  - {alertname: MillraceObjectStoreUnusable, eval_time: 24m}
+  - alertname: MillraceObjectStoreUnusable
+    eval_time: 26m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: shop, millrace_dev_cluster: orders, pod: orders-kafka-0}
+      exp_annotations:
+        summary: 'Broker shop/orders-kafka-0 cannot use the object store'
+
+- name: the uploads of a partition stop
+  interval: 1m
+  input_series:
+  - {series: 'millrace_tiered_upload_lag_seconds{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0"}', values: 0+60x40}
+  alert_rule_test:
+  - {alertname: MillraceUploadsLag, eval_time: 25m}
+  - alertname: MillraceUploadsLag
+    eval_time: 27m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: shop, millrace_dev_cluster: orders, pod: orders-kafka-0}
+      exp_annotations:
+        summary: 'The uploads of broker shop/orders-kafka-0 to the object store are falling behind'
+
+- name: one backlog of uploads grows, one shrinks, and one stays small
+  interval: 1m
+  input_series:
+  - {series: 'millrace_tiered_upload_lag_bytes{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0"}', values: 0+100000000x40}
+  - {series: 'millrace_tiered_upload_lag_bytes{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-1"}', values: 9000000000-100000000x40}
+  - {series: 'millrace_tiered_upload_lag_bytes{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-2"}', values: 0+1000000x40}
+  alert_rule_test:
+  - {alertname: MillraceUploadsLag, eval_time: 25m}
+  - alertname: MillraceUploadsLag
+    eval_time: 27m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: shop, millrace_dev_cluster: orders, pod: orders-kafka-0}
+      exp_annotations:
+        summary: 'The uploads of broker shop/orders-kafka-0 to the object store are falling behind'
+
+- name: a consumer reaches a damaged object
+  interval: 1m
+  input_series:
+  - {series: 'millrace_tiered_damaged_reads_total{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0"}', values: 0x9 1x30}
+  alert_rule_test:
+  - {alertname: MillraceDamagedObjects, eval_time: 9m}
+  - {alertname: MillraceDamagedObjects, eval_time: 30m}
+  - alertname: MillraceDamagedObjects
+    eval_time: 11m
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: shop, millrace_dev_cluster: orders, pod: orders-kafka-0}
+      exp_annotations:
+        summary: 'Broker shop/orders-kafka-0 has found missing or corrupt objects in the bucket'
+
+- name: a copy of the cluster uses its objects
+  interval: 1m
+  input_series:
+  - {series: 'millrace_tiered_other_writer{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0"}', values: 0x9 1x10}
+  - {series: 'millrace_tiered_other_writer{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-1"}', values: 0x9 1x10}
+  alert_rule_test:
+  - {alertname: MillraceBucketHasOtherWriter, eval_time: 14m}
+  - alertname: MillraceBucketHasOtherWriter
+    eval_time: 16m
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: shop, millrace_dev_cluster: orders}
+      exp_annotations:
+        summary: 'A copy of cluster shop/orders uses the same bucket and prefix'
+
 - name: a broker is cut off
   interval: 1m
   input_series:

@@ -1,8 +1,10 @@
 """Runs every query of the dashboards, and that of the ScaledObject, against a real Prometheus. It scrapes the brokers and
-the operator of `millrace local` while clients produce and consume."""
+the operator of `millrace local` while clients produce and consume. The cluster has a bucket in MinIO, because some metrics
+exist only with one."""
 
 import json
 import math
+import os
 import pathlib
 import re
 import sys
@@ -10,11 +12,13 @@ import tempfile
 import threading
 import time
 import unittest
+from unittest import mock
 
 import yaml
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "conformance"))
 from harness import BINARIES, TOP, free_ports, run, skip, until
+from minio import BUCKET, REGION, Minio
 from pod_list import pod, pod_list
 from prometheus import need_tool, prometheus, running
 
@@ -33,6 +37,7 @@ spec:
   replicas: 3
   storage: {type: persistent-claim, size: 1Gi}
   autoscaling: {mode: Advise}
+  config: {millrace.tiering.segment.bytes: 65536}
 """
 
 
@@ -76,7 +81,13 @@ class Dashboards(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="millrace-monitoring-")))
-        (cls.folder / "orders.yaml").write_text(f"{CLUSTER}---\n{topic('payments')}")
+        store = Minio()
+        cls.addClassCleanup(store.remove)
+        store.start()
+        bucket = {"bucket": BUCKET, "endpoint": store.endpoint, "region": REGION, "credentials": {"type": "environment"}}
+        cls.enterClassContext(mock.patch.dict(os.environ, store.credentials))
+        os.environ.pop("AWS_SESSION_TOKEN", None)
+        (cls.folder / "orders.yaml").write_text(f"{CLUSTER}  objectStorage: {json.dumps(bucket)}\n---\n{topic('payments', '{remote.storage.enable: true}')}")
         cls.addClassCleanup(cls.local, "local", "down", check=False)
         cls.local("local", "up", "-f", cls.folder / "orders.yaml", "--detach")
         status = json.loads(cls.local("local", "status", "-o", "json").stdout)
@@ -129,6 +140,10 @@ class Dashboards(unittest.TestCase):
     def test_traffic_and_size_appear_under_the_name_of_the_topic(self):
         for name in ("received_bytes_total", "received_records_total", "sent_bytes_total", "log_bytes"):
             self.wait_for(f'sum(millrace_topic_{name}{{topic="payments"}}) > 0')
+
+    def test_a_tiered_topic_reaches_the_bucket_and_starts_no_alert_about_it(self):
+        self.wait_for("sum(millrace_tiered_remote_bytes) > 0")
+        self.wait_for('absent(ALERTS{alertname=~".*(Object|Upload|Bucket).*"})')
 
     def test_the_query_of_the_scaled_object_gives_one_utilization(self):
         [trigger] = yaml.safe_load((TOP / "deploy/kubernetes/autoscaler-keda.yaml").read_text())["spec"]["triggers"]

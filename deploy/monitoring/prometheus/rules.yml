@@ -107,6 +107,34 @@ groups:
     labels: {severity: warning}
     annotations:
       summary: 'Broker {{ $labels.namespace }}/{{ $labels.pod }} cannot use a changed file or the signing keys of tokens, and keeps the previous ones; it logs the reason'
+- name: millrace-object-storage
+  rules:
+  - alert: MillraceObjectStoreUnusable
+    expr: millrace_object_store_up == 0
+    for: 5m
+    labels: {severity: warning}
+    annotations:
+      summary: 'Broker {{ $labels.namespace }}/{{ $labels.pod }} cannot use the object store'
+  # The two cases: a partition completes no upload, or uploads succeed but are slower than the producers.
+  - alert: MillraceUploadsLag
+    expr: |
+      millrace_tiered_upload_lag_seconds > 600
+      or (millrace_tiered_upload_lag_bytes > 2^30 and deriv(millrace_tiered_upload_lag_bytes[15m]) > 0)
+    for: 15m
+    labels: {severity: warning}
+    annotations:
+      summary: 'The uploads of broker {{ $labels.namespace }}/{{ $labels.pod }} to the object store are falling behind'
+  - alert: MillraceDamagedObjects
+    expr: increase(millrace_tiered_damaged_reads_total[15m]) > 0
+    labels: {severity: critical}
+    annotations:
+      summary: 'Broker {{ $labels.namespace }}/{{ $labels.pod }} has found missing or corrupt objects in the bucket'
+  - alert: MillraceBucketHasOtherWriter
+    expr: max by (namespace, millrace_dev_cluster) (millrace_tiered_other_writer) > 0
+    for: 5m
+    labels: {severity: critical}
+    annotations:
+      summary: 'A copy of cluster {{ $labels.namespace }}/{{ $labels.millrace_dev_cluster }} uses the same bucket and prefix'
 - name: millrace-consumers
   rules:
   # Two brokers may report a group while its coordinator changes, so the inner max removes duplicates.
