@@ -41,7 +41,8 @@ constexpr std::array kKafkaRules{
          "there is no JMX; read the metrics at /metrics on port 9404 of each broker"},
     Rule{"spec.kafka.quotas", Fate::lost, "quota plugins are not supported; set quotas with kafka-configs"},
     Rule{"spec.kafka.tieredStorage", Fate::lost,
-         "tiered storage is not supported; choose a spec.storage.size for all records"},
+         "storage plugins are not supported, and their objects cannot be read; set spec.objectStorage to use the "
+         "built-in tiered storage"},
     Rule{"spec.kafka.version", Fate::unneeded},
     Rule{"spec.kafka.metadataVersion", Fate::unneeded},
     Rule{"spec.kafka.brokerRackInitImage", Fate::unneeded},
