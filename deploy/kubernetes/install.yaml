@@ -79,7 +79,7 @@ spec:
                     required: [maxSize]
                     properties:
                       maxSize: {type: string, maxLength: 20, pattern: '^[0-9]+(\.[0-9]+)?(k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$', description: "Maximum size to which the operator expands each volume, such as `1Ti`."}
-                      atPercent: {type: integer, format: int32, minimum: 1, maximum: 99, default: 80, description: "Disk usage in percent. The operator expands the volumes when any broker exceeds it."}
+                      atPercent: {type: integer, format: int32, minimum: 1, maximum: 99, default: 80, description: "Disk usage in percent. The operator expands the volumes when any broker exceeds it. With tiered topics, keep it above the broker property `millrace.tiering.disk.percent`, which defaults to 60."}
                   class: {type: string, maxLength: 253, description: "Name of the StorageClass for new volumes. Defaults to the default StorageClass of the Kubernetes cluster."}
                   deleteClaim: {type: boolean, default: false, description: "Whether a broker's PersistentVolumeClaim is deleted when the broker is removed or the cluster is deleted."}
                   replaceLostAfterSeconds: {type: integer, format: int32, minimum: 60, maximum: 86400, description: "Number of seconds after which the operator replaces a local volume whose node is gone with an empty volume. It does so only if the other brokers have all of that broker's data. By default, volumes are never replaced."}
@@ -267,7 +267,7 @@ spec:
                   mode: {type: string, enum: ["Off", Advise, Auto], default: Auto, description: "What happens about an imbalance.\n- `Off` moves no partitions, not even to new brokers. Write it in quotes, because YAML reads a bare Off as false.\n- `Advise` only reports the planned moves in `status.balancing`.\n- `Auto` also carries them out."}
                   afterSeconds: {type: integer, format: int32, minimum: 0, maximum: 86400, default: 300, description: "Number of seconds for which an imbalance must last before `Auto` mode moves partitions. New brokers are filled at once, and the wait is at most 30 seconds while a broker's CPU is saturated."}
               objectStorage:
-                description: "A bucket in Amazon S3 or a compatible object store. The brokers check that they can use it, and the condition `ObjectStorageReady` shows the result. They do not store records in it yet. A change restarts the brokers, one at a time."
+                description: "A bucket in Amazon S3 or a compatible object store, in which tiered topics keep their older records. New topics are tiered unless they are compacted, they set `remote.storage.enable` to false, or `config` sets `millrace.tiering.new.topics` to false. The condition `ObjectStorageReady` shows whether the brokers can use the bucket. A change restarts the brokers, one at a time. Once a broker has used the bucket, the operator refuses to remove this field or to change `bucket` or `prefix`, because tiered records would become unreadable. To confirm such a change, set the annotation `millrace.dev/leave-object-storage` to the value that the condition `Ready` names."
                 type: object
                 required: [bucket, credentials]
                 x-kubernetes-validations:
@@ -427,7 +427,7 @@ spec:
             properties:
               observedGeneration: {type: integer, format: int64, description: "The `metadata.generation` that this status describes. It is -1 until the operator has seen the resource."}
               conditions:
-                description: "Conditions of the cluster. Each has the following meaning when it is true.\n- `Ready`: All brokers are ready, and all partitions can be read and written.\n- `Available`: All partitions are serving clients, although a broker may be restarting.\n- `Progressing`: The operator is making a change, or replicas are catching up.\n- `Reconciling`: The cluster does not match its spec yet.\n- `Stalled`: The cluster cannot reach its spec until you intervene.\n- `Warning`: Something needs attention, but does not block the operator.\n- `ObjectStorageReady`: All running brokers can use the bucket. It is present only with `spec.objectStorage`.\n- `UpdateAvailable`: The operator was upgraded, and a rolling restart would update the broker pods."
+                description: "Conditions of the cluster. Each has the following meaning when it is true.\n- `Ready`: All brokers are ready, and all partitions can be read and written.\n- `Available`: All partitions are serving clients, although a broker may be restarting.\n- `Progressing`: The operator is making a change, or replicas are catching up.\n- `Reconciling`: The cluster does not match its spec yet.\n- `Stalled`: The cluster cannot reach its spec until you intervene.\n- `Warning`: Something needs attention, but does not block the operator.\n- `ObjectStorageReady`: All running brokers can use the bucket, and none reports a problem with tiered records. It is present only with `spec.objectStorage`.\n- `UpdateAvailable`: The operator was upgraded, and a rolling restart would update the broker pods."
                 type: array
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]
@@ -448,6 +448,12 @@ spec:
               selector: {type: string, description: "Label selector that matches the broker pods. The `scale` subresource uses it."}
               clusterId: {type: string, description: "Kafka cluster ID, which the brokers report to clients and store in their data directories."}
               version: {type: string, description: "Version of the operator that runs the cluster."}
+              objectStorage:
+                description: "Location that the brokers have used, and that may therefore have records. The operator refuses a spec with another location until you confirm the change."
+                type: object
+                properties:
+                  location: {type: string, description: "Bucket and prefix, such as `s3://my-bucket/kafka/orders`."}
+                  sinceGeneration: {type: integer, format: int64, description: "The `metadata.generation` at which the operator recorded the location."}
               listeners:
                 description: "Bootstrap addresses of each listener."
                 type: array
@@ -585,7 +591,7 @@ spec:
               replicas: {type: integer, format: int32, minimum: 1, maximum: 32767, description: "Replication factor of the topic. Defaults to the cluster's `default.replication.factor`. If you change it, the topic stays available while the operator adds or removes replicas."}
               config:
                 type: object
-                description: "Topic properties, with the same names as in Apache Kafka. Remove a property to reset it to its default."
+                description: "Topic properties, with the same names as in Apache Kafka. Remove a property to reset it to its default. A tiered topic stays tiered if you remove `remote.storage.enable`."
                 additionalProperties: {x-kubernetes-preserve-unknown-fields: true}
               deletionPolicy: {type: string, enum: [Delete, Retain], default: Delete, description: "What happens to the topic when you delete the KafkaTopic.\n- `Delete` deletes the topic and all its records.\n- `Retain` keeps the topic."}
           status:

@@ -117,6 +117,16 @@ void visit_fields(Visitor& visit, S& load) {
   visit("utilizationPercent", utilization), visit("resource", resource), visit("brokers", brokers);
 }
 
+struct ObjectStorageStatus {
+  std::string location;  // "s3://bucket/prefix"
+  int64_t since_generation = 0;
+};
+template <class Visitor, SameBut<ObjectStorageStatus> S>
+void visit_fields(Visitor& visit, S& storage) {
+  auto& [location, since_generation] = storage;
+  visit("location", location), visit("sinceGeneration", since_generation);
+}
+
 struct KafkaClusterStatus {
   std::optional<int64_t> observed_generation;
   std::vector<Condition> conditions;
@@ -133,16 +143,18 @@ struct KafkaClusterStatus {
   std::optional<BalancingStatus> balancing;
   std::optional<LoadStatus> load;
   std::optional<std::string> checked_at;
+  std::optional<ObjectStorageStatus> object_storage;
 };
 template <class Visitor, SameBut<KafkaClusterStatus> S>
 void visit_fields(Visitor& visit, S& status) {
   auto& [generation, conditions, replicas, ready, brokers_ready, selector, cluster_id, version, listeners, brokers,
-         rollout, autoscaling, balancing, load, checked_at] = status;
+         rollout, autoscaling, balancing, load, checked_at, object_storage] = status;
   visit("observedGeneration", generation), visit("conditions", conditions), visit("replicas", replicas);
   visit("readyReplicas", ready), visit("brokersReady", brokers_ready), visit("selector", selector);
   visit("clusterId", cluster_id);
   visit("version", version), visit("listeners", listeners), visit("brokers", brokers), visit("rollout", rollout);
   visit("autoscaling", autoscaling), visit("balancing", balancing), visit("load", load), visit("checkedAt", checked_at);
+  visit("objectStorage", object_storage);
 }
 
 kube::Json to_json(const KafkaClusterStatus& status);

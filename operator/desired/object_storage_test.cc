@@ -35,5 +35,19 @@ TEST(ObjectStoragePod, has_a_token_for_web_identity_and_keeps_the_role_as_text) 
   EXPECT_EQ(pod["containers"][0]["env"].back()["value"], "/etc/millrace-s3/token");
 }
 
+TEST(ObjectStoragePod, tiers_new_topics_only_with_a_bucket_and_unless_the_user_decides) {
+  const auto all_objects = [](const std::string& spec) {
+    std::string text;
+    for (const kube::Object& object : objects_of(cluster("{" + spec + "}"), {}, "id")) text += object.json().dump();
+    return text;
+  };
+  const std::string bucket = "objectStorage: {bucket: kafka, region: r, credentials: {type: environment}}";
+  const auto has_argument = testing::HasSubstr("millrace.tiering.new.topics=true");
+  EXPECT_THAT(all_objects(bucket), has_argument);
+  EXPECT_THAT(all_objects(bucket + ", config: {millrace.tiering.new.topics: false}"),
+              testing::AllOf(testing::Not(has_argument), testing::HasSubstr("millrace.tiering.new.topics: ")));
+  EXPECT_THAT(all_objects(""), testing::Not(testing::HasSubstr("tiering")));
+}
+
 }  // namespace
 }  // namespace millrace::desired

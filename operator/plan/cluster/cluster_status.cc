@@ -7,6 +7,7 @@
 #include "operator/kube/time.h"
 #include "operator/plan/cluster/cluster_addresses.h"
 #include "operator/plan/cluster/cluster_balancing.h"
+#include "operator/plan/cluster/cluster_object_storage.h"
 #include "operator/plan/cluster_objects.h"
 #include "operator/plan/cluster_plan.h"
 
@@ -83,6 +84,7 @@ Json cluster_status(const api::KafkaCluster& cluster, const ClusterObserved& obs
   status.brokers = brokers(observed);
   const kube::Object set = stateful_set_of(wanted_objects(followed(cluster, observed), observed, defaults));
   status.rollout = rollout(observed, plan, desired::template_hash_of(set));
+  status.object_storage = object_storage_status(cluster, status.rollout.revision, observed);
   if (plan.advice) {
     status.autoscaling = {.replicas = plan.advice->replicas,
                           .reason = plan.advice->reason,
