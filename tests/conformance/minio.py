@@ -6,6 +6,7 @@ import secrets
 import shutil
 import subprocess
 import tempfile
+import urllib.parse
 from xml.etree import ElementTree
 
 from harness import STOP_SECONDS_MAX, free_ports, need, run, skip, until
@@ -30,12 +31,13 @@ class Minio:
             shutil.copy(keys.certificate, self.directory / "public.crt")
             shutil.copy(keys.key, self.directory / "private.key")
 
-    def start(self) -> None:
+    def start(self, *launcher: str) -> None:
+        """`launcher` is a command that runs the server, such as nice."""
         # By default, MinIO opens a web console and asks for updates.
         environment = {"PATH": os.environ["PATH"], "HOME": str(self.directory), "MINIO_UPDATE": "off", "MINIO_BROWSER": "off",
                        "MINIO_CALLHOME_ENABLE": "off", "MINIO_CI_CD": "on", "MINIO_SITE_REGION": REGION,
                        "MINIO_ROOT_USER": self.credentials["AWS_ACCESS_KEY_ID"], "MINIO_ROOT_PASSWORD": self.credentials["AWS_SECRET_ACCESS_KEY"]}
-        self.process = subprocess.Popen(["minio", "server", "--quiet", "--address", self.address, "--certs-dir", str(self.directory),
+        self.process = subprocess.Popen([*launcher, "minio", "server", "--quiet", "--address", self.address, "--certs-dir", str(self.directory),
                                          str(self.directory / "data")], env=environment, stdout=subprocess.DEVNULL)
         until(lambda: self._request("s3", "-X", "PUT", "-w", "%{http_code}", "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD",
                                     f"{self.endpoint}/{BUCKET}").endswith(("200", "409")), "MinIO has the bucket")
@@ -56,7 +58,29 @@ class Minio:
         names = {"AWS_ACCESS_KEY_ID": "AccessKeyId", "AWS_SECRET_ACCESS_KEY": "SecretAccessKey", "AWS_SESSION_TOKEN": "SessionToken"}
         return {variable: document.findtext(f".//{{*}}{element}", "") for variable, element in names.items()}
 
+    def keys(self, prefix: str) -> list[str]:
+        """Returns the first 1,000 keys with this prefix, in order."""
+        listing = self.curl(f"{self.endpoint}/{BUCKET}?list-type=2&prefix={urllib.parse.quote(prefix, safe='')}")
+        return [key.text or "" for key in ElementTree.fromstring(listing).iterfind(".//{*}Key")]
+
+    def get(self, key: str) -> bytes:
+        return self.curl(f"{self.endpoint}/{BUCKET}/{key}")
+
+    def put(self, key: str, content: bytes) -> None:
+        self.curl("-X", "PUT", "-H", "Content-Type: application/octet-stream", "--data-binary", "@-", f"{self.endpoint}/{BUCKET}/{key}", body=content)
+
+    def delete(self, key: str) -> None:
+        self.curl("-X", "DELETE", f"{self.endpoint}/{BUCKET}/{key}")
+
+    def curl(self, *arguments: str, body: bytes | None = None) -> bytes:
+        """Sends signed S3 requests, and raises an error if one fails."""
+        return bytes(run(*self._signing_curl("s3"), "--fail-with-body", "--fail-early", "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD",
+                         *arguments, input=body).stdout)
+
+    def _signing_curl(self, service: str) -> list[str]:
+        return ["curl", "-q", "-s", "--insecure", "--noproxy", "*", "--aws-sigv4", f"aws:amz:{REGION}:{service}",
+                "--user", ":".join(self.credentials.values())]
+
     def _request(self, service: str, *arguments: str) -> str:
-        done = run("curl", "-q", "-s", "--insecure", "--noproxy", "*", "--max-time", 10, "--aws-sigv4", f"aws:amz:{REGION}:{service}",
-                   "--user", ":".join(self.credentials.values()), *arguments, check=False)
+        done = run(*self._signing_curl(service), "--max-time", 10, *arguments, check=False)
         return str(done.stdout.decode())

@@ -1,0 +1,108 @@
+"""Connects brokers to a bucket, and creates and inspects topics, for the tests and the benchmark of tiered storage."""
+
+import pathlib
+import re
+import shutil
+import time
+
+import wire
+from harness import WAIT_SECONDS_MAX, until
+from messages import Connection
+from minio import BUCKET, REGION
+from secure import error_codes
+
+LATEST, EARLIEST, MAX_TIMESTAMP, EARLIEST_LOCAL, LATEST_TIERED, EARLIEST_PENDING_UPLOAD = range(-1, -7, -1)
+
+
+def connect(broker, store, proxy, prefix):
+    broker.launcher = ["env", "-u", "AWS_SESSION_TOKEN", *(f"{name}={value}" for name, value in store.credentials.items())]
+    broker.properties.update(remote_log_storage_system_enable="true", millrace_s3_endpoint=proxy.endpoint, millrace_s3_bucket=BUCKET,
+                             millrace_s3_region=REGION, millrace_s3_prefix=prefix)
+
+
+def eventually(condition, what, seconds_max=WAIT_SECONDS_MAX):
+    """Works like until() with longer pauses, for conditions that are expensive to check."""
+    return until(lambda: condition() or time.sleep(0.1), what, seconds_max)
+
+
+def metric(name, *brokers):
+    """Returns the sum of millrace_NAME over all labels and brokers."""
+    values = [value for broker in brokers for value in re.findall(rf"^millrace_{name}(?:{{.*}})? (\S+)", broker.get("/metrics"), re.MULTILINE)]
+    assert values, f"there is no metric millrace_{name}"
+    return sum(map(float, values))
+
+
+def data_directory(broker):
+    return pathlib.Path(broker.directory, "data")
+
+
+def erase_disk(broker):
+    broker.stop()
+    shutil.rmtree(data_directory(broker))
+
+
+def _configs(values):
+    return [{"Name": name.replace("_", "."), "Value": str(value)} for name, value in values.items()]
+
+
+class Topic:
+    """Creates a topic. `placements` has the replicas of each partition, and `brokers` are in the order of their IDs from 0."""
+
+    def __init__(self, brokers, name, placements, **configs):
+        self.brokers, self.name, self.partitions = brokers, name, range(len(placements))
+        assignments = [{"PartitionIndex": index, "BrokerIds": replicas} for index, replicas in enumerate(placements)]
+        self._demand("CreateTopics", 4, Topics=[{"Name": name, "NumPartitions": -1, "ReplicationFactor": -1, "Assignments": assignments,
+                                                 "Configs": _configs(configs)}])
+        until(lambda: self.is_on(placements), f"topic {name} exists")
+
+    def alter(self, **configs):
+        self._demand("IncrementalAlterConfigs", 1, Resources=[{"ResourceType": 2, "ResourceName": self.name, "Configs": _configs(configs)}])
+
+    def delete(self):
+        self._demand("DeleteTopics", 4, TopicNames=[self.name], TimeoutMs=15000)
+
+    def delete_records(self, offset):
+        self._demand("DeleteRecords", 1, self.leader(), Topics=[{"Name": self.name, "Partitions": [{"Offset": offset}]}], TimeoutMs=15000)
+
+    def move(self, placements):
+        moves = [{"PartitionIndex": index, "Replicas": replicas} for index, replicas in enumerate(placements)]
+        self._demand("AlterPartitionReassignments", 0, Topics=[{"Name": self.name, "Partitions": moves}])
+
+    def described(self):
+        topic = self._ask("Metadata", 4, Topics=[{"Name": self.name}], AllowAutoTopicCreation=False)["Topics"][0]
+        return {one["PartitionIndex"]: wire.Partition(one["LeaderId"], one["ReplicaNodes"], one["IsrNodes"]) for one in topic["Partitions"]}
+
+    def is_on(self, placements):
+        """Returns whether the partitions have exactly these replicas, all in sync."""
+        now = self.described()
+        return bool(now) and all(set(now[index].replicas) == set(now[index].in_sync) == set(to) for index, to in enumerate(placements))
+
+    def leader(self, partition=0):
+        return until(lambda: (one := self.described().get(partition)) and one.leader >= 0 and self.brokers[one.leader], "there is a leader")
+
+    def offset(self, timestamp, partition=0):
+        """Sends ListOffsets, and retries after errors as clients do."""
+        answer = {}
+
+        def succeeds():
+            topics = [{"Name": self.name, "Partitions": [{"PartitionIndex": partition, "Timestamp": timestamp}]}]
+            answer.update(self._ask("ListOffsets", 11, self.leader(partition), ReplicaId=-1, Topics=topics, TimeoutMs=15000)["Topics"][0]["Partitions"][0])
+            return answer["ErrorCode"] == 0
+
+        until(succeeds, lambda: f"ListOffsets succeeds: {answer}")
+        return answer["Offset"]
+
+    def reaches(self, timestamp, offset):
+        """Waits until ListOffsets returns at least `offset` for each partition."""
+        for partition in self.partitions:
+            until(lambda index=partition: self.offset(timestamp, index) >= offset,
+                  lambda index=partition: f"offset {timestamp} of {self.name}-{index} reaches {offset}, but is {self.offset(timestamp, index)}")
+
+    def _ask(self, api, version, broker=None, **fields):
+        broker = broker or next(one for one in self.brokers if one.process and one.process.poll() is None)
+        with Connection(broker.bootstrap) as connection:
+            return connection.ask(api, version, **fields)
+
+    def _demand(self, api, version, broker=None, **fields):
+        answer = self._ask(api, version, broker, **fields)
+        assert not any(error_codes(answer)), answer
