@@ -5,6 +5,7 @@ usage: bench.py BIN_DIRECTORY [--rounds N] [--only PART,...] [--bootstrap HOST:P
        bench.py BIN_DIRECTORY --versus [OTHER] [--tuned] [--rounds N] [--work TEXT]
        bench.py BIN_DIRECTORY --curves [--rounds N] [--work TEXT]
        bench.py BIN_DIRECTORY --costs [--rounds N] [--work TEXT]
+       bench.py BIN_DIRECTORY --tiers [--rounds N] [--work TEXT] [--retained-mb SMALL LARGE] [--rate-mb N] [--seconds N]
 
 The parts start, memory, latency, throughput, image, cluster, partitions, upkeep and reactions measure Millrace alone. The
 parts transactions, overhead, joining and tls also start Apache Kafka and measure both. A reaction that takes longer than
@@ -20,6 +21,9 @@ ratios that disagree with those of docs/performance.md.
 --curves varies the connections, groups, record bytes, brokers and partitions, and writes build/curves.json.
 
 --costs compares the small writes of --versus with the least that a server must do, and profiles all its writes with perf.
+
+--tiers measures tiered storage with MinIO behind 30 to 100 ms of latency, and writes build/tiers.json. Its rows are moves,
+uploads and history. It needs cmake/install-tools, and disk space for five times the large size, or 50 GB by default.
 
 --work selects the rows or curves whose names contain TEXT. Both --versus and --curves draw plots in build/plots.
 """
@@ -218,10 +222,18 @@ def main():
     parser.add_argument("--tuned", action="store_true")
     parser.add_argument("--curves", action="store_true")
     parser.add_argument("--costs", action="store_true")
+    parser.add_argument("--tiers", action="store_true")
+    parser.add_argument("--retained-mb", type=int, nargs=2, default=(1000, 10_000), metavar=("SMALL", "LARGE"),
+                        help="sizes of the topic that --tiers moves; the row history reads the small one")
+    parser.add_argument("--rate-mb", type=int, default=20, help="MB/s that the row uploads of --tiers produces")
+    parser.add_argument("--seconds", type=int, default=20, help="length of each round in the row uploads of --tiers")
     parser.add_argument("--work", default="", metavar="TEXT")
     arguments = parser.parse_args()
     harness.BINARIES = arguments.bin_directory.resolve()
     harness.Broker.program = harness.BINARIES / "millrace-broker"
+    if arguments.tiers:
+        import tiers  # The import ends the program if MinIO is missing, which the other parts do not need.
+        return write("tiers.json", tiers.measured(arguments))
     if arguments.costs:
         return costs.print_tables(arguments.rounds, arguments.work)
     if arguments.versus or arguments.curves:
