@@ -31,9 +31,10 @@ void PartitionMeter::measure(TimePoint now, std::span<const Replica> replicas, R
   using Seconds = std::chrono::duration<double>;
   const Seconds passed = now - std::exchange(measured_, now);
   const double kept = std::exp2(-(passed / kHalfLife));
-  uint64_t bytes = 0, writes = 0, reads = 0;
+  uint64_t bytes = 0, uploaded = 0, writes = 0, reads = 0;
   for (const Replica& replica : replicas) {
     bytes += replica.size_bytes;
+    uploaded += replica.uploaded_bytes;
     if (const History* const old = history_of(replica)) {
       writes += replica.traffic.writes - old->counters.writes;
       reads += replica.traffic.reads - old->counters.reads;
@@ -78,6 +79,7 @@ void PartitionMeter::measure(TimePoint now, std::span<const Replica> replicas, R
   led_ = std::move(led);
   const MutexLock lock(mutex_);
   log_bytes_ = bytes;
+  uploaded_bytes_ = uploaded;
   if (untaken_.empty() || loads.size() <= metadata::kPartitionLoadsPerHeartbeatMax) untaken_ = std::move(loads);
 }
 
@@ -93,6 +95,11 @@ std::vector<metadata::PartitionLoad> PartitionMeter::take() {
 std::optional<uint64_t> PartitionMeter::log_bytes() const {
   const MutexLock lock(mutex_);
   return log_bytes_;
+}
+
+uint64_t PartitionMeter::uploaded_bytes() const {
+  const MutexLock lock(mutex_);
+  return uploaded_bytes_;
 }
 
 }  // namespace millrace::control

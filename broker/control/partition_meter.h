@@ -40,6 +40,7 @@ class PartitionMeter {
   // taken, so that every partition gets its turn. Any thread.
   std::vector<metadata::PartitionLoad> take() EXCLUDES(mutex_);
   std::optional<uint64_t> log_bytes() const EXCLUDES(mutex_);  // none before the first measurement; any thread
+  uint64_t uploaded_bytes() const EXCLUDES(mutex_);            // the part of them that is in the bucket, too
 
  private:
   struct History {
@@ -56,6 +57,7 @@ class PartitionMeter {
   mutable Mutex mutex_;  // a leaf lock
   std::vector<metadata::PartitionLoad> untaken_ GUARDED_BY(mutex_);
   std::optional<uint64_t> log_bytes_ GUARDED_BY(mutex_);
+  uint64_t uploaded_bytes_ GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace millrace::control

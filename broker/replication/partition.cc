@@ -188,7 +188,12 @@ void Partition::set(const PartitionConfig* config, const metadata::PartitionImag
     if (config != nullptr) {
       const bool flushed = flushes_every_record();
       config_ = *config;
+      const Offset start = log_->log_start();
       log_->set_config(config->log);
+      if (log_->log_start() != start) {  // the records in the bucket were given up
+        state_changed();
+        if (leader_ != nullptr) push_feeds(after);
+      }
       if (leader_ != nullptr && flushes_every_record() != flushed) push_feeds(after);
     }
     const bool differs = state != nullptr && take_state(*state, after);
@@ -224,7 +229,13 @@ bool Partition::take_state(const metadata::PartitionImage& state, Aftermath& aft
   }
   if (!led || state_.leader_epoch > epoch) {
     awaits_resume_ = awaits_resume_ && state_.leader == self_;
-    is_behind_bucket_ = state_.leader == self_ && (awaits_resume_ || !continues_remote_log());
+    is_behind_bucket_ = false;
+    if (leads() && (awaits_resume_ || !continues_remote_log())) {
+      is_behind_bucket_ = true;
+      kLog.warn(
+          "a new leader lacks uploaded records; the partition is unavailable until this broker has read the bucket",
+          {{"topic", id_.topic}, {"partition", id_.partition}});
+    }
   }
   if (!leads()) {
     if (led) end_leading(after);

@@ -117,10 +117,11 @@ class Partition final : public storage::Flushable,
   // TieredLog: partition_tiers.cc
   metadata::RemoteLogPointer remote_log() const override;
   Result<TierState> tier_state() override;
-  Status maintain_tier(uint64_t bytes, std::vector<std::string>& removed) override;
+  Status maintain_tier(std::optional<uint64_t> bytes, std::vector<std::string>& removed) override;
   Result<storage::SealedRange> next_upload(const TierState& state, Offset from) override;
   void note_unreadable(const TierState& state, Offset at) override;
-  Status continue_from_bucket(const TierState& state, const storage::LogHistory& history) override;
+  Status continue_from_bucket(const TierState& state, const storage::LogHistory& history,
+                              const std::vector<storage::AbortedTransaction>& aborted) override;
   Status resume_leading(const TierState& state) override;
 
   // storage::Flushable, called on a flusher's thread.

@@ -181,6 +181,7 @@ void PartitionManager::State::note_missing() {
 }
 
 Result<std::shared_ptr<Partition>> PartitionManager::State::open_one(const Opening& opening) {
+  const metadata::RemoteLogPointer remote = find_remote_log(*image, {opening.config.log.tier.id, opening.id.partition});
   const auto open_log = [&](bool is_new) {
     return storage::Log::open(
         *options.fs,
@@ -198,10 +199,13 @@ Result<std::shared_ptr<Partition>> PartitionManager::State::open_one(const Openi
          .metrics = options.metrics,
          .reserve = &options.dir->reserve(),
          .producers_max = static_cast<size_t>(config_int(*options.config.static_values, storage::kProducersMax)),
-         .on_offline = [this] {
-           options.dir->distrust();
-           has_seen_failure = true;
-         }});
+         .on_offline =
+             [this] {
+               options.dir->distrust();
+               has_seen_failure = true;
+             },
+         .remote_start = remote != nullptr ? remote->start : Offset{0},
+         .remote_end = remote != nullptr ? remote->end() : Offset{0}});
   };
   bool fresh = false;
   Result<std::unique_ptr<storage::Log>> log = open_log(fresh);

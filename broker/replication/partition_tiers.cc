@@ -92,14 +92,15 @@ Result<TierState> Partition::tier_state() {
     TRY_ASSIGN(state.sizes, sizes);
     uploaded_bytes_ = state.sizes.uploaded;
     const Offset stable = log_->segment_start(log_->last_stable(high_watermark_));
-    state.uploadable_to = std::min({state.sizes.due_to, log_->durably_sealed_to(), stable});
+    state.stable_to = std::min(log_->durably_sealed_to(), stable);
+    state.uploadable_to = std::min(state.sizes.due_to, state.stable_to);
     return state;
   }();
   finish(after);
   return result;
 }
 
-Status Partition::maintain_tier(uint64_t bytes, std::vector<std::string>& removed) {
+Status Partition::maintain_tier(std::optional<uint64_t> bytes, std::vector<std::string>& removed) {
   Aftermath after;
   Status outcome = [&]() -> Status {
     MutexLock lock(mutex_);
@@ -108,7 +109,8 @@ Status Partition::maintain_tier(uint64_t bytes, std::vector<std::string>& remove
     if (log_->durably_sealed_to() < log_->segment_start(log_->log_end())) plan_flush(after, true);
     if (remote() == nullptr) return rolled;
     TRY(take_remote_start(removed, after));
-    TRY_ASSIGN(const storage::Log::RetentionWork work, log_->evict(std::min(remote_->end(), high_watermark_), bytes));
+    if (!bytes) return rolled;
+    TRY_ASSIGN(const storage::Log::RetentionWork work, log_->evict(std::min(remote_->end(), high_watermark_), *bytes));
     removed.insert(removed.end(), work.delete_paths.begin(), work.delete_paths.end());
     return rolled;
   }();
@@ -142,15 +144,27 @@ Status Partition::skip_log(Offset start, Offset at, const storage::LogHistory& h
   return skipped;
 }
 
-Status Partition::continue_from_bucket(const TierState& state, const storage::LogHistory& history) {
+Status Partition::continue_from_bucket(const TierState& state, const storage::LogHistory& history,
+                                       const std::vector<storage::AbortedTransaction>& aborted) {
   MutexLock lock(mutex_);
   TRY(check_tier(&state));
-  if (continues_remote_log()) return ok();
-  if (*remote_ != state.remote) return Errc::not_leader;
-  kLog.warn("a new leader lacks records that the bucket has; it drops its log and continues after them",
-            {{"topic", id_.topic}, {"partition", id_.partition}, {"log_end", log_->log_end()}, {"at", remote_->end()}});
-  awaits_resume_ = true;
-  return skip_log(std::max(remote_->start, log_->log_start()), remote_->end(), history);
+  if (remote() == nullptr || *remote_ != state.remote) return Errc::not_leader;
+  if (!continues_remote_log()) {
+    kLog.warn(
+        "dropping a log and continuing after the records in the bucket",
+        {{"topic", id_.topic}, {"partition", id_.partition}, {"log_end", log_->log_end()}, {"at", remote_->end()}});
+    awaits_resume_ = true;
+    TRY(skip_log(std::max(remote_->start, log_->log_start()), remote_->end(), history));
+  }
+  // Only stable records are uploaded. So these transactions have ended, and no coordinator sends their markers again.
+  const storage::AbortedIndex index(aborted);
+  for (const storage::ActiveProducer& producer : log_->producers()) {
+    if (!awaits_resume_ || producer.transaction_start == kNoOffset) continue;
+    const bool commits = index.find(producer.id, producer.transaction_start) == nullptr;
+    const protocol::TransactionEnd end{producer.id, producer.epoch, {commits, std::max(producer.coordinator_epoch, 0)}};
+    TRY(log_->append_end(protocol::encode_end_marker(end, clock_.wall_ms()), end, state_.leader_epoch));
+  }
+  return ok();
 }
 
 Status Partition::resume_leading(const TierState& state) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -26,7 +27,8 @@ struct TierState {
   metadata::RemoteLog remote;  // before the first commit, it is empty and has sequence 0
   Offset log_start;
   Offset local_start;
-  Offset uploadable_to;  // the sealed records below it are flushed, committed, stable and due
+  Offset stable_to;      // the segments below it are sealed, flushed and below the last stable offset
+  Offset uploadable_to;  // and these are due, too
   storage::TierSizes sizes;
   int64_t retention_ms = -1;  // negative: no limit
   int64_t retention_bytes = -1;
@@ -40,16 +42,17 @@ class TieredLog {
 
   virtual metadata::RemoteLogPointer remote_log() const = 0;  // null before the first commit
   virtual Result<TierState> tier_state() = 0;
-  // Seals an old active segment, and applies local retention. Evicts at least `bytes` if that much is uploaded. The
-  // caller removes the files that are added to `removed`, also after an error.
-  virtual Status maintain_tier(uint64_t bytes, std::vector<std::string>& removed) = 0;
+  // Seals an old active segment, and applies local retention. Evicts at least `bytes` if that much is uploaded, and
+  // nothing without `bytes`. The caller removes the files that are added to `removed`, also after an error.
+  virtual Status maintain_tier(std::optional<uint64_t> bytes, std::vector<std::string>& removed) = 0;
 
   // The following calls fail with not_leader unless the replica still has the role and the epoch of `state`.
   virtual Result<storage::SealedRange> next_upload(const TierState& state, Offset from) = 0;
   virtual void note_unreadable(const TierState& state, Offset at) = 0;  // the batch at this offset is corrupt
-  // Replaces the log by an empty one at the end of the remote log. The caller then writes the checkpoints, as after a
-  // truncation, and calls resume_leading().
-  virtual Status continue_from_bucket(const TierState& state, const storage::LogHistory& history) = 0;
+  // Replaces the log by an empty one at the end of the remote log, and ends the transactions that are open there. The
+  // caller then writes the checkpoints, as after a truncation, and calls resume_leading().
+  virtual Status continue_from_bucket(const TierState& state, const storage::LogHistory& history,
+                                      const std::vector<storage::AbortedTransaction>& aborted) = 0;
   virtual Status resume_leading(const TierState& state) = 0;
 };
 

@@ -37,6 +37,7 @@ Task<std::vector<std::string>> Collector::remove_all(const std::vector<std::stri
       removals.push_back(bucket_.remove(keys[i]));
     for (Completion<Status>& removal : removals) {
       const Status removed = co_await removal;
+      failure_ = removed ? "" : removed.error().context;
       if (removed) context_.metrics->deleted_objects.add();
       if (!removed) left.push_back(keys[next]);
       ++next;
@@ -55,6 +56,7 @@ Task<Done> Collector::delete_pending() {
       due.push_back(std::move(pending_.front().key));
       pending_.pop_front();
     }
+    if (pending_.empty() && due.empty() && !context_.is_controller()) failure_.clear();
     const std::vector<std::string> left = co_await remove_all(due);
     discard(left);
     if (left.size() == due.size()) co_await after(bucket_.loop(), delay_ / 4);
@@ -79,6 +81,7 @@ Task<Status> Collector::sweep(RemoteLog log) {
   if (!log.empty()) {
     CO_TRY_ASSIGN(manifest, co_await manifests_.load(log.id, log.manifest));
   }
+  int64_t missing = log.end().value() - log.all.base.value();  // offsets
   std::string page;
   do {
     CO_TRY_ASSIGN(const objects::Listing listing, co_await bucket_.list(log_prefix(log.id), page));
@@ -89,10 +92,13 @@ Task<Status> Collector::sweep(RemoteLog log) {
       if (!name || name->id.sequence > log.sequence) continue;
       CO_TRY_ASSIGN(const bool is_needed, co_await is_listed(log, *name));
       if (!is_needed) orphans.push_back(entry.key);
+      if (is_needed) missing -= name->end.value() - name->base.value();
     }
     if (!sweeping_ || !ownership_.may_delete() || !discard(orphans)) co_return Errc::overloaded;
     page = listing.next_page;
   } while (!page.empty());
+  if (missing != 0)
+    co_return Error{Errc::not_found, "objects with " + std::to_string(missing) + " of its offsets are missing"};
   co_return ok();
 }
 

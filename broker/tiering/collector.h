@@ -25,11 +25,13 @@ class Collector {
   // Cancels the deletions and the sweep of a log whose manifest is being rebuilt from whatever objects it has.
   void spare(const RemoteLogId& log);
   // Discards the objects that `log` does not list and that no later commit can list, because they were written for an
-  // earlier one. Call it for one log at a time. Error: overloaded if it has ended early.
+  // earlier one. Call it for one log at a time. Errors: overloaded if it has ended early; not_found if a listed object
+  // is missing.
   Task<Status> sweep(RemoteLog log);
 
   bool can_sweep() const { return ownership_.may_delete() && pending_.size() < kPendingMax / 2; }
   bool has_other_writer() const { return ownership_.has_other_writer(); }
+  const std::string& failure() const { return failure_; }  // of the last deletion, or ""
 
  private:
   struct Pending {
@@ -49,6 +51,7 @@ class Collector {
   Ownership ownership_{context_, bucket_};
   std::deque<Pending> pending_;
   std::optional<RemoteLogId> sweeping_;
+  std::string failure_;
   TaskSet tasks_;
 };
 

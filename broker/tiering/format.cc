@@ -37,6 +37,7 @@ void put(FieldWriter& out, const ObjectEntry& entry) {
   out.number(entry.last_epoch.value());
   for (const uint32_t position : {entry.aborted_at, entry.history_at, entry.blocks_at}) out.number(position);
   put(out, entry.blocks);
+  out.number(entry.previous);
 }
 void get(FieldReader& in, ObjectEntry& entry) {
   read(in, entry.id);
@@ -44,6 +45,7 @@ void get(FieldReader& in, ObjectEntry& entry) {
   entry.last_epoch = LeaderEpoch{in.number<int32_t>()};
   for (uint32_t* position : {&entry.aborted_at, &entry.history_at, &entry.blocks_at}) *position = in.number<uint32_t>();
   get(in, entry.blocks);
+  entry.previous = in.number<uint64_t>();
   if (entry.blocks.empty() || entry.blocks.back().end != entry.span.end) in.fail();
   for (size_t i = 0; i < entry.blocks.size(); ++i) {
     if (entry.blocks[i].end <= entry.block_base(i)) in.fail();

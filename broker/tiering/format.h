@@ -34,6 +34,7 @@ struct ObjectEntry {
   uint32_t history_at = 0;
   uint32_t blocks_at = 0;
   std::vector<Block> blocks;
+  uint64_t previous = 0;  // the random part of the ID of the object before it
 
   size_t block_with(Offset offset) const;
   Offset block_base(size_t index) const { return index == 0 ? span.base : blocks[index - 1].end; }

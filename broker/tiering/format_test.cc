@@ -10,17 +10,18 @@
 namespace millrace::tiering {
 namespace {
 
-const ObjectEntry kEntry{{1, 2}, {Offset{3}, Offset{4}, 5, 6, 7}, LeaderEpoch{8}, 9, 10, 11, {{Offset{4}, 12, 13, 14}}};
+const ObjectEntry kEntry{{1, 2}, {Offset{3}, Offset{4}, 5, 6, 7}, LeaderEpoch{8}, 9, 10, 11, {{Offset{4}, 12, 13, 14}},
+                         16};
 
 TEST(TieringFormat, the_stored_form_of_an_entry_and_its_key_do_not_change) {
   EXPECT_EQ(to_hex(encode_section(kEntry, kEntry.id).text()),
-            "02cf5a3b000000660000"
+            "70d914b30000006e0000"
             "00000000000000010000000000000002"
             "00000000000000030000000000000004000000000000000500000000000000060000000000000007"
             "00000008000000090000000a0000000b"
-            "000000010000000000000004000000000000000c0000000d0000000e");
+            "000000010000000000000004000000000000000c0000000d0000000e0000000000000010");
   EXPECT_EQ(key_of({Uuid(), PartitionIndex{15}}, kEntry),
-            "tiers/00000000000000000000000000000000/15/00000000000000000003_00000000000000000004_8_1_2.records");
+            "tiers/00000000000000000000000000000000/15/00000000000000000003_00000000000000000004_8_16_1_2.records");
 }
 
 TEST(TieringFormat, a_flipped_bit_a_cut_and_the_contents_of_another_object_are_detected) {
@@ -40,7 +41,7 @@ TEST(TieringFormat, only_keys_that_a_broker_would_write_are_recognized) {
   EXPECT_EQ(parse_key(log, key_of(log, kEntry))->end, Offset{4});
   EXPECT_FALSE(parse_key(log, manifest_key(log, {1, 2}))->has_records);
   for (const char* name :
-       {"", "notes.txt", "1_2.manifest.bak", "old/1_2.manifest", "01_2.manifest", "-1_4_8_1_2.records"}) {
+       {"", "notes.txt", "1_2.manifest.bak", "old/1_2.manifest", "01_2.manifest", "-1_4_8_16_1_2.records"}) {
     EXPECT_FALSE(parse_key(log, log_prefix(log) + name)) << name;
   }
 }

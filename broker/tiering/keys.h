@@ -20,6 +20,7 @@ struct ObjectName {
   Offset base{0};
   Offset end{0};
   LeaderEpoch last_epoch{0};
+  uint64_t previous = 0;
 };
 
 std::string key_of(const RemoteLogId& log, const ObjectName& name);

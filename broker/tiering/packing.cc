@@ -26,7 +26,8 @@ uint32_t multiply(uint32_t a, uint32_t b) {
 }
 
 Error damaged_segment(Offset at, const char* reason) {
-  return {Errc::corrupt, "the local log is corrupt at offset " + std::to_string(at.value()) + ": " + reason};
+  return {Errc::corrupt, "the local log is corrupt at offset " + std::to_string(at.value()) + ": " + reason +
+                             "; if no other replica has these records, delete them with DeleteRecords"};
 }
 
 Result<BytesView> read_front(const SourceRange& file, size_t size, Bytes& buffer) {
@@ -98,10 +99,12 @@ uint32_t combine_crc32c(uint32_t first, uint32_t second, uint64_t second_bytes) 
   return first ^ second;
 }
 
-Result<PackedObject> pack_object(storage::SealedRange& range, Offset base, size_t bytes_max, ObjectId id,
+Result<PackedObject> pack_object(storage::SealedRange& range, const ObjectName& name, size_t bytes_max,
                                  Timestamp now_ms) {
   TRY_ASSIGN(const storage::LeaderEpochs epochs, storage::LeaderEpochs::parse(range.history.epochs));
-  PackedObject packed{.entry = {.id = id, .span = {.base = base}}, .content = {.tail = range.file}};
+  const Offset base = name.base;
+  PackedObject packed{.entry = {.id = name.id, .span = {.base = base}, .previous = name.previous},
+                      .content = {.tail = range.file}};
   ObjectEntry& entry = packed.entry;
   Bytes buffer;
   do {

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "broker/objects/object_store.h"
-#include "broker/tiering/format.h"
+#include "broker/tiering/keys.h"
 
 namespace millrace::tiering {
 
@@ -11,9 +11,9 @@ struct PackedObject {
 };
 
 // Verifies and indexes the first batches of `range`, up to `bytes_max` but at least one, and removes them from it. The
-// object begins at `base`, which lies in the first batch. It refers to the segment's file, and holds no records in
-// memory. After the error corrupt, range.base is the offset of the damaged batch.
-Result<PackedObject> pack_object(storage::SealedRange& range, Offset base, size_t bytes_max, ObjectId id,
+// object has the ID, the predecessor and the base of `name`, which lies in the first batch. It refers to the segment's
+// file, and holds no records in memory. After the error corrupt, range.base is the offset of the damaged batch.
+Result<PackedObject> pack_object(storage::SealedRange& range, const ObjectName& name, size_t bytes_max,
                                  Timestamp now_ms);
 
 // The CRC-32C of two pieces together, from their own.

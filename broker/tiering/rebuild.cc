@@ -6,67 +6,79 @@
 namespace millrace::tiering {
 namespace {
 
-// Finds consecutive objects from an offset on. Failed uploads overlap the committed objects, with the same records.
+// Finds consecutive objects. Failed uploads overlap the committed objects, and another broker may be about to delete
+// them. The two can be told apart, because each object names its predecessor and the commit names the last one.
 class Chains {
  public:
-  explicit Chains(Offset from) : from_(from) {}
+  explicit Chains(const RebuildRange& range) : range_(range), reach_(range.from) {}
 
   // Call it in the order of the keys.
   void add(const ObjectName& name) {
-    if (name.end <= from_) return;
-    if (name.base > from_ && !by_end_.contains(name.base)) {
-      if (name.base > reach() && after_gap_ == kNoOffset) after_gap_ = name.base;
+    if (name.end <= range_.from) return;
+    if (const ObjectName* const before = find(name.previous);
+        name.base > range_.from && (before == nullptr || before->end != name.base)) {
+      if (name.base > reach_ && after_gap_ == kNoOffset) after_gap_ = name.base;
       return;
     }
-    ObjectName& known = by_end_[name.end];
-    if (name.id.sequence > known.id.sequence) known = name;
+    if (!by_id_.emplace(name.id.random, name).second || name.end <= reach_) return;
+    reach_ = name.end;
+    furthest_ = name.id.random;
   }
 
-  Result<std::vector<ObjectName>> up_to(Offset to) const {
+  Result<std::vector<ObjectName>> best() const {
+    if (reach_ < range_.local_start) {
+      const Offset end = after_gap_ > reach_ ? std::min(after_gap_, range_.local_start) : range_.local_start;
+      return Error{Errc::not_found, "the bucket lacks the records from offset " + std::to_string(reach_.value()) +
+                                        " to " + std::to_string(end.value())};
+    }
+    const ObjectName* at = find(range_.log.last_object);
+    if (at == nullptr || at->end < range_.to) at = find(furthest_);
     std::vector<ObjectName> chain;
-    for (auto at = by_end_.lower_bound(to); at != by_end_.end(); at = by_end_.find(at->second.base))
-      chain.push_back(at->second);
-    if (chain.empty()) {
-      return Error{Errc::not_found, "the bucket lacks the records from offset " + std::to_string(reach().value()) +
-                                        " to " + std::to_string((after_gap_ == kNoOffset ? to : after_gap_).value())};
+    for (; at != nullptr; at = at->base > range_.from ? find(at->previous) : nullptr) {
+      if (at->base < range_.to) chain.push_back(*at);
     }
     std::reverse(chain.begin(), chain.end());
     return chain;
   }
 
  private:
-  Offset reach() const { return by_end_.empty() ? from_ : by_end_.rbegin()->first; }
+  const ObjectName* find(uint64_t id) const {
+    const auto found = by_id_.find(id);
+    return found == by_id_.end() ? nullptr : &found->second;
+  }
 
-  const Offset from_;
+  const RebuildRange& range_;
+  std::map<uint64_t, ObjectName> by_id_;  // those that a chain connects to the first offset
+  Offset reach_;
+  uint64_t furthest_ = 0;
   Offset after_gap_ = kNoOffset;
-  std::map<Offset, ObjectName> by_end_;
 };
 
 }  // namespace
 
-Task<Status> rebuild_manifest(Bucket& bucket, const RebuildRange& range, Revision& revision) {
+Task<Result<Offset>> rebuild_manifest(Bucket& bucket, const RebuildRange& range, Revision& revision) {
   constexpr size_t kParallelReads = 16;
-  Chains chains(range.from);
+  Chains chains(range);
   std::string page;
   do {
-    CO_TRY_ASSIGN(const objects::Listing listing, co_await bucket.list(log_prefix(range.log), page));
+    CO_TRY_ASSIGN(const objects::Listing listing, co_await bucket.list(log_prefix(range.log.id), page));
     for (const objects::Listing::Entry& entry : listing.entries) {
-      const std::optional<ObjectName> name = parse_key(range.log, entry.key);
+      const std::optional<ObjectName> name = parse_key(range.log.id, entry.key);
       if (name && name->has_records && range.is_of_this_log(*name)) chains.add(*name);
     }
     page = listing.next_page;
   } while (!page.empty());
 
-  CO_TRY_ASSIGN(const std::vector<ObjectName> chain, chains.up_to(range.to));
+  CO_TRY_ASSIGN(const std::vector<ObjectName> chain, chains.best());
   std::list<Task<Result<ObjectEntry>>> reads;
   for (size_t next = 0; next < chain.size() || !reads.empty(); reads.pop_front()) {
     while (next < chain.size() && reads.size() < kParallelReads)
-      reads.push_back(bucket.read_entry(range.log, chain[next++]));
+      reads.push_back(bucket.read_entry(range.log.id, chain[next++]));
     Task<Result<ObjectEntry>>& first = reads.front();
     CO_TRY_ASSIGN(const ObjectEntry object, co_await first);
     CO_TRY(co_await revision.append(object));
   }
-  co_return ok();
+  co_return chain.empty() ? range.from : chain.back().end;
 }
 
 }  // namespace millrace::tiering

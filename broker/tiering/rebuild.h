@@ -8,14 +8,15 @@ namespace millrace::tiering {
 
 // The records that a rebuilt manifest must list.
 struct RebuildRange {
-  RemoteLogId log;
+  RemoteLog log;
   Offset from;
   Offset to;
+  Offset local_start;                                     // the caller can upload the records from here on again
   std::function<bool(const ObjectName&)> is_of_this_log;  // excludes the uploads of another history
 };
 
 // Fills an empty revision with the objects that the bucket has, if the manifest is damaged or the metadata log has lost
-// commits. Fails with not_found if the objects have a gap.
-Task<Status> rebuild_manifest(Bucket& bucket, const RebuildRange& range, Revision& revision);
+// commits. Returns their end. Fails with not_found if they have a gap below the local start.
+Task<Result<Offset>> rebuild_manifest(Bucket& bucket, const RebuildRange& range, Revision& revision);
 
 }  // namespace millrace::tiering

@@ -17,7 +17,7 @@ constexpr Duration kIdleBlockLife = seconds(60);
 constexpr Duration kMissLife = seconds(10);            // after the last request for it
 constexpr Duration kFailurePause = milliseconds(250);  // keeps clients that retry at once from flooding the store
 constexpr Duration kRoomPoll = milliseconds(5);
-constexpr Duration kProblemLife = seconds(300);
+constexpr Duration kDamageReported = seconds(300), kFailureReported = seconds(30);
 
 }  // namespace
 
@@ -55,7 +55,9 @@ Result<RemoteRead> RemoteReader::read(const RemoteLog& log, Offset from, const s
     entry->is_wanted = true;
     if (entry->data == nullptr) return Errc::would_block;
     block = entry->data;
-    entry->protected_until = now + kPartlyReadProtection;
+    // A slow consumer must not keep its blocks while others wait.
+    entry->protected_until =
+        std::min(now + kPartlyReadProtection, waiting_for_room_ == 0 ? TimePoint::max() : entry->protected_until);
     if (const size_t blocks = std::exchange(entry->read_ahead, 0); blocks != 0) {
       bucket_.loop().post([this, log, next = entry->end, below = limits.below, blocks] {
         downloads_.add(read_ahead(log, next, below, blocks));
@@ -133,17 +135,20 @@ void RemoteReader::end_miss(const Position& position, const Status& outcome) {
 
 void RemoteReader::note_failure(const RemoteLog& log, Offset at, const Error& why) {
   context_.metrics->read_failures.add();
-  if (!is_damage(why)) return;
-  manifests_.forget(log.id);
-  const metadata::RemoteLogPointer now = metadata::find_remote_log(*context_.images->load(), log.id);
-  if (now == nullptr || *now != log) return;  // the object may have been deleted regularly
-  context_.metrics->damaged_reads.add();
-  on_damage_(log.id, at);
+  if (why.code == Errc::timed_out) return;
+  if (is_damage(why)) {
+    manifests_.forget(log.id);
+    const metadata::RemoteLogPointer now = metadata::find_remote_log(*context_.images->load(), log.id);
+    if (now == nullptr || *now != log) return;  // the object may have been deleted regularly
+    context_.metrics->damaged_reads.add();
+    on_damage_(log.id, at);
+  }
   const MutexLock lock(mutex_);
-  if (problem_.empty()) kLog.error("could not read records from the bucket", {{"why", why.context}});
+  if (problem_.empty() || (is_damage(why) && logged_.is_new(why.context)))
+    kLog.error("could not read records from the bucket", {{"why", why.context}});
   problem_ = why.context;
   problem_at_ = {log.id, at};
-  problem_until_ = context_.clock->now() + kProblemLife;
+  problem_until_ = context_.clock->now() + (is_damage(why) ? kDamageReported : kFailureReported);
 }
 
 std::string RemoteReader::problem() const {

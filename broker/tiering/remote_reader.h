@@ -1,11 +1,12 @@
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <map>
-#include <set>
 #include <string>
 
 #include "broker/base/mutex.h"
+#include "broker/base/once_each.h"
 #include "broker/tiering/block_read.h"
 #include "broker/tiering/time_search.h"
 
@@ -25,7 +26,7 @@ class RemoteReader {
   bool is_pending(const RemoteLogId& log, Offset from) EXCLUDES(mutex_);
   // Calls `done` on the loop of downloads. The search does not begin after `deadline`. All errors are io.
   void search(const TimeSearch& search, TimePoint deadline, std::function<void(TimeSearchResult)> done);
-  std::string problem() const EXCLUDES(mutex_);  // damage that a recent read has found, or ""
+  std::string problem() const EXCLUDES(mutex_);  // why a recent read has failed, or ""
 
  private:
   using Position = std::pair<RemoteLogId, Offset>;
@@ -54,6 +55,7 @@ class RemoteReader {
   const Context& context_;
   const std::function<void(const RemoteLogId&, Offset)> on_damage_;
   const size_t cache_bytes_;
+  std::atomic<size_t> waiting_for_room_{0};  // misses
 
   mutable Mutex mutex_;  // a leaf lock
   BlockCache cache_ GUARDED_BY(mutex_);
@@ -68,7 +70,7 @@ class RemoteReader {
   RateLimit rate_;
   Semaphore room_turn_;  // held by the first of the misses that wait for room in the cache
   Semaphore search_turns_;
-  size_t waiting_for_room_ = 0;
+  OnceEach logged_;
   TaskSet downloads_, searches_;
 };
 

@@ -98,5 +98,18 @@ TEST_F(RemoteReaderTest, searches_by_time_ignore_deleted_records) {
   EXPECT_EQ(search(std::nullopt, 10), 39);
 }
 
+TEST_F(RemoteReaderTest, a_consumer_that_never_finishes_its_block_does_not_keep_others_out) {
+  upload(9);
+  static_values_["millrace.tiering.cache.bytes"] = "250";
+  start_tiering();
+  bool has_read = false;
+  for (int round = 0; round < 10 && !has_read; ++round, pass(milliseconds(500))) {
+    const bool holds_block = storage_->reader().read(remote(), Offset{0}, {.below = Offset{8}}).has_value();
+    EXPECT_TRUE(holds_block || round != 1);
+    has_read = try_read(remote(), Offset{5}).has_value();
+  }
+  EXPECT_TRUE(has_read);
+}
+
 }  // namespace
 }  // namespace millrace::tiering

@@ -44,7 +44,9 @@ Task<Status> Revision::open(IsExpired is_expired) {
 }
 
 Completion<Status> Revision::put(const ObjectEntry& object, objects::Content content) {
-  return bucket_.put(written_.emplace_back(key_of(current_.id, object)), std::move(content));
+  const std::string key = key_of(current_.id, object);
+  if (std::find(written_.rbegin(), written_.rend(), key) == written_.rend()) written_.push_back(key);
+  return bucket_.put(key, std::move(content));
 }
 
 Completion<Status> Revision::put_manifest(const ObjectId& id, const Manifest& manifest) {
@@ -64,6 +66,7 @@ Task<Status> Revision::append(ObjectEntry object) {
     CO_TRY(co_await put_manifest(manifest_.pages.back().id, page));
   }
   next_.last_epoch = object.last_epoch;
+  next_.last_object = object.id.random;
   manifest_.objects.push_back(std::move(object));
   has_appended_ = true;
   co_return ok();

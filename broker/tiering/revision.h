@@ -20,6 +20,7 @@ class Revision {
   // without objects.
   Task<Status> open(IsExpired is_expired = {});
   ObjectId new_id() { return {next_.sequence, context_.random->next()}; }
+  uint64_t last_object() const { return next_.last_object; }
   Completion<Status> put(const ObjectEntry& object, objects::Content content);
   Task<Status> append(ObjectEntry object);
   // Writes the manifest if objects were appended. Retention therefore works while the bucket is full.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/base/printable.h"
+#include "broker/replication/replication_config.h"
 #include "broker/tiering/logger.h"
 
 namespace millrace::tiering {
@@ -15,6 +16,12 @@ constexpr size_t kSegmentsPerCommitMax = 8;
 constexpr int kFailuresToReport = 2;
 constexpr int kFailuresToRebuild = 3;  // so that a transient fault causes no rebuild
 constexpr int kBackoffDoublingsMax = 4;
+
+constexpr Duration kStallToReport = std::chrono::minutes(16);  // more than the default of transaction.max.timeout.ms
+
+std::string words_for(const replication::Partition& partition) {
+  return "partition " + std::to_string(partition.id().partition.value()) + " of topic " + partition.id().topic;
+}
 
 const char* verb_of(Step step) {
   if (step == Step::continue_from_bucket) return "cannot lead";
@@ -38,7 +45,9 @@ TieredStorage::TieredStorage(Context context)
       bucket_(context_, *context_.uploads),
       manifests_(bucket_, static_cast<size_t>(context_.setting(metadata::kTieringCacheBytes)) / 8),
       collector_(context_, bucket_, manifests_),
-      uploader_(context_, bucket_, manifests_, collector_) {}
+      identity_(context_, bucket_),
+      uploader_(context_, bucket_, manifests_, collector_, identity_),
+      retention_at_(context_.clock->now()) {}
 
 void TieredStorage::start() {
   context_.uploads->post([this] {
@@ -57,25 +66,36 @@ double TieredStorage::share_to_evict() const {
   return std::clamp((static_cast<double>(disk.used_bytes) - allowed) / static_cast<double>(evictable_bytes_), 0.0, 1.0);
 }
 
+void TieredStorage::maintain(replication::Partition& partition, const TierState& state, double share) {
+  const auto led = led_.find(state.remote.id);
+  std::optional<uint64_t> bytes;
+  if (identity_.allows_eviction() && (led == led_.end() || led->second.damaged_steps == 0)) {
+    bytes = static_cast<uint64_t>(share * static_cast<double>(state.sizes.uploaded));
+  }
+  std::vector<std::string> removed;
+  if (const Status kept = partition.maintain_tier(bytes, removed); !kept) {
+    kLog.debug("could not apply local retention", {{"log", words_for(partition)}, {"error", kept.error().to_string()}});
+  }
+  // The space must be free before the next check. Open files stay readable, and the next start removes what is left.
+  for (const std::string& path : removed) static_cast<void>(static_cast<bool>(context_.fs->remove(path)));
+}
+
 void TieredStorage::check_partitions() {
   ++checks_;
+  if (context_.clock->now() - retention_at_ >= context_.duration(replication::kRetentionCheckIntervalMs)) {
+    retention_at_ = context_.clock->now();
+    for (auto& each : led_) each.second.checks_retention = true;
+  }
   const double share = share_to_evict();
   evictable_bytes_ = 0;
   uint64_t remote_bytes = 0, due_bytes = 0;
+  bool has_tiers = false;
   for (const std::shared_ptr<replication::Partition>& partition : context_.partitions->all()) {
     const Result<TierState> state = partition->tier_state();
     if (!state) continue;
+    has_tiers = true;
     evictable_bytes_ += state->sizes.uploaded;
-    std::vector<std::string> removed;
-    const Status kept =
-        partition->maintain_tier(static_cast<uint64_t>(share * static_cast<double>(state->sizes.uploaded)), removed);
-    if (!kept) {
-      kLog.debug("could not apply local retention", {{"topic", partition->id().topic},
-                                                     {"partition", partition->id().partition},
-                                                     {"error", kept.error().to_string()}});
-    }
-    // The space must be free before the next check. Open files stay readable, and the next start removes what is left.
-    for (const std::string& path : removed) static_cast<void>(static_cast<bool>(context_.fs->remove(path)));
+    maintain(*partition, *state, share);
     if (state->role == TierState::Role::follows) continue;
     remote_bytes += state->remote.all.bytes;
     due_bytes += state->sizes.due;
@@ -84,16 +104,18 @@ void TieredStorage::check_partitions() {
   std::erase_if(led_, [this](const auto& each) { return each.second.seen_in != checks_ && !each.second.is_busy; });
   context_.metrics->remote_bytes.set(static_cast<int64_t>(remote_bytes));
   context_.metrics->upload_lag_bytes.set(static_cast<int64_t>(due_bytes));
+  if (has_tiers || !store_of(*context_.images->load()).is_zero()) identity_.refresh();
   report();
-  while (!due_.empty() && workers_.running() < kWorkersMax) workers_.add(work());
+  while (!due_.empty() && workers_.running() < kWorkersMax) workers_.add(work(due_));
+  while (!offline_.empty() && offline_workers_.running() < kWorkersMax) offline_workers_.add(work(offline_));
   context_.uploads->run_after(interval_, [this] { check_partitions(); });
 }
 
 // Rebuilds alternate with the regular steps, which may work although the bucket has lost records.
 Step TieredStorage::step_for(const Led& led, const TierState& state) const {
-  if (state.role == TierState::Role::leads && led.damaged_steps >= kFailuresToRebuild && led.failures % 2 == 1)
-    return Step::rebuild;
-  return next_step(state, context_.clock->wall_ms());
+  const bool is_damaged = led.damaged_steps >= kFailuresToRebuild && led.failures % 2 == 1;
+  if (state.role == TierState::Role::leads && (is_damaged || led.needs_rebuild)) return Step::rebuild;
+  return next_step(state, context_.clock->wall_ms(), led.checks_retention);
 }
 
 void TieredStorage::plan(const std::shared_ptr<replication::Partition>& partition, const TierState& state) {
@@ -103,13 +125,18 @@ void TieredStorage::plan(const std::shared_ptr<replication::Partition>& partitio
   // The first sweep comes at a random time, so that a failover causes no burst of requests.
   if (is_new) led.sweep_at = now + Duration(context_.random->below(static_cast<uint64_t>(sweep_interval_.count())));
   if (is_new || state.sizes.due == 0) led.caught_up_at = now;
+  if (const Result<Uuid> store = identity_.verified(); !store && store.error().code == Errc::cluster_mismatch) {
+    led.sweep_at = now;  // The bucket may have lost other objects, too.
+  }
   led.seen_in = checks_;
+  led.waits_for_stable = state.uploadable_to < state.sizes.due_to;
   if (led.is_busy) return;
   led.partition = partition;
   const Step step = step_for(led, state);
+  if (step == Step::none) led.checks_retention = false;
   if (now < led.retry_at || (step == Step::none && !led.doubted_at && led.failures == 0)) return;
   led.is_busy = true;
-  due_.insert(step == Step::continue_from_bucket ? due_.begin() : due_.end(), &led);
+  (step == Step::continue_from_bucket ? offline_ : due_).push_back(&led);
 }
 
 void TieredStorage::report() {
@@ -118,7 +145,15 @@ void TieredStorage::report() {
   const TimePoint now = context_.clock->now();
   for (const auto& [id, led] : led_) {
     lag = std::max(lag, now - led.caught_up_at);
-    if (problem.empty()) problem = led.problem;
+    if (problem.empty()) problem = led.problem.empty() ? led.loss : led.problem;
+    if (!problem.empty() || now - led.caught_up_at < kStallToReport) continue;
+    problem = "makes no progress in uploading " + words_for(*led.partition) + ": " +
+              (led.waits_for_stable ? "a transaction is open, or too few replicas are in sync"
+                                    : "uploads are too slow, or the controller does not commit them");
+  }
+  if (problem.empty() && !collector_.failure().empty()) problem = "cannot delete objects: " + collector_.failure();
+  if (const Result<Uuid> store = identity_.verified(); !store && store.error().code == Errc::cluster_mismatch) {
+    problem = "neither uploads nor evicts records: " + store.error().context;
   }
   if (collector_.has_other_writer()) {
     problem =
@@ -140,10 +175,10 @@ std::string TieredStorage::problem() const {
   return printable(problem_.empty() && !unreadable.empty() ? "cannot read records: " + unreadable : problem_);
 }
 
-Task<Done> TieredStorage::work() {
-  while (!due_.empty()) {
-    Led& led = *due_.front();
-    due_.pop_front();
+Task<Done> TieredStorage::work(std::deque<Led*>& queue) {
+  while (!queue.empty()) {
+    Led& led = *queue.front();
+    queue.pop_front();
     const bool continues = co_await take_step(led);
     led.is_busy = continues;
     if (continues) due_.push_back(&led);
@@ -164,6 +199,7 @@ Task<bool> TieredStorage::take_step(Led& led) {
       &led_[state->remote.id] != &led)
     co_return false;
   const Step step = step_for(led, *state);
+  if (step == Step::none || step == Step::upload) led.checks_retention = false;
   Uploader::Job job{.partition = *led.partition,
                     .state = *state,
                     .segments_max = led.failures == 0 ? kSegmentsPerCommitMax : 1,
@@ -175,11 +211,13 @@ Task<bool> TieredStorage::take_step(Led& led) {
     outcome = co_await verify_manifest(state->remote, *led.doubted_at);
     if (outcome) led.doubted_at.reset();
   }
-  if (job.needs_sweep) led.sweep_at = context_.clock->now();
+  if (step == Step::rebuild && (outcome || is_damage(outcome.error()))) led.needs_rebuild = false;
+  if (job.needs_sweep || (step == Step::rebuild && outcome)) led.sweep_at = context_.clock->now();
   if (!outcome) {
     note_failure(led, step, outcome.error());
     co_return false;
   }
+  if (step == Step::expire && !led.loss.empty()) led.sweep_at = context_.clock->now();
   if (step == Step::upload) led.caught_up_at = context_.clock->now();
   if (step == Step::none || step == Step::rebuild || !led.doubted_at) {
     led.failures = led.damaged_steps = 0;
@@ -189,20 +227,32 @@ Task<bool> TieredStorage::take_step(Led& led) {
 }
 
 void TieredStorage::note_failure(Led& led, Step step, const Error& why) {
-  if (why.code == Errc::not_leader) return;
+  if (why.code == Errc::not_leader || why.code == Errc::would_block) return;
   context_.metrics->upload_failures.add();
   led.retry_at = context_.clock->now() + interval_ * (1 << std::min(led.failures, kBackoffDoublingsMax));
   if (is_damage(why)) ++led.damaged_steps;
   if (++led.failures < kFailuresToReport) return;
   if (led.damaged_steps > kFailuresToRebuild && is_damage(why) && step != Step::rebuild)
     return;  // the rebuild says more
-  const replication::TopicPartition& id = led.partition->id();
-  led.problem = std::string(verb_of(step)) + " partition " + std::to_string(id.partition.value()) + " of topic " +
-                id.topic + ": " + (why.context.empty() ? why.to_string() : why.context);
+  led.problem = std::string(verb_of(step)) + " " + words_for(*led.partition) + ": " +
+                (why.context.empty() ? why.to_string() : why.context);
+}
+
+// If objects are missing, a rebuild uploads them again while the disk still has their records.
+void TieredStorage::note_sweep(Led& led, const RemoteLog& swept, const Status& outcome) {
+  if (outcome) return led.loss.clear();
+  const metadata::RemoteLogPointer now = led.partition->remote_log();
+  if (!is_damage(outcome.error()) || now == nullptr || now->all.base != swept.all.base) {
+    led.sweep_at =
+        context_.clock->now() + std::min(sweep_interval_, context_.duration(metadata::kTieringDeleteDelayMs));
+    return;
+  }
+  context_.metrics->damaged_reads.add();
+  led.loss = "has found damage in " + words_for(*led.partition) + ": " + outcome.error().context;
+  led.needs_rebuild = true;
 }
 
 Task<Done> TieredStorage::sweep_partitions() {
-  const Duration retry_pause = std::min(sweep_interval_, context_.duration(metadata::kTieringDeleteDelayMs));
   while (true) {
     co_await after(*context_.uploads, interval_);
     RemoteLogId id;
@@ -211,11 +261,11 @@ Task<Done> TieredStorage::sweep_partitions() {
       Led& led = at->second;
       if (context_.clock->now() < led.sweep_at || led.damaged_steps != 0 || !collector_.can_sweep()) continue;
       const Result<TierState> state = led.partition->tier_state();
-      if (!state || step_for(led, *state) == Step::rebuild) continue;
+      if (!state || step_for(led, *state) == Step::rebuild || !identity_.verified()) continue;
       led.sweep_at = context_.clock->now() + sweep_interval_;
       if (state->remote.sequence == 0) continue;
       const Status swept = co_await collector_.sweep(state->remote);
-      if (!swept && led_.contains(id)) led_[id].sweep_at = context_.clock->now() + retry_pause;
+      if (led_.contains(id)) note_sweep(led_[id], state->remote, swept);
     }
   }
 }

@@ -30,6 +30,10 @@ class TieredStorage {
     int failures = 0;                    // in a row
     int damaged_steps = 0;               // how many of them have found damage in the bucket
     std::optional<Offset> doubted_at{};  // a consumer has found damage there, which may be in the manifest
+    bool needs_rebuild = false;          // for one attempt
+    bool checks_retention = false;
+    bool waits_for_stable = false;  // due segments cannot be uploaded yet
+    std::string loss{};             // what the last sweep has missed
     std::string problem{};
     TimePoint retry_at{};
     TimePoint sweep_at{};
@@ -38,14 +42,16 @@ class TieredStorage {
 
   void check_partitions();
   double share_to_evict() const;
+  void maintain(replication::Partition& partition, const replication::TierState& state, double share);
   void plan(const std::shared_ptr<replication::Partition>& partition, const replication::TierState& state);
   Step step_for(const Led& led, const replication::TierState& state) const;
   void report() EXCLUDES(mutex_);
-  Task<Done> work();
+  Task<Done> work(std::deque<Led*>& queue);
   Task<bool> take_step(Led& led);  // returns whether another may follow at once
   Task<Status> verify_manifest(RemoteLog log, Offset at);
   void note_failure(Led& led, Step step, const Error& why);
   Task<Done> sweep_partitions();
+  void note_sweep(Led& led, const RemoteLog& swept, const Status& outcome);
 
   const Context context_;
   const Duration interval_, sweep_interval_;
@@ -58,12 +64,14 @@ class TieredStorage {
   Bucket bucket_;
   Manifests manifests_;
   Collector collector_;
+  StoreIdentity identity_;
   Uploader uploader_;
   std::map<RemoteLogId, Led> led_;
-  std::deque<Led*> due_;
+  std::deque<Led*> due_, offline_;  // The second has workers of its own, because clients wait for it.
+  TimePoint retention_at_;
   uint64_t checks_ = 0;
   uint64_t evictable_bytes_ = 0;  // at the last check
-  TaskSet workers_, sweeper_;
+  TaskSet workers_, offline_workers_, sweeper_;
 };
 
 }  // namespace millrace::tiering

@@ -25,7 +25,8 @@ class TieringTest : public replication::testing::PartitionManagerTest {
     static_values_ = {{"millrace.tiering.segment.bytes", "1024"},
                       {"millrace.tiering.delete.delay.ms", "2000"},
                       {"millrace.tiering.sweep.interval.ms", "600000"},
-                      {"log.local.retention.bytes", "0"}};
+                      {"log.local.retention.bytes", "0"},
+                      {"log.retention.check.interval.ms", "3000"}};
     bucket_.page_size = 7;
     record(metadata::RegisterBrokerRecord{.id = kSelf, .epoch = 1});
     start();

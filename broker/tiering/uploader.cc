@@ -36,7 +36,8 @@ Error local_failure(Uploader::Job& job, Error error, Offset at) {
 bool is_unchanged(const Uploader::Job& job) {
   const Result<TierState> now = job.partition.tier_state();
   return now && now->role == job.state.role && now->leader_epoch == job.state.leader_epoch &&
-         now->remote == job.state.remote;
+         now->remote == job.state.remote && now->retention_ms == job.state.retention_ms &&
+         now->retention_bytes == job.state.retention_bytes;
 }
 
 // Lets a log continue at the remote end without knowledge of its producers.
@@ -48,24 +49,27 @@ storage::LogHistory bare_history(const RemoteLog& log) {
 
 }  // namespace
 
-Step next_step(const TierState& state, Timestamp now_ms) {
+Step next_step(const TierState& state, Timestamp now_ms, bool checks_retention) {
   if (state.role == TierState::Role::follows) return Step::none;
   if (state.role == TierState::Role::behind_bucket) return Step::continue_from_bucket;
   if (upload_start(state) < state.local_start) return Step::rebuild;  // the metadata log has lost commits
   const RemoteLog& remote = state.remote;
-  if (!remote.empty() && (remote.start < state.log_start || expiry_of(state, now_ms)(remote.oldest)))
+  if (!remote.empty() &&
+      (remote.start < state.log_start || (checks_retention && expiry_of(state, now_ms)(remote.oldest))))
     return Step::expire;
   return upload_start(state) < state.uploadable_to ? Step::upload : Step::none;
 }
 
 Task<Status> Uploader::run(Step step, Job& job) {
   if (step == Step::continue_from_bucket) co_return co_await continue_from_bucket(job);
+  CO_TRY(identity_.verified());
   Revision revision(context_, bucket_, manifests_, job.state.remote);
   const Status prepared = co_await prepare(step, job, revision);
   Result<RemoteLog> next = prepared ? Result<RemoteLog>(job.state.remote) : prepared.error();
   if (prepared) next = co_await revision.finish(job.state.log_start);
   if (!next) {
-    job.needs_sweep |= !collector_.discard(revision.written());
+    if (step != Step::rebuild)
+      job.needs_sweep |= !collector_.discard(revision.written());  // the next rebuild uses them
     co_return next.error();
   }
   const Status committed = co_await commit(job, *next);
@@ -91,29 +95,43 @@ Task<Status> Uploader::expire(Job& job, Revision& revision) {
   co_return co_await revision.open(is_expired);
 }
 
-Task<Status> Uploader::put(Revision& revision, ObjectEntry object, objects::Content content, bool& has_failed) {
-  co_await rate_.pay(content.size());
-  Completion<Status> request = revision.put(object, std::move(content));
-  Status stored = co_await request;
-  has_failed = has_failed || !stored;
+// The store has its own retries. More are worthwhile only if a failure would waste other objects of the commit.
+Task<Status> Uploader::put(const Job& job, Revision& revision, ObjectEntry object, objects::Content content,
+                           Progress& progress) {
+  constexpr int kAttemptsMax = 3;
+  Status stored = Errc::not_leader;
+  for (int attempt = 0; attempt < kAttemptsMax && !stored && (attempt == 0 || progress.has_stored) && is_unchanged(job);
+       ++attempt) {
+    co_await rate_.pay(content.size());
+    if (!is_unchanged(job)) break;
+    Completion<Status> request = revision.put(object, content);
+    stored = co_await request;
+  }
+  (stored ? progress.has_stored : progress.has_failed) = true;
   uploads_.release();
   if (!stored && is_damage(stored.error())) stored.error().code = Errc::io;
   co_return stored;
 }
 
-// Commits whole segments only, because the state of producers is known at their ends.
 Task<Status> Uploader::upload(Job& job, Revision& revision) {
   CO_TRY(co_await revision.open());
+  co_return co_await upload_segments(job, revision, upload_start(job.state), upload_start(job.state));
+}
+
+// Uploads up to `to_min`, and further as far as the job allows. It ends with a segment, because the state of producers
+// is known there.
+Task<Status> Uploader::upload_segments(Job& job, Revision& revision, Offset from, Offset to_min) {
   std::vector<ObjectEntry> objects;
   std::list<Task<Status>> puts;
-  bool has_failed = false;
+  Progress progress;
   Status outcome = ok();
   storage::SealedRange range;
   uint64_t bytes = 0;
-  Offset from = range.end = upload_start(job.state);
-  for (size_t segments = 0; from < job.state.uploadable_to && !has_failed;) {
+  range.end = from;
+  for (size_t segments = 0; !progress.has_failed;) {
     if (from == range.end) {
-      if (segments++ == job.segments_max || bytes >= job.segments_max * job.state.object_bytes) break;
+      const bool is_enough = segments++ >= job.segments_max || bytes >= job.segments_max * job.state.object_bytes;
+      if (from >= to_min && (is_enough || from >= job.state.uploadable_to)) break;
       Result<storage::SealedRange> next = job.partition.next_upload(job.state, from);
       if (!next) {
         outcome = local_failure(job, next.error(), from);
@@ -122,8 +140,10 @@ Task<Status> Uploader::upload(Job& job, Revision& revision) {
       range = *std::move(next);
     }
     co_await uploads_.acquire();
-    Result<PackedObject> packed =
-        pack_object(range, from, job.state.object_bytes, revision.new_id(), context_.clock->wall_ms());
+    const ObjectName name{.id = revision.new_id(),
+                          .base = from,
+                          .previous = objects.empty() ? revision.last_object() : objects.back().id.random};
+    Result<PackedObject> packed = pack_object(range, name, job.state.object_bytes, context_.clock->wall_ms());
     if (!packed) {
       uploads_.release();
       outcome = local_failure(job, packed.error(), range.base);
@@ -132,7 +152,7 @@ Task<Status> Uploader::upload(Job& job, Revision& revision) {
     from = packed->entry.span.end;
     bytes += packed->entry.span.bytes;
     objects.push_back(packed->entry);
-    puts.push_back(put(revision, std::move(packed->entry), std::move(packed->content), has_failed));
+    puts.push_back(put(job, revision, std::move(packed->entry), std::move(packed->content), progress));
   }
   for (Task<Status>& one : puts) {
     const Status stored = co_await one;
@@ -147,18 +167,23 @@ Task<Status> Uploader::upload(Job& job, Revision& revision) {
 
 Task<Status> Uploader::rebuild(Job& job, Revision& revision) {
   const TierState& state = job.state;
-  RebuildRange range{.log = state.remote.id,
+  RebuildRange range{.log = state.remote,
                      .from = std::max(state.log_start, state.remote.start),
-                     .to = std::max(state.remote.end(), state.local_start)};
-  job.needs_sweep = true;
+                     .to = std::max(state.remote.end(), state.local_start),
+                     .local_start = state.local_start};
   if (range.from >= range.to) co_return ok();
   CO_TRY_ASSIGN(const replication::PartitionOffsets offsets, job.partition.offsets(state.leader_epoch));
   range.is_of_this_log = [&](const ObjectName& name) {
     const LeaderEpoch own = job.partition.epoch_at(name.end.previous());
     return name.end <= offsets.log_end && (own == kNoLeaderEpoch || own == name.last_epoch);
   };
-  collector_.spare(range.log);
-  co_return co_await rebuild_manifest(bucket_, range, revision);
+  collector_.spare(range.log.id);
+  CO_TRY_ASSIGN(const Offset end, co_await rebuild_manifest(bucket_, range, revision));
+  if (end >= range.to) co_return ok();
+  if (state.stable_to < range.to)
+    co_return Error{Errc::not_found,
+                    "objects are missing; their records are uploaded again when their segment is closed"};
+  co_return co_await upload_segments(job, revision, end, range.to);
 }
 
 // Repeats the call until the partition has changed, which it does at the latest when this broker is fenced. Fails with
@@ -168,6 +193,11 @@ Task<Status> Uploader::commit(Job& job, RemoteLog next) {
   bool is_committed = false;
   for (Duration pause = std::chrono::milliseconds(2); is_unchanged(job); pause = std::min(2 * pause, kPauseMax)) {
     if (!is_committed) {
+      const Result<Uuid> store = identity_.verified();
+      if (!store && store.error().code == Errc::cluster_mismatch) break;
+      if (store) next.store = *store;
+    }
+    if (!is_committed && !next.store.is_zero()) {
       Completion<Result<control::ControllerAnswer>> call;
       context_.call_controller(
           metadata::CommitRemoteLog{context_.config.self, context_.broker_epoch(), job.partition.topic_id(),
@@ -186,24 +216,27 @@ Task<Status> Uploader::commit(Job& job, RemoteLog next) {
   co_return Errc::outcome_unknown;
 }
 
-Task<Result<storage::LogHistory>> Uploader::read_history(RemoteLog log) {
-  if (log.empty()) co_return bare_history(log);
+Task<Status> Uploader::read_end(RemoteLog log, storage::LogHistory& history, AbortedList& aborted) {
+  if (log.empty()) co_return ok();
   CO_TRY_ASSIGN(const ObjectEntry last, co_await manifests_.find(log, log.end().previous()));
-  co_return co_await bucket_.read_history(log.id, last);
+  CO_TRY_ASSIGN(aborted, co_await bucket_.read_aborted(log.id, last));
+  CO_TRY_ASSIGN(history, co_await bucket_.read_history(log.id, last));
+  co_return ok();
 }
 
 Task<Status> Uploader::continue_from_bucket(Job& job) {
-  Result<storage::LogHistory> history = co_await read_history(job.state.remote);
-  if (!history && (!is_damage(history.error()) || !job.accepts_damage)) co_return history.error();
-  if (!history) {
+  storage::LogHistory history = bare_history(job.state.remote);
+  AbortedList aborted;
+  const Status read = co_await read_end(job.state.remote, history, aborted);
+  if (!read && (!is_damage(read.error()) || !job.accepts_damage)) co_return read;
+  if (!read) {
     kLog.error("a leader continues without the state of its producers, which may repeat their last batches",
                {{"topic", job.partition.id().topic},
                 {"partition", job.partition.id().partition},
-                {"why", history.error().context}});
-    history = bare_history(job.state.remote);
+                {"why", read.error().context}});
   }
   context_.partitions->note_truncation();  // for the case that the replica becomes a follower in between
-  const Status continued = job.partition.continue_from_bucket(job.state, *history);
+  const Status continued = job.partition.continue_from_bucket(job.state, history, aborted);
   context_.partitions->note_truncation();
   if (!continued) co_return continued;
   CO_TRY(context_.partitions->write_checkpoints_after_truncation());

@@ -3,12 +3,13 @@
 #include "broker/replication/partition.h"
 #include "broker/tiering/collector.h"
 #include "broker/tiering/revision.h"
+#include "broker/tiering/store_identity.h"
 
 namespace millrace::tiering {
 
 // The next thing that a partition's leader must do with its remote log.
 enum class Step : uint8_t { none, continue_from_bucket, rebuild, expire, upload };
-Step next_step(const replication::TierState& state, Timestamp now_ms);
+Step next_step(const replication::TierState& state, Timestamp now_ms, bool checks_retention);
 
 // Carries out such steps, each of which ends with at most one commit. It runs on the loop of uploads.
 class Uploader {
@@ -22,8 +23,9 @@ class Uploader {
     bool needs_sweep = false;     // set if the step leaves objects that the collector does not know
   };
 
-  Uploader(const Context& context, Bucket& bucket, Manifests& manifests, Collector& collector)
-      : context_(context), bucket_(bucket), manifests_(manifests), collector_(collector) {}
+  Uploader(const Context& context, Bucket& bucket, Manifests& manifests, Collector& collector,
+           const StoreIdentity& identity)
+      : context_(context), bucket_(bucket), manifests_(manifests), collector_(collector), identity_(identity) {}
 
   // Errors: not_leader if the partition's state has changed; not_found and corrupt if the manifest is damaged; those of
   // the store and of the disk.
@@ -31,20 +33,27 @@ class Uploader {
 
  private:
   static constexpr size_t kParallelUploads = 8;
+  struct Progress {
+    bool has_stored = false;
+    bool has_failed = false;
+  };
 
   Task<Status> prepare(Step step, Job& job, Revision& revision);
   Task<Status> expire(Job& job, Revision& revision);
   Task<Status> upload(Job& job, Revision& revision);
-  Task<Status> put(Revision& revision, ObjectEntry object, objects::Content content, bool& has_failed);
+  Task<Status> upload_segments(Job& job, Revision& revision, Offset from, Offset to_min);
+  Task<Status> put(const Job& job, Revision& revision, ObjectEntry object, objects::Content content,
+                   Progress& progress);
   Task<Status> rebuild(Job& job, Revision& revision);
   Task<Status> commit(Job& job, RemoteLog next);
-  Task<Result<storage::LogHistory>> read_history(RemoteLog log);
+  Task<Status> read_end(RemoteLog log, storage::LogHistory& history, AbortedList& aborted);
   Task<Status> continue_from_bucket(Job& job);
 
   const Context& context_;
   Bucket& bucket_;
   Manifests& manifests_;
   Collector& collector_;
+  const StoreIdentity& identity_;
   Semaphore uploads_{bucket_.loop(), kParallelUploads};
   RateLimit rate_{context_, bucket_.loop(), metadata::kRemoteCopyRate};
 };

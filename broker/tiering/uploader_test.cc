@@ -75,6 +75,17 @@ TEST_F(UploaderTest, an_open_transaction_holds_uploads_back_and_its_later_abort_
   const Result<RemoteRead> got = read_remote(remote(), Offset{0});
   ASSERT_EQ(got->aborted.size(), 1U);
   EXPECT_EQ(got->aborted[0].last, Offset{21});
+
+  // The marker was not uploaded. A leader that has lost it writes it again.
+  ASSERT_LE(remote().end(), Offset{21});
+  ASSERT_TRUE(machine_.fs.remove_all("/data/t-0"));
+  restart();
+  pass(seconds(5));
+  EXPECT_EQ(offsets().last_stable, remote().end().next());
+  const auto tail =
+      find("t")->fetch(remote().end(), 1000, true, replication::IsolationLevel::read_committed, kNoLeaderEpoch);
+  EXPECT_FALSE(
+      protocol::read_end_marker(storage::load(tail->read)->view().subspan(protocol::kBatchHeaderBytes))->commits);
 }
 
 TEST_F(UploaderTest, retention_counts_a_byte_in_both_tiers_once) {
@@ -197,6 +208,69 @@ TEST_F(UploaderTest, a_gap_is_named_and_nothing_is_deleted_until_the_user_gives_
   ASSERT_TRUE(find("t")->delete_records(Offset{8}));
   pass(minutes(1));
   EXPECT_EQ(history(), values(8, 24));
+}
+
+TEST_F(UploaderTest, a_replica_that_has_lost_its_marker_file_deletes_nothing) {
+  upload(21);
+  ASSERT_TRUE(machine_.fs.remove("/data/t-0/tiered." + tier_.to_string() + ".0"));
+  restart();
+  pass(minutes(1));
+  EXPECT_EQ(history(), values(0, 20));
+}
+
+TEST_F(UploaderTest, a_rebuild_takes_the_committed_objects_and_not_those_of_failed_attempts) {
+  has_controller_ = false;
+  produce(9);
+  for (int i = 0; i < 5; ++i, start_tiering()) pass(seconds(5));
+  const std::vector<std::string> orphans = keys(".records");
+  ASSERT_EQ(orphans.size(), 10U);
+  has_controller_ = true;
+  pass(seconds(5));
+  for (const std::string& key : keys(".manifest")) bucket_.objects.erase(key);
+  EXPECT_THAT(history(), testing::IsEmpty());
+  pass(seconds(20));
+  for (const std::string& key : orphans) bucket_.objects.erase(key);
+  EXPECT_EQ(history(), values(0, 8));
+}
+
+TEST_F(UploaderTest, an_emptied_bucket_stops_eviction_and_is_filled_again_once_it_is_confirmed) {
+  configure("t", "local.retention.bytes", "-1");
+  upload(21);
+  bucket_.objects.clear();
+  pass(seconds(5));
+  configure("t", "local.retention.bytes", "0");
+  upload(4);
+  const std::string identity = "c/stores/" + remote().store.to_string();
+  EXPECT_THAT(storage_->problem(), testing::HasSubstr(identity + " is missing"));
+  EXPECT_EQ(offsets().local_start, Offset{0});
+  EXPECT_THAT(keys(""), testing::IsEmpty());
+
+  configure("t", "local.retention.bytes", "-1");
+  bucket_.objects[identity];
+  pass(minutes(2));
+  EXPECT_EQ(history(), values(0, 24));
+  EXPECT_EQ(storage_->problem(), "");
+}
+
+TEST_F(UploaderTest, a_sweep_finds_a_deleted_object_which_is_then_uploaded_again) {
+  configure("t", "local.retention.bytes", "-1");
+  upload(21);
+  bucket_.objects.erase(keys(".records")[2]);
+  pass(minutes(11));
+  EXPECT_EQ(history(), values(0, 20));
+  EXPECT_EQ(keys(".records").size(), 5U);
+  EXPECT_EQ(storage_->problem(), "");
+}
+
+TEST_F(UploaderTest, retention_that_is_raised_again_before_its_commit_deletes_nothing) {
+  upload(21);
+  has_controller_ = false;
+  configure("t", "retention.bytes", "1000");
+  pass(seconds(10));
+  configure("t", "retention.bytes", "-1");
+  has_controller_ = true;
+  pass(seconds(10));
+  EXPECT_EQ(history(), values(0, 20));
 }
 
 }  // namespace

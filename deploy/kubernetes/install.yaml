@@ -79,7 +79,7 @@ spec:
                     required: [maxSize]
                     properties:
                       maxSize: {type: string, maxLength: 20, pattern: '^[0-9]+(\.[0-9]+)?(k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$', description: "Maximum size to which the operator expands each volume, such as `1Ti`."}
-                      atPercent: {type: integer, format: int32, minimum: 1, maximum: 99, default: 80, description: "Disk usage in percent. The operator expands the volumes when any broker exceeds it. With tiered topics, keep it above the broker property `millrace.tiering.disk.percent`, which defaults to 60."}
+                      atPercent: {type: integer, format: int32, minimum: 1, maximum: 99, default: 80, description: "Disk usage in percent. The operator expands the volumes when any broker exceeds it. Log segments that the broker can evict because they are in the bucket do not count."}
                   class: {type: string, maxLength: 253, description: "Name of the StorageClass for new volumes. Defaults to the default StorageClass of the Kubernetes cluster."}
                   deleteClaim: {type: boolean, default: false, description: "Whether a broker's PersistentVolumeClaim is deleted when the broker is removed or the cluster is deleted."}
                   replaceLostAfterSeconds: {type: integer, format: int32, minimum: 60, maximum: 86400, description: "Number of seconds after which the operator replaces a local volume whose node is gone with an empty volume. It does so only if the other brokers have all of that broker's data. By default, volumes are never replaced."}

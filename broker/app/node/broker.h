@@ -56,7 +56,8 @@ class Broker final : public control::BrokerLifecycleEvents {
   const server::ServerConfig& server_config() const { return server_config_; }
   const Clock& clock() const { return *platform_.clock; }
   const Uuid& incarnation() const { return incarnation_; }
-  Duration session() const;  // broker.session.timeout.ms
+  Duration session() const;          // broker.session.timeout.ms
+  uint64_t evictable_bytes() const;  // of uploaded segments that the broker gives up when its disk fills
   // The replicas and coordinators exist, and may be used on any thread.
   bool is_serving() const { return is_serving_.load(std::memory_order_acquire); }
   bool is_stopping() const { return is_stopping_; }

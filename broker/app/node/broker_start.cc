@@ -9,6 +9,7 @@
 #include "broker/handlers/handlers.h"
 #include "broker/metadata/config/idle_notices.h"
 #include "broker/metadata/config/metadata_config.h"
+#include "broker/metadata/config/tiering_config.h"
 #include "broker/metadata/image/features.h"
 #include "broker/metadata/image/recent_deletions.h"
 #include "broker/properties/process_config.h"
@@ -60,6 +61,12 @@ metadata::ImageStore::Subscriber warns_of_idle_properties(BrokerId self) {
   };
 }
 
+void warn_of_missing_store(const metadata::ImagePointer& before, const metadata::ImagePointer& now) {
+  if (!store_of(*before).is_zero() || store_of(*now).is_zero()) return;
+  kLog.error("the cluster has records in a bucket, but this broker has no object store; it cannot upload or serve them",
+             {{"property", metadata::kObjectStoreEnableName}});
+}
+
 }  // namespace
 
 Broker::Broker(const NodeConfig& config, Platform platform, NodeEvents events)
@@ -75,6 +82,12 @@ Broker::~Broker() = default;
 
 Duration Broker::session() const {
   return std::chrono::milliseconds(config_int(config_.values, metadata::kBrokerSessionTimeoutMs));
+}
+
+uint64_t Broker::evictable_bytes() const {
+  const uint64_t uploaded = membership.partition_meter.uploaded_bytes();
+  if (uploaded == 0) return 0;
+  return effective_broker_int(*images.load(), metadata::kTieringDiskPercent, view_) < 100 ? uploaded : 0;
 }
 
 Status Broker::open_storage() {
@@ -169,6 +182,7 @@ Status Broker::open_quorum(Loops loops, Transports transports, std::function<voi
     if (is_serving() && metadata::deletes_topics(*before, *now)) membership.lifecycle->hurry();
   });
   images.subscribe(warns_of_idle_properties(config_.id));
+  if (transports.objects == nullptr) images.subscribe(warn_of_missing_store);
   TRY_ASSIGN(quorum.member,
              control::MetadataQuorum::open({.node = std::move(node),
                                             .images = &images,
@@ -240,6 +254,11 @@ void Broker::join(uint16_t rpc_port, std::function<metadata::BrokerLoad()> measu
     measured.unreadable_replicas = unreadable.all;
     measured.unreadable_leaders = unreadable.led;
     measured.log_bytes = membership.partition_meter.log_bytes();
+    // Evictable segments count as free space. Otherwise they would keep the operator from ever removing a broker.
+    const uint64_t evictable = std::min({evictable_bytes(), measured.log_bytes.value_or(0), measured.disk_used_bytes});
+    if (measured.log_bytes) *measured.log_bytes -= evictable;
+    measured.disk_used_bytes -= evictable;
+    measured.disk_free_bytes += evictable;
     return measured;
   };
   membership.lifecycle = std::make_unique<control::BrokerLifecycle>(

@@ -93,6 +93,7 @@ rpc::BrokerSelf BrokerStatus::self() const {
                         .keys_digest = sources_.keys_digest ? sources_.keys_digest() : std::string()};
   if (broker_.is_serving()) {
     for (const auto& partition : broker_.replicas.partitions->all()) known.log_bytes += partition->size_bytes();
+    known.log_bytes -= std::min(known.log_bytes, broker_.evictable_bytes());
   }
   return known;
 }

@@ -62,6 +62,8 @@ Status check_commit(const ClusterImage& image, const CommitRemoteLog& command, c
   if (partition == nullptr || partition->leader != command.leader || partition->leader_epoch != command.leader_epoch) {
     return Error{Errc::conflict, "the partition has another leader epoch"};
   }
+  if (!store_of(image).is_zero() && next.store != store_of(image))
+    return Error{Errc::conflict, "the cluster uses another bucket"};
   if (command.replaces != current.sequence) return Error{Errc::conflict, "the remote log has another sequence"};
   if (next.sequence <= current.sequence || next.start < current.start || next.end() < current.end()) {
     return Error{Errc::conflict, "the sequence and the offsets of a remote log cannot decrease"};
@@ -81,7 +83,9 @@ Status plan_tiering(const ClusterImage& image, const TopicImage* topic, ConfigVa
   const ConfigValues effective = effective_topic_config(image, config, context.config);
   const auto is_set = [&](std::string_view name) { return topic_config_text(effective, name) == "true"; };
   std::string obstacle = was_tiered ? "" : why_no_tiering(image, context.config);
-  const bool is_compacted = topic_config_text(effective, keys::kCleanupPolicy).find("compact") != std::string::npos;
+  // A tiered topic ignores a later change of the brokers' default.
+  const bool is_compacted = (!was_tiered || config.contains(keys::kCleanupPolicy)) &&
+                            topic_config_text(effective, keys::kCleanupPolicy).find("compact") != std::string::npos;
   if (is_compacted) obstacle = "a compacted topic cannot be tiered";
   if (topic != nullptr && is_internal_topic(topic->name)) obstacle = "an internal topic cannot be tiered";
 

@@ -22,6 +22,11 @@ const Tiers& tiers_of(const ClusterImage& image) {
   return image.tiers ? *image.tiers : kNoTiers;
 }
 
+Uuid store_of(const ClusterImage& image) {
+  const auto& logs = tiers_of(image).logs;
+  return logs.empty() ? Uuid() : logs.begin()->second->store;
+}
+
 RemoteLogPointer find_remote_log(const ClusterImage& image, const RemoteLogId& id) {
   const RemoteLogPointer* const found = tiers_of(image).logs.find(id);
   return found == nullptr ? nullptr : *found;

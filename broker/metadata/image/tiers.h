@@ -54,6 +54,8 @@ struct RemoteLog {
   RemoteSpan all;
   RemoteSpan oldest;                        // the first object, so that retention needs no request until it is due
   LeaderEpoch last_epoch = kNoLeaderEpoch;  // of the record before end()
+  uint64_t last_object = 0;                 // the random part of its ID
+  Uuid store{};                             // identifies the bucket and the prefix; all logs of a cluster have the same
 
   Offset end() const { return all.end; }
   bool empty() const { return start >= end(); }
@@ -69,6 +71,7 @@ struct Tiers {
 };
 
 const Tiers& tiers_of(const ClusterImage& image);
+Uuid store_of(const ClusterImage& image);  // zero while there is no remote log
 RemoteLogPointer find_remote_log(const ClusterImage& image, const RemoteLogId& id);  // null before its first commit
 
 }  // namespace millrace::metadata

@@ -41,6 +41,8 @@ void write(FieldWriter& out, const RemoteLogRecord& record) {
   write(out, log.all);
   write(out, log.oldest);
   out.number(log.last_epoch.value());
+  out.number(log.last_object);
+  out.uuid(log.store);
 }
 
 void read(FieldReader& in, RemoteLogRecord& record) {
@@ -53,6 +55,8 @@ void read(FieldReader& in, RemoteLogRecord& record) {
   read(in, log.all);
   read(in, log.oldest);
   log.last_epoch = LeaderEpoch{in.number<int32_t>()};
+  log.last_object = in.number<uint64_t>();
+  log.store = in.uuid();
 }
 
 void write(FieldWriter& out, const RetiredTierRecord& record) {

@@ -68,6 +68,8 @@ struct LogOptions {
   DiskReserve* reserve = nullptr;     // the log refuses records until it is whole; null: no reserve
   size_t producers_max = 10'000;
   std::function<void()> on_offline;  // called once, inside the call whose failure took the log offline; may be empty
+  Offset remote_start{0};            // the bucket has the records in [remote_start, remote_end)
+  Offset remote_end{0};
 };
 
 // The log of one partition on disk: segments with sparse offset and time indexes, producer state, leader epochs. It

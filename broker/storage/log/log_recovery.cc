@@ -159,7 +159,7 @@ Status Log::State::start_over_at(Offset offset) {
   if (drop_snapshots_above(kNoOffset)) cut_unflushed = true;
   // Reports a failed flush of the directory now: the next one may succeed without the same names.
   if (!dropped && !is_shortage(dropped.error().code)) return dropped;
-  TRY(drop_tiered());
+  TRY(mark_start(offset));
   TRY(flush_cut());
   if (offset > Offset(0)) {
     ++names;

@@ -85,7 +85,7 @@ Result<Log::RetentionWork> Log::enforce_retention(Offset below, Ages ages) {
   }
   if (remove != 0) {
     TRY(state.cancel_swap());
-    TRY(state.drop_tiered());
+    TRY(state.drop_tiered(state.segments[remove]->base()));
     TRY(state.remove_front(remove, work));
     state.forget_positions();
   }
@@ -105,7 +105,7 @@ Result<Log::RetentionWork> Log::advance_log_start(Offset to) {
     if (state.epochs.truncate_start(to)) ++state.epochs_changes;
     return work;
   }
-  TRY(state.drop_tiered());
+  TRY(state.drop_tiered(to));
   TRY(state.cancel_swap());
   state.log_start = to;
   const size_t holder = state.segment_of(to);

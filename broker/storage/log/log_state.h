@@ -170,8 +170,8 @@ struct Log::State {
 
   // log_tiers.cc
   Status load_tier_marker(const std::vector<io::DirectoryEntry>& entries, Offset first_base);
-  Status write_tier_marker();
-  Status drop_tiered();  // the log starts at its local start from now on
+  Status mark_start(Offset start);
+  Status drop_tiered(Offset to);  // call it before the local records below `to` are deleted
   Status continue_at(Offset at, const LogHistory& history);
   Result<int64_t> age_ms(Segment& segment);
 

@@ -7,9 +7,8 @@
 namespace millrace::storage {
 namespace {
 
-// An empty file tiered.<tier ID>.<offset> says that the records from that offset to the first segment were evicted, and
-// not deleted. It is created before the first eviction, and removed before a segment is deleted. The checkpoint of log
-// starts cannot tell the two apart, because it lags behind.
+// The name of an empty file, tiered.<tier ID>.<offset>, has the log start from before the last removal of a segment. It
+// tells evicted records from deleted ones, which the checkpoint of log starts cannot do, because it lags behind.
 constexpr std::string_view kTierMarkerPrefix = "tiered.";
 
 std::string tier_marker_stem(const LogConfig& config) {
@@ -20,38 +19,45 @@ bool reaches_limit(int64_t value, int64_t limit) { return limit >= 0 && value >=
 
 }  // namespace
 
+// Without a marker, the records count as evicted if the bucket has them. A lost file must not delete them.
 Status Log::State::load_tier_marker(const std::vector<io::DirectoryEntry>& entries, Offset first_base) {
+  Offset start = options.remote_end >= first_base ? options.remote_start : first_base;
   for (const io::DirectoryEntry& entry : entries) {
     if (!entry.name.starts_with(kTierMarkerPrefix)) continue;
     const std::string stem = tier_marker_stem(options.config), path = io::join_path(options.directory, entry.name);
     const auto told =
         entry.name.starts_with(stem) ? parse_number<int64_t>(entry.name.substr(stem.size())) : std::nullopt;
-    const Offset start = std::max(told ? Offset{*told} : first_base, options.log_start);
-    if (start < first_base) {
-      tiered_start = start;
+    if (told && tier_marker.empty()) {
+      start = Offset{*told};
       tier_marker = path;
     } else {
       TRY(fs.remove(path));
       ++names;
     }
   }
+  start = std::max(start, options.log_start);
+  if (start < first_base) tiered_start = start;
   return ok();
 }
 
-Status Log::State::write_tier_marker() {
-  TRY(drop_tiered());
-  tier_marker = io::join_path(options.directory, tier_marker_stem(options.config) + std::to_string(log_start.value()));
+Status Log::State::mark_start(Offset start) {
+  if (!options.config.is_tiered()) return ok();
+  std::string path = io::join_path(options.directory, tier_marker_stem(options.config) + std::to_string(start.value()));
+  if (path == tier_marker) return ok();
   ++names;
-  TRY(fs.open(tier_marker, io::OpenMode::create));
+  const auto mark = [&]() -> Status {
+    Status renamed = tier_marker.empty() ? Errc::not_found : fs.rename(tier_marker, path);
+    if (renamed || renamed.error().code != Errc::not_found) return renamed;
+    TRY(fs.open(path, io::OpenMode::create));
+    return ok();
+  };
+  TRY(with_space(options.reserve, DiskReserve::Part::half, 0, mark));
+  tier_marker = std::move(path);
   return ok();
 }
 
-Status Log::State::drop_tiered() {
-  if (!tier_marker.empty()) {
-    if (Status removed = fs.remove(tier_marker); !removed && removed.error().code != Errc::not_found) return removed;
-    tier_marker.clear();
-    ++names;
-  }
+Status Log::State::drop_tiered(Offset to) {
+  TRY(mark_start(std::max(to, log_start)));
   tiered_start.reset();
   return ok();
 }
@@ -151,10 +157,8 @@ Result<Log::RetentionWork> Log::evict(Offset uploaded_to, uint64_t bytes) {
   RetentionWork work;
   if (count == 0) return work;
   TRY(state.cancel_swap());
-  if (!state.tiered_start) {
-    TRY(with_space(state.options.reserve, DiskReserve::Part::half, 0, [&] { return state.write_tier_marker(); }));
-    state.tiered_start = state.log_start;
-  }
+  TRY(state.mark_start(log_start()));
+  state.tiered_start = log_start();
   TRY(state.remove_front(count, work));
   state.forget_positions();
   return work;
@@ -193,7 +197,6 @@ Result<LogHistory> Log::history_at(Offset segment_base) {
 Status Log::State::continue_at(Offset at, const LogHistory& history) {
   TRY(active().remove_names(
       [this](const std::string& path) { static_cast<void>(static_cast<bool>(fs.remove(path))); }));
-  TRY(write_tier_marker());
   snapshots = {{.at = at}};
   TRY(io::write_file_atomically(fs, segment_path(place, at, kSnapshotSuffix), history.producers));
   TRY(epochs_file->write(fs, history.epochs, ++epochs_changes));

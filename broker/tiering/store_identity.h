@@ -1,0 +1,36 @@
+#pragma once
+
+#include <optional>
+#include <set>
+#include <string>
+
+#include "broker/tiering/bucket.h"
+
+namespace millrace::tiering {
+
+// Verifies that this broker's bucket and prefix are those that hold the cluster's records. Before the first upload, a
+// broker writes an object with a random ID, which every commit then names. A broker that does not find that object has
+// the wrong settings, or the bucket was emptied. It must neither upload nor evict.
+class StoreIdentity {
+ public:
+  StoreIdentity(const Context& context, Bucket& bucket) : context_(context), bucket_(bucket) {}
+
+  void refresh();  // begins to look into the bucket if that is due
+  // Errors: would_block until the bucket has been asked; cluster_mismatch if it lacks the object; those of the store.
+  Result<Uuid> verified() const;
+  // It is also true during an outage, when the disks need the space most.
+  bool allows_eviction() const;
+
+ private:
+  Task<Done> look();
+  Task<Result<std::set<Uuid>>> list_or_create(bool may_create);
+
+  const Context& context_;
+  Bucket& bucket_;
+  Result<std::set<Uuid>> found_ = Errc::would_block;  // a failed request does not replace a verdict
+  Uuid sought_;                                       // the cluster's ID when that listing began
+  std::optional<TimePoint> looked_at_;
+  TaskSet looking_;
+};
+
+}  // namespace millrace::tiering
