@@ -3,9 +3,10 @@ millrace_batches(units cluster_sim tests/sim
   SRCS bit_rot.cc broker_configs.cc broker_run.cc checks.cc clients.cc cluster.cc faults.cc faults_disks.cc faults_operators.cc group_member.cc
        group_truth.cc kafka_client.cc ledger.cc links.cc main.cc offsets_watcher.cc passing_client.cc reader.cc record_ages.cc scope.cc sim_admin.cc sim_node.cc sim_operator.cc sim_processes.cc
        trace.cc transactional_producer.cc truth.cc unclean_elections.cc crew.cc crew_member.cc
+       archive.cc faults_bucket.cc history_client.cc tier_checks.cc
   APART group_member.cc)
 millrace_test_program(cluster_sim ${units})
-target_link_libraries(cluster_sim PRIVATE broker_app broker_io_sim operator_controller operator_local operator_sim GTest::gtest)
+target_link_libraries(cluster_sim PRIVATE broker_app broker_io_sim broker_objects_sim operator_controller operator_local operator_sim GTest::gtest)
 
 add_test(NAME sim.seeds COMMAND cluster_sim --seed 4 --seeds 12)
 add_test(NAME sim.same_seed_same_run COMMAND cluster_sim --seeds 3 --twice)
@@ -13,7 +14,8 @@ set_tests_properties(sim.seeds sim.same_seed_same_run PROPERTIES LABELS sim TIME
 # Runs the following seeds for MILLRACE_SIM_SECONDS. It starts late, when only tests that mostly wait are left.
 add_test(NAME sim.long COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --seed 16 --timed)
 add_test(NAME sim.balancer COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --balancer --seeds 6)
-set_tests_properties(sim.long sim.balancer PROPERTIES LABELS "sim;slow" TIMEOUT 100000 COST 2 FIXTURES_REQUIRED test_programs)
+add_test(NAME sim.tiers COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --tiers --seeds 6)
+set_tests_properties(sim.long sim.balancer sim.tiers PROPERTIES LABELS "sim;slow" TIMEOUT 100000 COST 2 FIXTURES_REQUIRED test_programs)
 
 # Checks that the bugs of `./dev mutants` still fit the source.
 add_test(NAME sim.mutants_apply COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/mutants/prove.py --check)

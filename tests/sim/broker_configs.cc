@@ -43,4 +43,21 @@ ConfigValues own_broker_config(io::sim::SimRandom& random) {
   return values;
 }
 
+ConfigValues tiers_config(io::sim::SimRandom& random) {
+  ConfigValues values{{"remote.log.storage.system.enable", "true"},
+                      {"millrace.tiering.new.topics", "true"},
+                      {"millrace.tiering.segment.ms", "1000"},
+                      {"millrace.tiering.delete.delay.ms", "500"},
+                      {"millrace.tiering.sweep.interval.ms", "3000"}};
+  const std::pair<std::string, std::vector<std::string>> kChoices[] = {
+      {"millrace.tiering.segment.bytes", {"3000", "6000", "16000"}},
+      {"millrace.tiering.cache.bytes", {"100000", "400000"}},
+      {"millrace.tiering.interval.ms", {"30", "100", "300"}},
+      {"log.local.retention.bytes", {"0", "3000", "30000"}},
+      {"log.local.retention.ms", {"500", "4000", "-2"}},
+  };
+  for (const auto& [name, choices] : kChoices) values[name] = choices[random.below(choices.size())];
+  return values;
+}
+
 }  // namespace millrace::sim

@@ -14,5 +14,7 @@ ConfigValues broker_config();
 
 // The same with some values that one broker's configuration file alone has.
 ConfigValues own_broker_config(io::sim::SimRandom& random);
+// The properties of tiered storage, with sizes and intervals that suit a short run.
+ConfigValues tiers_config(io::sim::SimRandom& random);
 
 }  // namespace millrace::sim

@@ -9,7 +9,7 @@ namespace {
 constexpr Duration kFlushInterval = std::chrono::milliseconds(1);
 constexpr uint64_t kWakingMaxUs = 3000;
 
-app::NodeConfig config_of(const Machine& machine) {
+app::NodeConfig config_of(const World& world, const Machine& machine) {
   const uint16_t port = port_of(machine.id, kClientPort);
   const io::Endpoint rpc{"broker", port_of(machine.id, kRpcPort)};
   app::NodeConfig config{.values = machine.values,
@@ -24,6 +24,7 @@ app::NodeConfig config_of(const Machine& machine) {
   config.values[std::string(storage::kDiskReserveBytes.name)] = "65536";
   config.values[std::string(properties::kStopPermitMs.name)] = "20000";
   config.values[std::string(properties::kControlledShutdownMs.name)] = "30000";
+  for (const auto& [name, value] : world.bucket_config) config.values[name] = value;
   return config;
 }
 
@@ -39,6 +40,7 @@ app::Platform platform_of(World& world, const Machine& machine,
           .log_opening_threads = 1,
           .snapshot_entries = 60,
           .trailing_entries = 40,
+          .manifest_page_objects = 3,
           .on_image = std::move(on_image)};
 }
 
@@ -48,7 +50,7 @@ BrokerRun::BrokerRun(World& world, const Machine& machine, Events events)
     : world_(world),
       machine_(machine),
       events_(std::move(events)),
-      config_(config_of(machine)),
+      config_(config_of(world, machine)),
       raft_link_(world.links, machine.id),
       controller_link_(world.links, machine.id),
       peer_transport_(world.peers, machine.id),
@@ -63,6 +65,7 @@ NodeLoop* BrokerRun::new_loop() {
 
 Status BrokerRun::start() {
   TRY(broker_.open_storage());
+  world_.bucket_folder = machine_.cluster_id + "/";
   reactor_->inner().pause_until(TimePoint::max());  // until the broker serves
   TRY(broker_.open_server({reactor_}));
   TRY(broker_.open_quorum({.background = new_loop(),
@@ -72,8 +75,13 @@ Status BrokerRun::start() {
                            .apply = apply_loop_,
                            .control = new_loop(),
                            .transactions = transactions_loop_,
-                           .load = new_loop()},
-                          {.raft = &raft_link_, .replication = &peer_transport_, .controller = &controller_link_}));
+                           .load = new_loop(),
+                           .uploads = uploads_loop_,
+                           .downloads = downloads_loop_},
+                          {.raft = &raft_link_,
+                           .replication = &peer_transport_,
+                           .controller = &controller_link_,
+                           .objects = store_.get()}));
   world_.links.open(machine_.id, {.raft = &quorum()->node(), .controller = &quorum()->host()});
   broker_.join(config_.rpc.port, [] { return metadata::BrokerLoad{}; });
   flush_soon();
@@ -131,6 +139,10 @@ void BrokerRun::stop(std::function<void()> done) {
 
 void BrokerRun::stop_serving() {
   broker_.stop_serving(afterwards([this] {
+    if (store_) {
+      uploads_loop_->inner().stop();
+      downloads_loop_->inner().stop();
+    }
     is_quorum_stopped_ = true;
     broker_.stop_quorum(afterwards([this] { close(); }));
   }));

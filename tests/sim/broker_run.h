@@ -65,6 +65,8 @@ class BrokerRun {
     return broker_.applies_images() ? broker_.replicas.partitions.get() : nullptr;
   }
   const replication::ReplicationMetrics& replication_metrics() const { return broker_.replicas.metrics; }
+  const tiering::TieringMetrics& tiering_metrics() const { return broker_.replicas.tiering_metrics; }
+  void set_bucket_outage(bool outage) { world_.bucket->set_outage(*store_, outage); }
 
  private:
   NodeLoop* new_loop();
@@ -85,6 +87,8 @@ class BrokerRun {
   std::vector<std::unique_ptr<NodeLoop>> loops_;
   NodeLoop *quorum_loop_ = new_loop(), *apply_loop_ = new_loop(), *transactions_loop_ = new_loop();
   NodeLoop *reactor_ = new_loop(), *flush_loop_ = new_loop();
+  const std::unique_ptr<objects::ObjectStore> store_ = world_.bucket ? world_.bucket->connect() : nullptr;
+  NodeLoop *uploads_loop_ = store_ ? new_loop() : nullptr, *downloads_loop_ = store_ ? new_loop() : nullptr;
   RaftLink raft_link_;
   ControllerLink controller_link_;
   replication::testing::SimPeerTransport peer_transport_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "tests/sim/archive.h"
 #include "tests/sim/bit_rot.h"
 #include "tests/sim/cluster.h"
 
@@ -128,7 +129,7 @@ void Checks::look_at_replica(SimNode& node, const Place& place) {
   const Result<replication::PartitionOffsets> at = partition->offsets_of_log();
   if (!at) return;  // offline
   const std::string here = node.name() + ", " + to_string(place);
-  if (at->high_watermark > at->log_end || at->log_start > at->high_watermark) {
+  if (at->high_watermark > at->log_end || std::max(at->log_start, at->local_start) > at->high_watermark) {
     violation("log start <= high watermark <= log end", here + ": " + std::to_string(at->log_start.value()) + ", " +
                                                             std::to_string(at->high_watermark.value()) + ", " +
                                                             std::to_string(at->log_end.value()));
@@ -158,17 +159,19 @@ void Checks::look_at_replica(SimNode& node, const Place& place) {
   const auto must_stay = static_cast<uint64_t>(std::max<int64_t>(topic.retention_bytes, 0));
   if (at->log_start > seen.log_start && led != kNoLeaderEpoch && led == seen.led) {
     cluster_.world().trace.count("times that retention took segments");
-    if (topic.keeps_all() || partition->size_bytes() < must_stay) {
-      violation("retention leaves what it must", here + ": " + std::to_string(partition->size_bytes()) +
-                                                     " bytes from offset " + std::to_string(at->log_start.value()));
+    const uint64_t bytes =
+        partition->size_bytes() + cluster_.archive().bytes_between(place, at->log_start, at->local_start);
+    if (topic.keeps_all() || bytes < must_stay) {
+      violation("retention leaves what it must",
+                here + ": " + std::to_string(bytes) + " bytes from offset " + std::to_string(at->log_start.value()));
     }
   }
   seen.log_start = at->log_start;
   seen.log_end = at->log_end;
   seen.led = led;
-  const auto span = static_cast<uint64_t>(at->high_watermark.value() - at->log_start.value());
+  const auto span = static_cast<uint64_t>(at->high_watermark.value() - at->local_start.value());
   if (span > 0 && place.first != metadata::kOffsetsTopic) {
-    read(node, place, at->log_start.value() + static_cast<int64_t>(cluster_.world().random.below(span)), 1000);
+    read(node, place, at->local_start.value() + static_cast<int64_t>(cluster_.world().random.below(span)), 1000);
   }
 }
 
@@ -221,7 +224,7 @@ void Checks::look_at_in_sync_set(const Place& place) {
 // True if all records below the high watermark can be read. Damage above it does not count.
 bool Checks::is_readable(SimNode& node, const Place& place) {
   const auto at = node.find(place.first, place.second)->offsets_of_log();
-  int64_t from = at->log_start.value();
+  int64_t from = at->local_start.value();
   while (from < at->high_watermark.value()) {
     const int64_t end = read(node, place, from, kReadBytesMax).end;
     if (end <= from) return false;
@@ -300,7 +303,9 @@ void Checks::compare_replicas(const SimTopic& topic, const Place& place) {
 std::map<int64_t, Stored> Checks::content_of(SimNode& node, const Place& place) {
   const auto at = node.find(place.first, place.second)->offsets_of_log();
   std::map<int64_t, Stored> content;
-  for (int64_t from = at->log_start.value(); from < at->log_end.value();) {
+  const auto& uploaded = cluster_.archive().records(place);
+  content.insert(uploaded.lower_bound(at->log_start.value()), uploaded.lower_bound(at->local_start.value()));
+  for (int64_t from = at->local_start.value(); from < at->log_end.value();) {
     const StoredRange some = read(node, place, from, kReadBytesMax);
     if (some.end == from) break;
     for (const Stored& stored : some.records) content.emplace(stored.offset, stored);

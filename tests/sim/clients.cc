@@ -7,6 +7,7 @@
 #include "tests/sim/faults.h"
 #include "tests/sim/group_member.h"
 #include "tests/sim/group_truth.h"
+#include "tests/sim/history_client.h"
 #include "tests/sim/ledger.h"
 #include "tests/sim/offsets_watcher.h"
 #include "tests/sim/passing_client.h"
@@ -194,6 +195,8 @@ Clients::Clients(Cluster& cluster)
       }
       readers_.push_back(
           std::make_unique<Reader>(cluster, place, "reader-" + std::to_string(readers_.size()), kReadPauseMax));
+      if (cluster.scope().has_tiers && topic.can_be_tiered())
+        history_clients_.push_back(std::make_unique<HistoryClient>(cluster, place));
     }
   }
   const auto add = [this](const SimGroup& group, std::optional<GroupMember::Instance> instance) {
@@ -216,6 +219,7 @@ std::string Clients::unfinished_checks() const {
   if (passing_ != nullptr && !passing_->is_content()) words += "topics that were made again:" + passing_->wrong();
   if (ledger_ != nullptr && !ledger_->is_content()) words += "transactions:" + ledger_->wrong();
   if (crew_ != nullptr) words += crew_->unfinished();
+  for (const auto& client : history_clients_) words += client->unfinished();
   return words;
 }
 
@@ -236,6 +240,7 @@ void Clients::create_topics() {
     set("min.insync.replicas", std::to_string(topic.min_insync));
     set("segment.ms", "1500");
     if (topic.elects_uncleanly) set("unclean.leader.election.enable", "true");
+    if (topic.is_tiered_later) set("remote.storage.enable", "false");
     if (topic.flushed) set("flush.messages", "1");
     if (topic.retention_bytes >= 0) set("retention.bytes", std::to_string(topic.retention_bytes));
     if (topic.retention_ms >= 0) set("retention.ms", std::to_string(topic.retention_ms));
@@ -275,6 +280,7 @@ void Clients::begin() {
   cluster_.world().trace.line("the topics are there");
   for (const auto& producer : producers_) producer->start();
   for (const auto& reader : readers_) reader->start(0);
+  for (const auto& client : history_clients_) client->start();
   for (const auto& member : members_) member->start();
   for (const SimGroup& group : groups_) {
     for (const auto& node : cluster_.nodes()) {
@@ -345,6 +351,9 @@ void Clients::given_up(const Place& place, int64_t from) {
   for (const auto& reader : readers_) {
     if (reader->place() == place) reader->given_up(from);
   }
+  for (const auto& client : history_clients_) {
+    if (client->reader().place() == place) client->reader().given_up(from);
+  }
   for (const auto& member : members_) member->given_up(place, from);
   if (place.first != metadata::kOffsetsTopic) return;
   for (const SimGroup& group : groups_) {
@@ -357,6 +366,7 @@ void Clients::lose(BrokerId broker, bool silently) {
   admin_.lose(broker, silently);
   for (const auto& producer : producers_) producer->lose(broker, silently);
   for (const auto& reader : readers_) reader->lose(broker, silently);
+  for (const auto& client : history_clients_) client->lose(broker, silently);
   for (const auto& member : members_) member->lose(broker, silently);
   for (const auto& watcher : watchers_) watcher->lose(broker, silently);
   if (passing_) passing_->lose(broker, silently);

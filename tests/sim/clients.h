@@ -18,6 +18,7 @@ class Cluster;
 class Crew;
 class GroupMember;
 class GroupTruth;
+class HistoryClient;
 class Ledger;
 class OffsetsWatcher;
 class PassingClient;
@@ -103,6 +104,7 @@ class Clients {
   bool has_topics_ = false;
   std::vector<std::unique_ptr<Producer>> producers_;
   std::vector<std::unique_ptr<Reader>> readers_;
+  std::vector<std::unique_ptr<HistoryClient>> history_clients_;
   const std::vector<SimGroup> groups_;
   const std::unique_ptr<GroupTruth> group_truth_;
   std::vector<std::unique_ptr<GroupMember>> members_;

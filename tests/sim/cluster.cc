@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "tests/sim/archive.h"
 #include "tests/sim/bit_rot.h"
 #include "tests/sim/broker_configs.h"
 #include "tests/sim/checks.h"
@@ -9,6 +10,7 @@
 #include "tests/sim/faults.h"
 #include "tests/sim/record_ages.h"
 #include "tests/sim/sim_operator.h"
+#include "tests/sim/tier_checks.h"
 #include "tests/sim/unclean_elections.h"
 
 #include "broker/protocol/hash.h"
@@ -54,6 +56,8 @@ Cluster::Cluster(uint64_t seed, bool print, Scope scope) : world_(seed, print), 
     plain.min_insync = 1;
     plain.elects_uncleanly = true;
   }
+  archive_ = std::make_unique<Archive>(*this);
+  if (scope.has_tiers) add_tiers();
   const int32_t first = scope.is_operated ? 0 : 1;  // pods count from 0
   const int32_t count = scope.is_operated ? kBrokersMax : static_cast<int32_t>(3 + world_.random.below(3));
   std::vector<BrokerId> voters;
@@ -79,6 +83,20 @@ Cluster::Cluster(uint64_t seed, bool print, Scope scope) : world_(seed, print), 
 
 Cluster::~Cluster() = default;
 
+// The brokers tier every new topic that is not compacted, including those of the other scenarios.
+void Cluster::add_tiers() {
+  world_.bucket = std::make_unique<objects::SimBucket>(world_.scheduler);
+  world_.bucket->page_size = 20;
+  world_.bucket_config = tiers_config(world_.random);
+  tier_checks_ = std::make_unique<TierChecks>(*this);
+  topics_.push_back({.name = "trimmed", .partitions = 1, .is_trimmed = true});
+  for (SimTopic& topic : topics_) {
+    topic.is_tiered_later = topic.can_be_tiered() && world_.random.chance(4);
+    // With the lower limit, retention overtakes the uploads. With the higher one, it removes pages of the manifest.
+    if (topic.retention_bytes >= 0 && !world_.random.chance(3)) topic.retention_bytes *= 10;
+  }
+}
+
 void Cluster::see(BrokerId broker, const metadata::ImagePointer& image) {
   checks_->image_seen(broker, *image);
   if (image->applied > newest_->applied) newest_changes(image);
@@ -87,6 +105,7 @@ void Cluster::see(BrokerId broker, const metadata::ImagePointer& image) {
 
 void Cluster::newest_changes(const metadata::ImagePointer& image) {
   note_moves(*image);
+  if (scope_.has_tiers) archive_->image_changed(*newest_, *image);
   unclean_elections_->image_changed(*newest_, *image);
   newest_ = image;
   for (const auto& node : nodes_) {
@@ -216,6 +235,7 @@ Outcome Cluster::run() {
   const std::function<void()> look = [this, &look] {
     checks_->look();
     record_ages_->look();
+    if (tier_checks_) tier_checks_->look();
     world_.later(within(5, 20), look);
   };
   look();
@@ -268,6 +288,7 @@ Outcome Cluster::run() {
     checks_->compare_replicas();
     clients_->compare_newest();
   }
+  if (!trace.failed_check() && tier_checks_) see_bucket_settle();
   trace.count("records acknowledged by all", truth_.acked());
   trace.line("the end, " + std::to_string(world_.scheduler.random().next()));
   return {.seed = seed_,
@@ -303,6 +324,16 @@ void Cluster::see_balancer_rest() {
     if (has_moved || !is_judging) active = world_.clock.now();
   }
   world_.trace.count("moves of the last balancer", moves);
+}
+
+void Cluster::see_bucket_settle() {
+  const TimePoint deadline = world_.clock.now() + kSettlingMax;
+  while (!world_.trace.failed_check()) {
+    const std::string unfinished = tier_checks_->unfinished();
+    if (unfinished.empty()) return archive_->verify();
+    if (world_.clock.now() > deadline) return world_.trace.violation("uploads and deletions catch up", unfinished);
+    run_until([] { return false; }, milliseconds(500));
+  }
 }
 
 void Cluster::see_service_go_on() {

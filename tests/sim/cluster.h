@@ -14,12 +14,14 @@
 
 namespace millrace::sim {
 
+class Archive;
 class Clients;
 class Faults;
 class RecordAges;
 class Checks;
 class BitRot;
 class SimOperator;
+class TierChecks;
 class UncleanElections;
 
 // A topic of the run, and what its configuration promises.
@@ -35,10 +37,14 @@ struct SimTopic {
   bool keeps_tombstones = false;  // longer than a run lasts
   int64_t retention_bytes = -1;   // -1: all is kept
   int64_t retention_ms = -1;      // likewise, but for records of the last week
+  bool is_trimmed = false;        // a client sends DeleteRecords
+  bool is_tiered_later = false;   // when it already has records
 
   // Acknowledges by all while one machine has failed.
   bool survives_one() const { return replication > std::min<int>(min_insync, replication); }
-  bool keeps_all() const { return retention_bytes < 0 && retention_ms < 0; }
+  bool has_retention() const { return retention_bytes >= 0 || retention_ms >= 0; }
+  bool keeps_all() const { return !has_retention() && !is_trimmed; }
+  bool can_be_tiered() const { return !is_compacted && !is_internal(); }
   bool is_internal() const { return name == metadata::kOffsetsTopic; }  // groups' records, which no client reads
 };
 
@@ -91,6 +97,7 @@ class Cluster {
   SimNode* controller();
   void cut_clients(BrokerId broker, bool silently);  // off that broker
   Faults& faults() { return *faults_; }
+  Archive& archive() { return *archive_; }
   BitRot& bit_rot() { return *bit_rot_; }
   // The machine of a broker works again; whoever runs the brokers starts it.
   void revive(SimNode& node);
@@ -112,7 +119,9 @@ class Cluster {
  private:
   bool run_until(const std::function<bool()>& done, Duration limit);
   void see(BrokerId broker, const metadata::ImagePointer& image);
+  void add_tiers();
   void see_balancer_rest();
+  void see_bucket_settle();
   void see_service_go_on();  // while one machine has failed
   void newest_changes(const metadata::ImagePointer& image);
   void note_moves(const metadata::ClusterImage& now);
@@ -134,6 +143,8 @@ class Cluster {
   std::unique_ptr<UncleanElections> unclean_elections_;
   std::unique_ptr<BitRot> bit_rot_;
   std::unique_ptr<RecordAges> record_ages_;
+  std::unique_ptr<Archive> archive_;
+  std::unique_ptr<TierChecks> tier_checks_;  // null in a run without tiers
   std::vector<std::unique_ptr<SimNode>> nodes_;
   std::unique_ptr<SimOperator> operator_;
   bool is_healed_ = false, is_draining_ = false;

@@ -29,6 +29,10 @@ void Faults::begin() {
   has_begun_ = true;
   next();
   knock();
+  if (cluster_.scope().has_tiers) next_of_bucket();
+  for (const SimTopic& topic : cluster_.topics()) {
+    if (topic.is_tiered_later) enable_tiering(topic.name, cluster_.within(2000, 10'000));
+  }
 }
 
 // Simulates the product's GoneWatch. A machine refuses connections if it runs and its broker's process has died.
@@ -354,6 +358,7 @@ void Faults::end() {
     for (const auto& b : cluster_.nodes()) mend(*a, *b);
   }
   keep_running();
+  if (cluster_.scope().has_tiers) repair_bucket();
   if (cluster_.scope().changes_minimum) restore_minimum();
 }
 

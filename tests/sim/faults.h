@@ -74,6 +74,11 @@ class Faults {
   void change_voters();
   void make_or_delete_topic();
   void keep_running();
+  void next_of_bucket();
+  void disturb_bucket();
+  void cut_off_bucket(SimNode& node);
+  void repair_bucket();
+  void enable_tiering(const std::string& topic, Duration after);
 
   Cluster& cluster_;
   // Much goes wrong by chance; nothing does, and who has ended is started again; one machine has failed.

@@ -21,7 +21,7 @@ using std::chrono::milliseconds;
 constexpr int16_t kCreateVersion = 5;
 constexpr milliseconds kLookAgainAfter{200};
 
-std::string to_string(const Ledger::Transaction& transaction) {
+std::string words_for(const Ledger::Transaction& transaction) {
   return std::to_string(transaction.first) + ":" + std::to_string(transaction.second);
 }
 
@@ -136,7 +136,7 @@ void Ledger::take_records(int32_t partition, const Bytes& batch, int64_t from) {
     if (record.offset.value() < from) continue;
     const Value value = Value::parse(std::string(record.value->text()));
     const Transaction transaction{value.producer, value.number};
-    const std::string here = to_string(transaction) + " in partition " + std::to_string(partition);
+    const std::string here = words_for(transaction) + " in partition " + std::to_string(partition);
     if (!there_.at(static_cast<size_t>(partition)).insert(transaction).second) {
       cluster_.world().trace.violation("a transaction writes once", here);
     }
@@ -151,10 +151,10 @@ void Ledger::compare() {
   for (const auto& [transaction, fate] : fates_) {
     const bool is_first = there_[0].contains(transaction);
     if (is_first != there_[1].contains(transaction)) {
-      return cluster_.world().trace.violation("a transaction commits everywhere or nowhere", to_string(transaction));
+      return cluster_.world().trace.violation("a transaction commits everywhere or nowhere", words_for(transaction));
     }
     if (fate == Fate::committed && !is_first) {
-      return cluster_.world().trace.violation("no committed transaction is lost", to_string(transaction));
+      return cluster_.world().trace.violation("no committed transaction is lost", words_for(transaction));
     }
   }
   look_at_offsets(0);

@@ -53,6 +53,7 @@ void Reader::step() {
   partition.partition_max_bytes =
       cluster_.is_draining() ? 1 << 18 : static_cast<int32_t>(200 + cluster_.world().random.below(4000));
   const BrokerId broker = cluster_.replica_for(place_);
+  asks_for_evicted_ = has_evicted_position(broker);
   client_.call(broker, kFetchVersion, request, kPatience,
                [this, broker, spell = spell_](const Result<protocol::FetchResponse>& response) {
                  if (spell != spell_) return;
@@ -72,8 +73,19 @@ Duration Reader::answered(const Result<protocol::FetchResponse>& response, Broke
   return Duration(1 + static_cast<int64_t>(cluster_.world().random.below(static_cast<uint64_t>(pause_max_.count()))));
 }
 
+bool Reader::has_evicted_position(BrokerId broker) const {
+  const auto replica = cluster_.scope().has_tiers ? cluster_.node(broker).find(place_.first, place_.second) : nullptr;
+  const auto at = replica ? replica->offsets_of_log() : Errc::not_found;
+  return at && at->log_start.value() <= position_ && position_ < at->local_start.value();
+}
+
 // Retention may have deleted the next record. The reader then continues with the oldest one.
 void Reader::is_out_of_range(BrokerId broker) {
+  if (asks_for_evicted_ && has_evicted_position(broker)) {
+    return cluster_.world().trace.violation(
+        "evicted records are in range",
+        name_ + " at offset " + std::to_string(position_) + " of broker " + std::to_string(broker.value()));
+  }
   if (!cluster_.leads_now(broker, place_)) return;
   const auto at = cluster_.node(broker).find(place_.first, place_.second)->offsets_of_log();
   if (!at) return;

@@ -30,6 +30,7 @@ class Reader {
   void step();
   Duration answered(const Result<protocol::FetchResponse>& response, BrokerId broker);  // when to ask again
   void is_out_of_range(BrokerId broker);
+  bool has_evicted_position(BrokerId broker) const;
   void took(const Bytes& batches, BrokerId broker);
 
   Cluster& cluster_;
@@ -40,6 +41,7 @@ class Reader {
   const bool is_compacted_;
   int64_t position_ = 0;
   bool is_reading_ = false;
+  bool asks_for_evicted_ = false;          // when it sent the request
   bool may_be_beyond_ = false;             // it began behind records that may have been given up
   std::map<std::string, int64_t> newest_;  // offset of the last record of each key, of a compacted topic
   uint64_t spell_ = 0;                     // from a start to a stop; what belongs to another one is of no interest

@@ -30,6 +30,7 @@ constexpr Part kParts[] = {
     {"--many-producers", &Scope::has_many_producers, "more producers than a partition remembers"},
     {"--unopened-logs", &Scope::has_unopened_logs, "logs that their brokers cannot open"},
     {"--balancer", &Scope::has_balancer, "a balancer that moves leaders and replicas within seconds"},
+    {"--tiers", &Scope::has_tiers, "tiered storage in a bucket that fails"},
 };
 
 // Parts that no run has together.

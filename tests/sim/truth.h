@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <string>
@@ -84,6 +85,9 @@ class Truth {
   // it knows nothing and, as Kafka's brokers, takes what they send again for new once it leads.
   void started_over(const Place& place, int64_t at);
   bool may_be_forgotten(const Place& place, const Value& value) const;
+  // A client is about to send DeleteRecords.
+  void allow_deletion(const Place& place, int64_t below) { deletable_[place] = std::max(deletable_[place], below); }
+  int64_t deletable_below(const Place& place) { return deletable_[place]; }
   // `content` is all of a replica; retention may have taken what was below `from`.
   void expect_all_acknowledged_in(const Place& place, const std::map<int64_t, Stored>& content, int64_t from,
                                   const std::string& where);
@@ -99,6 +103,7 @@ class Truth {
   std::map<std::pair<Place, Value>, int64_t> offsets_;
   std::map<Place, int64_t> known_from_;  // by every replica
   std::map<std::pair<Place, Value>, int64_t> acked_;
+  std::map<Place, int64_t> deletable_;
   size_t acked_count_ = 0;  // with those that were given up
   std::map<Place, std::vector<History>> histories_;
   std::map<std::pair<Place, std::string>, std::pair<int64_t, Value>> newest_;  // of each key

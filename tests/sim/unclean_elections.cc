@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "tests/sim/archive.h"
 #include "tests/sim/bit_rot.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/clients.h"
@@ -18,6 +19,26 @@ std::pair<LeaderEpoch, Offset> position_of(const replication::Partition& partiti
   const Result<replication::PartitionOffsets> at = partition.offsets_of_log();
   if (!at) return {kNoLeaderEpoch, Offset{0}};
   return {partition.epoch_at(at->log_start < at->log_end ? at->log_end.previous() : at->log_end), at->log_end};
+}
+
+// No election gives up committed uploads. The new leader's own records count only if they continue those.
+History history_of(Archive& archive, const Place& place, const replication::Partition& leader,
+                   const replication::PartitionOffsets& at) {
+  const metadata::RemoteLog remote = archive.remote_log(place);
+  const bool continues = remote.end() <= at.log_start ||
+                         (remote.end() <= at.log_end && leader.epoch_at(remote.end().previous()) == remote.last_epoch);
+  History history{
+      .epoch = leader.leader_epoch().value(), .end = (continues ? at.log_end : remote.end()).value(), .epochs = {}};
+  const auto add = [&history](int64_t offset, int32_t epoch) {
+    if (history.epochs.empty() || history.epochs.rbegin()->second != epoch) history.epochs.emplace(offset, epoch);
+  };
+  for (const auto& [offset, stored] : archive.records(place)) {
+    if (Offset{offset} >= std::max(at.log_start, remote.start)) add(offset, stored.epoch);
+  }
+  for (int64_t offset = std::max(at.log_start, remote.end()).value(); offset < history.end; ++offset) {
+    add(offset, leader.epoch_at(Offset{offset}).value());
+  }
+  return history;
 }
 
 }  // namespace
@@ -64,16 +85,12 @@ void UncleanElections::begin_anew(SimNode& node, const Place& place, const repli
   if (!at) return;
   const bool may_be_short = cluster_.scope().has_unclean_elections;
   if (!may_be_short) expect_longest(node, place, election);
-  History history{.epoch = partition.leader_epoch().value(), .end = at->log_end.value(), .epochs = {}};
-  for (int64_t offset = at->log_start.value(); offset < history.end; ++offset) {
-    const int32_t epoch = partition.epoch_at(Offset{offset}).value();
-    if (history.epochs.empty() || history.epochs.rbegin()->second != epoch) history.epochs.emplace(offset, epoch);
-  }
-  const Truth::GivenUp given_up = cluster_.truth().begin_anew(place, std::move(history));
+  const History history = history_of(cluster_.archive(), place, partition, *at);
+  const Truth::GivenUp given_up = cluster_.truth().begin_anew(place, history);
   Trace& trace = cluster_.world().trace;
   trace.count("elections that may give up records");
   trace.count("acknowledged records that were given up", given_up.acknowledged);
-  trace.line(to_string(place) + " goes on from offset " + std::to_string(at->log_end.value()) + " of " + node.name() +
+  trace.line(to_string(place) + " goes on from offset " + std::to_string(history.end) + " of " + node.name() +
              ", without " + std::to_string(given_up.acknowledged) + " acknowledged records from offset " +
              std::to_string(given_up.from));
   if (cluster_.topic(place.first).flushed && given_up.acknowledged != 0 && !may_be_short) {

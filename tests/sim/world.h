@@ -5,10 +5,12 @@
 #include "tests/sim/links.h"
 #include "tests/sim/trace.h"
 
+#include "broker/base/config_table.h"
 #include "broker/io/sim/sim_clock.h"
 #include "broker/io/sim/sim_event_loop.h"
 #include "broker/io/sim/sim_network.h"
 #include "broker/io/sim/sim_random.h"
+#include "broker/objects/sim/sim_store.h"
 #include "broker/replication/links/sim_peer_network_test_support.h"
 
 namespace millrace::sim {
@@ -33,6 +35,9 @@ struct World {
   replication::testing::SimPeerNetwork peers;
   Trace trace;
   std::unique_ptr<io::sim::SimEventLoop> timers;  // of what belongs to no machine
+  std::unique_ptr<objects::SimBucket> bucket;     // null in a run without tiers
+  ConfigValues bucket_config;                     // what all brokers add to their configuration in order to use it
+  std::string bucket_folder;                      // the prefix of the cluster's keys
 
   // Between two steps, when nothing of any broker runs: brokers start, stop and crash there. May be called anywhere.
   void later(Duration delay, std::function<void()> action) {
