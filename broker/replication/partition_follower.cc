@@ -85,8 +85,10 @@ Result<storage::AppendInfo> append_replicated(storage::Log& log, const Bytes& ba
   if (start == log.log_end() && batches.size() >= protocol::kBatchHeaderBytes) {
     const protocol::BatchHeader first = protocol::BatchHeader::decode(batches.data());
     if (first.base_offset < start && first.next_offset() > start) {
-      TRY(log.start_over(first.base_offset));
-      TRY_ASSIGN(const storage::AppendInfo info, log.append_as_follower(batches, epoch));
+      const Status over = log.start_over(first.base_offset);
+      Result<storage::AppendInfo> info = over ? log.append_as_follower(batches, epoch) : over.error();
+      // The log gets its start back after a failure, too.
+      if (log.log_end() < start) TRY(log.start_over(start));
       TRY(log.advance_log_start(start));
       return info;
     }
