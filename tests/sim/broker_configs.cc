@@ -51,7 +51,7 @@ ConfigValues tiers_config(io::sim::SimRandom& random) {
                       {"millrace.tiering.sweep.interval.ms", "3000"}};
   const std::pair<std::string, std::vector<std::string>> kChoices[] = {
       {"millrace.tiering.segment.bytes", {"3000", "6000", "16000"}},
-      {"millrace.tiering.cache.bytes", {"100000", "400000"}},
+      {"millrace.tiering.cache.bytes", {"200000", "1000000"}},
       {"millrace.tiering.interval.ms", {"30", "100", "300"}},
       {"log.local.retention.bytes", {"0", "3000", "30000"}},
       {"log.local.retention.ms", {"500", "4000", "-2"}},

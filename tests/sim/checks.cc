@@ -148,7 +148,9 @@ void Checks::look_at_replica(SimNode& node, const Place& place) {
   const bool is_compacted = cluster_.topic(place.first).is_compacted || cluster_.topic(place.first).is_internal();
   const uint64_t refetches = node.run()->replication_metrics().refetches.value();
   const bool copies_anew = std::exchange(seen.refetches, refetches) < refetches && is_compacted;
-  if (at->high_watermark < seen.high_watermark && !seen.may_be_cut && !may_mend && !copies_anew) {
+  // A skip that fails half way has dropped records, all of which the bucket has.
+  const bool skips = at->log_end < seen.log_end && seen.log_end < cluster_.archive().remote_log(place).end();
+  if (at->high_watermark < seen.high_watermark && !seen.may_be_cut && !may_mend && !copies_anew && !skips) {
     violation("a high watermark does not go back", here + ": " + std::to_string(seen.high_watermark.value()) + " to " +
                                                        std::to_string(at->high_watermark.value()));
   }

@@ -281,8 +281,12 @@ Outcome Cluster::run() {
   }
   is_draining_ = true;
   const TimePoint healed = world_.clock.now();
-  if (!run_until([this] { return is_settled() && checks_->are_mended(); }, kSettlingMax))
-    trace.violation("progress after repair", describe());
+  const auto has_settled = [this, next = healed]() mutable {
+    if (world_.clock.now() < next) return false;  // a check after every step would take most of the run's time
+    next = world_.clock.now() + milliseconds(10);
+    return is_settled() && checks_->are_mended();
+  };
+  if (!run_until(has_settled, kSettlingMax)) trace.violation("progress after repair", describe());
   if (!trace.failed_check()) {
     trace.line("settled after " + std::to_string((world_.clock.now() - healed).count() / 1'000'000) + " ms");
     checks_->compare_replicas();

@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <set>
 
+#include "tests/sim/archive.h"
 #include "tests/sim/cluster.h"
 
 #include "broker/protocol/messages/find_coordinator.h"
@@ -162,7 +163,10 @@ void PassingClient::read_from(int64_t offset, size_t which) {
                  }
                  const int64_t next = look_at(name, answer.records, offset);
                  if (next > offset && next < answer.high_watermark) return read_from(next, which);
-                 if (has_more(name, answer.high_watermark)) {
+                 const auto remote_end = cluster_.archive().remote_log({name, 0}).end();
+                 if (next == offset && offset < remote_end.value()) {
+                   found_ += " reading " + name + " waits for the bucket;";
+                 } else if (has_more(name, answer.high_watermark)) {
                    found_ += " the high watermark of " + name + " is below the end of its log;";
                  } else {
                    look_for_lost(name);

@@ -70,6 +70,7 @@ Duration Reader::answered(const Result<protocol::FetchResponse>& response, Broke
   if (answer.error_code == protocol::wire(ErrorCode::offset_out_of_range)) is_out_of_range(broker);
   if (answer.error_code != 0) return kAfterError;
   if (answer.records.is_bytes()) took(answer.records.bytes(), broker);
+  if (asks_for_evicted_ && cluster_.is_draining()) return {};  // a response has only one small block
   return Duration(1 + static_cast<int64_t>(cluster_.world().random.below(static_cast<uint64_t>(pause_max_.count()))));
 }
 
