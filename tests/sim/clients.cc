@@ -168,9 +168,15 @@ void Producer::answered(size_t which, int16_t error, int64_t offset, BrokerId br
 }
 
 void Producer::flight_ended() {
+  // With tiers, some producers repeat their batches for so long that only the bucket has them.
+  const SimTopic& topic = cluster_.topic(place_.first);
+  const bool repeats =
+      cluster_.scope().has_tiers && topic.can_be_tiered() && topic.keeps_all() && all_ && number_ % 2 == 0;
+  if (repeats && !lost_ && !cluster_.is_healed() && !cluster_.world().random.chance(40))
+    return again(cluster_.within(100, 400));
   batches_.erase(batches_.begin(), batches_.begin() + static_cast<ptrdiff_t>(acked_));
   if (lost_) cluster_.world().trace.count("producers that the leader has forgotten");
-  if (lost_ || (batches_.empty() && cluster_.topic(place_.first).has_many_producers)) {
+  if (lost_ || (batches_.empty() && topic.has_many_producers)) {
     batches_.clear();
     id_ = -1;
     next_sequence_ = 0;
