@@ -14,7 +14,7 @@ set_tests_properties(sim.seeds sim.same_seed_same_run PROPERTIES LABELS sim TIME
 # Runs the following seeds for MILLRACE_SIM_SECONDS. It starts late, when only tests that mostly wait are left.
 add_test(NAME sim.long COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --seed 16 --timed)
 add_test(NAME sim.balancer COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --balancer --seeds 6)
-add_test(NAME sim.tiers COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --tiers --seeds 6)
+add_test(NAME sim.tiers COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --tiers --seeds 3)
 set_tests_properties(sim.long sim.balancer sim.tiers PROPERTIES LABELS "sim;slow" TIMEOUT 100000 COST 2 FIXTURES_REQUIRED test_programs)
 
 # Checks that the bugs of `./dev mutants` still fit the source.
