@@ -159,7 +159,9 @@ void Checks::look_at_replica(SimNode& node, const Place& place) {
   const LeaderEpoch led = partition->leader() == node.id() ? partition->leader_epoch() : kNoLeaderEpoch;
   const SimTopic& topic = cluster_.topic(place.first);
   const auto must_stay = static_cast<uint64_t>(std::max<int64_t>(topic.retention_bytes, 0));
-  if (at->log_start > seen.log_start && led != kNoLeaderEpoch && led == seen.led) {
+  // A former leader's retention may have counted records that were truncated since.
+  if (led != seen.led) seen.inherited_start = cluster_.archive().remote_log(place).start;
+  if (at->log_start > std::max(seen.log_start, seen.inherited_start) && led != kNoLeaderEpoch && led == seen.led) {
     cluster_.world().trace.count("times that retention took segments");
     const uint64_t bytes =
         partition->size_bytes() + cluster_.archive().bytes_between(place, at->log_start, at->local_start);

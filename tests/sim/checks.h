@@ -59,6 +59,7 @@ class Checks {
     Offset high_watermark{0};
     Offset log_start{0}, log_end{0};
     LeaderEpoch led = kNoLeaderEpoch;  // in which it was the leader
+    Offset inherited_start{0};         // of the bucket, when it began to lead
     uint64_t refetches = 0;            // of its broker
     bool may_be_cut = false;           // whatever it has shown, until it is in sync again
   };
