@@ -197,7 +197,7 @@ class Effects(AdminTest):
 
     def test_a_property_without_effect_is_named_once_and_described_as_such(self):
         topic = self.topic(preallocate="false")
-        for kind, resource, name in ((TOPIC, topic, "local.retention.ms"), (GROUP, "g", "share.delivery.count.limit"),
+        for kind, resource, name in ((TOPIC, topic, "message.format.version"), (GROUP, "g", "share.delivery.count.limit"),
                                      (BROKER, "", "background.threads"), (BROKER, "0", "num.replica.fetchers")):
             for value in (7, 8):
                 self.set(kind, resource, {name: value})
