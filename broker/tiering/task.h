@@ -142,8 +142,10 @@ class TaskSet {
 #define CO_TRY(expression)                                      \
   auto MILLRACE_CONCAT(millrace_try_, __LINE__) = (expression); \
   if (!MILLRACE_CONCAT(millrace_try_, __LINE__)) co_return MILLRACE_CONCAT(millrace_try_, __LINE__).error()
+// NOLINTBEGIN(bugprone-macro-parentheses): a declaration cannot be in parentheses
 #define CO_TRY_ASSIGN(declaration, expression) \
   CO_TRY(expression);                          \
   declaration = std::move(MILLRACE_CONCAT(millrace_try_, __LINE__)).value()
+// NOLINTEND(bugprone-macro-parentheses)
 
 }  // namespace millrace::tiering

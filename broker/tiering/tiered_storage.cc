@@ -195,9 +195,9 @@ Task<Status> TieredStorage::verify_manifest(RemoteLog log, Offset at) {
 
 Task<bool> TieredStorage::take_step(Led& led) {
   const Result<TierState> state = led.partition->tier_state();
-  if (!state || state->role == TierState::Role::follows || !led_.contains(state->remote.id) ||
-      &led_[state->remote.id] != &led)
-    co_return false;
+  if (!state || state->role == TierState::Role::follows) co_return false;
+  const auto current = led_.find(state->remote.id);
+  if (current == led_.end() || &current->second != &led) co_return false;  // the topic has a new tier ID
   const Step step = step_for(led, *state);
   if (step == Step::none || step == Step::upload) led.checks_retention = false;
   Uploader::Job job{.partition = *led.partition,
@@ -232,8 +232,8 @@ void TieredStorage::note_failure(Led& led, Step step, const Error& why) {
   led.retry_at = context_.clock->now() + interval_ * (1 << std::min(led.failures, kBackoffDoublingsMax));
   if (is_damage(why)) ++led.damaged_steps;
   if (++led.failures < kFailuresToReport) return;
-  if (led.damaged_steps > kFailuresToRebuild && is_damage(why) && step != Step::rebuild)
-    return;  // the rebuild says more
+  // The failure of a rebuild names the lost offsets, so it stays.
+  if (led.damaged_steps > kFailuresToRebuild && is_damage(why) && step != Step::rebuild) return;
   led.problem = std::string(verb_of(step)) + " " + words_for(*led.partition) + ": " +
                 (why.context.empty() ? why.to_string() : why.context);
 }

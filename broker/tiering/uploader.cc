@@ -54,9 +54,8 @@ Step next_step(const TierState& state, Timestamp now_ms, bool checks_retention) 
   if (state.role == TierState::Role::behind_bucket) return Step::continue_from_bucket;
   if (upload_start(state) < state.local_start) return Step::rebuild;  // the metadata log has lost commits
   const RemoteLog& remote = state.remote;
-  if (!remote.empty() &&
-      (remote.start < state.log_start || (checks_retention && expiry_of(state, now_ms)(remote.oldest))))
-    return Step::expire;
+  const bool has_expired = checks_retention && expiry_of(state, now_ms)(remote.oldest);
+  if (!remote.empty() && (has_expired || remote.start < state.log_start)) return Step::expire;
   return upload_start(state) < state.uploadable_to ? Step::upload : Step::none;
 }
 
@@ -68,8 +67,8 @@ Task<Status> Uploader::run(Step step, Job& job) {
   Result<RemoteLog> next = prepared ? Result<RemoteLog>(job.state.remote) : prepared.error();
   if (prepared) next = co_await revision.finish(job.state.log_start);
   if (!next) {
-    if (step != Step::rebuild)
-      job.needs_sweep |= !collector_.discard(revision.written());  // the next rebuild uses them
+    // The next rebuild uses what a failed one has uploaded.
+    if (step != Step::rebuild) job.needs_sweep |= !collector_.discard(revision.written());
     co_return next.error();
   }
   const Status committed = co_await commit(job, *next);
