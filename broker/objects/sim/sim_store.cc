@@ -57,18 +57,18 @@ class SimBucket::Connection final : public ObjectStore {
     const Duration latency = bucket_.between(bucket_.faults.latency_min, bucket_.faults.latency_max);
     const Duration way_back = bucket_.between({}, latency);
     auto arrive = [&bucket = bucket_, state = state_, id, result, effect, way_back] {
-      const BucketFaults& faults = bucket.faults;
+      const BucketFaults& present = bucket.faults;
       bucket.loop_->run_after(way_back, [state, id] {
         if (const auto callback = state->callbacks.extract(id)) callback.mapped()();
       });
-      if (faults.outage || state->outage || bucket.strikes(faults.error)) return;
-      if (bucket.strikes(faults.late_effect)) {
-        bucket.loop_->run_after(way_back + bucket.between({}, faults.lateness_max),
+      if (present.outage || state->outage || bucket.strikes(present.error)) return;
+      if (bucket.strikes(present.late_effect)) {
+        bucket.loop_->run_after(way_back + bucket.between({}, present.lateness_max),
                                 [&bucket, effect] { (void)effect(bucket); });
         return;
       }
       Result<T> answer = effect(bucket);
-      if (!bucket.strikes(faults.lost_answer)) *result = std::move(answer);
+      if (!bucket.strikes(present.lost_answer)) *result = std::move(answer);
     };
     // Only a loop itself may set its timers, and the caller runs on another one.
     bucket_.loop_->post([&loop = *bucket_.loop_, way = latency - way_back, arrive] { loop.run_after(way, arrive); });
