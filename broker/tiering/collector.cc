@@ -23,8 +23,10 @@ bool Collector::discard(const std::vector<std::string>& keys) {
   return true;
 }
 
-void Collector::spare(const RemoteLogId& log) {
-  std::erase_if(pending_, [prefix = log_prefix(log)](const Pending& one) { return one.key.starts_with(prefix); });
+void Collector::spare(const RemoteLogId& log, Offset from) {
+  std::erase_if(pending_, [&, prefix = log_prefix(log)](const Pending& one) {
+    return one.key.starts_with(prefix) && parse_key(log, one.key).value_or(ObjectName()).end > from;
+  });
   if (sweeping_ == log) sweeping_.reset();
 }
 
@@ -75,13 +77,14 @@ Task<Result<bool>> Collector::is_listed(const RemoteLog& log, ObjectName name) {
   co_return name.id == log.manifest || std::any_of(manifest->pages.begin(), manifest->pages.end(), is_live_page);
 }
 
-Task<Status> Collector::sweep(RemoteLog log) {
+Task<Status> Collector::sweep(RemoteLog log, Offset& lost_to) {
+  lost_to = log.end();
   sweeping_ = log.id;
   ManifestPointer manifest;  // A long sweep outlasts the object, because uploads go on.
   if (!log.empty()) {
     CO_TRY_ASSIGN(manifest, co_await manifests_.load(log.id, log.manifest));
   }
-  int64_t missing = log.end().value() - log.all.base.value();  // offsets
+  Offset seen_to = log.all.base, gap_end = kNoOffset;
   std::string page;
   do {
     CO_TRY_ASSIGN(const objects::Listing listing, co_await bucket_.list(log_prefix(log.id), page));
@@ -92,14 +95,14 @@ Task<Status> Collector::sweep(RemoteLog log) {
       if (!name || name->id.sequence > log.sequence) continue;
       CO_TRY_ASSIGN(const bool is_needed, co_await is_listed(log, *name));
       if (!is_needed) orphans.push_back(entry.key);
-      if (is_needed) missing -= name->end.value() - name->base.value();
+      if (is_needed && name->has_records && std::exchange(seen_to, name->end) != name->base) gap_end = name->base;
     }
     if (!sweeping_ || !ownership_.may_delete() || !discard(orphans)) co_return Errc::overloaded;
     page = listing.next_page;
   } while (!page.empty());
-  if (missing != 0)
-    co_return Error{Errc::not_found, "objects with " + std::to_string(missing) + " of its offsets are missing"};
-  co_return ok();
+  if (seen_to == log.end()) lost_to = gap_end;
+  if (lost_to == kNoOffset) co_return ok();
+  co_return Error{Errc::not_found, "objects before offset " + std::to_string(lost_to.value()) + " are missing"};
 }
 
 Task<bool> Collector::empty_tier(Uuid tier) {

@@ -23,11 +23,13 @@ class Collector {
   // many are waiting. A sweep finds those again, and also those that were waiting when the broker stopped.
   bool discard(const std::vector<std::string>& keys);
   // Cancels the deletions and the sweep of a log whose manifest is being rebuilt from whatever objects it has.
-  void spare(const RemoteLogId& log);
+  // Objects that end by `from` are still deleted.
+  void spare(const RemoteLogId& log, Offset from);
   // Discards the objects that `log` does not list and that no later commit can list, because they were written for an
   // earlier one. Call it for one log at a time. Errors: overloaded if it has ended early; not_found if a listed object
   // is missing.
-  Task<Status> sweep(RemoteLog log);
+  // After damage, `lost_to` is the end of the last records that may be affected.
+  Task<Status> sweep(RemoteLog log, Offset& lost_to);
 
   bool can_sweep() const { return ownership_.may_delete() && pending_.size() < kPendingMax / 2; }
   bool has_other_writer() const { return ownership_.has_other_writer(); }

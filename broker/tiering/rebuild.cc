@@ -75,8 +75,11 @@ Task<Result<Offset>> rebuild_manifest(Bucket& bucket, const RebuildRange& range,
     while (next < chain.size() && reads.size() < kParallelReads)
       reads.push_back(bucket.read_entry(range.log.id, chain[next++]));
     Task<Result<ObjectEntry>>& first = reads.front();
-    CO_TRY_ASSIGN(const ObjectEntry object, co_await first);
-    CO_TRY(co_await revision.append(object));
+    const Result<ObjectEntry> object = co_await first;
+    const Offset base = std::max(chain[next - reads.size()].base, range.from);
+    if (!object && is_damage(object.error()) && base >= range.local_start) co_return base;
+    if (!object) co_return object.error();
+    CO_TRY(co_await revision.append(*object));
   }
   co_return chain.empty() ? range.from : chain.back().end;
 }

@@ -37,7 +37,9 @@ bool StoreIdentity::allows_eviction() const {
 
 Task<Done> StoreIdentity::look() {
   const Uuid wanted = store_of(*context_.images->load());
-  const Result<std::set<Uuid>> found = co_await list_or_create(wanted.is_zero());
+  Result<std::set<Uuid>> found = co_await list_or_create(wanted.is_zero());
+  // A bucket that does not exist is no outage.
+  if (!found && found.error().code == Errc::invalid_config && !wanted.is_zero()) found = std::set<Uuid>();
   const Result<Uuid> known = verified();
   if (found || (!known && known.error().code != Errc::cluster_mismatch)) found_ = found;
   if (found) sought_ = wanted;

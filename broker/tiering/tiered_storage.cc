@@ -68,8 +68,11 @@ double TieredStorage::share_to_evict() const {
 
 void TieredStorage::maintain(replication::Partition& partition, const TierState& state, double share) {
   const auto led = led_.find(state.remote.id);
+  const bool may_be_last_copy =
+      led != led_.end() &&
+      (led->second.damaged_steps != 0 || (!led->second.loss.empty() && led->second.lost_to > state.local_start));
   std::optional<uint64_t> bytes;
-  if (identity_.allows_eviction() && (led == led_.end() || led->second.damaged_steps == 0)) {
+  if (identity_.allows_eviction() && !may_be_last_copy) {
     bytes = static_cast<uint64_t>(share * static_cast<double>(state.sizes.uploaded));
   }
   std::vector<std::string> removed;
@@ -114,8 +117,10 @@ void TieredStorage::check_partitions() {
 // Rebuilds alternate with the regular steps, which may work although the bucket has lost records.
 Step TieredStorage::step_for(const Led& led, const TierState& state) const {
   const bool is_damaged = led.damaged_steps >= kFailuresToRebuild && led.failures % 2 == 1;
-  if (state.role == TierState::Role::leads && (is_damaged || led.needs_rebuild)) return Step::rebuild;
-  return next_step(state, context_.clock->wall_ms(), led.checks_retention);
+  const Step regular = next_step(state, context_.clock->wall_ms(), led.checks_retention);
+  // Retention may have to make room for the rebuild.
+  const bool rebuilds = is_damaged || (led.needs_rebuild && regular != Step::expire);
+  return rebuilds && state.role == TierState::Role::leads ? Step::rebuild : regular;
 }
 
 void TieredStorage::plan(const std::shared_ptr<replication::Partition>& partition, const TierState& state) {
@@ -239,7 +244,7 @@ void TieredStorage::note_failure(Led& led, Step step, const Error& why) {
 }
 
 // If objects are missing, a rebuild uploads them again while the disk still has their records.
-void TieredStorage::note_sweep(Led& led, const RemoteLog& swept, const Status& outcome) {
+void TieredStorage::note_sweep(Led& led, const RemoteLog& swept, const Status& outcome, Offset lost_to) {
   if (outcome) return led.loss.clear();
   const metadata::RemoteLogPointer now = led.partition->remote_log();
   if (!is_damage(outcome.error()) || now == nullptr || now->all.base != swept.all.base) {
@@ -249,6 +254,7 @@ void TieredStorage::note_sweep(Led& led, const RemoteLog& swept, const Status& o
   }
   context_.metrics->damaged_reads.add();
   led.loss = "has found damage in " + words_for(*led.partition) + ": " + outcome.error().context;
+  led.lost_to = lost_to;
   led.needs_rebuild = true;
 }
 
@@ -264,8 +270,9 @@ Task<Done> TieredStorage::sweep_partitions() {
       if (!state || step_for(led, *state) == Step::rebuild || !identity_.verified()) continue;
       led.sweep_at = context_.clock->now() + sweep_interval_;
       if (state->remote.sequence == 0) continue;
-      const Status swept = co_await collector_.sweep(state->remote);
-      if (led_.contains(id)) note_sweep(led_[id], state->remote, swept);
+      Offset lost_to;
+      const Status swept = co_await collector_.sweep(state->remote, lost_to);
+      if (led_.contains(id)) note_sweep(led_[id], state->remote, swept, lost_to);
     }
   }
 }

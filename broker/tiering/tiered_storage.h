@@ -35,6 +35,7 @@ class TieredStorage {
     bool waits_for_stable = false;  // due segments cannot be uploaded yet
     std::string loss{};             // what the last sweep has missed
     std::string problem{};
+    Offset lost_to{0};  // while `loss` is set, the disk may have the only copy of the records below it
     TimePoint retry_at{};
     TimePoint sweep_at{};
     TimePoint caught_up_at{};  // when nothing was due, or when an upload has last succeeded
@@ -51,7 +52,7 @@ class TieredStorage {
   Task<Status> verify_manifest(RemoteLog log, Offset at);
   void note_failure(Led& led, Step step, const Error& why);
   Task<Done> sweep_partitions();
-  void note_sweep(Led& led, const RemoteLog& swept, const Status& outcome);
+  void note_sweep(Led& led, const RemoteLog& swept, const Status& outcome, Offset lost_to);
 
   const Context context_;
   const Duration interval_, sweep_interval_;

@@ -176,12 +176,11 @@ Task<Status> Uploader::rebuild(Job& job, Revision& revision) {
     const LeaderEpoch own = job.partition.epoch_at(name.end.previous());
     return name.end <= offsets.log_end && (own == kNoLeaderEpoch || own == name.last_epoch);
   };
-  collector_.spare(range.log.id);
+  collector_.spare(range.log.id, range.from);
   CO_TRY_ASSIGN(const Offset end, co_await rebuild_manifest(bucket_, range, revision));
   if (end >= range.to) co_return ok();
   if (state.stable_to < range.to)
-    co_return Error{Errc::not_found,
-                    "objects are missing; their records are uploaded again when their segment is closed"};
+    co_return Error{Errc::io, "objects are missing; their records are uploaded again when their segment is closed"};
   co_return co_await upload_segments(job, revision, end, range.to);
 }
 

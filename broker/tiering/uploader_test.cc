@@ -273,5 +273,33 @@ TEST_F(UploaderTest, retention_that_is_raised_again_before_its_commit_deletes_no
   EXPECT_EQ(history(), values(0, 20));
 }
 
+TEST_F(UploaderTest, records_that_the_bucket_has_lost_stay_on_disk_until_they_are_uploaded_again) {
+  configure("t", "local.retention.bytes", "-1");
+  upload(21);
+  bucket_.objects.erase(keys(".records")[2]);
+  bucket_.faults.full = true;
+  pass(minutes(11));
+  configure("t", "local.retention.bytes", "0");
+  ASSERT_TRUE(find("t")->delete_records(Offset{4}));
+  pass(minutes(1));
+  EXPECT_EQ(offsets().local_start, Offset{4});
+  EXPECT_EQ(keys(".records").size(), 3U);
+  bucket_.faults.full = false;
+  pass(minutes(1));
+  EXPECT_EQ(offsets().local_start, Offset{20});
+  EXPECT_EQ(history(), values(4, 20));
+}
+
+TEST_F(UploaderTest, a_rebuild_replaces_a_corrupt_object_from_the_disk) {
+  configure("t", "local.retention.bytes", "-1");
+  upload(21);
+  bucket_.objects[keys(".records")[2]] = Bytes::copy_of("other");
+  for (const std::string& key : keys(".manifest")) bucket_.objects.erase(key);
+  restart();
+  produce(4);
+  pass(minutes(1));
+  EXPECT_EQ(history(), values(0, 24));
+}
+
 }  // namespace
 }  // namespace millrace::tiering
