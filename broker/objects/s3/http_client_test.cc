@@ -55,7 +55,8 @@ class HttpClientTest : public testing::Test {
 TEST_F(HttpClientTest, long_or_endless_headers_are_refused) {
   EXPECT_THAT(exchange("HTTP/1.1 503 " + std::string(30'000, 'a') + "\r\n\r\n", ""), testing::EndsWith("too long"));
   std::string headers;
-  while (headers.size() < 10'000) headers += "a: b\r\n";
+  // The lines are long, because the httplib of Debian 13 gives up by itself after 100 of them.
+  while (headers.size() < 10'000) headers += "a: " + std::string(1000, 'b') + "\r\n";
   EXPECT_THAT(exchange("HTTP/1.1 200 OK\r\n", headers), testing::EndsWith("too long"));
 }
 
