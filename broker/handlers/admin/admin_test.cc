@@ -2,6 +2,7 @@
 
 #include "broker/control/controller_proxy.h"
 #include "broker/handlers/admin/admin_test_support.h"
+#include "broker/io/sim/sim_event_loop.h"
 #include "broker/metadata/config/metadata_config.h"
 #include "broker/protocol/error_code.h"
 #include "broker/protocol/messages/alter_configs.h"
@@ -289,7 +290,10 @@ TEST_F(ConfigsTest, a_failed_log_fails_every_resource) {
 }
 
 TEST_F(AdminTest, requests_that_reach_a_former_controller_are_given_back) {
-  control::ControllerHost host({});
+  io::sim::SimClock host_clock;
+  io::sim::SimScheduler host_scheduler(host_clock, 1);
+  const auto host_loop = host_scheduler.make_loop();
+  control::ControllerHost host({.clock = &host_clock, .loop = host_loop.get()});
   control::ControllerClient client({});
   control::ControllerProxy former(&host, client);
   services.controller = &former;
