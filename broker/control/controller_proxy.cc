@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "broker/metadata/commands/recovery_commands.h"
+
 namespace millrace::control {
 
 using metadata::Controller;
@@ -118,6 +120,9 @@ void ControllerProxy::alter_client_quotas(metadata::AlterClientQuotas command,
 }
 void ControllerProxy::change_access(metadata::ChangeAccess command, Done<metadata::AccessReply> done) {
   here(&Controller::change_access, std::move(command), std::move(done));
+}
+void ControllerProxy::change_recovery(metadata::ChangeRecovery command, Done<Unit> done) {
+  here(&Controller::change_recovery, std::move(command), std::move(done));
 }
 void ControllerProxy::register_broker(metadata::RegisterBroker command, Done<metadata::RegisterBrokerReply> done) {
   here(&Controller::register_broker, std::move(command), std::move(done));

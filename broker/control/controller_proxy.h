@@ -26,6 +26,7 @@ class ControllerProxy final : public metadata::Controller {
   void alter_configs(metadata::AlterConfigs command, Done<metadata::AlterConfigsReply> done) override;
   void alter_client_quotas(metadata::AlterClientQuotas command, Done<metadata::AlterClientQuotasReply> done) override;
   void change_access(metadata::ChangeAccess command, Done<metadata::AccessReply> done) override;
+  void change_recovery(metadata::ChangeRecovery command, Done<Unit> done) override;
   void register_broker(metadata::RegisterBroker command, Done<metadata::RegisterBrokerReply> done) override;
   void unregister_broker(metadata::UnregisterBroker command, Done<Unit> done) override;
   void broker_heartbeat(metadata::BrokerHeartbeat command, Done<metadata::BrokerHeartbeatReply> done) override;

@@ -112,6 +112,8 @@ std::span<const Handler> table() {
       on_controller(ApiKey::remove_raft_voter, 0, 0, run_remove_raft_voter),
       Handler{.api = ApiKey::measure_lag, .run = run_measure_lag, .is_private = true},
       Handler{.api = ApiKey::put_user, .run = run_put_user, .on_controller = true, .is_private = true},
+      Handler{.api = ApiKey::manage_trash, .run = run_manage_trash, .on_controller = true, .is_private = true},
+      Handler{.api = ApiKey::manage_backups, .run = run_manage_backups, .on_controller = true, .is_private = true},
   };
   return kTable;
 }
@@ -122,6 +124,7 @@ std::span<const Handler> table_for_brokers() {
       serve(ApiKey::add_partitions_to_txn, 0, 5, run_add_partitions_to_txn),
       serve(ApiKey::write_txn_markers, 1, 2, run_write_txn_markers),
       serve(ApiKey::measure_lag, 0, 0, run_measure_lag),
+      serve(ApiKey::backup_step, 0, 0, run_backup_step),
   };
   return kTable;
 }

@@ -8,15 +8,15 @@ broker_library(metadata COLD
     controller/decide_deletion.cc controller/decide_drain.cc controller/decide_features.cc
     controller/decide_heartbeat.cc controller/decide_partitions.cc controller/decide_permits.cc
     controller/decide_quotas.cc controller/decide_tick.cc controller/decide_tokens.cc controller/decide_topics.cc
-    controller/decide_users.cc controller/decide_tiers.cc
-    image/image_store.cc image/listener.cc image/topic_name.cc image/tiers.cc
+    controller/decide_users.cc controller/decide_tiers.cc controller/decide_recovery.cc controller/decide_trash.cc
+    image/image_store.cc image/listener.cc image/topic_name.cc image/tiers.cc image/recovery.cc
     placement/balancer.cc placement/balancer_moves.cc placement/decide_decommission.cc placement/decide_growth.cc placement/decide_reassignment.cc
     placement/decide_rebalance.cc placement/leader_balance.cc placement/placement.cc placement/preview.cc
     placement/survey.cc
     records/access_records.cc records/image_builder.cc records/image_builder_access.cc records/records.cc
-    records/image_builder_tiers.cc records/tier_records.cc
+    records/image_builder_tiers.cc records/tier_records.cc records/image_builder_recovery.cc records/recovery_records.cc
     state/accepted_loss.cc state/balancer_state.cc state/cluster_report.cc state/controller_state.cc state/load_table.cc
-    state/log_search.cc
+    state/log_search.cc state/recovery_report.cc
     state/partition_changes.cc state/partition_rules.cc state/replica_index.cc
   HOT
     image/acl.cc image/client_quotas.cc image/cluster_image.cc
@@ -26,7 +26,7 @@ broker_library(metadata COLD
     controller/decide_brokers_test.cc controller/decide_configs_test.cc controller/decide_drain_test.cc
     controller/decide_features_test.cc controller/decide_heartbeat_test.cc controller/decide_partitions_test.cc
     controller/decide_permits_test.cc controller/decide_quotas_test.cc controller/decide_topics_test.cc
-    controller/decide_tiers_test.cc
+    controller/decide_tiers_test.cc controller/decide_recovery_test.cc
     placement/balancer_test.cc placement/decide_reassignment_test.cc placement/decide_rebalance_test.cc placement/placement_test.cc
     records/image_builder_test.cc records/records_test.cc
     state/accepted_loss_test.cc state/cluster_report_test.cc state/log_search_test.cc state/partition_rules_test.cc

@@ -45,7 +45,7 @@ struct Listing {
   std::string next_page;  // "": this is the last page
 };
 
-// The four operations that all object stores agree on. Keys are relative to the configured prefix. Thread-safe.
+// The operations that all object stores agree on. Keys are relative to the configured prefix. Thread-safe.
 //
 // No call blocks. Each calls `done` exactly once, on any thread, possibly before it returns. A store retries transient
 // failures by itself for a limited time. An error has a complete sentence that does not name the key, and one of these
@@ -72,7 +72,8 @@ class ObjectStore {
   virtual void get(std::string key, ByteRange range, Done<Bytes> done) = 0;
   // `page` is "" or the `next_page` of an earlier listing with the same prefix.
   virtual void list(std::string prefix, std::string page, Done<Listing> done) = 0;
-  virtual void remove(std::string key, Done<Unit> done) = 0;  // succeeds if the object does not exist
+  virtual void copy(std::string from, std::string to, Done<Unit> done) = 0;  // within the store
+  virtual void remove(std::string key, Done<Unit> done) = 0;                 // succeeds if the object does not exist
 };
 
 }  // namespace millrace::objects

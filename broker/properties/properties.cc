@@ -7,6 +7,7 @@
 #include "broker/groups/coordinator_config.h"
 #include "broker/metadata/config/connection_overrides.h"
 #include "broker/metadata/config/metadata_config.h"
+#include "broker/metadata/config/recovery_config.h"
 #include "broker/metadata/config/tiering_config.h"
 #include "broker/metadata/config/topic_config.h"
 #include "broker/objects/objects_config.h"
@@ -53,6 +54,7 @@ std::span<const KeyGroup> key_groups() {
                                  KeyGroup{"Storage", storage::kStorageConfig},
                                  KeyGroup{"Object storage", objects::kObjectsConfig},
                                  KeyGroup{"Tiered storage", metadata::kTieringConfig},
+                                 KeyGroup{"Backup, restore and undelete", metadata::kRecoveryConfig},
                                  KeyGroup{"Replication and log maintenance", replication::kReplicationConfig},
                                  KeyGroup{"Consumer groups", coordinator::kCoordinatorConfig},
                                  KeyGroup{"Transactions", transactions::kTransactionConfig}};

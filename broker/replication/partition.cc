@@ -57,7 +57,7 @@ void Partition::note_kept_start(Offset log_start) {
 
 bool Partition::leads() const {
   return state_.leader == self_ && (state_.leader_epoch > lost_epoch_ || state_.replicas.size() <= 1) &&
-         !is_behind_bucket_;
+         !is_behind_bucket_ && !is_being_restored();
 }
 
 Status Partition::check_appendable(Acks acks) const {
@@ -269,6 +269,14 @@ void Partition::begin_leading(Aftermath& after) {
     kLog.error("could not record a leader epoch",
                {{"topic", id_.topic}, {"partition", id_.partition}, {"error", recorded.error().to_string()}});
   }
+  if (config_.first_epoch > LeaderEpoch{0}) {
+    if (const Status ended = log_->end_inherited_producers(config_.first_epoch, state_.leader_epoch); !ended) {
+      kLog.error("could not abort the transactions of a restored log; the next leader tries again",
+                 {{"topic", id_.topic}, {"partition", id_.partition}, {"error", ended.error().to_string()}});
+    }
+  }
+  archived_to_ = Offset{0};
+  led_from_ = log_->log_end();
   if (state_.replicas.size() > 1 || state_.isr.size() > 1) {
     leader_ = std::make_unique<LeaderState>(state_, self_, tail_budget_, log_->log_end(), clock_.now());
   }

@@ -8,6 +8,7 @@
 #include "broker/base/mutex.h"
 #include "broker/metadata/image/cluster_image.h"
 #include "broker/replication/aftermath.h"
+#include "broker/replication/backed_up_log.h"
 #include "broker/replication/commit_marks.h"
 #include "broker/replication/feed_source.h"
 #include "broker/replication/follower_log.h"
@@ -28,13 +29,14 @@ namespace millrace::replication {
 //
 // Errors besides Log's: unknown_topic_or_partition after deletion or close; not_leader; fenced_leader_epoch or
 // unknown_leader_epoch if `expected`, the client's leader epoch (kNoLeaderEpoch: any), is older or newer than this
-// one's. FeedSource, FollowerLog, InSyncLeader, LogUpkeep and TieredLog declare the calls that neither clients nor the
-// image make.
+// one's. FeedSource, FollowerLog, InSyncLeader, LogUpkeep, BackedUpLog and TieredLog declare the calls that neither
+// clients nor the image make.
 class Partition final : public storage::Flushable,
                         public FeedSource,
                         public FollowerLog,
                         public InSyncLeader,
                         public LogUpkeep,
+                        public BackedUpLog,
                         public TieredLog,
                         public std::enable_shared_from_this<Partition> {
  public:
@@ -124,6 +126,15 @@ class Partition final : public storage::Flushable,
                               const std::vector<storage::AbortedTransaction>& aborted) override;
   Status resume_leading(const TierState& state) override;
 
+  // BackedUpLog: partition_backup.cc
+  Result<Capture> capture(LeaderEpoch epoch, Offset from, size_t segments_max) override;
+  Result<bool> continues(LeaderEpoch epoch, const storage::LogMark& mark) override;
+  void check_batch(LeaderEpoch epoch, Offset at) override;
+  void set_archived(LeaderEpoch epoch, Offset end) override;
+  Status begin_download(LeaderEpoch epoch, Offset start, Offset at, const storage::LogHistory& history) override;
+  Status append_downloaded(LeaderEpoch epoch, const Bytes& batches) override;
+  Result<bool> flush_downloaded(LeaderEpoch epoch) override;
+
   // storage::Flushable, called on a flusher's thread.
   storage::FlushPlan begin_flush() override;
   void end_flush(const storage::FlushPlan& plan, const Status& outcome) override;
@@ -181,6 +192,9 @@ class Partition final : public storage::Flushable,
   Result<bool> take_skip(const Correction::Entry& skip) REQUIRES(mutex_);
   Status skip_log(Offset start, Offset at, const storage::LogHistory& history) REQUIRES(mutex_);
   void add_remote_backlog(Offset from, storage::Backlog& backlog) const REQUIRES(mutex_);
+  bool is_being_restored() const REQUIRES(mutex_) { return state_.leader_epoch < config_.first_epoch; }
+  Status check_downloading(LeaderEpoch epoch) const REQUIRES(mutex_);
+  Result<storage::AppendInfo> append_replicated(const Bytes& batches, LeaderEpoch epoch) REQUIRES(mutex_);
   void changed() REQUIRES(mutex_);
   void state_changed() REQUIRES(mutex_);
   void notify() const EXCLUDES(mutex_);
@@ -220,6 +234,8 @@ class Partition final : public storage::Flushable,
   bool is_behind_bucket_ GUARDED_BY(mutex_) = false;  // see TierState::Role
   bool awaits_resume_ GUARDED_BY(mutex_) = false;     // between continue_from_bucket() and resume_leading()
   uint64_t uploaded_bytes_ GUARDED_BY(mutex_) = 0;    // from the last tier_state()
+  Offset archived_to_ GUARDED_BY(mutex_){0};          // see set_archived()
+  Offset led_from_ GUARDED_BY(mutex_){0};             // the log end when it began to lead
   RefusedBatches refused_ GUARDED_BY(mutex_);
   TransactionGuards guards_ GUARDED_BY(mutex_);
   ClientTraffic traffic_ GUARDED_BY(mutex_);

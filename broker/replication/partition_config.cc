@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/metadata/config/tiering_config.h"
+#include "broker/metadata/image/recovery.h"
 #include "broker/storage/storage_config.h"
 
 namespace millrace::replication {
@@ -110,6 +111,9 @@ PartitionConfig partition_config(const metadata::ClusterImage& image, const meta
       metadata::effective_broker_int(image, storage::kProducerIdExpirationMs, broker);
   config.log.tier.id = metadata::tier_id_of(topic.config);
   if (config.log.is_tiered()) set_tier(config.log, values, image, broker);
+  if (topic.config.contains(metadata::kRestoreId)) config.log.retention_ms = -1;
+  config.first_epoch = first_epoch_of(topic);
+  config.is_backed_up = has_backup(image) && topic.name != metadata::kTransactionsTopic;
   return config;
 }
 

@@ -24,7 +24,7 @@ Status Partition::follow(const std::shared_ptr<FollowerSlot>& slot) {
     slot_ = slot;
     if (log_->log_start() == log_->log_end() && !metadata::holds(state_.isr, self_)) copy_.begin(slot->epoch);
     leader_waits_for_flushes_ = false;  // until the first message says otherwise
-    log_->forget_epochs_above(slot->epoch);
+    log_->forget_epochs_above(std::max(slot->epoch, config_.first_epoch));
     log_->forget_empty_epochs();
     // A crash may have left records unflushed. This plans their flush, because no further record may arrive to do so.
     plan_flush(after, flushes_every_record() && log_->flushed_offset() < log_->log_end());
@@ -77,10 +77,9 @@ Result<Ack::Entry> Partition::progress(LeaderEpoch epoch) const {
   return own_progress();
 }
 
-namespace {
-
 // DeleteRecords can move the log start into a batch. A follower that starts over there gets the whole batch.
-Result<storage::AppendInfo> append_replicated(storage::Log& log, const Bytes& batches, LeaderEpoch epoch) {
+Result<storage::AppendInfo> Partition::append_replicated(const Bytes& batches, LeaderEpoch epoch) {
+  storage::Log& log = *log_;
   const Offset start = log.log_start();
   if (start == log.log_end() && batches.size() >= protocol::kBatchHeaderBytes) {
     const protocol::BatchHeader first = protocol::BatchHeader::decode(batches.data());
@@ -96,8 +95,6 @@ Result<storage::AppendInfo> append_replicated(storage::Log& log, const Bytes& ba
   return log.append_as_follower(batches, epoch);
 }
 
-}  // namespace
-
 Result<Ack::Entry> Partition::append_from_leader(LeaderEpoch epoch, const Data::Entry& data,
                                                  std::vector<std::string>& removed) {
   Aftermath after;
@@ -110,7 +107,7 @@ Result<Ack::Entry> Partition::append_from_leader(LeaderEpoch epoch, const Data::
       if (log_->log_start() != log_->log_end() && !copy_.may_append(state_, self_, piece.view())) {
         return Error{Errc::offset_out_of_range, "the leader has compacted records that this replica lacks"};
       }
-      const Result<storage::AppendInfo> info = append_replicated(*log_, piece, epoch);
+      const Result<storage::AppendInfo> info = append_replicated(piece, epoch);
       high_watermark_ = std::min(high_watermark_, log_->log_end());  // if it started over and then failed
       TRY(info);
       marks_.appended(log_->log_end(), piece.size());

@@ -110,7 +110,7 @@ Result<FeedData> Partition::take_locked(Feed& feed, size_t bytes_max, bool at_le
   FeedData data{.leader_epoch = feed.epoch,
                 .high_watermark = high_watermark_,
                 .log_start = log_->log_start(),
-                .replicated_to = leader_->replicated_to(),
+                .replicated_to = replicated_to(),
                 .batches = {},
                 .stored = {},
                 .end = feed.taken};

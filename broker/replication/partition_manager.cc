@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/metadata/image/recovery.h"
 #include "broker/replication/logger.h"
 #include "broker/replication/partition_config.h"
 #include "broker/replication/partition_manager_state.h"
@@ -164,7 +165,11 @@ void PartitionManager::apply(metadata::ImagePointer image) {
                            i < change.now->partitions.size() && state.is_here(change.now->partitions[i]);
         if (stays) continue;
         state.note_seeking(change.before->id, index, false);
-        if (state.missing.erase({change.before->name, index}) != 0) removed = true;
+        if (const auto unopened = state.missing.extract({change.before->name, index})) {
+          const Opening& log = unopened.mapped();
+          if (log.was_left) state.keep_in_trash(log.id, {log.topic_id, index, log.log_start, log.recovery_point});
+          removed = true;
+        }
         if (const auto partition = state.table.find(change.before->id, index)) {
           state.remove_partition(partition);
           removed = true;
@@ -199,13 +204,15 @@ void PartitionManager::apply(metadata::ImagePointer image) {
       state.give_remote_log(*partition, topic->first);
   };
   decltype(metadata::Tiers::logs)::compare(tiers_of(*before).logs, tiers_of(*image).logs, give);
+  if (before->recovery != image->recovery) state.purge_trash();
   // A new log must not inherit the recovery point of an earlier log of the same name.
   if (removed) {
     state.note_missing();
     state.write_checkpoints();
   }
 
-  if (metadata::broker_config_differs(*before, *image, state.options.config.self)) {
+  if (metadata::broker_config_differs(*before, *image, state.options.config.self) ||
+      has_backup(*before) != has_backup(*image)) {
     state.cleaner_pace.set(*image, state.options.config);
     std::map<Uuid, PartitionConfig> configs;
     for (const auto& partition : state.table.all()) {

@@ -56,18 +56,20 @@ Result<std::unique_ptr<PartitionManager>> PartitionManager::open(PartitionManage
   state->image = image;
   state->cleaner_pace.set(*image, state->options.config);
   if (const metadata::BrokerImage* self = image->find_broker(options.config.self)) TRY(dir.mark_running(self->epoch));
-  TRY(state->set_strays_aside());
-  TRY_ASSIGN(const storage::OffsetCheckpoint recovery_points, dir.read_recovery_points());
-  TRY_ASSIGN(const storage::OffsetCheckpoint log_starts, dir.read_log_starts());
+  TRY_ASSIGN(storage::OffsetCheckpoint recovery_points, dir.read_recovery_points());
+  TRY_ASSIGN(storage::OffsetCheckpoint log_starts, dir.read_log_starts());
   TRY_ASSIGN(const storage::OffsetCheckpoint cleaner_offsets, dir.read_cleaner_offsets());
   TRY_ASSIGN(const storage::OffsetCheckpoint high_watermarks, dir.read_high_watermarks());
   {
     MutexLock lock(state->checkpoint_mutex);
     state->written_high_watermarks = high_watermarks;
   }
-  const auto offset_of = [](const storage::OffsetCheckpoint& offsets, const TopicPartition& id) {
+  std::set<TopicPartition> vacated;
+  TRY(state->load_trash(log_starts, recovery_points, vacated));
+  TRY(state->set_strays_aside());
+  const auto offset_of = [&vacated](const storage::OffsetCheckpoint& offsets, const TopicPartition& id) {
     const auto at = offsets.find({id.topic, id.partition});
-    return at == offsets.end() ? Offset{0} : at->second;
+    return at == offsets.end() || vacated.contains(id) ? Offset{0} : at->second;
   };
 
   std::vector<Opening> openings;
@@ -135,8 +137,11 @@ Status PartitionManager::State::set_aside(const storage::PartitionDirectory& dir
 
 void PartitionManager::State::open_all(std::vector<Opening> openings) {
   std::vector<std::shared_ptr<Partition>> opened(openings.size());
+  const size_t in_trash = trashed.size();
+  std::vector<Status> taken;
+  for (Opening& opening : openings) taken.push_back(take_from_trash(opening));
   run_parallel(options.threads, openings.size(), [&](size_t i) {
-    Result<std::shared_ptr<Partition>> partition = open_one(openings[i]);
+    Result<std::shared_ptr<Partition>> partition = taken[i] ? open_one(openings[i]) : taken[i].error();
     if (partition) {
       opened[i] = std::move(*partition);
       return;
@@ -161,6 +166,7 @@ void PartitionManager::State::open_all(std::vector<Opening> openings) {
     }
   }
   if (has_noted_missing || !missing.empty()) note_missing();  // may wait for a write of checkpoints
+  if (trashed.size() != in_trash) write_checkpoints();
   if (!openings.empty() && options.listener != nullptr) options.listener->on_opened();
 }
 
@@ -240,7 +246,11 @@ Result<std::shared_ptr<Partition>> PartitionManager::State::open_one(const Openi
 void PartitionManager::State::remove_partition(const std::shared_ptr<Partition>& partition) {
   table.erase(*partition);
   const int64_t delay_ms = partition->file_delete_delay_ms();
+  const PartitionOffsets offsets = partition->offsets_of_log().value_or({});
   partition->abandon();
+  if (keep_in_trash(partition->id(),
+                    {partition->topic_id(), partition->id().partition, offsets.log_start, offsets.flushed}))
+    return;
   const Result<std::string> renamed =
       mark_deleted(options, path_of(partition->id()), partition->topic_id(), partition->id().partition);
   if (!renamed) {

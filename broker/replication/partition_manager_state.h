@@ -36,6 +36,17 @@ struct Opening {
   std::optional<TimePoint> give_up_at{};    // set by the first attempt that fails; see UnopenedLeader
 };
 
+// The log of a deleted topic that can be undeleted. The name of its directory has these fields, because the checkpoint
+// files identify logs by the names of their topics.
+struct TrashedLog {
+  Uuid topic;
+  PartitionIndex partition;
+  Offset log_start;
+  Offset recovery_point;
+
+  std::string directory_name() const;
+};
+
 // The contents of the checkpoint files.
 struct Checkpoints {
   storage::OffsetCheckpoint recovery_points, log_starts, cleaner_offsets, high_watermarks;
@@ -108,6 +119,15 @@ struct PartitionManager::State {
   void remove_partition(const std::shared_ptr<Partition>& partition);
   void give_remote_log(Partition& partition, const Uuid& tier);  // from `image`
   void note_missing() EXCLUDES(checkpoint_mutex);                // call after a change of `missing`
+
+  // partition_manager_trash.cc; called on apply()'s thread.
+  Status load_trash(storage::OffsetCheckpoint& log_starts, storage::OffsetCheckpoint& recovery_points,
+                    std::set<TopicPartition>& vacated);
+  bool keep_in_trash(const TopicPartition& id, const TrashedLog& log);  // false unless its topic is in the trash
+  Status take_from_trash(Opening& opening);                             // does nothing unless its topic is undeleted
+  void purge_trash();
+  std::map<std::pair<Uuid, PartitionIndex>, TrashedLog> trashed;
+  std::multimap<Uuid, Uuid> predecessors;  // of undeleted topics, the newest first
 
   // partition_manager_background.cc. These functions also log their failures.
   void write_checkpoints();  // writes all checkpoints; any thread

@@ -11,7 +11,8 @@ Status Partition::check_readable(LeaderEpoch expected, ReadFrom whom) const {
   if (log_ == nullptr) return Errc::unknown_topic_or_partition;
   if (expected != kNoLeaderEpoch && expected < state_.leader_epoch) return Errc::fenced_leader_epoch;
   if (expected != kNoLeaderEpoch && expected > state_.leader_epoch) return Errc::unknown_leader_epoch;
-  if (!leads() && (whom == ReadFrom::leader || is_behind_bucket_ || is_left_behind())) return Errc::not_leader;
+  if (!leads() && (whom == ReadFrom::leader || is_behind_bucket_ || is_being_restored() || is_left_behind()))
+    return Errc::not_leader;
   // After a failed flush, a power loss may remove records that the page cache still has. So reads fail.
   if (log_->is_offline()) return Errc::storage_offline;
   return ok();
@@ -106,7 +107,8 @@ Result<PartitionOffsets> Partition::offsets_of_log() const {
 // transaction for open for ever.
 Offset Partition::replicated_to() const {
   if (!leads()) return told_replicated_to_;
-  return leader_ == nullptr ? log_->log_end() : leader_->replicated_to();
+  const Offset on_brokers = leader_ == nullptr ? log_->log_end() : leader_->replicated_to();
+  return config_.is_backed_up ? std::min(on_brokers, archived_to_) : on_brokers;
 }
 
 Result<std::vector<storage::ActiveProducer>> Partition::producers() const {

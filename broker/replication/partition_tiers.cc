@@ -61,7 +61,7 @@ TierState::Role Partition::tier_role() const {
 }
 
 Status Partition::check_tier(const TierState* expected) const {
-  if (log_ == nullptr || !config_.log.is_tiered()) return Errc::not_leader;
+  if (log_ == nullptr || !config_.log.is_tiered() || is_being_restored()) return Errc::not_leader;
   if (log_->is_offline()) return Errc::storage_offline;
   if (expected == nullptr) return ok();
   const bool is_same = expected->role == tier_role() && expected->leader_epoch == state_.leader_epoch &&

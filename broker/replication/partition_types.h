@@ -168,6 +168,8 @@ struct PartitionConfig {
   int32_t min_insync_replicas = 1;
   std::shared_ptr<const ThrottledReplicas> throttled_leaders{};    // null: none
   std::shared_ptr<const ThrottledReplicas> throttled_followers{};  // null: none
+  LeaderEpoch first_epoch{0};                                      // see metadata::kFirstEpoch
+  bool is_backed_up = false;
 };
 
 // Whether a replica is throttled: as leader, when it sends to followers that are behind, and as follower, while it is

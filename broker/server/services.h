@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <span>
 
@@ -28,6 +29,9 @@ class Audit;
 class Authorizer;
 struct DelegationSettings;
 }  // namespace millrace::security
+namespace millrace::backup {
+class Backups;
+}
 namespace millrace::tiering {
 class RemoteReader;
 }
@@ -57,6 +61,7 @@ struct Services {
   Purgatory* purgatory = nullptr;
   replication::PartitionManager* partitions = nullptr;
   tiering::RemoteReader* remote_reader = nullptr;  // null: the broker has no object store
+  std::function<backup::Backups*()> backups{};     // returns null without an object store, and while the broker starts
   metadata::ImageStore* images = nullptr;
   FetchSessionCache* fetch_sessions = nullptr;
   FollowerReadMetrics* follower_reads = nullptr;

@@ -8,7 +8,7 @@ broker_library(storage
     disk/disk_reserve.cc disk/file_cache.cc disk/log_dir.cc disk/offset_checkpoint.cc disk/spare_descriptors.cc
     log/flusher.cc log/leader_epochs.cc log/log.cc log/log_append.cc log/log_backlog.cc log/log_cleaning.cc
     log/log_flush.cc log/log_open.cc log/log_read.cc log/log_recovery.cc log/log_retention.cc log/log_time.cc
-    log/log_transactions.cc log/log_tiers.cc
+    log/log_transactions.cc log/log_tiers.cc log/log_backup.cc
     producers/aborted_transactions.cc producers/producer_state.cc
     segment/index_file.cc segment/offset_index.cc segment/segment.cc segment/segment_file.cc segment/segment_read.cc
     segment/segment_recovery.cc segment/segment_walk.cc

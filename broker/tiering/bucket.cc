@@ -3,8 +3,44 @@
 #include <algorithm>
 
 #include "broker/base/crc32c.h"
+#include "broker/metadata/image/recovery.h"
 
 namespace millrace::tiering {
+
+Bucket::Bucket(const Context& context, io::EventLoop& loop)
+    : Bucket(*context.store, loop, context.cluster_id + "/",
+             [images = context.images](const Uuid& tier) { return origins_of(*images->load(), tier); }) {}
+
+std::vector<std::string> Bucket::origin_keys(const std::string& key) const {
+  const std::optional<RemoteLogId> log = log_of(key);
+  if (!origins_ || !log) return {};
+  std::vector<std::string> keys = origins_(log->tier);
+  for (std::string& prefix : keys) prefix.append(key, tier_prefix(log->tier).size());
+  return keys;
+}
+
+Task<Result<Bytes>> Bucket::get(const std::string& key, objects::ByteRange range) {
+  std::vector<std::string> places = origin_keys(key);
+  places.insert(places.begin(), folder_ + key);
+  for (const std::string& place : places) {
+    Completion<Result<Bytes>> got;
+    store_.get(place, range, got.callback(loop_));
+    Result<Bytes> bytes = co_await got;
+    if (bytes || bytes.error().code != Errc::not_found) co_return bytes;
+  }
+  co_return Error{Errc::not_found, "object " + places.back() + " is missing"};
+}
+
+Task<Status> Bucket::copy_from_origin(std::string key) {
+  const std::vector<std::string> places = origin_keys(key);
+  for (const std::string& place : places) {
+    Completion<Status> copy;
+    store_.copy(place, folder_ + key, copy.callback(loop_));
+    Status copied = co_await copy;
+    if (copied || copied.error().code != Errc::not_found) co_return copied;
+  }
+  co_return Error{Errc::not_found, "the original of object " + folder_ + key + " is missing"};
+}
 
 Completion<Status> Bucket::put(const std::string& key, objects::Content content) {
   Completion<Status> stored;
@@ -32,21 +68,22 @@ Completion<Result<objects::Listing>> Bucket::list(const std::string& prefix, con
 
 template <class T>
 Task<Result<T>> Bucket::read(std::string key, objects::ByteRange range, std::function<Result<T>(const Bytes&)> verify) {
-  key.insert(0, folder_);
   if (range.size == 0 || range.size > objects::kObjectBytesMax)
-    co_return Error{Errc::corrupt, "object " + key + " lacks a section"};
+    co_return Error{Errc::corrupt, "object " + folder_ + key + " lacks a section"};
   for (bool is_retry = false;; is_retry = true) {
-    Completion<Result<Bytes>> got;
-    store_.get(key, range, got.callback(loop_));
-    const Result<Bytes> bytes = co_await got;
-    if (!bytes && bytes.error().code == Errc::not_found)
-      co_return Error{Errc::not_found, "object " + key + " is missing"};
+    const Result<Bytes> bytes = co_await get(key, range);
     if (!bytes) co_return bytes.error();
     Result<T> verified = verify(*bytes);
     if (verified) co_return verified;
     if (is_retry)
-      co_return Error{verified.error().code, "object " + key + " is unreadable, because " + verified.error().context};
+      co_return Error{verified.error().code,
+                      "object " + folder_ + key + " is unreadable, because " + verified.error().context};
   }
+}
+
+Task<Result<Bytes>> Bucket::read_verified(std::string key, objects::ByteRange range,
+                                          std::function<Result<Bytes>(const Bytes&)> verify) {
+  return read<Bytes>(std::move(key), range, std::move(verify));
 }
 
 template <class Section>

@@ -16,8 +16,12 @@ inline bool is_damage(const Error& error) { return error.code == Errc::not_found
 // fail with corrupt, if a second download has the wrong checksum, too. Errors for damage name the object.
 class Bucket {
  public:
-  Bucket(const Context& context, io::EventLoop& loop)
-      : store_(*context.store), loop_(loop), folder_(context.cluster_id + "/") {}
+  // Returns the key prefixes at which to look for the objects of a restored tier that have not been copied yet.
+  using Origins = std::function<std::vector<std::string>(const Uuid& tier)>;
+
+  Bucket(const Context& context, io::EventLoop& loop);
+  Bucket(objects::ObjectStore& store, io::EventLoop& loop, std::string folder, Origins origins = {})
+      : store_(store), loop_(loop), folder_(std::move(folder)), origins_(std::move(origins)) {}
 
   io::EventLoop& loop() const { return loop_; }
   Completion<Status> put(const std::string& key, objects::Content content);
@@ -33,7 +37,14 @@ class Bucket {
   Task<Result<storage::LogHistory>> read_history(const RemoteLogId& log, const ObjectEntry& object);
   Task<Result<Bytes>> read_block(const RemoteLogId& log, const ObjectEntry& object, size_t index);
 
+  Task<Result<Bytes>> read_verified(std::string key, objects::ByteRange range,
+                                    std::function<Result<Bytes>(const Bytes&)> verify);
+  // Copies an object of a restored tier from its origin.
+  Task<Status> copy_from_origin(std::string key);
+
  private:
+  std::vector<std::string> origin_keys(const std::string& key) const;
+  Task<Result<Bytes>> get(const std::string& key, objects::ByteRange range);
   template <class T>
   Task<Result<T>> read(std::string key, objects::ByteRange range, std::function<Result<T>(const Bytes&)> verify);
   template <class Section>
@@ -42,6 +53,7 @@ class Bucket {
   objects::ObjectStore& store_;
   io::EventLoop& loop_;
   const std::string folder_;
+  const Origins origins_;
 };
 
 // Spaces requests so that they keep to the rate of a dynamic broker property, in bytes per second.

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "broker/metadata/image/recovery.h"
+
 namespace millrace::tiering {
 namespace {
 
@@ -18,6 +20,7 @@ void Collector::start() {
 }
 
 bool Collector::discard(const std::vector<std::string>& keys) {
+  if (has_backup(*context_.images->load())) return true;
   if (pending_.size() + keys.size() > kPendingMax) return false;
   for (const std::string& key : keys) pending_.push_back({key, context_.clock->now() + delay_});
   return true;
@@ -51,6 +54,7 @@ Task<std::vector<std::string>> Collector::remove_all(const std::vector<std::stri
 
 Task<Done> Collector::delete_pending() {
   while (true) {
+    if (has_backup(*context_.images->load())) pending_.clear();
     context_.metrics->pending_deletions.set(static_cast<int64_t>(pending_.size()));
     std::vector<std::string> due;
     while (due.size() < kParallelDeletions && !pending_.empty() && pending_.front().due <= context_.clock->now() &&
@@ -65,19 +69,8 @@ Task<Done> Collector::delete_pending() {
   }
 }
 
-Task<Result<bool>> Collector::is_listed(const RemoteLog& log, ObjectName name) {
-  if (log.empty()) co_return false;
-  if (name.has_records) {
-    if (name.base < log.all.base || name.end > log.end()) co_return false;
-    CO_TRY_ASSIGN(const ObjectEntry listed, co_await manifests_.find(log, name.base));
-    co_return listed.id == name.id;
-  }
-  CO_TRY_ASSIGN(const ManifestPointer manifest, co_await manifests_.load(log.id, log.manifest));
-  const auto is_live_page = [&](const PageEntry& page) { return page.id == name.id && page.span.end > log.all.base; };
-  co_return name.id == log.manifest || std::any_of(manifest->pages.begin(), manifest->pages.end(), is_live_page);
-}
-
 Task<Status> Collector::sweep(RemoteLog log, Offset& lost_to) {
+  if (!origins_of(*context_.images->load(), log.id.tier).empty()) co_return Errc::overloaded;
   lost_to = log.end();
   sweeping_ = log.id;
   ManifestPointer manifest;  // A long sweep outlasts the object, because uploads go on.
@@ -93,7 +86,7 @@ Task<Status> Collector::sweep(RemoteLog log, Offset& lost_to) {
     for (const objects::Listing::Entry& entry : listing.entries) {
       const std::optional<ObjectName> name = parse_key(log.id, entry.key);
       if (!name || name->id.sequence > log.sequence) continue;
-      CO_TRY_ASSIGN(const bool is_needed, co_await is_listed(log, *name));
+      CO_TRY_ASSIGN(const bool is_needed, co_await manifests_.is_listed(log, *name));
       if (!is_needed) orphans.push_back(entry.key);
       if (is_needed && name->has_records && std::exchange(seen_to, name->end) != name->base) gap_end = name->base;
     }
@@ -135,6 +128,7 @@ Task<Done> Collector::delete_retired() {
       retired.try_emplace(each.first, Progress{context_.clock->now() + delay_});
     for (auto& each : retired) {
       if (!context_.is_controller() || !ownership_.may_delete() || context_.clock->now() < each.second.due) continue;
+      if (has_backup(*image) || !origins_of(*image, each.first).empty()) continue;
       const bool is_empty = co_await empty_tier(each.first);
       if (!is_empty) continue;
       if (std::exchange(each.second.was_emptied, true)) {

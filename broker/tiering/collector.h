@@ -10,7 +10,8 @@
 
 namespace millrace::tiering {
 
-// Deletes the objects that are not needed any more. It runs on the loop of uploads.
+// Deletes the objects that are not needed any more. While the cluster has a backup, it leaves that to
+// backup::Pruner, because restore points may need them. It runs on the loop of uploads.
 class Collector {
  public:
   static constexpr size_t kPendingMax = 16'384;
@@ -32,6 +33,7 @@ class Collector {
   Task<Status> sweep(RemoteLog log, Offset& lost_to);
 
   bool can_sweep() const { return ownership_.may_delete() && pending_.size() < kPendingMax / 2; }
+  bool may_delete() const { return ownership_.may_delete(); }
   bool has_other_writer() const { return ownership_.has_other_writer(); }
   const std::string& failure() const { return failure_; }  // of the last deletion, or ""
 
@@ -40,7 +42,6 @@ class Collector {
     std::string key;
     TimePoint due;
   };
-  Task<Result<bool>> is_listed(const RemoteLog& log, ObjectName name);
   Task<std::vector<std::string>> remove_all(const std::vector<std::string>& keys);  // returns those that are left
   Task<Done> delete_pending();
   Task<Done> delete_retired();

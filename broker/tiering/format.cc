@@ -21,6 +21,9 @@ void put(FieldWriter& out, const std::vector<Item>& items);
 template <class Item>
 void get(FieldReader& in, std::vector<Item>& items);
 
+void put(FieldWriter& out, const std::string& opaque) { out.text(opaque); }
+void get(FieldReader& in, std::string& opaque) { opaque = in.text(); }
+
 void put(FieldWriter& out, const Block& block) {
   out.number(block.end.value());
   out.number(block.max_timestamp);
@@ -160,6 +163,8 @@ Result<Section> decode_section(BytesView bytes, const ObjectId& id) {
   return section;
 }
 
+template Bytes encode_section(const std::string&, const ObjectId&);
+template Result<std::string> decode_section(BytesView, const ObjectId&);
 template Bytes encode_section(const ObjectEntry&, const ObjectId&);
 template Result<ObjectEntry> decode_section(BytesView, const ObjectId&);
 template Bytes encode_section(const AbortedList&, const ObjectId&);

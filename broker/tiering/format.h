@@ -60,8 +60,9 @@ using AbortedList = std::vector<storage::AbortedTransaction>;
 inline constexpr size_t kEntryBytesMax = 16 << 10;
 inline constexpr size_t kManifestBytesMax = 32 << 20;
 
-// `Section` is ObjectEntry, AbortedList, storage::LogHistory or Manifest. Its checksum includes `id`, so that it is
-// valid only in its own object. Decoding ignores bytes after the section. Errors: corrupt, unsupported_version.
+// `Section` is ObjectEntry, AbortedList, storage::LogHistory, Manifest or std::string. Its checksum includes `id`, so
+// that it is valid only in its own object. Decoding ignores bytes after the section. Errors: corrupt,
+// unsupported_version.
 template <class Section>
 Bytes encode_section(const Section& section, const ObjectId& id);
 template <class Section>

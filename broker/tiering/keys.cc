@@ -22,6 +22,22 @@ std::string log_prefix(const RemoteLogId& log) {
   return tier_prefix(log.tier) + std::to_string(log.partition.value()) + "/";
 }
 
+std::optional<Uuid> uuid_from_hex(std::string_view text) {
+  const std::optional<std::string> bytes = from_hex(text);
+  Uuid id;
+  if (!bytes || bytes->size() != id.bytes.size()) return std::nullopt;
+  std::memcpy(id.bytes.data(), bytes->data(), id.bytes.size());
+  return id;
+}
+
+std::optional<RemoteLogId> log_of(std::string_view key) {
+  const std::vector<std::string_view> parts = split(key, '/');
+  if (parts.size() != 4) return std::nullopt;
+  const RemoteLogId log{uuid_from_hex(parts[1]).value_or(Uuid()),
+                        PartitionIndex{storage::parse_number<int32_t>(parts[2]).value_or(0)}};
+  return key.starts_with(log_prefix(log)) ? std::optional(log) : std::nullopt;
+}
+
 std::string key_of(const RemoteLogId& log, const ObjectName& name) {
   std::string key = log_prefix(log);
   if (name.has_records) {

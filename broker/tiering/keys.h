@@ -12,6 +12,8 @@ namespace millrace::tiering {
 std::string hex_of(const Uuid& id);
 std::string tier_prefix(const Uuid& tier);
 std::string log_prefix(const RemoteLogId& log);
+std::optional<Uuid> uuid_from_hex(std::string_view text);
+std::optional<RemoteLogId> log_of(std::string_view key);
 
 // What the key of an object tells about it. The keys of objects with records sort by offset.
 struct ObjectName {

@@ -85,4 +85,16 @@ Task<Result<ObjectEntry>> Manifests::find_cached(RemoteLog log, Offset from) {
   return find(log, from);
 }
 
+Task<Result<bool>> Manifests::is_listed(const RemoteLog& log, ObjectName name) {
+  if (log.empty()) co_return false;
+  if (name.has_records) {
+    if (name.base < log.all.base || name.end > log.end()) co_return false;
+    CO_TRY_ASSIGN(const ObjectEntry listed, co_await find(log, name.base));
+    co_return listed.id == name.id;
+  }
+  CO_TRY_ASSIGN(const ManifestPointer manifest, co_await load(log.id, log.manifest));
+  const auto is_live_page = [&](const PageEntry& page) { return page.id == name.id && page.span.end > log.all.base; };
+  co_return name.id == log.manifest || std::any_of(manifest->pages.begin(), manifest->pages.end(), is_live_page);
+}
+
 }  // namespace millrace::tiering

@@ -28,6 +28,7 @@ class Manifests {
   // Like find(), but may answer from an earlier manifest, so that a reader does not load one after each upload. The
   // answer is outdated if the log was rebuilt since.
   Task<Result<ObjectEntry>> find_cached(RemoteLog log, Offset from);
+  Task<Result<bool>> is_listed(const RemoteLog& log, ObjectName name);
 
  private:
   using Key = std::pair<RemoteLogId, ObjectId>;

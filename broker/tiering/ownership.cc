@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "broker/metadata/image/recovery.h"
 #include "broker/tiering/logger.h"
 
 namespace millrace::tiering {
@@ -14,7 +15,7 @@ constexpr size_t kHeartbeatsMax = 10'000;
 std::string heartbeat_prefix(const Uuid& incarnation) { return kHeartbeats + hex_of(incarnation) + "_"; }
 
 bool has_objects(const metadata::ClusterImage& image) {
-  return !tiers_of(image).logs.empty() || !tiers_of(image).retired.empty();
+  return !tiers_of(image).logs.empty() || !tiers_of(image).retired.empty() || has_backup(image);
 }
 
 }  // namespace

@@ -126,4 +126,13 @@ Result<PackedObject> pack_object(storage::SealedRange& range, const ObjectName& 
   return packed;
 }
 
+Result<Bytes> take_batches(storage::SealedRange& range, size_t bytes_max) {
+  TRY_ASSIGN(const storage::LeaderEpochs epochs, storage::LeaderEpochs::parse(range.history.epochs));
+  Bytes buffer;
+  ObjectEntry unused;
+  TRY_ASSIGN(const BytesView batches, read_batches(range, bytes_max, buffer));
+  TRY(add_block(unused, batches, epochs, range));
+  return buffer.slice(0, batches.size());
+}
+
 }  // namespace millrace::tiering

@@ -16,6 +16,9 @@ struct PackedObject {
 Result<PackedObject> pack_object(storage::SealedRange& range, const ObjectName& name, size_t bytes_max,
                                  Timestamp now_ms);
 
+// Like pack_object(), but returns the batches themselves.
+Result<Bytes> take_batches(storage::SealedRange& range, size_t bytes_max);
+
 // The CRC-32C of two pieces together, from their own.
 uint32_t combine_crc32c(uint32_t first, uint32_t second, uint64_t second_bytes);
 

@@ -18,6 +18,10 @@ class TieredStorage {
 
   void start();
   RemoteReader& reader() { return reader_; }
+  const Context& context() const { return context_; }
+  // These two are for the loop of uploads.
+  StoreIdentity& identity() { return identity_; }
+  const Collector& collector() const { return collector_; }
   // Completes the sentence "broker 1 …", or is "" if all is well. Any thread.
   std::string problem() const EXCLUDES(mutex_);
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/metadata/image/recovery.h"
 #include "broker/storage/log/leader_epochs.h"
 #include "broker/storage/producers/producer_state.h"
 #include "broker/tiering/logger.h"
@@ -166,6 +167,9 @@ Task<Status> Uploader::upload_segments(Job& job, Revision& revision, Offset from
 
 Task<Status> Uploader::rebuild(Job& job, Revision& revision) {
   const TierState& state = job.state;
+  if (!origins_of(*context_.images->load(), state.remote.id.tier).empty()) {
+    co_return Error{Errc::io, "its objects are still being copied from a backup"};
+  }
   RebuildRange range{.log = state.remote,
                      .from = std::max(state.log_start, state.remote.start),
                      .to = std::max(state.remote.end(), state.local_start),

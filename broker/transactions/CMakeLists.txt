@@ -1,5 +1,6 @@
 broker_library(transactions COLD
   SRCS
+    commit_gate.cc
     decide_add.cc
     decide_admin.cc
     decide_end.cc

@@ -131,6 +131,12 @@ void TransactionCoordinator::list(ListCommand command, Done<ListReply> done) {
   add({});
 }
 
+std::vector<std::shared_ptr<CommitGate>> TransactionCoordinator::gates() const {
+  std::vector<std::shared_ptr<CommitGate>> all;
+  for (const auto& shard : shards_->loaded()) all.push_back(shard->gate());
+  return all;
+}
+
 void TransactionCoordinator::set_partitions(int32_t count) { shards_->set_partitions(count); }
 
 void TransactionCoordinator::begin_load(PartitionIndex partition) { end_shard(shards_->begin_load(partition)); }

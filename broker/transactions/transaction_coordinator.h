@@ -21,6 +21,7 @@ class ShardTableOf;
 
 namespace millrace::transactions {
 
+class CommitGate;
 class TransactionShard;
 
 struct TransactionCoordinatorOptions {
@@ -91,6 +92,7 @@ class TransactionCoordinator {
   // Unloads all partitions for good.
   void stop();
 
+  std::vector<std::shared_ptr<CommitGate>> gates() const;  // of the loaded partitions
   const TransactionConfig& config() const { return options_.config; }
 
  private:

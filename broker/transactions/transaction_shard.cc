@@ -60,6 +60,8 @@ TransactionShard::TransactionShard(const TransactionCoordinatorOptions& options,
       log_(std::move(log)),
       coordinator_epoch_(coordinator_epoch),
       unfinished_(unfinished_in(state)),
+      gate_(
+          std::make_shared<CommitGate>(partition, LeaderEpoch{coordinator_epoch}, *options.clock, unfinished_.size())),
       patience_(std::make_shared<WaitLimit>(*options.clock, *options.timers, TransactionCoordinator::kPatience,
                                             [](PendingCommand& command) { command.refuse(command.late()); })),
       marker_patience_(std::make_shared<WaitLimit>(*options.clock, *options.timers,
@@ -82,7 +84,7 @@ TransactionShard::TransactionShard(const TransactionCoordinatorOptions& options,
 TransactionShard::~TransactionShard() { close(ErrorCode::not_coordinator); }
 
 void TransactionShard::start() {
-  for (Decided& decided : std::exchange(unfinished_, {})) send_markers(std::move(decided));
+  for (Decided& decided : std::exchange(unfinished_, {})) send_markers(std::move(decided), CommitGate::kRecovered);
   repeat(options_.config.abort_check_interval, &TransactionShard::abort_timed_out);
   repeat(options_.config.expiry_check_interval, &TransactionShard::expire);
 }

@@ -9,6 +9,7 @@
 
 #include "broker/base/mutex.h"
 #include "broker/machine/runner.h"
+#include "broker/transactions/commit_gate.h"
 #include "broker/transactions/decisions.h"
 #include "broker/transactions/pending_command.h"
 #include "broker/transactions/transaction_coordinator.h"
@@ -36,6 +37,7 @@ class TransactionShard : public std::enable_shared_from_this<TransactionShard> {
   void describe(std::string id, Done<TransactionDescription> done);
   void list(ListCommand command, Done<ListReply> done);
 
+  const std::shared_ptr<CommitGate>& gate() const { return gate_; }
   bool failed() const { return runner_.failed(); }
   // Answers all waiting commands with not_coordinator. Returns when no thread uses the machine.
   void stop();
@@ -61,6 +63,7 @@ class TransactionShard : public std::enable_shared_from_this<TransactionShard> {
   bool is_closed();
 
   void send_markers(Decided decided);
+  void send_markers(Decided decided, std::optional<TimePoint> passed_gate);
   void complete(std::string id, uint64_t change);
   void repeat(Duration interval, void (TransactionShard::*task)());
   void abort_timed_out();
@@ -72,6 +75,7 @@ class TransactionShard : public std::enable_shared_from_this<TransactionShard> {
   const std::shared_ptr<machine::LogWriter> log_;
   const int32_t coordinator_epoch_;
   std::vector<Decided> unfinished_;  // at the end of the load; emptied by start()
+  const std::shared_ptr<CommitGate> gate_;
   const std::shared_ptr<WaitLimit> patience_;
   const std::shared_ptr<WaitLimit> marker_patience_;  // for all commands except init()
 

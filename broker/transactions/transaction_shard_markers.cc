@@ -59,6 +59,7 @@ void TransactionShard::release(const std::string& id) {
 }
 
 void TransactionShard::close(ErrorCode error) {
+  gate_->close();
   std::unordered_map<std::string, std::vector<std::shared_ptr<PendingCommand>>> parked;
   {
     MutexLock lock(mutex_);
@@ -77,13 +78,27 @@ bool TransactionShard::is_closed() {
 }
 
 void TransactionShard::send_markers(Decided decided) {
+  if (decided.transaction.state != TransactionState::prepare_commit)
+    return send_markers(std::move(decided), std::nullopt);
+  gate_->pass([weak = weak_from_this(), decided = std::move(decided)](TimePoint began) mutable {
+    if (const Pointer self = weak.lock()) self->send_markers(std::move(decided), began);
+  });
+}
+
+void TransactionShard::send_markers(Decided decided, std::optional<TimePoint> passed_gate) {
   const Transaction& transaction = decided.transaction;
   const bool commits = transaction.state == TransactionState::prepare_commit;
   std::vector<std::pair<std::string, PartitionIndex>> partitions;
   for (const auto& [topic, indexes] : transaction.partitions) {
     for (const PartitionIndex index : indexes) partitions.emplace_back(topic, index);
   }
-  if (partitions.empty()) return complete(std::move(decided.id), decided.change);
+  auto done = [weak = weak_from_this(), id = std::move(decided.id), change = decided.change, passed_gate] {
+    const Pointer self = weak.lock();
+    if (self == nullptr) return;
+    if (passed_gate) self->gate_->end(*passed_gate);
+    self->complete(id, change);
+  };
+  if (partitions.empty()) return done();
   options_.markers->send(
       {.producer = transaction.producer,
        .epoch = transaction.epoch,
@@ -94,9 +109,7 @@ void TransactionShard::send_markers(Decided decided) {
         const Pointer self = weak.lock();
         return self != nullptr && !self->is_closed();
       },
-      [weak = weak_from_this(), id = std::move(decided.id), change = decided.change] {
-        if (const Pointer self = weak.lock()) self->complete(id, change);
-      });
+      std::move(done));
 }
 
 // Tries again for as long as this shard coordinates the transaction. Later, the next coordinator sends all markers

@@ -7,9 +7,11 @@
 #include <vector>
 
 #include "broker/app/metrics/app_metrics_topics.h"
+#include "broker/backup/backup_metrics.h"
 #include "broker/control/control_metrics.h"
 #include "broker/groups/coordinator_metrics.h"
 #include "broker/groups/host/group_lag.h"
+#include "broker/metadata/commands/admin_types.h"
 #include "broker/metadata/image/cluster_image.h"
 #include "broker/objects/object_metrics.h"
 #include "broker/raft/node/node.h"
@@ -74,6 +76,8 @@ struct MetricSources {
   std::function<void(Page&)> add_security{};
   const objects::ObjectMetrics* object_store = nullptr;  // null without an object store
   const tiering::TieringMetrics* tiering = nullptr;      // likewise
+  const backup::BackupMetrics* backup = nullptr;         // likewise
+  metadata::RecoveryReport recovery{};
 };
 
 // Metrics of the broker's role in the cluster: app_metrics_cluster.cc.

@@ -1,5 +1,6 @@
 #include "broker/app/metrics/app_metrics.h"
 #include "broker/app/metrics/metrics_page.h"
+#include "broker/metadata/image/recovery.h"
 
 namespace millrace::app {
 namespace {
@@ -37,9 +38,40 @@ void add_tiering(Page& page, const tiering::TieringMetrics& metrics) {
              value(metrics.has_other_writer));
 }
 
+void add_backup(Page& page, const MetricSources& sources) {
+  const metadata::RecoveryReport& report = sources.recovery;
+  const auto seconds = [](int64_t ms) { return static_cast<double>(std::max<int64_t>(ms, 0)) / 1000; };
+  page.gauge("millrace_backup_enabled", "1 if the cluster is configured to write restore points, and 0 otherwise.",
+             report.is_backup_enabled ? 1 : 0);
+  page.gauge("millrace_backup_first_point_timestamp_seconds",
+             "First recoverable time of the cluster, or 0 without a consistent restore point.",
+             seconds(report.first_ms));
+  page.gauge("millrace_backup_last_point_timestamp_seconds",
+             "Last recoverable time of the cluster, or 0 without a consistent restore point.", seconds(report.last_ms));
+  page.gauge("millrace_backup_point_age_limit_seconds", "Age of the last restore point above which the backup is late.",
+             seconds(report.point_age_max_ms));
+  page.gauge("millrace_backup_problem",
+             "1 if the cluster cannot write consistent restore points or delete expired ones, and 0 otherwise.",
+             report.backup_problem.empty() ? 0 : 1);
+  page.counter("millrace_backup_uploaded_bytes_total",
+               "Bytes that the broker has uploaded for the backup, in addition to tiered storage.",
+               sources.backup->uploaded_bytes);
+  page.counter("millrace_backup_failures_total",
+               "Attempts of the controller that have not resulted in a consistent restore point.",
+               sources.backup->failures);
+  double running = 0;
+  for (const auto& each : recovery_of(*sources.image).restores)
+    running += each.second->stage < metadata::Restore::Stage::holding ? 1 : 0;
+  page.gauge("millrace_restores_running", "Restores of the cluster or of topics that still depend on their backup.",
+             running);
+}
+
 }  // namespace
 
 void add_object_store(Page& page, const MetricSources& sources) {
+  double trashed = 0;
+  for (const auto& each : recovery_of(*sources.image).trash) trashed += each.second->successor.is_zero() ? 1 : 0;
+  page.gauge("millrace_trash_topics", "Deleted topics that can be undeleted.", trashed);
   if (sources.object_store == nullptr) return;
   using Of = objects::ObjectMetrics::OfOperation;
   const objects::ObjectMetrics& metrics = *sources.object_store;
@@ -68,6 +100,7 @@ void add_object_store(Page& page, const MetricSources& sources) {
   page.counter("millrace_object_store_credential_failures_total",
                "Failed attempts to get or renew the credentials for the object store.", metrics.credential_failures);
   add_tiering(page, *sources.tiering);
+  add_backup(page, sources);
 }
 
 }  // namespace millrace::app

@@ -92,6 +92,7 @@ class Broker final : public control::BrokerLifecycleEvents {
   void begin_to_serve();
   void open_partitions(const metadata::ImagePointer& image, metadata::GoneReplicas gone);
   void open_tiered_storage();
+  void open_backups();
   void open_coordinators();
   void start_serving();
   void measure_partitions();

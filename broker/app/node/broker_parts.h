@@ -4,6 +4,7 @@
 
 #include "broker/app/node/client_limits.h"
 #include "broker/app/node/live_listeners.h"
+#include "broker/backup/backup_metrics.h"
 #include "broker/control/broker_lifecycle.h"
 #include "broker/control/controller_proxy.h"
 #include "broker/control/isr_changer.h"
@@ -28,6 +29,9 @@
 #include "broker/tiering/tiering_metrics.h"
 #include "broker/transactions/host/transaction_host.h"
 
+namespace millrace::backup {
+class Backups;
+}
 namespace millrace::tiering {
 class TieredStorage;
 }
@@ -97,6 +101,9 @@ struct CoordinatorsPart {
   transactions::TransactionMetrics transaction_metrics;
   std::unique_ptr<transactions::TransactionHost> transactions;
   std::unique_ptr<server::ForwardedRequests> from_peers;
+  backup::BackupMetrics backup_metrics;
+  std::unique_ptr<server::PeerRequests> backup_requests;
+  std::shared_ptr<backup::Backups> backups;  // null without an object store
 };
 
 }  // namespace millrace::app

@@ -4,6 +4,7 @@
 
 #include "broker/app/logger.h"
 #include "broker/app/node/broker.h"
+#include "broker/backup/backups.h"
 #include "broker/handlers/handlers.h"
 #include "broker/tiering/tiered_storage.h"
 
@@ -86,33 +87,8 @@ void Broker::open_partitions(const metadata::ImagePointer& image, metadata::Gone
                                      .session = session()});
   if (transports_.objects != nullptr) open_tiered_storage();
   open_coordinators();
+  if (transports_.objects != nullptr) open_backups();
   loops_.apply->post([this] { start_serving(); });
-}
-
-void Broker::open_tiered_storage() {
-  static constexpr Duration kCommitTimeout = std::chrono::seconds(10);
-  tiering::Context context{.store = transports_.objects,
-                           .uploads = loops_.uploads,
-                           .downloads = loops_.downloads,
-                           .clock = platform_.clock,
-                           .fs = platform_.fs,
-                           .random = platform_.random,
-                           .images = &images,
-                           .partitions = replicas.partitions.get(),
-                           .metrics = &replicas.tiering_metrics,
-                           .config = view_,
-                           .cluster_id = disk.dir->meta().cluster_id,
-                           .incarnation = incarnation_,
-                           .broker_epoch = [this] { return membership.lifecycle->epoch(); },
-                           .is_controller = [this] { return quorum.member->host().is_active(); },
-                           .call_controller =
-                               [this](auto call, auto done) {
-                                 quorum.controller_client->call(std::move(call), kCommitTimeout, std::move(done));
-                               },
-                           .on_downloaded = [this] { clients.purgatory->wake(server::kRemoteBlocksArrived); }};
-  context.page_objects = platform_.manifest_page_objects.value_or(context.page_objects);
-  replicas.tiered_storage = std::make_shared<tiering::TieredStorage>(std::move(context));
-  clients.services.remote_reader = &replicas.tiered_storage->reader();
 }
 
 void Broker::open_coordinators() {
@@ -171,6 +147,7 @@ void Broker::start_serving() {
   replicas.replicator->start();
   replicas.partitions->start();
   if (replicas.tiered_storage) replicas.tiered_storage->start();
+  if (coordinators.backups) coordinators.backups->start();
   is_serving_.store(true, std::memory_order_release);
   wait_for({});
   loops_.control->post([this] {

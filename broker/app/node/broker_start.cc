@@ -131,6 +131,7 @@ Status Broker::open_server(std::vector<io::EventLoop*> reactors,
   services.fetch_sessions = clients.sessions.get();
   services.follower_reads = &clients.follower_reads;
   services.broker = &view_;
+  services.backups = [this] { return is_serving() ? coordinators.backups.get() : nullptr; };
   server::ServerOptions options{.network = platform_.network,
                                 .loops = std::move(reactors),
                                 .listeners = config_.listeners,

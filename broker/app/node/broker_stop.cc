@@ -4,6 +4,7 @@
 
 #include "broker/app/logger.h"
 #include "broker/app/node/broker.h"
+#include "broker/backup/backups.h"
 #include "broker/properties/process_config.h"
 
 namespace millrace::app {
@@ -54,6 +55,7 @@ void Broker::end_start(Done done) {
 void Broker::stop_serving(Done done) {
   if (!clients.server) return done();
   clients.purgatory->shut_down();
+  if (coordinators.backups) coordinators.backups->stop();
   if (coordinators.transactions) coordinators.transactions->stop();
   if (coordinators.groups) coordinators.groups->stop();
   clients.server->stop(kStopGrace, std::move(done));
@@ -82,6 +84,7 @@ void Broker::destroy() {
   clients.server.reset();
   clients.progress.groups = nullptr;
   clients.progress.transactions = nullptr;
+  coordinators.backups.reset();
   coordinators.transactions.reset();
   coordinators.group_lag.reset();
   coordinators.groups.reset();

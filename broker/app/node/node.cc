@@ -22,6 +22,7 @@
 #include "broker/io/posix/posix_file_system.h"
 #include "broker/io/posix/process_usage.h"
 #include "broker/io/posix/real_clock.h"
+#include "broker/metadata/state/recovery_report.h"
 #include "broker/properties/process_config.h"
 #include "broker/storage/storage_config.h"
 #include "broker/tiering/tiered_storage.h"
@@ -192,6 +193,8 @@ std::string Node::State::metrics() const {
   if (object_store) {
     sources.object_store = &object_store->metrics();
     sources.tiering = &broker.replicas.tiering_metrics;
+    sources.backup = &broker.coordinators.backup_metrics;
+    sources.recovery = recovery_report(*sources.image, *broker.clients.services.broker);
     sources.load.object_store_problem = object_store->problem();  // without the problems of single partitions
   }
   sources.is_controller = quorum.host().is_active();

@@ -33,6 +33,7 @@ struct Platform {
   int64_t snapshot_entries = raft::NodeOptions{}.snapshot_entries;
   int64_t trailing_entries = raft::NodeOptions{}.core.trailing_entries;
   std::optional<size_t> manifest_page_objects{};  // likewise, for the pages of tiered storage
+  std::optional<uint64_t> backup_object_bytes{};  // replaces the default of backup::Context
   // Called on the apply loop right after the broker has acted on an image. May be empty.
   std::function<void(const metadata::ImagePointer&)> on_image{};
 };

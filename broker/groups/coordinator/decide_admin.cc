@@ -253,6 +253,16 @@ GroupDecision<ExpiryStep> decide_expiry(const Groups& groups, const std::optiona
 
 namespace {
 
+void bury_or_move(const Groups& groups, const DeletedTopic& topic, const std::string& group, PartitionIndex partition,
+                  CommittedOffset offset, Burial& burial) {
+  if (topic.heir_name != topic.name) burial.add(offset_tombstone(group, topic.name, partition));
+  const CommittedOffset* const newer = groups.offset(group, topic.heir_name, partition);
+  if (topic.heir_name.empty() || (newer != nullptr && newer->topic_id == topic.heir_id)) return;
+  offset.topic_id = topic.heir_id;
+  if (!offset.expires_at) offset.committed_at = std::max(offset.committed_at, topic.moved_at);
+  burial.add(offset_record(group, topic.heir_name, partition, offset));
+}
+
 // The last part of decide_forget(): pending offsets, group by group.
 GroupDecision<ForgetStep> forget_pending(const Groups& groups, const DeletedTopics& topics,
                                          const std::optional<std::string>& after) {
@@ -294,7 +304,7 @@ GroupDecision<ForgetStep> decide_forget(const Groups& groups, const DeletedTopic
       for (const auto& [partition, offset] : groups.offsets(*group)->find(topic.name)->second) {
         if (offset.topic_id != topic.id && !offset.topic_id.is_zero()) continue;
         if (!burial.is_full()) {
-          burial.add(offset_tombstone(*group, topic.name, partition));
+          bury_or_move(groups, topic, *group, partition, offset, burial);
           continue;
         }
         decision.reply.reply.next = ForgetPlace{i, done};  // the next step continues with this group

@@ -4,18 +4,40 @@
 
 #include "broker/base/logger.h"
 #include "broker/groups/host/group_view.h"
+#include "broker/metadata/image/recovery.h"
 
 namespace millrace::coordinator {
 namespace {
 
 const Logger kGroupHostLog("app");
+// The offsets of a topic in the trash have a name that no topic can have, and an ID that hides them from clients.
+std::string name_in_trash(const Uuid& topic) { return "trash/" + topic.to_string(); }
+
+DeletedTopics with_heirs(DeletedTopics topics, const metadata::ClusterImage& image) {
+  for (DeletedTopic& topic : topics) {
+    const metadata::TrashedTopic* const trashed = find_trashed(image, topic.id);
+    if (trashed == nullptr) continue;
+    topic.heir_id = trashed->successor.is_zero() ? topic.id : trashed->successor;
+    topic.moved_at = std::max(trashed->deleted_ms, trashed->undeleted_ms);
+    if (const metadata::TopicImage* const live = image.find_topic(topic.heir_id)) topic.heir_name = live->name;
+    if (find_trashed(image, topic.heir_id) != nullptr) topic.heir_name = name_in_trash(topic.heir_id);
+  }
+  std::erase_if(topics,
+                [](const DeletedTopic& topic) { return topic.heir_name == topic.name && topic.heir_id == topic.id; });
+  return topics;
+}
+
 DeletedTopics deleted_between(const metadata::ClusterImage& before, const metadata::ClusterImage& now) {
   DeletedTopics deleted;
   for (const metadata::TopicChange& change : metadata::TopicChanges::between(before, now)) {
     const bool is_gone = change.before != nullptr && (change.now == nullptr || change.now->id != change.before->id);
     if (is_gone) deleted.push_back({change.before->name, change.before->id});
   }
-  return deleted;
+  metadata::Trash::compare(recovery_of(before).trash, recovery_of(now).trash,
+                           [&](const metadata::TrashedPointer* was, const metadata::TrashedPointer* /*is*/) {
+                             if (was != nullptr) deleted.push_back({name_in_trash((*was)->id), (*was)->id});
+                           });
+  return with_heirs(std::move(deleted), now);
 }
 
 struct LoadedGroups final : machine::HostedCoordinator::State {
@@ -67,7 +89,8 @@ class GroupHost::Hosted final : public machine::HostedCoordinator {
     DeletedTopics gone = groups.find_gone([&](const std::string& name, const Uuid& id) {
       return id.is_zero() ? known->find_topic(name) != nullptr : known->find_topic(id) != nullptr;
     });
-    coordinator_.finish_load(loaded.partition, std::move(groups), loaded.next, std::move(loaded.log), std::move(gone));
+    coordinator_.finish_load(loaded.partition, std::move(groups), loaded.next, std::move(loaded.log),
+                             with_heirs(std::move(gone), *known));
     // GroupHost::apply() reports deleted topics only to loaded partitions. Catches up on those deleted during the load.
     const metadata::ImagePointer newest = image();
     if (newest->applied <= known->applied) return;

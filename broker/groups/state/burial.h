@@ -18,7 +18,7 @@ class Burial {
   explicit Burial(std::vector<machine::Record>& records) : records_(records) {}
   bool is_full() const { return records_.size() >= kTombstonesPerStep || bytes_ >= kTombstoneBytesPerStep; }
   void add(machine::Record tombstone) {
-    bytes_ += tombstone.key->size();
+    bytes_ += tombstone.key->size() + (tombstone.value ? tombstone.value->size() : 0);
     records_.push_back(std::move(tombstone));
   }
 

@@ -37,6 +37,10 @@ using GroupNames = std::set<std::string, std::less<>>;
 struct DeletedTopic {
   std::string name;
   Uuid id;
+  // Unless this name is empty, the committed offsets move there: into the trash, or out of it.
+  std::string heir_name{};
+  Uuid heir_id{};
+  Timestamp moved_at = kNoTimestamp;  // their retention starts anew then
 };
 using DeletedTopics = std::vector<DeletedTopic>;
 

@@ -6,6 +6,7 @@
 
 #include "broker/handlers/records/data_plane_test_support.h"
 #include "broker/handlers/transactions/producer_ids.h"
+#include "broker/metadata/commands/recovery_commands.h"
 #include "broker/protocol/error_code.h"
 #include "broker/protocol/messages/describe_log_dirs.h"
 #include "broker/protocol/messages/init_producer_id.h"
@@ -215,6 +216,7 @@ class TwoAtATime final : public metadata::Controller {
   void alter_partition(metadata::AlterPartition, Done<metadata::AlterPartitionReply>) override {}
   void elect_leaders(metadata::ElectLeaders, Done<metadata::ElectLeadersReply>) override {}
   void alter_client_quotas(metadata::AlterClientQuotas, Done<metadata::AlterClientQuotasReply>) override {}
+  void change_recovery(metadata::ChangeRecovery, Done<Unit>) override {}
   void change_access(metadata::ChangeAccess, Done<metadata::AccessReply>) override {}
   void alter_reassignments(metadata::AlterReassignments, Done<metadata::AlterReassignmentsReply>) override {}
   void update_features(metadata::UpdateFeatures, Done<metadata::UpdateFeaturesReply>) override {}

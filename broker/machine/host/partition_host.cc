@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "broker/base/logger.h"
+#include "broker/metadata/image/recovery.h"
 #include "broker/protocol/record_batch.h"
 
 namespace millrace::machine {
@@ -91,6 +92,7 @@ std::optional<int32_t> PartitionHost::apply(const metadata::ClusterImage& image)
   if (topic != nullptr) {
     for (size_t i = 0; i < topic->partitions.size(); ++i) {
       if (topic->partitions[i].leader != state_->options.self) continue;
+      if (topic->partitions[i].leader_epoch < first_epoch_of(*topic)) continue;  // it is being restored
       leads.emplace(PartitionIndex{static_cast<int32_t>(i)}, topic->partitions[i].leader_epoch);
     }
   }

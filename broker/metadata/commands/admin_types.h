@@ -203,6 +203,27 @@ struct BrokerReport {
     return nullptr;
   }
 };
+// The backup of a cluster, and the restore that has created it.
+struct RecoveryReport {
+  bool is_backup_enabled = false;
+  std::string backup_id{};            // "": there is no backup
+  Timestamp first_ms = kNoTimestamp;  // of the consistent restore points
+  Timestamp last_ms = kNoTimestamp;
+  int64_t point_age_max_ms = 0;  // the backup is late if its last point is older
+  std::string backup_problem{};
+
+  // Clients are served from `copying` on. The stage returns to `none` when retention resumes.
+  enum class Stage : uint8_t { none, selecting, creating, downloading, copying, holding };
+  Stage restore_stage = Stage::none;
+  std::string restored_backup_id{};
+  Timestamp restored_point_ms = kNoTimestamp;
+  uint64_t restore_done_bytes = 0;  // of the current stage
+  uint64_t restore_total_bytes = 0;
+  std::string restore_problem{};
+
+  friend bool operator==(const RecoveryReport&, const RecoveryReport&) = default;
+};
+
 // A summary of the cluster for people and operators. Its size is proportional to the number of brokers.
 struct ClusterReport {
   std::string cluster_id;
@@ -218,6 +239,7 @@ struct ClusterReport {
   std::vector<BrokerReport> brokers;         // by id
   std::vector<VoterReport> voters;           // as the controller sees them; empty without a controller
   std::optional<BalancerReport> balancer{};  // none: without a controller, or from an older release
+  std::optional<RecoveryReport> recovery{};  // likewise
 
   const BrokerReport* find(BrokerId id) const {
     for (const BrokerReport& broker : brokers) {

@@ -5,7 +5,9 @@
 #include "broker/base/mutex.h"
 #include "broker/machine/runner.h"
 #include "broker/metadata/config/min_insync.h"
+#include "broker/metadata/controller/recovery_decisions.h"
 #include "broker/metadata/controller/tier_decisions.h"
+#include "broker/metadata/image/features.h"
 #include "broker/metadata/placement/balancer.h"
 #include "broker/metadata/placement/moves.h"
 #include "broker/metadata/state/accepted_loss.h"
@@ -71,6 +73,9 @@ class MachineController final : public LocalController {
     submit(std::move(command), std::move(done));
   }
   void change_access(ChangeAccess command, Done<AccessReply> done) override {
+    submit(std::move(command), std::move(done));
+  }
+  void change_recovery(ChangeRecovery command, Done<Unit> done) override {
     submit(std::move(command), std::move(done));
   }
   void register_broker(RegisterBroker command, Done<RegisterBrokerReply> done) override {
@@ -156,8 +161,12 @@ class MachineController final : public LocalController {
   void initialize(std::string cluster_id, FeatureRanges features, Done<Unit> done) override {
     submit_with(
         [this, cluster_id = std::move(cluster_id), features = std::move(features)](const ControllerState& state,
-                                                                                   machine::Now) {
+                                                                                   machine::Now now) {
           auto decision = decide_initialization(state.image(), cluster_id, features);
+          const auto level = features.find(kVersionFeature);
+          if (state.image().cluster_id.empty() && level != features.end() && level->second.max >= kTieringLevel) {
+            add_recovery_defaults(decision.records, context_at(now));
+          }
           if (decision.reply) {
             add_min_insync_of_controller(decision.records, state.image(), config_);
             add_accepted_loss(decision.records, state.image(), quorum_ ? quorum_() : QuorumView{});
@@ -186,7 +195,7 @@ class MachineController final : public LocalController {
     submit_growth_with(
         [this, command = creation.command](const ControllerState& state, machine::Now now) {
           using Decided = Decision<Result<CreateTopicsReply>>;
-          if (waits_for_deletion(state, *command, context_at(now))) {
+          if (awaits_restore(state.image()) || waits_for_deletion(state, *command, context_at(now))) {
             return Decided{.records = {}, .reply = Errc::would_block, .also = {}};
           }
           Decision<CreateTopicsReply> decision = decide(state.image(), *command, context_at(now, &state));

@@ -18,6 +18,7 @@ namespace millrace::metadata {
 
 struct Assessment;
 struct BalancerSurvey;
+struct ChangeRecovery;
 enum class SurveyFor : uint8_t;
 
 // The controller's interface for request handlers and for app/. Every call returns at once and calls `done` exactly
@@ -36,6 +37,7 @@ class Controller {
   virtual void alter_configs(AlterConfigs command, Done<AlterConfigsReply> done) = 0;
   virtual void alter_client_quotas(AlterClientQuotas command, Done<AlterClientQuotasReply> done) = 0;
   virtual void change_access(ChangeAccess command, Done<AccessReply> done) = 0;
+  virtual void change_recovery(ChangeRecovery command, Done<Unit> done) = 0;
   virtual void register_broker(RegisterBroker command, Done<RegisterBrokerReply> done) = 0;
   virtual void unregister_broker(UnregisterBroker command, Done<Unit> done) = 0;
   virtual void broker_heartbeat(BrokerHeartbeat command, Done<BrokerHeartbeatReply> done) = 0;

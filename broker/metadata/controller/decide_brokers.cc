@@ -227,6 +227,8 @@ Decision<Result<ProducerIdBlock>> decide(const ClusterImage& image, const Alloca
   if (image.find_broker(command.broker) == nullptr) {
     return {.records = {}, .reply = Error{Errc::broker_not_registered, name_of(command.broker)}, .also = {}};
   }
+  if (awaits_restore(image))
+    return {.records = {}, .reply = Error{Errc::overloaded, "the cluster is being restored"}, .also = {}};
   const int64_t first = image.next_producer_id;
   if (first > INT64_MAX - kProducerIdBlock) {
     return {.records = {}, .reply = Error{Errc::overloaded, "no producer ids are left"}, .also = {}};

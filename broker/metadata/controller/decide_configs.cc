@@ -33,7 +33,8 @@ const ConfigValues kNothing;
 
 // Controllers write these entries, and clients do not change them.
 bool is_hidden(std::string_view name) {
-  return name == kMinInsyncOfController || name == kAcceptedLoss || name == kLevelInUse || name == kTierId;
+  return name == kMinInsyncOfController || name == kAcceptedLoss || name == kLevelInUse || name == kTierId ||
+         name == kFirstEpoch || name == kRestoreId || name == kTrashByDefault;
 }
 
 Result<Subject> find_subject(const ClusterImage& image, const ConfigResource& resource,

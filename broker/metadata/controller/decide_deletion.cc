@@ -2,6 +2,7 @@
 #include <set>
 
 #include "broker/metadata/config/metadata_config.h"
+#include "broker/metadata/controller/recovery_decisions.h"
 #include "broker/metadata/controller/tier_decisions.h"
 #include "broker/metadata/state/controller_state.h"
 #include "broker/metadata/state/decisions.h"
@@ -64,14 +65,17 @@ Decision<DeleteTopicsReply> decide(const ClusterImage& image, const DeleteTopics
       replies.emplace_back(Error{Errc::topic_deletion_disabled, "delete.topic.enable is false"});
     } else if (topic == nullptr) {
       replies.emplace_back(unknown(which));
+    } else if (awaits_restore(image)) {
+      replies.emplace_back(Error{Errc::policy_violation, "the cluster is being restored"});
     } else if (mentions[topic->id] > 1) {
       replies.emplace_back(
           Error{Errc::invalid_argument, "topic " + topic->name + " appears more than once in the request"});
     } else if (is_internal_topic(topic->name)) {
       replies.emplace_back(Error{Errc::invalid_topic, topic->name + " is an internal topic and cannot be deleted"});
     } else {
+      const bool is_kept = add_to_trash(decision.records, image, *topic, context);
       add(decision.records, RemoveTopicRecord{topic->id});
-      add_tiering_change(decision.records, image, topic, {});
+      if (!is_kept) add_tiering_change(decision.records, image, topic, {});
       replies.emplace_back(DeletedTopic{topic->name, topic->id});
       deleted.push_back(topic->name);
     }

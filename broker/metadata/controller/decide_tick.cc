@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "broker/metadata/config/metadata_config.h"
+#include "broker/metadata/controller/recovery_decisions.h"
 #include "broker/metadata/placement/balancer.h"
 #include "broker/metadata/state/accepted_loss.h"
 #include "broker/metadata/state/decisions.h"
@@ -85,11 +86,13 @@ Decision<TickReply> decide(const ControllerState& state, const Tick&, const Deci
   if (silent.empty() && changes.size() == 0 && state.index.leaderless().empty()) {
     end_accepted_loss(changes.records(), state.image());
   }
+  const bool has_purged = expire_trash(changes.records(), state, context);
   decision.reply.awaited = awaited_after_loss(state);
   decision.records = changes.take_records();
   decision.also = [=](ControllerState& after) {
     if (stood_still) after.liveness.begin(now);
     after.ticked_at = now;
+    if (has_purged) after.purged_at = now;
     if (tried) after.causes_seen = causes;
     if (balanced) after.balanced_at = now;
     after.searches.follow(after.index.seeking(), now);

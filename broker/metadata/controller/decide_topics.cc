@@ -2,6 +2,7 @@
 #include <set>
 
 #include "broker/metadata/config/metadata_config.h"
+#include "broker/metadata/controller/recovery_decisions.h"
 #include "broker/metadata/controller/tier_decisions.h"
 #include "broker/metadata/image/features.h"
 #include "broker/metadata/image/topic_name.h"
@@ -74,6 +75,10 @@ Result<std::vector<Replicas>> plan_placement(const ClusterImage& image, const Ne
 }
 
 Status check_free(const ClusterImage& image, const std::string& name, const std::set<std::string>& folded_new) {
+  TRY(check_topic_name(name));
+  if (name == kMetadataTopic || is_internal_topic(name)) {
+    return Error{Errc::invalid_topic, name + " is an internal topic, which only brokers can create"};
+  }
   if (image.find_topic(name) != nullptr) return Error{Errc::topic_already_exists, "topic " + name};
   const std::string folded = folded_topic_name(name);
   std::string_view other;
@@ -90,10 +95,6 @@ Status check_free(const ClusterImage& image, const std::string& name, const std:
 
 Result<Plan> plan_topic(const ClusterImage& image, const NewTopic& topic, const DecisionContext& context,
                         const std::set<std::string>& folded_new, uint64_t seed) {
-  TRY(check_topic_name(topic.name));
-  if (topic.name == kMetadataTopic || is_internal_topic(topic.name)) {
-    return Error{Errc::invalid_topic, topic.name + " is an internal topic, which only brokers can create"};
-  }
   TRY(check_free(image, topic.name, folded_new));
   TRY_ASSIGN(ConfigValues config, plan_config(topic));
   TRY(check_topic_config(config));
@@ -105,14 +106,9 @@ Result<Plan> plan_topic(const ClusterImage& image, const NewTopic& topic, const 
 void add_topic(std::vector<machine::Record>& records, const ClusterImage& image, const std::string& name,
                const Uuid& id, const Plan& plan, Timestamp now_ms) {
   add_tiering_change(records, image, nullptr, plan.config);
-  add(records, TopicRecord{id, name});
-  for (size_t i = 0; i < plan.partitions.size(); ++i) {
-    add(records,
-        PartitionRecord{id, PartitionIndex{static_cast<int32_t>(i)}, new_partition(image, plan.partitions[i], now_ms)});
-  }
-  for (const auto& [key, value] : plan.config) {
-    add(records, ConfigRecord{static_cast<int8_t>(ConfigResourceType::topic), name, key, value});
-  }
+  TopicImage topic{.id = id, .name = name, .partitions = {}, .config = plan.config};
+  for (const Replicas& replicas : plan.partitions) topic.partitions.push_back(new_partition(image, replicas, now_ms));
+  add_whole_topic(records, topic);
 }
 
 uint64_t seed_of(const Uuid& id) { return std::hash<Uuid>{}(id); }
@@ -155,6 +151,18 @@ int32_t expected_brokers(const ClusterImage& image, const DecisionContext& conte
 
 void add(std::vector<machine::Record>& records, const MetadataRecord& record) {
   records.push_back(machine::Record{.key = std::nullopt, .value = encode(record)});
+}
+
+Status check_new_topic_name(const ClusterImage& image, const std::string& name) { return check_free(image, name, {}); }
+
+void add_whole_topic(std::vector<machine::Record>& records, const TopicImage& topic) {
+  add(records, TopicRecord{topic.id, topic.name});
+  for (size_t i = 0; i < topic.partitions.size(); ++i) {
+    add(records, PartitionRecord{topic.id, PartitionIndex{static_cast<int32_t>(i)}, topic.partitions[i]});
+  }
+  for (const auto& [key, value] : topic.config) {
+    add(records, ConfigRecord{static_cast<int8_t>(ConfigResourceType::topic), topic.name, key, value});
+  }
 }
 
 Status check_assignment(const ClusterImage& image, PartitionIndex partition, const std::vector<BrokerId>& replicas,
@@ -244,6 +252,8 @@ Decision<Result<int32_t>> decide_internal_topic(const ClusterImage& image, const
   if (const TopicImage* made = image.find_topic(topic.name)) {
     return {.records = {}, .reply = static_cast<int32_t>(made->partitions.size()), .also = {}};
   }
+  if (awaits_restore(image))
+    return {.records = {}, .reply = Error{Errc::overloaded, "the cluster is being restored"}, .also = {}};
   const int32_t count = configured(image, context, topic.partitions);
   const int32_t factor =
       std::min(configured(image, context, topic.replication_factor), expected_brokers(image, context));

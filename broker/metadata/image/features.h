@@ -39,7 +39,7 @@ inline constexpr int16_t kSecurityLevel = 4;
 // From this level on, the keys of offsets that are committed in transactions lack the producer's epoch.
 inline constexpr int16_t kRepeatedKeysLevel = 5;
 
-// From this level on, topics can use tiered storage.
+// From this level on, the cluster has tiered storage, backups and a trash.
 inline constexpr int16_t kTieringLevel = 6;
 
 // The feature levels that this build supports.

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <memory>
 #include <string_view>
+#include <tuple>
 
 #include "broker/base/clock.h"
 #include "broker/base/config_table.h"
@@ -24,6 +25,7 @@ Uuid tier_id_of(const ConfigValues& topic_config);  // zero: the topic is not ti
 struct RemoteLogId {
   Uuid tier;
   PartitionIndex partition;
+  static auto fields(auto& s) { return std::tie(s.tier, s.partition); }
   friend auto operator<=>(const RemoteLogId&, const RemoteLogId&) = default;
 };
 
@@ -59,6 +61,9 @@ struct RemoteLog {
 
   Offset end() const { return all.end; }
   bool empty() const { return start >= end(); }
+  static auto fields(auto& s) {
+    return std::tie(s.id, s.sequence, s.manifest, s.start, s.all, s.oldest, s.last_epoch, s.last_object, s.store);
+  }
   friend bool operator==(const RemoteLog&, const RemoteLog&) = default;
 };
 using RemoteLogPointer = std::shared_ptr<const RemoteLog>;

@@ -74,8 +74,9 @@ Decision<CreatePartitionsReply> decide(const ClusterImage& image, const CreatePa
     const TopicImage& topic = *image.find_topic(grow.name);
     int32_t index = static_cast<int32_t>(topic.partitions.size());
     for (Replicas& replicas : *plan) {
-      add(decision.records, PartitionRecord{topic.id, PartitionIndex{index++},
-                                            new_partition(image, std::move(replicas), context.now.wall_ms)});
+      PartitionImage partition = new_partition(image, std::move(replicas), context.now.wall_ms);
+      partition.leader_epoch = first_epoch_of(topic);
+      add(decision.records, PartitionRecord{topic.id, PartitionIndex{index++}, std::move(partition)});
     }
   }
   return decision;

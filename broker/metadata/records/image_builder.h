@@ -63,6 +63,9 @@ class ImageBuilder {
   Status change(const LoginSecretRecord& record);
   Status change(const RemoteLogRecord& record);
   Status change(const RetiredTierRecord& record);
+  Status change(const BackupRecord& record);
+  Status change(const RestoreRecord& record);
+  Status change(const TrashRecord& record);
   void change_group(const ConfigRecord& record);
   ClusterImage& own_image();
   void own_maps();
@@ -76,12 +79,14 @@ class ImageBuilder {
   std::shared_ptr<GroupConfigs> own_group_configs_;         // likewise, or null
   std::shared_ptr<Acls> own_acls_;                          // likewise, or null
   std::shared_ptr<Tiers> own_tiers_;                        // likewise, or null
+  std::shared_ptr<Recovery> own_recovery_;                  // likewise, or null
   std::shared_ptr<Users> own_users_;                        // likewise, or null
 };
 
 // Returns a snapshot: records that build `image` from an empty one, in a valid order.
 std::vector<MetadataRecord> snapshot_of(const ClusterImage& image);
-void add_access_snapshot(const ClusterImage& image, std::vector<MetadataRecord>& records);  // a part of it
-void add_tiers_snapshot(const ClusterImage& image, std::vector<MetadataRecord>& records);   // likewise
+void add_access_snapshot(const ClusterImage& image, std::vector<MetadataRecord>& records);    // a part of it
+void add_recovery_snapshot(const ClusterImage& image, std::vector<MetadataRecord>& records);  // likewise
+void add_tiers_snapshot(const ClusterImage& image, std::vector<MetadataRecord>& records);     // likewise
 
 }  // namespace millrace::metadata

@@ -1,6 +1,6 @@
 #include "broker/metadata/records/tier_records.h"
 
-#include "broker/metadata/records/record_fields.h"
+#include "broker/metadata/records/field_codec.h"
 
 namespace millrace::metadata {
 
@@ -31,33 +31,8 @@ void read(FieldReader& in, ObjectId& id) {
   id.random = in.number<uint64_t>();
 }
 
-void write(FieldWriter& out, const RemoteLogRecord& record) {
-  const RemoteLog& log = record.log;
-  out.uuid(log.id.tier);
-  out.number(log.id.partition.value());
-  out.number(log.sequence);
-  write(out, log.manifest);
-  out.number(log.start.value());
-  write(out, log.all);
-  write(out, log.oldest);
-  out.number(log.last_epoch.value());
-  out.number(log.last_object);
-  out.uuid(log.store);
-}
-
-void read(FieldReader& in, RemoteLogRecord& record) {
-  RemoteLog& log = record.log;
-  log.id.tier = in.uuid();
-  log.id.partition = PartitionIndex{in.number<int32_t>()};
-  log.sequence = in.number<int64_t>();
-  read(in, log.manifest);
-  log.start = Offset{in.number<int64_t>()};
-  read(in, log.all);
-  read(in, log.oldest);
-  log.last_epoch = LeaderEpoch{in.number<int32_t>()};
-  log.last_object = in.number<uint64_t>();
-  log.store = in.uuid();
-}
+void write(FieldWriter& out, const RemoteLogRecord& record) { write_value(out, record.log); }
+void read(FieldReader& in, RemoteLogRecord& record) { read_value(in, record.log); }
 
 void write(FieldWriter& out, const RetiredTierRecord& record) {
   out.uuid(record.tier);

@@ -4,6 +4,7 @@
 
 #include "broker/metadata/config/topic_config.h"
 #include "broker/metadata/state/controller_state.h"
+#include "broker/metadata/state/recovery_report.h"
 
 namespace millrace::metadata {
 namespace {
@@ -57,7 +58,8 @@ ClusterReport report_of(const ControllerState& state, machine::Now now, const Qu
                        .replicas_being_added = replicas_being_added(state),
                        .brokers = {},
                        .voters = quorum.voters,
-                       .balancer = report_of(state.balancer, image, balancing_settings(image, config))};
+                       .balancer = report_of(state.balancer, image, balancing_settings(image, config)),
+                       .recovery = recovery_report(image, config)};
   for (const auto& [id, broker] : image.brokers) {
     const Liveness::Contact* const contact = state.liveness.find(id);
     BrokerReport& each = report.brokers.emplace_back();

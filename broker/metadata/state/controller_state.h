@@ -96,6 +96,7 @@ struct ControllerState {
   uint64_t causes_seen = 0;  // ReplicaIndex::causes() at the last check of waiting partitions
   TimePoint balanced_at{};   // last check of preferred leaders
   std::optional<TimePoint> ticked_at;
+  std::optional<TimePoint> purged_at;  // when topics have last left the trash to free a disk
   std::map<BrokerId, DrainPace> pace;  // of brokers being decommissioned
   std::optional<MovePace> move_pace;   // none: no recent moves
   LoadTable loads;

@@ -162,6 +162,16 @@ Result<Listing> S3Client::list(const std::string& prefix, const std::string& pag
   return *std::move(listing);
 }
 
+// Stores bill it like a PUT. The status is sent before the copy is complete, so only the body confirms it.
+Status S3Client::copy(const std::string& from, const std::string& to) {
+  const Settings& settings = context_.settings;
+  HttpRequest request = request_for("PUT", to);
+  request.headers["x-amz-copy-source"] = percent_encoded("/" + settings.bucket + "/" + settings.prefix + from, "/");
+  return call(Operation::put, request, [](const HttpResponse& response) {
+    return is_success(response) && response.body.text().find("</CopyObjectResult>") != std::string_view::npos;
+  });
+}
+
 // Google Cloud Storage answers 404 for a missing object.
 Status S3Client::remove(const std::string& key) {
   return call(Operation::remove, request_for("DELETE", key), [](const HttpResponse& response) {

@@ -40,6 +40,7 @@ class S3Client {
   Status put(const std::string& key, const Content& content);
   Result<Bytes> get(const std::string& key, ByteRange range);
   Result<Listing> list(const std::string& prefix, const std::string& page);
+  Status copy(const std::string& from, const std::string& to);
   Status remove(const std::string& key);
 
  private:

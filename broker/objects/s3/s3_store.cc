@@ -31,6 +31,11 @@ class S3Store final : public ObjectStore {
   void list(std::string prefix, std::string page, Done<Listing> done) override {
     run(others_, std::move(done), &S3Client::list, std::move(prefix), std::move(page));
   }
+  void copy(std::string from, std::string to, Done<Unit> done) override {
+    ENSURE(!from.empty() && !to.empty());
+    run(others_, std::move(done), &S3Client::copy, std::move(from), std::move(to));
+  }
+
   void remove(std::string key, Done<Unit> done) override {
     ENSURE(!key.empty());
     run(others_, std::move(done), &S3Client::remove, std::move(key));

@@ -34,6 +34,15 @@ class SimBucket::Connection final : public ObjectStore {
   void list(std::string prefix, std::string page, Done<Listing> done) override {
     request(Operation::list, std::move(done), [prefix, page](SimBucket& bucket) { return bucket.list(prefix, page); });
   }
+  void copy(std::string from, std::string to, Done<Unit> done) override {
+    request(Operation::put, std::move(done), [from, to](SimBucket& bucket) -> Status {
+      if (!bucket.objects.contains(from)) return Error{Errc::not_found, "the object is missing"};
+      if (bucket.faults.full) return Error{Errc::disk_full, "the store or the bucket is full"};
+      bucket.objects[to] = bucket.objects.at(from);
+      return ok();
+    });
+  }
+
   void remove(std::string key, Done<Unit> done) override {
     ENSURE(!key.empty());
     request(Operation::remove, std::move(done), [key](SimBucket& bucket) {

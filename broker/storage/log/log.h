@@ -196,6 +196,14 @@ class Log {
   // failure or a crash, the log may be empty at `start`.
   Status skip_to(Offset start, Offset at, const LogHistory& history);
 
+  // Returns the batches in [from, below) of at most `segments_max` segments. They stay readable after retention and
+  // compaction. The ranges have leader epochs, but neither producers nor aborted transactions.
+  Result<std::vector<SealedRange>> ranges(Offset from, Offset below, size_t segments_max);
+  Result<LogMark> mark_at(Offset end);
+  // For the leader of a log whose records before `first` were written to another topic. Aborts the transactions that
+  // were open then, and forgets their producers, whose IDs may be in use with other sequences.
+  Status end_inherited_producers(LeaderEpoch first, LeaderEpoch epoch);
+
   // Call after a flush. Writes producer snapshot and indexes, so that the next open() with clean_shutdown scans
   // nothing.
   Status close_cleanly();
@@ -208,6 +216,9 @@ class Log {
 
 // Returns the topic id in the partition.metadata of `directory`, if it has one.
 Result<std::optional<Uuid>> read_topic_id(io::FileSystem& fs, const std::string& directory);
+
+// Durably gives the closed log in `directory` to another topic.
+Status write_topic_id(io::FileSystem& fs, const std::string& directory, const Uuid& id);
 
 // Runs the flushes of a plan. Any thread, without the mutex. Errors: those of the disk; see FlushPlan::is_put_off().
 Status run_flush(io::FileSystem& fs, FlushPlan& plan);

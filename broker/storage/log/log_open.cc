@@ -57,6 +57,15 @@ Result<std::optional<Uuid>> read_topic_id(io::FileSystem& fs, const std::string&
   return find_marker(fs, directory);
 }
 
+Status write_topic_id(io::FileSystem& fs, const std::string& directory, const Uuid& id) {
+  const auto marker = [&](const Uuid& of) {
+    return io::join_path(directory, std::string(kMarkerPrefix) + of.to_string());
+  };
+  TRY_ASSIGN(const std::optional<Uuid> former, find_marker(fs, directory));
+  if (former && *former != id) TRY(fs.rename(marker(*former), marker(id)));
+  return io::write_file_atomically(fs, io::join_path(directory, kMetadataName), format_metadata(id));
+}
+
 Status Log::State::create_or_check_directory() {
   TRY_ASSIGN(const bool present, fs.exists(options.directory));
   if (!present) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "broker/base/byte_source.h"
@@ -30,6 +31,16 @@ struct TierSizes {
   uint64_t rest = 0;      // of the batches that are not uploaded
   uint64_t due = 0;       // the part of `rest` that is sealed, and that remote.copy.lag.* does not delay
   Offset due_to{0};
+};
+
+// Identifies the records before an offset, so that a backup can tell whether the log still has the same ones.
+struct LogMark {
+  Offset end{0};
+  LeaderEpoch epoch = kNoLeaderEpoch;  // of the batch before `end`, if it is known
+  uint32_t crc = 0;                    // likewise
+
+  static auto fields(auto& s) { return std::tie(s.end, s.epoch, s.crc); }
+  friend bool operator==(const LogMark&, const LogMark&) = default;
 };
 
 }  // namespace millrace::storage

@@ -123,7 +123,8 @@ void ProducerState::end(Producer& producer, const protocol::BatchHeader& header,
   }
   producer.marker_at = last_marker_ = header.base_offset;
   if (!marker) return;
-  producer.coordinator_epoch = std::max(producer.coordinator_epoch, marker->coordinator_epoch);
+  // Leaders refuse a lower epoch, unless the higher one belongs to the cluster that the log was restored from.
+  if (marker->coordinator_epoch >= 0) producer.coordinator_epoch = marker->coordinator_epoch;
   if (producer.open_from == kNoOffset) return;
   const Offset first = std::exchange(producer.open_from, kNoOffset);
   open_.erase(first);
@@ -174,6 +175,19 @@ void ProducerState::expire(Timestamp now_ms, int64_t expiration_ms) {
   std::erase_if(producers_, [&](const auto& entry) {
     return entry.second.open_from == kNoOffset && now_ms - entry.second.seen_ms >= expiration_ms;
   });
+}
+
+void ProducerState::forget_batches_before(Offset at) {
+  for (auto each = producers_.begin(); each != producers_.end();) {
+    Producer& producer = each->second;
+    const auto batches = std::span(producer.batches).first(producer.count);
+    const auto kept =
+        std::remove_if(batches.begin(), batches.end(), [at](const Batch& batch) { return batch.last_offset < at; });
+    producer.count = static_cast<uint8_t>(kept - batches.begin());
+    if (producer.marker_at < at) producer.coordinator_epoch = -1;
+    const bool is_old = batches.empty() ? producer.marker_at < at : producer.count == 0;
+    each = is_old && producer.open_from == kNoOffset ? producers_.erase(each) : std::next(each);
+  }
 }
 
 void ProducerState::limit(size_t producers_max) {

@@ -66,6 +66,7 @@ class ProducerState {
   void add_earlier_aborted(AbortedTransactions earlier);
 
   void expire(Timestamp now_ms, int64_t expiration_ms);
+  void forget_batches_before(Offset at);  // and the producers of which nothing later is known
   void limit(size_t producers_max);
   // Drops batches at or after `end`. Returns false, without a change, if a marker may be among them: the earlier state
   // is then unknown and must be read from the log again.

@@ -1,0 +1,9 @@
+broker_library(backup COLD
+  SRCS
+    admin.cc agent.cc backups.cc context.cc downloader.cc group_offsets.cc partition_plan.cc point.cc pruner.cc replay.cc
+    repository.cc restorer.cc round.cc scheduler.cc stored_objects.cc writer.cc
+  TESTS restorer_test.cc round_test.cc
+  DEPS tiering groups transactions
+  TEST_DEPS io/sim objects/sim)
+# GCC warns of local types in coroutine frames, because a batch includes the sources as if they were headers.
+target_compile_options(broker_backup PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)

@@ -1,0 +1,215 @@
+#include "broker/backup/agent.h"
+
+#include <algorithm>
+
+#include "broker/metadata/state/recovery_report.h"
+
+namespace millrace::backup {
+
+namespace {
+
+constexpr Duration kAnswerWithin = std::chrono::seconds(1);
+constexpr size_t kParallelPuts = 8, kParallelRewritePuts = 2;
+// A round keeps two segments of each partition open, and this many others in total.
+constexpr size_t kSpareFiles = 1024, kRewrittenSegmentsMax = 4096;
+constexpr size_t kPartitionsPerTurn = 256;
+
+void note_first(std::string& reason, std::string another) {
+  if (reason.empty()) reason = std::move(another);
+}
+
+}  // namespace
+
+void Agent::note(Work& work, const PartitionId& id, const std::string& why) const {
+  if (work.response.inconsistency.empty())
+    work.response.inconsistency = words_for(*context_.images->load(), id) + ": " + why;
+}
+
+Task<Result<RoundResponse>> Agent::serve(Step step, RoundRequest request) {
+  asked_at_ = context_.clock->now();
+  const uint64_t round = request.round;
+  if (step == Step::prepare) {
+    work_ = std::make_shared<Work>();
+    work_->request = std::move(request);
+  }
+  const std::shared_ptr<Work> work = work_;
+  if (work == nullptr || work->request.round != round || (work->uploading && step != Step::upload)) {
+    co_return Error{Errc::conflict, "it has restarted, or another controller has contacted it"};
+  }
+  if (step == Step::prepare) {
+    CO_TRY(co_await prepare(*work));
+  } else if (step == Step::hold) {
+    co_await hold(*work);
+  } else if (step == Step::cut_offsets || step == Step::cut_records) {
+    cut(*work, step == Step::cut_offsets);
+  } else if (step == Step::release) {
+    for (const auto& gate : work->gates) {
+      if (!gate->release(round))
+        note_first(work->response.inconsistency, "the brokers were too slow to agree on a point between commits");
+    }
+  } else {
+    if (!work->uploading) work->uploading.emplace(upload(*work));
+    Task<bool> waiting = context_.wait_until([&] { return work->uploaded.has_value(); }, kAnswerWithin);
+    const bool has_ended = co_await waiting;
+    if (!has_ended) co_return RoundResponse{.has_work = true};
+    if (work_ == work) work_.reset();
+    CO_TRY(*work->uploaded);
+  }
+  co_return work->response;
+}
+
+void Agent::drop_abandoned() {
+  constexpr Duration kPatience = std::chrono::seconds(30);
+  if (context_.clock->now() - asked_at_ > kPatience) work_.reset();
+  if (rewrite_ && !rewrite_->plan.partition->offsets(rewrite_->plan.epoch)) rewrite_.reset();
+}
+
+Task<Status> Agent::check_bucket(std::string witness) {
+  const std::chrono::milliseconds pause(context_.intervals_ms(metadata::kIdleBackupIntervals));
+  if (checked_at_ && context_.clock->now() - *checked_at_ < pause) co_return ok();
+  Status found = co_await check_exists(catalog_.bucket, std::move(witness));
+  if (found) checked_at_ = context_.clock->now();
+  if (!found && is_damage(found.error()))
+    found.error().context += ", so it may use another bucket or prefix than the controller";
+  co_return found;
+}
+
+Task<Status> Agent::prepare(Work& work) {
+  Task<bool> waiting = context_.wait_until(
+      [&] { return context_.images->load()->applied >= work.request.metadata_offset; }, kAnswerWithin);
+  const bool is_current = co_await waiting;
+  if (!is_current) co_return Error{Errc::timed_out, "its metadata lags"};
+  const auto partitions = std::exchange(work.request.partitions, {});
+  if (rewrite_) {
+    const auto asked = partitions.find(rewrite_->plan.id);
+    const bool is_wanted = asked != partitions.end() && asked->second.epoch == rewrite_->plan.epoch &&
+                           asked->second.backup.rewriting_since == rewrite_->since;
+    if (!is_wanted || !rewrite_->outcome.value_or(ok())) rewrite_.reset();
+  }
+  const int64_t interval_ms = context_.intervals_ms(1);
+  size_t spare_files = kSpareFiles, count = 0;
+  for (const auto& each : partitions) {
+    if (const Status added = add_plan(work, each.first, each.second, interval_ms, spare_files); !added)
+      note(work, each.first, words_for(added.error()));
+    if (++count % kPartitionsPerTurn == 0) co_await context_.sleep(Duration::zero());
+  }
+  find_gates(work);
+  work.response.now_ms = context_.clock->wall_ms();
+  co_return ok();
+}
+
+Status Agent::add_plan(Work& work, const PartitionId& id, const RoundRequest::Partition& asked, int64_t interval_ms,
+                       size_t& spare_files) {
+  PartitionPlan plan{id, context_.partitions->find(id.tier, id.partition), asked.epoch, asked.backup, asked.backup};
+  if (plan.partition == nullptr) return Error{Errc::not_found, "its log is not open"};
+  if (rewrite_ == nullptr || rewrite_->plan.id != id) {
+    plan.next.rewriting_since = 0;
+    plan.partition->set_archived(plan.epoch, plan.before.archived.end);
+  } else if (rewrite_->outcome.has_value() && rewrite_->outcome->has_value()) {
+    plan.next = rewrite_->plan.next;
+  }
+  TRY(plan.prepare(context_, work.request.time, interval_ms, 2 + spare_files / 2));
+  spare_files -= std::max<size_t>(plan.ranges.size(), 2) - 2;
+  if (plan.end() < plan.high_watermark) note(work, id, "its older records are still being uploaded");
+  work.response.has_work |= !plan.ranges.empty() || plan.next != plan.before;
+  work.plans.push_back(std::move(plan));
+  return ok();
+}
+
+void Agent::find_gates(Work& work) {
+  const auto& expected = work.request.coordinators;
+  work.gates = context_.commit_gates();
+  std::erase_if(work.gates, [&](const auto& gate) {
+    return !expected.contains(gate->partition) || expected.at(gate->partition) != gate->epoch;
+  });
+  if (work.gates.size() != expected.size())
+    note_first(work.response.inconsistency, "a transaction coordinator is still loading");
+  for (const auto& gate : work.gates) {
+    if (gate->is_stuck(kHoldMax))
+      note_first(work.response.inconsistency, "a committed transaction lacks some of its markers");
+  }
+}
+
+Task<Done> Agent::hold(Work& work) {
+  if (work.gates.empty()) co_return {};
+  for (const auto& gate : work.gates) gate->hold(work.request.round);
+  // Unlike this loop, that of downloads never waits for the disk.
+  context_.downloads->post([loop = context_.downloads, gates = work.gates, round = work.request.round] {
+    loop->run_after(kHoldMax, [gates, round] {
+      for (const auto& gate : gates) gate->release(round);
+    });
+  });
+  Task<bool> waiting = context_.wait_until(
+      [&] {
+        return std::all_of(work.gates.begin(), work.gates.end(), [](const auto& gate) { return gate->is_drained(); });
+      },
+      kHoldMax);
+  const bool is_drained = co_await waiting;
+  if (!is_drained) note_first(work.response.inconsistency, "a committed transaction lacks some of its markers");
+  co_return {};
+}
+
+void Agent::cut(Work& work, bool of_offsets) {
+  for (PartitionPlan& plan : work.plans) {
+    if (plan.partition->is_internal() != of_offsets) continue;
+    if (const Status extended = plan.extend(); !extended) note(work, plan.id, words_for(extended.error()));
+  }
+}
+
+// Packs come first and large archives last, so that a partition with a backlog does not delay the others.
+Task<Done> Agent::upload(Work& work) {
+  const Status checked = co_await check_bucket(work.request.witness);
+  if (!checked) {
+    work.uploaded = checked;
+    co_return {};
+  }
+  const TimePoint deadline =
+      context_.clock->now() + std::max(kAnswerWithin, context_.duration(metadata::kBackupIntervalMs));
+  std::multimap<uint64_t, PartitionPlan*> order;
+  for (PartitionPlan& plan : work.plans) order.emplace(plan.archives ? plan.bytes() : 0, &plan);
+  Writer writer(context_, work.request.backup, work.request.time, kParallelPuts);
+  for (const auto& each : order) {
+    PartitionPlan& plan = *each.second;
+    if (plan.archives) co_await writer.close_pack();
+    Task<Status> writing = plan.archives ? writer.archive(plan, deadline) : writer.pack(plan);
+    const Status written = co_await writing;
+    if (!written) {
+      note(work, plan.id, words_for(written.error()));
+      if (written.error().code == Errc::corrupt) plan.report_damage();
+      // The pack may have some of its records, which a later leader need not have.
+      if (!plan.archives) plan.next.drop_packs();
+    }
+    plan.ranges.clear();
+    if (plan.next.packed.end < plan.high_watermark) note(work, plan.id, "its older records are still being uploaded");
+    if (rewrite_ == nullptr && plan.is_worth_rewriting(context_.object_bytes)) begin_rewrite(work, plan);
+    if (plan.next != plan.before) work.response.changed.emplace(plan.id, plan.next);
+  }
+  co_await writer.close_pack();
+  const Result<std::vector<Pack>> packs = co_await writer.finish();
+  if (packs) work.response.packs = *packs;
+  work.response.has_work = false;
+  work.uploaded = packs ? ok() : packs.error();
+  co_return {};
+}
+
+void Agent::begin_rewrite(const Work& work, PartitionPlan& plan) {
+  PartitionPlan whole{plan.id, plan.partition, plan.epoch, {}, {.start = plan.next.start}};
+  whole.next.drop_archive();
+  whole.next.drop_packs();
+  if (!whole.capture(kRewrittenSegmentsMax) || whole.end() < whole.high_watermark) return;
+  if (whole.bytes() * 2 > plan.next.archived_bytes && whole.ranges.size() * 2 > plan.next.archived_objects) return;
+  plan.next.rewriting_since = work.request.time;
+  rewrite_ = std::make_unique<Rewrite>(Rewrite{.plan = std::move(whole), .since = work.request.time});
+  rewrite_->writing.emplace(write_anew(*rewrite_, work.request.backup));
+}
+
+Task<Done> Agent::write_anew(Rewrite& rewrite, Uuid backup) {
+  Writer writer(context_, backup, rewrite.since, kParallelRewritePuts);
+  const Status read = co_await writer.archive(rewrite.plan, TimePoint::max());
+  const Result<std::vector<Pack>> stored = co_await writer.finish();
+  rewrite.plan.ranges.clear();
+  rewrite.outcome = stored ? read : stored.error();
+  co_return {};
+}
+
+}  // namespace millrace::backup

@@ -1,0 +1,57 @@
+#include "broker/backup/group_offsets.h"
+
+#include "broker/groups/state/records.h"
+#include "broker/protocol/record_batch.h"
+
+namespace millrace::backup {
+
+Status GroupOffsets::add(const Bytes& batches) {
+  TRY_ASSIGN(const std::vector<protocol::Record> records, protocol::read_batches(batches));
+  for (const protocol::Record& record : records) {
+    // A coordinator skips unreadable records, too.
+    const Result<coordinator::GroupLogRecord> read =
+        coordinator::read_record({.key = record.key, .value = record.value});
+    const auto* const commit = read ? std::get_if<coordinator::OffsetRecord>(&*read) : nullptr;
+    if (commit == nullptr) continue;
+    const coordinator::OffsetPlace place{commit->group, commit->topic, commit->partition};
+    if (commit->value) {
+      offsets_[place] = *commit->value;
+    } else {
+      offsets_.erase(place);
+    }
+  }
+  return ok();
+}
+
+std::vector<Bytes> GroupOffsets::batches(const Point& point, Timestamp now) const {
+  constexpr size_t kBatchBytes = 64 << 10;
+  std::vector<Bytes> log;
+  protocol::RecordBatchBuilder builder;
+  Offset end{0};
+  const auto close_batch = [&] {
+    const Offset base = std::exchange(end, end.next(builder.count()));
+    std::byte* const batch = log.emplace_back(builder.build()).mutable_data();
+    protocol::set_base_offset(batch, base);
+    protocol::set_leader_epoch(batch, LeaderEpoch{0});
+  };
+  for (const auto& [place, stored] : offsets_) {
+    const metadata::TopicImage* const topic = point.image->find_topic(place.topic);
+    if (topic == nullptr || !is_backed_up(*topic) || (!stored.topic_id.is_zero() && stored.topic_id != topic->id))
+      continue;
+    const Offset log_end = point.find({topic->id, place.partition}).packed.end;
+    const coordinator::CommittedOffset offset{
+        .offset = std::min(stored.offset, log_end),
+        .leader_epoch = stored.offset > log_end ? kNoLeaderEpoch : stored.leader_epoch,
+        .metadata = stored.metadata,
+        .committed_at = now,
+        .expires_at = stored.expires_at > now ? stored.expires_at : std::nullopt,
+        .topic_id = topic->id};
+    const machine::Record record = coordinator::offset_record(place.group, place.topic, place.partition, offset);
+    builder.add(now, record.key->view(), record.value->view());
+    if (builder.size_bytes() >= kBatchBytes) close_batch();
+  }
+  if (builder.count() > 0) close_batch();
+  return log;
+}
+
+}  // namespace millrace::backup

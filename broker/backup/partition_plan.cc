@@ -1,0 +1,103 @@
+#include "broker/backup/partition_plan.h"
+
+namespace millrace::backup {
+
+namespace {
+
+// Few records are copied from pack to pack this often before they get an object of their own.
+constexpr int64_t kRepacksMax = 36;
+constexpr uint64_t kRepackedShare = 32;  // of the size of an object
+constexpr uint32_t kSmallObjectsMax = 24;
+constexpr size_t kExtensionSegmentsMax = 64;
+
+}  // namespace
+
+uint64_t PartitionPlan::bytes() const {
+  uint64_t sum = 0;
+  for (const storage::SealedRange& range : ranges) sum += range.file.size;
+  return sum;
+}
+
+Status PartitionPlan::capture(size_t segments_max) {
+  TRY_ASSIGN(replication::Capture taken, partition->capture(epoch, next.packed.end, segments_max));
+  const Offset former_floor = next.floor();
+  next.start = std::max(next.start, taken.log_start);
+  next.remote.reset();
+  if (taken.remote != nullptr && taken.remote->end() > next.start) next.remote = *taken.remote;
+  const bool has_lost_tier = next.floor() < former_floor;
+  if (has_lost_tier || next.archived.end <= next.floor()) next.drop_archive();
+  if (has_lost_tier || next.packed.end <= next.floor()) {
+    next.drop_packs();
+    next.rewriting_since = 0;
+  }
+  if (has_lost_tier) return capture(segments_max);
+  next.local_bytes = taken.local_bytes;
+  ranges = std::move(taken.ranges);
+  mark = taken.mark;
+  high_watermark = taken.high_watermark;
+  is_compacted = taken.is_compacted;
+  is_tiered = taken.is_tiered;
+  return ok();
+}
+
+Status PartitionPlan::prepare(const Context& context, Timestamp time, int64_t interval_ms, size_t segments_max) {
+  const int64_t broker_epoch = context.broker_epoch();
+  if (next.leader_epoch != epoch || next.broker_epoch != broker_epoch) {
+    TRY_ASSIGN(const bool has_packed, partition->continues(epoch, next.packed));
+    TRY_ASSIGN(const bool has_archived, partition->continues(epoch, next.archived));
+    if (!has_packed) next.drop_packs();
+    if (!has_packed && !has_archived) next = {};
+    next.leader_epoch = epoch;
+    next.broker_epoch = broker_epoch;
+  }
+  TRY(capture(segments_max));
+  if (next.packed_since == 0) next.unarchived_since = 0;
+
+  // The limit differs between partitions, so that they do not all get their objects in one round.
+  const auto spread =
+      static_cast<int64_t>((std::hash<Uuid>{}(id.tier) + static_cast<size_t>(id.partition.value())) % kPackIntervals);
+  const int64_t age_max = (kPackIntervals - spread / 2) * interval_ms;
+  const bool is_old = next.packed_since != 0 && time - next.packed_since >= age_max;
+  // Tiered storage is about to upload the packed records anyway.
+  archives = bytes() + (is_tiered ? 0 : next.packed_bytes) >= context.object_bytes / 2 || end() < high_watermark;
+  if (next.packed_since != 0 && (archives || is_old)) {
+    next.drop_packs();
+    TRY(capture(segments_max));
+    archives = archives || end() < high_watermark || bytes() >= context.object_bytes / kRepackedShare ||
+               time - next.unarchived_since >= kRepacksMax * age_max;
+  }
+  return ok();
+}
+
+Status PartitionPlan::extend() {
+  if (end() < high_watermark) return ok();  // it cannot catch up in this round
+  TRY_ASSIGN(replication::Capture more, partition->capture(epoch, end(), kExtensionSegmentsMax));
+  if (more.from != end()) return Error{Errc::conflict, "its newest records have just been deleted or tiered"};
+  high_watermark = more.high_watermark;
+  if (!more.ranges.empty()) mark = more.mark;
+  for (storage::SealedRange& range : more.ranges) {
+    if (!ranges.empty() && ranges.back().file.source == range.file.source) {
+      range.base = ranges.back().base;
+      range.file.position = ranges.back().file.position;
+      range.file.size += ranges.back().file.size;
+      ranges.pop_back();
+    }
+    ranges.push_back(std::move(range));
+  }
+  return ok();
+}
+
+void PartitionPlan::report_damage() {
+  for (const storage::SealedRange& range : ranges) {
+    if (range.base < range.end) return partition->check_batch(epoch, range.base);
+  }
+}
+
+bool PartitionPlan::is_worth_rewriting(uint64_t object_bytes) const {
+  if (is_tiered || next.packed.end < high_watermark) return false;
+  if (is_compacted && next.archived_bytes > 2 * next.local_bytes + object_bytes) return true;
+  // Only a partition that has just got an object qualifies, because each segment needs one of its own.
+  return archives && next.local_bytes <= object_bytes && next.archived_objects >= kSmallObjectsMax;
+}
+
+}  // namespace millrace::backup

@@ -1,0 +1,110 @@
+#pragma once
+
+#include <map>
+
+#include "broker/base/result.h"
+#include "broker/metadata/image/cluster_image.h"
+#include "broker/metadata/records/field_codec.h"
+#include "broker/metadata/records/tier_records.h"
+#include "broker/storage/log/tier_types.h"
+
+// The contents of a backup: docs/internals/backup.md#formats.
+namespace millrace::backup {
+
+using metadata::ObjectId;
+using PartitionId = metadata::RemoteLogId;  // with the topic's ID in place of a tier ID
+
+// Where a restore point has the records of a partition:
+//   start ── tiered objects ── floor() ── archive ── archived.end ── packs ── packed.end
+struct PartitionBackup {
+  Offset start{0};
+  std::optional<metadata::RemoteLog> remote{};
+
+  storage::LogMark archived{};
+  uint64_t last_object = 0;     // each object names its predecessor
+  uint64_t archived_bytes = 0;  // These two include objects that have expired.
+  uint32_t archived_objects = 0;
+  Timestamp rewriting_since = 0;  // The objects of a new archive have this sequence, although no point names them yet.
+
+  storage::LogMark packed{};
+  uint64_t packed_bytes = 0;
+  Timestamp packed_since = 0;  // Only the packs from this time on count. 0: none does.
+  Timestamp unarchived_since = 0;
+
+  uint64_t local_bytes = 0;
+  LeaderEpoch leader_epoch = kNoLeaderEpoch;  // of the leader that has compared the marks with its log
+  int64_t broker_epoch = -1;
+
+  Offset floor() const { return remote ? remote->end() : start; }
+  uint64_t tiered_bytes() const { return remote ? remote->all.bytes : 0; }
+  uint64_t untiered_bytes() const { return std::min(archived_bytes + packed_bytes, local_bytes); }  // an estimate
+  void drop_packs();
+  void drop_archive();  // It begins anew at the floor.
+
+  static auto fields(auto& s) {
+    return std::tie(s.start, s.remote, s.archived, s.last_object, s.archived_bytes, s.archived_objects,
+                    s.rewriting_since, s.packed, s.packed_bytes, s.packed_since, s.unarchived_since, s.local_bytes,
+                    s.leader_epoch, s.broker_epoch);
+  }
+  friend bool operator==(const PartitionBackup&, const PartitionBackup&) = default;
+};
+using PartitionBackups = std::map<PartitionId, PartitionBackup>;
+
+// An object with recent records of many partitions. It consists of a list of extents, followed by their batches.
+struct Pack {
+  ObjectId id;  // Its sequence is the time of the restore point for which it was written.
+  uint32_t list_bytes = 0;
+  uint32_t record_bytes = 0;
+
+  static auto fields(auto& s) { return std::tie(s.id, s.list_bytes, s.record_bytes); }
+};
+
+struct Extent {
+  PartitionId partition;
+  Offset end;
+  uint32_t bytes = 0;
+  uint32_t crc = 0;
+
+  static auto fields(auto& s) { return std::tie(s.partition, s.end, s.bytes, s.crc); }
+};
+
+struct Point {
+  Timestamp time = 0;
+  std::string inconsistency{};          // "": every transaction is whole, and no offset is ahead of its log
+  std::vector<std::string> metadata{};  // encoded records of the metadata log
+  std::vector<Pack> packs{};            // in the order of their records
+  PartitionBackups partitions{};
+  metadata::ImagePointer image{};  // decode_point() builds it from `metadata`
+
+  const PartitionBackup& find(const PartitionId& id) const;  // an empty log if the point lacks it
+  static auto fields(auto& s) { return std::tie(s.time, s.inconsistency, s.metadata, s.packs, s.partitions); }
+};
+using PointPointer = std::shared_ptr<const Point>;
+
+bool is_backed_up(const metadata::TopicImage& topic);
+// Leaves out what belongs to this cluster's brokers and bucket, and delegation tokens.
+std::vector<std::string> metadata_for_point(const metadata::ClusterImage& image);
+Result<Bytes> encode_point(const Point& point);
+Result<PointPointer> decode_point(const Bytes& bytes, Timestamp time);
+
+std::string words_for(const metadata::ClusterImage& image, const PartitionId& id);
+std::string words_for(Timestamp time);  // RFC 3339
+inline std::string words_for(const Error& error) { return error.context.empty() ? error.to_string() : error.context; }
+
+template <class T>
+Bytes encode_value(const T& value) {
+  metadata::FieldWriter out;
+  metadata::write_value(out, value);
+  return out.take();
+}
+
+template <class T>
+Result<T> decode_value(BytesView bytes) {
+  metadata::FieldReader in(bytes);
+  T value{};
+  metadata::read_value(in, value);
+  if (!in.ok() || !in.at_end()) return Error{Errc::corrupt, "its contents are invalid"};
+  return value;
+}
+
+}  // namespace millrace::backup

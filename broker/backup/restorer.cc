@@ -1,0 +1,337 @@
+#include "broker/backup/restorer.h"
+
+#include <algorithm>
+
+#include "broker/base/printable.h"
+#include "broker/metadata/commands/commands.h"
+#include "broker/metadata/records/image_builder.h"
+
+namespace millrace::backup {
+
+namespace {
+
+using metadata::ClusterImage;
+
+constexpr Duration kRestorePause = std::chrono::seconds(1), kPollEvery = std::chrono::milliseconds(100);
+constexpr Duration kBrokersPatience = std::chrono::seconds(10);
+constexpr int64_t kOutcomeKeptMs = 10'000;  // so that clients can poll it
+constexpr size_t kSettingsBytesMax = 1 << 20, kOpenedPartitionsMax = 5000, kCopiesPerReport = 64;
+// Clients of the original cluster may have got further producer IDs after the restore point.
+constexpr int64_t kProducerIdStep = int64_t{1} << 32;
+
+bool is_setting(const metadata::MetadataRecord& record) {
+  using namespace metadata;
+  if (const auto* config = std::get_if<ConfigRecord>(&record))
+    return config->resource_type != static_cast<int8_t>(ConfigResourceType::topic);
+  return std::holds_alternative<AclRecord>(record) || std::holds_alternative<UserRecord>(record) ||
+         std::holds_alternative<LoginSecretRecord>(record) || std::holds_alternative<ClientQuotaRecord>(record);
+}
+
+bool is_permanent(const Error& error) {
+  return is_damage(error) || error.code == Errc::topic_already_exists || error.code == Errc::invalid_topic ||
+         error.code == Errc::unsupported_version;
+}
+
+}  // namespace
+
+// Every controller derives the same ID, which is as random as that of the restore.
+Uuid Restorer::own_tier(Uuid source) const {
+  for (size_t i = 0; i < source.bytes.size(); ++i) source.bytes[i] ^= restore_.topic.bytes[i] ^ restore_.id.bytes[i];
+  return source;
+}
+
+Task<Done> Restorer::run() {
+  const Status outcome = co_await run_stage();
+  if (outcome) co_return {};
+  const metadata::ImagePointer image = context_.images->load();
+  const metadata::Restore* const known = find_restore(*image, restore_.id);
+  const Errc code = outcome.error().code;
+  if (known != nullptr && context_.is_controller() && code != Errc::would_block && code != Errc::conflict) {
+    metadata::Restore next = *known;
+    next.problem =
+        printable(code == Errc::topic_already_exists ? outcome.error().to_string() : words_for(outcome.error()));
+    if (!next.is_of_cluster() && next.stage <= Stage::creating && is_permanent(outcome.error()))
+      next.stage = Stage::failed;
+    if (next != *known) {
+      const Status reported = co_await context_.set_restore(next);
+      if (reported) kLog.warn("a restore has a problem", {{"restore", next.id.to_string()}, {"problem", next.problem}});
+    }
+  }
+  co_await context_.sleep(kRestorePause);
+  co_return {};
+}
+
+Task<Status> Restorer::run_stage() {
+  switch (restore_.stage) {
+    case Stage::selecting:
+      return select();
+    case Stage::creating:
+      return create();
+    case Stage::downloading:
+      return download();
+    case Stage::copying:
+      return copy();
+    default:
+      return end();
+  }
+}
+
+Task<Status> Restorer::enter(Stage stage, uint64_t total_bytes) {
+  restore_.stage = stage;
+  restore_.done_bytes = 0;
+  restore_.total_bytes = total_bytes;
+  restore_.problem.clear();
+  return context_.set_restore(restore_);
+}
+
+Task<Status> Restorer::report() {
+  const metadata::ImagePointer image = context_.images->load();
+  const metadata::Restore* const known = find_restore(*image, restore_.id);
+  if (known == nullptr || known->stage != restore_.stage || !context_.is_controller()) co_return Errc::conflict;
+  restore_.done_bytes = std::min(restore_.done_bytes, restore_.total_bytes);
+  if (*known == restore_ || context_.clock->now() - reported_at_ < kRestorePause) co_return ok();
+  if (known->problem.empty() && !restore_.problem.empty())
+    kLog.warn("a restore has a problem", {{"restore", restore_.id.to_string()}, {"problem", restore_.problem}});
+  reported_at_ = context_.clock->now();
+  co_return co_await context_.set_restore(restore_);
+}
+
+Task<Status> Restorer::select() {
+  Selection selection{.backup = restore_.backup};
+  if (restore_.is_of_cluster()) {
+    const Selector selector{context_.text(metadata::kRestoreFrom), context_.setting(metadata::kRestoreTimeMs),
+                            context_.text(metadata::kRestoreInconsistent) == "true"};
+    if (selector.source.empty()) {
+      kLog.warn("the cluster starts empty, because millrace.restore.from was removed");
+      Task<Status> ending = context_.change({metadata::EndRestore{restore_.id}},
+                                            [](const ClusterImage& image) { return !awaits_restore(image); });
+      co_return co_await ending;
+    }
+    Catalog catalog(context_);
+    CO_TRY_ASSIGN(selection, co_await catalog.select(selector));
+  }
+  Repository repository(context_, selection.backup);
+  if (selection.point == nullptr) {
+    CO_TRY_ASSIGN(selection.point, co_await repository.read_pinned(restore_));
+  }
+  CO_TRY(co_await repository.pin(restore_.id, selection.point));
+  const Point& point = *selection.point;
+  restore_.backup = selection.backup;
+  restore_.point = point.time;
+  restore_.started_ms = context_.clock->wall_ms();
+  uint64_t bytes = 0;
+  for (const auto& each : point.partitions) {
+    if (!includes(each.first.tier)) continue;
+    bytes += each.second.untiered_bytes();
+    if (!each.second.remote) continue;
+    const Uuid& tier = each.second.remote->id.tier;
+    std::vector<std::string>& origins = restore_.origins[own_tier(tier)] = origins_of(*point.image, tier);
+    origins.insert(origins.begin(), point.image->cluster_id + "/" + tiering::tier_prefix(tier));
+  }
+  kLog.info("restoring", {{"restore", restore_.id.to_string()},
+                          {"backup", restore_.backup.to_string()},
+                          {"point", words_for(point.time)},
+                          {"topic", restore_.name}});
+  co_return co_await enter(Stage::creating, bytes);
+}
+
+// Topics get no further replicas later, so it waits for all voters, and for a while for other brokers.
+Task<Status> Restorer::wait_for_brokers(const Point& point) {
+  size_t factor = 1;
+  for (const auto& each : point.image->topics())
+    factor = std::max(factor, each.second->partitions.front().in_sync_needed(INT32_MAX));
+  Task<bool> waiting = context_.wait_until(
+      [&] {
+        const metadata::ImagePointer now = context_.images->load();
+        return now->alive_brokers().size() >= std::max({factor, now->voters.size(), now->brokers.size()});
+      },
+      kBrokersPatience);
+  co_await waiting;
+  const metadata::ImagePointer image = context_.images->load();
+  if (image->brokers.size() < std::min(factor, image->voters.size()))
+    co_return Error{Errc::timed_out, "some brokers of the new cluster have not started yet"};
+  if (image->brokers.size() < factor)
+    kLog.warn("restored topics get fewer replicas than they had", {{"brokers", image->brokers.size()}});
+  co_return ok();
+}
+
+Task<Status> Restorer::restore_settings(const Point& point) {
+  std::vector<metadata::RestoreSettings> parts(1);
+  parts.back().records.push_back(
+      metadata::encode(metadata::ProducerIdsRecord{kNoBroker, point.image->next_producer_id + kProducerIdStep}));
+  size_t bytes = 0;
+  for (const metadata::MetadataRecord& record : snapshot_of(*point.image)) {
+    if (is_setting(record)) bytes += parts.back().records.emplace_back(metadata::encode(record)).size();
+    if (bytes >= parts.size() * kSettingsBytesMax) parts.emplace_back();
+  }
+  for (metadata::RestoreSettings& part : parts) {
+    Task<Status> changing = context_.change({std::move(part)});
+    CO_TRY(co_await changing);
+  }
+  co_return ok();
+}
+
+metadata::RestoreTopic Restorer::topic_command(const Point& point, const metadata::TopicImage& source,
+                                               const Uuid& store) const {
+  metadata::RestoreTopic command{.restore = restore_.id, .topic = source, .logs = {}};
+  if (!restore_.is_of_cluster()) {
+    command.topic.id = restore_.topic;
+    command.topic.name = restore_.name;
+  }
+  ConfigValues& config = command.topic.config;
+  config.erase(std::string(metadata::topic_config::kLeaderThrottledReplicas));
+  config.erase(std::string(metadata::topic_config::kFollowerThrottledReplicas));
+  Uuid tier = metadata::tier_id_of(config);
+  for (size_t i = 0; i < source.partitions.size(); ++i) {
+    const PartitionBackup& backup = point.find({source.id, PartitionIndex{static_cast<int32_t>(i)}});
+    if (!backup.remote) continue;
+    tier = backup.remote->id.tier;
+    metadata::RemoteLog& log = command.logs.emplace_back(*backup.remote);
+    log.id.tier = own_tier(tier);
+    log.store = store;
+  }
+  if (!tier.is_zero()) config[std::string(metadata::kTierId)] = own_tier(tier).to_string();
+  return command;
+}
+
+Task<Status> Restorer::create() {
+  Repository repository(context_, restore_.backup);
+  CO_TRY_ASSIGN(const PointPointer point, co_await repository.read_pinned(restore_));
+  Task<bool> identifying = context_.wait_until(
+      [this] {
+        context_.identity->refresh();
+        return context_.identity->verified().has_value();
+      },
+      kRestorePause);
+  co_await identifying;
+  CO_TRY_ASSIGN(const Uuid store, context_.identity->verified());
+  if (restore_.is_of_cluster()) {
+    CO_TRY(co_await wait_for_brokers(*point));
+    CO_TRY(co_await restore_settings(*point));
+  }
+  std::vector<const metadata::TopicImage*> topics;
+  for (const auto& each : point->image->topics()) {
+    if (includes(each.second->id) && is_backed_up(*each.second)) topics.push_back(each.second.get());
+  }
+  Task<Status> creating = in_order<Status>(
+      topics.size(), kParallelReads,
+      [&](size_t i) { return context_.change({topic_command(*point, *topics[i], store)}); },
+      [](size_t /*index*/, Status created) { return created; });
+  CO_TRY(co_await creating);
+  co_return co_await enter(Stage::downloading, restore_.total_bytes);
+}
+
+Task<Status> Restorer::poll_leaders(const std::set<BrokerId>& leaders) {
+  std::vector<std::pair<BrokerId, Completion<Result<Bytes>>>> calls;
+  restore_.problem = leaders.contains(kNoBroker) ? "a partition has no leader" : "";
+  for (const BrokerId id : leaders) {
+    if (id != kNoBroker) calls.emplace_back(id, context_.call(id, Step::download, encode_value(restore_.id)));
+  }
+  for (auto& call : calls) {
+    Completion<Result<Bytes>>& pending = call.second;
+    const Result<Bytes> body = co_await pending;
+    Result<DownloadProgress> progress = body ? decode_value<DownloadProgress>(body->view()) : body.error();
+    const std::string problem = progress ? progress->problem : words_for(progress.error());
+    if (!problem.empty()) restore_.problem = printable(name_of(call.first) + ": " + problem);
+    if (progress) downloaded_[call.first] = progress->bytes;
+    if (!progress || progress->done.empty()) continue;
+    progress->done.resize(std::min(progress->done.size(), kOpenedPartitionsMax));
+    Task<Status> opening = context_.change({metadata::OpenRestored{std::move(progress->done)}});
+    CO_TRY(co_await opening);
+  }
+  restore_.done_bytes = 0;
+  for (const auto& each : downloaded_) restore_.done_bytes += each.second;
+  co_return co_await report();
+}
+
+Task<Status> Restorer::download() {
+  while (true) {
+    const metadata::ImagePointer image = context_.images->load();
+    std::set<BrokerId> leaders;
+    for (const auto& each : image->topics()) {
+      if (restore_id_of(*each.second) != restore_.id) continue;
+      for (const metadata::PartitionImage& partition : each.second->partitions) {
+        if (partition.leader_epoch < first_epoch_of(*each.second)) leaders.insert(partition.leader);
+      }
+    }
+    if (leaders.empty()) break;
+    CO_TRY(co_await poll_leaders(leaders));
+    co_await context_.sleep(kPollEvery);
+  }
+  kLog.info("restored partitions are available", {{"restore", restore_.id.to_string()}});
+  co_return co_await enter(Stage::copying, 0);
+}
+
+// It also copies what retention has dropped since, because this cluster's own restore points may have it.
+Task<Status> Restorer::copy_log(metadata::RemoteLog log) {
+  Bucket bucket(context_, *context_.uploads);
+  CO_TRY_ASSIGN(StoredObjects left, co_await objects_of(bucket, log));
+  LogListing listing(bucket, tiering::log_prefix(log.id));
+  CO_TRY(co_await listing.next());
+  std::set<ObjectId> copied;
+  for (const StoredObject& object : listing.objects) copied.insert(object.name.id);
+  std::erase_if(left, [&](const StoredObject& object) { return copied.contains(object.name.id); });
+  for (size_t at = 0; at < left.size(); at += kCopiesPerReport) {
+    Task<Status> copying = in_order<Status>(
+        std::min(kCopiesPerReport, left.size() - at), kParallelChanges,
+        [&](size_t i) { return bucket.copy_from_origin(key_of(log.id, left[at + i].name)); },
+        [&](size_t i, Status outcome) {
+          restore_.done_bytes += left[at + i].bytes;
+          if (outcome || !is_damage(outcome.error())) return outcome;
+          kLog.error("restored records are lost",
+                     {{"why", outcome.error().context}});  // the leader's sweep reports them
+          return ok();
+        });
+    CO_TRY(co_await copying);
+    restore_.problem.clear();
+    CO_TRY(co_await report());
+  }
+  co_return ok();
+}
+
+Task<Status> Restorer::copy() {
+  Repository repository(context_, restore_.backup);
+  std::vector<metadata::RemoteLog> logs;
+  restore_.done_bytes = restore_.total_bytes = 0;
+  if (!restore_.origins.empty()) {
+    CO_TRY_ASSIGN(const PointPointer point, co_await repository.read_pinned(restore_));
+    for (const auto& each : point->partitions) {
+      if (!includes(each.first.tier) || !each.second.remote) continue;
+      logs.emplace_back(*each.second.remote).id.tier = own_tier(each.second.remote->id.tier);
+      restore_.total_bytes += each.second.tiered_bytes();
+    }
+  }
+  uint64_t done = 0;
+  for (const metadata::RemoteLog& log : logs) {
+    const metadata::ImagePointer image = context_.images->load();
+    const bool is_deleted = find_remote_log(*image, log.id) == nullptr;
+    if (is_deleted && !has_backup(*image)) continue;
+    const Status copied = co_await copy_log(log);
+    if (!copied && !(is_deleted && is_damage(copied.error()))) co_return copied;
+    restore_.done_bytes = done += log.all.bytes;
+  }
+  // The next controller could not read the point without its pin.
+  restore_.origins.clear();
+  CO_TRY(co_await context_.set_restore(restore_));
+  CO_TRY(co_await repository.unpin(restore_.id));
+  kLog.info("a restore no longer depends on its backup", {{"restore", restore_.id.to_string()}});
+  co_return co_await enter(Stage::holding, 0);
+}
+
+Task<Status> Restorer::end() {
+  const bool holds = restore_.stage == Stage::holding &&
+                     (restore_.is_of_cluster() || context_.images->load()->find_topic(restore_.topic) != nullptr);
+  if (holds && context_.clock->wall_ms() - restore_.started_ms < context_.setting(metadata::kRestoreHoldMs))
+    co_return Errc::would_block;
+  co_await context_.sleep(std::chrono::milliseconds(kOutcomeKeptMs));
+  Repository repository(context_, restore_.backup);
+  if (restore_.stage == Stage::failed) {
+    CO_TRY(co_await repository.unpin(restore_.id));
+  }
+  Task<Status> ending = context_.change({metadata::EndRestore{restore_.id}}, [this](const ClusterImage& image) {
+    return find_restore(image, restore_.id) == nullptr;
+  });
+  co_return co_await ending;
+}
+
+}  // namespace millrace::backup

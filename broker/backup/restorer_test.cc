@@ -1,0 +1,109 @@
+#include "broker/backup/backup_test_support.h"
+#include "broker/backup/group_offsets.h"
+#include "broker/groups/state/records.h"
+#include "broker/protocol/record_batch.h"
+
+namespace millrace::backup {
+
+namespace {
+
+TEST_F(BackupTest, a_topic_is_restored_at_a_chosen_time_or_from_its_last_point) {
+  trickle(12);
+  const Timestamp earlier = machine_.clock.wall_ms() - 1000;
+  trickle(11);
+  EXPECT_THAT(restore("plain", "plain"), HasSubstr("already exists"));
+  EXPECT_THAT(restore("plain", "x", 5), HasSubstr("first recoverable time"));
+  delete_topic("plain");
+  pass(minutes(1));
+  ASSERT_EQ(restore("plain", "early", earlier) + restore("plain", "plain"), "");
+  restart_broker();
+  EXPECT_EQ(all_of("early"), values(0, 12));
+  EXPECT_EQ(all_of("plain"), values(0, 23));
+}
+
+TEST_F(BackupTest, a_restored_tier_is_readable_before_its_objects_are_copied_and_without_the_original_afterwards) {
+  upload(30);
+  before_step_ = [this](Step step) { bucket_.faults.full |= step == Step::download; };
+  ASSERT_EQ(restore("t", "copy"), "");
+  EXPECT_EQ(find("copy")->offsets()->local_start, remote().end());
+  EXPECT_EQ(all_of("copy"), values(0, 30));
+  EXPECT_EQ(keys_with("/pins/").size(), 1U);
+
+  bucket_.faults.full = false;
+  pass(seconds(10));
+  EXPECT_THAT(keys_with("/pins/"), ::testing::IsEmpty());
+  for (const std::string& key : keys_with(tiering::hex_of(tier_))) bucket_.objects.erase(key);
+  restart_broker();
+  EXPECT_EQ(all_of("copy"), values(0, 30));
+}
+
+TEST_F(BackupTest, a_restored_topic_aborts_open_transactions_and_forgets_its_producers) {
+  ASSERT_TRUE(find("plain")->append(batch_at(0), replication::Acks::all));
+  const Bytes open = make_batch({.values = {"open"},
+                                 .producer = ProducerId{8},
+                                 .producer_epoch = ProducerEpoch{3},
+                                 .first_sequence = Sequence{0},
+                                 .attributes = protocol::kTransactionalBit});
+  const replication::TransactionWrite write{
+      .guard = *find("plain")->begin_transaction(protocol::BatchHeader::decode(open.data()))};
+  ASSERT_TRUE(find("plain")->append(open, replication::Acks::all, nullptr, &write));
+  pass(seconds(3));
+  ASSERT_EQ(restore("plain", "copy"), "");
+  restart_broker();
+  const auto fetched =
+      find("copy")->fetch(Offset{0}, 1 << 20, true, replication::IsolationLevel::read_committed, kNoLeaderEpoch);
+  EXPECT_EQ(fetched->offsets.last_stable, Offset{3});
+  EXPECT_EQ(fetched->aborted.size(), 1U);
+  EXPECT_FALSE(find("copy")->append(batch_at(0), replication::Acks::all)->info.duplicate);
+  elect("copy");
+  EXPECT_TRUE(find("copy")->append(batch_at(0), replication::Acks::all)->info.duplicate);
+}
+
+TEST_F(BackupTest, a_partition_with_a_missing_object_is_not_served) {
+  trickle(12);
+  bucket_.objects.erase(keys_with(tiering::hex_of(plain_)).front());
+  EXPECT_THAT(restore("plain", "copy"), HasSubstr("is missing"));
+  EXPECT_FALSE(find("copy", 0)->offsets());
+  EXPECT_TRUE(find("copy", 1)->offsets());
+}
+
+TEST_F(BackupTest, an_undeleted_topic_has_its_tiers_and_its_log_start_beside_a_new_topic_of_its_name) {
+  upload(30);
+  ASSERT_TRUE(find("t")->delete_records(Offset{5}));
+  delete_topic("t");
+  create("t", 1);
+  append("t", {"new"});
+  restart_broker();
+  pass(seconds(10));
+  EXPECT_EQ(change({metadata::UndeleteTopic{topic_, "t"}}).error().code, Errc::topic_already_exists);
+  ASSERT_TRUE(change({metadata::UndeleteTopic{topic_, "old"}}));
+  elect("old");
+  EXPECT_EQ(all_of("old"), values(5, 30));
+  EXPECT_EQ(all_of("t"), Values{"new"});
+}
+
+TEST_F(BackupTest, restored_offsets_are_committed_ones_within_their_logs) {
+  protocol::RecordBatchBuilder log;
+  const auto add = [&](const machine::Record& one) {
+    log.add(0, one.key->view(), one.value ? std::optional(one.value->view()) : std::nullopt);
+  };
+  const PartitionIndex first{0};
+  add(coordinator::offset_record("ahead", "plain", first, {.offset = Offset{99}, .topic_id = plain_}));
+  add(coordinator::offset_record("deleted", "plain", first, {.offset = Offset{1}, .topic_id = plain_}));
+  add(coordinator::offset_tombstone("deleted", "plain", first));
+  add(coordinator::offset_record("of an earlier topic", "plain", first, {.offset = Offset{1}, .topic_id = topic_}));
+  add(coordinator::pending_offset_record({}, {"pending", "plain", first}, {}));
+  GroupOffsets offsets;
+  ASSERT_TRUE(offsets.add(log.build()));
+  Point point{.image = builder_.image()};
+  point.partitions[{plain_, first}].packed.end = Offset{7};
+  const std::vector<protocol::Record> records = *protocol::read_batches(offsets.batches(point, 123).at(0));
+  ASSERT_EQ(records.size(), 1U);
+  EXPECT_EQ(records[0].value, coordinator::offset_record("ahead", "plain", first,
+                                                         {.offset = Offset{7}, .committed_at = 123, .topic_id = plain_})
+                                  .value);
+}
+
+}  // namespace
+
+}  // namespace millrace::backup

@@ -1,0 +1,133 @@
+#include "broker/backup/backup_test_support.h"
+
+namespace millrace::backup {
+
+namespace {
+
+TEST_F(BackupTest, slow_partitions_share_one_pack_and_idle_ones_cost_nothing) {
+  pass(seconds(5));
+  for (int32_t i = 0; i < 8; ++i) produce(1, i);
+  pass(seconds(3));
+  const size_t points = keys_with("/points/").size();
+  pass(seconds(24));
+  EXPECT_EQ(keys_with("/packs/").size(), 1U);
+  EXPECT_EQ(keys_with("/points/").size(), points + 2);
+}
+
+TEST_F(BackupTest, commits_wait_while_the_ends_are_noted) {
+  create(std::string(metadata::kTransactionsTopic), 1);
+  publish_all();
+  gates_ = {
+      std::make_shared<transactions::CommitGate>(PartitionIndex{0}, find("plain")->leader_epoch(), machine_.clock, 1)};
+  trickle(5);
+  EXPECT_EQ(state().last_consistent, 0);
+  EXPECT_THAT(state().problem, HasSubstr("lacks some of its markers"));
+
+  gates_[0]->end(transactions::CommitGate::kRecovered);
+  Step last = Step::prepare;
+  std::set<Step> sent_in;
+  before_step_ = [&](Step step) {
+    if ((last = step) != Step::cut_offsets) return;
+    gates_[0]->pass([&](TimePoint began) {
+      sent_in.insert(last);
+      gates_[0]->end(began);
+    });
+  };
+  trickle(2);
+  EXPECT_EQ(sent_in, std::set{Step::release});
+  EXPECT_EQ(state().last_consistent, state().last);
+  EXPECT_EQ(state().problem, "");
+}
+
+TEST_F(BackupTest, an_election_during_a_round_makes_its_point_inconsistent) {
+  before_step_ = [this](Step step) {
+    if (step == Step::cut_records) elect("plain");
+  };
+  trickle(3);
+  EXPECT_THAT(restore("plain", "copy"), HasSubstr("only inconsistent"));
+}
+
+TEST_F(BackupTest, records_that_are_deleted_during_a_round_are_in_its_point) {
+  trickle(1);
+  Timestamp time = 0;
+  before_step_ = [&](Step step) {
+    if (step != Step::cut_records || time != 0) return;
+    time = machine_.clock.wall_ms();
+    EXPECT_TRUE(find("plain")->delete_records(kNoOffset));
+  };
+  trickle(1);
+  ASSERT_EQ(restore("plain", "before", time) + restore("plain", "after"), "");
+  EXPECT_EQ(all_of("before"), values(0, 2));
+  EXPECT_EQ(find("after")->offsets()->log_start, Offset{2});
+}
+
+TEST_F(BackupTest, an_outage_is_reported_and_its_records_follow) {
+  trickle(2);
+  bucket_.faults.outage = true;
+  trickle(20);
+  EXPECT_THAT(state().problem, HasSubstr("unavailable"));
+  bucket_.faults.outage = false;
+  restart_broker();
+  pass(seconds(10));
+  ASSERT_EQ(state().problem + restore("plain", "copy"), "");
+  EXPECT_EQ(all_of("copy"), values(0, 22));
+}
+
+TEST_F(BackupTest, a_long_stop_does_not_expire_all_points_at_once) {
+  static_values_["millrace.backup.retention.ms"] = "160000";
+  pass(seconds(120));
+  const std::vector<Timestamp> anchors = state().anchors;
+  stop_backups();
+  pass(minutes(10));
+  restart_broker();
+  trickle(3);
+  EXPECT_EQ(state().anchors.front(), anchors.at(1));
+}
+
+TEST_F(BackupTest, compaction_waits_for_the_archive) {
+  trickle(12);
+  EXPECT_EQ(find("plain")->offsets_of_log()->replicated_to, Offset{9});
+}
+
+TEST_F(BackupTest, a_verification_finds_damage_and_has_it_repaired) {
+  trickle(12);
+  for (const std::string& part : {std::string("/packs/"), tiering::hex_of(plain_)}) {
+    ASSERT_EQ(verify(), "");
+    for (const std::string& key : keys_with(part)) {
+      Bytes& object = bucket_.objects[key];
+      object.mutable_data()[object.size() - 1] ^= std::byte{1};
+    }
+    EXPECT_THAT(verify(), HasSubstr("partition 0 of topic plain"));
+    pass(seconds(3));
+  }
+  EXPECT_EQ(verify(), "");
+}
+
+TEST_F(BackupTest, the_oldest_point_stays_whole_while_objects_expire) {
+  static_values_["millrace.backup.retention.ms"] = "16000";
+  configure("plain", "segment.ms", "2000");
+  for (const char* topic : {"t", "plain"}) configure(topic, "retention.bytes", "3000");
+  publish_all();
+  for (int i = 0; i < 30; ++i) {
+    produce(5);
+    for (int j = 0; j < 9; ++j) append("plain", {value_at(j)});
+    trickle(2);
+    ASSERT_EQ(verify(state().anchors.front()), "") << i;
+  }
+  delete_topic("t");
+  delete_topic("plain");
+  ASSERT_TRUE(change({metadata::PurgeTopic{topic_}}));
+  pass(minutes(1));
+  EXPECT_THAT(keys_with("/tiers/"), ::testing::IsEmpty());
+  EXPECT_THAT(keys_with("/packs/"), ::testing::IsEmpty());
+  EXPECT_TRUE(tiers_of(builder_.current()).retired.empty());
+
+  static_values_["millrace.backup.enable"] = "false";
+  pass(seconds(30));
+  EXPECT_THAT(keys_with("backups/"), ::testing::IsEmpty());
+  EXPECT_FALSE(has_backup(builder_.current()));
+}
+
+}  // namespace
+
+}  // namespace millrace::backup

@@ -1,0 +1,216 @@
+#include "broker/backup/scheduler.h"
+
+#include "broker/backup/partition_plan.h"
+#include "broker/backup/pruner.h"
+#include "broker/backup/round.h"
+#include "broker/base/printable.h"
+#include "broker/metadata/image/features.h"
+#include "broker/metadata/state/recovery_report.h"
+
+namespace millrace::backup {
+
+namespace {
+
+using metadata::BackupState;
+using std::chrono::milliseconds;
+
+constexpr int kQuickRetries = 3;  // A problem is reported only after these.
+constexpr int64_t kAnchorsPerRetention = 8;
+constexpr int64_t kClockSkewMaxMs = 60'000;
+constexpr Duration kLookEvery = std::chrono::milliseconds(500);  // for a new controller or a new interval
+
+std::string witness_of(const Uuid& backup, const Point& point) {
+  return tiering::hex_of(backup) + "/" + PointName{point.time, point.inconsistency.empty()}.key();
+}
+
+}  // namespace
+
+Task<Done> Scheduler::run() {
+  std::optional<TimePoint> began;
+  while (true) {
+    Duration interval = context_.duration(metadata::kBackupIntervalMs);
+    if (failures_ > 0 && failures_ <= kQuickRetries) interval = interval * failures_ / 10;
+    const Duration left = began ? *began + interval - context_.clock->now() : Duration::zero();
+    const bool is_responsible = context_.is_controller();
+    co_await context_.sleep(is_responsible ? std::min(left, kLookEvery) : kLookEvery);
+    if (!is_responsible) {
+      if (last_->time != 0) last_ = std::make_shared<const Point>();
+      failures_ = 0;
+      pruning_problem_.clear();
+    } else if (left <= kLookEvery) {
+      began = context_.clock->now();
+      const Status outcome = co_await advance();
+      co_await report(outcome);
+    }
+  }
+}
+
+Task<Status> Scheduler::advance() {
+  metadata::ImagePointer image = context_.images->load();
+  const BackupState state = recovery_of(*image).backup;
+  if (context_.text(metadata::kBackupEnable) != "true") co_return co_await wind_down(state);
+  // Restores by name take the newest point, which must not be that of an empty or incomplete cluster.
+  const metadata::Restore* const restore = find_cluster_restore(*image);
+  if (restore != nullptr && restore->stage <= metadata::Restore::Stage::downloading) co_return ok();
+  if (state.id.is_zero()) {
+    if (image->topics().empty() || version_level(*image) < metadata::kTieringLevel) co_return ok();
+    const BackupState begun{.id = context_.random->uuid()};
+    CO_TRY(co_await context_.set_backup(state, begun));
+  }
+  const BackupState current = context_.backup();
+  CO_TRY(co_await check_bucket(current));
+  const bool is_sweep_due = !current.anchors.empty() && current.anchors.front() != swept_to_;
+  const milliseconds pause(context_.intervals_ms(is_sweep_due ? metadata::kIdleBackupIntervals : kPackIntervals));
+  if (pruning_.running() == 0 && context_.clock->now() - pause >= pruned_at_) pruning_.add(prune(current));
+  image = context_.images->load();
+  if (recovery_of(*image).backup != current) co_return Errc::conflict;
+  co_return co_await write_point(image);
+}
+
+// Loads the last point after a change of the controller, and notices an emptied bucket.
+Task<Status> Scheduler::check_bucket(const BackupState& state) {
+  if (const Result<Uuid> store = context_.identity->verified();
+      !store && !store_of(*context_.images->load()).is_zero()) {
+    co_return store.error().context.empty() ? Error{Errc::io, "the bucket has not been checked yet"} : store.error();
+  }
+  if (state.last != 0 && last_->time == state.last && context_.clock->now() < check_at_) co_return ok();
+  const std::string name = context_.text(metadata::kBackupName);
+  const BackupLabel label{state.id, name.empty() ? context_.cluster_id : name, context_.cluster_id};
+  Status labelled = co_await check_exists(catalog_.bucket, Catalog::key_of(label));
+  const bool is_new_place = !labelled && is_damage(labelled.error());
+  if (is_new_place) labelled = co_await catalog_.add(label);
+  if (!labelled) co_return labelled;
+
+  Repository repository(context_, state.id);
+  Result<PointPointer> point = Errc::not_found;
+  if (state.last != 0) point = co_await repository.read_point(state.last);
+  if (!point && !is_damage(point.error())) co_return point.error();
+  if (!point && state.last != 0)
+    kLog.error("the last restore point is lost; uploading all records again", {{"why", point.error().context}});
+  last_ = point ? *point : std::make_shared<const Point>(Point{.time = state.last});
+  witness_ = point ? witness_of(state.id, *last_) : Catalog::key_of(label);
+  // A bucket that was emptied just before the last point has that point, but not what it refers to.
+  for (const auto& each : last_->partitions) {
+    if (is_new_place && has_labelled_) distrusted_.insert(each.first);
+  }
+  has_labelled_ = true;
+  check_at_ = context_.clock->now() + milliseconds(context_.intervals_ms(metadata::kIdleBackupIntervals));
+  co_return ok();
+}
+
+Task<Status> Scheduler::write_point(metadata::ImagePointer image) {
+  const BackupState state = recovery_of(*image).backup;
+  const Timestamp now_ms = context_.clock->wall_ms() - clock_error_ms_;
+  Point point{.time = std::max(now_ms, state.claimed + 1),
+              .metadata = metadata_for_point(*image),
+              .packs = last_->packs,
+              .partitions = last_->partitions};
+  const std::set<PartitionId> distrusted = distrusted_;
+  for (const PartitionId& id : distrusted) point.partitions.erase(id);
+  Round round(context_, image, point);
+  const bool has_work = co_await round.prepare(witness_);
+  // The times of points never decrease, so one from the future would do lasting harm.
+  if (std::abs(now_ms - round.median_time()) > kClockSkewMaxMs) {
+    clock_error_ms_ += now_ms - round.median_time();
+    co_return Error{Errc::io, "the clocks of the brokers differ"};
+  }
+  const bool is_due = point.time - last_->time >= context_.intervals_ms(metadata::kIdleBackupIntervals);
+  const bool improves = point.inconsistency.empty() && !last_->inconsistency.empty();
+  if (has_work || is_due || improves || point.metadata != last_->metadata) {
+    co_await round.cut();
+    BackupState claim = state;
+    claim.claimed = point.time;
+    CO_TRY(co_await context_.set_backup(state, claim));
+    round.confirm(*context_.images->load());
+    co_await round.upload();
+    CO_TRY_ASSIGN(const Bytes bytes, encode_point(point));
+    const std::string key = witness_of(state.id, point);
+    CO_TRY(co_await catalog_.bucket.put(key, bytes));
+    CO_TRY(co_await context_.set_backup(claim, with_point(claim, point)));
+    for (const PartitionId& id : distrusted) distrusted_.erase(id);
+    witness_ = key;
+    last_ = std::make_shared<const Point>(point);
+  }
+  if (point.inconsistency.empty()) co_return ok();
+  co_return Error{Errc::io, point.inconsistency};
+}
+
+BackupState Scheduler::with_point(BackupState state, const Point& point) {
+  const int64_t retention_ms = context_.setting(metadata::kBackupRetentionMs);
+  std::vector<Timestamp>& anchors = state.anchors;
+  state.last = point.time;
+  if (point.inconsistency.empty()) {
+    state.last_consistent = point.time;
+    if (anchors.empty() || point.time - anchors.back() >= retention_ms / kAnchorsPerRetention)
+      anchors.push_back(point.time);
+  }
+  // Anchors expire one at a time, so that neither a wrong clock nor a long stop costs the whole history.
+  const bool may_expire = context_.clock->now() - milliseconds(retention_ms / kAnchorsPerRetention / 2) >= expired_at_;
+  if (may_expire && anchors.size() > 1 && anchors[1] <= point.time - retention_ms) {
+    anchors.erase(anchors.begin());
+    expired_at_ = context_.clock->now();
+  }
+  return state;
+}
+
+// A disabled backup is deleted once its last point has expired.
+Task<Status> Scheduler::wind_down(BackupState state) {
+  pruning_problem_.clear();
+  if (state.id.is_zero() || context_.clock->wall_ms() - state.last < context_.setting(metadata::kBackupRetentionMs))
+    co_return ok();
+  if (!context_.collector->may_delete()) co_return ok();
+  const BackupState emptied{.id = state.id, .claimed = state.claimed, .problem = state.problem}, none;
+  if (state != emptied) {
+    CO_TRY(co_await context_.set_backup(state, emptied));
+  }
+  Pruner pruner(context_, emptied);
+  const Status deleted = co_await pruner.delete_all();
+  if (!deleted) {
+    pruning_problem_ = "cannot delete the disabled backup: " + words_for(deleted.error());
+    co_return ok();
+  }
+  CO_TRY(co_await catalog_.remove(state.id));
+  co_return co_await context_.set_backup(emptied, none);
+}
+
+Task<Done> Scheduler::report(Status outcome) {
+  failures_ = outcome ? 0 : failures_ + 1;
+  if (!outcome) {
+    context_.counted->failures.add();
+    kLog.debug("a round has no consistent restore point", {{"why", outcome.error().to_string()}});
+  }
+  const BackupState state = context_.backup();
+  BackupState next = state;
+  next.problem =
+      printable(outcome ? pruning_problem_ : "cannot write a consistent restore point: " + words_for(outcome.error()));
+  if (next.problem.empty() && state.claimed > context_.clock->wall_ms() - clock_error_ms_ + kClockSkewMaxMs) {
+    next.problem = "a clock was ahead, so restore points have wrong times and do not expire until " +
+                   words_for(state.claimed / kClockSkewMaxMs * kClockSkewMaxMs);
+  }
+  if (next == state || state.id.is_zero() || (!outcome && failures_ <= kQuickRetries)) co_return {};
+  const Status reported = co_await context_.set_backup(state, next);
+  if (reported && state.problem.empty()) kLog.warn("the backup has a problem", {{"problem", next.problem}});
+  if (reported && next.problem.empty()) kLog.info("the backup works again");
+  co_return {};
+}
+
+Task<Done> Scheduler::prune(BackupState state) {
+  Pruner pruner(context_, state);
+  Status outcome = co_await pruner.thin_points();
+  if (outcome && !state.anchors.empty() && state.anchors.front() != swept_to_) {
+    std::set<PartitionId> incomplete;
+    outcome = co_await pruner.sweep(last_, incomplete);
+    if (outcome) swept_to_ = state.anchors.front();
+    if (!incomplete.empty())
+      kLog.error("objects of the backup are missing; uploading their partitions again",
+                 {{"partitions", incomplete.size()}});
+    distrusted_.merge(incomplete);
+  }
+  pruning_problem_ = outcome || outcome.error().code == Errc::would_block
+                         ? ""
+                         : "cannot delete expired objects: " + words_for(outcome.error());
+  pruned_at_ = context_.clock->now();
+  co_return {};
+}
+
+}  // namespace millrace::backup

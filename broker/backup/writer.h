@@ -1,0 +1,36 @@
+#pragma once
+
+#include "broker/backup/partition_plan.h"
+#include "broker/backup/repository.h"
+
+namespace millrace::backup {
+
+// Uploads the ranges of plans for one restore point, and advances their `next`. That is valid only once finish() has
+// succeeded. The other calls fail if the local log is unreadable.
+class Writer {
+ public:
+  Writer(const Context& context, const Uuid& backup, Timestamp time, size_t parallel)
+      : context_(context), repository_(context, backup), time_(time), parallel_(parallel) {}
+
+  Task<Status> pack(PartitionPlan& plan);
+  Task<Done> close_pack();
+  // After the deadline, it stops as soon as the backup has as much as before.
+  Task<Status> archive(PartitionPlan& plan, TimePoint deadline);
+  Task<Result<std::vector<Pack>>> finish();
+
+ private:
+  Task<Done> wait_for_puts(size_t running_max);
+  void put(const std::string& key, objects::Content content);
+
+  const Context& context_;
+  Repository repository_;
+  const Timestamp time_;
+  const size_t parallel_;
+  std::deque<Completion<Status>> puts_;
+  Status stored_ = ok();
+  std::vector<Pack> packs_;
+  std::vector<Extent> extents_;  // of the open pack
+  std::vector<std::byte> batches_;
+};
+
+}  // namespace millrace::backup

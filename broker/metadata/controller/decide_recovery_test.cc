@@ -1,0 +1,84 @@
+#include <gtest/gtest.h>
+
+#include "broker/metadata/controller/cluster_test_support.h"
+#include "broker/metadata/controller/recovery_decisions.h"
+#include "broker/metadata/image/features.h"
+
+namespace millrace::metadata {
+
+namespace {
+
+class RecoveryDecisions : public ::testing::Test {
+ protected:
+  RecoveryDecisions() { cluster_.set_level(kTieringLevel); }
+  const ClusterImage& image() const { return cluster_.state.image(); }
+  void be_new() {
+    Decision<Unit> decision;
+    add_recovery_defaults(decision.records, cluster_.context());
+    static_cast<void>(cluster_.run(std::move(decision)));
+  }
+  Uuid create_and_delete(const std::string& name, std::vector<std::vector<int>> replicas) {
+    cluster_.place(name, std::move(replicas));
+    const Uuid id = image().find_topic(name)->id;
+    cluster_.run(decide(image(), DeleteTopics{.topics = {name}}, cluster_.context()));
+    cluster_.pass(std::chrono::minutes(1));
+    return id;
+  }
+  Status change(const ChangeRecovery& command) {
+    return cluster_.run(decide(cluster_.state, command, cluster_.context()));
+  }
+  void tick() { cluster_.run(decide(cluster_.state, Tick{}, cluster_.context())); }
+
+  TestCluster cluster_{3};
+};
+
+TEST_F(RecoveryDecisions, only_new_clusters_keep_deleted_topics_and_only_for_a_day) {
+  create_and_delete("old", {{1}});
+  EXPECT_TRUE(recovery_of(image()).trash.empty());
+  be_new();
+  const Uuid id = create_and_delete("t", {{1}});
+  tick();
+  EXPECT_NE(find_trashed(*cluster_.restored(), id), nullptr);
+  cluster_.pass(std::chrono::hours(24));
+  tick();
+  EXPECT_EQ(change({UndeleteTopic{id, "t"}}).error().code, Errc::unknown_topic_id);
+}
+
+TEST_F(RecoveryDecisions, a_full_disk_loses_its_oldest_trash_first) {
+  be_new();
+  tick();
+  const Uuid elsewhere = create_and_delete("a", {{2}}), older = create_and_delete("b", {{1}}),
+             newer = create_and_delete("c", {{1}});
+  cluster_.state.liveness.of(BrokerId{1}).load = {.disk_used_bytes = 85, .disk_free_bytes = 15};
+  tick();
+  tick();
+  EXPECT_EQ(find_trashed(image(), older), nullptr);
+  EXPECT_NE(find_trashed(image(), newer), nullptr);
+  cluster_.state.liveness.of(BrokerId{1}).load.disk_free_bytes = 1;
+  tick();
+  EXPECT_EQ(find_trashed(image(), newer), nullptr);
+  EXPECT_NE(find_trashed(image(), elsewhere), nullptr);
+}
+
+TEST_F(RecoveryDecisions, an_undeletion_that_would_lose_a_partition_must_be_forced) {
+  be_new();
+  const Uuid id = create_and_delete("t", {{1}, {2}});
+  cluster_.state.apply(image().applied.next(), MetadataRecord(UnregisterBrokerRecord{BrokerId{2}}));
+  EXPECT_EQ(change({UndeleteTopic{id, "t"}}).error().code, Errc::policy_violation);
+  for (int attempt = 0; attempt < 2; ++attempt) ASSERT_TRUE(change({UndeleteTopic{id, "t", true}}));
+  EXPECT_NE(image().find_topic("t")->id, id);
+  EXPECT_TRUE(cluster_.partition("t", 0).seeks_longest_log());
+  EXPECT_FALSE(change({PurgeTopic{id}}));
+}
+
+TEST_F(RecoveryDecisions, a_cluster_that_is_to_be_restored_creates_nothing_of_its_own) {
+  cluster_.static_config["millrace.restore.from"] = "original";
+  be_new();
+  EXPECT_TRUE(awaits_restore(*cluster_.restored()));
+  EXPECT_FALSE(decide(image(), AllocateProducerIds{BrokerId{1}}).reply);
+  EXPECT_FALSE(decide_offsets_topic(image(), cluster_.context()).reply);
+}
+
+}  // namespace
+
+}  // namespace millrace::metadata
