@@ -165,13 +165,13 @@ Task<Done> Agent::upload(Work& work) {
   }
   const TimePoint deadline =
       context_.clock->now() + std::max(kAnswerWithin, context_.duration(metadata::kBackupIntervalMs));
-  std::multimap<uint64_t, PartitionPlan*> order;
-  for (PartitionPlan& plan : work.plans) order.emplace(plan.archives ? plan.bytes() : 0, &plan);
+  std::multimap<std::pair<bool, uint64_t>, PartitionPlan*> order;
+  for (PartitionPlan& plan : work.plans) order.emplace(std::pair(plan.archives, plan.bytes()), &plan);
   Writer writer(context_, work.request.backup, work.request.time, kParallelPuts);
   for (const auto& each : order) {
     PartitionPlan& plan = *each.second;
     if (plan.archives) co_await writer.close_pack();
-    Task<Status> writing = plan.archives ? writer.archive(plan, deadline) : writer.pack(plan);
+    Task<Status> writing = plan.archives ? writer.archive(plan, deadline) : writer.pack(plan, deadline);
     const Status written = co_await writing;
     if (!written) {
       note(work, plan.id, words_for(written.error()));
@@ -181,6 +181,7 @@ Task<Done> Agent::upload(Work& work) {
     }
     plan.ranges.clear();
     if (plan.next.packed.end < plan.high_watermark) note(work, plan.id, "its older records are still being uploaded");
+    plan.next.has_caught_up |= plan.next.packed.end >= plan.high_watermark;
     if (rewrite_ == nullptr && plan.is_worth_rewriting(context_.object_bytes)) begin_rewrite(work, plan);
     if (plan.next != plan.before) work.response.changed.emplace(plan.id, plan.next);
   }
@@ -193,7 +194,7 @@ Task<Done> Agent::upload(Work& work) {
 }
 
 void Agent::begin_rewrite(const Work& work, PartitionPlan& plan) {
-  PartitionPlan whole{plan.id, plan.partition, plan.epoch, {}, {.start = plan.next.start}};
+  PartitionPlan whole{plan.id, plan.partition, plan.epoch, {}, {.start = plan.next.start, .has_caught_up = true}};
   whole.next.drop_archive();
   whole.next.drop_packs();
   if (!whole.capture(kRewrittenSegmentsMax) || whole.end() < whole.high_watermark) return;

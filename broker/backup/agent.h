@@ -1,5 +1,6 @@
 #pragma once
 
+#include "broker/backup/catalog.h"
 #include "broker/backup/writer.h"
 
 namespace millrace::backup {

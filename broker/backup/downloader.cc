@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "broker/tiering/manifests.h"
+#include "broker/tiering/uploader.h"
 
 namespace millrace::backup {
 
@@ -10,7 +10,12 @@ namespace {
 
 constexpr uint64_t kQuickDownloadBytes = 64 << 20;
 constexpr Duration kDownloadPause = std::chrono::seconds(5), kFlushTimeout = std::chrono::minutes(5);
-constexpr int kFruitlessAttemptsMax = 20;
+constexpr int kFruitlessAttemptsMax = 20, kDamagePauseFactor = 10;
+
+Task<Result<storage::LogHistory>> history_at_end(Bucket bucket, const metadata::RemoteLog& log) {
+  CO_TRY_ASSIGN(const tiering::Manifest manifest, co_await bucket.read_manifest(log.id, log.manifest));
+  co_return co_await bucket.read_history(log.id, manifest.objects.back());
+}
 
 }  // namespace
 
@@ -44,7 +49,10 @@ DownloadProgress Downloader::poll(const Uuid& id) {
       }
     }
   }
-  if (!left.empty() && job.running.running() == 0 && context_.clock->now() >= job.retry_at) {
+  const bool skips_damage = context_.text(metadata::kRestoreSkipDamaged) == "true";
+  if (!left.empty() && job.running.running() == 0 &&
+      (context_.clock->now() >= job.retry_at || skips_damage != job.skips_damage)) {
+    job.skips_damage = skips_damage;
     job.restore = *restore;
     job.running.add(run(job, std::move(left)));
   }
@@ -53,6 +61,7 @@ DownloadProgress Downloader::poll(const Uuid& id) {
 
 // Small logs come first, so that tiered topics do not wait for large untiered ones.
 Task<Done> Downloader::run(Job& job, std::vector<Log> logs) {
+  const TimePoint began = context_.clock->now();
   Repository repository(context_, job.restore.backup);
   const Result<PointPointer> point = co_await repository.read_pinned(job.restore);
   Status outcome = point ? ok() : point.error();
@@ -64,23 +73,26 @@ Task<Done> Downloader::run(Job& job, std::vector<Log> logs) {
     outcome = co_await download(job, **point, first);
     if (outcome && !second.empty()) outcome = co_await download(job, **point, second);
   }
+  Duration pause = kDownloadPause;
   job.problem = outcome ? "" : words_for(outcome.error());
   for (const Log& log : logs) {
     if (log.outcome || log.outcome.error().code == Errc::not_leader) continue;
     job.problem = words_for(*(*point)->image, log.source) + ": " + words_for(log.outcome.error());
+    if (!is_damage(log.outcome.error())) continue;
+    job.problem += "; set millrace.restore.skip.damaged=true to accept the loss";
+    pause = std::max(kDownloadPause, kDamagePauseFactor * (context_.clock->now() - began));
   }
-  if (!job.problem.empty()) job.retry_at = context_.clock->now() + kDownloadPause;
+  if (!job.problem.empty()) job.retry_at = context_.clock->now() + pause;
   co_return {};
 }
 
-Task<Status> Downloader::begin(const Point& point, Log& log) {
+Task<Status> Downloader::begin(const Job& job, const Point& point, Log& log) {
   const PartitionBackup backup = log.partition->is_internal() ? PartitionBackup() : point.find(log.source);
   storage::LogHistory history;
   if (backup.remote) {
-    Bucket bucket = tiers_of_point(context_, point);
-    CO_TRY_ASSIGN(const tiering::Manifest manifest,
-                  co_await bucket.read_manifest(backup.remote->id, backup.remote->manifest));
-    CO_TRY_ASSIGN(history, co_await bucket.read_history(backup.remote->id, manifest.objects.back()));
+    const Result<storage::LogHistory> read = co_await history_at_end(tiers_of_point(context_, point), *backup.remote);
+    if (!read && !(job.skips_damage && is_damage(read.error()))) co_return read.error();
+    history = read ? *read : tiering::bare_history(*backup.remote);
   }
   context_.partitions->note_truncation();
   const Status begun = log.partition->begin_download(log.report.leader_epoch, backup.start, backup.floor(), history);
@@ -90,7 +102,7 @@ Task<Status> Downloader::begin(const Point& point, Log& log) {
 
 Task<Status> Downloader::fill(Job& job, const Point& point, std::span<Log> logs) {
   Repository repository(context_, job.restore.backup);
-  Replay replay(repository, point);
+  Replay replay(repository, point, job.skips_damage);
   for (Log& log : logs) {
     if (!log.outcome) continue;
     replay.add(log.source, [&job, &log](const Bytes& batches) {
@@ -109,7 +121,12 @@ Task<Status> Downloader::fill(Job& job, const Point& point, std::span<Log> logs)
     co_await context_.sleep(kDownloadPause * fruitless / kFruitlessAttemptsMax);
   }
   for (Log& log : logs) {
-    if (log.outcome) log.outcome = replay.targets.at(log.source).outcome;
+    if (!log.outcome) continue;
+    const Replay::Target& target = replay.targets.at(log.source);
+    log.outcome = target.outcome;
+    if (target.skipped != 0)
+      kLog.error("a restore has skipped lost records",
+                 {{"log", words_for(*point.image, log.source)}, {"offsets", target.skipped}});
     for (const Bytes& batch : std::exchange(log.offsets, {}).batches(point, job.restore.started_ms)) {
       if (log.outcome) log.outcome = log.partition->append_downloaded(log.report.leader_epoch, batch);
     }
@@ -117,9 +134,26 @@ Task<Status> Downloader::fill(Job& job, const Point& point, std::span<Log> logs)
   co_return ok();
 }
 
+// A tenth of the free space is left to the other topics.
+Status Downloader::check_space(const Point& point, std::span<const Log> logs) const {
+  TRY_ASSIGN(const io::DiskSpace disk, context_.partitions->disk_space());
+  uint64_t needed = 0, free = disk.usable_bytes / 10 * 9;
+  std::map<Uuid, Uuid> sources;
+  for (const Log& log : logs) sources[log.report.topic] = log.source.tier;
+  for (const auto& replica : context_.partitions->all()) {  // followers get the records later
+    if (!sources.contains(replica->topic_id())) continue;
+    needed += point.find({sources[replica->topic_id()], replica->id().partition}).untiered_bytes();
+    free += replica->size_bytes();
+  }
+  if (needed <= free) return ok();
+  return Error{Errc::disk_full,
+               "its disk needs " + std::to_string(((needed - free) >> 20) + 1) + " MiB more for the restored records"};
+}
+
 Task<Status> Downloader::download(Job& job, const Point& point, std::span<Log> logs) {
+  CO_TRY(check_space(point, logs));
   Task<Status> beginning = in_order<Status>(
-      logs.size(), kParallelReads, [&](size_t i) { return begin(point, logs[i]); },
+      logs.size(), kParallelReads, [&](size_t i) { return begin(job, point, logs[i]); },
       [&](size_t i, Status begun) {
         logs[i].outcome = std::move(begun);
         return ok();

@@ -27,13 +27,15 @@ class Downloader {
     std::map<PartitionId, LeaderEpoch> done;
     uint64_t bytes = 0;
     std::string problem;
+    bool skips_damage = false;
     TimePoint retry_at = TimePoint::min();
     tiering::TaskSet running;
   };
 
   Task<Done> run(Job& job, std::vector<Log> logs);
+  Status check_space(const Point& point, std::span<const Log> logs) const;
   Task<Status> download(Job& job, const Point& point, std::span<Log> logs);
-  Task<Status> begin(const Point& point, Log& log);
+  Task<Status> begin(const Job& job, const Point& point, Log& log);
   Task<Status> fill(Job& job, const Point& point, std::span<Log> logs);
 
   const Context& context_;

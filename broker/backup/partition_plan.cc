@@ -46,7 +46,9 @@ Status PartitionPlan::prepare(const Context& context, Timestamp time, int64_t in
     TRY_ASSIGN(const bool has_packed, partition->continues(epoch, next.packed));
     TRY_ASSIGN(const bool has_archived, partition->continues(epoch, next.archived));
     if (!has_packed) next.drop_packs();
-    if (!has_packed && !has_archived) next = {};
+    // Another replica may have dropped a tombstone before the backup began, for a record that is uploaded already.
+    TRY_ASSIGN(const replication::Capture log, partition->capture(epoch, next.packed.end, 0));
+    if ((!has_packed && !has_archived) || (log.is_compacted && !next.has_caught_up)) next = {};
     next.leader_epoch = epoch;
     next.broker_epoch = broker_epoch;
   }

@@ -34,6 +34,7 @@ struct PartitionBackup {
   uint64_t local_bytes = 0;
   LeaderEpoch leader_epoch = kNoLeaderEpoch;  // of the leader that has compared the marks with its log
   int64_t broker_epoch = -1;
+  bool has_caught_up = false;
 
   Offset floor() const { return remote ? remote->end() : start; }
   uint64_t tiered_bytes() const { return remote ? remote->all.bytes : 0; }
@@ -44,7 +45,7 @@ struct PartitionBackup {
   static auto fields(auto& s) {
     return std::tie(s.start, s.remote, s.archived, s.last_object, s.archived_bytes, s.archived_objects,
                     s.rewriting_since, s.packed, s.packed_bytes, s.packed_since, s.unarchived_since, s.local_bytes,
-                    s.leader_epoch, s.broker_epoch);
+                    s.leader_epoch, s.broker_epoch, s.has_caught_up);
   }
   friend bool operator==(const PartitionBackup&, const PartitionBackup&) = default;
 };

@@ -2,6 +2,7 @@
 
 #include "broker/base/crc32c.h"
 #include "broker/protocol/batch_header.h"
+#include "broker/storage/compaction/batch_filter.h"
 
 namespace millrace::backup {
 
@@ -29,14 +30,25 @@ Error Replay::gap_at(Offset at) const {
                                (lost_pack_.empty() ? "" : ": " + lost_pack_)};
 }
 
+void Replay::skip_to(Target& target, Offset end, LeaderEpoch epoch) const {
+  while (skips_damage_ && target.outcome && target.at < end) {
+    const int64_t count = std::min<int64_t>(end.value() - target.at.value(), INT32_MAX);
+    target.outcome = target.consume(storage::make_empty_batch(target.at, target.at.next(count - 1), epoch));
+    target.at = target.at.next(count);
+    target.skipped += count;
+  }
+}
+
 Status Replay::deliver(Target& target, const Result<Bytes>& batches) {
   if (!batches && !is_damage(batches.error())) return batches.error();
+  if (!batches && skips_damage_) return ok();
   if (target.outcome && !batches) target.outcome = batches.error();
   size_t from = 0, to = 0;
   while (target.outcome && to < batches->size()) {
     const size_t left = batches->size() - to;
     const auto header = left < protocol::kBatchHeaderBytes ? protocol::BatchHeader()
                                                            : protocol::BatchHeader::decode(batches->data() + to);
+    if (to == 0 && header.is_plausible()) skip_to(target, header.base_offset, header.leader_epoch);
     if (!header.is_plausible() || header.total_bytes() > left || header.base_offset > target.at) {
       target.outcome = gap_at(target.at);
       break;
@@ -52,7 +64,7 @@ Status Replay::deliver(Target& target, const Result<Bytes>& batches) {
 Task<Result<StoredObjects>> Replay::list_archive(PartitionId id) {
   LogListing listing(repository_.bucket, tiering::log_prefix(id));
   CO_TRY(co_await listing.next());
-  co_return archive_of(point_.find(id), listing.objects);
+  co_return archive_of(point_.find(id), listing.objects, skips_damage_);
 }
 
 Task<Status> Replay::read_archives() {
@@ -152,6 +164,7 @@ Task<Status> Replay::run() {
   CO_TRY(co_await read_packs());
   for (auto& each : targets) {
     Target& target = each.second;
+    skip_to(target, target.backup->packed.end, target.backup->packed.epoch);
     if (target.outcome && target.at != target.backup->packed.end) target.outcome = gap_at(target.at);
   }
   co_return ok();

@@ -14,9 +14,12 @@ class Replay {
     Consume consume;
     Offset at;
     Status outcome = ok();  // damage, or an error of `consume`; either ends only this partition
+    int64_t skipped = 0;    // offsets
   };
 
-  Replay(Repository& repository, const Point& point) : repository_(repository), point_(point) {}
+  // With `skips_damage`, empty batches take the place of lost records.
+  Replay(Repository& repository, const Point& point, bool skips_damage = false)
+      : repository_(repository), point_(point), skips_damage_(skips_damage) {}
 
   void add(const PartitionId& id, Consume consume);
   Task<Status> run();  // After an error of the store, another call continues.
@@ -36,10 +39,12 @@ class Replay {
   Task<Result<Bytes>> read_extent(const Pack& pack, uint64_t position, const Extent& extent);
   Task<Status> read_packs();
   Status deliver(Target& target, const Result<Bytes>& batches);
+  void skip_to(Target& target, Offset end, LeaderEpoch epoch) const;
   Error gap_at(Offset at) const;
 
   Repository& repository_;
   const Point& point_;
+  const bool skips_damage_;
   std::string lost_pack_;  // It is unknown whose records it had.
 };
 

@@ -5,6 +5,11 @@
 
 namespace millrace::backup {
 
+inline constexpr const char* kBackupsFolder = "backups/";
+
+// Returns an object that is one section, after verifying its checksum.
+Task<Result<Bytes>> read_section(Bucket& bucket, std::string key, size_t bytes_max, ObjectId id);
+
 struct PointName {
   Timestamp time = 0;
   bool is_consistent = true;
@@ -42,46 +47,6 @@ class Repository {
 
  private:
   Task<Result<PointPointer>> read(std::string key, Timestamp time);
-};
-
-struct BackupLabel {
-  Uuid id;
-  std::string name;
-  std::string cluster_id;
-
-  static auto fields(auto& s) { return std::tie(s.id, s.name, s.cluster_id); }
-};
-
-struct Selector {
-  std::string source;  // a name or an ID; "": the cluster's own backup
-  Timestamp time = -1;
-  bool allows_inconsistent = false;
-  std::string topic{};  // without a time: the point must have this topic
-};
-
-struct Selection {
-  Uuid backup;
-  PointPointer point;
-};
-
-// All backups under the store's prefix.
-class Catalog {
- public:
-  explicit Catalog(const Context& context);
-
-  static std::string key_of(const BackupLabel& label);
-  Completion<Status> add(const BackupLabel& label);
-  Task<Status> remove(Uuid id);
-  Task<Result<std::vector<BackupLabel>>> list();  // A renamed backup has several labels.
-  // Fails with invalid_argument if nothing matches, and then says what there is.
-  Task<Result<Selection>> select(Selector selector);
-
-  Bucket bucket;
-
- private:
-  Task<Result<std::set<Uuid>>> find(std::string source);
-
-  const Context& context_;
 };
 
 }  // namespace millrace::backup

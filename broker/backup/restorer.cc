@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/backup/catalog.h"
 #include "broker/base/printable.h"
 #include "broker/metadata/commands/commands.h"
 #include "broker/metadata/records/image_builder.h"
@@ -14,8 +15,9 @@ using metadata::ClusterImage;
 
 constexpr Duration kRestorePause = std::chrono::seconds(1), kPollEvery = std::chrono::milliseconds(100);
 constexpr Duration kBrokersPatience = std::chrono::seconds(10);
-constexpr int64_t kOutcomeKeptMs = 10'000;  // so that clients can poll it
-constexpr size_t kSettingsBytesMax = 1 << 20, kOpenedPartitionsMax = 5000, kCopiesPerReport = 64;
+constexpr int64_t kCreationTimeoutMs = 300'000;  // of a single topic
+constexpr int64_t kOutcomeKeptMs = 10'000;       // so that clients can poll it
+constexpr size_t kSettingsBytesMax = 1 << 20, kOpenedPartitionsMax = 5000;
 // Clients of the original cluster may have got further producer IDs after the restore point.
 constexpr int64_t kProducerIdStep = int64_t{1} << 32;
 
@@ -50,8 +52,9 @@ Task<Done> Restorer::run() {
     metadata::Restore next = *known;
     next.problem =
         printable(code == Errc::topic_already_exists ? outcome.error().to_string() : words_for(outcome.error()));
-    if (!next.is_of_cluster() && next.stage <= Stage::creating && is_permanent(outcome.error()))
-      next.stage = Stage::failed;
+    const bool is_hopeless =
+        is_permanent(outcome.error()) || context_.clock->wall_ms() - next.started_ms > kCreationTimeoutMs;
+    if (!next.is_of_cluster() && next.stage <= Stage::creating && is_hopeless) next.stage = Stage::failed;
     if (next != *known) {
       const Status reported = co_await context_.set_restore(next);
       if (reported) kLog.warn("a restore has a problem", {{"restore", next.id.to_string()}, {"problem", next.problem}});
@@ -80,7 +83,7 @@ Task<Status> Restorer::enter(Stage stage, uint64_t total_bytes) {
   restore_.stage = stage;
   restore_.done_bytes = 0;
   restore_.total_bytes = total_bytes;
-  restore_.problem.clear();
+  restore_.problem = loss_;
   return context_.set_restore(restore_);
 }
 
@@ -128,6 +131,7 @@ Task<Status> Restorer::select() {
     std::vector<std::string>& origins = restore_.origins[own_tier(tier)] = origins_of(*point.image, tier);
     origins.insert(origins.begin(), point.image->cluster_id + "/" + tiering::tier_prefix(tier));
   }
+  CO_TRY(co_await pin_origins(point));
   kLog.info("restoring", {{"restore", restore_.id.to_string()},
                           {"backup", restore_.backup.to_string()},
                           {"point", words_for(point.time)},
@@ -221,7 +225,9 @@ Task<Status> Restorer::create() {
   co_return co_await enter(Stage::downloading, restore_.total_bytes);
 }
 
-Task<Status> Restorer::poll_leaders(const std::set<BrokerId>& leaders) {
+// A topic is opened as a whole, because its own backup begins only then.
+Task<Status> Restorer::poll_leaders(const std::set<BrokerId>& leaders, const std::map<Uuid, size_t>& pending) {
+  std::map<Uuid, metadata::OpenRestored> done;
   std::vector<std::pair<BrokerId, Completion<Result<Bytes>>>> calls;
   restore_.problem = leaders.contains(kNoBroker) ? "a partition has no leader" : "";
   for (const BrokerId id : leaders) {
@@ -233,10 +239,18 @@ Task<Status> Restorer::poll_leaders(const std::set<BrokerId>& leaders) {
     Result<DownloadProgress> progress = body ? decode_value<DownloadProgress>(body->view()) : body.error();
     const std::string problem = progress ? progress->problem : words_for(progress.error());
     if (!problem.empty()) restore_.problem = printable(name_of(call.first) + ": " + problem);
-    if (progress) downloaded_[call.first] = progress->bytes;
-    if (!progress || progress->done.empty()) continue;
-    progress->done.resize(std::min(progress->done.size(), kOpenedPartitionsMax));
-    Task<Status> opening = context_.change({metadata::OpenRestored{std::move(progress->done)}});
+    if (!progress) continue;
+    downloaded_[call.first] = progress->bytes;
+    for (const metadata::DownloadedPartition& one : progress->done) done[one.topic].partitions.push_back(one);
+  }
+  metadata::OpenRestored command;
+  for (const auto& each : pending) {
+    const auto& partitions = done[each.first].partitions;
+    if (partitions.size() >= each.second && command.partitions.size() < kOpenedPartitionsMax)
+      command.partitions.insert(command.partitions.end(), partitions.begin(), partitions.end());
+  }
+  if (!command.partitions.empty()) {
+    Task<Status> opening = context_.change({std::move(command)});
     CO_TRY(co_await opening);
   }
   restore_.done_bytes = 0;
@@ -248,74 +262,21 @@ Task<Status> Restorer::download() {
   while (true) {
     const metadata::ImagePointer image = context_.images->load();
     std::set<BrokerId> leaders;
+    std::map<Uuid, size_t> pending;
     for (const auto& each : image->topics()) {
       if (restore_id_of(*each.second) != restore_.id) continue;
       for (const metadata::PartitionImage& partition : each.second->partitions) {
-        if (partition.leader_epoch < first_epoch_of(*each.second)) leaders.insert(partition.leader);
+        if (partition.leader_epoch >= first_epoch_of(*each.second)) continue;
+        leaders.insert(partition.leader);
+        ++pending[each.second->id];
       }
     }
     if (leaders.empty()) break;
-    CO_TRY(co_await poll_leaders(leaders));
+    CO_TRY(co_await poll_leaders(leaders, pending));
     co_await context_.sleep(kPollEvery);
   }
   kLog.info("restored partitions are available", {{"restore", restore_.id.to_string()}});
   co_return co_await enter(Stage::copying, 0);
-}
-
-// It also copies what retention has dropped since, because this cluster's own restore points may have it.
-Task<Status> Restorer::copy_log(metadata::RemoteLog log) {
-  Bucket bucket(context_, *context_.uploads);
-  CO_TRY_ASSIGN(StoredObjects left, co_await objects_of(bucket, log));
-  LogListing listing(bucket, tiering::log_prefix(log.id));
-  CO_TRY(co_await listing.next());
-  std::set<ObjectId> copied;
-  for (const StoredObject& object : listing.objects) copied.insert(object.name.id);
-  std::erase_if(left, [&](const StoredObject& object) { return copied.contains(object.name.id); });
-  for (size_t at = 0; at < left.size(); at += kCopiesPerReport) {
-    Task<Status> copying = in_order<Status>(
-        std::min(kCopiesPerReport, left.size() - at), kParallelChanges,
-        [&](size_t i) { return bucket.copy_from_origin(key_of(log.id, left[at + i].name)); },
-        [&](size_t i, Status outcome) {
-          restore_.done_bytes += left[at + i].bytes;
-          if (outcome || !is_damage(outcome.error())) return outcome;
-          kLog.error("restored records are lost",
-                     {{"why", outcome.error().context}});  // the leader's sweep reports them
-          return ok();
-        });
-    CO_TRY(co_await copying);
-    restore_.problem.clear();
-    CO_TRY(co_await report());
-  }
-  co_return ok();
-}
-
-Task<Status> Restorer::copy() {
-  Repository repository(context_, restore_.backup);
-  std::vector<metadata::RemoteLog> logs;
-  restore_.done_bytes = restore_.total_bytes = 0;
-  if (!restore_.origins.empty()) {
-    CO_TRY_ASSIGN(const PointPointer point, co_await repository.read_pinned(restore_));
-    for (const auto& each : point->partitions) {
-      if (!includes(each.first.tier) || !each.second.remote) continue;
-      logs.emplace_back(*each.second.remote).id.tier = own_tier(each.second.remote->id.tier);
-      restore_.total_bytes += each.second.tiered_bytes();
-    }
-  }
-  uint64_t done = 0;
-  for (const metadata::RemoteLog& log : logs) {
-    const metadata::ImagePointer image = context_.images->load();
-    const bool is_deleted = find_remote_log(*image, log.id) == nullptr;
-    if (is_deleted && !has_backup(*image)) continue;
-    const Status copied = co_await copy_log(log);
-    if (!copied && !(is_deleted && is_damage(copied.error()))) co_return copied;
-    restore_.done_bytes = done += log.all.bytes;
-  }
-  // The next controller could not read the point without its pin.
-  restore_.origins.clear();
-  CO_TRY(co_await context_.set_restore(restore_));
-  CO_TRY(co_await repository.unpin(restore_.id));
-  kLog.info("a restore no longer depends on its backup", {{"restore", restore_.id.to_string()}});
-  co_return co_await enter(Stage::holding, 0);
 }
 
 Task<Status> Restorer::end() {
@@ -324,9 +285,11 @@ Task<Status> Restorer::end() {
   if (holds && context_.clock->wall_ms() - restore_.started_ms < context_.setting(metadata::kRestoreHoldMs))
     co_return Errc::would_block;
   co_await context_.sleep(std::chrono::milliseconds(kOutcomeKeptMs));
-  Repository repository(context_, restore_.backup);
   if (restore_.stage == Stage::failed) {
-    CO_TRY(co_await repository.unpin(restore_.id));
+    const Status removed = co_await unpin();
+    if (!removed)
+      kLog.warn("a failed restore may have left a pin",
+                {{"restore", restore_.id.to_string()}, {"why", removed.error().context}});
   }
   Task<Status> ending = context_.change({metadata::EndRestore{restore_.id}}, [this](const ClusterImage& image) {
     return find_restore(image, restore_.id) == nullptr;

@@ -21,9 +21,12 @@ class Restorer {
   Task<Status> restore_settings(const Point& point);
   metadata::RestoreTopic topic_command(const Point& point, const metadata::TopicImage& source, const Uuid& store) const;
   Task<Status> download();
-  Task<Status> poll_leaders(const std::set<BrokerId>& leaders);
+  Task<Status> poll_leaders(const std::set<BrokerId>& leaders, const std::map<Uuid, size_t>& pending);
   Task<Status> copy();
+  Task<Result<StoredObjects>> list_origins(const metadata::RemoteLog& log);
   Task<Status> copy_log(metadata::RemoteLog log);
+  Task<Status> pin_origins(const Point& point);
+  Task<Status> unpin();
   Task<Status> end();
 
   bool includes(const Uuid& topic) const { return restore_.is_of_cluster() || topic == restore_.source_topic; }
@@ -34,6 +37,7 @@ class Restorer {
   const Context& context_;
   metadata::Restore restore_;
   std::map<BrokerId, uint64_t> downloaded_;
+  std::string loss_;  // during the copy
   TimePoint reported_at_ = context_.clock->now();
 };
 

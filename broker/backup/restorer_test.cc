@@ -7,6 +7,17 @@ namespace millrace::backup {
 
 namespace {
 
+void begin_transaction(replication::Partition& partition) {
+  const Bytes open = make_batch({.values = {"open"},
+                                 .producer = ProducerId{8},
+                                 .producer_epoch = ProducerEpoch{3},
+                                 .first_sequence = Sequence{0},
+                                 .attributes = protocol::kTransactionalBit});
+  const replication::TransactionWrite write{
+      .guard = *partition.begin_transaction(protocol::BatchHeader::decode(open.data()))};
+  ASSERT_TRUE(partition.append(open, replication::Acks::all, nullptr, &write));
+}
+
 TEST_F(BackupTest, a_topic_is_restored_at_a_chosen_time_or_from_its_last_point) {
   trickle(12);
   const Timestamp earlier = machine_.clock.wall_ms() - 1000;
@@ -39,14 +50,7 @@ TEST_F(BackupTest, a_restored_tier_is_readable_before_its_objects_are_copied_and
 
 TEST_F(BackupTest, a_restored_topic_aborts_open_transactions_and_forgets_its_producers) {
   ASSERT_TRUE(find("plain")->append(batch_at(0), replication::Acks::all));
-  const Bytes open = make_batch({.values = {"open"},
-                                 .producer = ProducerId{8},
-                                 .producer_epoch = ProducerEpoch{3},
-                                 .first_sequence = Sequence{0},
-                                 .attributes = protocol::kTransactionalBit});
-  const replication::TransactionWrite write{
-      .guard = *find("plain")->begin_transaction(protocol::BatchHeader::decode(open.data()))};
-  ASSERT_TRUE(find("plain")->append(open, replication::Acks::all, nullptr, &write));
+  begin_transaction(*find("plain"));
   pass(seconds(3));
   ASSERT_EQ(restore("plain", "copy"), "");
   restart_broker();
@@ -59,12 +63,34 @@ TEST_F(BackupTest, a_restored_topic_aborts_open_transactions_and_forgets_its_pro
   EXPECT_TRUE(find("copy")->append(batch_at(0), replication::Acks::all)->info.duplicate);
 }
 
-TEST_F(BackupTest, a_partition_with_a_missing_object_is_not_served) {
+TEST_F(BackupTest, a_restored_topic_keeps_its_own_transaction_whose_first_record_is_deleted) {
+  trickle(1);
+  ASSERT_EQ(restore("plain", "copy"), "");
+  begin_transaction(*find("copy"));
+  append("copy", {"later"});
+  ASSERT_TRUE(find("copy")->delete_records(Offset{2}));
+  elect("copy");
+  EXPECT_EQ(find("copy")->producers()->at(0).transaction_start, Offset{1});
+}
+
+TEST_F(BackupTest, a_restore_does_not_silently_skip_a_long_run_of_inconsistent_points) {
+  trickle(1);
+  create("offline", 1, kNoBroker);
+  publish_all();
+  pass(minutes(6));
+  EXPECT_THAT(restore("plain", "copy"), HasSubstr("are inconsistent"));
+  EXPECT_EQ(restore("plain", "copy", state().last_consistent), "");
+}
+
+TEST_F(BackupTest, a_topic_with_a_missing_object_is_served_only_once_the_loss_is_accepted) {
   trickle(12);
   bucket_.objects.erase(keys_with(tiering::hex_of(plain_)).front());
   EXPECT_THAT(restore("plain", "copy"), HasSubstr("is missing"));
   EXPECT_FALSE(find("copy", 0)->offsets());
-  EXPECT_TRUE(find("copy", 1)->offsets());
+  EXPECT_FALSE(find("copy", 1)->offsets());
+  static_values_["millrace.restore.skip.damaged"] = "true";
+  pass(seconds(3));
+  EXPECT_EQ(read("copy"), values(9, 12));
 }
 
 TEST_F(BackupTest, an_undeleted_topic_has_its_tiers_and_its_log_start_beside_a_new_topic_of_its_name) {

@@ -6,13 +6,27 @@
 
 namespace millrace::backup {
 
+namespace {
+
+bool serves_clients(const metadata::TopicImage& topic) {
+  return std::any_of(topic.partitions.begin(), topic.partitions.end(),
+                     [first = first_epoch_of(topic)](const auto& one) { return one.leader_epoch >= first; });
+}
+
+}  // namespace
+
 void Round::note(const std::string& inconsistency) {
   if (point_.inconsistency.empty()) point_.inconsistency = printable(inconsistency);
 }
 
 void Round::assign(const metadata::TopicImage& topic, PartitionBackups& kept) {
   const bool has_coordinators = topic.name == metadata::kTransactionsTopic;
-  if (!has_coordinators && !is_backed_up(topic)) return;
+  if (is_being_restored(topic)) {
+    const metadata::Restore* const restore = find_restore(*image_, restore_id_of(topic));
+    if ((restore != nullptr && restore->is_of_cluster()) || serves_clients(topic))
+      note("topic " + topic.name + " is still being restored");
+    return;
+  }
   for (size_t i = 0; i < topic.partitions.size(); ++i) {
     const metadata::PartitionImage& partition = topic.partitions[i];
     const PartitionId id{topic.id, PartitionIndex{static_cast<int32_t>(i)}};
@@ -84,7 +98,7 @@ void Round::confirm(const metadata::ClusterImage& now) {
     return a.leader == b.leader && a.leader_epoch == b.leader_epoch;
   };
   for (const metadata::TopicChange& change : metadata::TopicChanges::between(*image_, now)) {
-    if (change.now != nullptr && is_being_restored(*change.now)) continue;
+    if (change.now != nullptr && !serves_clients(*change.now)) continue;
     if (change.before != nullptr && change.now != nullptr &&
         std::equal(change.before->partitions.begin(), change.before->partitions.end(), change.now->partitions.begin(),
                    change.now->partitions.end(), has_same_leader)) {

@@ -117,7 +117,7 @@ TEST_F(BackupTest, the_oldest_point_stays_whole_while_objects_expire) {
   delete_topic("t");
   delete_topic("plain");
   ASSERT_TRUE(change({metadata::PurgeTopic{topic_}}));
-  pass(minutes(1));
+  pass(minutes(2));
   EXPECT_THAT(keys_with("/tiers/"), ::testing::IsEmpty());
   EXPECT_THAT(keys_with("/packs/"), ::testing::IsEmpty());
   EXPECT_TRUE(tiers_of(builder_.current()).retired.empty());

@@ -49,12 +49,10 @@ Task<Status> Scheduler::advance() {
   metadata::ImagePointer image = context_.images->load();
   const BackupState state = recovery_of(*image).backup;
   if (context_.text(metadata::kBackupEnable) != "true") co_return co_await wind_down(state);
-  // Restores by name take the newest point, which must not be that of an empty or incomplete cluster.
-  const metadata::Restore* const restore = find_cluster_restore(*image);
-  if (restore != nullptr && restore->stage <= metadata::Restore::Stage::downloading) co_return ok();
+  if (awaits_restore(*image)) co_return ok();
   if (state.id.is_zero()) {
     if (image->topics().empty() || version_level(*image) < metadata::kTieringLevel) co_return ok();
-    const BackupState begun{.id = context_.random->uuid()};
+    const BackupState begun{.id = context_.random->uuid(), .is_of_restored = find_cluster_restore(*image) != nullptr};
     CO_TRY(co_await context_.set_backup(state, begun));
   }
   const BackupState current = context_.backup();
@@ -75,7 +73,8 @@ Task<Status> Scheduler::check_bucket(const BackupState& state) {
   }
   if (state.last != 0 && last_->time == state.last && context_.clock->now() < check_at_) co_return ok();
   const std::string name = context_.text(metadata::kBackupName);
-  const BackupLabel label{state.id, name.empty() ? context_.cluster_id : name, context_.cluster_id};
+  const BackupLabel label{state.id, name.empty() ? context_.cluster_id : name, context_.cluster_id,
+                          state.is_of_restored};
   Status labelled = co_await check_exists(catalog_.bucket, Catalog::key_of(label));
   const bool is_new_place = !labelled && is_damage(labelled.error());
   if (is_new_place) labelled = co_await catalog_.add(label);
@@ -144,11 +143,15 @@ BackupState Scheduler::with_point(BackupState state, const Point& point) {
     if (anchors.empty() || point.time - anchors.back() >= retention_ms / kAnchorsPerRetention)
       anchors.push_back(point.time);
   }
-  // Anchors expire one at a time, so that neither a wrong clock nor a long stop costs the whole history.
-  const bool may_expire = context_.clock->now() - milliseconds(retention_ms / kAnchorsPerRetention / 2) >= expired_at_;
-  if (may_expire && anchors.size() > 1 && anchors[1] <= point.time - retention_ms) {
+  // Anchors expire at most twice as fast as they are added, so that neither a wrong clock nor a long stop costs the
+  // whole history.
+  const TimePoint now = context_.clock->now();
+  const milliseconds step(retention_ms / kAnchorsPerRetention / 2),
+      idle(context_.intervals_ms(metadata::kIdleBackupIntervals));
+  expired_at_ = std::max(expired_at_, now - std::max(step, idle));
+  for (; expired_at_ + step <= now && anchors.size() > 1 && anchors[1] <= point.time - retention_ms;
+       expired_at_ += step) {
     anchors.erase(anchors.begin());
-    expired_at_ = context_.clock->now();
   }
   return state;
 }
@@ -183,6 +186,8 @@ Task<Done> Scheduler::report(Status outcome) {
   BackupState next = state;
   next.problem =
       printable(outcome ? pruning_problem_ : "cannot write a consistent restore point: " + words_for(outcome.error()));
+  if (context_.collector->has_other_writer())
+    next.problem = "a copy of this cluster writes its restore points into the same backup";
   if (next.problem.empty() && state.claimed > context_.clock->wall_ms() - clock_error_ms_ + kClockSkewMaxMs) {
     next.problem = "a clock was ahead, so restore points have wrong times and do not expire until " +
                    words_for(state.claimed / kClockSkewMaxMs * kClockSkewMaxMs);

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "broker/backup/repository.h"
+#include "broker/backup/catalog.h"
 
 namespace millrace::backup {
 

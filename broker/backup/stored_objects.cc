@@ -81,18 +81,25 @@ Task<Status> LogListing::next() {
   }
 }
 
-Result<StoredObjects> archive_of(const PartitionBackup& backup, const StoredObjects& listed) {
+Result<StoredObjects> archive_of(const PartitionBackup& backup, const StoredObjects& listed, bool skips_gaps) {
   std::map<uint64_t, const StoredObject*> by_id;
   for (const StoredObject& object : listed) by_id.emplace(object.name.id.random, &object);
   StoredObjects chain;
   uint64_t wanted = backup.last_object;
   for (Offset end = backup.archived.end; end > backup.floor(); end = chain.back().name.base) {
     const auto found = by_id.find(wanted);
-    if (found == by_id.end() || found->second->name.end != end) {
-      return Error{Errc::not_found,
-                   "the object with the records before offset " + std::to_string(end.value()) + " is missing"};
+    const StoredObject* object = found != by_id.end() && found->second->name.end == end ? found->second : nullptr;
+    if (object == nullptr) {
+      if (!skips_gaps)
+        return Error{Errc::not_found,
+                     "the object with the records before offset " + std::to_string(end.value()) + " is missing"};
+      for (const StoredObject& other : listed) {
+        if (other.name.has_records && other.name.end < end && (object == nullptr || other.name.end >= object->name.end))
+          object = &other;
+      }
+      if (object == nullptr) break;
     }
-    wanted = chain.emplace_back(*found->second).name.previous;
+    wanted = chain.emplace_back(*object).name.previous;
   }
   std::reverse(chain.begin(), chain.end());
   return chain;

@@ -38,8 +38,9 @@ class LogListing {
   size_t position_ = 0;
 };
 
-// Picks the objects of the archive from those of its partition, in order. Error: not_found.
-Result<StoredObjects> archive_of(const PartitionBackup& backup, const StoredObjects& listed);
+// Picks the objects of the archive from those of its partition, in order. Error: not_found. With `skips_gaps`, it
+// continues with the nearest earlier object instead.
+Result<StoredObjects> archive_of(const PartitionBackup& backup, const StoredObjects& listed, bool skips_gaps = false);
 // Returns the manifest, the pages and the objects of a remote log.
 Task<Result<StoredObjects>> objects_of(Bucket& bucket, metadata::RemoteLog log);
 // Downloads and verifies a whole object, and returns its batches.

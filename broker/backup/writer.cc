@@ -34,7 +34,8 @@ Task<Done> Writer::close_pack() {
   co_return co_await wait_for_puts(kPacksInMemoryMax - 1);
 }
 
-Task<Status> Writer::pack(PartitionPlan& plan) {
+Task<Status> Writer::pack(PartitionPlan& plan, TimePoint deadline) {
+  if (context_.clock->now() > deadline && plan.next.packed.end >= plan.before.packed.end) co_return ok();
   const size_t pack_bytes = context_.object_bytes / 2;
   for (storage::SealedRange& range : plan.ranges) {
     while (range.base < range.end && stored_) {

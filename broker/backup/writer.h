@@ -12,10 +12,10 @@ class Writer {
   Writer(const Context& context, const Uuid& backup, Timestamp time, size_t parallel)
       : context_(context), repository_(context, backup), time_(time), parallel_(parallel) {}
 
-  Task<Status> pack(PartitionPlan& plan);
-  Task<Done> close_pack();
-  // After the deadline, it stops as soon as the backup has as much as before.
+  // After the deadline, these two stop as soon as the backup has as much as before.
+  Task<Status> pack(PartitionPlan& plan, TimePoint deadline);
   Task<Status> archive(PartitionPlan& plan, TimePoint deadline);
+  Task<Done> close_pack();
   Task<Result<std::vector<Pack>>> finish();
 
  private:

@@ -41,14 +41,13 @@ bool is_unchanged(const Uploader::Job& job) {
          now->retention_bytes == job.state.retention_bytes;
 }
 
-// Lets a log continue at the remote end without knowledge of its producers.
+}  // namespace
+
 storage::LogHistory bare_history(const RemoteLog& log) {
   storage::LeaderEpochs epochs;
   epochs.assign(log.last_epoch, log.end().previous());
   return {storage::ProducerState().format(), epochs.format(log.end())};
 }
-
-}  // namespace
 
 Step next_step(const TierState& state, Timestamp now_ms, bool checks_retention) {
   if (state.role == TierState::Role::follows) return Step::none;

@@ -7,6 +7,9 @@
 
 namespace millrace::tiering {
 
+// Lets a log continue at the remote end without knowledge of its producers.
+storage::LogHistory bare_history(const RemoteLog& log);
+
 // The next thing that a partition's leader must do with its remote log.
 enum class Step : uint8_t { none, continue_from_bucket, rebuild, expire, upload };
 Step next_step(const replication::TierState& state, Timestamp now_ms, bool checks_retention);

@@ -1,5 +1,6 @@
 #include "broker/groups/host/group_host.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "broker/base/logger.h"
@@ -24,6 +25,9 @@ DeletedTopics with_heirs(DeletedTopics topics, const metadata::ClusterImage& ima
   }
   std::erase_if(topics,
                 [](const DeletedTopic& topic) { return topic.heir_name == topic.name && topic.heir_id == topic.id; });
+  // Offsets leave a name before others take it.
+  std::stable_partition(topics.begin(), topics.end(),
+                        [&](const DeletedTopic& topic) { return image.find_topic(topic.heir_id) == nullptr; });
   return topics;
 }
 

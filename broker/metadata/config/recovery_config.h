@@ -60,6 +60,14 @@ inline constexpr ConfigKey kRestoreInconsistent{
     .doc =
         "Whether a new cluster may use a restore point that lacks recent records of some partitions, and can therefore "
         "contain partial transactions."};
+inline constexpr ConfigKey kRestoreSkipDamaged{
+    .name = "millrace.restore.skip.damaged",
+    .type = ConfigType::boolean,
+    .fallback = "false",
+    .dynamic = true,
+    .doc =
+        "Whether restores leave out the records of missing or corrupt objects, instead of keeping their topics "
+        "unavailable. Transactions may then be partial."};
 inline constexpr ConfigKey kRestoreHoldMs{.name = "millrace.restore.hold.ms",
                                           .type = ConfigType::int64,
                                           .fallback = "86400000",
@@ -90,7 +98,7 @@ inline constexpr ConfigKey kTrashDiskPercent{.name = "millrace.trash.disk.percen
                                                  "with logs on that broker are purged, the oldest first."};
 
 inline constexpr std::array kRecoveryConfig{
-    kBackupEnable,  kBackupName,          kBackupIntervalMs, kBackupRetentionMs, kRestoreFrom,
-    kRestoreTimeMs, kRestoreInconsistent, kRestoreHoldMs,    kTrashRetentionMs,  kTrashDiskPercent};
+    kBackupEnable,        kBackupName,         kBackupIntervalMs, kBackupRetentionMs, kRestoreFrom,     kRestoreTimeMs,
+    kRestoreInconsistent, kRestoreSkipDamaged, kRestoreHoldMs,    kTrashRetentionMs,  kTrashDiskPercent};
 
 }  // namespace millrace::metadata

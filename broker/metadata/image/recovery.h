@@ -29,8 +29,11 @@ struct BackupState {
   // Some committed consistent points in ascending order. Everything before the first one has expired.
   std::vector<Timestamp> anchors{};
   std::string problem{};
+  bool is_of_restored = false;  // the cluster was restored from another backup
 
-  static auto fields(auto& s) { return std::tie(s.id, s.claimed, s.last, s.last_consistent, s.anchors, s.problem); }
+  static auto fields(auto& s) {
+    return std::tie(s.id, s.claimed, s.last, s.last_consistent, s.anchors, s.problem, s.is_of_restored);
+  }
   friend bool operator==(const BackupState&, const BackupState&) = default;
 };
 
@@ -55,14 +58,15 @@ struct Restore {
   std::string name{};
   // For each new tier ID, the key prefixes that have its objects until they are copied.
   std::map<Uuid, std::vector<std::string>> origins{};
-  uint64_t done_bytes = 0;  // of the current stage
+  std::map<Uuid, Timestamp> further_pins{};  // in the backups from which the original was still copying
+  uint64_t done_bytes = 0;                   // of the current stage
   uint64_t total_bytes = 0;
   std::string problem{};
 
   bool is_of_cluster() const { return source_topic.is_zero(); }
   static auto fields(auto& s) {
     return std::tie(s.id, s.stage, s.started_ms, s.backup, s.point, s.source_topic, s.topic, s.name, s.origins,
-                    s.done_bytes, s.total_bytes, s.problem);
+                    s.further_pins, s.done_bytes, s.total_bytes, s.problem);
   }
   friend bool operator==(const Restore&, const Restore&) = default;
 };

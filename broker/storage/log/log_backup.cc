@@ -45,8 +45,10 @@ Result<LogMark> Log::mark_at(Offset end) {
 Status Log::end_inherited_producers(LeaderEpoch first, LeaderEpoch epoch) {
   State& state = *state_;
   const Offset own_from = end_offset_for_epoch(first.previous()).end_offset;
+  // Once all inherited records are deleted, that is the log start, and transactions before it are the topic's own.
+  const bool may_inherit = own_from > log_start() || own_from == log_end();
   for (const ActiveProducer& producer : producers()) {
-    if (producer.transaction_start == kNoOffset || producer.transaction_start >= own_from) continue;
+    if (!may_inherit || producer.transaction_start == kNoOffset || producer.transaction_start >= own_from) continue;
     // The lowest epochs fence neither a producer nor a coordinator that uses the ID from now on.
     Bytes marker = protocol::encode_end_marker({producer.id, ProducerEpoch{0}, {}}, state.options.clock->wall_ms());
     TRY(state.append_one(marker.mutable_data(), marker.size(), protocol::BatchHeader::decode(marker.data()), epoch));

@@ -178,15 +178,18 @@ void ProducerState::expire(Timestamp now_ms, int64_t expiration_ms) {
 }
 
 void ProducerState::forget_batches_before(Offset at) {
-  for (auto each = producers_.begin(); each != producers_.end();) {
-    Producer& producer = each->second;
+  std::erase_if(producers_, [at](const auto& each) {
+    const Producer& producer = each.second;
+    return producer.open_from == kNoOffset &&
+           (producer.count == 0 ? producer.marker_at : producer.newest()->last_offset) < at;
+  });
+  for (auto& [id, producer] : producers_) {
+    if (producer.count == 0 || producer.newest()->last_offset < at) continue;
     const auto batches = std::span(producer.batches).first(producer.count);
     const auto kept =
         std::remove_if(batches.begin(), batches.end(), [at](const Batch& batch) { return batch.last_offset < at; });
     producer.count = static_cast<uint8_t>(kept - batches.begin());
     if (producer.marker_at < at) producer.coordinator_epoch = -1;
-    const bool is_old = batches.empty() ? producer.marker_at < at : producer.count == 0;
-    each = is_old && producer.open_from == kNoOffset ? producers_.erase(each) : std::next(each);
   }
 }
 

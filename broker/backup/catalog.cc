@@ -1,0 +1,166 @@
+#include "broker/backup/catalog.h"
+
+#include <algorithm>
+
+#include "broker/base/crc32c.h"
+#include "broker/base/printable.h"
+#include "broker/base/strings.h"
+
+namespace millrace::backup {
+
+namespace {
+
+constexpr size_t kLabelBytesMax = 64 << 10;
+constexpr size_t kNamesInMessageMax = 10;
+constexpr int64_t kSkippedPeriodMaxMs = 300'000;
+
+bool has_topic(const Point& point, const std::string& name) {
+  const metadata::TopicImage* const topic = point.image->find_topic(name);
+  return topic != nullptr && is_backed_up(*topic);
+}
+
+struct Candidate {
+  Uuid id;
+  bool is_of_restored = false;
+  std::vector<PointName> points;
+};
+
+// Returns the backup with the newest matching point, and only its matching points. It refuses to guess where a wrong
+// guess would silently lose records.
+Result<Candidate> choose(std::vector<Candidate> all, const Selector& selector) {
+  const auto refuse = [](std::string why) { return Error{Errc::invalid_argument, std::move(why)}; };
+  const auto is_excluded = [&](const PointName& name) { return !name.is_consistent && !selector.allows_inconsistent; };
+  const auto is_later = [&](const PointName& name) { return selector.time >= 0 && name.time > selector.time; };
+  Timestamp first = INT64_MAX, last = 0;
+  for (Candidate& one : all) {
+    for (const PointName& name : one.points) {
+      if (!is_excluded(name)) first = std::min(first, name.time);
+      if (!is_later(name)) last = std::max(last, name.time);
+    }
+    std::erase_if(one.points, [&](const PointName& name) { return is_excluded(name) || is_later(name); });
+  }
+  std::erase_if(all, [](const Candidate& one) { return one.points.empty(); });
+  if (first == INT64_MAX)
+    return refuse(last != 0 ? "the backup has only inconsistent restore points"
+                            : "the backup has no restore point in this bucket and prefix");
+  if (all.empty())
+    return refuse("the first recoverable time is " + words_for(first) + ", which is after " + words_for(selector.time));
+  std::sort(all.begin(), all.end(),
+            [](const Candidate& a, const Candidate& b) { return a.points.back().time > b.points.back().time; });
+  const Timestamp newest = all.front().points.back().time;
+  if (all.size() > 1 && !all.front().is_of_restored) {
+    all.resize(std::min(all.size(), kNamesInMessageMax));
+    return refuse("unrelated clusters have had this name; specify the ID of a backup: " +
+                  join(all, ", ", [](const Candidate& one) {
+                    return one.id.to_string() + " (from " + words_for(one.points.front().time) + " to " +
+                           words_for(one.points.back().time) + ")";
+                  }));
+  }
+  if (last - newest > kSkippedPeriodMaxMs) {
+    return refuse("the restore points after " + words_for(newest) +
+                  " are inconsistent; specify that time, or allow inconsistent points to get the records until " +
+                  words_for(last));
+  }
+  return std::move(all.front());
+}
+
+// Goes back in growing steps until a point has the topic, and then bisects. A short-lived topic can lie between two
+// steps.
+Task<Result<PointPointer>> newest_with_topic(Repository& repository, const std::vector<PointName>& names,
+                                             const std::string& topic) {
+  constexpr size_t kStepsMax = 64;
+  size_t lacks = names.size(), has = 0;
+  PointPointer found;
+  for (size_t step = 1; found ? has + 1 < lacks : lacks > 0; step = std::min(2 * step, names.size() / kStepsMax + 1)) {
+    const size_t next = found ? (has + lacks) / 2 : lacks - std::min(step, lacks);
+    const Result<PointPointer> point = co_await repository.read_point(names[next].time);
+    if (!point && point.error().code != Errc::not_found) co_return point.error();
+    const bool is_match = point && has_topic(**point, topic);
+    (is_match ? has : lacks) = next;
+    if (is_match) found = *point;
+  }
+  if (found) co_return found;
+  co_return Error{Errc::invalid_argument, "no restore point with the topic " + printable(topic) +
+                                              " was found; if it existed only briefly, specify a time"};
+}
+
+}  // namespace
+
+Catalog::Catalog(const Context& context)
+    : bucket(*context.store, *context.uploads, kBackupsFolder), context_(context) {}
+
+std::string Catalog::key_of(const BackupLabel& label) {
+  return "labels/" + tiering::hex_of(label.id) + "_" + std::to_string(crc32c(as_bytes(label.name)));
+}
+
+Completion<Status> Catalog::add(const BackupLabel& label) {
+  return bucket.put(key_of(label), tiering::encode_section(std::string(encode_value(label).text()), {}));
+}
+
+Task<Status> Catalog::remove(Uuid id) {
+  CO_TRY_ASSIGN(const Keys keys, co_await list_all(bucket, "labels/" + tiering::hex_of(id)));
+  for (const auto& entry : keys) {
+    CO_TRY(co_await bucket.remove(entry.key));
+  }
+  co_return ok();
+}
+
+Task<Result<std::vector<BackupLabel>>> Catalog::list() {
+  CO_TRY_ASSIGN(const Keys keys, co_await list_all(bucket, "labels/"));
+  std::vector<BackupLabel> labels;
+  Task<Status> reads = in_order<Result<Bytes>>(
+      keys.size(), kParallelReads, [&](size_t i) { return read_section(bucket, keys[i].key, kLabelBytesMax, {}); },
+      [&](size_t i, const Result<Bytes>& bytes) -> Status {
+        if (!bytes && !is_damage(bytes.error()) && bytes.error().code != Errc::unsupported_version)
+          return bytes.error();
+        const std::string body = bytes ? *tiering::decode_section<std::string>(bytes->view(), {}) : "";
+        const std::optional<Uuid> id = tiering::uuid_from_hex(split(split(keys[i].key, '/').back(), '_').front());
+        if (id) labels.push_back(decode_value<BackupLabel>(as_bytes(body)).value_or({.id = *id}));
+        return ok();
+      });
+  CO_TRY(co_await reads);
+  co_return labels;
+}
+
+Task<Result<std::map<Uuid, BackupLabel>>> Catalog::find(std::string source) {
+  std::map<Uuid, BackupLabel> found;
+  if (source.empty()) {
+    found.try_emplace(context_.backup().id);
+    if (found.begin()->first.is_zero()) co_return Error{Errc::invalid_argument, "this cluster has no backup"};
+    co_return found;
+  }
+  CO_TRY_ASSIGN(const std::vector<BackupLabel> labels, co_await list());
+  std::set<std::string> others;
+  for (const BackupLabel& label : labels) {
+    if (label.name == source) found.emplace(label.id, label);
+    if (others.size() < kNamesInMessageMax) others.insert(label.name.empty() ? label.id.to_string() : label.name);
+  }
+  if (const Result<Uuid> id = Uuid::parse(source); id && found.empty()) found.try_emplace(*id);
+  if (!found.empty()) co_return found;
+  co_return Error{Errc::invalid_argument,
+                  printable("there is no backup named " + source + " in this bucket and prefix" +
+                            (others.empty() ? "" : "; it has " + join(others, ", ")))};
+}
+
+Task<Result<Selection>> Catalog::select(Selector selector) {
+  CO_TRY_ASSIGN(const auto labels, co_await find(selector.source));
+  std::vector<Candidate> candidates;
+  for (const auto& each : labels) {
+    Repository candidate(context_, each.first);
+    CO_TRY_ASSIGN(std::vector<PointName> names, co_await candidate.list_points());
+    candidates.push_back({each.first, each.second.is_of_restored, std::move(names)});
+  }
+  CO_TRY_ASSIGN(const Candidate chosen, choose(std::move(candidates), selector));
+  const std::vector<PointName>& best = chosen.points;
+  Selection selection{.backup = chosen.id};
+  Repository repository(context_, selection.backup);
+  Task<Result<PointPointer>> read = selector.topic.empty() || selector.time >= 0
+                                        ? repository.read_point(best.back().time)
+                                        : newest_with_topic(repository, best, selector.topic);
+  CO_TRY_ASSIGN(selection.point, co_await read);
+  if (selector.topic.empty() || has_topic(*selection.point, selector.topic)) co_return selection;
+  co_return Error{Errc::invalid_argument, "the restore point of " + words_for(selection.point->time) +
+                                              " has no topic " + printable(selector.topic)};
+}
+
+}  // namespace millrace::backup

@@ -1,0 +1,48 @@
+#pragma once
+
+#include "broker/backup/repository.h"
+
+namespace millrace::backup {
+
+struct BackupLabel {
+  Uuid id;
+  std::string name;
+  std::string cluster_id;
+  bool is_of_restored = false;
+
+  static auto fields(auto& s) { return std::tie(s.id, s.name, s.cluster_id, s.is_of_restored); }
+};
+
+struct Selector {
+  std::string source;  // a name or an ID; "": the cluster's own backup
+  Timestamp time = -1;
+  bool allows_inconsistent = false;
+  std::string topic{};  // without a time: the point must have this topic
+};
+
+struct Selection {
+  Uuid backup;
+  PointPointer point;
+};
+
+// All backups under the store's prefix.
+class Catalog {
+ public:
+  explicit Catalog(const Context& context);
+
+  static std::string key_of(const BackupLabel& label);
+  Completion<Status> add(const BackupLabel& label);
+  Task<Status> remove(Uuid id);
+  Task<Result<std::vector<BackupLabel>>> list();  // A renamed backup has several labels.
+  // Fails with invalid_argument if nothing matches, and then says what there is.
+  Task<Result<Selection>> select(Selector selector);
+
+  Bucket bucket;
+
+ private:
+  Task<Result<std::map<Uuid, BackupLabel>>> find(std::string source);
+
+  const Context& context_;
+};
+
+}  // namespace millrace::backup
