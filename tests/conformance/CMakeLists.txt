@@ -50,9 +50,11 @@ conformance_test(security 600)
 conformance_test(slow_requests 120)
 conformance_test(three_brokers 300)
 conformance_test(transactions 600)
+conformance_test(trash 300)
 set_tests_properties(conformance.released PROPERTIES RESOURCE_LOCK port_9092)  # its local clusters remember their ports
 
 # These take long, or need privileges, Go, MinIO, Node.js or other shells.
+conformance_test(backup 600 slow)
 conformance_test(full_disk 120 slow)
 conformance_test(go_clients 900 slow)
 conformance_test(ip_families 120 slow)
@@ -62,6 +64,7 @@ set_tests_properties(conformance.object_store PROPERTIES RESOURCE_LOCK port_9092
 conformance_test(other_shells 120 slow)
 conformance_test(quorum 600 slow)
 conformance_test(reassignment 600 slow)
+conformance_test(restore 600 slow)
 conformance_test(streams 600 slow)
 conformance_test(tiered_faults 600 slow)
 conformance_test(tiered_replicas 600 slow)

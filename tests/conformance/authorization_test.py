@@ -298,6 +298,9 @@ class Table(unittest.TestCase):
         self.prepare("")
         self.assertIn(29, error_codes(self.client("nothing").ask("MeasureLag", 0, Partitions=[{"Topic": TOPIC, "Offsets": [0]}])))
         self.assertEqual(self.client("CLUSTER.DESCRIBE").ask("PutUser", 0, Name="a", Owner="b")["ErrorCode"], 31)
+        for action, operation in itertools.product(range(5), USUAL_OPERATIONS["CLUSTER"].split()):  # trash_test.py covers ManageTrash.
+            code = self.client(f"CLUSTER.{operation}").ask("ManageBackups", 0, Action=action)["ErrorCode"]
+            self.assertEqual(code == 31, operation != "ALTER", (action, operation, code))
 
 
 if __name__ == "__main__":

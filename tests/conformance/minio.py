@@ -20,6 +20,8 @@ if not shutil.which("minio"):
 
 
 class Minio:
+    bucket, region = BUCKET, REGION
+
     def __init__(self, keys: Keys | None = None) -> None:
         """With `keys`, the server uses TLS."""
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="millrace-minio-"))

@@ -22,11 +22,11 @@ Exchange = collections.namedtuple("Exchange", "request_line asked answered")
 
 class StoreProxy:
     """`latency` is the range of seconds by which each response is delayed. While `is_down` is set, the proxy closes every
-    connection that is used. Both may change at any time."""
+    connection that is used. A request whose first line contains `fails_at` sets it. All three may change at any time."""
 
     def __init__(self, address, latency=(0, 0), lowest_priority=False):
         host, port = address.split(":")
-        self.latency, self.is_down, self.exchanges = latency, False, []
+        self.latency, self.is_down, self.fails_at, self.exchanges = latency, False, None, []
         self._server_address = host, int(port)
         self._listener = socket.create_server(("127.0.0.1", 0), backlog=512)
         self.endpoint = f"http://127.0.0.1:{self._listener.getsockname()[1]}"
@@ -54,6 +54,8 @@ class StoreProxy:
                 source, target = (server, client) if server.fileno() in dict(poll.poll()) else (client, server)
                 if source is client and not request:
                     request = client.recv(512, socket.MSG_PEEK).partition(b"\r")[0], time.monotonic()
+                    if (text := self.fails_at) and text in request[0]:
+                        self.is_down = True
                 elif source is server and request:
                     time.sleep(random.uniform(*self.latency))
                     self.exchanges.append(Exchange(*request, time.monotonic()))

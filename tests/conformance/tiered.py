@@ -1,14 +1,15 @@
 """Connects brokers to a bucket, and creates and inspects topics, for the tests and the benchmark of tiered storage."""
 
+import copy
 import pathlib
 import re
+import secrets
 import shutil
 import time
 
 import wire
 from harness import WAIT_SECONDS_MAX, until
 from messages import Connection
-from minio import BUCKET, REGION
 from secure import error_codes
 
 LATEST, EARLIEST, MAX_TIMESTAMP, EARLIEST_LOCAL, LATEST_TIERED, EARLIEST_PENDING_UPLOAD = range(-1, -7, -1)
@@ -16,8 +17,12 @@ LATEST, EARLIEST, MAX_TIMESTAMP, EARLIEST_LOCAL, LATEST_TIERED, EARLIEST_PENDING
 
 def connect(broker, store, proxy, prefix):
     broker.launcher = ["env", "-u", "AWS_SESSION_TOKEN", *(f"{name}={value}" for name, value in store.credentials.items())]
-    broker.properties.update(remote_log_storage_system_enable="true", millrace_s3_endpoint=proxy.endpoint, millrace_s3_bucket=BUCKET,
-                             millrace_s3_region=REGION, millrace_s3_prefix=prefix)
+    broker.properties.update(remote_log_storage_system_enable="true", millrace_s3_endpoint=proxy.endpoint, millrace_s3_bucket=store.bucket,
+                             millrace_s3_region=store.region, millrace_s3_prefix=prefix)
+
+
+def new_cluster_id():
+    return secrets.token_hex(10) + "AA"
 
 
 def eventually(condition, what, seconds_max=WAIT_SECONDS_MAX):
@@ -54,6 +59,20 @@ class Topic:
         self._demand("CreateTopics", 4, Topics=[{"Name": name, "NumPartitions": -1, "ReplicationFactor": -1, "Assignments": assignments,
                                                  "Configs": _configs(configs)}])
         until(lambda: self.is_on(placements), f"topic {name} exists")
+
+    def twin(self, brokers=None, name=None):
+        """Refers to a topic with as many partitions in another cluster or under another name. It need not exist yet."""
+        other = copy.copy(self)
+        other.brokers, other.name = brokers or self.brokers, name or self.name
+        return other
+
+    def bootstrap(self):
+        return ",".join(broker.bootstrap for broker in self._running())
+
+    def configs(self):
+        """Returns the values that are set on the topic itself."""
+        result = self._ask("DescribeConfigs", 2, Resources=[{"ResourceType": 2, "ResourceName": self.name, "ConfigurationKeys": None}])["Results"][0]
+        return {one["Name"]: one["Value"] for one in result["Configs"] if one["ConfigSource"] == 1}
 
     def alter(self, **configs):
         self._demand("IncrementalAlterConfigs", 1, Resources=[{"ResourceType": 2, "ResourceName": self.name, "Configs": _configs(configs)}])
@@ -98,8 +117,11 @@ class Topic:
             until(lambda index=partition: self.offset(timestamp, index) >= offset,
                   lambda index=partition: f"offset {timestamp} of {self.name}-{index} reaches {offset}, but is {self.offset(timestamp, index)}")
 
+    def _running(self):
+        return [one for one in self.brokers if one.process and one.process.poll() is None]
+
     def _ask(self, api, version, broker=None, **fields):
-        broker = broker or next(one for one in self.brokers if one.process and one.process.poll() is None)
+        broker = broker or self._running()[0]
         with Connection(broker.bootstrap) as connection:
             return connection.ask(api, version, **fields)
 

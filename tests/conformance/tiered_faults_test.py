@@ -2,8 +2,9 @@
 
 import unittest
 
-from tiered_test_support import TieredTest, value  # This comes first, because it switches to the newer clients.
+from tiered_test_support import TieredTest  # This comes first, because it switches to the newer clients.
 
+from cluster_test_support import value
 from tiered import EARLIEST, EARLIEST_LOCAL, eventually
 
 

@@ -3,8 +3,9 @@
 import time
 import unittest
 
-from tiered_test_support import RECORD_BYTES, SEGMENT_RECORDS, TieredTest, value  # This comes first, because it switches to the newer clients.
+from tiered_test_support import SEGMENT_RECORDS, TieredTest  # This comes first, because it switches to the newer clients.
 
+from cluster_test_support import RECORD_BYTES, value
 from harness import until
 from messages import Connection
 from tiered import EARLIEST, EARLIEST_LOCAL, LATEST, LATEST_TIERED, erase_disk, metric

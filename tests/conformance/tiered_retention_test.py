@@ -4,8 +4,9 @@ import shutil
 import time
 import unittest
 
-from tiered_test_support import RECORD_BYTES, SEGMENT_RECORDS, TieredTest  # This comes first, because it switches to the newer clients.
+from tiered_test_support import SEGMENT_RECORDS, TieredTest  # This comes first, because it switches to the newer clients.
 
+from cluster_test_support import RECORD_BYTES
 from harness import Broker, free_ports, until
 from tiered import EARLIEST, EARLIEST_LOCAL, LATEST_TIERED, data_directory, eventually, metric
 
@@ -70,7 +71,7 @@ class Retention(TieredTest):
         self.assert_reads(topic, range(500))
 
     def test_deleting_a_topic_empties_its_prefix_and_spares_its_successor(self):
-        self.start()
+        self.start(millrace_trash_retention_ms=0)
         topic = self.history(200, placements=[[0]] * 2)
         prefix = self.keys()[0].rsplit("/", 2)[0]
         topic.delete()
@@ -104,7 +105,7 @@ class Retention(TieredTest):
         self.assert_reads(topic, range(800))
 
     def test_a_running_copy_of_the_cluster_is_reported_and_stops_deletions(self):
-        self.start(millrace_tiering_delete_delay_ms=500)
+        self.start(millrace_tiering_delete_delay_ms=500, millrace_trash_retention_ms=0)
         topic = self.history()
         self.assertEqual(self.broker.stop(), 0)
         rpc = f"127.0.0.1:{free_ports(1)[0]}"

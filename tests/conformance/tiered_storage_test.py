@@ -3,8 +3,9 @@
 import time
 import unittest
 
-from tiered_test_support import TIERED, Reader, TieredTest, value  # This comes first, because it switches to the newer clients.
+from tiered_test_support import TIERED, TieredTest  # This comes first, because it switches to the newer clients.
 
+from cluster_test_support import Reader, value
 from confluent_kafka import TopicPartition
 from harness import KAFKA_TOOL, WAIT_SECONDS_MAX, need_kafka_tools, run, until
 from secure import AUTHORIZER, Client, Keys, acl, add_listeners
