@@ -5,7 +5,12 @@ millrace_batches(units cluster_sim tests/sim
        trace.cc transactional_producer.cc truth.cc unclean_elections.cc crew.cc crew_member.cc
        archive.cc faults_bucket.cc history_client.cc tier_checks.cc
   APART group_member.cc)
-millrace_test_program(cluster_sim ${units})
+millrace_batches(backup_units cluster_sim_backup tests/sim
+  SRCS backup_scenario.cc backup/commit_history.cc backup/contents.cc backup/patient_client.cc backup/point_checks.cc
+       backup/point_reader.cc backup/recovery_client.cc backup/restored_cluster.cc)
+# GCC warns of local types in coroutine frames, because a batch includes the sources as if they were headers.
+set_source_files_properties(${backup_units} PROPERTIES COMPILE_OPTIONS $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
+millrace_test_program(cluster_sim ${units} ${backup_units})
 target_link_libraries(cluster_sim PRIVATE broker_app broker_io_sim broker_objects_sim operator_controller operator_local operator_sim GTest::gtest)
 
 add_test(NAME sim.seeds COMMAND cluster_sim --seed 4 --seeds 12)
@@ -15,7 +20,8 @@ set_tests_properties(sim.seeds sim.same_seed_same_run PROPERTIES LABELS sim TIME
 add_test(NAME sim.long COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --seed 16 --timed)
 add_test(NAME sim.balancer COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --balancer --seeds 6)
 add_test(NAME sim.tiers COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --tiers --seeds 3)
-set_tests_properties(sim.long sim.balancer sim.tiers PROPERTIES LABELS "sim;slow" TIMEOUT 100000 COST 2 FIXTURES_REQUIRED test_programs)
+add_test(NAME sim.backup COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --backup --seeds 2)
+set_tests_properties(sim.long sim.balancer sim.tiers sim.backup PROPERTIES LABELS "sim;slow" TIMEOUT 100000 COST 2 FIXTURES_REQUIRED test_programs)
 
 # Checks that the bugs of `./dev mutants` still fit the source.
 add_test(NAME sim.mutants_apply COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/mutants/prove.py --check)

@@ -4,6 +4,7 @@
 
 #include "tests/sim/cluster.h"
 
+#include "broker/metadata/image/recovery.h"
 #include "broker/protocol/batch_header.h"
 #include "broker/tiering/keys.h"
 
@@ -26,6 +27,11 @@ const Bytes* Archive::find(const std::string& key) {
   if (const auto found = objects.find(cluster_.world().bucket_folder + key); found != objects.end())
     return &found->second;
   if (const auto found = lost_.find(key); found != lost_.end()) return &found->second;
+  const Uuid tier = tiering::log_of(key)->tier;
+  for (const std::string& origin : origins_of(cluster_.image(), tier)) {  // of a restore that is still copying
+    const auto found = objects.find(origin + key.substr(tiering::tier_prefix(tier).size()));
+    if (found != objects.end()) return &found->second;
+  }
   cluster_.world().trace.violation("committed objects exist", key);
   return nullptr;
 }

@@ -1,5 +1,7 @@
 #include "tests/sim/broker_run.h"
 
+#include "broker/backup/backups.h"
+#include "broker/metadata/config/recovery_config.h"
 #include "broker/properties/process_config.h"
 #include "broker/storage/storage_config.h"
 
@@ -24,6 +26,7 @@ app::NodeConfig config_of(const World& world, const Machine& machine) {
   config.values[std::string(storage::kDiskReserveBytes.name)] = "65536";
   config.values[std::string(properties::kStopPermitMs.name)] = "20000";
   config.values[std::string(properties::kControlledShutdownMs.name)] = "30000";
+  config.values[std::string(metadata::kTrashRetentionMs.name)] = "0";  // Only --backup has a trash.
   for (const auto& [name, value] : world.bucket_config) config.values[name] = value;
   return config;
 }
@@ -41,6 +44,7 @@ app::Platform platform_of(World& world, const Machine& machine,
           .snapshot_entries = 60,
           .trailing_entries = 40,
           .manifest_page_objects = 3,
+          .backup_object_bytes = world.backup_object_bytes,
           .on_image = std::move(on_image)};
 }
 
@@ -65,7 +69,7 @@ NodeLoop* BrokerRun::new_loop() {
 
 Status BrokerRun::start() {
   TRY(broker_.open_storage());
-  world_.bucket_folder = machine_.cluster_id + "/";
+  if (!machine_.values.contains(metadata::kRestoreFrom.name)) world_.bucket_folder = machine_.cluster_id + "/";
   reactor_->inner().pause_until(TimePoint::max());  // until the broker serves
   TRY(broker_.open_server({reactor_}));
   TRY(broker_.open_quorum({.background = new_loop(),
@@ -176,6 +180,7 @@ void BrokerRun::crash() {
   }
   if (broker_.clients.server) {
     broker_.clients.purgatory->shut_down();
+    if (broker_.coordinators.backups) broker_.coordinators.backups->stop();
     if (broker_.coordinators.transactions) broker_.coordinators.transactions->stop();
     if (broker_.coordinators.groups) broker_.coordinators.groups->stop();
     bool drained = false;

@@ -181,7 +181,8 @@ void Producer::flight_ended() {
     id_ = -1;
     next_sequence_ = 0;
   }
-  again(failed_ ? cluster_.within(10, 100) : cluster_.within(1, 30));
+  const int64_t pause_max = cluster_.scope().has_backup ? 200 : 30;  // The checks read each restore point's records.
+  again(failed_ ? cluster_.within(10, 100) : cluster_.within(1, pause_max));
 }
 
 // Members of "orders" come and go. In "audit", two processes use the same static member id.

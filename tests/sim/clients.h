@@ -81,6 +81,7 @@ class Clients {
   // Creates the topics, with retries, then lets the others begin.
   void start();
   bool has_topics() const { return has_topics_; }
+  const Ledger& ledger() const { return *ledger_; }  // only in a run with transactions
   bool are_done() const;
   // Readers have, and groups have committed it.
   std::string who_lacks(const Place& place, Offset below) const;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "tests/sim/archive.h"
+#include "tests/sim/backup_scenario.h"
 #include "tests/sim/bit_rot.h"
 #include "tests/sim/broker_configs.h"
 #include "tests/sim/checks.h"
@@ -75,10 +76,11 @@ Cluster::Cluster(uint64_t seed, bool print, Scope scope) : world_(seed, print), 
     nodes_.push_back(std::make_unique<SimNode>(
         world_, BrokerId{id}, voters, values, seed * 16 + 5 + static_cast<uint64_t>(id),
         SimNode::Events{.on_image = [this](BrokerId broker, const auto& image) { see(broker, image); },
-                        .on_gone = [this](BrokerId broker, bool silently) { clients_->lose(broker, silently); }}));
+                        .on_gone = [this](BrokerId broker, bool silently) { cut_clients(broker, silently); }}));
     nodes_.back()->clock().set_drift(static_cast<int64_t>(world_.random.below(20'000)) - 10'000);
   }
   if (scope.is_operated) operator_ = std::make_unique<SimOperator>(*this, seed * 16 + 15);
+  if (scope.has_backup) backup_ = std::make_unique<BackupScenario>(*this, clients_->ledger());
 }
 
 Cluster::~Cluster() = default;
@@ -107,6 +109,7 @@ void Cluster::newest_changes(const metadata::ImagePointer& image) {
   note_moves(*image);
   if (scope_.has_tiers) archive_->image_changed(*newest_, *image);
   unclean_elections_->image_changed(*newest_, *image);
+  if (backup_) backup_->image_changed(*image);
   newest_ = image;
   for (const auto& node : nodes_) {
     const metadata::BrokerImage* known = image->find_broker(node->id());
@@ -128,7 +131,10 @@ void Cluster::note_moves(const metadata::ClusterImage& now) {
   }
 }
 
-void Cluster::cut_clients(BrokerId broker, bool silently) { clients_->lose(broker, silently); }
+void Cluster::cut_clients(BrokerId broker, bool silently) {
+  clients_->lose(broker, silently);
+  if (backup_) backup_->lose(broker, silently);
+}
 
 BrokerId Cluster::broker_for(const Place& place) {
   const metadata::PartitionImage* now = state(place);
@@ -236,15 +242,18 @@ Outcome Cluster::run() {
     checks_->look();
     record_ages_->look();
     if (tier_checks_) tier_checks_->look();
+    if (backup_) backup_->look();
     world_.later(within(5, 20), look);
   };
   look();
   if (!run_until([this] { return clients_->has_topics(); }, kFormingMax)) {
     trace.violation("a new cluster forms", "no topics after a minute");
   }
+  if (backup_) backup_->start_clients();
   world_.links.set_weather(100, 100, 50);
   world_.peers.set_break(3000);
   faults_->begin();
+  if (backup_) run_until([] { return false; }, seconds(15));  // Its faults are further apart.
   run_until([] { return false; }, seconds(10 + static_cast<int64_t>(world_.random.below(15))));
   trace.line("everything is repaired");
   is_healed_ = true;
@@ -261,6 +270,7 @@ Outcome Cluster::run() {
   if (!run_until(is_well, kSettlingMax)) {
     trace.violation("progress after repair", describe());
   }
+  if (!trace.failed_check() && backup_) backup_->see_points_resume();
   // These two schedules take long and leave traces only if nothing else happens, so random faults rarely complete them.
   if (!trace.failed_check() && scope_.moves_back && !operator_) {
     faults_->miss_compaction(kMissedCompaction);
@@ -275,11 +285,13 @@ Outcome Cluster::run() {
     if (!run_until(is_well, kSettlingMax)) trace.violation("progress after repair", describe());
   }
   if (!trace.failed_check() && scope_.has_balancer) see_balancer_rest();
+  if (!trace.failed_check() && backup_) backup_->restore_cluster();
   if (!trace.failed_check() && faults_->fail_one()) {
     see_service_go_on();
     faults_->end();
   }
   is_draining_ = true;
+  if (!trace.failed_check() && backup_) backup_->see_restores_end();
   const TimePoint healed = world_.clock.now();
   const auto has_settled = [this, next = healed]() mutable {
     if (world_.clock.now() < next) return false;  // a check after every step would take most of the run's time
@@ -333,7 +345,8 @@ void Cluster::see_balancer_rest() {
 void Cluster::see_bucket_settle() {
   const TimePoint deadline = world_.clock.now() + kSettlingMax;
   while (!world_.trace.failed_check()) {
-    const std::string unfinished = tier_checks_->unfinished();
+    std::string unfinished = backup_ ? backup_->any_garbage() : "";
+    if (unfinished.empty()) unfinished = tier_checks_->unfinished();
     if (unfinished.empty()) return archive_->verify();
     if (world_.clock.now() > deadline) return world_.trace.violation("uploads and deletions catch up", unfinished);
     run_until([] { return false; }, milliseconds(500));

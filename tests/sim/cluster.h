@@ -15,6 +15,7 @@
 namespace millrace::sim {
 
 class Archive;
+class BackupScenario;
 class Clients;
 class Faults;
 class RecordAges;
@@ -109,6 +110,7 @@ class Cluster {
   SimOperator* op() { return operator_.get(); }
   // The next thing that happens, for those who wait for something within one.
   bool step(Duration ahead = std::chrono::seconds(1));
+  bool run_until(const std::function<bool()>& done, Duration limit);  // false if the time is up
   bool is_healed() const { return is_healed_; }
   bool is_draining() const { return is_draining_; }  // producers end what they have begun
   Duration within(int64_t from_ms, int64_t to_ms) {
@@ -117,7 +119,6 @@ class Cluster {
   }
 
  private:
-  bool run_until(const std::function<bool()>& done, Duration limit);
   void see(BrokerId broker, const metadata::ImagePointer& image);
   void add_tiers();
   void see_balancer_rest();
@@ -147,6 +148,7 @@ class Cluster {
   std::unique_ptr<TierChecks> tier_checks_;  // null in a run without tiers
   std::vector<std::unique_ptr<SimNode>> nodes_;
   std::unique_ptr<SimOperator> operator_;
+  std::unique_ptr<BackupScenario> backup_;  // null in a run without a backup
   bool is_healed_ = false, is_draining_ = false;
 };
 

@@ -66,7 +66,8 @@ void Faults::tell_who_is_gone() {
 }
 
 void Faults::next() {
-  cluster_.world().later(cluster_.within(30, 500), [this] {
+  // A consistent restore point needs a moment in which all partitions work.
+  cluster_.world().later(cluster_.within(30, cluster_.scope().has_backup ? 1000 : 500), [this] {
     if (phase_ != Phase::chaos) return;
     one();
     next();
@@ -273,7 +274,9 @@ void Faults::cut_clients(SimNode& node) {
 void Faults::turn_clock(SimNode& node) {
   World& world = cluster_.world();
   world.trace.count("clock changes");
-  node.clock().set_wall_off(cluster_.within(-100'000, 100'000).count() / 1'000'000);
+  // The times of restore points never decrease, so a clock that was far ahead would keep them from expiring.
+  const int64_t off_max = cluster_.scope().has_backup ? 2000 : 100'000;
+  node.clock().set_wall_off(cluster_.within(-off_max, off_max).count() / 1'000'000);
   constexpr Timestamp kDay = 86'400'000;
   if (cluster_.scope().has_clock_jumps) {  // less than the retention of segments and offsets
     node.clock().set_wall_off((static_cast<Timestamp>(world.random.below(13)) - 6) * kDay);

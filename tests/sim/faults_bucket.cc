@@ -44,6 +44,7 @@ void Faults::disturb_bucket() {
     case 8:
       return cut_off_bucket(cluster_.any_node());
     case 9:
+      if (cluster_.scope().has_backup) return;  // A restore point does not survive the loss of its manifests.
       if (world.random.chance(2)) cluster_.archive().lose_manifest(any_place());
       return;
     default:

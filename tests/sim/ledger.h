@@ -32,6 +32,7 @@ class Ledger {
   ~Ledger();
   void start();  // creates the topic first
   void set_fate(const Transaction& transaction, Fate fate) { fates_[transaction] = fate; }
+  const std::map<Transaction, Fate>& fates() const { return fates_; }
   // All transactions have ended, and a reader has found them as they must be.
   bool is_content() const { return has_looked_ && wrong_.empty(); }
   std::string wrong() const { return wrong_.empty() ? " the reader has not come to the end" : wrong_; }

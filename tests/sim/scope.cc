@@ -31,6 +31,7 @@ constexpr Part kParts[] = {
     {"--unopened-logs", &Scope::has_unopened_logs, "logs that their brokers cannot open"},
     {"--balancer", &Scope::has_balancer, "a balancer that moves leaders and replicas within seconds"},
     {"--tiers", &Scope::has_tiers, "tiered storage in a bucket that fails"},
+    {"--backup", &Scope::has_backup, "backups, restores and undeletions, tiers and transactions (only on request)"},
 };
 
 // Parts that no run has together.
@@ -45,6 +46,8 @@ constexpr std::pair<bool Scope::*, bool Scope::*> kApart[] = {
     {&Scope::is_operated, &Scope::has_own_files},             // the operator writes the files
     {&Scope::has_consumer_protocol, &Scope::has_power_cuts},  // epochs come again if records of the group are lost
     {&Scope::has_consumer_protocol, &Scope::has_unclean_elections},
+    {&Scope::has_backup, &Scope::is_operated},   // the second cluster has no operator
+    {&Scope::has_backup, &Scope::has_balancer},  // topics come and go until the end, so it could not rest
 };
 
 bool may_have(const Scope& scope, const Part& part) {
@@ -67,9 +70,11 @@ std::string options_of(const Scope& scope) {
 
 Scope scope_of(uint64_t seed, Scope asked) {
   Scope scope;
-  for (const Part& part : kParts) scope.*part.is_on = asked.*part.is_on && may_have(scope, part);
+  scope.has_backup = scope.has_tiers = scope.has_transactions = asked.has_backup;
+  for (const Part& part : kParts) scope.*part.is_on |= asked.*part.is_on && may_have(scope, part);
   io::sim::SimRandom random(seed * 16);
   for (const Part& part : kParts) {
+    if (part.is_on == &Scope::has_backup) continue;
     if (random.chance(kOneIn) && may_have(scope, part)) scope.*part.is_on = true;
   }
   return scope;

@@ -69,6 +69,7 @@ class Truth {
 
   void note(const Place& place, const Stored& stored, const std::string& where);
   void acknowledged(const Place& place, const Stored& stored);
+  const std::map<int64_t, Stored>& records(const Place& place) { return values_[place]; }  // by offset
   size_t acked() const { return acked_count_; }
   // The newest time of known records from one offset on and below another; kNoTimestamp: none is known.
   Timestamp newest_between(const Place& place, int64_t from, int64_t below) const;

@@ -38,6 +38,7 @@ struct World {
   std::unique_ptr<objects::SimBucket> bucket;     // null in a run without tiers
   ConfigValues bucket_config;                     // what all brokers add to their configuration in order to use it
   std::string bucket_folder;                      // the prefix of the cluster's keys
+  std::optional<uint64_t> backup_object_bytes;
 
   // Between two steps, when nothing of any broker runs: brokers start, stop and crash there. May be called anywhere.
   void later(Duration delay, std::function<void()> action) {
