@@ -109,6 +109,7 @@ Status Agent::add_plan(Work& work, const PartitionId& id, const RoundRequest::Pa
     plan.next = rewrite_->plan.next;
   }
   TRY(plan.prepare(context_, work.request.time, interval_ms, 2 + spare_files / 2));
+  plan.load_small_ranges(work.spare_bytes);
   spare_files -= std::max<size_t>(plan.ranges.size(), 2) - 2;
   if (plan.end() < plan.high_watermark) note(work, id, "its older records are still being uploaded");
   work.response.has_work |= !plan.ranges.empty() || plan.next != plan.before;
@@ -153,6 +154,7 @@ void Agent::cut(Work& work, bool of_offsets) {
   for (PartitionPlan& plan : work.plans) {
     if (plan.partition->is_internal() != of_offsets) continue;
     if (const Status extended = plan.extend(); !extended) note(work, plan.id, words_for(extended.error()));
+    plan.load_small_ranges(work.spare_bytes);
   }
 }
 

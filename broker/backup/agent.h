@@ -22,6 +22,7 @@ class Agent {
     std::vector<PartitionPlan> plans;
     std::vector<std::shared_ptr<transactions::CommitGate>> gates;
     RoundResponse response;
+    size_t spare_bytes = 16 << 20;
     std::optional<Status> uploaded;
     std::optional<Task<Done>> uploading;
   };

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "broker/base/crc32c.h"
 #include "broker/base/printable.h"
 #include "broker/base/strings.h"
 
@@ -31,6 +30,11 @@ Result<Candidate> choose(std::vector<Candidate> all, const Selector& selector) {
   const auto refuse = [](std::string why) { return Error{Errc::invalid_argument, std::move(why)}; };
   const auto is_excluded = [&](const PointName& name) { return !name.is_consistent && !selector.allows_inconsistent; };
   const auto is_later = [&](const PointName& name) { return selector.time >= 0 && name.time > selector.time; };
+  // An abandoned restore has left points that lack whole topics.
+  std::erase_if(all, [](const Candidate& one) {
+    return one.is_of_restored &&
+           std::none_of(one.points.begin(), one.points.end(), [](const PointName& name) { return name.is_consistent; });
+  });
   Timestamp first = INT64_MAX, last = 0;
   for (Candidate& one : all) {
     for (const PointName& name : one.points) {
@@ -89,20 +93,8 @@ Task<Result<PointPointer>> newest_with_topic(Repository& repository, const std::
 Catalog::Catalog(const Context& context)
     : bucket(*context.store, *context.uploads, kBackupsFolder), context_(context) {}
 
-std::string Catalog::key_of(const BackupLabel& label) {
-  return "labels/" + tiering::hex_of(label.id) + "_" + std::to_string(crc32c(as_bytes(label.name)));
-}
-
 Completion<Status> Catalog::add(const BackupLabel& label) {
-  return bucket.put(key_of(label), tiering::encode_section(std::string(encode_value(label).text()), {}));
-}
-
-Task<Status> Catalog::remove(Uuid id) {
-  CO_TRY_ASSIGN(const Keys keys, co_await list_all(bucket, "labels/" + tiering::hex_of(id)));
-  for (const auto& entry : keys) {
-    CO_TRY(co_await bucket.remove(entry.key));
-  }
-  co_return ok();
+  return bucket.put(key_of(label.id), tiering::encode_section(std::string(encode_value(label).text()), {}));
 }
 
 Task<Result<std::vector<BackupLabel>>> Catalog::list() {
@@ -114,7 +106,7 @@ Task<Result<std::vector<BackupLabel>>> Catalog::list() {
         if (!bytes && !is_damage(bytes.error()) && bytes.error().code != Errc::unsupported_version)
           return bytes.error();
         const std::string body = bytes ? *tiering::decode_section<std::string>(bytes->view(), {}) : "";
-        const std::optional<Uuid> id = tiering::uuid_from_hex(split(split(keys[i].key, '/').back(), '_').front());
+        const std::optional<Uuid> id = tiering::uuid_from_hex(split(keys[i].key, '/').back());
         if (id) labels.push_back(decode_value<BackupLabel>(as_bytes(body)).value_or({.id = *id}));
         return ok();
       });

@@ -30,10 +30,9 @@ class Catalog {
  public:
   explicit Catalog(const Context& context);
 
-  static std::string key_of(const BackupLabel& label);
+  static std::string key_of(const Uuid& backup) { return "labels/" + tiering::hex_of(backup); }
   Completion<Status> add(const BackupLabel& label);
-  Task<Status> remove(Uuid id);
-  Task<Result<std::vector<BackupLabel>>> list();  // A renamed backup has several labels.
+  Task<Result<std::vector<BackupLabel>>> list();
   // Fails with invalid_argument if nothing matches, and then says what there is.
   Task<Result<Selection>> select(Selector selector);
 

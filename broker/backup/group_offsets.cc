@@ -1,6 +1,7 @@
 #include "broker/backup/group_offsets.h"
 
 #include "broker/groups/state/records.h"
+#include "broker/metadata/image/recovery.h"
 #include "broker/protocol/record_batch.h"
 
 namespace millrace::backup {
@@ -35,9 +36,13 @@ std::vector<Bytes> GroupOffsets::batches(const Point& point, Timestamp now) cons
     protocol::set_leader_epoch(batch, LeaderEpoch{0});
   };
   for (const auto& [place, stored] : offsets_) {
-    const metadata::TopicImage* const topic = point.image->find_topic(place.topic);
-    if (topic == nullptr || !is_backed_up(*topic) || (!stored.topic_id.is_zero() && stored.topic_id != topic->id))
-      continue;
+    const metadata::TrashedTopic* const former = find_trashed(*point.image, stored.topic_id);
+    const metadata::TopicImage* const topic =
+        stored.topic_id.is_zero() ? point.image->find_topic(place.topic)
+                                  : point.image->find_topic(former != nullptr ? former->successor : stored.topic_id);
+    if (topic == nullptr || !is_backed_up(*topic)) continue;
+    const auto newer = offsets_.find({place.group, topic->name, place.partition});
+    if (former != nullptr && newer != offsets_.end() && newer->second.topic_id == topic->id) continue;
     const Offset log_end = point.find({topic->id, place.partition}).packed.end;
     const coordinator::CommittedOffset offset{
         .offset = std::min(stored.offset, log_end),
@@ -46,7 +51,7 @@ std::vector<Bytes> GroupOffsets::batches(const Point& point, Timestamp now) cons
         .committed_at = now,
         .expires_at = stored.expires_at > now ? stored.expires_at : std::nullopt,
         .topic_id = topic->id};
-    const machine::Record record = coordinator::offset_record(place.group, place.topic, place.partition, offset);
+    const machine::Record record = coordinator::offset_record(place.group, topic->name, place.partition, offset);
     builder.add(now, record.key->view(), record.value->view());
     if (builder.size_bytes() >= kBatchBytes) close_batch();
   }

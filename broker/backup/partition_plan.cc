@@ -1,5 +1,7 @@
 #include "broker/backup/partition_plan.h"
 
+#include <algorithm>
+
 namespace millrace::backup {
 
 namespace {
@@ -9,6 +11,21 @@ constexpr int64_t kRepacksMax = 36;
 constexpr uint64_t kRepackedShare = 32;  // of the size of an object
 constexpr uint32_t kSmallObjectsMax = 24;
 constexpr size_t kExtensionSegmentsMax = 64;
+
+class MemorySource final : public ByteSource {
+ public:
+  explicit MemorySource(Bytes bytes) : bytes_(std::move(bytes)) {}
+
+  Result<size_t> read_at(uint64_t position, std::span<std::byte> into) const override {
+    const BytesView rest = bytes_.view().subspan(std::min<uint64_t>(position, bytes_.size()));
+    const size_t size = std::min(rest.size(), into.size());
+    std::copy_n(rest.begin(), size, into.begin());
+    return size;
+  }
+
+ private:
+  const Bytes bytes_;
+};
 
 }  // namespace
 
@@ -62,6 +79,7 @@ Status PartitionPlan::prepare(const Context& context, Timestamp time, int64_t in
   const bool is_old = next.packed_since != 0 && time - next.packed_since >= age_max;
   // Tiered storage is about to upload the packed records anyway.
   archives = bytes() + (is_tiered ? 0 : next.packed_bytes) >= context.object_bytes / 2 || end() < high_watermark;
+  archives = archives || (is_compacted && !next.has_caught_up && next.archived_objects != 0);  // packs are read again
   if (next.packed_since != 0 && (archives || is_old)) {
     next.drop_packs();
     TRY(capture(segments_max));
@@ -87,6 +105,17 @@ Status PartitionPlan::extend() {
     ranges.push_back(std::move(range));
   }
   return ok();
+}
+
+void PartitionPlan::load_small_ranges(size_t& spare_bytes) {
+  constexpr size_t kLoadedBytesMax = 32 << 10;
+  for (storage::SealedRange& range : ranges) {
+    if (range.file.source->native_fd() < 0 || range.file.size > std::min(kLoadedBytesMax, spare_bytes)) continue;
+    const Result<Bytes> bytes = storage::load({.data = range.file});
+    if (!bytes) continue;  // the upload reports it
+    range.file = {std::make_shared<MemorySource>(*bytes), 0, bytes->size()};
+    spare_bytes -= bytes->size();
+  }
 }
 
 void PartitionPlan::report_damage() {

@@ -31,10 +31,11 @@ bool belongs_in_point(const metadata::MetadataRecord& record) {
     return config->resource_type != static_cast<int8_t>(ConfigResourceType::broker) ||
            (config->resource.empty() && std::none_of(kLeftOut.begin(), kLeftOut.end(), is_in_name));
   }
+  // The offsets of an undeleted topic may still have its former ID.
+  if (const auto* trashed = std::get_if<TrashRecord>(&record)) return !trashed->topic->successor.is_zero();
   return !std::holds_alternative<BackupRecord>(record) && !std::holds_alternative<DelegationTokenRecord>(record) &&
          !std::holds_alternative<RegisterBrokerRecord>(record) && !std::holds_alternative<DecommissionRecord>(record) &&
-         !std::holds_alternative<StopPermitRecord>(record) && !std::holds_alternative<VotersRecord>(record) &&
-         !std::holds_alternative<TrashRecord>(record);
+         !std::holds_alternative<StopPermitRecord>(record) && !std::holds_alternative<VotersRecord>(record);
 }
 
 }  // namespace

@@ -47,6 +47,9 @@ Task<Status> Pruner::check_pins(Timestamp oldest) {
   CO_TRY_ASSIGN(const std::vector<Pin> pins, co_await repository_.list_pins());
   for (const Pin& pin : pins) {
     if (pin.point >= oldest) continue;
+    const metadata::ImagePointer image = context_.images->load();
+    const metadata::Restore* const own = find_restore(*image, pin.restore);
+    if (own != nullptr && own->stage >= metadata::Restore::Stage::holding) continue;  // the pin has arrived late
     co_return Error{Errc::in_use, "a restore still uses the point of " + words_for(pin.point) +
                                       "; if its cluster no longer exists, run `millrace backup unpin " +
                                       pin.restore.to_string() + "`"};

@@ -30,8 +30,8 @@ bool is_setting(const metadata::MetadataRecord& record) {
 }
 
 bool is_permanent(const Error& error) {
-  return is_damage(error) || error.code == Errc::topic_already_exists || error.code == Errc::invalid_topic ||
-         error.code == Errc::unsupported_version;
+  return error.code == Errc::not_found || error.code == Errc::topic_already_exists ||
+         error.code == Errc::invalid_topic || error.code == Errc::unsupported_version;
 }
 
 }  // namespace
@@ -234,8 +234,8 @@ Task<Status> Restorer::poll_leaders(const std::set<BrokerId>& leaders, const std
     if (id != kNoBroker) calls.emplace_back(id, context_.call(id, Step::download, encode_value(restore_.id)));
   }
   for (auto& call : calls) {
-    Completion<Result<Bytes>>& pending = call.second;
-    const Result<Bytes> body = co_await pending;
+    Completion<Result<Bytes>>& answer = call.second;
+    const Result<Bytes> body = co_await answer;
     Result<DownloadProgress> progress = body ? decode_value<DownloadProgress>(body->view()) : body.error();
     const std::string problem = progress ? progress->problem : words_for(progress.error());
     if (!problem.empty()) restore_.problem = printable(name_of(call.first) + ": " + problem);
@@ -285,12 +285,10 @@ Task<Status> Restorer::end() {
   if (holds && context_.clock->wall_ms() - restore_.started_ms < context_.setting(metadata::kRestoreHoldMs))
     co_return Errc::would_block;
   co_await context_.sleep(std::chrono::milliseconds(kOutcomeKeptMs));
-  if (restore_.stage == Stage::failed) {
-    const Status removed = co_await unpin();
-    if (!removed)
-      kLog.warn("a failed restore may have left a pin",
-                {{"restore", restore_.id.to_string()}, {"why", removed.error().context}});
-  }
+  const Status removed = co_await unpin();  // A deposed controller may have written a pin again.
+  if (!removed)
+    kLog.warn("a restore may have left a pin",
+              {{"restore", restore_.id.to_string()}, {"why", removed.error().context}});
   Task<Status> ending = context_.change({metadata::EndRestore{restore_.id}}, [this](const ClusterImage& image) {
     return find_restore(image, restore_.id) == nullptr;
   });

@@ -117,7 +117,8 @@ TEST_F(BackupTest, restored_offsets_are_committed_ones_within_their_logs) {
   add(coordinator::offset_record("ahead", "plain", first, {.offset = Offset{99}, .topic_id = plain_}));
   add(coordinator::offset_record("deleted", "plain", first, {.offset = Offset{1}, .topic_id = plain_}));
   add(coordinator::offset_tombstone("deleted", "plain", first));
-  add(coordinator::offset_record("of an earlier topic", "plain", first, {.offset = Offset{1}, .topic_id = topic_}));
+  add(coordinator::offset_record("of an earlier topic", "plain", first,
+                                 {.offset = Offset{1}, .topic_id = random_.uuid()}));
   add(coordinator::pending_offset_record({}, {"pending", "plain", first}, {}));
   GroupOffsets offsets;
   ASSERT_TRUE(offsets.add(log.build()));

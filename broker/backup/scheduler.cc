@@ -50,10 +50,15 @@ Task<Status> Scheduler::advance() {
   const BackupState state = recovery_of(*image).backup;
   if (context_.text(metadata::kBackupEnable) != "true") co_return co_await wind_down(state);
   if (awaits_restore(*image)) co_return ok();
-  if (state.id.is_zero()) {
+  std::string name = context_.text(metadata::kBackupName);
+  if (name.empty()) name = state.name.empty() ? context_.cluster_id : state.name;
+  // A cluster with another name may be a copy from volume snapshots, which must not continue its original's backup.
+  if (name != state.name) {
     if (image->topics().empty() || version_level(*image) < metadata::kTieringLevel) co_return ok();
-    const BackupState begun{.id = context_.random->uuid(), .is_of_restored = find_cluster_restore(*image) != nullptr};
+    const BackupState begun{
+        .id = context_.random->uuid(), .is_of_restored = find_cluster_restore(*image) != nullptr, .name = name};
     CO_TRY(co_await context_.set_backup(state, begun));
+    kLog.info("beginning a backup", {{"id", begun.id.to_string()}, {"name", name}});
   }
   const BackupState current = context_.backup();
   CO_TRY(co_await check_bucket(current));
@@ -72,10 +77,8 @@ Task<Status> Scheduler::check_bucket(const BackupState& state) {
     co_return store.error().context.empty() ? Error{Errc::io, "the bucket has not been checked yet"} : store.error();
   }
   if (state.last != 0 && last_->time == state.last && context_.clock->now() < check_at_) co_return ok();
-  const std::string name = context_.text(metadata::kBackupName);
-  const BackupLabel label{state.id, name.empty() ? context_.cluster_id : name, context_.cluster_id,
-                          state.is_of_restored};
-  Status labelled = co_await check_exists(catalog_.bucket, Catalog::key_of(label));
+  const BackupLabel label{state.id, state.name, context_.cluster_id, state.is_of_restored};
+  Status labelled = co_await check_exists(catalog_.bucket, Catalog::key_of(state.id));
   const bool is_new_place = !labelled && is_damage(labelled.error());
   if (is_new_place) labelled = co_await catalog_.add(label);
   if (!labelled) co_return labelled;
@@ -83,16 +86,16 @@ Task<Status> Scheduler::check_bucket(const BackupState& state) {
   Repository repository(context_, state.id);
   Result<PointPointer> point = Errc::not_found;
   if (state.last != 0) point = co_await repository.read_point(state.last);
-  if (!point && !is_damage(point.error())) co_return point.error();
+  // Uploading everything again is expensive, so the damage must last.
+  if (!point && state.last != 0 && (!is_damage(point.error()) || failures_ < kQuickRetries)) co_return point.error();
   if (!point && state.last != 0)
     kLog.error("the last restore point is lost; uploading all records again", {{"why", point.error().context}});
   last_ = point ? *point : std::make_shared<const Point>(Point{.time = state.last});
-  witness_ = point ? witness_of(state.id, *last_) : Catalog::key_of(label);
+  witness_ = point ? witness_of(state.id, *last_) : Catalog::key_of(state.id);
   // A bucket that was emptied just before the last point has that point, but not what it refers to.
   for (const auto& each : last_->partitions) {
-    if (is_new_place && has_labelled_) distrusted_.insert(each.first);
+    if (is_new_place) distrusted_.insert(each.first);
   }
-  has_labelled_ = true;
   check_at_ = context_.clock->now() + milliseconds(context_.intervals_ms(metadata::kIdleBackupIntervals));
   co_return ok();
 }
@@ -162,7 +165,12 @@ Task<Status> Scheduler::wind_down(BackupState state) {
   if (state.id.is_zero() || context_.clock->wall_ms() - state.last < context_.setting(metadata::kBackupRetentionMs))
     co_return ok();
   if (!context_.collector->may_delete()) co_return ok();
-  const BackupState emptied{.id = state.id, .claimed = state.claimed, .problem = state.problem}, none;
+  const BackupState emptied{.id = state.id,
+                            .claimed = state.claimed,
+                            .problem = state.problem,
+                            .is_of_restored = state.is_of_restored,
+                            .name = state.name},
+      none;
   if (state != emptied) {
     CO_TRY(co_await context_.set_backup(state, emptied));
   }
@@ -172,7 +180,7 @@ Task<Status> Scheduler::wind_down(BackupState state) {
     pruning_problem_ = "cannot delete the disabled backup: " + words_for(deleted.error());
     co_return ok();
   }
-  CO_TRY(co_await catalog_.remove(state.id));
+  CO_TRY(co_await catalog_.bucket.remove(Catalog::key_of(state.id)));
   co_return co_await context_.set_backup(emptied, none);
 }
 

@@ -27,7 +27,6 @@ class Scheduler {
   PointPointer last_ = std::make_shared<const Point>();
   std::string witness_;  // see RoundRequest
   std::set<PartitionId> distrusted_;
-  bool has_labelled_ = false;
   int failures_ = 0;  // in a row
   TimePoint check_at_ = TimePoint::min(), pruned_at_ = TimePoint::min();
   TimePoint expired_at_ = TimePoint::min();

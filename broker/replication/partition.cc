@@ -269,12 +269,7 @@ void Partition::begin_leading(Aftermath& after) {
     kLog.error("could not record a leader epoch",
                {{"topic", id_.topic}, {"partition", id_.partition}, {"error", recorded.error().to_string()}});
   }
-  if (config_.first_epoch > LeaderEpoch{0}) {
-    if (const Status ended = log_->end_inherited_producers(config_.first_epoch, state_.leader_epoch); !ended) {
-      kLog.error("could not abort the transactions of a restored log; the next leader tries again",
-                 {{"topic", id_.topic}, {"partition", id_.partition}, {"error", ended.error().to_string()}});
-    }
-  }
+  if (config_.first_epoch > LeaderEpoch{0}) take_inherited();
   archived_to_ = Offset{0};
   led_from_ = log_->log_end();
   if (state_.replicas.size() > 1 || state_.isr.size() > 1) {

@@ -193,6 +193,7 @@ class Partition final : public storage::Flushable,
   Status skip_log(Offset start, Offset at, const storage::LogHistory& history) REQUIRES(mutex_);
   void add_remote_backlog(Offset from, storage::Backlog& backlog) const REQUIRES(mutex_);
   bool is_being_restored() const REQUIRES(mutex_) { return state_.leader_epoch < config_.first_epoch; }
+  void take_inherited() REQUIRES(mutex_);  // as the new leader of a restored or undeleted partition
   Status check_downloading(LeaderEpoch epoch) const REQUIRES(mutex_);
   Result<storage::AppendInfo> append_replicated(const Bytes& batches, LeaderEpoch epoch) REQUIRES(mutex_);
   void changed() REQUIRES(mutex_);

@@ -1,5 +1,6 @@
 // Partition: backups and restores.
 #include "broker/replication/aftermath.h"
+#include "broker/replication/logger.h"
 #include "broker/replication/partition.h"
 
 namespace millrace::replication {
@@ -14,7 +15,7 @@ Result<Capture> Partition::capture(LeaderEpoch epoch, Offset from, size_t segmen
                 .from = from,
                 .local_bytes = log_->size_bytes(),
                 .is_tiered = config_.log.is_tiered(),
-                .is_compacted = config_.log.compact};
+                .is_compacted = config_.log.compacts_locally()};
   if (remote() != nullptr) {
     taken.log_start = std::max(taken.log_start, remote_->start);
     if (remote_->end() > taken.log_start) taken.remote = remote_;
@@ -54,6 +55,17 @@ void Partition::check_batch(LeaderEpoch epoch, Offset at) {
 void Partition::set_archived(LeaderEpoch epoch, Offset end) {
   MutexLock lock(mutex_);
   if (state_.leader_epoch == epoch) archived_to_ = end;
+}
+
+void Partition::take_inherited() {
+  const bool has_only_inherited =
+      log_->end_offset_for_epoch(config_.first_epoch.previous()).end_offset == log_->log_end();
+  if (const Status ended = log_->end_inherited_producers(config_.first_epoch, state_.leader_epoch); !ended) {
+    kLog.error("could not abort the transactions of a restored log; the next leader tries again",
+               {{"topic", id_.topic}, {"partition", id_.partition}, {"error", ended.error().to_string()}});
+  }
+  // No replica can be elected without these records, so consumers need not wait for min.insync.replicas.
+  if (has_only_inherited && state_.isr.size() == 1 && state_.elr.empty()) raise_high_watermark(log_->log_end());
 }
 
 Status Partition::check_downloading(LeaderEpoch epoch) const {

@@ -53,7 +53,6 @@ void set_tier(storage::LogConfig& log, const ConfigValues& values, const metadat
     const int64_t value = metadata::topic_config_int(values, name);
     return value == reference ? referred : value;
   };
-  log.compact = false;  // the brokers' default policy may have changed since the topic was tiered
   storage::TierConfig& tier = log.tier;
   tier.local_retention_ms = resolved(keys::kLocalRetentionMs, metadata::kSameAsRetention, log.retention_ms);
   tier.local_retention_bytes = resolved(keys::kLocalRetentionBytes, metadata::kSameAsRetention, log.retention_bytes);
@@ -111,6 +110,8 @@ PartitionConfig partition_config(const metadata::ClusterImage& image, const meta
       metadata::effective_broker_int(image, storage::kProducerIdExpirationMs, broker);
   config.log.tier.id = metadata::tier_id_of(topic.config);
   if (config.log.is_tiered()) set_tier(config.log, values, image, broker);
+  // The brokers' default policy may have changed since the topic was tiered.
+  if (config.log.is_tiered() && !topic.config.contains(keys::kCleanupPolicy)) config.log.compact = false;
   if (topic.config.contains(metadata::kRestoreId)) config.log.retention_ms = -1;
   config.first_epoch = first_epoch_of(topic);
   config.is_backed_up = has_backup(image) && topic.name != metadata::kTransactionsTopic;

@@ -269,7 +269,7 @@ Offset Partition::mends_from() const {
   }
   const std::optional<Offset> damage = damage_locked();
   if (!damage) return kNoOffset;
-  return config_.log.compact ? log_->log_start() : std::max(log_->segment_start(*damage), log_->log_start());
+  return config_.log.compacts_locally() ? log_->log_start() : std::max(log_->segment_start(*damage), log_->log_start());
 }
 
 Result<bool> Partition::drop_damage() {

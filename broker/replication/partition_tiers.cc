@@ -84,6 +84,7 @@ Result<TierState> Partition::tier_state() {
         .retention_ms = config.delete_old ? config.retention_ms : -1,
         .retention_bytes = config.delete_old ? config.retention_bytes : -1,
         .object_bytes = static_cast<size_t>(config.tier.segment_bytes)};
+    if (config.compact) state.compaction = config;
     if (is_behind_bucket_) return state;
     // Only the leader needs the position of the remote end within a segment, which costs a read.
     const Offset end = std::max(state.remote.end(), state.log_start);
@@ -110,6 +111,11 @@ Status Partition::maintain_tier(std::optional<uint64_t> bytes, std::vector<std::
     if (remote() == nullptr) return rolled;
     TRY(take_remote_start(removed, after));
     if (!bytes) return rolled;
+    if (remote_->cleaned_to > log_->local_start()) {  // these segments have records that compaction has removed
+      TRY_ASSIGN(const storage::Log::RetentionWork stale,
+                 log_->evict(std::min(remote_->cleaned_to, high_watermark_), UINT64_MAX));
+      removed.insert(removed.end(), stale.delete_paths.begin(), stale.delete_paths.end());
+    }
     TRY_ASSIGN(const storage::Log::RetentionWork work, log_->evict(std::min(remote_->end(), high_watermark_), *bytes));
     removed.insert(removed.end(), work.delete_paths.begin(), work.delete_paths.end());
     return rolled;

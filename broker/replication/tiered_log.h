@@ -6,6 +6,7 @@
 
 #include "broker/metadata/image/tiers.h"
 #include "broker/storage/log/tier_types.h"
+#include "broker/storage/log_config.h"
 
 namespace millrace::replication {
 
@@ -33,6 +34,7 @@ struct TierState {
   int64_t retention_ms = -1;  // negative: no limit
   int64_t retention_bytes = -1;
   size_t object_bytes = 0;
+  std::optional<storage::LogConfig> compaction{};  // set if the topic is compacted
 };
 
 // The calls that tiered storage makes on a partition. They fail with not_leader if it is not tiered or was closed.

@@ -56,6 +56,7 @@ struct LogConfig {
   TierConfig tier{};
 
   bool is_tiered() const { return !tier.id.is_zero(); }
+  bool compacts_locally() const { return compact && !is_tiered(); }  // A tiered log is compacted in the bucket.
   // Size at which a segment is sealed. Unlike segment.bytes, the limit of tiered storage refuses no batch.
   uint64_t roll_bytes() const { return static_cast<uint64_t>(std::min(segment_bytes_max, tier.segment_bytes)); }
 

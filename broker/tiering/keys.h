@@ -25,6 +25,10 @@ struct ObjectName {
   uint64_t previous = 0;
 };
 
+// An object that compaction has written keeps these bits of the last object that it replaces, so that the next object
+// still names it as its predecessor.
+inline constexpr uint64_t kInheritedBits = 0xFFFF'FFFF'0000'0000;
+
 std::string key_of(const RemoteLogId& log, const ObjectName& name);
 std::string key_of(const RemoteLogId& log, const ObjectEntry& object);
 std::string manifest_key(const RemoteLogId& log, const ObjectId& id);

@@ -80,6 +80,7 @@ Task<Result<ObjectEntry>> Manifests::find(RemoteLog log, Offset from, Timestamp 
 Task<Result<ObjectEntry>> Manifests::find_cached(RemoteLog log, Offset from) {
   for (auto at = cached_.lower_bound({log.id, {}}); at != cached_.end() && at->first.first == log.id; ++at) {
     const std::vector<ObjectEntry>& objects = at->second.manifest->objects;
+    if (at->first.second.sequence < log.rewritten) continue;
     if (objects.front().span.base <= from && from < objects.back().span.end) log.manifest = at->first.second;
   }
   return find(log, from);

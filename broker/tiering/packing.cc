@@ -135,4 +135,26 @@ Result<Bytes> take_batches(storage::SealedRange& range, size_t bytes_max) {
   return buffer.slice(0, batches.size());
 }
 
+Result<PackedObject> pack_batches(ObjectEntry entry, BytesView batches, size_t object_bytes, AbortedList aborted,
+                                  const std::optional<storage::LogHistory>& history) {
+  const size_t block_bytes = std::min(kBlockBytesMax, std::max(object_bytes, batches.size()) / 4);
+  const LeaderEpoch last_epoch = entry.last_epoch;
+  storage::SealedRange range{.file = {.size = batches.size()},
+                             .aborted = std::move(aborted),
+                             .history = history.value_or(storage::LogHistory())};
+  for (size_t from = 0, to = 0; from < batches.size(); from = to) {
+    const auto next_end = [&] { return to + BatchHeader::decode(batches.data() + to).total_bytes(); };
+    while (to < batches.size() && (to == from || next_end() - from <= block_bytes)) to = next_end();
+    TRY(add_block(entry, batches.subspan(from, to - from), {}, range));
+  }
+  entry.last_epoch = last_epoch;
+  range.end = history ? entry.span.end : kNoOffset;
+  const Bytes head = encode_head(entry, range);
+  if (head.size() + batches.size() > objects::kObjectBytesMax)
+    return Error{Errc::message_too_large, "an object would be larger than 128 MiB"};
+  Bytes whole = Bytes::uninitialized(head.size() + batches.size());
+  std::copy(batches.begin(), batches.end(), std::copy_n(head.data(), head.size(), whole.mutable_data()));
+  return PackedObject{std::move(entry), objects::content_of(std::move(whole))};
+}
+
 }  // namespace millrace::tiering

@@ -16,6 +16,10 @@ struct PackedObject {
 Result<PackedObject> pack_object(storage::SealedRange& range, const ObjectName& name, size_t bytes_max,
                                  Timestamp now_ms);
 
+// Makes an object of verified batches. `entry` has its ID, predecessor, base, age and last leader epoch.
+Result<PackedObject> pack_batches(ObjectEntry entry, BytesView batches, size_t object_bytes, AbortedList aborted,
+                                  const std::optional<storage::LogHistory>& history);
+
 // Like pack_object(), but returns the batches themselves.
 Result<Bytes> take_batches(storage::SealedRange& range, size_t bytes_max);
 

@@ -15,12 +15,13 @@ class Chains {
   // Call it in the order of the keys.
   void add(const ObjectName& name) {
     if (name.end <= range_.from) return;
-    if (const ObjectName* const before = find(name.previous);
-        name.base > range_.from && (before == nullptr || before->end != name.base)) {
+    if (name.base > range_.from && find(name.base, name.previous) == nullptr) {
       if (name.base > reach_ && after_gap_ == kNoOffset) after_gap_ = name.base;
       return;
     }
-    if (!by_id_.emplace(name.id.random, name).second || name.end <= reach_) return;
+    ObjectName& known = by_id_.try_emplace({name.end, name.id.random & kInheritedBits}, name).first->second;
+    if (known.id.sequence < name.id.sequence) known = name;  // the most compacted one
+    if (name.end <= reach_) return;
     reach_ = name.end;
     furthest_ = name.id.random;
   }
@@ -31,10 +32,10 @@ class Chains {
       return Error{Errc::not_found, "the bucket lacks the records from offset " + std::to_string(reach_.value()) +
                                         " to " + std::to_string(end.value())};
     }
-    const ObjectName* at = find(range_.log.last_object);
-    if (at == nullptr || at->end < range_.to) at = find(furthest_);
+    const ObjectName* at = find(range_.log.end(), range_.log.last_object);
+    if (at == nullptr || at->end < range_.to) at = find(reach_, furthest_);
     std::vector<ObjectName> chain;
-    for (; at != nullptr; at = at->base > range_.from ? find(at->previous) : nullptr) {
+    for (; at != nullptr; at = at->base > range_.from ? find(at->base, at->previous) : nullptr) {
       if (at->base < range_.to) chain.push_back(*at);
     }
     std::reverse(chain.begin(), chain.end());
@@ -42,13 +43,13 @@ class Chains {
   }
 
  private:
-  const ObjectName* find(uint64_t id) const {
-    const auto found = by_id_.find(id);
+  const ObjectName* find(Offset end, uint64_t id) const {
+    const auto found = by_id_.find({end, id & kInheritedBits});
     return found == by_id_.end() ? nullptr : &found->second;
   }
 
   const RebuildRange& range_;
-  std::map<uint64_t, ObjectName> by_id_;  // those that a chain connects to the first offset
+  std::map<std::pair<Offset, uint64_t>, ObjectName> by_id_;  // those that a chain connects to the first offset
   Offset reach_;
   uint64_t furthest_ = 0;
   Offset after_gap_ = kNoOffset;

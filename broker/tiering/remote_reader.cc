@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/base/endian.h"
 #include "broker/tiering/logger.h"
 
 namespace millrace::tiering {
@@ -20,6 +21,13 @@ constexpr Duration kRoomPoll = milliseconds(5);
 constexpr Duration kDamageReported = seconds(300), kFailureReported = seconds(30);
 
 }  // namespace
+
+RemoteLogId cache_id(const RemoteLog& log) {
+  RemoteLogId id = log.id;
+  const int64_t version = log.cleaned_to == Offset{0} ? -log.rewritten : log.cleaned_to.value();  // a rebuild resets it
+  store_big_endian(id.tier.bytes.data(), load_big_endian<int64_t>(id.tier.bytes.data()) ^ version);
+  return id;
+}
 
 RemoteReader::RemoteReader(const Context& context, std::function<void(const RemoteLogId&, Offset)> on_damage)
     : context_(context),
@@ -50,7 +58,7 @@ Result<RemoteRead> RemoteReader::read(const RemoteLog& log, Offset from, const s
   std::shared_ptr<const BlockData> block;
   {
     const MutexLock lock(mutex_);
-    BlockCache::Entry* const entry = cache_.find(log.id, from);
+    BlockCache::Entry* const entry = cache_.find(cache_id(log), from);
     if (entry == nullptr) return note_miss(log, from);
     entry->is_wanted = true;
     if (entry->data == nullptr) return Errc::would_block;
@@ -68,17 +76,17 @@ Result<RemoteRead> RemoteReader::read(const RemoteLog& log, Offset from, const s
   if (!result) return Error{Errc::io, result.error().context};
   context_.metrics->read_bytes.add(result->read.size_bytes());
   const MutexLock lock(mutex_);
-  BlockCache::Entry* const entry = cache_.find(log.id, from);
+  BlockCache::Entry* const entry = cache_.find(cache_id(log), from);
   if (entry != nullptr && result->read.has_record && result->end >= std::min(entry->end, limits.below))
     entry->protected_until = now;
   return result;
 }
 
 Error RemoteReader::note_miss(const RemoteLog& log, Offset from) {
-  const auto known = misses_.find({log.id, from});
+  const auto known = misses_.find({cache_id(log), from});
   if (known == misses_.end()) {
     if (misses_.size() < kMissesMax) {
-      misses_[{log.id, from}].asked_at = context_.clock->now();
+      misses_[{cache_id(log), from}].asked_at = context_.clock->now();
       bucket_.loop().post([this, log, from] { downloads_.add(serve_miss(log, from)); });
     }
   } else if (known->second.failure) {
@@ -147,7 +155,7 @@ void RemoteReader::note_failure(const RemoteLog& log, Offset at, const Error& wh
   if (problem_.empty() || (is_damage(why) && logged_.is_new(why.context)))
     kLog.error("could not read records from the bucket", {{"why", why.context}});
   problem_ = why.context;
-  problem_at_ = {log.id, at};
+  problem_at_ = {cache_id(log), at};
   problem_until_ = context_.clock->now() + (is_damage(why) ? kDamageReported : kFailureReported);
 }
 
@@ -162,7 +170,7 @@ Task<Done> RemoteReader::serve_miss(RemoteLog log, Offset from) {
     note_failure(log, from, outcome.error());
     co_await after(bucket_.loop(), kFailurePause);
   }
-  end_miss({log.id, from}, outcome);
+  end_miss({cache_id(log), from}, outcome);
   context_.on_downloaded();
   co_return {};
 }
@@ -173,25 +181,25 @@ Task<Status> RemoteReader::download_wanted(const RemoteLog& log, Offset from) {
   ++waiting_for_room_;
   co_await room_turn_.acquire();
   bool is_reserved = false;
-  while (!is_cached(log.id, from) && !is_abandoned(Position(log.id, from))) {
-    is_reserved = reserve(log.id, object, index, kFirstReadAhead, true);
+  while (!is_cached(cache_id(log), from) && !is_abandoned(Position(cache_id(log), from))) {
+    is_reserved = reserve(cache_id(log), object, index, kFirstReadAhead, true);
     if (is_reserved) break;
     co_await after(bucket_.loop(), kRoomPoll);
   }
   room_turn_.release();
   --waiting_for_room_;
   if (!is_reserved) co_return ok();
-  co_return co_await download(log.id, object, index);
+  co_return co_await download(log, object, index);
 }
 
-Task<Status> RemoteReader::download(RemoteLogId log, const ObjectEntry& object, size_t index) {
+Task<Status> RemoteReader::download(const RemoteLog& log, const ObjectEntry& object, size_t index) {
   const Offset base = object.block_base(index), end = object.blocks[index].end;
   co_await rate_.pay(object.blocks[index].bytes);
-  Task<Result<AbortedList>> aborted_read = bucket_.read_aborted(log, object);
-  const Result<Bytes> batches = co_await bucket_.read_block(log, object, index);
+  Task<Result<AbortedList>> aborted_read = bucket_.read_aborted(log.id, object);
+  const Result<Bytes> batches = co_await bucket_.read_block(log.id, object, index);
   const Result<AbortedList> aborted = co_await aborted_read;
   if (!batches || !aborted) {
-    fill(log, end, nullptr);
+    fill(cache_id(log), end, nullptr);
     co_return batches ? aborted.error() : batches.error();
   }
   const auto data = std::make_shared<BlockData>();
@@ -199,11 +207,11 @@ Task<Status> RemoteReader::download(RemoteLogId log, const ObjectEntry& object, 
   for (const storage::AbortedTransaction& one : *aborted) {
     if (one.last >= base && one.first < end) data->aborted.add(one);
   }
-  fill(log, end, data);
+  fill(cache_id(log), end, data);
   co_return ok();
 }
 
-Task<Done> RemoteReader::download_ahead(RemoteLogId log, ObjectEntry object, size_t index) {
+Task<Done> RemoteReader::download_ahead(RemoteLog log, ObjectEntry object, size_t index) {
   [[maybe_unused]] const Status outcome = co_await download(log, object, index);  // A failure causes a miss later.
   context_.on_downloaded();
   co_return {};
@@ -220,9 +228,9 @@ Task<Done> RemoteReader::read_ahead(RemoteLog log, Offset from, Offset below, si
          from = object->blocks[i++].end) {
       bytes += object->blocks[i].bytes;
       if (blocks-- == 0 || bytes > cache_bytes_ / 8 * 7 || waiting_for_room_ != 0) co_return {};
-      if (is_cached(log.id, from)) continue;
-      if (!reserve(log.id, *object, i, next_window, false)) co_return {};
-      downloads_.add(download_ahead(log.id, *object, i));
+      if (is_cached(cache_id(log), from)) continue;
+      if (!reserve(cache_id(log), *object, i, next_window, false)) co_return {};
+      downloads_.add(download_ahead(log, *object, i));
     }
   }
   co_return {};

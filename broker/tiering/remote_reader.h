@@ -12,6 +12,9 @@
 
 namespace millrace::tiering {
 
+// Identifies a log in the cache. It changes with each pass of compaction, so that removed records are not served again.
+RemoteLogId cache_id(const RemoteLog& log);
+
 // Serves consumers from the bucket. Callers only look into the cache. A miss starts a download on the loop of
 // downloads, which outlives the request. Thread-safe.
 class RemoteReader {
@@ -22,7 +25,7 @@ class RemoteReader {
   // `log` must have the record at `from`. Errors: would_block until is_pending() is false; io if the download has
   // failed, which the next call tries again.
   Result<RemoteRead> read(const RemoteLog& log, Offset from, const storage::ReadLimits& limits) EXCLUDES(mutex_);
-  // Context::on_downloaded is called after the result has changed.
+  // Context::on_downloaded is called after the result has changed. `log` is a cache_id().
   bool is_pending(const RemoteLogId& log, Offset from) EXCLUDES(mutex_);
   // Calls `done` on the loop of downloads. The search does not begin after `deadline`. All errors are io.
   void search(const TimeSearch& search, TimePoint deadline, std::function<void(TimeSearchResult)> done);
@@ -47,8 +50,8 @@ class RemoteReader {
 
   Task<Done> serve_miss(RemoteLog log, Offset from);
   Task<Status> download_wanted(const RemoteLog& log, Offset from);
-  Task<Status> download(RemoteLogId log, const ObjectEntry& object, size_t index);
-  Task<Done> download_ahead(RemoteLogId log, ObjectEntry object, size_t index);
+  Task<Status> download(const RemoteLog& log, const ObjectEntry& object, size_t index);
+  Task<Done> download_ahead(RemoteLog log, ObjectEntry object, size_t index);
   Task<Done> read_ahead(RemoteLog log, Offset from, Offset below, size_t blocks);
   Task<Done> run_search(TimeSearch search, TimePoint deadline, std::function<void(TimeSearchResult)> done);
 

@@ -65,11 +65,59 @@ Task<Status> Revision::append(ObjectEntry object) {
     manifest_.pages.push_back({new_id(), page.span()});
     CO_TRY(co_await put_manifest(manifest_.pages.back().id, page));
   }
+  if (next_.dirty_bytes == 0) next_.dirty_since = object.span.ages_from;
+  next_.dirty_bytes += object.span.bytes;
   next_.last_epoch = object.last_epoch;
   next_.last_object = object.id.random;
   manifest_.objects.push_back(std::move(object));
   has_appended_ = true;
   co_return ok();
+}
+
+// The affected pages are written anew, so they merge as their objects do.
+Task<Status> Revision::replace(ObjectEntry object) {
+  const Offset base = object.span.base, end = object.span.end;
+  std::vector<ObjectEntry> objects;
+  std::vector<PageEntry> earlier, later;
+  for (const PageEntry& entry : manifest_.pages) {
+    if (entry.span.end <= base || entry.span.base >= end) {
+      (entry.span.end <= base ? earlier : later).push_back(entry);
+      continue;
+    }
+    CO_TRY_ASSIGN(const ManifestPointer page, co_await manifests_.load(current_.id, entry.id));
+    objects.insert(objects.end(), page->objects.begin(), page->objects.end());
+    obsolete_.push_back(manifest_key(current_.id, entry.id));
+  }
+  const bool reaches_own = manifest_.objects.front().span.base < end;
+  if (reaches_own) objects.insert(objects.end(), manifest_.objects.begin(), manifest_.objects.end());
+  std::vector<Manifest> pages;
+  for (const ObjectEntry& one : objects) {
+    const bool is_replaced = one.span.base >= base && one.span.end <= end;
+    if (is_replaced) obsolete_.push_back(key_of(current_.id, one));
+    if (one.span.end <= current_.all.base || (is_replaced && one.span.end < end)) continue;
+    if (pages.empty() || pages.back().objects.size() >= context_.page_objects) pages.emplace_back();
+    pages.back().objects.push_back(is_replaced ? object : one);
+  }
+  if (reaches_own) {
+    manifest_.objects = std::move(pages.back().objects);
+    pages.pop_back();
+  }
+  for (const Manifest& page : pages) {
+    earlier.push_back({new_id(), page.span()});
+    CO_TRY(co_await put_manifest(earlier.back().id, page));
+  }
+  manifest_.pages = std::move(earlier);
+  manifest_.pages.insert(manifest_.pages.end(), later.begin(), later.end());
+  if (base == current_.all.base) next_.oldest = object.span;
+  next_.rewritten = next_.sequence;
+  has_appended_ = true;
+  co_return ok();
+}
+
+void Revision::set_cleaned(Offset to, uint64_t bytes, Timestamp dirty_since) {
+  next_.cleaned_to = to;
+  next_.dirty_bytes -= to == current_.end() ? next_.dirty_bytes : std::min(bytes, next_.dirty_bytes);
+  next_.dirty_since = dirty_since;
 }
 
 Task<Result<RemoteLog>> Revision::finish(Offset log_start) {

@@ -23,6 +23,10 @@ class Revision {
   uint64_t last_object() const { return next_.last_object; }
   Completion<Status> put(const ObjectEntry& object, objects::Content content);
   Task<Status> append(ObjectEntry object);
+  Task<Status> replace(ObjectEntry object);  // takes the place of the objects with its offsets
+  // Ends a pass of compaction. `bytes` were dirty before it.
+  void set_cleaned(Offset to, uint64_t bytes, Timestamp dirty_since);
+  bool has_changed() const { return has_appended_ || next_.cleaned_to != current_.cleaned_to; }
   // Writes the manifest if objects were appended. Retention therefore works while the bucket is full.
   Task<Result<RemoteLog>> finish(Offset log_start);
 

@@ -26,6 +26,7 @@ std::string words_for(const replication::Partition& partition) {
 const char* verb_of(Step step) {
   if (step == Step::continue_from_bucket) return "cannot lead";
   if (step == Step::rebuild) return "cannot rebuild the manifest of";
+  if (step == Step::compact) return "cannot compact";
   if (step == Step::expire) return "cannot apply retention to";
   return step == Step::upload ? "cannot upload" : "cannot read the manifest of";
 }
@@ -85,6 +86,7 @@ void TieredStorage::maintain(replication::Partition& partition, const TierState&
 
 void TieredStorage::check_partitions() {
   ++checks_;
+  plan_compaction();
   if (context_.clock->now() - retention_at_ >= context_.duration(replication::kRetentionCheckIntervalMs)) {
     retention_at_ = context_.clock->now();
     for (auto& each : led_) each.second.checks_retention = true;
@@ -114,13 +116,46 @@ void TieredStorage::check_partitions() {
   context_.uploads->run_after(interval_, [this] { check_partitions(); });
 }
 
+// Takes the partition that has waited longest.
+void TieredStorage::plan_compaction() {
+  if (compaction_ != nullptr) {
+    const auto led = led_.find(compaction_->id);
+    const Result<TierState> state = led == led_.end() ? Errc::not_leader : led->second.partition->tier_state();
+    if (state && compaction_->fits(*state)) return;
+    compaction_.reset();
+  }
+  const Led* first = nullptr;
+  for (const auto& [id, led] : led_) {
+    if (led.is_dirty && led.compact_at <= context_.clock->now() &&
+        (first == nullptr || led.compact_at < first->compact_at))
+      first = &led;
+  }
+  if (first == nullptr || !config_bool(*context_.config.static_values, replication::kCleanerEnable)) return;
+  const Result<TierState> state = first->partition->tier_state();
+  if (state && state->compaction) compaction_ = std::make_shared<Compaction>(context_, bucket_, manifests_, *state);
+}
+
+// A pass survives an outage of the store. After other failures, the next partition gets its turn.
+void TieredStorage::end_compaction_step(Led& led, Step step, const Status& outcome) {
+  const bool goes_on = step == Step::compact ? (outcome ? compaction_->advance() : outcome.error().code == Errc::io)
+                                             : step != Step::rebuild;
+  if (goes_on) return;
+  compaction_.reset();
+  led.compact_at = context_.clock->now() + std::max(interval_, context_.duration(replication::kCleanerBackoffMs));
+  if (!outcome && is_damage(outcome.error())) led.sweep_at = context_.clock->now();
+}
+
 // Rebuilds alternate with the regular steps, which may work although the bucket has lost records.
 Step TieredStorage::step_for(const Led& led, const TierState& state) const {
   const bool is_damaged = led.damaged_steps >= kFailuresToRebuild && led.failures % 2 == 1;
   const Step regular = next_step(state, context_.clock->wall_ms(), led.checks_retention);
   // Retention may have to make room for the rebuild.
   const bool rebuilds = is_damaged || (led.needs_rebuild && regular != Step::expire);
-  return rebuilds && state.role == TierState::Role::leads ? Step::rebuild : regular;
+  if (rebuilds && state.role == TierState::Role::leads) return Step::rebuild;
+  const bool has_turn = regular == Step::none || (regular == Step::upload && led.last_step == Step::upload);
+  return has_turn && compaction_ != nullptr && compaction_->id == state.remote.id && compaction_->fits(state)
+             ? Step::compact
+             : regular;
 }
 
 void TieredStorage::plan(const std::shared_ptr<replication::Partition>& partition, const TierState& state) {
@@ -134,6 +169,7 @@ void TieredStorage::plan(const std::shared_ptr<replication::Partition>& partitio
     led.sweep_at = now;  // The bucket may have lost other objects, too.
   }
   led.seen_in = checks_;
+  led.is_dirty = state.role == TierState::Role::leads && may_need_compaction(state, context_.clock->wall_ms());
   led.waits_for_stable = state.uploadable_to < state.sizes.due_to;
   if (led.is_busy) return;
   led.partition = partition;
@@ -209,6 +245,10 @@ Task<bool> TieredStorage::take_step(Led& led) {
                     .state = *state,
                     .segments_max = led.failures == 0 ? kSegmentsPerCommitMax : 1,
                     .accepts_damage = led.damaged_steps >= kFailuresToRebuild};
+  const std::shared_ptr<Compaction> pass =
+      compaction_ != nullptr && compaction_->id == state->remote.id ? compaction_ : nullptr;
+  job.compaction = pass.get();
+  led.last_step = step;
   Status outcome = ok();
   if (step != Step::none) {
     outcome = co_await uploader_.run(step, job);
@@ -216,6 +256,7 @@ Task<bool> TieredStorage::take_step(Led& led) {
     outcome = co_await verify_manifest(state->remote, *led.doubted_at);
     if (outcome) led.doubted_at.reset();
   }
+  if (pass != nullptr && pass == compaction_) end_compaction_step(led, step, outcome);
   if (step == Step::rebuild && (outcome || is_damage(outcome.error()))) led.needs_rebuild = false;
   if (job.needs_sweep || (step == Step::rebuild && outcome)) led.sweep_at = context_.clock->now();
   if (!outcome) {
@@ -247,7 +288,8 @@ void TieredStorage::note_failure(Led& led, Step step, const Error& why) {
 void TieredStorage::note_sweep(Led& led, const RemoteLog& swept, const Status& outcome, Offset lost_to) {
   if (outcome) return led.loss.clear();
   const metadata::RemoteLogPointer now = led.partition->remote_log();
-  if (!is_damage(outcome.error()) || now == nullptr || now->all.base != swept.all.base) {
+  if (!is_damage(outcome.error()) || now == nullptr || now->all.base != swept.all.base ||
+      now->rewritten != swept.rewritten) {
     led.sweep_at =
         context_.clock->now() + std::min(sweep_interval_, context_.duration(metadata::kTieringDeleteDelayMs));
     return;

@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 
+#include "broker/tiering/compaction.h"
 #include "broker/tiering/remote_reader.h"
 #include "broker/tiering/uploader.h"
 
@@ -35,12 +36,15 @@ class TieredStorage {
     int damaged_steps = 0;               // how many of them have found damage in the bucket
     std::optional<Offset> doubted_at{};  // a consumer has found damage there, which may be in the manifest
     bool needs_rebuild = false;          // for one attempt
+    bool is_dirty = false;               // compaction may be due
     bool checks_retention = false;
     bool waits_for_stable = false;  // due segments cannot be uploaded yet
     std::string loss{};             // what the last sweep has missed
     std::string problem{};
     Offset lost_to{0};  // while `loss` is set, the disk may have the only copy of the records below it
     TimePoint retry_at{};
+    TimePoint compact_at{};
+    Step last_step = Step::none;
     TimePoint sweep_at{};
     TimePoint caught_up_at{};  // when nothing was due, or when an upload has last succeeded
   };
@@ -49,6 +53,8 @@ class TieredStorage {
   double share_to_evict() const;
   void maintain(replication::Partition& partition, const replication::TierState& state, double share);
   void plan(const std::shared_ptr<replication::Partition>& partition, const replication::TierState& state);
+  void plan_compaction();
+  void end_compaction_step(Led& led, Step step, const Status& outcome);
   Step step_for(const Led& led, const replication::TierState& state) const;
   void report() EXCLUDES(mutex_);
   Task<Done> work(std::deque<Led*>& queue);
@@ -72,7 +78,8 @@ class TieredStorage {
   StoreIdentity identity_;
   Uploader uploader_;
   std::map<RemoteLogId, Led> led_;
-  std::deque<Led*> due_, offline_;  // The second has workers of its own, because clients wait for it.
+  std::deque<Led*> due_, offline_;          // The second has workers of its own, because clients wait for it.
+  std::shared_ptr<Compaction> compaction_;  // one at a time, because of the size of its map
   TimePoint retention_at_;
   uint64_t checks_ = 0;
   uint64_t evictable_bytes_ = 0;  // at the last check

@@ -5,6 +5,7 @@
 #include "broker/metadata/image/recovery.h"
 #include "broker/storage/log/leader_epochs.h"
 #include "broker/storage/producers/producer_state.h"
+#include "broker/tiering/compaction.h"
 #include "broker/tiering/logger.h"
 #include "broker/tiering/packing.h"
 #include "broker/tiering/rebuild.h"
@@ -38,7 +39,8 @@ bool is_unchanged(const Uploader::Job& job) {
   const Result<TierState> now = job.partition.tier_state();
   return now && now->role == job.state.role && now->leader_epoch == job.state.leader_epoch &&
          now->remote == job.state.remote && now->retention_ms == job.state.retention_ms &&
-         now->retention_bytes == job.state.retention_bytes;
+         now->retention_bytes == job.state.retention_bytes &&
+         now->compaction.has_value() == job.state.compaction.has_value();
 }
 
 }  // namespace
@@ -64,11 +66,12 @@ Task<Status> Uploader::run(Step step, Job& job) {
   CO_TRY(identity_.verified());
   Revision revision(context_, bucket_, manifests_, job.state.remote);
   const Status prepared = co_await prepare(step, job, revision);
+  if (prepared && step == Step::compact && !revision.has_changed()) co_return ok();
   Result<RemoteLog> next = prepared ? Result<RemoteLog>(job.state.remote) : prepared.error();
   if (prepared) next = co_await revision.finish(job.state.log_start);
   if (!next) {
-    // The next rebuild uses what a failed one has uploaded.
-    if (step != Step::rebuild) job.needs_sweep |= !collector_.discard(revision.written());
+    // The next rebuild uses what a failed one has uploaded, and it may take the object of a failed compaction.
+    if (step != Step::rebuild && step != Step::compact) job.needs_sweep |= !collector_.discard(revision.written());
     co_return next.error();
   }
   const Status committed = co_await commit(job, *next);
@@ -79,12 +82,17 @@ Task<Status> Uploader::run(Step step, Job& job) {
     co_return Errc::not_leader;
   }
   if (step == Step::upload) context_.metrics->uploaded_bytes.add(next->all.bytes - job.state.remote.all.bytes);
+  if (step == Step::rebuild && next->rewritten != 0 && next->all.bytes > job.state.remote.all.bytes) {
+    kLog.error("a compacted object may have been replaced by its earlier version, in which case deleted keys are back",
+               {{"topic", job.partition.id().topic}, {"partition", job.partition.id().partition}});
+  }
   if (step == Step::rebuild) context_.metrics->repairs.add();
   job.needs_sweep |= !collector_.discard(revision.obsolete());
   co_return ok();
 }
 
 Task<Status> Uploader::prepare(Step step, Job& job, Revision& revision) {
+  if (step == Step::compact) return job.compaction->step(job.state.remote, revision);
   if (step == Step::expire) return expire(job, revision);
   return step == Step::upload ? upload(job, revision) : rebuild(job, revision);
 }
@@ -173,6 +181,7 @@ Task<Status> Uploader::rebuild(Job& job, Revision& revision) {
                      .from = std::max(state.log_start, state.remote.start),
                      .to = std::max(state.remote.end(), state.local_start),
                      .local_start = state.local_start};
+  revision.set_cleaned(Offset{0}, UINT64_MAX, kNoTimestamp);
   if (range.from >= range.to) co_return ok();
   CO_TRY_ASSIGN(const replication::PartitionOffsets offsets, job.partition.offsets(state.leader_epoch));
   range.is_of_this_log = [&](const ObjectName& name) {

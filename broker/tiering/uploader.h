@@ -7,11 +7,13 @@
 
 namespace millrace::tiering {
 
+class Compaction;
+
 // Lets a log continue at the remote end without knowledge of its producers.
 storage::LogHistory bare_history(const RemoteLog& log);
 
 // The next thing that a partition's leader must do with its remote log.
-enum class Step : uint8_t { none, continue_from_bucket, rebuild, expire, upload };
+enum class Step : uint8_t { none, continue_from_bucket, rebuild, expire, upload, compact };
 Step next_step(const replication::TierState& state, Timestamp now_ms, bool checks_retention);
 
 // Carries out such steps, each of which ends with at most one commit. It runs on the loop of uploads.
@@ -22,8 +24,9 @@ class Uploader {
     replication::Partition& partition;
     replication::TierState state;
     size_t segments_max = 1;
-    bool accepts_damage = false;  // earlier attempts have found damage, so it is not transient
-    bool needs_sweep = false;     // set if the step leaves objects that the collector does not know
+    bool accepts_damage = false;       // earlier attempts have found damage, so it is not transient
+    bool needs_sweep = false;          // set if the step leaves objects that the collector does not know
+    Compaction* compaction = nullptr;  // for Step::compact
   };
 
   Uploader(const Context& context, Bucket& bucket, Manifests& manifests, Collector& collector,

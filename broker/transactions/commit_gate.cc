@@ -1,5 +1,7 @@
 #include "broker/transactions/commit_gate.h"
 
+#include <utility>
+
 namespace millrace::transactions {
 
 CommitGate::CommitGate(PartitionIndex of, LeaderEpoch in, const Clock& clock, size_t recovering)
@@ -34,9 +36,21 @@ bool CommitGate::is_stuck(Duration limit) const {
   return !sending_.empty() && *sending_.begin() < now - limit;
 }
 
+// The commits that an earlier holder has left waiting are acknowledged, so they belong before this hold.
 void CommitGate::hold(uint64_t holder) {
-  const MutexLock lock(mutex_);
-  holder_ = holder;
+  const TimePoint now = clock_.now();
+  std::vector<Send> earlier;
+  {
+    const MutexLock lock(mutex_);
+    holder_ = holder;
+    earlier = admit_waiting(now);
+  }
+  for (const Send& send : earlier) send(now);
+}
+
+std::vector<CommitGate::Send> CommitGate::admit_waiting(TimePoint now) {
+  for (size_t i = 0; i < waiting_.size(); ++i) sending_.insert(now);
+  return std::exchange(waiting_, {});
 }
 
 bool CommitGate::is_drained() const {
@@ -45,14 +59,15 @@ bool CommitGate::is_drained() const {
 }
 
 bool CommitGate::release(uint64_t holder) {
+  const TimePoint now = clock_.now();
   std::vector<Send> waiting;
   {
     const MutexLock lock(mutex_);
     if (holder_ != holder || is_closed_) return false;
     holder_.reset();
-    waiting.swap(waiting_);
+    waiting = admit_waiting(now);
   }
-  for (Send& send : waiting) pass(std::move(send));
+  for (const Send& send : waiting) send(now);
   return true;
 }
 

@@ -37,6 +37,8 @@ class CommitGate {
   const LeaderEpoch epoch;
 
  private:
+  std::vector<Send> admit_waiting(TimePoint now) REQUIRES(mutex_);
+
   const Clock& clock_;
   mutable Mutex mutex_;  // no function is called while it is held
   std::multiset<TimePoint> sending_ GUARDED_BY(mutex_);

@@ -238,9 +238,9 @@ void GroupCoordinator::finish_load(PartitionIndex partition, Groups groups, Offs
   groups.start(options_.clock->now(), *options_.cluster());
   const auto shard = std::make_shared<GroupShard>(options_, partition, std::move(groups), next, std::move(log));
   options_.metrics->partitions_loaded.add(1);
+  if (!gone.empty()) shard->forget(std::make_shared<const DeletedTopics>(std::move(gone)));
   if (!shards_->finish_load(partition, shard)) return end(shard);  // the partition has moved meanwhile
   shard->start();
-  if (!gone.empty()) shard->forget(std::make_shared<const DeletedTopics>(std::move(gone)));
 }
 
 void GroupCoordinator::unload(PartitionIndex partition) { end(shards_->remove(partition)); }

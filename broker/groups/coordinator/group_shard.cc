@@ -143,6 +143,8 @@ void GroupShard::commit_offsets(CommitCommand command, Done<CommitReply> done) {
 // Refuses to answer with old offsets if another broker coordinates the group by now.
 void GroupShard::fetch_offsets(FetchOffsetsCommand command, Done<FetchOffsetsReply> done) {
   if (!log_->is_current()) return done(FetchOffsetsReply{GroupErrc::not_coordinator, {}});
+  // A consumer that finds no offset would reset its position.
+  if (is_undeleting()) return done(FetchOffsetsReply{GroupErrc::coordinator_load_in_progress, {}});
   run<FetchOffsetsReply>([command = std::move(command)](const Groups& groups,
                                                         machine::Now) { return decide_fetch_offsets(groups, command); },
                          [](GroupErrc error) {
@@ -282,19 +284,50 @@ void GroupShard::expire(std::optional<std::string> after) {
                   });
 }
 
-void GroupShard::forget(std::shared_ptr<const DeletedTopics> topics, ForgetPlace place) {
+void GroupShard::forget(std::shared_ptr<const DeletedTopics> topics) {
+  {
+    MutexLock lock(mutex_);
+    forgetting_.push_back(topics);
+    if (forgetting_.size() > 1) return;
+  }
+  forget_from(std::move(topics), {});
+}
+
+void GroupShard::forget_next() {
+  std::shared_ptr<const DeletedTopics> next;
+  {
+    MutexLock lock(mutex_);
+    forgetting_.pop_front();
+    if (forgetting_.empty()) return;
+    next = forgetting_.front();
+  }
+  forget_from(std::move(next), {});
+}
+
+bool GroupShard::is_undeleting() {
+  MutexLock lock(mutex_);
+  for (const auto& topics : forgetting_) {
+    for (const DeletedTopic& topic : *topics) {
+      if (!topic.heir_name.empty() && topic.heir_id != topic.id) return true;
+    }
+  }
+  return false;
+}
+
+void GroupShard::forget_from(std::shared_ptr<const DeletedTopics> topics, ForgetPlace place) {
   run<ForgetStep>([topics, place](const Groups& groups, machine::Now) { return decide_forget(groups, *topics, place); },
                   [](GroupErrc) { return ForgetStep{.next = {}, .failed = true}; },
                   [self = shared_from_this(), topics, place](const ForgetStep& step) {
-                    if (step.next) return self->forget(topics, *step.next);
-                    if (!step.failed) return;
+                    if (step.next) return self->forget_from(topics, *step.next);
+                    if (!step.failed) return self->forget_next();
                     {
                       MutexLock lock(self->mutex_);
                       if (self->closed_) return;  // the next coordinator looks for such offsets when it loads them
                     }
                     self->options_.timers->run_at(self->options_.clock->now() + kForgetAgainAfter,
                                                   [weak = self->weak_from_this(), topics, place] {
-                                                    if (const Pointer shard = weak.lock()) shard->forget(topics, place);
+                                                    if (const Pointer shard = weak.lock())
+                                                      shard->forget_from(topics, place);
                                                   });
                   });
 }

@@ -45,7 +45,7 @@ class GroupShard : public std::enable_shared_from_this<GroupShard> {
   void read_commits(Done<AllCommits> done);
   void describe(std::string group, Done<GroupDescription> done);
   void remove(std::string group, Done<GroupErrc> done);
-  void forget(std::shared_ptr<const DeletedTopics> topics, ForgetPlace place = {});  // repeats until complete
+  void forget(std::shared_ptr<const DeletedTopics> topics);  // repeats until complete, in the order of the calls
 
   PartitionIndex partition() const { return partition_; }
   bool failed() const { return runner_.failed(); }
@@ -84,6 +84,9 @@ class GroupShard : public std::enable_shared_from_this<GroupShard> {
   void wait_until(TimePoint at);
   void give_up_overdue();
   void arm(TimePoint at);
+  void forget_from(std::shared_ptr<const DeletedTopics> topics, ForgetPlace place);
+  void forget_next();
+  bool is_undeleting();
   void ring();
   void arm_expiry();
   void expire(std::optional<std::string> after);
@@ -104,6 +107,7 @@ class GroupShard : public std::enable_shared_from_this<GroupShard> {
   std::optional<GroupErrc> closed_ GUARDED_BY(mutex_);  // once set, no request waits
   std::unordered_map<ReplyToken, Done<JoinReply>> joins_ GUARDED_BY(mutex_);
   std::unordered_map<ReplyToken, Done<SyncReply>> syncs_ GUARDED_BY(mutex_);
+  std::deque<std::shared_ptr<const DeletedTopics>> forgetting_ GUARDED_BY(mutex_);  // the first is under way
   uint64_t last_entry_ GUARDED_BY(mutex_) = 0;
   std::map<Entry, ProducerEpoch> entries_ GUARDED_BY(mutex_);  // the valid ones
   std::optional<TimePoint> armed_ GUARDED_BY(mutex_);

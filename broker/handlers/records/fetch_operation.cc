@@ -97,14 +97,14 @@ Status FetchOperation::read_remote(FetchItem& item) {
         is_known ? services_.remote_reader->read(*log, from, limits) : Errc::would_block;
     if (!found && found.error().code != Errc::would_block) return found.error();
     if (!found) {
-      item.awaited.emplace(is_known ? log->id : metadata::RemoteLogId(), from);
+      item.awaited.emplace(is_known ? tiering::cache_id(*log) : metadata::RemoteLogId(), from);
       return ok();
     }
     item.result.read = std::move(found->read);
     item.result.aborted = std::move(found->aborted);
     remote_bytes_ += item.result.read.size_bytes();
     if (item.result.read.has_record || found->end <= from) return ok();
-    from = found->end;  // The topic was compacted before it was tiered.
+    from = found->end;  // Compaction has left no record here.
   }
   Result<replication::FetchResult> local = item.partition->fetch(from, item.limit, item.at_least_one, limits_.isolation,
                                                                  item.target.current_epoch, 0, limits_.whom);

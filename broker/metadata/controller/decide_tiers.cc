@@ -86,7 +86,11 @@ Status plan_tiering(const ClusterImage& image, const TopicImage* topic, ConfigVa
   // A tiered topic ignores a later change of the brokers' default.
   const bool is_compacted = (!was_tiered || config.contains(keys::kCleanupPolicy)) &&
                             topic_config_text(effective, keys::kCleanupPolicy).find("compact") != std::string::npos;
-  if (is_compacted) obstacle = "a compacted topic cannot be tiered";
+  // The replicas of a compacted topic differ, so uploads from several leaders could bring a deleted key back.
+  const bool may_be_both = topic == nullptr ? is_explicit && config.contains(keys::kCleanupPolicy)
+                                            : was_tiered && (is_explicit || has_remote_records(image, *topic));
+  if (is_compacted && !may_be_both)
+    obstacle = "a compacted topic can be tiered only when it is created, with its own cleanup.policy";
   if (topic != nullptr && is_internal_topic(topic->name)) obstacle = "an internal topic cannot be tiered";
 
   if (is_explicit ? is_set(keys::kRemoteStorageEnable) : obstacle.empty()) {
@@ -97,10 +101,10 @@ Status plan_tiering(const ClusterImage& image, const TopicImage* topic, ConfigVa
   const bool may_delete = is_explicit && is_set(keys::kRemoteDeleteOnDisable);
   if (was_tiered && topic != nullptr && !may_delete && has_remote_records(image, *topic)) {
     return Error{Errc::invalid_config,
-                 (obstacle.empty() ? "" : obstacle + ", and ") +
-                     "disabling tiered storage deletes the topic's records in the bucket. To do that, set both "
-                     "remote.storage.enable=false and remote.log.delete.on.disable=true. To stop uploads and keep the "
-                     "records, set remote.log.copy.disable=true"};
+
+                 "disabling tiered storage deletes the topic's records in the bucket. To do that, set both "
+                 "remote.storage.enable=false and remote.log.delete.on.disable=true. To stop uploads and keep the "
+                 "records, set remote.log.copy.disable=true"};
   }
   config.erase(std::string(kTierId));
   return ok();

@@ -58,8 +58,6 @@ TEST_F(TierDecisions, new_topics_are_tiered_by_default_where_that_is_possible) {
 }
 
 TEST_F(TierDecisions, contradictory_settings_are_refused) {
-  EXPECT_THAT(create("t", {{"remote.storage.enable", "true"}, {"cleanup.policy", "compact,delete"}}),
-              ::testing::HasSubstr("compacted"));
   EXPECT_THAT(create("t", {{"local.retention.ms", "11"}, {"retention.ms", "10"}}),
               ::testing::HasSubstr("must not exceed"));
   EXPECT_THAT(create("t", {{"local.retention.bytes", "1"}, {"remote.log.copy.disable", "true"}}),
@@ -73,7 +71,7 @@ TEST_F(TierDecisions, records_in_the_bucket_are_given_up_only_on_explicit_reques
   ASSERT_TRUE(apply(decide(image(), commit)));
   EXPECT_EQ(replace_config({}), "");
   EXPECT_NE(replace_config({{"remote.storage.enable", "false"}}), "");
-  EXPECT_NE(replace_config({{"cleanup.policy", "compact"}, {"remote.log.delete.on.disable", "true"}}), "");
+  EXPECT_EQ(replace_config({{"cleanup.policy", "compact"}, {"remote.log.delete.on.disable", "true"}}), "");
   EXPECT_EQ(tier(), commit.log.id.tier);
 
   EXPECT_EQ(replace_config({{"remote.storage.enable", "false"}, {"remote.log.delete.on.disable", "true"}}), "");
@@ -81,6 +79,13 @@ TEST_F(TierDecisions, records_in_the_bucket_are_given_up_only_on_explicit_reques
   EXPECT_NE(tiers_of(image()).retired.find(commit.log.id.tier), nullptr);
   EXPECT_EQ(replace_config({{"remote.storage.enable", "true"}}), "");
   EXPECT_FALSE(apply(decide(image(), commit)));
+}
+
+TEST_F(TierDecisions, a_compacted_topic_can_be_tiered_only_from_its_creation) {
+  const ConfigValues both{{"remote.storage.enable", "true"}, {"cleanup.policy", "compact,delete"}};
+  EXPECT_EQ(create("new", both) + create("t", {{"cleanup.policy", "compact"}}), "");
+  EXPECT_FALSE(tier("new").is_zero());
+  EXPECT_THAT(replace_config(both), ::testing::HasSubstr("compacted"));
 }
 
 TEST_F(TierDecisions, a_topic_without_uploads_can_become_compacted) {

@@ -30,9 +30,10 @@ struct BackupState {
   std::vector<Timestamp> anchors{};
   std::string problem{};
   bool is_of_restored = false;  // the cluster was restored from another backup
+  std::string name{};
 
   static auto fields(auto& s) {
-    return std::tie(s.id, s.claimed, s.last, s.last_consistent, s.anchors, s.problem, s.is_of_restored);
+    return std::tie(s.id, s.claimed, s.last, s.last_consistent, s.anchors, s.problem, s.is_of_restored, s.name);
   }
   friend bool operator==(const BackupState&, const BackupState&) = default;
 };

@@ -58,11 +58,17 @@ struct RemoteLog {
   LeaderEpoch last_epoch = kNoLeaderEpoch;  // of the record before end()
   uint64_t last_object = 0;                 // the random part of its ID
   Uuid store{};                             // identifies the bucket and the prefix; all logs of a cluster have the same
+  // For compaction in the bucket:
+  Offset cleaned_to{0};                  // no two records below it have the same key
+  uint64_t dirty_bytes = 0;              // at least the size of the later objects
+  Timestamp dirty_since = kNoTimestamp;  // at most `ages_from` of the first of them
+  int64_t rewritten = 0;                 // the last sequence that has replaced objects
 
   Offset end() const { return all.end; }
   bool empty() const { return start >= end(); }
   static auto fields(auto& s) {
-    return std::tie(s.id, s.sequence, s.manifest, s.start, s.all, s.oldest, s.last_epoch, s.last_object, s.store);
+    return std::tie(s.id, s.sequence, s.manifest, s.start, s.all, s.oldest, s.last_epoch, s.last_object, s.store,
+                    s.cleaned_to, s.dirty_bytes, s.dirty_since, s.rewritten);
   }
   friend bool operator==(const RemoteLog&, const RemoteLog&) = default;
 };

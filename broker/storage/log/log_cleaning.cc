@@ -22,7 +22,7 @@ Result<std::optional<CleaningPlan>> Log::plan_cleaning(Offset below, Offset repl
   State& state = *state_;
   const LogConfig& config = state.options.config;
   std::optional<CleaningPlan> none;
-  if (state.offline || !config.compact || state.segments.size() < 2) return none;
+  if (state.offline || !config.compacts_locally() || state.segments.size() < 2) return none;
   CleaningPlan plan{.directory = state.options.directory,
                     .config = config,
                     .first_dirty = std::max(state.cleaned_to, state.log_start),
