@@ -176,6 +176,9 @@ function(millrace_library tree folder)
       set(timeout 2400)  # sanitizers make a test up to twenty times as slow
     endif()
     set_tests_properties(${tree}/${folder} PROPERTIES LABELS unit TIMEOUT ${timeout} FIXTURES_REQUIRED test_programs)
+    if(ARG_LONG AND MILLRACE_SANITIZE)
+      set_tests_properties(${tree}/${folder} PROPERTIES COST 100)  # starts first, so that no core waits for it at the end
+    endif()
     if(MILLRACE_SANITIZE MATCHES "thread")
       set_tests_properties(${tree}/${folder} PROPERTIES ENVIRONMENT "TSAN_OPTIONS=history_size=7:suppressions=${CMAKE_SOURCE_DIR}/cmake/tsan.supp")
     endif()

@@ -8,5 +8,5 @@ set_tests_properties(fuzz.build PROPERTIES FIXTURES_SETUP fuzzers)
 foreach(fuzzer IN LISTS fuzzers)
   add_test(NAME fuzz.${fuzzer} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/fuzz run ${fuzzer})
   set_tests_properties(fuzz.${fuzzer} PROPERTIES LABELS "fuzz;slow" SKIP_RETURN_CODE 77 FIXTURES_REQUIRED fuzzers TIMEOUT 120
-    RESOURCE_LOCK compiler COST 5000)
+    RESOURCE_LOCK fuzzer COST 5000)
 endforeach()
