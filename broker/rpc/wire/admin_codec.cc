@@ -164,6 +164,50 @@ metadata::BalancerReport read(const v1::BalancerReport& from) {
   return to;
 }
 
+using RestoreStage = metadata::RecoveryReport::Stage;
+constexpr std::pair<RestoreStage, v1::RecoveryReport::Stage> kRestoreStages[] = {
+    {RestoreStage::none, v1::RecoveryReport::NONE},
+    {RestoreStage::selecting, v1::RecoveryReport::SELECTING},
+    {RestoreStage::creating, v1::RecoveryReport::CREATING},
+    {RestoreStage::downloading, v1::RecoveryReport::DOWNLOADING},
+    {RestoreStage::copying, v1::RecoveryReport::COPYING},
+    {RestoreStage::holding, v1::RecoveryReport::HOLDING}};
+
+void fill(v1::RecoveryReport& to, const metadata::RecoveryReport& from) {
+  to.set_backup_enabled(from.is_backup_enabled);
+  to.set_backup_id(from.backup_id);
+  to.set_first_ms(from.first_ms);
+  to.set_last_ms(from.last_ms);
+  to.set_point_age_max_ms(from.point_age_max_ms);
+  to.set_backup_problem(from.backup_problem);
+  to.set_restored_backup_id(from.restored_backup_id);
+  to.set_restored_point_ms(from.restored_point_ms);
+  to.set_restore_done_bytes(from.restore_done_bytes);
+  to.set_restore_total_bytes(from.restore_total_bytes);
+  to.set_restore_problem(from.restore_problem);
+  for (const auto& [ours, on_wire] : kRestoreStages) {
+    if (ours == from.restore_stage) to.set_restore_stage(on_wire);
+  }
+}
+metadata::RecoveryReport read(const v1::RecoveryReport& from) {
+  metadata::RecoveryReport to{.is_backup_enabled = from.backup_enabled(),
+                              .backup_id = from.backup_id(),
+                              .first_ms = from.first_ms(),
+                              .last_ms = from.last_ms(),
+                              .point_age_max_ms = from.point_age_max_ms(),
+                              .backup_problem = from.backup_problem(),
+                              .restore_stage = RestoreStage::downloading,
+                              .restored_backup_id = from.restored_backup_id(),
+                              .restored_point_ms = from.restored_point_ms(),
+                              .restore_done_bytes = from.restore_done_bytes(),
+                              .restore_total_bytes = from.restore_total_bytes(),
+                              .restore_problem = from.restore_problem()};
+  for (const auto& [ours, on_wire] : kRestoreStages) {
+    if (on_wire == from.restore_stage()) to.restore_stage = ours;
+  }
+  return to;
+}
+
 void fill(v1::BrokerReport& to, const metadata::BrokerReport& from) {
   to.set_id(from.id.value());
   to.set_epoch(from.epoch);
@@ -458,6 +502,7 @@ void encode(const metadata::ClusterReport& from, v1::ClusterReport& to) {
   to.set_replicas_being_added(from.replicas_being_added);
   for (const metadata::BrokerReport& broker : from.brokers) fill(*to.add_brokers(), broker);
   if (from.balancer) fill(*to.mutable_balancer(), *from.balancer);
+  if (from.recovery) fill(*to.mutable_recovery(), *from.recovery);
   for (const metadata::VoterReport& voter : from.voters) {
     v1::VoterReport& item = *to.add_voters();
     item.set_id(voter.id.value());
@@ -482,6 +527,7 @@ Result<metadata::ClusterReport> decode(const v1::ClusterReport& from) {
     to.brokers.push_back(std::move(broker));
   }
   if (from.has_balancer()) to.balancer = read(from.balancer());
+  if (from.has_recovery()) to.recovery = read(from.recovery());
   for (const v1::VoterReport& item : from.voters()) to.voters.push_back({BrokerId{item.id()}, item.live()});
   return to;
 }

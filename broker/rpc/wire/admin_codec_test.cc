@@ -263,5 +263,17 @@ TEST(AdminCodec, what_a_broker_knows_itself_is_told_whole) {
   EXPECT_EQ(sent<v1::BrokerSelf>(*read).SerializeAsString(), wire.SerializeAsString());
 }
 
+TEST(AdminCodec, the_state_of_backup_and_restore_arrives_unless_the_broker_has_none) {
+  using Stage = metadata::RecoveryReport::Stage;
+  metadata::ClusterReport report;
+  EXPECT_FALSE(read_back<v1::ClusterReport>(report).recovery);
+  for (const Stage stage :
+       {Stage::none, Stage::selecting, Stage::creating, Stage::downloading, Stage::copying, Stage::holding}) {
+    report.recovery =
+        metadata::RecoveryReport{true, "own", kNoTimestamp, 2, 3, "\xff", stage, "source", 4, 5, 6, "why"};
+    EXPECT_EQ(read_back<v1::ClusterReport>(report).recovery, report.recovery);
+  }
+}
+
 }  // namespace
 }  // namespace millrace::rpc
