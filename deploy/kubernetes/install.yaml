@@ -56,6 +56,7 @@ spec:
             x-kubernetes-validations:
             - rule: "self.replicas <= 1 || self.listeners.all(l, !has(l.advertised) || !has(l.advertised.host) || l.advertised.host.contains('{id') || (has(l.advertised.port) ? type(l.advertised.port) == string && l.advertised.port.contains('{id') : l.type == 'nodeport'))"
               message: "listeners: advertised.host gives all brokers one address, but clients must reach each broker: add {id}, which stands for the broker's id"
+            - {rule: "!has(self.restoreFrom) || has(self.objectStorage)", message: "restoreFrom needs objectStorage with the bucket and prefix of the backup"}
             properties:
               replicas: {type: integer, format: int32, minimum: 1, maximum: 1000, default: 1, description: "Number of brokers. The operator runs at most 100 brokers in a cluster."}
               version: {type: string, default: "", description: "Version of Millrace that the brokers run. Leave it empty, because the operator rejects any version other than its own."}
@@ -302,6 +303,23 @@ spec:
                           name: {type: string, minLength: 1, maxLength: 253, description: "Name of the Secret."}
                       roleARN: {type: string, minLength: 1, maxLength: 2048, description: "ARN of the IAM role that the brokers assume. The role must trust the service account `CLUSTER-kafka` with the audience `sts.amazonaws.com`."}
                       stsEndpoint: {type: string, minLength: 1, maxLength: 300, description: "URL of the security token service. Defaults to the one of AWS in `region`, unless `endpoint` names another store."}
+                  backup:
+                    description: "Continuous backup of all topics, committed offsets, users, ACLs and quotas to the bucket. The backup is named `NAMESPACE/NAME` after the cluster, and stays in the bucket when the cluster is deleted. The condition `BackupReady` shows whether it is up to date."
+                    type: object
+                    default: {enabled: true, retentionHours: 24}
+                    properties:
+                      enabled: {type: boolean, default: true, description: "Whether the brokers write restore points. If you disable the backup, they delete it once its last restore point is older than `retentionHours`."}
+                      retentionHours: {type: integer, format: int32, minimum: 1, maximum: 87600, default: 24, description: "Number of hours for which restore points are kept, with all records that they contain."}
+              restoreFrom:
+                description: "Backup from which a new cluster restores itself. `objectStorage` must have the same `bucket` and `prefix` as in the original cluster. You can correct this field until a restore point has been selected. After that, and on a cluster that already has data, changing or removing it has no effect and restarts no broker."
+                type: object
+                x-kubernetes-validations:
+                - {rule: "has(self.cluster) != has(self.backupId)", message: "set either cluster or backupId"}
+                properties:
+                  cluster: {type: string, maxLength: 104, pattern: '^([a-z0-9][-a-z0-9]*/)?[a-z][-a-z0-9]*$', description: "KafkaCluster that wrote the backup, as `NAME` in this namespace or as `NAMESPACE/NAME`. It does not have to exist any more. If several clusters have had this name, the newest matching restore point of all their backups is used."}
+                  backupId: {type: string, maxLength: 22, pattern: '^[-_A-Za-z0-9]{22}$', description: "ID of the backup, as shown by `status.backup.id` and `millrace backup list`."}
+                  time: {type: string, format: date-time, maxLength: 40, description: "Selects the newest restore point that is not after this time, such as `2026-12-24T07:00:00Z`. Defaults to the newest of all."}
+                  allowInconsistent: {type: boolean, default: false, description: "Whether the restore may use a point that lacks recent records of some partitions, and can therefore contain partial transactions."}
               metrics:
                 description: "Settings for the brokers' Prometheus metrics."
                 type: object
@@ -427,7 +445,7 @@ spec:
             properties:
               observedGeneration: {type: integer, format: int64, description: "The `metadata.generation` that this status describes. It is -1 until the operator has seen the resource."}
               conditions:
-                description: "Conditions of the cluster. Each has the following meaning when it is true.\n- `Ready`: All brokers are ready, and all partitions can be read and written.\n- `Available`: All partitions are serving clients, although a broker may be restarting.\n- `Progressing`: The operator is making a change, or replicas are catching up.\n- `Reconciling`: The cluster does not match its spec yet.\n- `Stalled`: The cluster cannot reach its spec until you intervene.\n- `Warning`: Something needs attention, but does not block the operator.\n- `ObjectStorageReady`: All running brokers can use the bucket, and none reports a problem with tiered records. It is present only with `spec.objectStorage`.\n- `UpdateAvailable`: The operator was upgraded, and a rolling restart would update the broker pods."
+                description: "Conditions of the cluster. Each has the following meaning when it is true.\n- `Ready`: All brokers are ready, and all partitions can be read and written.\n- `Available`: All partitions are serving clients, although a broker may be restarting.\n- `Progressing`: The operator is making a change, or replicas are catching up.\n- `Reconciling`: The cluster does not match its spec yet.\n- `Stalled`: The cluster cannot reach its spec until you intervene.\n- `Warning`: Something needs attention, but does not block the operator.\n- `ObjectStorageReady`: All running brokers can use the bucket, and none reports a problem with tiered records. It is present only with `spec.objectStorage`.\n- `BackupReady`: The backup has a recent restore point, or the cluster has no topics yet. It is present only if `spec.objectStorage.backup` is enabled.\n- `UpdateAvailable`: The operator was upgraded, and a rolling restart would update the broker pods."
                 type: array
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]
@@ -454,6 +472,22 @@ spec:
                 properties:
                   location: {type: string, description: "Bucket and prefix, such as `s3://my-bucket/kafka/orders`."}
                   sinceGeneration: {type: integer, format: int64, description: "The `metadata.generation` at which the operator recorded the location."}
+              backup:
+                description: "The cluster's own backup. The times can lag behind by about a minute; `millrace backup list` shows the current ones."
+                type: object
+                properties:
+                  id: {type: string, description: "ID of the backup."}
+                  firstRecoverableTime: {type: string, format: date-time, description: "Time of the oldest consistent restore point."}
+                  lastRecoverableTime: {type: string, format: date-time, description: "Time of the newest consistent restore point."}
+              restore:
+                description: "The restore that has created this cluster."
+                type: object
+                properties:
+                  stage: {type: string, description: "Stage of the restore.\n- `Pending`: The brokers have not reported yet.\n- `Selecting`: The brokers look for the restore point.\n- `Creating`: Topics and settings are being created.\n- `Downloading`: Leaders fetch the records that must be on their disks.\n- `Copying`: Clients are served, while tiered records are copied within the bucket.\n- `Holding`: All records are restored, but `retention.ms` is still suspended.\n- `Completed`: Retention applies again."}
+                  backupId: {type: string, description: "ID of the backup that was selected."}
+                  pointTime: {type: string, format: date-time, description: "Time of the restore point that was selected."}
+                  percent: {type: integer, format: int32, description: "Progress of the stage `Downloading` or `Copying`, in steps of 5 percent."}
+                  problem: {type: string, description: "Why the restore is not advancing. The brokers keep retrying."}
               listeners:
                 description: "Bootstrap addresses of each listener."
                 type: array
@@ -809,6 +843,7 @@ rules:
   - {apiGroups: [millrace.dev], resources: [kafkausers], verbs: [get, list, watch, update]}
   - {apiGroups: [millrace.dev], resources: [kafkausers/status], verbs: [update]}
   - {apiGroups: [""], resources: [secrets], verbs: [get, create, patch, delete]}
+  - {apiGroups: [""], resources: [namespaces], verbs: [get]}
   - {apiGroups: [apps], resources: [statefulsets], verbs: [get, list, watch, create, patch, delete]}
   - {apiGroups: [""], resources: [pods], verbs: [get, list, watch, patch, delete]}
   - {apiGroups: [""], resources: [pods/eviction], verbs: [create]}

@@ -152,6 +152,7 @@ struct KafkaClusterSpec {
   std::string image;
   Storage storage;
   std::optional<ObjectStorage> object_storage;
+  std::optional<RestoreFrom> restore_from;
   std::vector<ListenerSpec> listeners;
   Config config;
   std::optional<Resources> resources;
@@ -173,9 +174,10 @@ struct KafkaClusterSpec {
 };
 template <class Visitor, SameBut<KafkaClusterSpec> S>
 void visit_fields(Visitor& visit, S& spec) {
-  auto& [replicas, version, image, storage, object_storage, listeners, config, resources, rack, autoscaling, balancing,
-         metrics, pod_monitor, pod_disruption_budget, network_policy, maintenance_windows, topic_namespaces,
-         user_namespaces, namespace_prefixes, authorization, certificates, broker_tls, merged_over] = spec;
+  auto& [replicas, version, image, storage, object_storage, restore_from, listeners, config, resources, rack,
+         autoscaling, balancing, metrics, pod_monitor, pod_disruption_budget, network_policy, maintenance_windows,
+         topic_namespaces, user_namespaces, namespace_prefixes, authorization, certificates, broker_tls, merged_over] =
+      spec;
   visit("replicas", replicas), visit("version", version), visit("image", image), visit("storage", storage);
   visit("listeners", listeners), visit("config", config), visit("resources", resources), visit("rack", rack);
   visit("autoscaling", autoscaling), visit("metrics", metrics), visit("topicNamespaces", topic_namespaces);
@@ -184,6 +186,7 @@ void visit_fields(Visitor& visit, S& spec) {
   visit("userNamespaces", user_namespaces), visit("namespacePrefixes", namespace_prefixes);
   visit("authorization", authorization), visit("balancing", balancing), visit("objectStorage", object_storage);
   visit("certificates", certificates), visit("brokerTls", broker_tls), visit("template", merged_over);
+  visit("restoreFrom", restore_from);
 }
 
 struct KafkaCluster : KafkaClusterSpec {

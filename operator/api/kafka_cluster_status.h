@@ -127,6 +127,31 @@ void visit_fields(Visitor& visit, S& storage) {
   visit("location", location), visit("sinceGeneration", since_generation);
 }
 
+struct BackupStatus {
+  std::string id;
+  std::optional<std::string> first_time;
+  std::optional<std::string> last_time;
+};
+template <class Visitor, SameBut<BackupStatus> S>
+void visit_fields(Visitor& visit, S& backup) {
+  auto& [id, first_time, last_time] = backup;
+  visit("id", id), visit("firstRecoverableTime", first_time), visit("lastRecoverableTime", last_time);
+}
+
+struct RestoreStatus {
+  std::string stage;
+  std::optional<std::string> backup_id;
+  std::optional<std::string> point_time;
+  std::optional<int32_t> percent;
+  std::optional<std::string> problem;
+};
+template <class Visitor, SameBut<RestoreStatus> S>
+void visit_fields(Visitor& visit, S& restore) {
+  auto& [stage, backup_id, point_time, percent, problem] = restore;
+  visit("stage", stage), visit("backupId", backup_id), visit("pointTime", point_time);
+  visit("percent", percent), visit("problem", problem);
+}
+
 struct KafkaClusterStatus {
   std::optional<int64_t> observed_generation;
   std::vector<Condition> conditions;
@@ -144,21 +169,29 @@ struct KafkaClusterStatus {
   std::optional<LoadStatus> load;
   std::optional<std::string> checked_at;
   std::optional<ObjectStorageStatus> object_storage;
+  std::optional<BackupStatus> backup;
+  std::optional<RestoreStatus> restore;
 };
 template <class Visitor, SameBut<KafkaClusterStatus> S>
 void visit_fields(Visitor& visit, S& status) {
   auto& [generation, conditions, replicas, ready, brokers_ready, selector, cluster_id, version, listeners, brokers,
-         rollout, autoscaling, balancing, load, checked_at, object_storage] = status;
+         rollout, autoscaling, balancing, load, checked_at, object_storage, backup, restore] = status;
   visit("observedGeneration", generation), visit("conditions", conditions), visit("replicas", replicas);
   visit("readyReplicas", ready), visit("brokersReady", brokers_ready), visit("selector", selector);
   visit("clusterId", cluster_id);
   visit("version", version), visit("listeners", listeners), visit("brokers", brokers), visit("rollout", rollout);
   visit("autoscaling", autoscaling), visit("balancing", balancing), visit("load", load), visit("checkedAt", checked_at);
-  visit("objectStorage", object_storage);
+  visit("objectStorage", object_storage), visit("backup", backup), visit("restore", restore);
 }
 
 kube::Json to_json(const KafkaClusterStatus& status);
 kube::Json to_json(const LoadStatus& load);
 kube::Json to_json(const Condition& condition);
+kube::Json to_json(const BackupStatus& backup);
+kube::Json to_json(const RestoreStatus& restore);
+
+// These parts of the status of a KafkaCluster, if it has them.
+std::optional<BackupStatus> backup_status_of(const kube::Object& cluster);
+std::optional<RestoreStatus> restore_status_of(const kube::Object& cluster);
 
 }  // namespace millrace::api

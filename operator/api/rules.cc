@@ -8,6 +8,7 @@
 #include "operator/api/listener_rules.h"
 #include "operator/api/typed.h"
 #include "operator/kube/kinds.h"
+#include "operator/kube/time.h"
 
 namespace millrace::api {
 
@@ -45,6 +46,15 @@ void check_object_storage(const ObjectStorage& storage, std::vector<Problem>& pr
   }
   if (!credentials.sts_endpoint.empty() && credentials.type != kFromWebIdentity) {
     problems.push_back({at + "/credentials", "stsEndpoint needs type web-identity"});
+  }
+}
+
+void check_restore(const RestoreFrom& source, bool has_bucket, std::vector<Problem>& problems) {
+  const std::string at = "/spec/restoreFrom";
+  if (!has_bucket) problems.push_back({at, "restoreFrom needs objectStorage with the bucket and prefix of the backup"});
+  if (source.cluster.empty() == source.backup_id.empty()) problems.push_back({at, "set either cluster or backupId"});
+  if (source.time && kube::time_of(*source.time).value_or(-1) < 0) {
+    problems.push_back({at + "/time", "must be a time since 1970, such as 2026-12-24T07:00:00Z"});
   }
 }
 
@@ -94,6 +104,7 @@ void check_cluster(const kube::Object& after, const kube::Object* before, std::v
   read_spec(after.json()["spec"], spec);
   for (Problem& problem : listener_problems(after.name(), spec)) problems.push_back(std::move(problem));
   if (spec.object_storage) check_object_storage(*spec.object_storage, problems);
+  if (spec.restore_from) check_restore(*spec.restore_from, spec.object_storage.has_value(), problems);
 }
 
 void check_topic(const kube::Object& after, const kube::Object* before, std::vector<Problem>& problems) {

@@ -113,6 +113,18 @@ void read_members(const Json& spec, Spec& into) {
   visit_fields(reader, into);
 }
 
+template <class Part>
+std::optional<Part> status_part(const kube::Object& object, const char* name) {
+  if (!object.has({"status", name})) return std::nullopt;
+  Part part;
+  try {
+    read_members(object.json()["status"][name], part);
+  } catch (const Json::type_error&) {  // unlike the specification, the status has not been validated
+    return std::nullopt;
+  }
+  return part;
+}
+
 }  // namespace
 
 void read_spec(const Json& spec, KafkaClusterSpec& into) { read_members(spec, into); }
@@ -123,5 +135,14 @@ Json to_json(const KafkaTopicStatus& status) { return written(status); }
 Json to_json(const KafkaUserStatus& status) { return written(status); }
 Json to_json(const LoadStatus& load) { return written(load); }
 Json to_json(const Condition& condition) { return written(condition); }
+Json to_json(const BackupStatus& backup) { return written(backup); }
+Json to_json(const RestoreStatus& restore) { return written(restore); }
+
+std::optional<BackupStatus> backup_status_of(const kube::Object& cluster) {
+  return status_part<BackupStatus>(cluster, "backup");
+}
+std::optional<RestoreStatus> restore_status_of(const kube::Object& cluster) {
+  return status_part<RestoreStatus>(cluster, "restore");
+}
 
 }  // namespace millrace::api

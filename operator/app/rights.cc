@@ -18,6 +18,8 @@ const std::vector<Right>& rights() {
       {"millrace.dev", "kafkausers/status", {"update"}, false, true},
       // With the admission plug-in OwnerReferencesPermissionEnforcement, a change of owners needs `delete`.
       {"", "secrets", {"get", "create", "patch", "delete"}, false, true},
+      // A Role can grant this for its own namespace.
+      {"", "namespaces", {"get"}, false, true},
       {"apps", "statefulsets", {"get", "list", "watch", "create", "patch", "delete"}},
       {"", "pods", {"get", "list", "watch", "patch", "delete"}},
       {"", "pods/eviction", {"create"}},

@@ -6,6 +6,7 @@
 #include "operator/api/kafka_cluster.h"
 #include "operator/controller/observe.h"
 #include "operator/desired/names.h"
+#include "operator/plan/cluster/cluster_restore.h"
 
 namespace millrace::controller {
 
@@ -68,6 +69,8 @@ Result<ClusterView> ClusterViews::read(const kube::ObjectKey& key) {
   view.bootstrap = bootstrap_of(*cluster, pods);
   if (view.bootstrap.empty()) {
     view.trouble = "no broker is ready yet";
+  } else if (plan::awaits_restore(*cluster)) {
+    view.trouble = "it is being restored from a backup";
   } else {
     view.state = plan::ClusterState::reachable;
   }

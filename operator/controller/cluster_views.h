@@ -16,7 +16,7 @@ namespace millrace::controller {
 
 // What topics need to know about their cluster.
 struct ClusterView {
-  plan::ClusterState state = plan::ClusterState::absent;  // reachable: at least one broker is ready
+  plan::ClusterState state = plan::ClusterState::absent;  // reachable: a broker is ready, and no restore is due
   std::string trouble;                                    // why the cluster is unreachable
   int32_t brokers = 0;                                    // spec.replicas
   int32_t ready_brokers = 0;

@@ -42,6 +42,7 @@ std::string all_but_status(const kube::Object& cluster) {
 std::string what_matters_to_topics(const kube::Object& cluster) {
   std::string result = cluster.uid() + " " + std::to_string(cluster.generation()) + (cluster.is_deleting() ? " x" : "");
   result += cluster.annotation(desired::kPaused);
+  result += cluster.text_at({"status", "restore", "stage"});
   if (!cluster.has({"status"})) return result;
   const kube::Json& status = cluster.json()["status"];
   if (status.contains("listeners")) result += status["listeners"].dump();

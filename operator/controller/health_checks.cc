@@ -7,6 +7,7 @@
 #include "operator/controller/observe.h"
 #include "operator/controller/status.h"
 #include "operator/kube/time.h"
+#include "operator/plan/cluster/cluster_backup.h"
 #include "operator/plan/cluster/cluster_balancing.h"
 #include "operator/plan/cluster/cluster_health.h"
 #include "operator/plan/cluster/cluster_object_storage.h"
@@ -102,10 +103,11 @@ HealthChecks::Found HealthChecks::check(const kube::ObjectKey& key) {
   const std::vector<plan::Condition> corrected =
       observed ? corrections(newest, *observed) : std::vector<plan::Condition>();
   const bool is_at_rest = field_of(newest, plan::kProgressing, "reason") == "UpToDate";
-  const bool has_news = !corrected.empty() || (observed && is_at_rest &&
-                                               (plan::has_lagging_replicas(observed->kafka) ||
-                                                plan::has_balancing_news(newest, observed->kafka) ||
-                                                plan::has_object_storage_news(*cluster, *observed)));
+  const bool has_news =
+      !corrected.empty() ||
+      (observed && is_at_rest &&
+       (plan::has_lagging_replicas(observed->kafka) || plan::has_balancing_news(newest, observed->kafka) ||
+        plan::has_backup_news(*cluster, observed->kafka) || plan::has_object_storage_news(*cluster, *observed)));
   const std::optional<api::LoadStatus> load = observed ? plan::load_status(*cluster, observed->kafka) : std::nullopt;
   const TimePoint now = clock_.now();
   if (!corrected.empty() || differs_much(newest, load) || !known.renewed || now - *known.renewed >= kRenewal) {

@@ -228,6 +228,12 @@ TEST(LocalEffect, every_field_of_the_schema_does_something_is_refused_or_is_name
       {"/objectStorage/credentials/secretRef/name", "a", "refused effect"},
       {"/objectStorage/credentials/roleARN", "a", "refused effect"},
       {"/objectStorage/credentials/stsEndpoint", "https://example.com", "refused effect"},
+      {"/objectStorage/backup/enabled", false, "effect"},
+      {"/objectStorage/backup/retentionHours", 2, "effect"},
+      {"/restoreFrom/cluster", "other", "effect"},
+      {"/restoreFrom/backupId", "AAAAAAAAAAAAAAAAAAAAAg", "effect"},
+      {"/restoreFrom/time", "2026-12-24T07:00:00Z", "effect"},
+      {"/restoreFrom/allowInconsistent", true, "effect"},
       {"/metrics/strimziCompatible", true, "effect"},
       {"/podMonitor/enabled", false, "named"},
       {"/podMonitor/labels", {{"a", "b"}}, "named"},
@@ -244,6 +250,8 @@ TEST(LocalEffect, every_field_of_the_schema_does_something_is_refused_or_is_name
   };
   std::vector<std::string> leaves;
   leaves_of((*api::schema_of("KafkaCluster"))["properties"]["spec"], "", leaves);
+  Json restored = with_bucket;
+  restored["restoreFrom"]["cluster"] = "orders";
   std::vector<std::string> tried;
   for (const auto& one : cases) {
     const std::string field(one.field);
@@ -251,10 +259,12 @@ TEST(LocalEffect, every_field_of_the_schema_does_something_is_refused_or_is_name
     const Json& without = field.starts_with("/storage/") && field != "/storage/type" ? claims
                           : field.ends_with("nodeAddress")                           ? on_nodes
                           : field.starts_with("/objectStorage/")                     ? with_bucket
+                          : field.starts_with("/restoreFrom/")                       ? restored
                           : is_outside                                               ? outside
                                                                                      : base;
     Json with = without;
     with[Pointer(field)] = one.value;
+    if (field == "/restoreFrom/backupId") with["restoreFrom"].erase("cluster");
     if (field == "/storage/type") with["storage"]["size"] = "1Gi";
     if (field.starts_with("/maintenanceWindows")) {  // the schema requires both
       with["maintenanceWindows"][0].emplace("start", "02:00");

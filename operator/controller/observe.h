@@ -64,6 +64,9 @@ Result<plan::TopicObserved> observe_topic(kube::Client& kube, TopicIndex& index,
 // all objects, and want to keep their topics and users. False if there is no definition, as without Kubernetes, or if
 // the operator may not read it.
 Result<bool> is_kind_going(kube::Client& kube, const std::string& name);
+// True if the cluster or its namespace is being deleted. Kubernetes empties a namespace in any order, and topics and
+// users that went before their brokers would be missing from the last restore point.
+Result<bool> is_cluster_going(kube::Client& kube, const kube::ObjectKey& cluster);
 
 plan::TopicFacts topic_facts(const admin::TopicDescription& topic, admin::Config config);
 // The current replicas of `topic`, and the brokers that can take replicas: those with ids below `brokers`, because the

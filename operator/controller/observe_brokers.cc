@@ -219,7 +219,9 @@ plan::KafkaFacts kafka_facts(KafkaClients& clients, const api::KafkaCluster& clu
                          .leaderless = state->leaderless,
                          .under_min_isr = state->under_min_isr,
                          .replicas_being_added = state->replicas_being_added,
-                         .balancer = state->balancer};
+                         .balancer = state->balancer,
+                         .recovery = state->recovery,
+                         .now_ms = state->now_ms};
   for (const metadata::VoterReport& voter : state->voters) {
     facts.voters.push_back(voter.id.value());
     if (!voter.live) facts.silent_voters.push_back(voter.id.value());

@@ -70,8 +70,8 @@ Result<std::string> presumed_owner(kube::Client& kube, TopicIndex& index, const 
 }
 
 // Another object that describes the same topic and is not being deleted, even one that may not manage it: somebody may
-// be moving the KafkaTopic to that namespace. Without one the topic is deleted, which is
-// final. The event of a new object may still be on its way, so this lists all objects again: once for many deletions.
+// be moving the KafkaTopic to that namespace. Without one the topic is deleted.
+// The event of a new object may still be on its way, so this lists all objects again: once for many deletions.
 Result<std::string> heir_of(kube::Client& kube, TopicIndex& index, const TopicScope& scope,
                             const api::KafkaTopic& topic) {
   constexpr std::chrono::seconds kListKept{5};
@@ -85,14 +85,27 @@ Result<std::string> heir_of(kube::Client& kube, TopicIndex& index, const TopicSc
   return std::string();
 }
 
+// False if the object does not exist, or if the operator may not read it.
+Result<bool> is_seen_deleting(kube::Client& kube, const kube::ObjectKey& key) {
+  const Result<kube::Object> object = kube.get(key);
+  if (object) return object->is_deleting();
+  const bool is_known = object.error().code == Errc::not_found || object.error().code == Errc::permission_denied;
+  return is_known ? Result<bool>(false) : object.error();
+}
+
 }  // namespace
 
 Result<bool> is_kind_going(kube::Client& kube, const std::string& name) {
-  const Result<kube::Object> definition = kube.get({"CustomResourceDefinition", "", name});
-  if (definition) return definition->is_deleting();
-  const bool is_known =
-      definition.error().code == Errc::not_found || definition.error().code == Errc::permission_denied;
-  return is_known ? Result<bool>(false) : definition.error();
+  return is_seen_deleting(kube, {"CustomResourceDefinition", "", name});
+}
+
+Result<bool> is_cluster_going(kube::Client& kube, const kube::ObjectKey& cluster) {
+  TRY_ASSIGN(const bool is_name_space_going, is_seen_deleting(kube, {"Namespace", "", cluster.name_space}));
+  if (is_name_space_going) return true;
+  // The cached view may be outdated. This also fails if the operator's Role has already gone with the namespace.
+  const Result<kube::Object> object = kube.get(cluster);
+  if (object) return object->is_deleting();
+  return object.error().code == Errc::not_found ? Result<bool>(true) : object.error();
 }
 
 plan::TopicFacts topic_facts(const admin::TopicDescription& topic, admin::Config config) {
@@ -140,7 +153,7 @@ Result<plan::TopicObserved> observe_topic(kube::Client& kube, TopicIndex& index,
     TRY_ASSIGN(result.rival, older_rival(kube, index, scope, topic, topic.name_space));
     return result;
   };
-  if (kafka == nullptr) return without_brokers();
+  if (kafka == nullptr || cluster.state == plan::ClusterState::unreachable) return without_brokers();
   const auto unreachable = [&](const Error& error) {
     result.cluster = plan::ClusterState::unreachable;
     result.cluster_trouble = error.to_string();
@@ -173,6 +186,8 @@ Result<plan::TopicObserved> observe_topic(kube::Client& kube, TopicIndex& index,
   }
   if (*described && topic.is_deleting && topic.deletion_policy == api::DeletionPolicy::remove) {
     TRY_ASSIGN(result.is_kind_going, is_kind_going(kube, "kafkatopics.millrace.dev"));
+    TRY_ASSIGN(const bool is_going, is_cluster_going(kube, topic.cluster));
+    if (is_going) result.cluster = plan::ClusterState::deleting;
   }
   if (*described) result.topic = topic_facts(**described, std::move(config));
   if (*described && topic.is_deleting && plan::is_protected(topic)) {

@@ -15,6 +15,7 @@
 #include "operator/desired/keys.h"
 #include "operator/desired/names.h"
 #include "operator/desired/security.h"
+#include "operator/plan/cluster/cluster_restore.h"
 #include "operator/plan/cluster/cluster_security.h"
 #include "operator/plan/cluster_plan.h"
 #include "operator/plan/topics/topic_plan.h"
@@ -57,6 +58,14 @@ bool is_told(const kube::Object& cluster, const std::string& message) {
   const Json blocked = cluster.json().value("/status/rollout/blockedBy"_json_pointer, Json::array());
   return std::any_of(blocked.begin(), blocked.end(),
                      [&](const Json& one) { return one.value("message", "") == message; });
+}
+
+// A restore into another namespace brings users whose owners the cluster does not admit.
+plan::Note kept_users_note(const admin::OwnedUser& first) {
+  return {true, "RestoredUsersNotAdmitted",
+          "restored users such as " + first.name +
+              " belong to namespaces that spec.userNamespaces does not list, and will be removed when the restore is "
+              "completed. To keep them, create their KafkaUsers in the cluster's namespace, or list their namespaces"};
 }
 
 }  // namespace
@@ -155,12 +164,19 @@ Result<KeptKeys> Reconciler::choose_and_keep_keys(const api::KafkaCluster& clust
 }
 
 bool Reconciler::remove_users_in_time(const api::KafkaCluster& cluster, const plan::ClusterObserved& observed) {
-  std::string facts = cluster.uid + " " + std::to_string(cluster.generation);
+  std::string facts = cluster.uid + " " + std::to_string(cluster.generation) + " " +
+                      std::to_string(static_cast<int>(plan::restore_stage(observed.kafka)));
   if (defaults_.is_local || !observed.kafka.is_certain() || cluster.object.annotation(desired::kPaused) == "true" ||
       user_looks_.is_recent(cluster.object.key(), facts, clock_.now())) {
     return false;
   }
   const Result<LentKafka> kafka = client_of(clients_, cluster, observed.pods);
+  if (kafka && plan::restore_stage(observed.kafka) != plan::RestoreStage::none) {
+    const Result<std::vector<admin::OwnedUser>> kept = find_outside_users(**kafka, cluster);
+    if (kept && !kept->empty()) write_event(kube_, cluster.object, kept_users_note(kept->front()), clock_.wall_ms());
+    if (kept) user_looks_.note(cluster.object.key(), std::move(facts), clock_.now());
+    return false;
+  }
   const Result<bool> has_found = kafka ? remove_outside_users(**kafka, cluster) : kafka.error();
   if (!has_found) {
     kLog.warn("cannot remove the users of namespaces that are not admitted",

@@ -85,5 +85,27 @@ TEST_F(ReconcilerTest, a_manifest_cannot_set_the_owner_of_its_topic) {
   EXPECT_EQ(topic_state("t"), "InvalidSpec");
 }
 
+TEST_F(ReconcilerTest, a_topic_stays_in_a_cluster_whose_namespace_is_being_deleted) {
+  apply(cluster() + topic("t"));
+  settle();
+  terminate_name_space();
+  ASSERT_TRUE(store_->remove({"KafkaTopic", "default", "t"}, ""));
+  settle();
+  EXPECT_EQ(topic_state("t"), "gone");
+  EXPECT_TRUE(kafka_.topic("t"));
+}
+
+TEST_F(ReconcilerTest, no_namespace_takes_the_name_of_a_topic_before_the_restore_has_brought_it) {
+  apply(cluster());
+  settle();
+  apply(topic("t"));
+  for (const auto& [stage, expected] : {std::pair("Creating", "WaitingForCluster"), std::pair("Copying", "ready")}) {
+    set_restore_stage(stage);
+    restart_operator();
+    ASSERT_TRUE(reconciler_->reconcile({"KafkaTopic", "default", "t"}));
+    EXPECT_EQ(topic_state("t"), expected);
+  }
+}
+
 }  // namespace
 }  // namespace millrace::controller

@@ -78,6 +78,19 @@ class ReconcilerTest : public testing::Test {
            ", namespace: " + name_space + "}\nspec: {clusterRef: {name: orders, namespace: default}}\n---\n";
   }
 
+  // Marks the cluster's namespace as being deleted, and leaves its objects in place.
+  void terminate_name_space() {
+    ASSERT_TRUE(store_->create(kube::Object(Json::parse(
+        R"({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "default", "finalizers": ["a/b"]}})"))));
+    ASSERT_TRUE(store_->remove({"Namespace", "", "default"}, ""));
+  }
+  void set_restore_stage(const char* stage) {
+    const kube::Object object = all("KafkaCluster").at(0);
+    Json status = object.json()["status"];
+    status["restore"]["stage"] = stage;
+    ASSERT_TRUE(store_->update_status(object.with_status(status)));
+  }
+
   std::vector<kube::Object> all(std::string_view kind) { return *store_->list(kind, "", {}); }
 
   // Does the work of the StatefulSet controller, the kubelet and the brokers.

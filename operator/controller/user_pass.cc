@@ -11,6 +11,7 @@
 #include "operator/desired/keys.h"
 #include "operator/desired/names.h"
 #include "operator/kube/time.h"
+#include "operator/plan/cluster/cluster_restore.h"
 #include "operator/plan/cluster_plan.h"
 #include "operator/plan/users/user_plan.h"
 
@@ -28,6 +29,12 @@ constexpr size_t kPasswordLength = 32;
 // of the applications would no longer be the previous one.
 constexpr const char* kNextPassword = "next-password";
 
+bool admits_users_of(const api::KafkaCluster& cluster, const std::string& name_space) {
+  return name_space == cluster.name_space ||
+         std::any_of(cluster.user_namespaces.begin(), cluster.user_namespaces.end(),
+                     [&](const std::string& one) { return one == "*" || one == name_space; });
+}
+
 class UserPass {
  public:
   UserPass(const UserPassContext& context, api::KafkaUser user, const kube::Object& object)
@@ -44,6 +51,12 @@ class UserPass {
     refused_acls_ = plan::remove_refused_acls(cluster_, user_);
     const std::string refusal = plan::why_refused(user_, cluster_);
     if (user_.is_deleting || !refusal.empty()) return end(refusal);
+    // A user that precedes the restore could take the name from another namespace, and would not own its restored ACLs.
+    // Super users do not wait, so that somebody can log in to list the backups.
+    const std::vector<std::string>& supers = cluster_.authorization.super_users;
+    if (plan::awaits_restore(cluster_) && std::find(supers.begin(), supers.end(), user_.username) == supers.end()) {
+      return wait("ClusterRestoring", "KafkaCluster " + cluster_.name + " is being restored from a backup");
+    }
     if (!object_.has_finalizer(kUserFinalizer)) {
       TRY_ASSIGN(object_, kube_.update(object_.with_finalizer(kUserFinalizer)));
     }
@@ -75,6 +88,8 @@ class UserPass {
   // A user that the cluster no longer admits loses its access, too.
   Result<milliseconds> end(const std::string& refusal) {
     if (object_.has_finalizer(kUserFinalizer)) {
+      TRY_ASSIGN(const bool is_going, is_cluster_going(kube_, user_.cluster));
+      if (is_going && user_.is_deleting) return let_go();
       TRY_ASSIGN(const bool is_uninstalled, is_kind_going(kube_, "kafkausers.millrace.dev"));
       const bool stays = refusal.empty() && (is_uninstalled || user_.deletion_policy == api::DeletionPolicy::retain);
       const Result<admin::UserAnswer> done =
@@ -216,6 +231,7 @@ class UserPass {
     if (user_.name_space != cluster_.name_space && !owner.starts_with(user_.name_space + "/")) return false;
     if (is_released) return true;
     const size_t slash = owner.find('/');
+    if (!admits_users_of(cluster_, owner.substr(0, slash))) return true;  // as after a restore into another namespace
     const Result<kube::Object> object = kube_.get({"KafkaUser", owner.substr(0, slash), owner.substr(slash + 1)});
     if (!object) return object.error().code == Errc::not_found;
     const Result<api::KafkaUser> rival = api::KafkaUser::from(*object);
@@ -281,11 +297,15 @@ class UserPass {
 
 }  // namespace
 
-Result<bool> remove_outside_users(admin::Client& kafka, const api::KafkaCluster& cluster) {
+Result<std::vector<admin::OwnedUser>> find_outside_users(admin::Client& kafka, const api::KafkaCluster& cluster) {
+  if (admits_users_of(cluster, "*")) return std::vector<admin::OwnedUser>();
   std::vector<std::string> admitted = cluster.user_namespaces;
-  if (std::find(admitted.begin(), admitted.end(), "*") != admitted.end()) return false;
   admitted.push_back(cluster.name_space);
-  TRY_ASSIGN(const std::vector<admin::OwnedUser> users, kafka.describe_users_outside(admitted));
+  return kafka.describe_users_outside(admitted);
+}
+
+Result<bool> remove_outside_users(admin::Client& kafka, const api::KafkaCluster& cluster) {
+  TRY_ASSIGN(const std::vector<admin::OwnedUser> users, find_outside_users(kafka, cluster));
   for (const admin::OwnedUser& user : users) {
     TRY(kafka.put_user({.name = user.name, .owner = user.owner, .intent = Intent::remove}));
     kLog.info("removed a user whose namespace the cluster does not admit",

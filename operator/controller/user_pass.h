@@ -26,5 +26,7 @@ Result<std::chrono::milliseconds> reconcile_user(const UserPassContext& context,
 // Removes some of the users from namespaces that the cluster does not admit. Retained users have no KafkaUser whose
 // pass would do that. Returns whether it has found any; call it again then.
 Result<bool> remove_outside_users(admin::Client& kafka, const api::KafkaCluster& cluster);
+// The users that it would remove next.
+Result<std::vector<admin::OwnedUser>> find_outside_users(admin::Client& kafka, const api::KafkaCluster& cluster);
 
 }  // namespace millrace::controller

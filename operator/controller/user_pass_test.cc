@@ -190,5 +190,23 @@ TEST_F(UserPassTest, a_secret_of_another_owner_does_not_keep_refused_acls_alive)
   EXPECT_FALSE(kafka_.user("anna"));
 }
 
+TEST_F(UserPassTest, a_user_stays_in_a_cluster_whose_namespace_is_being_deleted) {
+  put("default");
+  pass("default");
+  terminate_name_space();
+  ASSERT_TRUE(store_->remove({"KafkaUser", "default", "anna"}, ""));
+  EXPECT_EQ(pass("default"), "gone");
+  EXPECT_TRUE(kafka_.user("anna"));
+}
+
+TEST_F(UserPassTest, only_super_users_do_not_wait_for_a_restore) {
+  set_restore_stage("Selecting");
+  put("default");
+  EXPECT_EQ(pass("default"), "ClusterRestoring");
+  admit("[shop], authorization: {enabled: true, superUsers: [anna]}");
+  set_restore_stage("Selecting");
+  EXPECT_EQ(pass("default"), "ready");
+}
+
 }  // namespace
 }  // namespace millrace::controller

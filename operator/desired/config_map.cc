@@ -9,6 +9,7 @@
 #include "operator/desired/metadata.h"
 #include "operator/desired/names.h"
 #include "operator/desired/quorum.h"
+#include "operator/desired/recovery.h"
 #include "operator/desired/security.h"
 
 namespace millrace::desired {
@@ -113,6 +114,7 @@ std::string broker_yaml(const api::KafkaCluster& cluster, const std::string& clu
 std::string data_yaml(const api::KafkaCluster& cluster, const Present& present) {
   Json properties{{"millrace.cluster.home", cluster.name_space + "/" + cluster.name}};
   if (!present.has_log.empty()) properties["millrace.metadata.log.create"] = "false";
+  for (const auto& [name, value] : restore_properties(cluster)) properties[name] = value;
   return api::to_yaml(properties);
 }
 
@@ -125,6 +127,9 @@ kube::Object config_map(const api::KafkaCluster& cluster, const std::string& clu
   if (!present.has_log.empty()) metadata["annotations"][std::string(kHasLog)] = present.has_log;
   if (const std::string from = cluster.object.annotation(kLogFrom); !from.empty()) {
     metadata["annotations"][std::string(kLogFrom)] = from;
+  }
+  if (const std::string revision = cluster.object.annotation(kRestoreRevision); !revision.empty()) {
+    metadata["annotations"][std::string(kRestoreRevision)] = revision;
   }
   if (!present.live_keys.empty()) {
     std::string keys;

@@ -7,6 +7,7 @@
 #include "operator/desired/metadata.h"
 #include "operator/desired/names.h"
 #include "operator/desired/quorum.h"
+#include "operator/desired/recovery.h"
 #include "operator/desired/security.h"
 
 namespace millrace::desired {
@@ -24,7 +25,7 @@ Json relevant(const kube::Object& cluster) {
   Json spec = api::with_defaults(cluster).json()["spec"];
   for (const char* member :
        {"replicas", "autoscaling", "balancing", "topicNamespaces", "podMonitor", "podDisruptionBudget", "networkPolicy",
-        "maintenanceWindows", "userNamespaces", "namespacePrefixes", "certificates", "brokerTls"})
+        "maintenanceWindows", "userNamespaces", "namespacePrefixes", "certificates", "brokerTls", "restoreFrom"})
     spec.erase(member);
   spec["storage"] = spec["storage"]["type"];
   if (spec.contains("template")) spec["template"].erase("service");
@@ -67,6 +68,9 @@ bool keep_what_was_made(const api::KafkaCluster& cluster, const std::string& clu
             {"restart", cluster.object.annotation(kRestart)}};
   if (const std::string log = cluster.object.annotation(kLogFrom); !log.empty()) from["log"] = log;
   if (const std::string stage = cluster.object.annotation(kBrokerTls); !stage.empty()) from["brokerTls"] = stage;
+  if (const std::string revision = cluster.object.annotation(kRestoreRevision); !revision.empty()) {
+    from["restore"] = revision;
+  }
   Json made{{kFrom, from}, {kTemplate, set["spec"]["template"]}, {kFile, config_map["data"][kFile]}};
   if (by_us) made[kKnowsData] = true;
   const Json before = present == nullptr ? Json() : Json::parse(present->annotation(kMadeAs), nullptr, false);

@@ -7,6 +7,7 @@
 #include "broker/objects/objects_config.h"
 #include "broker/objects/settings.h"
 #include "operator/desired/pod_parts.h"
+#include "operator/desired/recovery.h"
 
 namespace millrace::desired {
 namespace {
@@ -78,6 +79,7 @@ void add_object_storage(const api::KafkaCluster& cluster, kube::Json& pod) {
   if (!cluster.object_storage) return;
   const api::ObjectStorage& storage = *cluster.object_storage;
   for (const auto& [name, value] : bucket_properties(storage).value_or({})) set_property(name, literal(value), pod);
+  for (const auto& [name, value] : backup_properties(cluster)) set_property(name, value, pod);
   const std::string tier_new_topics(metadata::kTierNewTopics.name);
   if (!cluster.config.contains(tier_new_topics)) set_property(tier_new_topics, "true", pod);
   if (storage.ca_secret_ref) mount(secret_volume("millrace-s3-ca", *storage.ca_secret_ref), kBucketCaPath, pod);

@@ -6,6 +6,7 @@
 #include "operator/desired/names.h"
 #include "operator/desired/object_storage.h"
 #include "operator/desired/quorum.h"
+#include "operator/desired/recovery.h"
 #include "operator/desired/security.h"
 #include "operator/kube/text_hash.h"
 
@@ -187,6 +188,9 @@ Json pod_template(const api::KafkaCluster& cluster, const Defaults& defaults, co
   }
   if (const std::string from = cluster.object.annotation(kLogFrom); !from.empty()) {
     made["metadata"]["annotations"][std::string(kLogFrom)] = from;
+  }
+  if (const std::string revision = cluster.object.annotation(kRestoreRevision); !revision.empty()) {
+    made["metadata"]["annotations"][std::string(kRestoreRevision)] = revision;
   }
   made["metadata"]["annotations"][std::string(kTemplateHash)] =
       kube::text_hash(made.dump() + broker_yaml(cluster, cluster_id));

@@ -29,6 +29,7 @@ constexpr std::array kKinds{
     Kind{"Deployment", "apps/v1", "deployments", "deploy"},
     Kind{"HorizontalPodAutoscaler", "autoscaling/v2", "horizontalpodautoscalers", "hpa"},
     Kind{"Lease", "coordination.k8s.io/v1", "leases", ""},
+    Kind{"Namespace", "v1", "namespaces", "ns", Scope::cluster},
     Kind{"Node", "v1", "nodes", "no", Scope::cluster},
     Kind{"PersistentVolume", "v1", "persistentvolumes", "pv", Scope::cluster},
     Kind{"CustomResourceDefinition", "apiextensions.k8s.io/v1", "customresourcedefinitions", "crd", Scope::cluster},

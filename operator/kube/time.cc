@@ -47,6 +47,7 @@ std::string text_of(Timestamp wall_ms, const char* format) {
 }  // namespace
 
 std::string time_text(Timestamp wall_ms) { return text_of(wall_ms, "%04d-%02u-%02uT%02d:%02d:%02dZ"); }
+std::string milli_time_text(Timestamp wall_ms) { return text_of(wall_ms, "%04d-%02u-%02uT%02d:%02d:%02d.%03dZ"); }
 std::string micro_time_text(Timestamp wall_ms) { return text_of(wall_ms, "%04d-%02u-%02uT%02d:%02d:%02d.%03d000Z"); }
 
 std::optional<Timestamp> time_of(std::string_view text) {

@@ -4,7 +4,7 @@ operator_library(plan
     cluster_objects.cc cluster_plan.cc plan.cc replicas.cc standing.cc steps.cc
     cluster/cluster_addresses.cc cluster/cluster_advice.cc cluster/cluster_autoscaling.cc
     cluster/cluster_balancing.cc cluster/cluster_usage.cc cluster/cluster_health.cc cluster/cluster_live.cc
-    cluster/cluster_lost_node.cc cluster/cluster_object_storage.cc
+    cluster/cluster_lost_node.cc cluster/cluster_object_storage.cc cluster/cluster_backup.cc cluster/cluster_restore.cc
     cluster/cluster_offsets.cc cluster/cluster_ports.cc cluster/cluster_quorum.cc
     cluster/cluster_rebalance.cc cluster/cluster_restart.cc cluster/cluster_scale.cc cluster/cluster_security.cc
     cluster/cluster_status.cc cluster/ignored.cc cluster/maintenance.cc cluster/refusals.cc cluster/restart_group.cc
@@ -17,7 +17,7 @@ operator_library(plan
     cluster/cluster_addresses_test.cc cluster/cluster_autoscaling_test.cc cluster/cluster_balancing_test.cc cluster/cluster_health_test.cc
     cluster/cluster_live_test.cc cluster/cluster_lost_node_test.cc cluster/cluster_ports_test.cc
     cluster/cluster_restart_test.cc cluster/cluster_scale_test.cc cluster/cluster_security_test.cc
-    cluster/cluster_object_storage_test.cc cluster/maintenance_test.cc
+    cluster/cluster_object_storage_test.cc cluster/cluster_recovery_test.cc cluster/maintenance_test.cc
     topics/topic_plan_test.cc
     volumes/cluster_claims_test.cc volumes/cluster_data_test.cc volumes/cluster_growth_test.cc
     volumes/cluster_loss_test.cc volumes/cluster_offline_growth_test.cc volumes/cluster_storage_test.cc

@@ -8,10 +8,12 @@
 #include "operator/desired/keys.h"
 #include "operator/desired/names.h"
 #include "operator/desired/quorum.h"
+#include "operator/desired/recovery.h"
 #include "operator/desired/routes.h"
 #include "operator/kube/text_hash.h"
 #include "operator/plan/cluster/cluster_addresses.h"
 #include "operator/plan/cluster/cluster_autoscaling.h"
+#include "operator/plan/cluster/cluster_backup.h"
 #include "operator/plan/cluster/cluster_balancing.h"
 #include "operator/plan/cluster/cluster_health.h"
 #include "operator/plan/cluster/cluster_live.h"
@@ -20,6 +22,7 @@
 #include "operator/plan/cluster/cluster_offsets.h"
 #include "operator/plan/cluster/cluster_quorum.h"
 #include "operator/plan/cluster/cluster_restart.h"
+#include "operator/plan/cluster/cluster_restore.h"
 #include "operator/plan/cluster/cluster_scale.h"
 #include "operator/plan/cluster/cluster_security.h"
 #include "operator/plan/cluster/maintenance.h"
@@ -151,7 +154,7 @@ bool plan_brokers(const api::KafkaCluster& now, std::optional<int32_t> brokers, 
   if (brokers) plan_scale(*brokers, now, observed, defaults, plan);
   const bool all_ready = ready_count(observed.pods) == now.replicas;
   return !is_changing(plan) && !plan.ask && plan.blocked_by.empty() && all_ready && brokers == now.replicas &&
-         !is_outdated(observed, hash);
+         !is_outdated(observed, hash) && !unavailable_for_restore(observed.kafka);
 }
 
 // The cluster's own budget is for drains. While it refuses all evictions, a restart with a permit passes it, because
@@ -269,6 +272,7 @@ api::KafkaCluster followed(const api::KafkaCluster& cluster, const ClusterObserv
   }
   remember(desired::kDefaults, defaults_of(cluster, observed));
   remember(desired::kLogFrom, log_from(result, observed));
+  remember(desired::kRestoreRevision, followed_restore_revision(cluster, observed));
   result.storage.size = volume_size(result, observed);
   follow_security(observed, result);
   return result;
@@ -337,7 +341,7 @@ Plan plan_cluster(const api::KafkaCluster& given, const ClusterObserved& observe
   const std::string hash = desired::template_hash_of(stateful_set_of(wanted));
   plan_objects(cluster, with_services_for(wanted_brokers, wanted, now, observed, defaults), observed, plan);
   const std::optional<int32_t> brokers = brokers_wanted(cluster, now, observed, plan);
-  if (defaults.is_local) now.maintenance_windows.clear();
+  if (defaults.is_local || restore_stage(observed.kafka) == RestoreStage::selecting) now.maintenance_windows.clear();
   const PostponedRestarts postponed(now, hash, observed);
   const ClusterObserved& seen = postponed.seen_as();
   const bool is_settled = plan_brokers(now, brokers, hash, seen, defaults, plan);
@@ -388,6 +392,8 @@ Plan plan_cluster(const api::KafkaCluster& given, const ClusterObserved& observe
   postponed.tell(plan, plan.conditions.back());
   tell_of_replicas(observed.kafka, plan, plan.conditions.back());
   tell_of_object_storage(cluster, hash, observed, plan);
+  tell_of_restore(now, observed.kafka, plan);
+  tell_of_backup(cluster, observed.kafka, plan);
   warn_of_secrets_and_routes(cluster, observed, plan);
   warn_of_ignored(cluster, defaults, plan);
   if (!defaults.is_local) warn_of_unfitness(cluster, observed, plan);

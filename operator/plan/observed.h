@@ -90,6 +90,8 @@ struct KafkaFacts {
   // The size of each broker's partitions. It has only the brokers that were asked for it and answered.
   std::map<BrokerId, uint64_t> log_bytes{};
   std::optional<metadata::BalancerReport> balancer{};  // none: the controller is of an older release, or there is none
+  std::optional<metadata::RecoveryReport> recovery{};  // likewise
+  Timestamp now_ms = 0;                                // on the clock of the broker that answered
 
   // is_certain(): whether the facts come from the controller. trouble(): the reason if they do not.
   bool is_certain() const { return is_reachable && no_controller.empty(); }

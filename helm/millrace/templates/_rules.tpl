@@ -9,6 +9,7 @@
 - {apiGroups: [millrace.dev], resources: [kafkausers], verbs: [get, list, watch, update]}
 - {apiGroups: [millrace.dev], resources: [kafkausers/status], verbs: [update]}
 - {apiGroups: [""], resources: [secrets], verbs: [get, create, patch, delete]}
+- {apiGroups: [""], resources: [namespaces], verbs: [get]}
 - {apiGroups: [apps], resources: [statefulsets], verbs: [get, list, watch, create, patch, delete]}
 - {apiGroups: [""], resources: [pods], verbs: [get, list, watch, patch, delete]}
 - {apiGroups: [""], resources: [pods/eviction], verbs: [create]}

@@ -5,6 +5,7 @@
 #include "broker/base/strong_id.h"
 #include "operator/desired/names.h"
 #include "operator/plan/cluster/cluster_quorum.h"
+#include "operator/plan/cluster/cluster_restore.h"
 #include "operator/plan/cluster/cluster_scale.h"
 #include "operator/plan/cluster_data.h"
 #include "operator/plan/cluster_plan.h"
@@ -40,6 +41,7 @@ Condition availability(const ClusterObserved& observed) {
   if (ready_count(observed.pods) == 0) return {type, ConditionStatus::no, "NoBrokerReady", ""};
   if (!kafka.is_reachable) return {type, ConditionStatus::unknown, "KafkaUnreachable", kafka.error};
   if (!kafka.is_certain()) return {type, ConditionStatus::unknown, "NoController", kafka.no_controller};
+  if (std::optional<Condition> restoring = unavailable_for_restore(kafka)) return std::move(*restoring);
   const std::string of_all = " of " + std::to_string(kafka.partitions) + " partitions ";
   if (kafka.leaderless > 0) {
     return {type, ConditionStatus::no, "PartitionsWithoutLeader",

@@ -6,6 +6,7 @@
 #include "broker/base/strings.h"
 #include "broker/objects/objects_config.h"
 #include "operator/desired/object_storage.h"
+#include "operator/desired/recovery.h"
 
 namespace millrace::plan {
 namespace {
@@ -87,6 +88,10 @@ void add_object_storage_faults(const api::KafkaCluster& cluster, const desired::
                                std::vector<SpecFault>& faults) {
   add_location_fault(cluster, faults);
   for (const auto& [name, value] : cluster.config) {
+    if (const std::string field = desired::recovery_field_of(name); !field.empty()) {
+      faults.push_back(
+          {"NotSupported", ("spec.config sets " + name).append(": use ").append(field).append(" instead")});
+    }
     // Manifests that were written for Apache Kafka may turn tiered storage off.
     const bool is_off =
         !cluster.object_storage && name == objects::kEnable.name && !equal_ignoring_case(trim(value), "true");

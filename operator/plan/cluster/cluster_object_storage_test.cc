@@ -9,6 +9,7 @@ class ObjectStorageStatus : public ClusterPlanTest {
  protected:
   ObjectStorageStatus() {
     spec()["objectStorage"] = {{"bucket", "kafka"}, {"region", "r"}, {"credentials", {{"type", "pod-identity"}}}};
+    spec()["objectStorage"]["backup"]["enabled"] = false;
     have_brokers(3);
     settle();
   }

@@ -5,6 +5,7 @@
 #include <charconv>
 
 #include "operator/desired/metadata.h"
+#include "operator/plan/cluster/cluster_restore.h"
 #include "operator/plan/cluster_plan.h"
 
 namespace millrace::plan {
@@ -22,6 +23,7 @@ int32_t own_topic_replicas(const api::KafkaCluster& cluster, std::string_view to
 
 void plan_own_topics(const api::KafkaCluster& cluster, const api::KafkaCluster& now, const ClusterObserved& observed,
                      Plan& plan) {
+  if (is_restoring_topics(observed.kafka)) return;
   // Changes nothing while another topic prevents the cluster from shrinking.
   const bool may_shrink = observed.widest && observed.widest->replicas <= cluster.replicas;
   if (cluster.replicas < now.replicas && !may_shrink) return;

@@ -9,6 +9,7 @@
 #include "operator/desired/names.h"
 #include "operator/plan/cluster/cluster_offsets.h"
 #include "operator/plan/cluster/cluster_restart.h"
+#include "operator/plan/cluster/cluster_restore.h"
 #include "operator/plan/cluster_data.h"
 #include "operator/plan/cluster_objects.h"
 #include "operator/plan/cluster_plan.h"
@@ -176,6 +177,10 @@ std::optional<int32_t> brokers_wanted(const api::KafkaCluster& cluster, const ap
     return std::nullopt;
   }
   if (cluster.replicas >= now.replicas) return cluster.replicas;
+  if (is_restoring_topics(observed.kafka)) {
+    plan.blocked_by.push_back({"Restore", about, "no broker leaves until the restored records are downloaded"});
+    return std::nullopt;
+  }
   const auto refuse = [&](const std::string& message) {
     plan.blocked_by.push_back({"ScaleDown", about, message});
     plan.conditions.push_back({std::string(kReady), ConditionStatus::no, std::string(kCannotScaleDown), message, true});

@@ -6,8 +6,10 @@
 #include "operator/desired/names.h"
 #include "operator/kube/time.h"
 #include "operator/plan/cluster/cluster_addresses.h"
+#include "operator/plan/cluster/cluster_backup.h"
 #include "operator/plan/cluster/cluster_balancing.h"
 #include "operator/plan/cluster/cluster_object_storage.h"
+#include "operator/plan/cluster/cluster_restore.h"
 #include "operator/plan/cluster_objects.h"
 #include "operator/plan/cluster_plan.h"
 
@@ -85,6 +87,8 @@ Json cluster_status(const api::KafkaCluster& cluster, const ClusterObserved& obs
   const kube::Object set = stateful_set_of(wanted_objects(followed(cluster, observed), observed, defaults));
   status.rollout = rollout(observed, plan, desired::template_hash_of(set));
   status.object_storage = object_storage_status(cluster, status.rollout.revision, observed);
+  status.backup = backup_status(cluster.object, observed.kafka);
+  status.restore = restore_status(cluster, observed.kafka);
   if (plan.advice) {
     status.autoscaling = {.replicas = plan.advice->replicas,
                           .reason = plan.advice->reason,

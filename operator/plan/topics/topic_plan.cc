@@ -80,7 +80,8 @@ Plan plan_deletion(const api::KafkaTopic& topic, const TopicObserved& observed) 
   if (topic.deletion_policy == api::DeletionPolicy::retain)
     return let_go("Retained", "kept, because deletionPolicy is Retain");
   if (observed.cluster == ClusterState::absent || observed.cluster == ClusterState::deleting) {
-    return let_go("ClusterGone", "not deleted, because its cluster " + topic.cluster.name + " no longer exists");
+    return let_go("ClusterGone",
+                  "not deleted, because its cluster " + topic.cluster.name + " is being deleted or no longer exists");
   }
   if (observed.cluster == ClusterState::closed)
     return let_go("Retained", "kept, because its cluster accepts no topics from this namespace");

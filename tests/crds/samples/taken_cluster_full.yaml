@@ -50,6 +50,8 @@ spec:
     addressing: path
     caSecretRef: {name: store-ca}
     credentials: {type: web-identity, roleARN: "arn:aws:iam::123456789012:role/kafka", stsEndpoint: "https://sts.example.com"}
+    backup: {enabled: true, retentionHours: 168}
+  restoreFrom: {cluster: shop/orders, time: "2026-12-24T07:00:00Z", allowInconsistent: true}
   podMonitor: {enabled: true, labels: {release: prometheus}}
   podDisruptionBudget: {enabled: false}
   networkPolicy: {labels: {team: a}}

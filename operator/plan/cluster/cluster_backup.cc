@@ -1,0 +1,87 @@
+#include "operator/plan/cluster/cluster_backup.h"
+
+#include <nlohmann/json.hpp>
+
+#include "broker/base/printable.h"
+#include "operator/desired/names.h"
+#include "operator/kube/time.h"
+
+namespace millrace::plan {
+namespace {
+
+constexpr int64_t kBackupStatusStepMs = 30'000;
+constexpr int64_t kBackupProblemGraceMs = 30'000;  // an election or a restart can spoil a few restore points
+
+bool wants_backup(const api::KafkaCluster& cluster) {
+  return cluster.object_storage && cluster.object_storage->backup.enabled;
+}
+
+Condition backup_condition(const KafkaFacts& kafka) {
+  const std::string type(kBackupReady);
+  if (!kafka.is_certain()) return {type, ConditionStatus::unknown, "NoReport", "the brokers' reports are unavailable"};
+  if (!kafka.recovery || !kafka.recovery->is_backup_enabled) {
+    return {type, ConditionStatus::no, "BackupNotRunning",
+            "the brokers run without a backup. Unless they are about to restart, set annotation " +
+                std::string(desired::kRestart) +
+                " to a new value, and check that no dynamic configuration overrides millrace.backup.enable"};
+  }
+  const metadata::RecoveryReport& report = *kafka.recovery;
+  const bool has_point = report.last_ms != kNoTimestamp;
+  const int64_t age_ms = kafka.now_ms - report.last_ms;
+  if (!report.backup_problem.empty() && (!has_point || age_ms > kBackupProblemGraceMs)) {
+    return {type, ConditionStatus::no, "BackupFailing",
+            "the backup has a problem: " + printable(report.backup_problem)};
+  }
+  if (!has_point && kafka.partitions == 0) {
+    return {type, ConditionStatus::yes, "NothingToBackUp", "the backup begins with the first topic"};
+  }
+  if (!has_point) return {type, ConditionStatus::unknown, "NoRestorePoint", "the backup has no restore point yet"};
+  if (age_ms > report.point_age_max_ms) {
+    return {type, ConditionStatus::no, "BackupLate",
+            "the backup has no consistent restore point after " + kube::time_text(report.last_ms)};
+  }
+  return {type, ConditionStatus::yes, "UpToDate", "the backup has a recent restore point"};
+}
+
+std::string written_backup_field(const api::KafkaCluster& cluster, const char* field) {
+  const kube::Json* const written = cluster.object.condition(kBackupReady);
+  return written == nullptr ? "" : written->value(field, "");
+}
+
+}  // namespace
+
+void tell_of_backup(const api::KafkaCluster& cluster, const KafkaFacts& kafka, Plan& plan) {
+  if (!wants_backup(cluster)) return;
+  const Condition condition = backup_condition(kafka);
+  const bool is_failing = condition.status == ConditionStatus::no;
+  plan.conditions.push_back(condition);
+  if (is_failing) warn(condition.reason, condition.message, plan);
+  // The status is written only in a pass without steps.
+  if (!plan.steps.empty() || !has_backup_news(cluster, kafka)) return;
+  if (is_failing) {
+    plan.notes.push_back({true, condition.reason, condition.message});
+  } else if (condition.status == ConditionStatus::yes && written_backup_field(cluster, "status") == "False") {
+    plan.notes.push_back({false, "BackupResumed", condition.message});
+  }
+}
+
+std::optional<api::BackupStatus> backup_status(const kube::Object& cluster, const KafkaFacts& kafka) {
+  std::optional<api::BackupStatus> written = api::backup_status_of(cluster);
+  if (!kafka.is_certain() || !kafka.recovery) return written;  // users need it most when the brokers are lost
+  const metadata::RecoveryReport& report = *kafka.recovery;
+  if (report.backup_id.empty()) return std::nullopt;
+  if (written && written->id == report.backup_id) {
+    const std::optional<Timestamp> last = kube::time_of(written->last_time.value_or(""));
+    if (last && *last <= report.last_ms && kafka.now_ms - *last < kBackupStatusStepMs) return written;
+  }
+  api::BackupStatus status{.id = report.backup_id};
+  if (report.first_ms != kNoTimestamp) status.first_time = kube::milli_time_text(report.first_ms);
+  if (report.last_ms != kNoTimestamp) status.last_time = kube::milli_time_text(report.last_ms);
+  return status;
+}
+
+bool has_backup_news(const api::KafkaCluster& cluster, const KafkaFacts& kafka) {
+  return wants_backup(cluster) && backup_condition(kafka).reason != written_backup_field(cluster, "reason");
+}
+
+}  // namespace millrace::plan
