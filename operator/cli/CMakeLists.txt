@@ -8,11 +8,12 @@ operator_library(cli
     kafka/client_settings.cc kafka/consume.cc kafka/group_view.cc kafka/meter.cc kafka/position.cc kafka/produce.cc
     kafka/session.cc kafka/settings.cc kafka/topic_view.cc kafka/verbs_config.cc kafka/verbs_group.cc
     kafka/verbs_records.cc kafka/verbs_topic.cc kafka/verbs_topic_describe.cc
+    kafka/recovery_client.cc kafka/verbs_backup.cc kafka/verbs_trash.cc
     objects/broker_pages.cc objects/local_cluster.cc objects/manifests.cc objects/progress.cc objects/verbs_convert.cc
     objects/verbs_down.cc objects/verbs_look.cc objects/verbs_objects.cc objects/verbs_plan.cc objects/verbs_slow.cc
     objects/verbs_status.cc objects/verbs_up.cc
     output/brokers.cc output/outcomes.cc output/plan_text.cc output/record_text.cc output/scaling.cc output/table.cc
-    output/text.cc output/units.cc output/views.cc
+    output/recovery.cc output/text.cc output/units.cc output/views.cc
     scripts/kafka_configs.cc scripts/kafka_console.cc scripts/kafka_groups.cc scripts/kafka_options.cc
     scripts/kafka_topics.cc
   TESTS

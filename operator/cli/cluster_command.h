@@ -37,6 +37,7 @@ void add_topic_verbs(CLI::App& app, ClusterCommand& command);
 void add_records_verbs(CLI::App& app, ClusterCommand& command);
 void add_group_verbs(CLI::App& app, ClusterCommand& command);
 void add_config_verbs(CLI::App& app, ClusterCommand& command);
+void add_backup_verbs(CLI::App& app, ClusterCommand& command);
 void add_bench_verb(CLI::App& app, ClusterCommand& command);
 
 // Helpers for these functions. The first adds a verb with the options that name the cluster.

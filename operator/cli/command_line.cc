@@ -40,6 +40,7 @@ class Parser {
     add_records_verbs(app_, line_.cluster);
     add_group_verbs(app_, line_.cluster);
     add_config_verbs(app_, line_.cluster);
+    add_backup_verbs(app_, line_.cluster);
     add_bench_verb(app_, line_.cluster);
     add_kafka_topics(app_, line_.cluster);
     add_kafka_console(app_, line_.cluster);

@@ -3,7 +3,9 @@
 #include <CLI/CLI.hpp>
 #include <ostream>
 
+#include "operator/cli/kafka/recovery_client.h"
 #include "operator/cli/kafka/session.h"
+#include "operator/cli/output/text.h"
 #include "operator/kafka_client/groups.h"
 
 namespace millrace::cli {
@@ -55,6 +57,7 @@ void add_values(const CLI::Option& option, Completion& result) {
   const std::string type = option.get_type_name();
   result.has_topics = type.starts_with("TOPIC");
   result.has_groups = type.starts_with("GROUP");
+  result.has_deleted_topics = type.starts_with("DELETED-TOPIC");
   if (type.find('|') == std::string::npos) return;
   for (size_t at = 0; at <= type.size();) {
     const size_t end = std::min(type.find('|', at), type.size());
@@ -80,6 +83,11 @@ int print_candidates(Session& session, const Completion& completion, const std::
     const Result<kafka_client::ClusterView> seen = session.cluster().view(std::nullopt);
     if (seen) {
       for (const auto& topic : seen->topics) words.push_back(topic.name);
+    }
+  }
+  if (completion.has_deleted_topics) {
+    if (const auto trash = RecoveryClient(session.cluster(), Duration::zero()).trash(TrashAction::list)) {
+      for (const auto& topic : trash->topics) words.push_back(printable(topic.name));
     }
   }
   if (completion.has_groups) {
@@ -164,7 +172,8 @@ void add_completion_verbs(CLI::App& app, ClusterCommand& command) {
     command.bootstrap = value_in(words, {"-b", "--bootstrap-server"});
     const std::string file = value_in(words, {"--command-config"});
     // The last word may be the unfinished name of that file.
-    if (!file.empty() && (completion.has_topics || completion.has_groups)) command.settings_files = {file};
+    if (!file.empty() && (completion.has_topics || completion.has_groups || completion.has_deleted_topics))
+      command.settings_files = {file};
     command.patience = kCompletionPatience;
     command.run = [completion, last = words.empty() ? "" : words.back()](Session& session) {
       return print_candidates(session, completion, last);

@@ -17,6 +17,7 @@ struct ClusterCommand;
 struct Completion {
   std::vector<std::string> words;  // that begin like the last word
   bool has_topics = false;         // names of topics as well
+  bool has_deleted_topics = false;
   bool has_groups = false;
 };
 Completion complete(const CLI::App& app, const std::vector<std::string>& words);

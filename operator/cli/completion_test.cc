@@ -40,6 +40,7 @@ TEST_F(CompletionTest, bench_completes_its_topic_and_its_options) {
 
 TEST_F(CompletionTest, names_come_from_the_cluster_where_a_topic_or_a_group_is_expected) {
   EXPECT_TRUE(at({"topic", "delete", "a", ""}).has_topics) << "another one";
+  EXPECT_TRUE(at({"topic", "undelete", ""}).has_deleted_topics);
   EXPECT_TRUE(at({"records", "produce", "-b", "h:1", ""}).has_topics);
   EXPECT_FALSE(at({"records", "produce", "t", ""}).has_topics) << "it has its topic";
   EXPECT_TRUE(at({"records", "consume", "t", "--group", ""}).has_groups);

@@ -17,7 +17,11 @@ void Meter::show(int64_t records) {
   shown_at_ = now;
   const auto seconds = std::chrono::duration<double>(now - begin_).count();
   const auto each_second = static_cast<int64_t>(static_cast<double>(records) / seconds);
-  std::string line = std::to_string(records) + " records, " + std::to_string(each_second) + " a second";
+  show_line(std::to_string(records) + " records, " + std::to_string(each_second) + " a second");
+}
+
+void Meter::show_line(std::string line) {
+  if (!is_on_) return;
   const size_t width = line.size();
   line.resize(std::max(width, width_), ' ');
   world_.err << "\r" << line << std::flush;

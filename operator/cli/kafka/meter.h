@@ -19,6 +19,7 @@ class Meter {
   Meter& operator=(const Meter&) = delete;
 
   void show(int64_t records);
+  void show_line(std::string line);  // for other kinds of progress; it appears at once
 
  private:
   World& world_;

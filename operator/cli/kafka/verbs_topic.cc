@@ -6,6 +6,7 @@
 
 #include "operator/cli/kafka/settings.h"
 #include "operator/cli/kafka/topic_view.h"
+#include "operator/cli/kafka/verbs_trash.h"
 #include "operator/cli/output/outcomes.h"
 #include "operator/cli/output/table.h"
 #include "operator/kafka_client/placement.h"
@@ -26,9 +27,11 @@ struct TopicOptions {
   bool if_exists = false;
   bool with_internal = false;
   bool names_only = false;
+  bool deleted = false;
 };
 
 int list(Session& session, const TopicOptions& options) {
+  if (options.deleted) return list_deleted_topics(session, options.names_only);
   const Result<kafka_client::ClusterView> seen = session.cluster().view(std::nullopt);
   if (!seen) return fail(session, seen.error());
   std::ostream& out = session.world().out;
@@ -159,6 +162,7 @@ void add_topic_verbs(CLI::App& app, ClusterCommand& command) {
 
   CLI::App* const lists = add("list", "List topics and their health", &list);
   lists->add_flag("--internal", options->with_internal, "Also list internal topics");
+  lists->add_flag("--deleted", options->deleted, "List the topics in the trash instead");
   lists->add_flag("-q,--quiet", options->names_only, "Print names only");
   CLI::App* const creates = add("create", "Create topics", &create);
   names(creates);
@@ -174,6 +178,8 @@ void add_topic_verbs(CLI::App& app, ClusterCommand& command) {
   CLI::App* const deletes = add("delete", "Delete topics and their records", &remove);
   names(deletes);
   deletes->add_flag("--if-exists", options->if_exists, "Succeed if a topic does not exist");
+  deletes->footer("If the cluster has a trash, `millrace topic undelete` brings a deleted topic back.");
+  add_trash_verbs(*topic, command);
 }
 
 }  // namespace millrace::cli

@@ -215,6 +215,7 @@ int print_why(World& world, const kube::Object& cluster, const std::vector<Block
   }
   Json result{{"running", is_running}, {"blocked", blocked}, {"warnings", warnings}};
   if (is_running) add_scaling(scaling_of(cluster), result);
+  add_recovery(recovery_of(cluster), result);
   print_json(world.out, result);
   return kDone;
 }
@@ -297,6 +298,7 @@ int why(World& world, const CommandLine& line, kube::Client& kube, bool is_runni
     table.print(world.out);
   }
   print_scaling(world.out, scaling_of(*object));
+  print_recovery(world.out, recovery_of(*object));
   for (const ConditionView& one : conditions_of(*object)) {
     if (one.type == plan::kWarning && one.status == "True") {
       world.out << "Warning: KafkaCluster " << line.name << ", " << one.reason << ": " << printable(one.message)

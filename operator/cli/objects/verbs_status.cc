@@ -25,6 +25,7 @@ void print(World& world, const ClusterView& cluster, bool is_running) {
             << (cluster.bootstrap.empty() ? "" : ", bootstrap " + cluster.bootstrap) << "\n";
   if (!cluster.is_ready && !cluster.message.empty()) world.out << "  " << cluster.message << "\n";
   print_scaling(world.out, cluster.scaling, "  ");
+  print_recovery(world.out, cluster.recovery, "  ");
   Table brokers({"BROKER", "STATE", "PID", "KAFKA", "RPC", "HTTP", "RESTARTS"});
   for (const BrokerView& one : cluster.brokers) {
     brokers.add({std::to_string(one.id), state_of(one, is_running), one.pid == 0 ? "" : std::to_string(one.pid),

@@ -134,8 +134,7 @@ void append_json(std::string& out, const kafka_client::ReadRecord& record) {
 // With milliseconds: "2026-12-24T07:18:04.123Z".
 std::string time_words(Timestamp time) {
   if (time < 0) return "-";
-  const std::string micros = kube::micro_time_text(time);
-  return micros.substr(0, micros.size() - 4) + "Z";
+  return kube::milli_time_text(time);
 }
 
 // "a=1,b=2"

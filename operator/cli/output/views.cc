@@ -152,6 +152,7 @@ Result<std::vector<ClusterView>> view_clusters(kube::Client& kube, const std::st
                               .restarts = pod.restarts});
     }
     add_status(object, view.brokers);
+    view.recovery = recovery_of(object);
     if (is_running) {
       add_status_load(object, view.brokers);
       view.scaling = scaling_of(object);
@@ -195,6 +196,7 @@ Json status_json(const std::vector<ClusterView>& clusters) {
                     {"brokers", std::move(brokers)},
                     {"topics", std::move(topics)}});
     add_scaling(cluster.scaling, list.back());
+    add_recovery(cluster.recovery, list.back());
   }
   return {{"clusters", std::move(list)}};
 }

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "operator/cli/output/recovery.h"
 #include "operator/cli/output/scaling.h"
 #include "operator/kube/client.h"
 
@@ -70,6 +71,7 @@ struct ClusterView {
   std::vector<BrokerView> brokers;
   std::vector<TopicView> topics;
   ScalingView scaling;  // empty while the local cluster is stopped
+  RecoveryView recovery;
 
   // For people: without the namespace if it is the default one.
   std::string title() const;
