@@ -475,3 +475,58 @@ tests:
     - exp_labels: {severity: warning, user_namespace: shop, user: anna}
       exp_annotations:
         summary: 'The certificate of KafkaUser shop/anna expires within a week'
+
+- name: restore points stop, which is harmless if the backup is off or only one broker is behind
+  interval: 1m
+  input_series:
+  - {series: 'millrace_backup_enabled{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0"}', values: 1x40}
+  - {series: 'millrace_backup_point_age_limit_seconds{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0"}', values: 125x40}
+  - {series: 'millrace_backup_last_point_timestamp_seconds{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0"}', values: 0+60x10 600x30}
+  - {series: 'millrace_backup_enabled{namespace="shop",millrace_dev_cluster="disabled",pod="disabled-kafka-0"}', values: 0x40}
+  - {series: 'millrace_backup_point_age_limit_seconds{namespace="shop",millrace_dev_cluster="disabled",pod="disabled-kafka-0"}', values: 125x40}
+  - {series: 'millrace_backup_last_point_timestamp_seconds{namespace="shop",millrace_dev_cluster="disabled",pod="disabled-kafka-0"}', values: 60x40}
+  - {series: 'millrace_backup_enabled{namespace="shop",millrace_dev_cluster="healthy",pod="healthy-kafka-0"}', values: 1x40}
+  - {series: 'millrace_backup_point_age_limit_seconds{namespace="shop",millrace_dev_cluster="healthy",pod="healthy-kafka-0"}', values: 125x40}
+  - {series: 'millrace_backup_last_point_timestamp_seconds{namespace="shop",millrace_dev_cluster="healthy",pod="healthy-kafka-0"}', values: 0+60x40}
+  - {series: 'millrace_backup_last_point_timestamp_seconds{namespace="shop",millrace_dev_cluster="healthy",pod="healthy-kafka-1"}', values: 60x40}
+  alert_rule_test:
+  - {alertname: MillraceBackupTooOld, eval_time: 25m}
+  - alertname: MillraceBackupTooOld
+    eval_time: 30m
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: shop, millrace_dev_cluster: orders}
+      exp_annotations:
+        summary: 'The backup of cluster shop/orders has no recent restore point'
+
+- name: a backup never begins, which is harmless without topics
+  interval: 1m
+  input_series:
+  - {series: 'millrace_backup_enabled{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0"}', values: 1x40}
+  - {series: 'millrace_backup_point_age_limit_seconds{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0"}', values: 125x40}
+  - {series: 'millrace_backup_last_point_timestamp_seconds{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0"}', values: 0x40}
+  - {series: 'millrace_partitions{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0"}', values: 3x40}
+  - {series: 'millrace_partitions{namespace="shop",millrace_dev_cluster="empty",pod="empty-kafka-0"}', values: 0x40}
+  - {series: 'millrace_backup_enabled{namespace="shop",millrace_dev_cluster="empty",pod="empty-kafka-0"}', values: 1x40}
+  - {series: 'millrace_backup_point_age_limit_seconds{namespace="shop",millrace_dev_cluster="empty",pod="empty-kafka-0"}', values: 125x40}
+  - {series: 'millrace_backup_last_point_timestamp_seconds{namespace="shop",millrace_dev_cluster="empty",pod="empty-kafka-0"}', values: 0x40}
+  alert_rule_test:
+  - {alertname: MillraceBackupTooOld, eval_time: 10m}
+  - alertname: MillraceBackupTooOld
+    eval_time: 30m
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: shop, millrace_dev_cluster: orders}
+      exp_annotations:
+        summary: 'The backup of cluster shop/orders has no recent restore point'
+
+- name: a backup has a short problem and then a lasting one
+  interval: 1m
+  input_series:
+  - {series: 'millrace_backup_problem{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0"}', values: 1x5 0x5 1x20}
+  alert_rule_test:
+  - {alertname: MillraceBackupFails, eval_time: 15m}
+  - alertname: MillraceBackupFails
+    eval_time: 25m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: shop, millrace_dev_cluster: orders}
+      exp_annotations:
+        summary: 'The backup of cluster shop/orders has a lasting problem'

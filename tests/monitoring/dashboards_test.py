@@ -143,7 +143,7 @@ class Dashboards(unittest.TestCase):
 
     def test_a_tiered_topic_reaches_the_bucket_and_starts_no_alert_about_it(self):
         self.wait_for("sum(millrace_tiered_remote_bytes) > 0")
-        self.wait_for('absent(ALERTS{alertname=~".*(Object|Upload|Bucket).*"})')
+        self.wait_for('absent(ALERTS{alertname=~".*(Object|Upload|Bucket|Backup).*"})')
 
     def test_the_query_of_the_scaled_object_gives_one_utilization(self):
         [trigger] = yaml.safe_load((TOP / "deploy/kubernetes/autoscaler-keda.yaml").read_text())["spec"]["triggers"]

@@ -140,6 +140,22 @@ spec:
       labels: {severity: critical}
       annotations:
         summary: 'A copy of cluster {{ $labels.namespace }}/{{ $labels.millrace_dev_cluster }} uses the same bucket and prefix'
+    # The two cases: the last restore point is too old, or a cluster with partitions has never had one.
+    - alert: MillraceBackupTooOld
+      expr: |
+        time() - max by (namespace, millrace_dev_cluster) (millrace_backup_last_point_timestamp_seconds)
+          > max by (namespace, millrace_dev_cluster) (millrace_backup_point_age_limit_seconds and millrace_backup_enabled == 1)
+        and on (namespace, millrace_dev_cluster) (millrace_backup_last_point_timestamp_seconds > 0 or millrace_partitions > 0)
+      for: 15m
+      labels: {severity: critical}
+      annotations:
+        summary: 'The backup of cluster {{ $labels.namespace }}/{{ $labels.millrace_dev_cluster }} has no recent restore point'
+    - alert: MillraceBackupFails
+      expr: max by (namespace, millrace_dev_cluster) (millrace_backup_problem) > 0
+      for: 10m
+      labels: {severity: warning}
+      annotations:
+        summary: 'The backup of cluster {{ $labels.namespace }}/{{ $labels.millrace_dev_cluster }} has a lasting problem'
   - name: millrace-consumers
     rules:
     # Two brokers may report a group while its coordinator changes, so the inner max removes duplicates.
