@@ -2,7 +2,8 @@
 
 import unittest
 
-from backup_test_support import ARCHIVED_RECORDS, UNTIERED, BackupTest, time_text  # This comes first, because it switches to the newer clients.
+# This comes first, because it switches to the newer clients.
+from backup_test_support import ARCHIVED_RECORDS, LASTING_PACKS, UNTIERED, BackupTest, time_text
 
 from cluster_test_support import ON_THREE, value
 from tiered import eventually, metric
@@ -49,7 +50,7 @@ class Faults(BackupTest):
         self.assert_reads(*self.restore(topic, count=3), range(20))
 
     def test_verify_names_damaged_objects_and_the_cluster_replaces_those_of_the_backup(self):
-        self.start()
+        self.start(**LASTING_PACKS)
         self.history(200)
         archived, packed = self.topic("archived", **UNTIERED), self.topic("packed", **UNTIERED)
         self.write(archived, range(3000, 3000 + ARCHIVED_RECORDS))

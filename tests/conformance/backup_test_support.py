@@ -11,6 +11,7 @@ from tiered import LATEST, eventually, metric, new_cluster_id
 
 NAME = "shop/orders"
 ARCHIVED_RECORDS = 4500  # This many records move from packs to the archive of their partition.
+LASTING_PACKS = {"millrace_backup_interval_ms": 500}  # Packs are replaced after 60 intervals at the earliest.
 UNTIERED = {"remote_storage_enable": "false", "local_retention_bytes": -2}
 COMPACTED = {**UNTIERED, "cleanup_policy": "compact", "segment_ms": 100, "min_cleanable_dirty_ratio": 0, "delete_retention_ms": 0}
 
@@ -58,9 +59,9 @@ class BackupTest(TieredTest):
     def independent(self):
         eventually(lambda: not self.metric("restores_running") and not self.backup_keys("pins"), "no restore depends on its backup")
 
-    def records(self, topic):
-        """Returns the partition, offset, timestamp, key and value of all committed records."""
-        reader, found = self.reader(topic, OFFSET_BEGINNING), []
+    def records(self, topic, settings=None):
+        """Returns the partition, offset, timestamp, key and value of each record that a consumer gets."""
+        reader, found = self.reader(topic, OFFSET_BEGINNING, settings), []
 
         def has_ended():
             for message in reader.consumer.consume(10_000, 0.02):

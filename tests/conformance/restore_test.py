@@ -5,7 +5,7 @@ import threading
 import unittest
 
 # This comes first, because it switches to the newer clients.
-from backup_test_support import ARCHIVED_RECORDS, COMPACTED, NAME, UNTIERED, BackupTest, time_text
+from backup_test_support import ARCHIVED_RECORDS, COMPACTED, LASTING_PACKS, NAME, UNTIERED, BackupTest, time_text
 
 from admin_wire import BROKER, GROUP, Admin
 from cluster_test_support import ON_ONE_EACH, ON_THREE, value
@@ -24,8 +24,9 @@ class Settings(BackupTest):
         super().adopt(add_listeners(broker, SASL="SASL_PLAINTEXT"))
 
     def change_everything(self, topics, number):
+        producer = self.producer(topics[0])
         for topic in topics:
-            self.write(topic, range(number - 150, number))
+            self.write(topic, range(number - 150, number), producer)
             self.commit(topic, number - 1)
             topic.alter(max_message_bytes=number * 1000)
         self.configure(log_retention_bytes=number << 30)
@@ -131,7 +132,26 @@ class Clusters(BackupTest):
         for topic in topics:
             self.assert_reads(topic.twin(self.brokers), range(200))
 
-    def test_old_records_outlive_their_retention_until_the_hold_ends(self):
+    def test_a_missing_object_holds_up_only_its_topic_until_the_loss_is_accepted(self):
+        self.start(**LASTING_PACKS)
+        intact, damaged = self.history(100), self.topic("damaged", **UNTIERED)
+        for number in (1000, 1001, 1002):
+            self.backed_up()
+            self.write(damaged, [number])
+        self.backed_up()
+        self.destroy()
+        [key] = [key for key in self.backup_keys("packs") if value(1001) in self.store.get(key)]
+        self.store.delete(key)
+        self.assert_reads(*self.restore(intact), range(100))
+        self.logged(key.rpartition("/")[2])
+        self.assertEqual(self.metric("restores_running"), 1)
+        self.configure(millrace_restore_skip_damaged="true")
+        damaged = damaged.twin(self.brokers)
+        self.assertEqual(damaged.offset(LATEST), 3)
+        self.assert_reads(damaged, [1000, 1002])
+        self.backed_up()
+
+    def test_restored_records_outlive_their_retention(self):
         self.start(log_retention_check_interval_ms=3_600_000)
         topic = self.topic(**UNTIERED)
         self.write(topic, range(100), timestamp=lambda _: 1000)
@@ -142,8 +162,6 @@ class Clusters(BackupTest):
         self.write(witness, range(100), timestamp=lambda _: 1000)
         witness.reaches(EARLIEST, 100)
         self.assert_reads(twin, range(100))
-        self.configure(millrace_restore_hold_ms=0)
-        twin.reaches(EARLIEST, 100)
 
     def transfer(self, accounts, ended):
         """Each transaction writes its number to all partitions, and commits it as an offset. Every third one is aborted."""

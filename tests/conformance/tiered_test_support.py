@@ -1,5 +1,7 @@
 """The base class of the tests of tiered storage. Each test has its own brokers, proxy and prefix in a shared bucket."""
 
+import atexit
+import functools
 import secrets
 
 from cluster_test_support import RECORD_BYTES, ClusterTest  # This comes first, because it switches to the newer clients.
@@ -14,14 +16,20 @@ PROPERTIES = {**ClusterTest.properties, "millrace_tiering_disk_percent": 100, "m
 TIERED = {"remote_storage_enable": "true", "local_retention_bytes": 1}
 
 
+@functools.cache
+def shared_store():
+    store = Minio()
+    atexit.register(store.remove)
+    store.start()
+    return store
+
+
 class TieredTest(ClusterTest):
     properties = PROPERTIES
 
     @classmethod
     def setUpClass(cls):
-        cls.store = Minio()
-        cls.addClassCleanup(cls.store.remove)
-        cls.store.start()
+        cls.store = shared_store()
 
     def setUp(self):
         self.prefix, self.proxy = secrets.token_hex(4), StoreProxy(self.store.address)
