@@ -74,7 +74,7 @@ def measured(names, rounds, nodes):
     if reason := apache_kafka.missing():
         print(f"SKIPPED: {', '.join(names)}: {reason}", flush=True)
         return
-    brokers = {"Millrace": (harness.Broker if nodes == 1 else harness.Cluster)(**PROPERTIES),
+    brokers = {"Millrace": (harness.Broker if nodes == 1 else harness.Cluster)(**PROPERTIES, millrace_trash_retention_ms=0),
                "Kafka": apache_kafka.ApacheKafka(nodes, measured=True, **PROPERTIES, **KAFKA_PROPERTIES)}
     with contextlib.ExitStack() as stack:
         for broker in brokers.values():

@@ -41,7 +41,7 @@ def measured(names: list[str], rounds: int) -> Iterator[dict[str, float]]:
         for _ in range(RECORDS):
             file.write(os.urandom(RECORD_BYTES // 2).hex().encode() + b"\n")
     keys = {"ssl_keystore_location": Keys("/CN=broker", authority).store, "ssl_keystore_type": "PEM"}
-    ours = add_listeners(harness.Broker(**keys), SSL="SSL")
+    ours = add_listeners(harness.Broker(**keys, millrace_trash_retention_ms=0), SSL="SSL")
     kafka = apache_kafka.ApacheKafka(measured=True, **keys, **KAFKA_PROPERTIES, socket_listen_backlog_size=CONNECTIONS)
     theirs = kafka.add_listener("SSL")
     with contextlib.ExitStack() as stack:

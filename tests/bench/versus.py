@@ -12,6 +12,7 @@ from functools import partial
 
 import apache_kafka
 import harness
+from admin_wire import BROKER, Admin
 from beside_kafka import KAFKA_PROPERTIES
 from messages import Connection
 from programs import cpu_seconds, load, requests, warm_memory
@@ -117,6 +118,8 @@ def start_ours(stack: contextlib.ExitStack, nodes: int, program: str = "") -> Si
         broker.program = program or broker.program
     stack.callback(ours.remove)
     ours.start()
+    with Admin(brokers[0].bootstrap) as admin:  # A build without a trash refuses this, and would not start with the property.
+        admin.alter(BROKER, "", {"millrace.trash.retention.ms": 0})
     return Side(ours.bootstrap, [broker.process.pid for broker in brokers])
 
 
