@@ -23,7 +23,8 @@ ratios that disagree with those of docs/performance.md.
 --costs compares the small writes of --versus with the least that a server must do, and profiles all its writes with perf.
 
 --tiers measures tiered storage with MinIO behind 30 to 100 ms of latency, and writes build/tiers.json. Its rows are moves,
-uploads and history. It needs cmake/install-tools, and disk space for five times the large size, or 50 GB by default.
+uploads, history, restore_cluster and restore_points. It needs cmake/install-tools, and disk space for five times the large
+size, or 50 GB by default.
 
 --work selects the rows or curves whose names contain TEXT. Both --versus and --curves draw plots in build/plots.
 """
@@ -224,9 +225,9 @@ def main():
     parser.add_argument("--costs", action="store_true")
     parser.add_argument("--tiers", action="store_true")
     parser.add_argument("--retained-mb", type=int, nargs=2, default=(1000, 10_000), metavar=("SMALL", "LARGE"),
-                        help="sizes of the topic that --tiers moves; the row history reads the small one")
-    parser.add_argument("--rate-mb", type=int, default=20, help="MB/s that the row uploads of --tiers produces")
-    parser.add_argument("--seconds", type=int, default=20, help="length of each round in the row uploads of --tiers")
+                        help="sizes of the topic that --tiers moves and restores; the row history reads the small one")
+    parser.add_argument("--rate-mb", type=int, default=20, help="MB/s that the rows uploads and restore_points of --tiers produce")
+    parser.add_argument("--seconds", type=int, default=20, help="length of each round in the rows uploads and restore_points of --tiers")
     parser.add_argument("--work", default="", metavar="TEXT")
     arguments = parser.parse_args()
     harness.BINARIES = arguments.bin_directory.resolve()

@@ -1,9 +1,10 @@
-"""Measures tiered storage with its default settings. Each aim compares figures of the same run.
+"""Measures tiered storage and the backup with their default settings. Each aim compares figures of the same run.
 
 MinIO and the proxy in front of it stand for other machines, so while the producers' latency is measured, they get only
 the CPU time that brokers and clients leave.
 """
 
+import concurrent.futures
 import contextlib
 import itertools
 import json
@@ -18,10 +19,11 @@ import tempfile
 import time
 
 import harness
+from admin_wire import BROKER, Admin
 from minio import BUCKET, Minio
 from programs import cpu_seconds, warm_memory
 from store_proxy import StoreProxy
-from tiered import EARLIEST_LOCAL, EARLIEST_PENDING_UPLOAD, LATEST, Topic, connect, erase_disk, eventually, metric
+from tiered import EARLIEST_LOCAL, EARLIEST_PENDING_UPLOAD, LATEST, Topic, connect, erase_disk, eventually, metric, new_cluster_id
 
 MB, MIB = 1_000_000, 1 << 20
 LATENCY_SECONDS = 0.03, 0.1
@@ -76,6 +78,13 @@ def uploaded_tails(topic):
     return tails()
 
 
+def half_fill_active_segments(topic):
+    """Active segments are half full on average. Without this, results would depend on the remainder of the size."""
+    for index, tail in enumerate(uploaded_tails(topic)):
+        write(topic, index, (SEGMENT_RECORDS // 2 - tail) % SEGMENT_RECORDS)
+    uploaded_tails(topic)
+
+
 def peak_mib(broker):
     return int(re.search(r"VmHWM:\s+(\d+)", pathlib.Path(f"/proc/{broker.process.pid}/status").read_text())[1]) / 1024
 
@@ -104,10 +113,7 @@ def replace_and_grow(retained_mb, tiered, rounds):
         for index in topic.partitions:
             write(topic, index, retained_mb * MB // RECORD_BYTES // MOVED_PARTITIONS)
         if tiered:
-            # Active segments are half full on average. Without this, the result would depend on the remainder of the size.
-            for index, tail in enumerate(uploaded_tails(topic)):
-                write(topic, index, (SEGMENT_RECORDS // 2 - tail) % SEGMENT_RECORDS)
-            uploaded_tails(topic)
+            half_fill_active_segments(topic)
         spread = [[node + 3 * ((index + node) % 2) for node in replicas] for index, replicas in enumerate(placements)]
         replaced, grown = [], []
         for number in range(rounds):
@@ -141,25 +147,49 @@ def moves(arguments):
         yield f"{action}, without / with tiers", without / with_large, "at least", 10
 
 
-def produce_at_rate(arguments, tiered):
-    with running(3, tiered, lowest_priority=True) as (cluster, _, _):
+def enable_backup(cluster):
+    with Admin(cluster.brokers[0].bootstrap) as admin:
+        assert admin.alter(BROKER, "", {"millrace.backup.enable": "true"}).code == 0
+
+
+def stored_points(proxy):
+    """Returns the time of each consistent restore point, and when the store acknowledged it, in seconds since 1970."""
+    clock_offset = time.time() - time.monotonic()
+    return [(int(found[1]) / 1000, answered + clock_offset) for line, _, answered in proxy.exchanges if (found := re.match(rb"PUT \S+/points/(\d+) ", line))]
+
+
+def await_point(proxy, after):
+    eventually(lambda: any(point >= after for point, _ in stored_points(proxy)), "there is a new restore point", WAIT_SECONDS_MAX)
+
+
+def produce_at_rate(arguments, tiered, backed_up=False):
+    with running(3, tiered, lowest_priority=True) as (cluster, _, proxy):
         topic = Topic(cluster.brokers, "written", on_three_brokers(3))
         for index in topic.partitions:
             write(topic, index, (index + 1) * SEGMENT_RECORDS // 4)  # Real partitions do not all close their segments at once.
+        if backed_up:
+            enable_backup(cluster)
+            await_point(proxy, 0)
         os.sync()
         warm_memory(4 * arguments.rate_mb * arguments.seconds * MB)
         pids = [broker.process.pid for broker in cluster.brokers]
-        before = cpu_seconds(*pids)
+        before, begin = cpu_seconds(*pids), time.time()
         done = harness.run(harness.BINARIES / "millrace", "bench", topic.name, "-b", cluster.bootstrap, "--record-size", RECORD_BYTES, "-o", "json",
                            "--rate", arguments.rate_mb * MB // RECORD_BYTES, "--duration", f"{arguments.seconds}s", timeout=arguments.seconds + 120)
         summary = json.loads(done.stdout.splitlines()[-1])
-        uploaded = 0
+        uploaded, backup = 0, {}
+        if backed_up:
+            end = time.time()
+            write(topic, 0, 1)  # An idle cluster would postpone its next point.
+            await_point(proxy, end)
+            # The record that waits longest is one that has just missed a point.
+            backup["age s"] = max(stored - max(missed, begin) for (missed, _), (_, stored) in itertools.pairwise(stored_points(proxy)))
         if tiered:
             uploaded = metric("tiered_uploaded_bytes_total", *cluster.brokers)
             uploaded_tails(topic)
         size = summary["records"] * RECORD_BYTES
         return {"MB produced": size / MB, "MB uploaded meanwhile": uploaded / MB, "p99 ms": summary["latencyMs"]["p99"],
-                "broker CPU s/GB": (cpu_seconds(*pids) - before) / (size / 1e9), "peak MiB": max(map(peak_mib, cluster.brokers))}
+                "broker CPU s/GB": (cpu_seconds(*pids) - before) / (size / 1e9), "peak MiB": max(map(peak_mib, cluster.brokers)), **backup}
 
 
 def uploads(arguments):
@@ -238,6 +268,74 @@ def history(arguments):
     yield "extra peak MiB", figures["peak MiB"] - peak_without, "at most", 64
 
 
+def timed_restore(original, ends, store, proxy):
+    """Measures from the start of three empty brokers until a client has read from and written to each partition."""
+    cluster, cluster_id = harness.Cluster(millrace_restore_from=harness.CLUSTER_ID), new_cluster_id()
+    topic = original.twin(cluster.brokers)
+    for broker in cluster.brokers:
+        connect(broker, store, proxy, "bench")
+        broker.properties["millrace_cluster_id"] = cluster_id
+
+    def use(index):
+        for offset in (0, ends[index] - 1):
+            done = harness.run("kcat", "-C", "-q", "-b", cluster.bootstrap, "-t", topic.name, "-p", index, "-o", offset, "-c", 1, "-f", "%o %S")
+            assert done.stdout == b"%d %d" % (offset, RECORD_BYTES), done
+        write(topic, index, 1)
+
+    try:
+        os.sync()
+        begin = time.monotonic()
+        cluster.start()
+        assert [topic.offset(LATEST, index) for index in topic.partitions] == ends
+        figures = {"all leaders answer, s": time.monotonic() - begin}
+        eventually(lambda: topic.is_on(on_three_brokers(len(ends))), topic.described, WAIT_SECONDS_MAX)
+        figures["all replicas are in sync, s"] = time.monotonic() - begin
+        with concurrent.futures.ThreadPoolExecutor(len(ends)) as pool:
+            list(pool.map(use, topic.partitions))
+        return {**figures, "serves": time.monotonic() - begin, "peak MiB": max(map(peak_mib, cluster.brokers))}
+    finally:
+        cluster.remove()
+
+
+def lose_and_restore(retained_mb, tiered):
+    with running(3, tiered=True) as (cluster, store, proxy):
+        # The topic fills much faster before it has followers and a backup.
+        placements = on_three_brokers(MOVED_PARTITIONS)
+        topic = Topic(cluster.brokers, "restored", [replicas[:1] for replicas in placements], min_insync_replicas=1, remote_storage_enable=str(tiered).lower())
+        for index in topic.partitions:
+            write(topic, index, retained_mb * MB // RECORD_BYTES // MOVED_PARTITIONS)
+        if tiered:
+            half_fill_active_segments(topic)
+        topic.move(placements)
+        eventually(lambda: topic.is_on(placements), topic.described, WAIT_SECONDS_MAX)
+        enable_backup(cluster)
+        await_point(proxy, 0)
+        ends = [topic.offset(LATEST, index) for index in topic.partitions]
+        cluster.remove()
+        return timed_restore(topic, ends, store, proxy)
+
+
+def restore_cluster(arguments):
+    for size, tiered in zip(arguments.retained_mb, (False, True), strict=True):
+        title, figures = f"{size} MB {'with' if tiered else 'without'} tiers", lose_and_restore(size, tiered)
+        yield f"{title}, serves clients, s", figures.pop("serves"), "at most", 30
+        yield from ((f"{title}, {name}", value) for name, value in figures.items())
+
+
+def restore_points(arguments):
+    rounds = {False: [], True: []}
+    for number, backed_up in itertools.product(range(1, arguments.rounds + 1), rounds):
+        rounds[backed_up].append(produce_at_rate(arguments, tiered=True, backed_up=backed_up))
+        yield f"round {number} {'with' if backed_up else 'without'} the backup, p99 ms", rounds[backed_up][-1]["p99 ms"]
+    without, with_backup = map(medians, rounds.values())
+    for name in ("MB produced", "p99 ms", "broker CPU s/GB", "peak MiB"):
+        yield f"without the backup, {name}", without[name]
+        yield f"with the backup, {name}", with_backup[name]
+    yield "p99 with / without the backup", with_backup["p99 ms"] / without["p99 ms"], "at most", 1.1
+    yield "extra broker CPU s/GB", with_backup["broker CPU s/GB"] - without["broker CPU s/GB"], "at most", 1
+    yield "highest age of a record when its point is stored, s", max(one["age s"] for one in rounds[True]), "at most", 10
+
+
 def verdict(value, bound, limit):
     is_met = value <= limit if bound == "at most" else value >= limit
     return f"   aim: {bound} {limit}, {'met' if is_met else 'MISSED'}"
@@ -246,12 +344,12 @@ def verdict(value, bound, limit):
 def measured(arguments):
     """Prints each figure as soon as it is known, and returns them all."""
     harness.need("kcat", "kcat")
-    rows = [row for row in (moves, uploads, history) if arguments.work in row.__name__]
+    rows = [row for row in (moves, uploads, history, restore_cluster, restore_points) if arguments.work in row.__name__]
     if not rows:
-        sys.exit("--work must select moves, uploads or history")
+        sys.exit("--work must select moves, uploads, history, restore_cluster or restore_points")
     figures = {}
     for row in rows:
         for name, value, *aim in row(arguments):
             figures.setdefault(row.__name__, {})[name] = value
-            print(f"{row.__name__:8} {name:54} {value:10.2f}{verdict(value, *aim) if aim else ''}", flush=True)
+            print(f"{row.__name__:15} {name:54} {value:10.2f}{verdict(value, *aim) if aim else ''}", flush=True)
     return figures
