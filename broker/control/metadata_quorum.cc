@@ -33,7 +33,13 @@ MetadataQuorum::MetadataQuorum(MetadataQuorumOptions options)
     : options_(std::move(options)), machine_(*options_.images, options_.config.self) {
   auto failed = [this, alive = alive_](raft::Tenure tenure) {
     options_.node.apply_loop->post([this, alive, tenure] {
-      if (*alive) lead_again(tenure);
+      // While the leadership is being handed over, every attempt fails at once.
+      constexpr int kImmediateAttempts = 3;
+      if (!*alive) return;
+      if (tenure.attempt < kImmediateAttempts) return lead_again(tenure);
+      options_.node.apply_loop->run_after(std::chrono::milliseconds(5), [this, alive, tenure] {
+        if (*alive) lead_again(tenure);
+      });
     });
   };
   host_ = std::make_unique<ControllerHost>(ControllerHostOptions{.clock = options_.node.clock,
