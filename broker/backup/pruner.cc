@@ -62,6 +62,8 @@ Task<Status> Pruner::sweep(PointPointer newest, std::set<PartitionId>& incomplet
   CO_TRY_ASSIGN(const PointPointer oldest, co_await repository_.read_point(state_.anchors.front()));
   CO_TRY(co_await sweep_packs(*oldest));
   CO_TRY(co_await sweep_archives(*oldest, *newest, incomplete));
+  // A backup of a former name may still need the tiered objects.
+  if (oldest->time > state_.last - context_.setting(metadata::kBackupRetentionMs)) co_return ok();
   co_return co_await sweep_tiers(*oldest);
 }
 

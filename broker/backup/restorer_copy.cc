@@ -42,7 +42,8 @@ Task<Result<StoredObjects>> Restorer::list_origins(const metadata::RemoteLog& lo
     CO_TRY_ASSIGN(const Keys keys, co_await list_all(bucket, std::to_string(log.id.partition.value()) + "/"));
     for (const auto& entry : keys) {
       const auto name = tiering::parse_key(log.id, tiering::tier_prefix(log.id.tier) + entry.key);
-      if (name && name->end > log.all.base && name->id.sequence <= log.sequence) all.push_back({*name, entry.size});
+      if (name && (!name->has_records || name->end > log.all.base) && name->id.sequence <= log.sequence)
+        all.push_back({*name, entry.size});
     }
   }
   co_return all;

@@ -84,6 +84,19 @@ TEST_F(BackupTest, a_long_stop_does_not_expire_all_points_at_once) {
   EXPECT_EQ(state().anchors.front(), anchors.at(1));
 }
 
+TEST_F(BackupTest, a_cluster_with_another_name_neither_deletes_nor_continues_the_backup) {
+  upload(10);
+  const metadata::BackupState original = state();
+  static_values_.insert({{"millrace.backup.name", "copy"}, {"millrace.backup.retention.ms", "60000"}});
+  static_values_["millrace.backup.enable"] = "false";
+  upload(10);
+  pass(minutes(2));
+  static_values_["millrace.backup.enable"] = "true";
+  pass(seconds(30));
+  EXPECT_NE(state().id, original.id);
+  EXPECT_EQ(run(Action::verify, {.source = original.name, .time_ms = original.last}), "");
+}
+
 TEST_F(BackupTest, compaction_waits_for_the_archive) {
   trickle(12);
   EXPECT_EQ(find("plain")->offsets_of_log()->replicated_to, Offset{9});

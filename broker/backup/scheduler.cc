@@ -171,6 +171,14 @@ Task<Status> Scheduler::wind_down(BackupState state) {
                             .is_of_restored = state.is_of_restored,
                             .name = state.name},
       none;
+  Repository repository(context_, state.id);
+  CO_TRY_ASSIGN(const std::vector<PointName> points, co_await repository.list_points());
+  const std::string name = context_.text(metadata::kBackupName);
+  if ((!name.empty() && name != state.name) || (!points.empty() && points.back().time > state.claimed)) {
+    pruning_problem_ =
+        "the disabled backup is not deleted, because this may be a copy of the cluster that has written it";
+    co_return ok();
+  }
   if (state != emptied) {
     CO_TRY(co_await context_.set_backup(state, emptied));
   }

@@ -26,6 +26,7 @@ struct FaultyStore final : ObjectStore {
     if (fault != "stale") listing.entries.push_back({prefix, objects.at(prefix).size()});
     done(unless("list", listing));
   }
+  void copy(std::string /*from*/, std::string /*to*/, Done<Unit> done) override { done(Errc::io); }
   void remove(std::string key, Done<Unit> done) override {
     if (fault != "remove") objects.erase(key);
     done(unless("remove", Unit()));

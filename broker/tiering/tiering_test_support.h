@@ -72,6 +72,7 @@ class TieringTest : public replication::testing::PartitionManagerTest {
   }
   void restart() {
     stop_tiering();
+    for (const auto& partition : manager_->all()) partition->abandon();  // the flusher outlives the broker
     stop_uncleanly();
     machine_.fs.restart();
     start();

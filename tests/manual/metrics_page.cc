@@ -136,6 +136,7 @@ std::string broker_page(bool with_strimzi) {
   }
   const objects::ObjectMetrics object_store;
   const tiering::TieringMetrics tiering;
+  const backup::BackupMetrics backup;
   app::MetricSources sources{
       .storage = &storage,
       .coordinator = &coordinator,
@@ -157,7 +158,8 @@ std::string broker_page(bool with_strimzi) {
       .lags = {.rows = {{.group = "billing", .topic = "payments", .partition = PartitionIndex{0}}}},
       .version = "1",
       .object_store = &object_store,
-      .tiering = &tiering};
+      .tiering = &tiering,
+      .backup = &backup};
   if (with_strimzi) {
     sources.rows = {{.id = {"payments", PartitionIndex{0}}, .summary = {.leads = true}}};
   }
