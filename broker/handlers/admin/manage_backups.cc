@@ -8,6 +8,7 @@
 #include "broker/metadata/image/image_store.h"
 #include "broker/metadata/image/recovery.h"
 #include "broker/protocol/messages/backup_step.h"
+#include "broker/server/services.h"
 
 namespace millrace::server::handlers {
 

@@ -11,6 +11,7 @@
 #include "broker/metadata/controller/controller.h"
 #include "broker/metadata/image/image_store.h"
 #include "broker/metadata/state/recovery_report.h"
+#include "broker/server/services.h"
 
 namespace millrace::server::handlers {
 

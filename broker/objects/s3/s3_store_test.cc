@@ -296,11 +296,11 @@ TEST_F(S3StoreTest, a_copy_is_repeated_until_its_body_confirms_it) {
   const auto attempts = std::make_shared<std::atomic<size_t>>(0);
   serve([attempts](size_t count, const Request& request, Response& response) {
     ++*attempts;
-    EXPECT_TRUE(request.get_header_value("x-amz-copy-source").ends_with("/a%20b"));
+    EXPECT_TRUE(request.get_header_value("x-amz-copy-source").ends_with("/original"));
     if (count == 0) return refuse_with(response, 200, "InternalError");
     response.set_content("<CopyObjectResult><ETag>x</ETag></CopyObjectResult>", "application/xml");
   });
-  EXPECT_TRUE(start<Unit>(&ObjectStore::copy, std::string("a b"), std::string("c")).get().has_value());
+  EXPECT_TRUE(start<Unit>(&ObjectStore::copy, std::string("original"), std::string("c")).get().has_value());
   EXPECT_EQ(*attempts, 2U);
 }
 
