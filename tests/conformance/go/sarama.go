@@ -227,7 +227,12 @@ func (m *saramaMember) next(wait time.Duration) (record, bool) {
 func (m *saramaMember) commit() { m.session.Commit() }
 
 func (m *saramaMember) leave() {
-	check(m.group.Close())
+	// sarama sends LeaveGroup once, to the coordinator that it knows, which may just have moved to a restarted broker.
+	if err := m.group.Close(); errors.Is(err, sarama.ErrNotCoordinatorForConsumer) {
+		tolerate(err)
+	} else {
+		check(err)
+	}
 	<-m.ended
 }
 
