@@ -10,7 +10,7 @@ from harness import BINARIES, WAIT_SECONDS_MAX, Cluster, run, show, until, use_n
 use_newer_clients()
 
 from admin_wire import BROKER, Admin
-from confluent_kafka import Consumer, KafkaError, Producer, TopicPartition
+from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition
 from tiered import metric
 
 RECORD_BYTES = 1000
@@ -24,6 +24,19 @@ ON_THREE, ON_ONE_EACH = ([0, 1, 2], [1, 2, 0], [2, 0, 1]), ([0], [1], [2])
 
 def value(number, partition=0):
     return b"%07d-%02d" % (number, partition) * (RECORD_BYTES // 10)
+
+
+def ask_coordinator(call):
+    """A broker can name a coordinator that does not know its role yet. librdkafka leaves that retry to applications."""
+    def answer():
+        try:
+            return call()
+        except KafkaException as failure:
+            if failure.args[0].code() != KafkaError.NOT_COORDINATOR:
+                raise
+            return None
+
+    return until(answer, "the coordinator accepts its role")
 
 
 class Reader:
@@ -128,11 +141,12 @@ class ClusterTest(unittest.TestCase):
 
     def commit(self, topic, offset):
         offsets = [TopicPartition(topic.name, partition, offset) for partition in topic.partitions]
-        self.consumer({"bootstrap.servers": topic.bootstrap()}).commit(offsets=offsets, asynchronous=False)
+        consumer = self.consumer({"bootstrap.servers": topic.bootstrap()})
+        ask_coordinator(lambda: consumer.commit(offsets=offsets, asynchronous=False))
 
     def committed(self, topic, group="readers"):
         with contextlib.closing(self.consumer({"bootstrap.servers": topic.bootstrap(), "group.id": group})) as consumer:
-            found = consumer.committed([TopicPartition(topic.name, partition) for partition in topic.partitions], WAIT_SECONDS_MAX)
+            found = ask_coordinator(lambda: consumer.committed([TopicPartition(topic.name, partition) for partition in topic.partitions], WAIT_SECONDS_MAX))
         return [one.offset if one.offset >= 0 else None for one in found]
 
     def millrace(self, *arguments, code=0):

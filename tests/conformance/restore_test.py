@@ -15,6 +15,8 @@ from secure import AUTHORIZER, Client, Refused, acl, add_listeners, error_codes
 from store_proxy import StoreProxy
 from tiered import EARLIEST, EARLIEST_LOCAL, LATEST, eventually
 
+COORDINATOR_NOT_AVAILABLE = 15
+
 
 class Settings(BackupTest):
     properties = {**BackupTest.properties, "authorizer_class_name": AUTHORIZER, "super_users": "User:ANONYMOUS",
@@ -108,9 +110,10 @@ class Clusters(BackupTest):
         self.assert_reads(new_left, [*range(200), *range(1000, 1200)])
         self.assertEqual(self.metric("tiered_other_writer"), 0)
 
-    def test_a_pin_keeps_the_point_of_a_crashed_restore_beyond_its_expiry(self):
+    def crash_during_restore(self):
+        """Lets the restore point expire afterwards. Returns the original cluster, its topics and their objects."""
         self.start(millrace_trash_retention_ms=0)
-        topics, original = (self.history(200), self.topic("untiered", **UNTIERED)), self.broker
+        topics, original = (self.history(200), self.topic("untiered", **UNTIERED)), self.cluster
         self.write(topics[1], range(200))
         self.backed_up()
         objects = {*self.keys(), *self.backup_keys("packs")}
@@ -124,13 +127,26 @@ class Clusters(BackupTest):
         self.broker.kill()
         for topic in topics:
             topic.delete()
-        self.configure(original, millrace_backup_retention_ms=1000)
-        until(lambda: "millrace backup unpin" in original.log(), "the original reports the pin")
+        self.configure(original.brokers[0], millrace_backup_retention_ms=1000)
+        until(lambda: "millrace backup unpin" in original.brokers[0].log(), "the original reports the pin")
         failing.fails_at, failing.is_down = None, False
+        return original, topics, objects
+
+    def test_a_pin_keeps_the_point_of_a_crashed_restore_beyond_its_expiry(self):
+        _, topics, objects = self.crash_during_restore()
         self.broker.start()
         eventually(lambda: objects.isdisjoint(self.store.keys(self.prefix)), "the original deletes its objects")
         for topic in topics:
             self.assert_reads(topic.twin(self.brokers), range(200))
+
+    def test_unpinning_an_abandoned_restore_frees_its_objects(self):
+        self.cluster, _, objects = self.crash_during_restore()
+        self.destroyed += self.brokers
+        [pin] = self.millrace("backup", "list")[0]["pins"]
+        self.assertFalse(objects.isdisjoint(self.store.keys(self.prefix)))
+        self.assertEqual(self.millrace("backup", "unpin", pin), [{"id": pin, "result": "removed"}])
+        eventually(lambda: objects.isdisjoint(self.store.keys(self.prefix)), "the original deletes its objects")
+        self.assertIn("no pin", self.millrace("backup", "unpin", pin, code=1))
 
     def test_a_missing_object_holds_up_only_its_topic_until_the_loss_is_accepted(self):
         self.start(**LASTING_PACKS)
@@ -150,6 +166,24 @@ class Clusters(BackupTest):
         self.assertEqual(damaged.offset(LATEST), 3)
         self.assert_reads(damaged, [1000, 1002])
         self.backed_up()
+
+    def test_groups_have_no_coordinator_until_their_offsets_are_restored(self):
+        self.start(**LASTING_PACKS)
+        topic = self.history(100)
+        self.backed_up()
+        self.commit(topic, 7)
+        self.backed_up()
+        self.destroy()
+        hidden = {key: content for key in self.backup_keys("packs") if b"readers" in (content := self.store.get(key))}
+        for key in hidden:
+            self.store.delete(key)
+        self.restore()
+        until(topic.twin(self.brokers, "__consumer_offsets").described, "the topic of the offsets exists")
+        with Client(self.broker.bootstrap) as client:
+            self.assertEqual(client.ask("FindCoordinator", 2, Key="readers")["ErrorCode"], COORDINATOR_NOT_AVAILABLE)
+        for key, content in hidden.items():
+            self.store.put(key, content)
+        self.assertEqual(self.committed(topic.twin(self.brokers)), [7])
 
     def test_restored_records_outlive_their_retention(self):
         self.start(log_retention_check_interval_ms=3_600_000)
@@ -176,6 +210,7 @@ class Clusters(BackupTest):
     def follow(self, topic, ended):
         """Commits the end of each partition as soon as it has moved."""
         producer, consumer, end = self.producer(topic), self.consumer(), 0
+        self.commit(topic, end)  # This waits for the coordinator.
         while not ended.wait(0.002):
             self.write(topic, [end], producer)
             end += 1

@@ -10,6 +10,7 @@
 #include "broker/metadata/image/cluster_image.h"
 #include "broker/metadata/image/features.h"
 #include "broker/metadata/image/image_store.h"
+#include "broker/metadata/image/recovery.h"
 #include "broker/protocol/error_code.h"
 #include "broker/protocol/hash.h"
 #include "broker/server/handler.h"
@@ -47,7 +48,11 @@ Coordinator locate(const metadata::ClusterImage& image, std::string_view topic_n
                   "The topic " + std::string(topic_name) + " does not exist yet.");
   }
   const int32_t index = protocol::coordinator_partition(key, static_cast<int32_t>(topic->partitions.size()));
-  const metadata::BrokerImage* leader = image.find_broker(topic->partitions[static_cast<size_t>(index)].leader);
+  const metadata::PartitionImage& partition = topic->partitions[static_cast<size_t>(index)];
+  // Its leader would answer NOT_COORDINATOR, which librdkafka passes on to applications.
+  if (partition.leader_epoch < first_epoch_of(*topic))
+    return refuse(key, ErrorCode::coordinator_not_available, "The coordinator's partition is being restored.");
+  const metadata::BrokerImage* leader = image.find_broker(partition.leader);
   const metadata::ListenerEndpoint* endpoint =
       leader == nullptr || leader->fenced ? nullptr : leader->endpoint(listener);
   if (endpoint == nullptr) {
