@@ -39,6 +39,18 @@ TEST_F(BackupTest, commits_wait_while_the_ends_are_noted) {
   EXPECT_EQ(state().problem, "");
 }
 
+// A group could otherwise commit the offset of a record that has arrived between the two steps.
+TEST_F(BackupTest, the_ends_of_group_offsets_are_noted_before_those_of_records) {
+  std::vector<Step> cuts;
+  before_step_ = [&](Step step) {
+    if (step == Step::cut_offsets || step == Step::cut_records) cuts.push_back(step);
+  };
+  trickle(1);
+  ASSERT_GE(cuts.size(), 2U);
+  EXPECT_EQ(cuts[0], Step::cut_offsets);
+  EXPECT_EQ(cuts[1], Step::cut_records);
+}
+
 TEST_F(BackupTest, an_election_during_a_round_makes_its_point_inconsistent) {
   before_step_ = [this](Step step) {
     if (step == Step::cut_records) elect("plain");
