@@ -5,7 +5,7 @@ usage: bench.py BIN_DIRECTORY [--rounds N] [--only PART,...] [--bootstrap HOST:P
        bench.py BIN_DIRECTORY --versus [OTHER] [--tuned] [--rounds N] [--work TEXT]
        bench.py BIN_DIRECTORY --curves [--rounds N] [--work TEXT]
        bench.py BIN_DIRECTORY --costs [--rounds N] [--work TEXT]
-       bench.py BIN_DIRECTORY --tiers [--rounds N] [--work TEXT] [--retained-mb SMALL LARGE] [--rate-mb N] [--seconds N]
+       bench.py BIN_DIRECTORY --tiers [--rounds N] [--work TEXT] [--retained-mb SMALL LARGE] [--rate-mb N] [--seconds N] [--objects FEW MANY]
 
 The parts start, memory, latency, throughput, image, cluster, partitions, upkeep and reactions measure Millrace alone. The
 parts transactions, overhead, joining and tls also start Apache Kafka and measure both. A reaction that takes longer than
@@ -23,8 +23,8 @@ ratios that disagree with those of docs/performance.md.
 --costs compares the small writes of --versus with the least that a server must do, and profiles all its writes with perf.
 
 --tiers measures tiered storage with MinIO behind 30 to 100 ms of latency, and writes build/tiers.json. Its rows are moves,
-uploads, history, restore_cluster and restore_points. It needs cmake/install-tools, and disk space for five times the large
-size, or 50 GB by default.
+uploads, history, restore_cluster, restore_points and many_objects. It needs cmake/install-tools, 2 GB of memory for a
+million objects, and disk space for five times the large size, or 50 GB by default.
 
 --work selects the rows or curves whose names contain TEXT. Both --versus and --curves draw plots in build/plots.
 """
@@ -226,6 +226,8 @@ def main():
     parser.add_argument("--tiers", action="store_true")
     parser.add_argument("--retained-mb", type=int, nargs=2, default=(1000, 10_000), metavar=("SMALL", "LARGE"),
                         help="sizes of the topic that --tiers moves and restores; the row history reads the small one")
+    parser.add_argument("--objects", type=int, nargs=2, default=(10_000, 1_000_000), metavar=("FEW", "MANY"),
+                        help="numbers of objects that the row many_objects of --tiers compares")
     parser.add_argument("--rate-mb", type=int, default=20, help="MB/s that the rows uploads and restore_points of --tiers produce")
     parser.add_argument("--seconds", type=int, default=20, help="length of each round in the rows uploads and restore_points of --tiers")
     parser.add_argument("--work", default="", metavar="TEXT")

@@ -21,6 +21,7 @@ import time
 import harness
 from admin_wire import BROKER, Admin
 from minio import BUCKET, Minio
+from objects import many_objects
 from programs import cpu_seconds, warm_memory
 from store_proxy import StoreProxy
 from tiered import EARLIEST_LOCAL, EARLIEST_PENDING_UPLOAD, LATEST, Topic, connect, erase_disk, eventually, metric, new_cluster_id
@@ -344,9 +345,9 @@ def verdict(value, bound, limit):
 def measured(arguments):
     """Prints each figure as soon as it is known, and returns them all."""
     harness.need("kcat", "kcat")
-    rows = [row for row in (moves, uploads, history, restore_cluster, restore_points) if arguments.work in row.__name__]
+    rows = [row for row in (moves, uploads, history, restore_cluster, restore_points, many_objects) if arguments.work in row.__name__]
     if not rows:
-        sys.exit("--work must select moves, uploads, history, restore_cluster or restore_points")
+        sys.exit("--work must select moves, uploads, history, restore_cluster, restore_points or many_objects")
     figures = {}
     for row in rows:
         for name, value, *aim in row(arguments):
