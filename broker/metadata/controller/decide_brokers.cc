@@ -2,6 +2,7 @@
 
 #include "broker/metadata/config/added_listeners.h"
 #include "broker/metadata/config/metadata_config.h"
+#include "broker/metadata/image/recovery.h"
 #include "broker/metadata/state/decisions.h"
 #include "broker/metadata/state/partition_changes.h"
 
@@ -43,6 +44,7 @@ std::string last_copies_on(const ControllerState& state, BrokerId id, const Stan
   size_t count = 0;
   std::string names;
   for_each_of(state, {id}, [&](const TopicImage& topic, PartitionIndex index, const PartitionImage& now) {
+    if (now.leader_epoch < first_epoch_of(topic)) return true;  // the backup has its records
     if (!is_last_copy_on(id, now, standing)) return true;
     if (++count <= kNamedPartitionsMax) {
       names += (count > 1 ? ", " : "") + topic.name + "-" + std::to_string(index.value());

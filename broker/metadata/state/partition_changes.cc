@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/metadata/config/topic_config.h"
+#include "broker/metadata/image/recovery.h"
 #include "broker/metadata/state/accepted_loss.h"
 
 namespace millrace::metadata {
@@ -16,7 +17,8 @@ PartitionRules PartitionChanges::rules(const TopicImage& topic) {
       .min_insync = effective_min_insync(image, topic, context_.config),
       .unclean_election = !accepted_loss(image).is_open() &&
                           effective_topic_bool(image, topic.config, context_.config, topic_config::kUncleanElection),
-      .now_ms = context_.now.wall_ms};
+      .now_ms = context_.now.wall_ms,
+      .first_epoch = first_epoch_of(topic)};
   rules_.emplace(topic.id, rules);
   return rules;
 }

@@ -192,6 +192,11 @@ std::optional<PartitionImage> settle(const PartitionImage& before, PartitionImag
     state.elr = {};
     state.last_known_elr = without(state.replicas, state.leader);
   }
+  if (before.leader_epoch < rules.first_epoch) {  // any replica can download the records, but none can join the ISR
+    state.elr =
+        filtered(state.replicas, [&](BrokerId id) { return !holds(state.isr, id) && !rules.brokers->is_lost(id); });
+    state.last_known_elr = {};
+  }
   if (same_members(state.isr, before.isr)) {
     state.isr = before.isr;
   } else {

@@ -49,6 +49,7 @@ struct PartitionRules {
   int32_t min_insync = 1;         // effective min.insync.replicas
   bool unclean_election = false;  // effective unclean.leader.election.enable, or requested
   Timestamp now_ms = kNoTimestamp;
+  LeaderEpoch first_epoch{0};  // see kFirstEpoch
 };
 
 struct SettleOptions {

@@ -44,6 +44,18 @@ TEST_F(RulesTest, a_lost_leader_is_followed_by_the_first_in_sync_replica_and_epo
   EXPECT_TRUE(after().elr.empty()) << "two in sync are enough";
 }
 
+TEST_F(RulesTest, any_replica_takes_over_a_partition_that_is_being_restored) {
+  rules.min_insync = 1;
+  rules.first_epoch = LeaderEpoch{100};
+  gone({1, 2});
+  before = after();
+  EXPECT_FALSE(is_last_copy(before, BrokerId{0}));
+  EXPECT_FALSE(settle(before, before, rules));
+  standing = Standing(cluster.image(), 0);
+  gone({0});
+  EXPECT_EQ(after().leader, BrokerId{1});
+}
+
 TEST_F(RulesTest, a_lost_follower_costs_no_leader_epoch) {
   gone({1});
   EXPECT_EQ(after().leader, BrokerId{0});
