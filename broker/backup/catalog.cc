@@ -30,11 +30,6 @@ Result<Candidate> choose(std::vector<Candidate> all, const Selector& selector) {
   const auto refuse = [](std::string why) { return Error{Errc::invalid_argument, std::move(why)}; };
   const auto is_excluded = [&](const PointName& name) { return !name.is_consistent && !selector.allows_inconsistent; };
   const auto is_later = [&](const PointName& name) { return selector.time >= 0 && name.time > selector.time; };
-  // An abandoned restore has left points that lack whole topics.
-  std::erase_if(all, [](const Candidate& one) {
-    return one.is_of_restored &&
-           std::none_of(one.points.begin(), one.points.end(), [](const PointName& name) { return name.is_consistent; });
-  });
   Timestamp first = INT64_MAX, last = 0;
   for (Candidate& one : all) {
     for (const PointName& name : one.points) {
@@ -66,6 +61,30 @@ Result<Candidate> choose(std::vector<Candidate> all, const Selector& selector) {
                   words_for(last));
   }
   return std::move(all.front());
+}
+
+// The points of a restore that never finished lack whole topics, so its source is preferred. But its other topics may
+// have taken new records.
+Result<Candidate> choose_complete(std::vector<Candidate> all, const Selector& selector) {
+  const auto unfinished = std::stable_partition(all.begin(), all.end(), [](const Candidate& one) {
+    return !one.is_of_restored ||
+           std::any_of(one.points.begin(), one.points.end(), [](const PointName& name) { return name.is_consistent; });
+  });
+  if (unfinished == all.begin()) return choose(std::move(all), selector);
+  TRY_ASSIGN(Candidate chosen, choose({all.begin(), unfinished}, selector));
+  for (Candidate& one : std::span(unfinished, all.end())) {
+    std::erase_if(one.points, [&](const PointName& name) {
+      return name.time <= chosen.points.back().time || (selector.time >= 0 && name.time > selector.time);
+    });
+    if (one.points.empty()) continue;
+    if (!selector.allows_inconsistent && one.points.back().time - one.points.front().time <= kSkippedPeriodMaxMs)
+      continue;
+    return Error{Errc::invalid_argument, "a partly restored cluster has inconsistent restore points until " +
+                                             words_for(one.points.back().time) + "; specify the ID of its backup, " +
+                                             one.id.to_string() + ", or that of the complete one, " +
+                                             chosen.id.to_string()};
+  }
+  return chosen;
 }
 
 // Goes back in growing steps until a point has the topic, and then bisects. A short-lived topic can lie between two
@@ -142,7 +161,7 @@ Task<Result<Selection>> Catalog::select(Selector selector) {
     CO_TRY_ASSIGN(std::vector<PointName> names, co_await candidate.list_points());
     candidates.push_back({each.first, each.second.is_of_restored, std::move(names)});
   }
-  CO_TRY_ASSIGN(const Candidate chosen, choose(std::move(candidates), selector));
+  CO_TRY_ASSIGN(const Candidate chosen, choose_complete(std::move(candidates), selector));
   const std::vector<PointName>& best = chosen.points;
   Selection selection{.backup = chosen.id};
   Repository repository(context_, selection.backup);

@@ -18,6 +18,25 @@ std::pair<std::string_view, std::string_view> parts_of(std::string_view key) {
   return {key.substr(0, at), key.substr(std::min(at + 1, key.size()))};
 }
 
+// An inconsistent point can have partitions from before tiered storage was disabled and enabled again. A topic has only
+// one tier, so these begin after their tiered records, which the user had given up.
+PointPointer without_retired_tiers(const Point& stored) {
+  const auto point = std::make_shared<Point>(stored);
+  std::map<Uuid, Uuid> tiers;  // by topic
+  for (const auto& [id, backup] : point->partitions) {
+    if (!backup.remote) continue;
+    const metadata::TopicImage* const topic = point->image->find_topic(id.tier);
+    const bool is_current = topic != nullptr && backup.remote->id.tier == metadata::tier_id_of(topic->config);
+    if (is_current || !tiers.contains(id.tier)) tiers[id.tier] = backup.remote->id.tier;
+  }
+  for (auto& [id, backup] : point->partitions) {
+    if (!backup.remote || backup.remote->id.tier == tiers[id.tier]) continue;
+    backup.start = backup.floor();
+    backup.remote.reset();
+  }
+  return point;
+}
+
 }  // namespace
 
 Task<Result<Bytes>> read_section(Bucket& bucket, std::string key, size_t bytes_max, ObjectId id) {
@@ -91,8 +110,9 @@ Task<Result<PointPointer>> Repository::read_point(Timestamp time) {
 Task<Result<PointPointer>> Repository::read_pinned(const metadata::Restore& restore) {
   const Pin own{restore.id, restore.point};
   Result<PointPointer> pinned = co_await read(own.key(), own.point);
-  if (pinned || !is_damage(pinned.error())) co_return pinned;
-  co_return co_await read_point(own.point);
+  if (!pinned && is_damage(pinned.error())) pinned = co_await read_point(own.point);
+  if (!pinned) co_return pinned;
+  co_return without_retired_tiers(**pinned);
 }
 
 // The owner deletes all expired points before it looks for pins. So either it sees the pin, or this sees no such point.

@@ -93,6 +93,40 @@ TEST_F(BackupTest, a_topic_with_a_missing_object_is_served_only_once_the_loss_is
   EXPECT_EQ(read("copy"), values(9, 12));
 }
 
+TEST_F(BackupTest, a_topic_keeps_its_tier_and_its_partitions_until_it_is_restored) {
+  upload(30);
+  for (const std::string& key : keys_with(".records")) bucket_.objects.erase(key);
+  ASSERT_THAT(restore("t", "copy"), HasSubstr("is missing"));
+  metadata::AlterConfigs untier{.resources = {{.resource = {2, "copy"}}}};
+  untier.resources[0].changes = {{.name = "remote.storage.enable", .value = "false"},
+                                 {.name = "remote.log.delete.on.disable", .value = "true"}};
+  const metadata::CreatePartitions grow{.topics = {{.name = "copy", .count = 21}}};
+  for (const bool is_restored : {false, true}) {
+    EXPECT_EQ(decide(builder_.current(), untier, decision_context()).reply.resources[0].second.has_value(),
+              is_restored);
+    EXPECT_EQ(decide(builder_.current(), grow, decision_context()).reply.topics[0].second.has_value(), is_restored);
+    static_values_["millrace.restore.skip.damaged"] = "true";
+    pass(seconds(3));
+  }
+}
+
+TEST_F(BackupTest, a_partition_with_a_retired_tier_does_not_make_the_others_unreadable) {
+  produce(10, 1);
+  pass(seconds(10));
+  metadata::PartitionImage offline = builder_.current().find_topic("t")->partitions[1];
+  offline.leader = kNoBroker;
+  offline.leader_epoch = offline.leader_epoch.next();
+  record(metadata::PartitionChangeRecord{topic_, PartitionIndex{1}, offline});
+  configure("t", std::string(metadata::kTierId), random_.uuid().to_string());
+  publish_all();
+  upload(30);
+  Request request{.time_ms = -1, .topic = "t", .new_name = "copy"};
+  request.allow_inconsistent = true;
+  ASSERT_EQ(run(Action::restore_topic, request), "");
+  EXPECT_EQ(all_of("copy"), values(0, 30));
+  EXPECT_EQ(find("copy", 1)->offsets()->log_start, Offset{8});
+}
+
 TEST_F(BackupTest, an_undeleted_topic_has_its_tiers_and_its_log_start_beside_a_new_topic_of_its_name) {
   upload(30);
   ASSERT_TRUE(find("t")->delete_records(Offset{5}));

@@ -112,7 +112,11 @@ PartitionConfig partition_config(const metadata::ClusterImage& image, const meta
   if (config.log.is_tiered()) set_tier(config.log, values, image, broker);
   // The brokers' default policy may have changed since the topic was tiered.
   if (config.log.is_tiered() && !topic.config.contains(keys::kCleanupPolicy)) config.log.compact = false;
-  if (topic.config.contains(metadata::kRestoreId)) config.log.retention_ms = -1;
+  if (topic.config.contains(metadata::kRestoreId)) {
+    config.log.retention_ms = -1;
+    // The backup has values that compaction had removed, and they must not displace live keys.
+    if (config.log.compact && !config.log.is_tiered()) config.log.retention_bytes = -1;
+  }
   config.first_epoch = first_epoch_of(topic);
   config.is_backed_up = has_backup(image) && topic.name != metadata::kTransactionsTopic;
   return config;

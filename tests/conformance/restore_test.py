@@ -2,6 +2,7 @@
 
 import concurrent.futures
 import threading
+import time
 import unittest
 
 # This comes first, because it switches to the newer clients.
@@ -196,6 +197,37 @@ class Clusters(BackupTest):
         self.write(witness, range(100), timestamp=lambda _: 1000)
         witness.reaches(EARLIEST, 100)
         self.assert_reads(twin, range(100))
+
+    def test_replaced_values_of_a_restored_topic_do_not_displace_its_live_keys(self):
+        limited = {**UNTIERED, "segment_bytes": 1 << 20, "retention_bytes": 1 << 20}
+        self.start(log_retention_check_interval_ms=3_600_000, log_cleaner_enable="false")
+        topic = self.topic(cleanup_policy="compact,delete", **limited)
+        self.write(topic, [1] + [2] * 3000)
+        self.backed_up()
+        self.destroy()
+        [twin] = self.restore(topic, log_cleaner_enable="false")
+        witness = self.topic("witness", **limited)
+        self.write(witness, range(3000))
+        witness.reaches(EARLIEST, 1)
+        self.assertEqual(set(self.table(twin)), {b"1", b"2"})
+
+    def test_newer_points_of_a_partly_restored_cluster_are_not_skipped_silently(self):
+        self.start(**LASTING_PACKS)
+        intact, damaged = self.history(100), self.topic("damaged", **UNTIERED)
+        self.backed_up()
+        self.write(damaged, [1000])
+        self.backed_up()
+        self.destroy()
+        for key in self.backup_keys("packs"):
+            if value(1000) in self.store.get(key):
+                self.store.delete(key)
+        [twin] = self.restore(intact, millrace_backup_name=NAME)
+        self.write(twin, range(100, 200))
+        written = time.time() * 1000
+        eventually(lambda: any(int(key.rpartition("/")[2].partition("_")[0]) > written for key in self.backup_keys("points")), "there is a newer point")
+        [own] = [one["id"] for one in self.millrace("backup", "list") if one["own"]]
+        self.assertIn(own, self.millrace("backup", "list", NAME, "--allow-inconsistent", code=1))
+        self.assertEqual(self.millrace("backup", "list", own, "--allow-inconsistent")["backupId"], own)
 
     def transfer(self, accounts, ended):
         """Each transaction writes its number to all partitions, and commits it as an offset. Every third one is aborted."""

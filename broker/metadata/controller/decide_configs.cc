@@ -320,6 +320,8 @@ Decision<AlterConfigsReply> decide(const ClusterImage& image, const AlterConfigs
     if (topic != nullptr) TRY(plan_tiering(image, topic, after, context));
     const ConfigValues& before = *subject.current;
     if (after == before) return ok();
+    if (topic != nullptr && is_being_restored(*topic) && tier_id_of(after) != tier_id_of(before))
+      return Error{Errc::invalid_config, "tiered storage cannot be enabled or disabled until the topic is restored"};
     const bool is_group = subject.type == ConfigResourceType::group;
     if (is_group) TRY(count_group(groups, before, after));
     if (command.validate_only) return ok();

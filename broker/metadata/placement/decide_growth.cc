@@ -21,6 +21,9 @@ Result<std::vector<Replicas>> plan_growth(const ClusterImage& image, const GrowT
                                                " partitions; the new number, " + std::to_string(grow.count) +
                                                ", must be larger"};
   }
+  // Neither the backup nor the trash would keep the records of the new partitions.
+  if (is_being_restored(*topic))
+    return Error{Errc::invalid_partitions, "topic " + grow.name + " cannot get more partitions until it is restored"};
   const int32_t added = grow.count - current;
   if (added > kPartitionsPerCommandMax) {
     return Error{Errc::invalid_partitions,
