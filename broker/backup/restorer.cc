@@ -14,7 +14,7 @@ namespace {
 using metadata::ClusterImage;
 
 constexpr Duration kRestorePause = std::chrono::seconds(1), kPollEvery = std::chrono::milliseconds(100);
-constexpr Duration kBrokersPatience = std::chrono::seconds(10);
+constexpr Duration kBrokersPatience = std::chrono::seconds(10), kUnpinPatience = std::chrono::minutes(10);
 constexpr int64_t kCreationTimeoutMs = 300'000;  // of a single topic
 constexpr int64_t kOutcomeKeptMs = 10'000;       // so that clients can poll it
 constexpr size_t kSettingsBytesMax = 1 << 20, kOpenedPartitionsMax = 5000;
@@ -285,7 +285,13 @@ Task<Status> Restorer::end() {
   if (holds && context_.clock->wall_ms() - restore_.started_ms < context_.setting(metadata::kRestoreHoldMs))
     co_return Errc::would_block;
   co_await context_.sleep(std::chrono::milliseconds(kOutcomeKeptMs));
-  const Status removed = co_await unpin();  // A deposed controller may have written a pin again.
+  // A deposed controller may have written a pin again. The retries are limited, because retention waits for the end.
+  const TimePoint deadline = context_.clock->now() + kUnpinPatience;
+  Status removed = co_await unpin();
+  while (!removed && context_.clock->now() < deadline) {
+    co_await context_.sleep(kRestorePause);
+    removed = co_await unpin();
+  }
   if (!removed)
     kLog.warn("a restore may have left a pin",
               {{"restore", restore_.id.to_string()}, {"why", removed.error().context}});

@@ -48,6 +48,24 @@ TEST_F(BackupTest, a_restored_tier_is_readable_before_its_objects_are_copied_and
   EXPECT_EQ(all_of("copy"), values(0, 30));
 }
 
+TEST_F(BackupTest, a_pin_that_arrives_late_is_removed_after_an_outage) {
+  trickle(1);
+  std::vector<std::string> pins;
+  before_step_ = [&](Step step) {
+    if (step == Step::download) pins = keys_with("/pins/");
+  };
+  ASSERT_EQ(restore("plain", "copy"), "");
+  pass(seconds(3));
+  ASSERT_TRUE(bucket_.objects.try_emplace(pins.at(0)).second);
+  bucket_.faults.outage = true;
+  static_values_["millrace.restore.hold.ms"] = "0";
+  pass(minutes(1));
+  bucket_.faults.outage = false;
+  pass(seconds(5));
+  EXPECT_THAT(keys_with("/pins/"), ::testing::IsEmpty());
+  EXPECT_TRUE(recovery_of(builder_.current()).restores.empty());
+}
+
 TEST_F(BackupTest, a_restored_topic_aborts_open_transactions_and_forgets_its_producers) {
   ASSERT_TRUE(find("plain")->append(batch_at(0), replication::Acks::all));
   begin_transaction(*find("plain"));
