@@ -412,6 +412,53 @@ spec:
                   authorityDays: {type: integer, format: int32, minimum: 30, maximum: 7300, default: 1825, description: "Lifetime of a CA certificate in days."}
                   days: {type: integer, format: int32, minimum: 1, maximum: 3650, default: 365, description: "Lifetime of the certificates of brokers and KafkaUsers in days."}
                   overlapSeconds: {type: integer, format: int32, minimum: 0, maximum: 31536000, default: 604800, description: "Number of seconds that applications have to reload their Secrets during a CA rotation. The operator waits this long twice: before it issues certificates from the new CA, and before it stops trusting the old CA."}
+              console:
+                description: "Runs the web console as the Deployment and Service `CLUSTER-console`. Each person logs in with their own Kafka credentials. Adding, changing or removing this field does not restart brokers."
+                type: object
+                properties:
+                  listener: {type: string, minLength: 1, maxLength: 63, description: "Name of the listener that the console connects to. It must have the type `internal`, and accept `scram-sha-512`, `oauth` or `service-account`. By default, the operator chooses one, and prefers passwords and then TLS. Without such a listener, the console does not run."}
+                  readOnly: {type: boolean, default: false, description: "Whether the console refuses all changes, regardless of the user's ACLs."}
+                  hosts:
+                    description: "Additional DNS names or IPv4 addresses under which people open the console. The console refuses requests for hosts other than these, its Service and `localhost`. The certificate that the operator issues covers all of them."
+                    type: array
+                    maxItems: 20
+                    x-kubernetes-list-type: set
+                    items: {type: string, maxLength: 253, pattern: '^(([a-z0-9][-a-z0-9]*[.])*[a-z][-a-z0-9]*|((25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9])[.]){3}(25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9]))$'}
+                  certificate:
+                    description: "Server certificate of the console. By default, the operator issues one from its own CA. The console restarts when its certificate is renewed."
+                    type: object
+                    required: [secretRef]
+                    properties:
+                      secretRef:
+                        description: "Secret in the cluster's namespace with the keys `tls.crt` and `tls.key`."
+                        type: object
+                        required: [name]
+                        properties:
+                          name: {type: string, minLength: 1, maxLength: 253, description: "Name of the Secret."}
+                  schemaRegistry:
+                    description: "Schema registry with which the console decodes Avro, Protobuf and JSON Schema records."
+                    type: object
+                    required: [url]
+                    properties:
+                      url: {type: string, maxLength: 2000, pattern: '^https?://[!-#%-?A-~]+$', description: "URL of the registry, without credentials."}
+                      secretRef:
+                        description: "Secret in the cluster's namespace whose key `registry.properties` holds client properties, such as `basic.auth.user.info` and `ssl.truststore.certificates`. The console uses them for all users."
+                        type: object
+                        required: [name]
+                        properties:
+                          name: {type: string, minLength: 1, maxLength: 253, description: "Name of the Secret."}
+                  resources:
+                    description: "Compute resources of the console's container. Without this field, it requests `50m` of CPU and `128Mi` of memory, and is limited to `256Mi`."
+                    type: object
+                    properties:
+                      requests: {type: object, additionalProperties: {x-kubernetes-int-or-string: true}, description: "Resource requests, as in a Kubernetes container."}
+                      limits: {type: object, additionalProperties: {x-kubernetes-int-or-string: true}, description: "Resource limits, as in a Kubernetes container."}
+                  template:
+                    description: "Fields to merge into the console's objects."
+                    type: object
+                    properties:
+                      pod: {type: object, x-kubernetes-preserve-unknown-fields: true, description: "Metadata and spec to merge into the pod, whose container is named `console`. The pod already has the brokers' image, pull policy, pull Secrets, node selector, node affinity and tolerations."}
+                      service: {type: object, x-kubernetes-preserve-unknown-fields: true, description: "Metadata and spec to merge into the Service, whose port is named `https`."}
               template:
                 type: object
                 description: "Fields to merge into the objects that the operator creates."
@@ -445,7 +492,7 @@ spec:
             properties:
               observedGeneration: {type: integer, format: int64, description: "The `metadata.generation` that this status describes. It is -1 until the operator has seen the resource."}
               conditions:
-                description: "Conditions of the cluster. Each has the following meaning when it is true.\n- `Ready`: All brokers are ready, and all partitions can be read and written.\n- `Available`: All partitions are serving clients, although a broker may be restarting.\n- `Progressing`: The operator is making a change, or replicas are catching up.\n- `Reconciling`: The cluster does not match its spec yet.\n- `Stalled`: The cluster cannot reach its spec until you intervene.\n- `Warning`: Something needs attention, but does not block the operator.\n- `ObjectStorageReady`: All running brokers can use the bucket, and none reports a problem with tiered records. It is present only with `spec.objectStorage`.\n- `BackupReady`: The backup has a recent restore point, or the cluster has no topics yet. It is present only if `spec.objectStorage.backup` is enabled.\n- `UpdateAvailable`: The operator was upgraded, and a rolling restart would update the broker pods."
+                description: "Conditions of the cluster. Each has the following meaning when it is true.\n- `Ready`: All brokers are ready, and all partitions can be read and written.\n- `Available`: All partitions are serving clients, although a broker may be restarting.\n- `Progressing`: The operator is making a change, or replicas are catching up.\n- `Reconciling`: The cluster does not match its spec yet.\n- `Stalled`: The cluster cannot reach its spec until you intervene.\n- `Warning`: Something needs attention, but does not block the operator.\n- `ObjectStorageReady`: All running brokers can use the bucket, and none reports a problem with tiered records. It is present only with `spec.objectStorage`.\n- `BackupReady`: The backup has a recent restore point, or the cluster has no topics yet. It is present only if `spec.objectStorage.backup` is enabled.\n- `ConsoleReady`: The console runs as specified. It is present only with `spec.console`, and does not affect `Ready`.\n- `UpdateAvailable`: The operator was upgraded, and a rolling restart would update the broker pods."
                 type: array
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]
@@ -544,6 +591,11 @@ spec:
                   movesLeft: {type: integer, format: int32, description: "Number of partition moves that are planned or in progress."}
                   bytesLeft: {type: integer, format: int64, description: "Number of bytes that these moves copy."}
                   completedMoves: {type: integer, format: int64, description: "Number of partition moves that the current controller has completed."}
+              console:
+                description: "The web console. It is present while the condition `ConsoleReady` is true."
+                type: object
+                properties:
+                  url: {type: string, description: "URL of the console inside the Kubernetes cluster."}
               load:
                 description: "Resource usage over the last minute. The operator updates it every 30 seconds, and sooner after a large change. It is absent while the usage is unknown."
                 type: object
@@ -851,13 +903,16 @@ rules:
   - {apiGroups: [""], resources: [configmaps], verbs: [get, list, watch, create, patch]}
   - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [list, patch, delete]}
   - {apiGroups: [events.k8s.io], resources: [events], verbs: [get, list, create, update]}
-  - {apiGroups: [""], resources: [serviceaccounts], verbs: [list, create, patch, delete]}
+  - {apiGroups: [""], resources: [serviceaccounts], verbs: [get, list, create, patch, delete]}
   - {apiGroups: [networking.k8s.io], resources: [networkpolicies], verbs: [list, create, patch, delete]}
   - {apiGroups: [networking.k8s.io], resources: [ingresses], verbs: [list, create, patch, delete]}
   - {apiGroups: [gateway.networking.k8s.io], resources: [tlsroutes], verbs: [list, create, patch, delete]}
   - {apiGroups: [monitoring.coreos.com], resources: [podmonitors], verbs: [list, create, patch, delete]}
   - {apiGroups: [autoscaling], resources: [horizontalpodautoscalers], verbs: [list]}
   - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [get, list, watch, create, patch, delete]}
+  - {apiGroups: [apps], resources: [deployments], verbs: [get, create, patch, delete]}
+  - {apiGroups: [rbac.authorization.k8s.io], resources: [roles], verbs: [get, create, patch, delete]}
+  - {apiGroups: [rbac.authorization.k8s.io], resources: [rolebindings], verbs: [get, create, patch, delete]}
 ---
 # Node labels tell the operator the brokers' racks. From nodes and volumes it learns whether a broker's volume went with a node. When someone deletes the
 # definition of KafkaTopic, all KafkaTopics go with it; the operator reads the definition to recognize that case, and keeps the topics.

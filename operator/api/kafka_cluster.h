@@ -146,6 +146,41 @@ void visit_fields(Visitor& visit, S& given) {
   visit("pod", pod), visit("service", service);
 }
 
+struct ConsoleCertificate {
+  SecretRef secret_ref;
+};
+template <class Visitor, SameBut<ConsoleCertificate> S>
+void visit_fields(Visitor& visit, S& certificate) {
+  auto& [secret_ref] = certificate;
+  visit("secretRef", secret_ref);
+}
+
+struct ConsoleRegistry {
+  std::string url;
+  std::optional<SecretRef> secret_ref;
+};
+template <class Visitor, SameBut<ConsoleRegistry> S>
+void visit_fields(Visitor& visit, S& registry) {
+  auto& [url, secret_ref] = registry;
+  visit("url", url), visit("secretRef", secret_ref);
+}
+
+struct ConsoleSpec {
+  std::string listener;  // "": the operator chooses
+  bool read_only = false;
+  std::vector<std::string> hosts;
+  std::optional<ConsoleCertificate> certificate;  // none: from the operator's own authority
+  std::optional<ConsoleRegistry> schema_registry;
+  std::optional<Resources> resources;
+  Template merged_over;
+};
+template <class Visitor, SameBut<ConsoleSpec> S>
+void visit_fields(Visitor& visit, S& console) {
+  auto& [listener, read_only, hosts, certificate, schema_registry, resources, merged_over] = console;
+  visit("listener", listener), visit("readOnly", read_only), visit("hosts", hosts), visit("certificate", certificate);
+  visit("schemaRegistry", schema_registry), visit("resources", resources), visit("template", merged_over);
+}
+
 struct KafkaClusterSpec {
   int32_t replicas = 1;
   std::string version;
@@ -170,14 +205,15 @@ struct KafkaClusterSpec {
   Authorization authorization;
   Certificates certificates;
   std::optional<bool> broker_tls;
+  std::optional<ConsoleSpec> console;
   Template merged_over;  // merged into the objects that the operator creates
 };
 template <class Visitor, SameBut<KafkaClusterSpec> S>
 void visit_fields(Visitor& visit, S& spec) {
   auto& [replicas, version, image, storage, object_storage, restore_from, listeners, config, resources, rack,
          autoscaling, balancing, metrics, pod_monitor, pod_disruption_budget, network_policy, maintenance_windows,
-         topic_namespaces, user_namespaces, namespace_prefixes, authorization, certificates, broker_tls, merged_over] =
-      spec;
+         topic_namespaces, user_namespaces, namespace_prefixes, authorization, certificates, broker_tls, console,
+         merged_over] = spec;
   visit("replicas", replicas), visit("version", version), visit("image", image), visit("storage", storage);
   visit("listeners", listeners), visit("config", config), visit("resources", resources), visit("rack", rack);
   visit("autoscaling", autoscaling), visit("metrics", metrics), visit("topicNamespaces", topic_namespaces);
@@ -186,7 +222,7 @@ void visit_fields(Visitor& visit, S& spec) {
   visit("userNamespaces", user_namespaces), visit("namespacePrefixes", namespace_prefixes);
   visit("authorization", authorization), visit("balancing", balancing), visit("objectStorage", object_storage);
   visit("certificates", certificates), visit("brokerTls", broker_tls), visit("template", merged_over);
-  visit("restoreFrom", restore_from);
+  visit("restoreFrom", restore_from), visit("console", console);
 }
 
 struct KafkaCluster : KafkaClusterSpec {

@@ -152,6 +152,15 @@ void visit_fields(Visitor& visit, S& restore) {
   visit("percent", percent), visit("problem", problem);
 }
 
+struct ConsoleStatus {
+  std::string url;
+};
+template <class Visitor, SameBut<ConsoleStatus> S>
+void visit_fields(Visitor& visit, S& console) {
+  auto& [url] = console;
+  visit("url", url);
+}
+
 struct KafkaClusterStatus {
   std::optional<int64_t> observed_generation;
   std::vector<Condition> conditions;
@@ -171,17 +180,19 @@ struct KafkaClusterStatus {
   std::optional<ObjectStorageStatus> object_storage;
   std::optional<BackupStatus> backup;
   std::optional<RestoreStatus> restore;
+  std::optional<ConsoleStatus> console;
 };
 template <class Visitor, SameBut<KafkaClusterStatus> S>
 void visit_fields(Visitor& visit, S& status) {
   auto& [generation, conditions, replicas, ready, brokers_ready, selector, cluster_id, version, listeners, brokers,
-         rollout, autoscaling, balancing, load, checked_at, object_storage, backup, restore] = status;
+         rollout, autoscaling, balancing, load, checked_at, object_storage, backup, restore, console] = status;
   visit("observedGeneration", generation), visit("conditions", conditions), visit("replicas", replicas);
   visit("readyReplicas", ready), visit("brokersReady", brokers_ready), visit("selector", selector);
   visit("clusterId", cluster_id);
   visit("version", version), visit("listeners", listeners), visit("brokers", brokers), visit("rollout", rollout);
   visit("autoscaling", autoscaling), visit("balancing", balancing), visit("load", load), visit("checkedAt", checked_at);
   visit("objectStorage", object_storage), visit("backup", backup), visit("restore", restore);
+  visit("console", console);
 }
 
 kube::Json to_json(const KafkaClusterStatus& status);

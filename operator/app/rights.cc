@@ -34,6 +34,11 @@ const std::vector<Right>& rights() {
       {"monitoring.coreos.com", "podmonitors", {"list", "create", "patch", "delete"}},
       {"autoscaling", "horizontalpodautoscalers", {"list"}, false, true},
       {"policy", "poddisruptionbudgets", {"get", "list", "watch", "create", "patch", "delete"}},
+      // For spec.console. Without `escalate` and `bind`, the operator can grant only rights that it has.
+      {"", "serviceaccounts", {"get"}, false, true},
+      {"apps", "deployments", {"get", "create", "patch", "delete"}, false, true},
+      {"rbac.authorization.k8s.io", "roles", {"get", "create", "patch", "delete"}, false, true},
+      {"rbac.authorization.k8s.io", "rolebindings", {"get", "create", "patch", "delete"}, false, true},
   };
   return kRights;
 }

@@ -235,6 +235,16 @@ TEST(LocalEffect, every_field_of_the_schema_does_something_is_refused_or_is_name
       {"/restoreFrom/time", "2026-12-24T07:00:00Z", "effect"},
       {"/restoreFrom/allowInconsistent", true, "effect"},
       {"/metrics/strimziCompatible", true, "effect"},
+      {"/console/listener", "plain", "named"},
+      {"/console/readOnly", true, "named"},
+      {"/console/hosts/0", "example.com", "named"},
+      {"/console/certificate/secretRef/name", "a", "named"},
+      {"/console/schemaRegistry/url", "https://a", "named"},
+      {"/console/schemaRegistry/secretRef/name", "a", "named"},
+      {"/console/resources/requests", {{"cpu", 1}}, "named"},
+      {"/console/resources/limits", {{"cpu", 1}}, "named"},
+      {"/console/template/pod", Json::object(), "named"},
+      {"/console/template/service", Json::object(), "named"},
       {"/podMonitor/enabled", false, "named"},
       {"/podMonitor/labels", {{"a", "b"}}, "named"},
       {"/podDisruptionBudget/enabled", false, "named"},
@@ -278,6 +288,8 @@ TEST(LocalEffect, every_field_of_the_schema_does_something_is_refused_or_is_name
       if (field.ends_with("roleARN") || field.ends_with("stsEndpoint")) {
         credentials.update({{"type", "web-identity"}, {"roleARN", "a"}});
       }
+    } else if (field.starts_with("/console/")) {
+      if (field.starts_with("/console/schemaRegistry/")) with["console"]["schemaRegistry"]["url"] = "https://a";
     } else {
       if (field.ends_with("caSecretRef/name")) with["listeners"][0]["authentication"][0]["type"] = "tls";
       if (field.ends_with("Ref/name") || field.ends_with("dnsNames/0")) with["listeners"][0]["tls"] = true;

@@ -79,6 +79,7 @@ Result<std::vector<kube::Object>> list_topics(kube::Client& kube, TopicIndex& in
 // The broker pods of a cluster, ascending by ordinal.
 Result<std::vector<plan::PodFacts>> observe_pods(kube::Client& kube, const std::string& name_space,
                                                  const std::string& cluster);
+plan::PodFacts facts_of_pod(const kube::Object& pod);
 // Client addresses of the ready brokers; "" if none is ready.
 std::string bootstrap_of(const api::KafkaCluster& cluster, const std::vector<plan::PodFacts>& pods);
 // Error: connection_refused if no broker is ready.

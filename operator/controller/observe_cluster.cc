@@ -83,38 +83,6 @@ std::string trouble_of(const kube::Object& pod, int64_t& restarts) {
   return end.empty() ? waiting : "the process ended: " + end;
 }
 
-plan::PodFacts facts_of(const kube::Object& pod) {
-  plan::PodFacts facts{.name = pod.name(),
-                       .uid = pod.uid(),
-                       .created = pod.text_at({"metadata", "creationTimestamp"}),
-                       .template_hash = pod.annotation(desired::kTemplateHash),
-                       .restart = pod.annotation(desired::kRestart),
-                       .default_replicas = pod.annotation(desired::kDefaultReplicas),
-                       .log_from = pod.annotation(desired::kLogFrom),
-                       .broker_tls = pod.annotation(desired::kBrokerTls),
-                       .has_operator_listener = desired::has_operator_listener(pod),
-                       .keys_hash = pod.annotation(desired::kKeysHash),
-                       .is_ready = is_ready(pod),
-                       .is_deleting = pod.is_deleting(),
-                       .is_held = pod.has_finalizer(desired::kHeld),
-                       .ends_ms = kube::time_of(pod.text_at({"metadata", "deletionTimestamp"})).value_or(-1),
-                       .node = pod.text_at({"spec", "nodeName"}),
-                       .host_ip = pod.text_at({"status", "hostIP"}),
-                       .local_pid = number_of(pod.annotation(kLocalPid))};
-  const std::string index = pod.label(desired::kPodIndexLabel);
-  facts.ordinal = static_cast<int32_t>(number_of(index.empty() ? pod.name().substr(pod.name().rfind('-') + 1) : index));
-  facts.trouble = trouble_of(pod, facts.restarts);
-  const Json containers = pod.json().value("/status/containerStatuses"_json_pointer, Json::array());
-  facts.has_ended = facts.restarts > 0 && !containers.empty() && !containers[0]["state"].contains("running");
-  const Json ports = Json::parse(pod.annotation(kLocalPorts), nullptr, false);
-  if (ports.is_object()) {
-    for (const auto& [name, port] : ports.items()) {
-      if (port.is_number_integer()) facts.local_ports[name] = port.get<int32_t>();
-    }
-  }
-  return facts;
-}
-
 bool asks_for_nodes(const api::KafkaCluster& cluster) {
   return cluster.rack || std::any_of(cluster.listeners.begin(), cluster.listeners.end(),
                                      [](const auto& listener) { return !listener.advertised.node_address.empty(); });
@@ -235,11 +203,43 @@ plan::KeptFacts kept_facts(KafkaClients& clients, const api::KafkaCluster& clust
 
 }  // namespace
 
+plan::PodFacts facts_of_pod(const kube::Object& pod) {
+  plan::PodFacts facts{.name = pod.name(),
+                       .uid = pod.uid(),
+                       .created = pod.text_at({"metadata", "creationTimestamp"}),
+                       .template_hash = pod.annotation(desired::kTemplateHash),
+                       .restart = pod.annotation(desired::kRestart),
+                       .default_replicas = pod.annotation(desired::kDefaultReplicas),
+                       .log_from = pod.annotation(desired::kLogFrom),
+                       .broker_tls = pod.annotation(desired::kBrokerTls),
+                       .has_operator_listener = desired::has_operator_listener(pod),
+                       .keys_hash = pod.annotation(desired::kKeysHash),
+                       .is_ready = is_ready(pod),
+                       .is_deleting = pod.is_deleting(),
+                       .is_held = pod.has_finalizer(desired::kHeld),
+                       .ends_ms = kube::time_of(pod.text_at({"metadata", "deletionTimestamp"})).value_or(-1),
+                       .node = pod.text_at({"spec", "nodeName"}),
+                       .host_ip = pod.text_at({"status", "hostIP"}),
+                       .local_pid = number_of(pod.annotation(kLocalPid))};
+  const std::string index = pod.label(desired::kPodIndexLabel);
+  facts.ordinal = static_cast<int32_t>(number_of(index.empty() ? pod.name().substr(pod.name().rfind('-') + 1) : index));
+  facts.trouble = trouble_of(pod, facts.restarts);
+  const Json containers = pod.json().value("/status/containerStatuses"_json_pointer, Json::array());
+  facts.has_ended = facts.restarts > 0 && !containers.empty() && !containers[0]["state"].contains("running");
+  const Json ports = Json::parse(pod.annotation(kLocalPorts), nullptr, false);
+  if (ports.is_object()) {
+    for (const auto& [name, port] : ports.items()) {
+      if (port.is_number_integer()) facts.local_ports[name] = port.get<int32_t>();
+    }
+  }
+  return facts;
+}
+
 Result<std::vector<plan::PodFacts>> observe_pods(kube::Client& kube, const std::string& name_space,
                                                  const std::string& cluster) {
   TRY_ASSIGN(const std::vector<kube::Object> pods, kube.list("Pod", name_space, desired::selector(cluster)));
   std::vector<plan::PodFacts> result;
-  for (const kube::Object& pod : pods) result.push_back(facts_of(pod));
+  for (const kube::Object& pod : pods) result.push_back(facts_of_pod(pod));
   std::sort(result.begin(), result.end(),
             [](const plan::PodFacts& a, const plan::PodFacts& b) { return a.ordinal < b.ordinal; });
   return result;

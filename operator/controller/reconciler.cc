@@ -6,6 +6,7 @@
 
 #include "operator/api/kafka_topic.h"
 #include "operator/api/kafka_user.h"
+#include "operator/controller/console_pass.h"
 #include "operator/controller/events.h"
 #include "operator/controller/logger.h"
 #include "operator/controller/observe.h"
@@ -15,6 +16,7 @@
 #include "operator/desired/keys.h"
 #include "operator/desired/names.h"
 #include "operator/desired/security.h"
+#include "operator/plan/cluster/cluster_console.h"
 #include "operator/plan/cluster/cluster_restore.h"
 #include "operator/plan/cluster/cluster_security.h"
 #include "operator/plan/cluster_plan.h"
@@ -115,8 +117,9 @@ std::optional<Outcome> Reconciler::look_at_brokers(const kube::ObjectKey& key) {
   if (!seen) return std::nullopt;
   const Result<api::KafkaCluster> cluster = api::KafkaCluster::from(seen->cluster);
   if (!cluster) return std::nullopt;
-  const plan::Plan plan = plan_for(*cluster, seen->objects);
+  plan::Plan plan = plan_for(*cluster, seen->objects);
   if (!plan.steps.empty() || !plan.notes.empty()) return std::nullopt;
+  plan::add_console_condition(plan::last_console_condition(seen->cluster), plan);
   const Result<kube::Object> written =
       write(seen->cluster, plan::cluster_status(*cluster, seen->objects, plan, defaults_), plan);
   if (!written) return std::nullopt;
@@ -236,7 +239,7 @@ Result<Outcome> Reconciler::reconcile_cluster(const kube::Object& object, uint64
     if (done.error().code == Errc::permission_denied && !is_told(object, words)) {
       write_event(kube_, object, {true, "StepRefused", words}, clock_.wall_ms());
     }
-    TRY(write(object, plan::cluster_status(*cluster, observed, plan, defaults_), plan));
+    TRY(conclude(*cluster, observed, plan));
     return done.error();
   }
   std::string steps;
@@ -244,14 +247,19 @@ Result<Outcome> Reconciler::reconcile_cluster(const kube::Object& object, uint64
   if (repeated_.note(object.key(), steps.empty() ? steps : steps + std::to_string(object.generation()))) {
     add_block({"StepRepeats", object.key().to_string(), "these steps succeed, but have no effect so far: " + steps},
               plan);
-    TRY(write(object, plan::cluster_status(*cluster, observed, plan, defaults_), plan));
+    TRY(conclude(*cluster, observed, plan));
     return Outcome{.check_again = kRepeatPause};
   }
   if (!plan.steps.empty()) return Outcome{.did_steps = true};
-  TRY_ASSIGN(const kube::Object written,
-             write(object, plan::cluster_status(*cluster, observed, plan, defaults_), plan));
+  TRY_ASSIGN(const kube::Object written, conclude(*cluster, observed, plan));
   if (!keys->are_renewed && !has_users_left) memory_.keep({written, objects}, read);
   return Outcome{.check_again = plan.check_again};
+}
+
+Result<kube::Object> Reconciler::conclude(const api::KafkaCluster& cluster, const plan::ClusterObserved& observed,
+                                          plan::Plan& plan) {
+  plan::add_console_condition(reconcile_console({kube_, applied_, console_looks_, clock_, defaults_}, cluster), plan);
+  return write(cluster.object, plan::cluster_status(cluster, observed, plan, defaults_), plan);
 }
 
 std::optional<std::chrono::milliseconds> Reconciler::rest(const kube::ObjectKey& topic) {

@@ -82,6 +82,9 @@ class Reconciler {
   bool remove_users_in_time(const api::KafkaCluster& cluster, const plan::ClusterObserved& observed);
   // Adds the facts from the brokers to `observed`, makes a plan, and asks the question that it may have.
   plan::Plan plan_for(const api::KafkaCluster& cluster, plan::ClusterObserved& observed);
+  // Ends a pass: reconciles the console, adds its condition to `plan`, and writes the status.
+  Result<kube::Object> conclude(const api::KafkaCluster& cluster, const plan::ClusterObserved& observed,
+                                plan::Plan& plan);
   Result<Outcome> reconcile_topic(kube::Object object);
   Result<LentKafka> kafka_of(const kube::ObjectKey& cluster);
   Result<TopicScope> scope_of(const kube::ObjectKey& cluster);
@@ -97,7 +100,8 @@ class Reconciler {
   TopicIndex topics_;
   SteadyTopics steady_;
   HealthChecks health_;
-  SecretLooks user_looks_;  // the same for users from namespaces that are not admitted
+  SecretLooks user_looks_;     // the same for users from namespaces that are not admitted
+  SecretLooks console_looks_;  // and for the objects of a console that is no longer specified
   RepeatedSteps repeated_;
   AppliedObjects applied_;
   std::function<void(const kube::ObjectKey&)> on_new_keys_;

@@ -22,6 +22,8 @@ constexpr std::array kKinds{
     Kind{"PodDisruptionBudget", "policy/v1", "poddisruptionbudgets", "pdb"},
     Kind{"Event", "events.k8s.io/v1", "events", "ev"},
     Kind{"ServiceAccount", "v1", "serviceaccounts", "sa"},
+    Kind{"Role", "rbac.authorization.k8s.io/v1", "roles", ""},
+    Kind{"RoleBinding", "rbac.authorization.k8s.io/v1", "rolebindings", ""},
     Kind{"NetworkPolicy", "networking.k8s.io/v1", "networkpolicies", "netpol"},
     Kind{"Ingress", "networking.k8s.io/v1", "ingresses", "ing"},
     Kind{"TLSRoute", "gateway.networking.k8s.io/v1", "tlsroutes", ""},

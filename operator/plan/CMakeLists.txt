@@ -2,7 +2,7 @@ operator_library(plan
   PARTS volumes cluster topics users
   SRCS
     cluster_objects.cc cluster_plan.cc plan.cc replicas.cc standing.cc steps.cc
-    cluster/cluster_addresses.cc cluster/cluster_advice.cc cluster/cluster_autoscaling.cc
+    cluster/cluster_addresses.cc cluster/cluster_advice.cc cluster/cluster_autoscaling.cc cluster/cluster_console.cc
     cluster/cluster_balancing.cc cluster/cluster_usage.cc cluster/cluster_health.cc cluster/cluster_live.cc
     cluster/cluster_lost_node.cc cluster/cluster_object_storage.cc cluster/cluster_backup.cc cluster/cluster_restore.cc
     cluster/cluster_offsets.cc cluster/cluster_ports.cc cluster/cluster_quorum.cc
@@ -15,7 +15,7 @@ operator_library(plan
   TESTS
     cluster_plan_test.cc replicas_test.cc standing_test.cc
     cluster/cluster_addresses_test.cc cluster/cluster_autoscaling_test.cc cluster/cluster_balancing_test.cc cluster/cluster_health_test.cc
-    cluster/cluster_live_test.cc cluster/cluster_lost_node_test.cc cluster/cluster_ports_test.cc
+    cluster/cluster_live_test.cc cluster/cluster_lost_node_test.cc cluster/cluster_ports_test.cc cluster/cluster_console_test.cc
     cluster/cluster_restart_test.cc cluster/cluster_scale_test.cc cluster/cluster_security_test.cc
     cluster/cluster_object_storage_test.cc cluster/cluster_recovery_test.cc cluster/maintenance_test.cc
     topics/topic_plan_test.cc

@@ -2,12 +2,14 @@
 #include <nlohmann/json.hpp>
 
 #include "operator/api/kafka_cluster_status.h"
+#include "operator/desired/console.h"
 #include "operator/desired/external.h"
 #include "operator/desired/names.h"
 #include "operator/kube/time.h"
 #include "operator/plan/cluster/cluster_addresses.h"
 #include "operator/plan/cluster/cluster_backup.h"
 #include "operator/plan/cluster/cluster_balancing.h"
+#include "operator/plan/cluster/cluster_console.h"
 #include "operator/plan/cluster/cluster_object_storage.h"
 #include "operator/plan/cluster/cluster_restore.h"
 #include "operator/plan/cluster_objects.h"
@@ -95,6 +97,10 @@ Json cluster_status(const api::KafkaCluster& cluster, const ClusterObserved& obs
                           .since = kube::time_text(plan.advice->since_ms)};
   }
   status.balancing = balancing_status(observed.kafka);
+  for (const Condition& condition : plan.conditions) {
+    if (condition.type != kConsoleReady || condition.status != ConditionStatus::yes) continue;
+    status.console = api::ConsoleStatus{desired::console_url(cluster)};
+  }
   Json result = api::to_json(status);
   // The health checks write it.
   if (cluster.object.has({"status", "load"})) result["load"] = cluster.object.json()["status"]["load"];

@@ -112,7 +112,7 @@ std::vector<std::string> ignored_locally(const api::KafkaCluster& cluster) {
   if (cluster.object.has({"spec", "certificates"})) found.emplace_back("spec.certificates");
   if (cluster.rack) found.emplace_back("spec.rack");
   if (!cluster.maintenance_windows.empty()) found.emplace_back("spec.maintenanceWindows");
-  for (const char* companion : {"podMonitor", "podDisruptionBudget", "networkPolicy"}) {
+  for (const char* companion : {"podMonitor", "podDisruptionBudget", "networkPolicy", "console"}) {
     if (cluster.object.has({"spec", companion})) found.push_back(std::string("spec.") + companion);
   }
   const api::Template& given = cluster.merged_over;

@@ -52,6 +52,14 @@ spec:
     credentials: {type: web-identity, roleARN: "arn:aws:iam::123456789012:role/kafka", stsEndpoint: "https://sts.example.com"}
     backup: {enabled: true, retentionHours: 168}
   restoreFrom: {cluster: shop/orders, time: "2026-12-24T07:00:00Z", allowInconsistent: true}
+  console:
+    listener: plain
+    readOnly: true
+    hosts: [kafka.example.com, 192.0.2.10]
+    certificate: {secretRef: {name: console-tls}}
+    schemaRegistry: {url: "https://registry.example.com:8081", secretRef: {name: registry}}
+    resources: {requests: {cpu: 100m}, limits: {memory: 512Mi}}
+    template: {pod: {metadata: {labels: {team: a}}}, service: {spec: {type: LoadBalancer}}}
   podMonitor: {enabled: true, labels: {release: prometheus}}
   podDisruptionBudget: {enabled: false}
   networkPolicy: {labels: {team: a}}
