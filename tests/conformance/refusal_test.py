@@ -10,8 +10,8 @@ import unittest
 import urllib.error
 import urllib.request
 
-from harness import CLUSTER_ID, TOP, Broker, Cluster, free_ports, until
-from three_brokers_test import PARTITIONS, WAIT_SECONDS_MAX, Writer
+from harness import WAIT_SECONDS_MAX, CLUSTER_ID, TOP, Broker, Cluster, free_ports, until
+from number_writer import PARTITIONS, Writer
 from wire import API_VERSIONS, Closed, Wire
 from confluent_kafka.admin import AdminClient, NewTopic
 

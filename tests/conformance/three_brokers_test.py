@@ -8,90 +8,14 @@ import threading
 import time
 import unittest
 
-from harness import Cluster, skip, until
+from harness import WAIT_SECONDS_MAX, Cluster, until, use_newer_clients
 
-try:
-    from confluent_kafka import Consumer, Producer, TopicPartition, OFFSET_BEGINNING
-    from confluent_kafka.admin import AdminClient, NewTopic
-    from group_reader import GroupReader
-except ImportError:
-    skip("confluent-kafka for Python is missing: install the Debian package python3-confluent-kafka")
+use_newer_clients()  # See number_writer.py.
 
-PARTITIONS = 3
-WAIT_SECONDS_MAX = 60
-ACKS_BETWEEN_FAULTS = 2000
-
-
-class Writer:
-    """An idempotent producer that writes numbers until it is stopped. It remembers the acknowledged numbers and the
-    longest time without an acknowledgement."""
-
-    def __init__(self, bootstrap, topic, logs):
-        self.logs = logs
-        self.topic, self.acked, self.failed, self.sent = topic, [], [], 0
-        self.lock, self.ended = threading.Lock(), threading.Event()
-        self.last_ack, self.longest_gap = time.monotonic(), 0
-        self.producer = Producer({"bootstrap.servers": bootstrap, "enable.idempotence": True, "acks": "all", "linger.ms": 1,
-                                  "message.timeout.ms": 120000, "reconnect.backoff.ms": 10, "reconnect.backoff.max.ms": 50})
-        self.thread = threading.Thread(target=self.run, daemon=True)
-        self.thread.start()
-
-    def delivered(self, error, message):
-        with self.lock:
-            if error:
-                self.failed.append(str(error))
-                return
-            now = time.monotonic()
-            self.longest_gap = max(self.longest_gap, now - self.last_ack)
-            self.last_ack = now
-            self.acked.append(int(message.value()))
-
-    def run(self):
-        while not self.ended.is_set():
-            try:
-                self.producer.produce(self.topic, b"%d" % self.sent, partition=self.sent % PARTITIONS, on_delivery=self.delivered)
-                self.sent += 1
-                self.producer.poll(0.0005)
-            except BufferError:
-                self.producer.poll(0.01)
-        self.left = self.producer.flush(WAIT_SECONDS_MAX)
-
-    def count(self):
-        with self.lock:
-            return len(self.acked)
-
-    def wait_for_more(self, count=ACKS_BETWEEN_FAULTS):
-        target = self.count() + count
-        until(lambda: self.failed or self.count() >= target, lambda: f"{count} more records are acknowledged ({self.count()} so far)\n{self.logs()}")
-
-    def gap_during(self, what):
-        with self.lock:
-            self.longest_gap, self.last_ack = 0, time.monotonic()
-        what()
-        self.wait_for_more()
-        return self.longest_gap
-
-    def end(self):
-        self.ended.set()
-        self.thread.join()
-        return self.left
-
-
-def read_all(bootstrap, topic, count):
-    consumer = Consumer({"bootstrap.servers": bootstrap, "group.id": f"{topic}-readers", "enable.auto.commit": False})
-    try:
-        consumer.assign([TopicPartition(topic, partition, OFFSET_BEGINNING) for partition in range(PARTITIONS)])
-        ends = {p: consumer.get_watermark_offsets(TopicPartition(topic, p), WAIT_SECONDS_MAX)[1] for p in range(PARTITIONS)}
-        values = {partition: [] for partition in range(PARTITIONS)}
-        deadline = time.monotonic() + WAIT_SECONDS_MAX
-        while sum(len(v) for v in values.values()) < sum(ends.values()):
-            assert time.monotonic() < deadline, f"{sum(len(v) for v in values.values())} of {sum(ends.values())} records were read"
-            for message in consumer.consume(10000, 1):
-                assert message.error() is None, message.error()
-                values[message.partition()].append(int(message.value()))
-        return values
-    finally:
-        consumer.close()
+from confluent_kafka import Consumer, Producer
+from confluent_kafka.admin import AdminClient, NewTopic
+from group_reader import GroupReader
+from number_writer import PARTITIONS, Writer, read_all
 
 
 class ThreeBrokers(unittest.TestCase):
@@ -144,13 +68,13 @@ class ThreeBrokers(unittest.TestCase):
         reader = GroupReader(self.cluster.bootstrap, "killed", PARTITIONS).start()
         self.addCleanup(reader.end)
         for victim in dice.sample(self.cluster.brokers, 3):
-            reader.read_from_all(victim.bootstrap, self.logs)
+            reader.read_from_all(victim.bootstrap, writer.explain)
             gap = writer.gap_during(victim.kill)
             print(f"longest time without an acknowledgement after kill -9: {gap:.2f} s", flush=True)
-            reader.commit_again(self.logs)
+            reader.commit_again(writer.explain)
             victim.start()
-            until(lambda: self.all_in_sync("killed"), lambda: f"the broker that came back is in sync again\n{self.logs()}")
-        reader.check(self.check(writer, "killed"), self.logs)
+            until(lambda: self.all_in_sync("killed"), lambda: f"the broker that came back is in sync again\n{writer.explain()}")
+        reader.check(self.check(writer, "killed"), writer.explain)
 
     def test_each_broker_is_stopped_once_while_an_idempotent_producer_writes(self):
         self.make_topic(self.cluster.brokers[0], "stopped")
@@ -161,7 +85,7 @@ class ThreeBrokers(unittest.TestCase):
             gap = writer.gap_during(lambda broker=broker: self.assertEqual(broker.stop(), 0, broker.log()))
             print(f"longest time without an acknowledgement during a stop: {gap:.3f} s", flush=True)
             broker.start()
-            until(lambda: self.all_in_sync("stopped"), lambda: f"the broker that came back is in sync again\n{self.logs()}")
+            until(lambda: self.all_in_sync("stopped"), lambda: f"the broker that came back is in sync again\n{writer.explain()}")
         self.check(writer, "stopped")
 
     def votes(self, broker):

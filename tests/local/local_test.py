@@ -14,13 +14,15 @@ import unittest
 import urllib.request
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "conformance"))
-from harness import BINARIES, TOP, WAIT_SECONDS_MAX, need, run, show, until  # noqa: E402
+from harness import BINARIES, TOP, WAIT_SECONDS_MAX, has_newer_clients, need, run, show, until, use_newer_clients  # noqa: E402
 
 need("kcat", "kcat")
+if has_newer_clients():
+    use_newer_clients()  # See number_writer.py.
 try:
     import confluent_kafka  # noqa: F401
     from group_reader import GroupReader  # noqa: E402
-    from three_brokers_test import PARTITIONS, Writer, read_all  # noqa: E402
+    from number_writer import PARTITIONS, Writer, read_all  # noqa: E402
 except ImportError:
     Writer = None
 MILLRACE = BINARIES / "millrace"
@@ -433,12 +435,12 @@ class ThreeBrokers(LocalCluster):
         try:
             writer.wait_for_more()
             for broker in range(3):
-                reader.read_from_all(self.status()["brokers"][broker]["kafka"], self.logs)
+                reader.read_from_all(self.status()["brokers"][broker]["kafka"], writer.explain)
                 pid = self.pids()[broker]
                 os.kill(operator, signal.SIGSTOP)  # It would restart the broker before the group has found a new coordinator.
                 try:
                     os.kill(pid, signal.SIGKILL)
-                    reader.commit_again(self.logs)
+                    reader.commit_again(writer.explain)
                 finally:
                     os.kill(operator, signal.SIGCONT)
                 self.wait_for("the loss is seen", lambda: not self.status()["ready"])
