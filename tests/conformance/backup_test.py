@@ -6,7 +6,7 @@ import unittest
 from backup_test_support import ARCHIVED_RECORDS, LASTING_PACKS, UNTIERED, BackupTest, time_text
 
 from cluster_test_support import ON_THREE, value
-from tiered import eventually, metric
+from tiered import LATEST, eventually, metric
 
 
 class Faults(BackupTest):
@@ -23,6 +23,7 @@ class Faults(BackupTest):
             self.write(topic, range(100, 300), producer)
         producer.commit_transaction()
         eventually(lambda: self.metric("backup_failures_total") > failures, "the failure is counted")
+        topics[1].reaches(LATEST, 301)  # The marker is written after the commit has returned.
         self.assert_reads(topics[1], range(300))
         self.proxy.is_down = False
         self.backed_up()

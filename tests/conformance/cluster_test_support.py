@@ -17,7 +17,8 @@ RECORD_BYTES = 1000
 PROPERTIES = {"log_retention_check_interval_ms": 100, "log_segment_delete_delay_ms": 0, "log_cleaner_backoff_ms": 100,
               "offsets_topic_num_partitions": 1, "transaction_state_log_num_partitions": 1, "default_replication_factor": 1,
               "min_insync_replicas": 1, "offsets_topic_replication_factor": 1, "transaction_state_log_replication_factor": 1,
-              "transaction_state_log_min_isr": 1, "millrace_trash_disk_percent": 100}
+              "transaction_state_log_min_isr": 1, "millrace_trash_disk_percent": 100,
+              "auto_create_topics_enable": "false"}  # An idle producer would create its topic again after a deletion.
 QUIET = {"log_level": 2}  # Clients would report each attempt to reach a stopped broker.
 ON_THREE, ON_ONE_EACH = ([0, 1, 2], [1, 2, 0], [2, 0, 1]), ([0], [1], [2])
 
@@ -27,12 +28,12 @@ def value(number, partition=0):
 
 
 def ask_coordinator(call):
-    """A broker can name a coordinator that does not know its role yet. librdkafka leaves that retry to applications."""
+    """A broker can name a coordinator that is not ready for its role yet. librdkafka leaves that retry to applications."""
     def answer():
         try:
             return call()
         except KafkaException as failure:
-            if failure.args[0].code() != KafkaError.NOT_COORDINATOR:
+            if failure.args[0].code() not in (KafkaError.NOT_COORDINATOR, KafkaError.COORDINATOR_LOAD_IN_PROGRESS):
                 raise
             return None
 
@@ -128,6 +129,7 @@ class ClusterTest(unittest.TestCase):
         return consumer
 
     def reader(self, topic, offset=0, settings=None):
+        until(lambda: len(set(map(bool, topic.views()))) == 1, f"the brokers agree on whether {topic.name} exists")
         consumer = self.consumer({"bootstrap.servers": topic.bootstrap(), **(settings or {})})
         consumer.assign([TopicPartition(topic.name, partition, offset) for partition in topic.partitions])
         return Reader(consumer, topic)

@@ -124,7 +124,7 @@ class Renewal(StoreTest):
         class Service(http.server.BaseHTTPRequestHandler):
             def credentials(self, token):
                 tokens.append(token)
-                return *STORE.temporary_credentials(documented_policy()).values(), time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + 4))
+                return *STORE.temporary_credentials(documented_policy()).values(), time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + 8))
 
             def answer(self, body):
                 self.send_response(200)
@@ -188,7 +188,7 @@ class LocalCluster(StoreTest):
         store.stop()
         becomes("False")
         self.assertIn(f"cannot write objects: {store.endpoint} does not accept connections", until(
-            lambda: (text := conditions()["Warning"]["message"]) and "cannot write" in text and text, conditions))
+            lambda: (text := conditions().get("Warning", {}).get("message")) and "cannot write" in text and text, conditions))
         self.assertEqual(conditions()["Ready"]["status"], "True")
         run(MILLRACE, "bench", "events", "--create", "--rate", 100, "--duration", "1s", *local)
         store.start()

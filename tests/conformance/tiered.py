@@ -87,14 +87,18 @@ class Topic:
         moves = [{"PartitionIndex": index, "Replicas": replicas} for index, replicas in enumerate(placements)]
         self._demand("AlterPartitionReassignments", 0, Topics=[{"Name": self.name, "Partitions": moves}])
 
-    def described(self):
-        topic = self._ask("Metadata", 4, Topics=[{"Name": self.name}], AllowAutoTopicCreation=False)["Topics"][0]
+    def described(self, broker=None):
+        topic = self._ask("Metadata", 4, broker, Topics=[{"Name": self.name}], AllowAutoTopicCreation=False)["Topics"][0]
         return {one["PartitionIndex"]: wire.Partition(one["LeaderId"], one["ReplicaNodes"], one["IsrNodes"]) for one in topic["Partitions"]}
 
     def is_on(self, placements):
-        """Returns whether the partitions have exactly these replicas, all in sync."""
-        now = self.described()
-        return bool(now) and all(set(now[index].replicas) == set(now[index].in_sync) == set(to) for index, to in enumerate(placements))
+        """Returns whether each running broker reports exactly these replicas, all in sync."""
+        return all(now and all(set(now[index].replicas) == set(now[index].in_sync) == set(to) for index, to in enumerate(placements))
+                   for now in self.views())
+
+    def views(self):
+        """Yields the partitions as each running broker describes them. Brokers learn of a change at different times."""
+        return map(self.described, self._running())
 
     def leader(self, partition=0):
         return until(lambda: (one := self.described().get(partition)) and one.leader >= 0 and self.brokers[one.leader], "there is a leader")

@@ -50,7 +50,7 @@ class Recovery(unittest.TestCase):
         return self.ask("local", "status")["clusters"][0]
 
     def await_ready(self) -> None:
-        until(lambda: (now := self.status())["ready"] and now["topics"][0]["ready"], self.status)
+        until(lambda: (now := self.status())["ready"] and now["topics"] and now["topics"][0]["ready"], self.status)
 
     def back_up(self, value: str) -> str:
         """Writes a record, and returns the time of a restore point that has it."""
@@ -121,6 +121,7 @@ class Recovery(unittest.TestCase):
         self.millrace("delete", "cluster", "shop")
         until(lambda: not self.ask("local", "status")["clusters"], "the cluster is gone")
         self.millrace("apply", "-f", self.manifests(restoreFrom={"cluster": "typo"}))
+        until(lambda: self.ask("local", "status")["clusters"], "the cluster exists")
         until(lambda: "RestoreBlocked" in self.millrace("why", "shop"), self.status)
         corrected = self.manifests(restoreFrom={"cluster": "shop"})
         self.millrace("apply", "-f", corrected)

@@ -170,6 +170,8 @@ class LostNamespace(unittest.TestCase):
         done = [order.value() for order in orders if order.offset() < offsets[order.partition()]]
         self.assertEqual(len(done), sum(offsets.values()), "an offset is missing, or ahead of its log")
         for topic in OUTPUTS:
+            # The last transaction's markers are written after its commit has returned.
+            until(lambda name=topic: len(read(settings, name)) >= len(done), f"{topic} has {len(done)} records", CALL_SECONDS_MAX)
             self.assertCountEqual([record.value() for record in read(settings, topic)], done, topic)
         return set(done)
 
