@@ -1,5 +1,6 @@
 """A cluster without a bucket undeletes topics from its disks."""
 
+import concurrent.futures
 import os
 import unittest
 
@@ -18,6 +19,10 @@ class Trash(ClusterTest):
         topic = Topic(self.brokers, name, placements, **configs)
         self.write(topic, numbers)
         return topic
+
+    def delete(self, *topics):
+        self.millrace("topic", "delete", *(topic.name for topic in topics))
+        until(lambda: not any(view for topic in topics for view in topic.views()), "all brokers know of the deletion")
 
     def trash(self):
         return [entry["name"] for entry in self.millrace("topic", "list", "--deleted")]
@@ -44,6 +49,25 @@ class Trash(ClusterTest):
             self.write(topic, range(end - 10, end))
             self.assert_reads(topic, range(15, end), 15)
         self.assertEqual(self.trash(), [])
+
+    def test_a_returning_topic_is_never_visible_without_its_offsets(self):
+        self.start()
+        topic = self.topic(placements=[[0]] * 40, numbers=[0])  # Opening many logs delays the coordinator.
+        self.commit(topic, 1)
+        topic.delete()
+        self.assertEqual(set(self.committed(topic)), {None})
+        with Client(self.broker.bootstrap) as client, concurrent.futures.ThreadPoolExecutor() as pool:
+            undeletion = pool.submit(self.millrace, "topic", "undelete", topic.name)
+            while not undeletion.done() and not topic.described():
+                pass
+
+            def fetched():
+                answer = client.ask("OffsetFetch", 5, GroupId="readers", Topics=[{"Name": topic.name, "PartitionIndexes": [0]}])
+                return answer["ErrorCode"] == 0 and answer
+
+            answer = until(fetched, "the coordinator answers")
+            undeletion.result()
+        self.assertEqual(answer["Topics"][0]["Partitions"][0]["CommittedOffset"], 1)
 
     def test_a_topic_and_the_new_owner_of_its_name_are_both_whole(self):
         self.start()
@@ -80,7 +104,7 @@ class Trash(ClusterTest):
         behind = self.topic("behind", ON_THREE, range(20))
         self.assertEqual(self.brokers[2].stop(), 0)
         self.write(behind, range(20, 50))
-        self.millrace("topic", "delete", "early", "late", "behind")
+        self.delete(early, late, behind)
         with Client(self.broker.bootstrap) as client:  # The command would wait for the missing leader.
             [entry] = [one for one in client.accepted("ManageTrash", 0, Action=LIST)["Topics"] if one["Name"] == "early"]
             client.accepted("ManageTrash", 0, Action=UNDELETE, TopicId=entry["TopicId"])
@@ -94,7 +118,7 @@ class Trash(ClusterTest):
     def test_the_loss_of_a_partition_needs_consent(self):
         self.start(3, broker_session_timeout_ms=2000)
         topic, replicated = self.topic(placements=ON_ONE_EACH), self.topic("replicated", ON_THREE)
-        self.millrace("topic", "delete", topic.name, replicated.name)
+        self.delete(topic, replicated)
         erase_disk(self.brokers[2])
         self.brokers[2].start()
         self.millrace("topic", "undelete", replicated.name)

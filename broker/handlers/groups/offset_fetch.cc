@@ -1,5 +1,6 @@
 #include "broker/protocol/messages/offset_fetch.h"
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <vector>
@@ -9,6 +10,7 @@
 #include "broker/handlers/handlers.h"
 #include "broker/handlers/rights.h"
 #include "broker/metadata/image/image_store.h"
+#include "broker/metadata/image/recovery.h"
 #include "broker/protocol/error_code.h"
 #include "broker/server/handler.h"
 #include "broker/server/services.h"
@@ -112,6 +114,40 @@ coordinator::FetchOffsetsCommand command_of(const Asked& asked, bool require_sta
   return command;
 }
 
+bool may_name_undeleted_topic(const metadata::ClusterImage& image, const coordinator::FetchOffsetsCommand& command) {
+  if (recovery_of(image).trash.empty()) return false;
+  return !command.topics || std::any_of(command.topics->begin(), command.topics->end(), [&](const auto& asked) {
+    const metadata::TopicImage* const topic = image.find_topic(asked.first);
+    return topic != nullptr && first_epoch_of(*topic) > LeaderEpoch{0};
+  });
+}
+
+// Whether offsets are still in the trash although their topic has left it.
+bool awaits_undeletion(const metadata::ClusterImage& image, const FetchOffsetsReply& all) {
+  for (const auto& [name, partitions] : all.topics) {
+    for (const auto& [index, offset] : partitions) {
+      const metadata::TrashedTopic* const trashed = find_trashed(image, offset.topic_id);
+      if (trashed != nullptr && name != trashed->name && image.find_topic(trashed->successor) != nullptr) return true;
+    }
+  }
+  return false;
+}
+
+// Clients see an undeleted topic before the coordinator does. A consumer that finds no offset would reset its position.
+void fetch_offsets(coordinator::GroupCoordinator& groups, const metadata::ImagePointer& image,
+                   coordinator::FetchOffsetsCommand command, std::function<void(FetchOffsetsReply)> done) {
+  if (!may_name_undeleted_topic(*image, command)) return groups.fetch_offsets(std::move(command), std::move(done));
+  coordinator::FetchOffsetsCommand for_all = command;
+  for_all.topics.reset();
+  groups.fetch_offsets(std::move(for_all),
+                       [&groups, image, command = std::move(command), done = std::move(done)](FetchOffsetsReply all) {
+                         if (awaits_undeletion(*image, all))
+                           return done({.error = coordinator::GroupErrc::coordinator_load_in_progress});
+                         if (all.error != coordinator::GroupErrc::none || !command.topics) return done(std::move(all));
+                         groups.fetch_offsets(command, done);
+                       });
+}
+
 // Removes offsets that were committed for a deleted topic, even if a new topic has the same name. `image` is as new as
 // the reply, so a topic that is missing in it was deleted.
 void leave_out_deleted(const metadata::ClusterImage& image, const Asked& asked, FetchOffsetsReply& reply) {
@@ -212,7 +248,7 @@ void handle_offset_fetch(Services& services, RequestContext context, OffsetFetch
       [&](size_t i, std::function<void(FetchOffsetsReply)> done) {
         if (!access.may(on_group(Operation::describe, (*asked)[i].group))) return done({.error = kGroupDenied});
         check_topics(access, (*asked)[i], version);
-        services.groups->fetch_offsets(command_of((*asked)[i], require_stable), std::move(done));
+        fetch_offsets(*services.groups, image, command_of((*asked)[i], require_stable), std::move(done));
       },
       [&services, access, asked, version, shared = share(std::move(reply))](std::vector<FetchOffsetsReply> replies) {
         const metadata::ImagePointer now = services.images->load();
