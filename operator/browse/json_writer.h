@@ -1,0 +1,42 @@
+#pragma once
+
+#include <array>
+#include <charconv>
+#include <cmath>
+#include <string>
+#include <string_view>
+
+namespace millrace::browse {
+
+inline constexpr std::string_view kReplacementCharacter = "\xef\xbf\xbd";
+
+// Writes JSON text up to a limit, and drops the rest. The cut may split a character.
+class JsonWriter {
+ public:
+  // Replaces the content of `into`, which must outlive the writer.
+  JsonWriter(std::string& into, size_t bytes_max) : text_(into), bytes_max_(bytes_max) { text_.clear(); }
+
+  bool is_cut() const { return is_cut_; }
+
+  void raw(std::string_view text);
+  void string(std::string_view text);  // replaces bytes that are not UTF-8
+  void base64(std::string_view bytes);
+  // These begin an item of an array and a member of an object, with a comma if one is needed.
+  void item();
+  void member(std::string_view name);
+
+  template <class Number>
+  void number(Number value) {
+    if (std::isnan(value)) return string("NaN");
+    if (std::isinf(value)) return string(value > 0 ? "Infinity" : "-Infinity");
+    std::array<char, 32> digits{};
+    raw({digits.data(), std::to_chars(digits.data(), digits.data() + digits.size(), value).ptr});
+  }
+
+ private:
+  std::string& text_;
+  const size_t bytes_max_;
+  bool is_cut_ = false;
+};
+
+}  // namespace millrace::browse

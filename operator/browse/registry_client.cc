@@ -1,0 +1,144 @@
+#include "operator/browse/registry_client.h"
+
+#include <openssl/ssl.h>
+
+#include "broker/base/printable.h"
+#include "broker/base/strings.h"
+#include "broker/tls/base64.h"
+#include "broker/tls/client_context.h"
+#include "broker/tls/revocation.h"
+
+namespace millrace::browse {
+namespace {
+
+// Errors never repeat a value, which may be a secret.
+class RegistrySettings {
+ public:
+  RegistrySettings(io::FileSystem& files, const std::map<std::string, std::string>& settings)
+      : files_(files), settings_(settings) {}
+
+  Result<objects::Headers> headers() const {
+    TRY(require("basic.auth.credentials.source", "USER_INFO"));
+    TRY(require("bearer.auth.credentials.source", "STATIC_TOKEN"));
+    objects::Headers headers{{"accept", "application/vnd.schemaregistry.v1+json, application/json"}};
+    for (const auto& [name, header] : {std::pair{"bearer.auth.token", "authorization"},
+                                       {"bearer.auth.logical.cluster", "target-sr-cluster"},
+                                       {"bearer.auth.identity.pool.id", "confluent-identity-pool-id"}}) {
+      const std::string value = text(name);
+      if (printable(value) != value) return wrong(name, "it contains a control character");
+      if (!value.empty()) headers[header] = value;
+    }
+    const bool has_token = headers.contains("authorization");
+    if (has_token) headers["authorization"].insert(0, "Bearer ");
+    const std::string basic = "basic.auth.user.info", user = text(basic);
+    if (user.empty()) return headers;
+    if (has_token) return wrong(basic, "it cannot be combined with bearer.auth.token");
+    if (user.find(':') == std::string::npos) return wrong(basic, "write USER:PASSWORD");
+    headers["authorization"] = "Basic " + tls::to_base64(user);
+    return headers;
+  }
+
+  Result<std::shared_ptr<const tls::Context>> keys() const {
+    tls::Material material;
+    TRY_ASSIGN(const std::string trusted, content("ssl.truststore.location", text("ssl.truststore.certificates")));
+    if (!trusted.empty()) {
+      const auto read = tls::read_truststore(trusted, text("ssl.truststore.password"));
+      if (!read) return wrong("truststore", read.error().context);
+      material.trusted = *read;
+    }
+    const std::string pair = text("ssl.keystore.key") + "\n" + text("ssl.keystore.certificate.chain");
+    TRY_ASSIGN(const std::string own, content("ssl.keystore.location", trim(pair)));
+    if (!own.empty()) {
+      const auto read = tls::read_keystore(own, text("ssl.keystore.password"), text("ssl.key.password"));
+      if (!read) return wrong("keystore", read.error().context);
+      material.own = *read;
+    }
+    return tls::client_context(material, {}, tls::HostCheck::on);
+  }
+
+ private:
+  static Error wrong(const std::string& name, const std::string& why) {
+    return {Errc::invalid_config, "the schema registry's " + name + ": " + why};
+  }
+
+  std::string text(const std::string& name) const {
+    auto found = settings_.find("schema.registry." + name);
+    if (found == settings_.end()) found = settings_.find(name);
+    return found == settings_.end() ? "" : std::string(trim(found->second));
+  }
+
+  Status require(const std::string& name, const std::string& only) const {
+    return text(name).empty() || text(name) == only ? ok() : wrong(name, "only " + only + " is supported");
+  }
+
+  Result<std::string> content(const std::string& location, std::string_view otherwise) const {
+    if (text(location).empty()) return std::string(otherwise);
+    Result<std::string> read = io::read_small_file(files_, text(location));
+    if (!read) return wrong(location, read.error().to_string());
+    if (read->empty()) return wrong(location, "the file is empty");
+    return read;
+  }
+
+  io::FileSystem& files_;
+  const std::map<std::string, std::string>& settings_;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<RegistryClient>> RegistryClient::open(io::FileSystem& files, Clock& clock,
+                                                             const std::string& url,
+                                                             const std::map<std::string, std::string>& settings) {
+  Result<objects::Url> parsed = objects::parse_url(url);
+  if (url.find_first_of(",?") != std::string::npos)
+    parsed = Error{Errc::invalid_config, "must be one address without a query"};
+  if (!parsed) return Error{Errc::invalid_config, "the schema registry's URL " + parsed.error().context};
+  std::unique_ptr<RegistryClient> client(new RegistryClient(clock));
+  client->url_ = *parsed;
+  client->url_.target = trim_end(parsed->target, "/");
+  const RegistrySettings reader(files, settings);
+  TRY_ASSIGN(client->headers_, reader.headers());
+  if (parsed->is_tls) {
+    TRY_ASSIGN(client->keys_, reader.keys());
+  }
+  return client;
+}
+
+// HttpClient makes its own TLS context, and makes another when the system's CAs change.
+Status RegistryClient::apply_keys() {
+  if (!keys_) return ok();
+  TRY_ASSIGN(const objects::TlsContext context, options_.tls->get(options_.ca_file));
+  if (context == with_keys_) return ok();
+  SSL_CTX* const from = keys_->native();
+  SSL_CTX_set1_cert_store(context.get(), SSL_CTX_get_cert_store(from));
+  SSL_CTX_set_cert_verify_callback(
+      context.get(), [](X509_STORE_CTX* check, void*) { return tls::verify_unrevoked(*check) ? 1 : 0; }, nullptr);
+  if (X509* const certificate = SSL_CTX_get0_certificate(from)) {
+    STACK_OF(X509)* chain = nullptr;
+    SSL_CTX_get0_chain_certs(from, &chain);
+    if (SSL_CTX_use_cert_and_key(context.get(), certificate, SSL_CTX_get0_privatekey(from), chain, 1) != 1) {
+      return Error{Errc::io, "the keystore cannot be used"};
+    }
+  }
+  with_keys_ = context;
+  return ok();
+}
+
+Result<nlohmann::json> RegistryClient::get(const std::string& path) {
+  TRY(apply_keys());
+  objects::HttpRequest request{.method = "GET", .url = url_, .headers = headers_};
+  request.url.target += path;
+  const Result<objects::HttpResponse> response = http_.send(request);
+  if (!response) return Error{Errc::io, response.error().context};
+  const int status = response->status;
+  if (status == 404) return Error{Errc::not_found, "it does not exist"};
+  if (status == 401) return Error{Errc::io, "the credentials are missing or wrong"};
+  if (status == 403) return Error{Errc::permission_denied, "access is denied"};
+  if (status != 200) {
+    return Error{status == 429 || status > 500 ? Errc::io : Errc::malformed,
+                 "the response has the HTTP status " + std::to_string(status)};
+  }
+  if (response->body.size() > kSchemaBytesMax) return Error{Errc::malformed, "it is too large"};
+  return nlohmann::json::parse(std::string(response->body.text()), nullptr, /*allow_exceptions=*/false);
+}
+
+}  // namespace millrace::browse
