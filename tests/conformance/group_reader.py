@@ -27,7 +27,6 @@ class GroupReader:
         self.joined = 0  # number of assignments
         self.commits = 0  # number of commits that have ended
         self.longest_commit = 0.0          # seconds
-        self.has_repeated_commit = False
         self.wrong = []
         self.ended = threading.Event()
         self.consumer = Consumer({"bootstrap.servers": bootstrap, "group.id": group, "enable.auto.commit": False, "auto.offset.reset": "earliest",
@@ -84,22 +83,10 @@ class GroupReader:
         if other != message.value():
             self.add_wrong(f"was given {where} as {other} and as {message.value()}")
 
-    def send_commit(self):
-        """Brokers learn of a new coordinator at different times, so a commit can be refused twice, but librdkafka repeats
-        it only once. This must stay rare: a reader repeats only one commit in its life."""
-        try:
-            return self.consumer.commit(asynchronous=False)
-        except KafkaException as error:
-            if error.args[0].code() != KafkaError.NOT_COORDINATOR or self.has_repeated_commit:
-                raise
-        self.has_repeated_commit = True
-        print("the group's reader repeats a commit after NOT_COORDINATOR", flush=True)
-        return self.consumer.commit(asynchronous=False)
-
     def commit(self):
         began = time.monotonic()
         try:
-            for done in self.send_commit():
+            for done in self.consumer.commit(asynchronous=False):
                 if done.error:
                     self.add_error(f"could not commit {self.topic}-{done.partition}@{done.offset}: {done.error}")
                 elif done.offset >= 0:  # -1: no new offset for this partition
