@@ -38,8 +38,8 @@ COPY deploy/image/ /
 RUN echo 'appuser:x:1000:1000::/home/appuser:/bin/bash' >>/etc/passwd && echo 'appuser:x:1000:' >>/etc/group \
  && mkdir -p /home/appuser /opt/kafka/bin /tmp/kraft-combined-logs /var/lib/kafka/data \
  && chmod -R a+rwX /etc/confluent/docker /home/appuser /opt/kafka /tmp/kraft-combined-logs /var/lib/kafka/data \
- && for tool in acls broker-api-versions cluster configs console-consumer console-producer consumer-groups features get-offsets leader-election \
-      log-dirs metadata-quorum reassign-partitions run-class server-start storage topics; do \
+ && for tool in acls broker-api-versions cluster configs console-consumer console-producer consumer-groups delete-records features get-offsets \
+      leader-election log-dirs metadata-quorum reassign-partitions run-class server-start storage topics; do \
       ln -s /usr/local/bin/kafka-tool /opt/kafka/bin/kafka-$tool.sh && ln -s kafka-tool /usr/local/bin/kafka-$tool || exit; \
     done \
  && ln -s kafka-tool /usr/local/bin/cub && ln -s kafka-tool /usr/local/bin/zookeeper-server-start && ln -s millrace /usr/local/bin/millrace-operator

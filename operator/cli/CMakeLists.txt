@@ -9,18 +9,22 @@ operator_library(cli
     kafka/session.cc kafka/settings.cc kafka/topic_view.cc kafka/verbs_config.cc kafka/verbs_group.cc
     kafka/verbs_records.cc kafka/verbs_topic.cc kafka/verbs_topic_describe.cc
     kafka/recovery_client.cc kafka/verbs_backup.cc kafka/verbs_trash.cc
+    kafka/verbs_acl.cc kafka/verbs_quota.cc kafka/verbs_reassign.cc kafka/verbs_transaction.cc kafka/verbs_user.cc
+    kafka/acl_options.cc kafka/admin_verb.cc kafka/partition_files.cc kafka/text_input.cc kafka/verbs_cluster.cc
+    kafka/kube_target.cc kafka/target.cc
     objects/broker_pages.cc objects/local_cluster.cc objects/manifests.cc objects/progress.cc objects/verbs_convert.cc
     objects/verbs_down.cc objects/verbs_look.cc objects/verbs_objects.cc objects/verbs_plan.cc objects/verbs_slow.cc
     objects/verbs_status.cc objects/verbs_up.cc
     output/brokers.cc output/outcomes.cc output/plan_text.cc output/record_text.cc output/scaling.cc output/table.cc
     output/recovery.cc output/text.cc output/units.cc output/views.cc
     scripts/kafka_configs.cc scripts/kafka_console.cc scripts/kafka_groups.cc scripts/kafka_options.cc
-    scripts/kafka_topics.cc
+    scripts/kafka_topics.cc scripts/kafka_acls.cc scripts/kafka_offsets.cc scripts/kafka_reassign.cc
   TESTS
     cli_test.cc command_line_test.cc completion_test.cc
     bench/batch_template_test.cc bench/bench_report_test.cc bench/latencies_test.cc bench/load_ledger_test.cc
     bench/load_producer_test.cc
-    kafka/changes_test.cc kafka/client_settings_test.cc
+    kafka/changes_test.cc kafka/client_settings_test.cc kafka/kube_target_test.cc
+    kafka/partition_files_test.cc kafka/text_input_test.cc
     objects/convert_test.cc
     output/plan_text_test.cc output/record_text_test.cc output/text_test.cc
     scripts/kafka_options_test.cc

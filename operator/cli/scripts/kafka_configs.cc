@@ -4,9 +4,10 @@
 
 #include "operator/cli/kafka/session.h"
 #include "operator/cli/kafka/settings.h"
+#include "operator/cli/output/text.h"
 #include "operator/cli/scripts/kafka_options.h"
 #include "operator/cli/scripts/kafka_scripts.h"
-#include "operator/kafka_client/configs.h"
+#include "operator/kafka_client/group_configs.h"
 
 namespace millrace::cli {
 
@@ -17,8 +18,8 @@ using Kind = KafkaOption::Kind;
 constexpr std::array kConfigsOptions{
     KafkaOption{"describe", Kind::flag, "Print the configuration"},
     KafkaOption{"alter", Kind::flag, "Change the configuration"},
-    KafkaOption{"entity-type", Kind::value, "topics or brokers"},
-    KafkaOption{"entity-name", Kind::value, "Name of the topic, or id of the broker"},
+    KafkaOption{"entity-type", Kind::value, "topics, brokers or groups"},
+    KafkaOption{"entity-name", Kind::value, "Name of the topic or group, or id of the broker"},
     KafkaOption{"entity-default", Kind::flag, "The configuration that all brokers share"},
     KafkaOption{"topic", Kind::value, "Short for --entity-type topics --entity-name VALUE"},
     KafkaOption{"broker", Kind::value, "Short for --entity-type brokers --entity-name VALUE"},
@@ -29,13 +30,13 @@ constexpr std::array kConfigsOptions{
     KafkaOption{"force", Kind::flag, "Accepted"},
     KafkaOption{"add-config-file", Kind::refused, "--add-config"},
     KafkaOption{"bootstrap-controller", Kind::refused, "--bootstrap-server"},
-    KafkaOption{"client", Kind::refused, "Apache Kafka's own kafka-configs"},
-    KafkaOption{"client-defaults", Kind::refused, "Apache Kafka's own kafka-configs"},
-    KafkaOption{"user", Kind::refused, "Apache Kafka's own kafka-configs"},
-    KafkaOption{"user-defaults", Kind::refused, "Apache Kafka's own kafka-configs"},
-    KafkaOption{"ip", Kind::refused, "Apache Kafka's own kafka-configs"},
-    KafkaOption{"ip-defaults", Kind::refused, "Apache Kafka's own kafka-configs"},
-    KafkaOption{"group", Kind::refused, "Apache Kafka's own kafka-configs"},
+    KafkaOption{"client", Kind::refused, "`millrace quota`"},
+    KafkaOption{"client-defaults", Kind::refused, "`millrace quota`"},
+    KafkaOption{"user", Kind::refused, "`millrace user` or `millrace quota`"},
+    KafkaOption{"user-defaults", Kind::refused, "`millrace quota`"},
+    KafkaOption{"ip", Kind::refused, "`millrace quota`"},
+    KafkaOption{"ip-defaults", Kind::refused, "`millrace quota`"},
+    KafkaOption{"group", Kind::value, "Short for --entity-type groups --entity-name VALUE"},
     KafkaOption{"broker-logger", Kind::refused, "--broker"},
     KafkaOption{"client-metrics", Kind::refused, "--topic or --broker"}};
 
@@ -68,7 +69,8 @@ Result<std::vector<admin::ConfigResource>> resources_of(Session& session, const 
   const std::string type = options.get("entity-type");
   if (type != "topics" && type != "brokers") {
     return Error{Errc::invalid_argument, "--entity-type is " + (type.empty() ? "missing" : "'" + type + "'") +
-                                             "; topics and brokers have configurations"};
+                                             "; topics, brokers and groups have configurations. For users and clients, "
+                                             "use `millrace user` and `millrace quota`"};
   }
   const Type kind = type == "topics" ? Type::topic : Type::broker;
   if (options.has("entity-default")) return std::vector{admin::ConfigResource{Type::broker, ""}};
@@ -99,6 +101,8 @@ const char* kafka_name(kafka_client::ConfigSource source) {
       return "DYNAMIC_BROKER_CONFIG";
     case kafka_client::ConfigSource::all_brokers:
       return "DYNAMIC_DEFAULT_BROKER_CONFIG";
+    case kafka_client::ConfigSource::group:
+      return "DYNAMIC_GROUP_CONFIG";
     case kafka_client::ConfigSource::file:
       return "STATIC_BROKER_CONFIG";
     case kafka_client::ConfigSource::fallback:
@@ -106,6 +110,12 @@ const char* kafka_name(kafka_client::ConfigSource source) {
     default:
       return "UNKNOWN";
   }
+}
+
+void print_config_entry(std::ostream& out, const kafka_client::ConfigEntry& entry) {
+  const std::string value = entry.value.value_or("null");
+  out << "  " << entry.key << "=" << value << " sensitive=" << (entry.is_sensitive ? "true" : "false") << " synonyms={"
+      << kafka_name(entry.source) << ":" << entry.key << "=" << value << "}\n";
 }
 
 int describe(Session& session, const KafkaOptions& options, const std::vector<admin::ConfigResource>& resources) {
@@ -121,15 +131,13 @@ int describe(Session& session, const KafkaOptions& options, const std::vector<ad
     }
     for (const kafka_client::ConfigEntry& entry : (*configs)[i]) {
       if (!all && !kafka_client::is_own(entry, resources[i])) continue;
-      const std::string value = entry.value.value_or("null");
-      out << "  " << entry.key << "=" << value << " sensitive=" << (entry.is_sensitive ? "true" : "false")
-          << " synonyms={" << kafka_name(entry.source) << ":" << entry.key << "=" << value << "}\n";
+      print_config_entry(out, entry);
     }
   }
   return kDone;
 }
 
-int alter(Session& session, const KafkaOptions& options, const admin::ConfigResource& resource) {
+Result<std::vector<admin::ConfigChange>> config_changes_in(const KafkaOptions& options) {
   std::vector<std::string> set;
   std::vector<std::string> unset;
   for (const std::string& text : options.all("add-config")) {
@@ -138,10 +146,14 @@ int alter(Session& session, const KafkaOptions& options, const admin::ConfigReso
   for (const std::string& text : options.all("delete-config")) {
     for (std::string& one : split(text)) unset.push_back(std::move(one));
   }
-  const Result<std::vector<admin::ConfigChange>> changes = changes_of(set, unset);
+  if (set.empty() && unset.empty())
+    return Error{Errc::invalid_argument, "--alter needs --add-config or --delete-config"};
+  return changes_of(set, unset);
+}
+
+int alter(Session& session, const KafkaOptions& options, const admin::ConfigResource& resource) {
+  const auto changes = config_changes_in(options);
   if (!changes) return usage_error(session, changes.error());
-  if (changes->empty())
-    return usage_error(session, {Errc::invalid_argument, "--alter needs --add-config or --delete-config"});
   const Status done = session.admin().alter_config(resource, *changes);
   if (!done) return fail(session, done.error());
   session.world().out << (resource.name.empty() ? "Completed updating default config for brokers in the cluster."
@@ -150,10 +162,32 @@ int alter(Session& session, const KafkaOptions& options, const admin::ConfigReso
   return kDone;
 }
 
+int run_group_configs(Session& session, const KafkaOptions& options) {
+  const std::string group = options.get(options.has("group") ? "group" : "entity-name");
+  if (group.empty()) return usage_error(session, {Errc::invalid_argument, "a group needs --entity-name"});
+  std::ostream& out = session.world().out;
+  if (options.has("alter")) {
+    const auto changes = config_changes_in(options);
+    if (!changes) return usage_error(session, changes.error());
+    const Status done = kafka_client::alter_group_config(session.cluster(), group, *changes);
+    if (!done) return fail(session, done.error());
+    out << "Completed updating config for group " << printable(group) << ".\n";
+    return kDone;
+  }
+  const auto entries = kafka_client::read_group_config(session.cluster(), group);
+  if (!entries) return fail(session, entries.error());
+  out << (options.has("all") ? "All" : "Dynamic") << " configs for group " << printable(group) << " are:\n";
+  for (const kafka_client::ConfigEntry& entry : *entries) {
+    if (options.has("all") || entry.source == kafka_client::ConfigSource::group) print_config_entry(out, entry);
+  }
+  return kDone;
+}
+
 int run_configs(Session& session, const KafkaOptions& options) {
   if (options.has("describe") == options.has("alter")) {
     return usage_error(session, {Errc::invalid_argument, "exactly one of --describe and --alter is needed"});
   }
+  if (options.has("group") || options.get("entity-type") == "groups") return run_group_configs(session, options);
   const Result<std::vector<admin::ConfigResource>> resources = resources_of(session, options);
   if (!resources) return usage_error(session, resources.error());
   return options.has("alter") ? alter(session, options, resources->front()) : describe(session, options, *resources);
@@ -164,7 +198,7 @@ int run_configs(Session& session, const KafkaOptions& options) {
 void add_kafka_configs(CLI::App& app, ClusterCommand& command) {
   add_kafka_script(app, command,
                    {.name = "kafka-configs",
-                    .help = "Show and change the configuration of topics and brokers",
+                    .help = "Show and change the configuration of topics, brokers and groups",
                     .options = kConfigsOptions,
                     .run = &run_configs});
 }

@@ -78,6 +78,19 @@ Status take_client_settings(const KafkaOptions& options, ClusterCommand& command
   return ok();
 }
 
+// --broker-list has another meaning in kafka-reassign-partitions.
+bool has_own_option(const KafkaScript& script, std::string_view name) {
+  return std::any_of(script.options.begin(), script.options.end(), [&](const auto& one) { return one.name == name; });
+}
+
+std::vector<KafkaOption> all_options_of(const KafkaScript& script) {
+  std::vector<KafkaOption> all(script.options.begin(), script.options.end());
+  for (const KafkaOption& one : kCommon) {
+    if (!has_own_option(script, one.name)) all.push_back(one);
+  }
+  return all;
+}
+
 std::string help_text(const KafkaScript& script) {
   std::string text = "Options of Apache Kafka's script:\n";
   const auto add = [&](const KafkaOption& one) {
@@ -86,8 +99,7 @@ std::string help_text(const KafkaScript& script) {
     left.resize(std::max<size_t>(left.size() + 2, 36), ' ');
     text += left + std::string(one.help) + "\n";
   };
-  std::for_each(script.options.begin(), script.options.end(), add);
-  std::for_each(kCommon.begin(), kCommon.end(), add);
+  for (const KafkaOption& one : all_options_of(script)) add(one);
   return text;
 }
 
@@ -159,14 +171,12 @@ void add_kafka_script(CLI::App& app, ClusterCommand& command, const KafkaScript&
   verb->prefix_command();
   verb->footer(help_text(script));
   verb->parse_complete_callback([verb, &command, script] {
-    std::vector<KafkaOption> known(script.options.begin(), script.options.end());
-    known.insert(known.end(), kCommon.begin(), kCommon.end());
-    const Result<KafkaOptions> options = KafkaOptions::parse(known, verb->remaining());
+    const Result<KafkaOptions> options = KafkaOptions::parse(all_options_of(script), verb->remaining());
     if (!options) throw CLI::ValidationError(options.error().context);
     if (options->has("help")) throw CLI::CallForHelp();
     if (options->has("version")) throw CLI::CallForVersion(version_words(), 0);
-    command.bootstrap =
-        without_protocols(options->get(options->has("bootstrap-server") ? "bootstrap-server" : "broker-list"));
+    const bool uses_list = !options->has("bootstrap-server") && !has_own_option(script, "broker-list");
+    command.bootstrap = without_protocols(options->get(uses_list ? "broker-list" : "bootstrap-server"));
     if (const Status taken = take_client_settings(*options, command); !taken)
       throw CLI::ValidationError(taken.error().context);
     command.ends_cleanly = script.ends_cleanly;

@@ -48,6 +48,10 @@ class Image(ContainerTest):
         tool("kafka-topics", "--create", "--if-not-exists", "--topic", "orders", "--partitions", "3")
         self.assertEqual(tool("kafka-topics", "--list"), "orders")
         self.assertIn("Produce(0)", tool("kafka-broker-api-versions"))
+        self.assertEqual(tool("kafka-reassign-partitions", "--list"), "No partition reassignments found.")
+        self.assertEqual(tool("kafka-get-offsets", "--topic", "orders", "--partitions", "0"), "orders:0:0")
+        self.assertIn("--allow-principal", tool("kafka-acls", "--help"))
+        self.assertIn("--offset-json-file", tool("kafka-delete-records", "--help"))
         tool("kafka-configs", "--alter", "--entity-type", "topics", "--entity-name", "orders", "--add-config", "retention.ms=1000")
         self.assertIn("retention.ms=1000", tool("kafka-configs", "--describe", "--entity-type", "topics", "--entity-name", "orders"))
 
