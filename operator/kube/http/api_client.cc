@@ -4,6 +4,8 @@
 
 #include "operator/kube/http/answers.h"
 #include "operator/kube/http/api_watch.h"
+#include "operator/kube/http/port_frames.h"
+#include "operator/kube/http/raw_connection.h"
 
 namespace millrace::kube::http {
 
@@ -45,6 +47,18 @@ Result<std::string> ApiClient::read_from_pod(const ObjectKey& pod, uint16_t port
   TRY_ASSIGN(HttpAnswer answer, http_.call({.method = "GET", .target = target, .body = ""}));
   if (answer.status >= 300) return object_of(answer, path + " of " + pod.to_string()).error();
   return std::move(answer.body);
+}
+
+Result<std::unique_ptr<RawConnection>> ApiClient::forward_port(const ObjectKey& pod, uint16_t port, int cancel) {
+  TRY_ASSIGN(const kube::Kind* const kind, kind_of(pod.kind));
+  const std::string target = path_of(*kind, pod.name_space, pod.name) + "/portforward?ports=" + std::to_string(port);
+  TRY_ASSIGN(Http::Upgrade upgrade, http_.open_web_socket(target, kPortProtocol, cancel));
+  if (upgrade.connection) return std::move(upgrade.connection);
+  std::string about = "port forwarding to " + pod.to_string();
+  if (upgrade.answer.status < 300)
+    return Error{Errc::io, about + ": the server or a proxy does not support WebSockets"};
+  if (upgrade.answer.status == 403) about += ", which needs the rights to get and create pods/portforward";
+  return object_of(upgrade.answer, about).error();
 }
 
 Result<ApiClient::Listed> ApiClient::list_pages(const kube::Kind& kind, const std::string& target, int page_objects) {

@@ -62,6 +62,8 @@ class ApiClient final : public kube::Client {
 
   // Reads a page from an HTTP port of a pod, through the API server. Needs the right to get pods/proxy.
   Result<std::string> read_from_pod(const kube::ObjectKey& pod, uint16_t port, const std::string& path);
+  // Opens a WebSocket to a port of a pod, for PortForwarder. Needs the rights to get and create pods/portforward.
+  Result<std::unique_ptr<RawConnection>> forward_port(const kube::ObjectKey& pod, uint16_t port, int cancel);
 
   const ApiMetrics& metrics() const { return metrics_; }
 

@@ -6,11 +6,14 @@
 #include <optional>
 
 #include <httplib.h>
-#include <netinet/tcp.h>
 
 #include "broker/base/host_port.h"
 #include "broker/io/posix/any_address.h"
+#include "broker/tls/base64.h"
+#include "broker/tls/crypto.h"
 #include "operator/kube/http/answers.h"
+#include "operator/kube/http/port_frames.h"
+#include "operator/kube/http/raw_connection.h"
 #include "operator/kube/http/tls.h"
 #include "operator/kube/http/tunnel.h"
 #include "operator/kube/http/url.h"
@@ -21,18 +24,6 @@ namespace {
 
 constexpr int kUnauthorized = 401;
 constexpr std::chrono::milliseconds kStopAgain{20};
-// TCP keepalive. Watches only receive, so nothing else would detect a server that disappeared.
-constexpr int kProbeAfterSeconds = 15, kProbeEverySeconds = 5, kProbesMax = 3;
-
-void set_up_socket(socket_t socket) {
-  const auto set = [socket](int level, int option, int value) {
-    ::setsockopt(socket, level, option, &value, sizeof value);
-  };
-  set(SOL_SOCKET, SO_KEEPALIVE, 1);
-  set(IPPROTO_TCP, TCP_KEEPIDLE, kProbeAfterSeconds);
-  set(IPPROTO_TCP, TCP_KEEPINTVL, kProbeEverySeconds);
-  set(IPPROTO_TCP, TCP_KEEPCNT, kProbesMax);
-}
 
 Error error_of(httplib::Error error, const Access& access) {
   const std::string server = "the API server at " + host_port(access.host, access.port);
@@ -144,6 +135,29 @@ httplib::Result send(httplib::ClientImpl& client, const Access& access, const ht
                                         [&] { return client.send(request); });
 }
 
+Result<std::string> upgrade_request(const Access& access, const Identity& identity, const std::string& target,
+                                    const std::string& protocol, const std::string& key) {
+  constexpr uint16_t kHttpPort = 80, kHttpsPort = 443;
+  std::string host = host_port(access.host, access.port);
+  if (access.port == (access.is_tls ? kHttpsPort : kHttpPort)) host.erase(host.rfind(':'));
+  httplib::Headers headers = headers_of(access, identity);
+  headers.find("Accept")->second = "*/*";  // the kubelet refuses to offer JSON here
+  headers.insert({{"Host", host},
+                  {"Connection", "Upgrade"},
+                  {"Upgrade", "websocket"},
+                  {"Sec-WebSocket-Version", "13"},
+                  {"Sec-WebSocket-Key", key},
+                  {"Sec-WebSocket-Protocol", protocol}});
+  std::string request = "GET " + access.path + target + " HTTP/1.1\r\n";
+  for (const auto& [name, value] : headers) {
+    if (value.find_first_of("\r\n") != std::string::npos) {
+      return Error{Errc::invalid_config, "the header " + name + " has a line break"};
+    }
+    request.append(name).append(": ").append(value).append("\r\n");
+  }
+  return request + "\r\n";
+}
+
 }  // namespace
 
 Http::Http(Access access, Credentials& credentials, const Clock& clock)
@@ -160,7 +174,7 @@ Result<Http::Connection> Http::connect(const Identity& identity) const {
   client->set_keep_alive(true);
   client->set_tcp_nodelay(true);
   client->set_url_encode(false);
-  client->set_socket_options(&set_up_socket);
+  client->set_socket_options(&keep_alive);
   client->set_connection_timeout(kConnectTimeout);
   client->set_read_timeout(kCallTimeout);
   client->set_write_timeout(kCallTimeout);
@@ -230,6 +244,28 @@ Result<HttpAnswer> Http::call_once(const HttpRequest& request) {
     give_back(identity, std::move(connection));
     if (answer->status != kUnauthorized) return HttpAnswer{answer->status, std::move(body), retry_after(*answer)};
     if (is_second) return HttpAnswer{answer->status, std::move(body), {}, credentials_.explain(identity)};
+    credentials_.refused(identity);
+  }
+}
+
+Result<Http::Upgrade> Http::open_web_socket(const std::string& target, const std::string& protocol, int cancel) {
+  constexpr size_t kKeyBytes = 16;
+  for (bool is_second = false;; is_second = true) {
+    TRY_ASSIGN(const Identity identity, credentials_.current());
+    const std::string key = tls::to_base64(tls::secret_bytes(kKeyBytes));
+    TRY_ASSIGN(const std::string request, upgrade_request(access_, identity, target, protocol, key));
+    Result<std::unique_ptr<RawConnection>> opened = RawConnection::open(access_, identity, cancel);
+    if (!opened) {
+      if (opened.error().code == Errc::permission_denied && !is_second && credentials_.reread(identity)) continue;
+      return opened.error();
+    }
+    TRY_ASSIGN(HttpAnswer answer, (*opened)->ask(request));
+    if (answer.status == RawConnection::kSwitchingProtocols &&
+        (*opened)->header("sec-websocket-accept") == web_socket_accept(key)) {
+      return Upgrade{std::move(answer), *std::move(opened)};
+    }
+    if (answer.status == kUnauthorized) answer.hint = credentials_.explain(identity);
+    if (answer.status != kUnauthorized || is_second) return Upgrade{std::move(answer), nullptr};
     credentials_.refused(identity);
   }
 }

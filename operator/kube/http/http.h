@@ -20,6 +20,8 @@ class ClientImpl;
 
 namespace millrace::kube::http {
 
+class RawConnection;
+
 struct HttpRequest {
   std::string method;
   std::string target;  // path and query, URL-encoded
@@ -57,6 +59,13 @@ class Http {
 
   // A response with any status is a success. May wait for kPatience.
   Result<HttpAnswer> call(const HttpRequest& request);
+
+  struct Upgrade {
+    HttpAnswer answer;
+    std::unique_ptr<RawConnection> connection;  // null if the server has opened no WebSocket
+  };
+  // Uses a separate connection. raw_connection.h explains `cancel`, and has a rule for the calling thread.
+  Result<Upgrade> open_web_socket(const std::string& target, const std::string& protocol, int cancel);
 
   // A separate connection for endless responses. One thread may use it; stop() is thread-safe.
   class Stream {
