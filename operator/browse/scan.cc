@@ -101,6 +101,7 @@ class Scan {
   Status fetch(const std::vector<Runner*>& chosen, TimePoint end) {
     std::vector<TopicSource::Ask> asks;
     for (const Runner* const runner : chosen) asks.push_back(ask_for(runner->lane));
+    reader_ = {};  // A large response needs its memory.
     TRY_ASSIGN(const auto answers, source_.fetch(asks));
     stop_at_ = std::max(end, source_.clock().now() + kResponseTime);
     bool has_batches = false;
