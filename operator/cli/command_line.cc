@@ -28,7 +28,7 @@ class Parser {
  public:
   explicit Parser(const std::string& program)
       : app_("Runs Millrace clusters from manifests and shows their state.", program) {
-    line_.program = program;
+    line_.program = line_.cluster.program = program;
     app_.require_subcommand(1);
     app_.footer(kFooter);
     add_local();
@@ -40,12 +40,21 @@ class Parser {
     add_records_verbs(app_, line_.cluster);
     add_group_verbs(app_, line_.cluster);
     add_config_verbs(app_, line_.cluster);
+    add_acl_verbs(app_, line_.cluster);
+    add_user_verbs(app_, line_.cluster);
+    add_quota_verbs(app_, line_.cluster);
+    add_reassign_verbs(app_, line_.cluster);
+    add_transaction_verbs(app_, line_.cluster);
     add_backup_verbs(app_, line_.cluster);
     add_bench_verb(app_, line_.cluster);
+    add_console_verb(app_, line_.cluster);
+    add_target_options(app_);
     add_kafka_topics(app_, line_.cluster);
     add_kafka_console(app_, line_.cluster);
     add_kafka_groups(app_, line_.cluster);
     add_kafka_configs(app_, line_.cluster);
+    add_kafka_acls(app_, line_.cluster);
+    add_kafka_reassign(app_, line_.cluster);
     add_completion_verbs(app_, line_.cluster);
     add_version();
   }
@@ -68,6 +77,11 @@ class Parser {
     line_.is_on_kubernetes = line_.server.is_given();
     // kubectl's users expect the cluster that kubectl uses.
     if (line_.program == kPlugin && line_.data_dir == CommandLine().data_dir) line_.is_on_kubernetes = true;
+    ClusterCommand& client = line_.cluster;
+    if (std::any_of(client_verbs_.begin(), client_verbs_.end(), [](const CLI::App* one) { return one->parsed(); })) {
+      client.is_on_kubernetes =
+          client.server.is_given() || (line_.program == kPlugin && client.bootstrap.empty() && !client.data_dir);
+    }
     return line_;
   }
 
@@ -104,6 +118,28 @@ class Parser {
                                   : std::vector<std::string>{"table", "yaml", "json"}));
   }
 
+  // Completes the verbs that add_verb() has made. It comes after their own options, which keep their names.
+  void add_target_options(CLI::App& made) {
+    for (CLI::App* const below : made.get_subcommands([](CLI::App*) { return true; })) add_target_options(*below);
+    if (made.get_option_no_throw("--command-config") == nullptr) return;
+    client_verbs_.push_back(&made);
+    const auto add = [&](const char* name, const char* type, std::string& value, const char* help) {
+      return made.add_option(name, value, help)->type_name(type)->group("Options for a KafkaCluster");
+    };
+    ClusterCommand& client = line_.cluster;
+    add("--kubeconfig", "FILE", client.server.kubeconfig, "Use the Kubernetes cluster of this kubeconfig")
+        ->excludes("--data-dir");
+    add("--context", "NAME", client.server.context, "Use the Kubernetes cluster of this kubeconfig context")
+        ->excludes("--data-dir");
+    add(made.get_option_no_throw("-n") == nullptr ? "-n,--namespace" : "--namespace", "NAME", client.name_space,
+        "Namespace of the KafkaCluster, or of the KafkaUser. Default: the context's namespace");
+    add("--cluster", "NAME", client.cluster_name, "The KafkaCluster. Default: that of the KafkaUser, or the only one");
+    add("--as-user", "KAFKAUSER", client.as_user, "Log in with the Secret of this KafkaUser")
+        ->excludes("--bootstrap-server");
+    add("--listener", "NAME", client.listener, "Default: the first that fits the login, preferably an internal one")
+        ->excludes("--bootstrap-server");
+  }
+
   void add_version() {
     app_.set_version_flag("--version", version_words());
     CLI::App* const version = app_.add_subcommand("version", "Print the version");
@@ -121,6 +157,12 @@ class Parser {
         verb(local, "up", "Start the cluster that the manifests describe, and stop it on Ctrl-C", Verb::local_up);
     up->add_option("-f,--file", line_.path, "A manifest, or a directory of them")->required();
     up->add_flag("--detach", line_.detach, "Run the cluster in the background");
+    CLI::Option* const no_console = up->add_flag_callback(
+        "--no-console", [this] { line_.has_console = false; }, "Do not serve the web console");
+    up->add_option("--console-port", line_.console_port, "Serve the web console on this port of 127.0.0.1")
+        ->type_name("N")
+        ->check(CLI::Range(0, UINT16_MAX).description(""))
+        ->excludes(no_console);
     output(up, "table or json");
     up->add_flag("--background", line_.is_background)->group("");  // --detach starts the background process with it
     CLI::App* status =
@@ -135,15 +177,16 @@ class Parser {
     CLI::App* apply = object_verb("apply", "Create or change the objects in the manifests", Verb::apply);
     apply->add_option("-f,--file", line_.path, "A manifest, or a directory of them")->required();
     output(apply, "table or json");
-    CLI::App* get = object_verb("get", "List clusters, topics or brokers", Verb::get);
-    get->add_option("kind", line_.kind, "clusters, topics or brokers")->required();
+    CLI::App* get = object_verb("get", "List clusters, topics, users or brokers", Verb::get);
+    get->add_option("kind", line_.kind, "clusters, topics, users or brokers")->required();
+    get->add_flag("-A,--all-namespaces", line_.has_all_name_spaces, "List the objects of all namespaces");
     output(get, "table, yaml or json");
     CLI::App* describe = object_verb("describe", "Show one object in detail", Verb::describe);
-    describe->add_option("kind", line_.kind, "cluster or topic")->required();
+    describe->add_option("kind", line_.kind, "cluster, topic or user")->required();
     describe->add_option("name", line_.name)->required();
     output(describe, "table, yaml or json");
     CLI::App* remove = object_verb("delete", "Delete one object", Verb::remove);
-    remove->add_option("kind", line_.kind, "cluster or topic")->required();
+    remove->add_option("kind", line_.kind, "cluster, topic or user")->required();
     remove->add_option("name", line_.name)->required();
     output(remove, "table or json");
     CLI::App* why =
@@ -207,6 +250,7 @@ class Parser {
 
   CommandLine line_;
   CLI::App app_;
+  std::vector<const CLI::App*> client_verbs_;
 };
 
 }  // namespace

@@ -35,6 +35,7 @@ struct CommandLine {
   app::ServerChoice server;
   std::string name_space = "default";
   bool is_name_space_given = false;    // if false, the namespace of the kubeconfig's context applies on Kubernetes
+  bool has_all_name_spaces = false;    // -A of get
   std::string path;                    // -f
   std::vector<std::string> paths;      // -f of convert; "-": standard input
   std::string kind;                    // get, describe, delete
@@ -45,6 +46,8 @@ struct CommandLine {
   Output output = Output::table;
   bool detach = false;
   bool is_background = false;  // the background process of --detach
+  bool has_console = true;     // local up
+  uint16_t console_port = 0;   // 0: not given
   bool purge = false;
   ClusterCommand cluster;  // if it has a verb, the other fields are unused
 

@@ -41,11 +41,24 @@ TEST(CommandLineTest, options_may_stand_before_the_verb) {
   EXPECT_EQ(std::get<CommandLine>(parse({"--data-dir", "/d", "local", "status"})).data_dir, "/d");
 }
 
+TEST(CommandLineTest, client_verbs_name_a_cluster_on_kubernetes) {
+  for (const auto& words : {std::vector<const char*>{"--context", "c", "-n", "prod", "--as-user", "u", "topic", "list"},
+                            {"-n", "prod", "records", "consume", "t", "-n", "5", "--context=c", "--as-user=u"},
+                            {"records", "consume", "t", "-n", "prod", "--context=c", "--as-user=u"}}) {
+    const ClusterCommand command = std::get<CommandLine>(parse(words)).cluster;
+    EXPECT_TRUE(command.is_on_kubernetes);
+    EXPECT_EQ(command.name_space, "prod");
+    EXPECT_EQ(command.as_user, "u");
+  }
+  EXPECT_EQ(std::get<int>(parse({"topic", "list", "-b", "h:1", "--as-user", "u"})), kUsage);
+  EXPECT_EQ(std::get<int>(parse({"topic", "list", "--data-dir", "/d", "--context", "c"})), kUsage);
+}
+
 TEST(CommandLineTest, an_option_before_a_verb_that_lacks_it_is_named) {
   std::string said;
-  EXPECT_EQ(std::get<int>(parse({"-n", "prod", "records", "consume", "t"}, &said)), kUsage);
+  EXPECT_EQ(std::get<int>(parse({"-n", "prod", "local", "status"}, &said)), kUsage);
   EXPECT_EQ(said,
-            "millrace: `millrace records consume` has no option --namespace; `millrace records consume --help` lists "
+            "millrace: `millrace local status` has no option --namespace; `millrace local status --help` lists "
             "those that it has\n");
   EXPECT_EQ(std::get<int>(parse({"-o"}, &said)), kUsage);
   EXPECT_EQ(said, "millrace: -o needs a value\n");
@@ -150,6 +163,8 @@ TEST(CommandLineTest, as_a_plugin_of_kubectl_it_uses_the_cluster_of_kubectl) {
   EXPECT_TRUE(std::get<CommandLine>(parse({"millrace", "get", "topics", "--context", "c"})).is_on_kubernetes);
   EXPECT_FALSE(
       std::get<CommandLine>(parse({"kubectl-millrace", "get", "topics", "--data-dir", "/d"})).is_on_kubernetes);
+  EXPECT_TRUE(std::get<CommandLine>(parse({"kubectl-millrace", "topic", "list"})).cluster.is_on_kubernetes);
+  EXPECT_FALSE(std::get<CommandLine>(parse({"kubectl-millrace", "topic", "list", "-bh:1"})).cluster.is_on_kubernetes);
   EXPECT_EQ(std::get<int>(parse({"kubectl-millrace", "--help"})), kDone);
   EXPECT_NE(out.str().find("kubectl millrace [OPTIONS]"), std::string::npos) << out.str();
 }

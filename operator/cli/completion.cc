@@ -13,6 +13,7 @@ namespace millrace::cli {
 namespace {
 
 constexpr Duration kCompletionPatience = std::chrono::milliseconds(300);  // people wait for each completion
+constexpr Duration kForwardedCompletionPatience = std::chrono::seconds(2);
 
 constexpr const char* kBash = R"sh(_millrace() {
   local -a words
@@ -110,6 +111,21 @@ std::string value_in(const std::vector<std::string>& words, std::initializer_lis
   return "";
 }
 
+void take_cluster_options(const std::vector<std::string>& words, ClusterCommand& command) {
+  command.bootstrap = value_in(words, {"-b", "--bootstrap-server"});
+  if (const std::string file = value_in(words, {"--command-config"}); !file.empty()) command.settings_files = {file};
+  if (const std::string directory = value_in(words, {"--data-dir"}); !directory.empty()) command.data_dir = directory;
+  command.server = {.kubeconfig = value_in(words, {"--kubeconfig"}), .context = value_in(words, {"--context"})};
+  command.is_on_kubernetes = command.server.is_given();
+  command.name_space = value_in(words, {"-n", "--namespace"});
+  const bool is_count = command.name_space.find_first_not_of("0123456789") == std::string::npos;  // records consume
+  if (is_count) command.name_space = value_in(words, {"--namespace"});
+  command.cluster_name = value_in(words, {"--cluster"});
+  command.as_user = value_in(words, {"--as-user"});
+  command.listener = value_in(words, {"--listener"});
+  command.patience = command.is_on_kubernetes ? kForwardedCompletionPatience : kCompletionPatience;
+}
+
 }  // namespace
 
 Completion complete(const CLI::App& app, const std::vector<std::string>& words) {
@@ -169,12 +185,11 @@ void add_completion_verbs(CLI::App& app, ClusterCommand& command) {
   hidden->parse_complete_callback([hidden, &app, &command] {
     const std::vector<std::string> words = hidden->remaining();
     const Completion completion = complete(app, words);
-    command.bootstrap = value_in(words, {"-b", "--bootstrap-server"});
-    const std::string file = value_in(words, {"--command-config"});
-    // The last word may be the unfinished name of that file.
-    if (!file.empty() && (completion.has_topics || completion.has_groups || completion.has_deleted_topics))
-      command.settings_files = {file};
-    command.patience = kCompletionPatience;
+    if (completion.has_topics || completion.has_groups || completion.has_deleted_topics) {
+      take_cluster_options(words, command);
+    } else {
+      command.bootstrap = "localhost:9092";  // not used; the last word may be an unfinished option for the cluster
+    }
     command.run = [completion, last = words.empty() ? "" : words.back()](Session& session) {
       return print_candidates(session, completion, last);
     };

@@ -13,7 +13,8 @@ struct Global {
 };
 constexpr std::array kGlobals{
     Global{"--output", 'o'}, Global{"--namespace", 'n'}, Global{"--bootstrap-server", 'b'}, Global{"--data-dir", 0},
-    Global{"--context", 0},  Global{"--kubeconfig", 0},  Global{"--command-config", 0}};
+    Global{"--context", 0},  Global{"--kubeconfig", 0},  Global{"--command-config", 0},     Global{"--cluster", 0},
+    Global{"--as-user", 0},  Global{"--listener", 0}};
 
 const Global* find_letter(std::string_view word) {
   if (word.size() < 2 || word[0] != '-') return nullptr;
@@ -45,6 +46,12 @@ Given read(const std::string& word) {
 Error no_such_option(const std::string& verb, const std::string& option) {
   return {Errc::invalid_argument,
           "`" + verb + "` has no option " + option + "; `" + verb + " --help` lists those that it has"};
+}
+
+// In `records consume`, -n is a count. Users of kubectl put their namespace there all the same.
+bool is_name_space(const CLI::App& verb, const std::string& value) {
+  const CLI::Option* const option = verb.get_option_no_throw("--namespace");
+  return option != nullptr && option->get_snames().empty() && value[0] >= 'a' && value[0] <= 'z';
 }
 
 std::string assignment(const std::string& option, const std::string& value) { return option + "=" + value; }
@@ -89,6 +96,10 @@ Result<std::vector<std::string>> with_options_behind_verb(const CLI::App& app, c
   for (; at < words.size(); ++at) {
     const std::string& word = words[at];
     are_options = are_options && word != "--";
+    if (are_options && word == "-n" && at + 1 < words.size() && is_name_space(*verb, words[at + 1])) {
+      result.emplace_back("--namespace");
+      continue;
+    }
     const bool has_equals = are_options && word.size() > 2 && word[2] == '=' && find_letter(word) != nullptr;
     result.push_back(has_equals ? word.substr(0, 2) + word.substr(3) : word);
   }

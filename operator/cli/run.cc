@@ -1,10 +1,8 @@
 #include <ostream>
 
-#include "broker/io/posix/posix_process.h"
-#include "operator/app/plugin.h"
+#include "operator/cli/kafka/target.h"
 #include "operator/cli/state_dir.h"
 #include "operator/cli/verbs.h"
-#include "operator/kube/http/api_client.h"
 
 namespace millrace::cli {
 
@@ -36,15 +34,14 @@ int run_on(kube::Client& kube, World& world, const CommandLine& line, bool is_ru
 }
 
 int run_on_kubernetes(World& world, CommandLine line) {
-  const Result<kube::http::Access> access = app::find_access(world.fs, line.server);
-  if (!access) return fail(world, access.error().to_string());
-  if (!line.is_name_space_given) line.name_space = access->name_space;
-  io::posix::PosixProcessRunner runner;
-  kube::http::ApiClient kube(
-      {.access = *access, .fs = &world.fs, .clock = &world.clock, .run_plugin = app::plugin_runner(runner)});
-  if (line.verb == Verb::slow) return slow(world, line, kube, &kube);
-  if (line.verb == Verb::plan) return show_plan(world, line, kube, &kube);
-  return run_on(kube, world, line, /*is_running=*/true);
+  Target target;
+  if (const Status attached = attach_kubernetes(world, line.server, target); !attached) {
+    return fail(world, attached.error().context);
+  }
+  if (!line.is_name_space_given) line.name_space = target.name_space;
+  if (line.verb == Verb::slow) return slow(world, line, *target.objects, target.proxy);
+  if (line.verb == Verb::plan) return show_plan(world, line, *target.objects, target.proxy);
+  return run_on(*target.objects, world, line, /*is_running=*/true);
 }
 
 int run_here(World& world, const CommandLine& line) {

@@ -8,7 +8,7 @@
 #include "operator/admin/wire_client.h"
 #include "operator/app/signals.h"
 #include "operator/cli/cluster_command.h"
-#include "operator/cli/kafka/client_settings.h"
+#include "operator/cli/kafka/target.h"
 #include "operator/cli/world.h"
 #include "operator/kafka_client/cluster.h"
 
@@ -17,15 +17,14 @@ namespace millrace::cli {
 // The cluster that a verb works with. Nothing connects before the first request.
 class Session {
  public:
-  // `bootstrap` is the text of ClusterCommand. Errors with complete messages: invalid_argument (bad addresses),
-  // invalid_config (bad settings), io.
-  static Result<std::unique_ptr<Session>> open(World& world, const ClusterCommand& command,
-                                               const std::string& bootstrap, ClientSettings settings);
+  // Errors with complete messages: invalid_argument (bad addresses), invalid_config (bad settings), io.
+  static Result<std::unique_ptr<Session>> open(World& world, const ClusterCommand& command, Target target);
   ~Session();
 
   World& world() { return world_; }
   bool is_json() const { return is_json_; }
-  const ClientSettings& settings() const { return settings_; }
+  const ClientSettings& settings() const { return target_.settings; }
+  const Target& target() const { return target_; }
   // For changes. It has its own connection.
   admin::Client& admin() { return *admin_; }
   // For questions, records and groups.
@@ -37,26 +36,19 @@ class Session {
   void finish() { forgiven_ = signals_seen_; }
 
  private:
-  Session(World& world, const ClusterCommand& command);
+  Session(World& world, const ClusterCommand& command, Target target);
 
   World& world_;
   const bool is_json_;
-  ClientSettings settings_;
+  const Target target_;
   std::unique_ptr<app::Signals> signals_;
   int signals_seen_ = 0;
   int forgiven_ = 0;
-  io::posix::EpollNetwork network_;
+  std::unique_ptr<io::Network> network_;
   std::unique_ptr<io::posix::EpollEventLoop> loop_;
   std::unique_ptr<admin::Client> admin_;
   std::unique_ptr<kafka_client::Cluster> cluster_;
 };
-
-// The addresses of the cluster: those of the command line; else those of the local cluster in the directory that the
-// command line names; else bootstrap.servers of the settings; else those in the environment variable
-// MILLRACE_BOOTSTRAP; else those of the local cluster in
-// ./millrace-local, if it runs; else localhost:9092. Error: not_found, with a complete message, if the named directory
-// has no running cluster.
-Result<std::string> find_bootstrap(World& world, const ClusterCommand& command, const ClientSettings& settings);
 
 // Runs the verb and returns its exit code. Leaves threads behind: end the process with std::_Exit.
 int run(World& world, const ClusterCommand& command);

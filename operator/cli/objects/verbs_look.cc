@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <ostream>
 
+#include "broker/base/strings.h"
 #include "operator/api/kafka_topic.h"
 #include "operator/api/yaml_json.h"
 #include "operator/cli/output/brokers.h"
@@ -48,21 +49,48 @@ int print_list(World& world, Output output, kube::Client& kube, std::string_view
   return kDone;
 }
 
-int get_clusters(World& world, const std::vector<ClusterView>& clusters) {
-  Table table({"NAME", "READY", "REASON", "BROKERS", "BOOTSTRAP"});
+// A row of `get`. With -A, it begins with the namespace.
+std::vector<std::string> listed_row(const CommandLine& line, const std::string& name_space,
+                                    std::vector<std::string> cells) {
+  if (line.has_all_name_spaces) cells.insert(cells.begin(), name_space);
+  return cells;
+}
+
+int get_clusters(World& world, const CommandLine& line, const std::vector<ClusterView>& clusters) {
+  Table table(listed_row(line, "NAMESPACE", {"NAME", "READY", "REASON", "BROKERS", "BOOTSTRAP"}));
   for (const ClusterView& one : clusters) {
-    table.add({one.name, yes_no(one.is_ready), one.reason, std::to_string(one.ready) + "/" + std::to_string(one.wanted),
-               one.bootstrap});
+    table.add(listed_row(line, one.name_space,
+                         {one.name, yes_no(one.is_ready), one.reason,
+                          std::to_string(one.ready) + "/" + std::to_string(one.wanted), one.bootstrap}));
   }
   table.print(world.out);
   return kDone;
 }
 
-int get_topics(World& world, const std::vector<TopicView>& topics) {
-  Table table({"NAME", "TOPIC", "CLUSTER", "READY", "REASON", "PARTITIONS", "REPLICAS"});
+int get_topics(World& world, const CommandLine& line, const std::vector<TopicView>& topics) {
+  Table table(listed_row(line, "NAMESPACE", {"NAME", "TOPIC", "CLUSTER", "READY", "REASON", "PARTITIONS", "REPLICAS"}));
   for (const TopicView& one : topics) {
-    table.add({one.name, one.topic, one.cluster.name, yes_no(one.is_ready), one.reason, number(one.partitions),
-               number(one.replicas)});
+    table.add(listed_row(line, one.name_space,
+                         {one.name, one.topic, one.cluster.name, yes_no(one.is_ready), one.reason,
+                          number(one.partitions), number(one.replicas)}));
+  }
+  table.print(world.out);
+  return kDone;
+}
+
+int get_users(World& world, const CommandLine& line, const std::vector<kube::Object>& users, bool is_running) {
+  Table table(
+      listed_row(line, "NAMESPACE", {"NAME", "USER", "CLUSTER", "READY", "REASON", "AUTHENTICATION", "SECRET"}));
+  for (const kube::Object& user : users) {
+    ConditionView ready = ready_of(user).value_or(ConditionView{.reason = "NotReconciled"});
+    if (!is_running) ready = {.reason = "Stopped"};
+    if (user.is_deleting()) ready = {.reason = "Deleting"};
+    const std::string logins = join(user.json().value("/spec/authentication"_json_pointer, Json::array()), ",",
+                                    [](const Json& login) { return login.value("type", ""); });
+    table.add(
+        listed_row(line, user.name_space(),
+                   {user.name(), user.text_at({"status", "username"}), api::cluster_of(user).name,
+                    yes_no(ready.status == "True"), ready.reason, logins, user.text_at({"status", "secretName"})}));
   }
   table.print(world.out);
   return kDone;
@@ -77,19 +105,22 @@ std::string optional_size(std::optional<uint64_t> bytes, const char* suffix = ""
   return bytes ? size_cell(static_cast<double>(*bytes)) + suffix : "";
 }
 
-int get_brokers(World& world, Output output, const std::vector<ClusterView>& clusters, bool is_running) {
+int get_brokers(World& world, const CommandLine& line, const std::vector<ClusterView>& clusters, bool is_running) {
   Json list = Json::array();
-  Table table({"CLUSTER", "ID", "STATE", "VOTES", "LEADERS", "PARTITIONS", "IN-SYNC", "RACK", "PERMIT", "DECOMMISSION",
-               "HEARD", "KAFKA", "PID", "RESTARTS", "CPU", "IN", "OUT", "LOGS"});
+  Table table(listed_row(line, "NAMESPACE",
+                         {"CLUSTER", "ID", "STATE", "VOTES", "LEADERS", "PARTITIONS", "IN-SYNC", "RACK", "PERMIT",
+                          "DECOMMISSION", "HEARD", "KAFKA", "PID", "RESTARTS", "CPU", "IN", "OUT", "LOGS"}));
   for (const ClusterView& cluster : clusters) {
     for (const BrokerRow& row : broker_rows(cluster, world.brokers, is_running)) {
       list.push_back(to_json(row));
+      if (line.has_all_name_spaces) list.back()["namespace"] = cluster.name_space;
       const std::optional<metadata::BrokerReport>& said = row.said;
       const auto count = [&](int32_t metadata::ReplicaCounts::*field, std::optional<int64_t> seen = {}) {
         return said ? std::to_string(said->counts.*field) : number(seen);
       };
       const LoadView load = row.load();
-      table.add(
+      table.add(listed_row(
+          line, cluster.name_space,
           {cluster.name, std::to_string(row.pod.id), row.state, row.votes ? yes_no(*row.votes) : "",
            count(&metadata::ReplicaCounts::leaders, row.pod.leaders),
            count(&metadata::ReplicaCounts::replicas, row.pod.partitions), count(&metadata::ReplicaCounts::in_sync),
@@ -97,14 +128,14 @@ int get_brokers(World& world, Output output, const std::vector<ClusterView>& clu
            said ? progress_words(said->decommission) : "", said ? seconds(said->heard_ago) : "", row.pod.kafka,
            row.pod.pid == 0 ? "" : std::to_string(row.pod.pid), std::to_string(row.pod.restarts),
            load.cpu_percent ? decimal_text(*load.cpu_percent, 0) + "%" : "", optional_size(load.received_bytes, "/s"),
-           optional_size(load.sent_bytes, "/s"), optional_size(load.log_bytes)});
+           optional_size(load.sent_bytes, "/s"), optional_size(load.log_bytes)}));
     }
   }
-  if (output == Output::table) {
+  if (line.output == Output::table) {
     table.drop_empty_columns();
     table.print(world.out);
   } else {
-    print(world, output, list);
+    print(world, line.output, list);
   }
   return kDone;
 }
@@ -189,8 +220,11 @@ void add_cluster(const kube::Object& object, std::vector<Blocked>& all) {
 }
 
 Status add_topics(const CommandLine& line, kube::Client& kube, std::vector<Blocked>& all) {
-  TRY_ASSIGN(const std::vector<kube::Object> topics, kube.list("KafkaTopic", "", {}));
-  for (const kube::Object& topic : topics) {
+  Result<std::vector<kube::Object>> topics = kube.list("KafkaTopic", "", {});
+  // Many users have rights in one namespace only.
+  if (!topics && topics.error().code == Errc::permission_denied) topics = kube.list("KafkaTopic", line.name_space, {});
+  if (!topics) return topics.error();
+  for (const kube::Object& topic : *topics) {
     if (api::cluster_of(topic) != kube::ObjectKey{"KafkaCluster", line.name_space, line.name}) continue;
     const std::optional<ConditionView> state = ready_of(topic);
     if (state && state->status == "True") continue;
@@ -227,21 +261,29 @@ int get(World& world, const CommandLine& line, kube::Client& kube, bool is_runni
   const bool brokers = line.kind == "brokers" || line.kind == "broker";
   const bool topics = kind != nullptr && kind->name == "KafkaTopic";
   const bool clusters = kind != nullptr && kind->name == "KafkaCluster";
-  if (!brokers && !topics && !clusters) return unknown_kind(world, line.kind, "clusters, topics or brokers");
-  if (!brokers && line.output != Output::table)
-    return print_list(world, line.output, kube, kind->name, line.name_space);
-  const Result<std::vector<ClusterView>> view = view_clusters(kube, line.name_space, is_running);
+  const bool users = kind != nullptr && kind->name == "KafkaUser";
+  if (!brokers && !topics && !clusters && !users) {
+    return unknown_kind(world, line.kind, "clusters, topics, users or brokers");
+  }
+  const std::string name_space = line.has_all_name_spaces ? "" : line.name_space;
+  if (!brokers && line.output != Output::table) return print_list(world, line.output, kube, kind->name, name_space);
+  if (users) {
+    const Result<std::vector<kube::Object>> all = kube.list(kind->name, name_space, {});
+    return all ? get_users(world, line, *all, is_running) : fail(world, all.error().to_string());
+  }
+  if (topics) {
+    const Result<std::vector<TopicView>> all = view_topics(kube, name_space, is_running);
+    return all ? get_topics(world, line, *all) : fail(world, all.error().to_string());
+  }
+  const Result<std::vector<ClusterView>> view = view_clusters(kube, name_space, is_running);
   if (!view) return fail(world, view.error().to_string());
-  if (clusters) return get_clusters(world, *view);
-  if (brokers) return get_brokers(world, line.output, *view, is_running);
-  const Result<std::vector<TopicView>> all_topics = view_topics(kube, line.name_space, is_running);
-  if (!all_topics) return fail(world, all_topics.error().to_string());
-  return get_topics(world, *all_topics);
+  return clusters ? get_clusters(world, line, *view) : get_brokers(world, line, *view, is_running);
 }
 
 int describe(World& world, const CommandLine& line, kube::Client& kube, bool is_running) {
   const kube::Kind* kind = kube::find_kind(line.kind);
-  if (kind == nullptr || !kind->name.starts_with("Kafka")) return unknown_kind(world, line.kind, "cluster or topic");
+  if (kind == nullptr || !kind->name.starts_with("Kafka"))
+    return unknown_kind(world, line.kind, "cluster, topic or user");
   const kube::ObjectKey key{std::string(kind->name), line.name_space, line.name};
   const Result<kube::Object> object = kube.get(key);
   if (!object) return fail_to_get(world, line, key, object.error());

@@ -1,9 +1,12 @@
 """A secure cluster: the steps of docs/security.md, new keys and passwords under traffic, and a running cluster that becomes secure."""
 
 import base64
+import json
+import os
 import re
 import socket
 import ssl
+import subprocess
 import time
 import unittest
 
@@ -11,6 +14,7 @@ from kubectl import TOP, apply, condition, get, install_operator, kubectl, run, 
 
 import history
 from confluent_kafka import Producer
+from harness import BINARIES
 from secure import Client, Keys, Refused, error_codes, new_file
 from wire import Closed
 
@@ -103,6 +107,41 @@ class Manual(unittest.TestCase):
         for commands in re.findall(r"```sh\n(.*?)```", section, re.S):
             run("bash", "-euo", "pipefail", "-c", f"cd {directory}\n{commands}")
         self.assertIn("security.protocol=SASL_SSL", (directory / "client.properties").read_text())
+        self.work_from_a_laptop()
+
+    def work_from_a_laptop(self):
+        """The cluster has only an internal listener. The command reaches it only with the right to forward ports."""
+        config = json.loads(kubectl("config", "view", "--minify", "--flatten", "-o", "json"))
+        config["users"][0]["user"]["as"] = "laptop"
+        environment = {**os.environ, "KUBECONFIG": str(new_file(json.dumps(config))), "PATH": f"{BINARIES}:{os.environ['PATH']}"}
+
+        def grant(name, *rule):
+            self.addCleanup(kubectl, "delete", "role,rolebinding", name, "--ignore-not-found")
+            kubectl("create", "role", name, *rule)
+            kubectl("create", "rolebinding", name, "--role", name, "--user", "laptop")
+
+        def expect(command, *wanted, text=""):
+            """Repeats the command, because new rights, passwords and ACLs take a moment to arrive everywhere."""
+            said = []
+
+            def attempt():
+                done = subprocess.run(command.split(), input=text, env=environment, capture_output=True, text=True, timeout=FOLLOW_SECONDS_MAX)
+                said.append(done.stdout + done.stderr)
+                return all(one in said[-1] for one in wanted)
+            until(attempt, lambda: f"{command}: {said[-1][-2000:]}", FOLLOW_SECONDS_MAX)
+
+        billing = f"millrace --context {config['current-context']} -n default --as-user billing"
+        grant("laptop-read", "--verb=get,list", "--resource=pods,kafkaclusters.millrace.dev,kafkausers.millrace.dev")
+        expect("kubectl millrace topic list -n default --cluster orders", "requires a login", "KafkaUsers: billing")
+        expect(f"{billing} topic list", "you need the right to get the Secret billing-kafka")
+        grant("laptop-secret", "--verb=get", "--resource=secrets", "--resource-name=billing-kafka")
+        expect(f"{billing} topic list", "needs the rights to get and create pods/portforward")
+        grant("laptop-forward", "--verb=get,create", "--resource=pods/portforward")
+        expect(f"{billing} topic create payments --partitions 3 --if-not-exists -o json", '"result"')
+        values = [str(partition) * 200_000 for partition in range(3)]
+        records = "".join(json.dumps({"partition": partition, "value": value}) + "\n" for partition, value in enumerate(values))
+        expect(f"{billing} records produce payments -i json", "3 records written", text=records)
+        expect("kubectl millrace records consume payments -n default --as-user billing", *values)
 
 
 class Secure(unittest.TestCase):
