@@ -1,5 +1,5 @@
 # Clusters on real Kubernetes, whichever KUBECONFIG names. Its nodes need the image of `./dev image`.
-foreach(test growth hpa install lag large lifecycle restore security soak trouble)
+foreach(test console growth hpa install lag large lifecycle restore security soak trouble)
   add_test(NAME kubernetes.${test} COMMAND ${DEBIAN_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/${test}_test.py -v)
   set_tests_properties(kubernetes.${test} PROPERTIES LABELS "kubernetes;slow" SKIP_RETURN_CODE 77 TIMEOUT 900 COST 2000 PROCESSORS 3
     RESOURCE_LOCK "kubernetes_a;kubernetes_b")

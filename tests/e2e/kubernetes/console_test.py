@@ -1,0 +1,155 @@
+"""spec.console in a namespace that enforces the restricted Pod Security Standard."""
+
+import base64
+import http.client
+import json
+import socket
+import ssl
+import time
+import unittest
+
+from kubectl import apply, condition, get, install_operator, kubectl, until
+
+NAMESPACE = "console"
+HOST = "kafka.example.com"  # never resolved
+SECONDS_MAX = 180
+REQUEST_SECONDS_MAX = 40
+KINDS = "deployments,pods,services,secrets,serviceaccounts,roles,rolebindings"
+LISTENER = {"name": "login", "port": 9093, "type": "internal", "tls": True, "authentication": [{"type": "scram-sha-512"}]}
+CONSOLE = {"hosts": [HOST], "template": {"service": {"spec": {"type": "NodePort"}}}}
+
+
+def resource(kind, name, **spec):
+    apply({"apiVersion": "millrace.dev/v1alpha1", "kind": kind, "metadata": {"name": name, "namespace": NAMESPACE}, "spec": spec})
+
+
+def cluster(**more):
+    resource("KafkaCluster", "shop", listeners=[LISTENER], authorization={"enabled": True, "superUsers": ["admin"]}, **more)
+
+
+def secret(name, key):
+    return base64.b64decode(get("secret", name, NAMESPACE)["data"][key]).decode()
+
+
+def explain():
+    return (kubectl("-n", NAMESPACE, "describe", "kafkaclusters,kafkausers,kafkatopics,pods", check=False)
+            + kubectl("-n", NAMESPACE, "logs", "deploy/shop-console", "--tail=20", check=False)
+            + kubectl("-n", "millrace", "logs", "deploy/millrace", "--tail=20", check=False))
+
+
+def eventually(look, is_right=bool):
+    """Returns the first result of `look` that is right. The pauses leave the processor to the cluster."""
+    seen = None
+
+    def attempt():
+        nonlocal seen
+        seen = look()
+        return is_right(seen) or time.sleep(0.5)
+    until(attempt, lambda: f"{explain()}\nlast seen: {seen}", SECONDS_MAX)
+    return seen
+
+
+def settle(kind, name, which="Ready"):
+    def is_settled(thing):
+        state = condition(thing, which)
+        return state.get("status") == "True" and state.get("observedGeneration") == thing["metadata"]["generation"]
+    return eventually(lambda: get(kind, name, NAMESPACE), is_settled)
+
+
+def console_objects():
+    return kubectl("-n", NAMESPACE, "get", KINDS, "-l", "millrace.dev/component=console", "-o", "name").split()
+
+
+class Browser:
+    """Reaches the console through a node port, and verifies its certificate with the cluster's CA."""
+
+    def __init__(self):
+        self.node = get("pod", "shop-kafka-0", NAMESPACE)["status"]["hostIP"]
+        self.port = get("service", "shop-console", NAMESPACE)["spec"]["ports"][0]["nodePort"]
+        self.tls = ssl.create_default_context(cadata=secret("shop-cluster-ca-cert", "ca.crt"))
+        self.headers = {"Origin": f"https://{HOST}:{self.port}", "Content-Type": "application/json"}
+
+    def send(self, path, body):
+        try:
+            with socket.create_connection((self.node, self.port), 5) as plain, self.tls.wrap_socket(plain, server_hostname=HOST) as secure:
+                secure.settimeout(REQUEST_SECONDS_MAX)
+                connection = http.client.HTTPConnection(HOST, self.port)
+                connection.sock = secure
+                connection.request("POST" if body else "GET", path, body and json.dumps(body), self.headers)
+                response = connection.getresponse()
+                return response.status, json.loads(response.read())
+        except (OSError, http.client.HTTPException) as error:
+            return 503, {"message": repr(error)}
+
+    def ask(self, path, body=None):
+        """Returns the status and the answer. It asks again while the console or the broker is out of reach."""
+        return eventually(lambda: self.send(path, body), lambda answer: answer[0] < 500 and answer[0] != 429)
+
+    def log_in(self, user):
+        login = {"username": user, "password": secret(f"{user}-kafka", "password")}
+        status, answer = self.ask("/api/login", login)
+        assert status == 200, answer
+        self.headers["Authorization"] = f"Bearer {answer['token']}"
+        return self
+
+    def sees_topics(self, *names):
+        eventually(lambda: self.ask("/api/topics")[1],
+                   lambda answer: {row["name"] for row in answer["rows"] if not row["name"].startswith("__")} == set(names))
+
+
+class Console(unittest.TestCase):
+    def setUp(self):
+        install_operator()
+        apply({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": NAMESPACE, "labels": {"pod-security.kubernetes.io/enforce": "restricted"}}})
+        self.addCleanup(kubectl, "delete", "namespace", NAMESPACE, f"--timeout={SECONDS_MAX}s")
+        cluster()
+        user = {"clusterRef": {"name": "shop"}, "authentication": LISTENER["authentication"]}
+        resource("KafkaUser", "admin", **user)
+        resource("KafkaUser", "anna", **user, acls=[{"resource": {"type": "topic", "name": "orders"}, "operations": ["Read"]}])
+        resource("KafkaTopic", "orders", clusterRef={"name": "shop"})
+        for kind, name in ("kafkacluster", "shop"), ("kafkauser", "admin"), ("kafkauser", "anna"), ("kafkatopic", "orders"):
+            settle(kind, name)
+
+    def test_a_console_comes_changes_and_goes_without_a_restart_of_the_broker(self):
+        broker = get("pod", "shop-kafka-0", NAMESPACE)["metadata"]["uid"]
+        cluster(console=CONSOLE)
+        status = settle("kafkacluster", "shop", "ConsoleReady")["status"]
+        self.assertEqual(status["console"]["url"], "https://shop-console.console.svc:8443")
+        self.assertEqual(status["replicas"], 1)
+        self.check_administrator()
+        self.check_others()
+        for right in ("get", "secrets"), ("patch", "kafkaclusters"):
+            answer = kubectl("-n", NAMESPACE, "auth", "can-i", *right, f"--as=system:serviceaccount:{NAMESPACE}:shop-console", check=False)
+            self.assertEqual(answer.strip(), "no", right)
+
+        cluster(console={**CONSOLE, "readOnly": True})
+        settle("kafkacluster", "shop", "ConsoleReady")
+        self.assertEqual(Browser().log_in("admin").ask("/api/actions/topic-create", {"name": "refused"})[0], 403)
+
+        cluster()
+        eventually(console_objects, lambda left: not left)
+        eventually(lambda: settle("kafkacluster", "shop"), lambda now: not condition(now, "ConsoleReady") and "console" not in now["status"])
+        self.assertEqual(get("pod", "shop-kafka-0", NAMESPACE)["metadata"]["uid"], broker)
+
+    def check_administrator(self):
+        admin = Browser().log_in("admin")
+        eventually(lambda: admin.ask("/api/actions/topic-create", {"name": "salaries"}),
+                   lambda answer: answer[0] == 200 or "exists" in answer[1]["message"])  # after a request that timed out
+        admin.sees_topics("orders", "salaries")
+        status, answer = admin.ask("/api/operator")
+        self.assertEqual(status, 200, answer)
+        self.assertEqual(answer["cluster"]["metadata"]["name"], "shop")
+        eventually(lambda: admin.ask("/api/metrics")[1], lambda told: [one["id"] for one in told["brokers"]] == [0] and not told["problems"])
+
+    def check_others(self):
+        anna = Browser()
+        self.assertEqual(anna.ask("/api/topics")[0], 401)
+        self.assertEqual(anna.ask("/api/login", {"username": "anna", "password": "mistyped"})[0], 401)
+        anna.log_in("anna").sees_topics("orders")
+        for path in "/api/operator", "/api/metrics":
+            self.assertEqual(anna.ask(path)[0], 403, path)
+        eventually(lambda: anna.ask("/api/actions/topic-create", {"name": "refused"})[1], lambda answer: "not authorized" in answer["message"])
+
+
+if __name__ == "__main__":
+    unittest.main()
