@@ -5,6 +5,8 @@
   ruff        ruff on new Python files
   mypy        mypy --strict on new Python files that are not tests
   shellcheck  shellcheck on new shell scripts
+  eslint      ESLint on the console's JavaScript
+  tsc         tsc --checkJs --strict on the same files
   clang-tidy  clang-tidy and clang's thread annotations on changed C++ files
 
 MILLRACE_BASE names the commit that changes are measured from. tests/lint/changes.py has the default.
@@ -16,6 +18,7 @@ import sys
 from collections.abc import Callable
 
 import formatting
+import javascript
 import scripts
 import tidy
 from changes import Changes
@@ -26,6 +29,8 @@ LINTERS: dict[str, Callable[[Changes], bool]] = {
     "ruff": scripts.ruff,
     "mypy": scripts.mypy,
     "shellcheck": scripts.shellcheck,
+    "eslint": javascript.eslint,
+    "tsc": javascript.tsc,
     "clang-tidy": tidy.check,
 }
 

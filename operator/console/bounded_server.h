@@ -1,0 +1,40 @@
+#pragma once
+
+#include <atomic>
+#include <future>
+#include <list>
+
+#include <httplib.h>
+
+#include "broker/base/clock.h"
+#include "broker/tls/openssl.h"
+#include "broker/tls/stores.h"
+
+namespace millrace::console {
+
+// An HTTP server that bounds what cpp-httplib does not: the number of connections, the size of a request's headers,
+// and the total time for a request and for its response. Each connection has a thread and carries one request.
+// Its task queue must have a single thread.
+class BoundedServer final : public httplib::Server {
+ public:
+  static constexpr size_t kConnectionsMax = 128, kBodyBytesMax = 2U << 20;
+
+  explicit BoundedServer(const Clock& clock) : clock_(clock) {}
+  ~BoundedServer() override;
+
+  // Error: invalid_config.
+  Status use_tls(const tls::KeyPair& keys);
+  // Call it after binding. A browser opens more connections at once than the library's backlog of five.
+  void extend_backlog();
+
+ private:
+  bool process_and_close_socket(socket_t socket) override;
+  void serve(socket_t socket);
+
+  const Clock& clock_;
+  tls::Owned<SSL_CTX, SSL_CTX_free> tls_;
+  std::atomic<bool> is_stopping_{false};
+  std::list<std::future<void>> connections_;
+};
+
+}  // namespace millrace::console

@@ -1,0 +1,116 @@
+// Dialogs for changes. Each shows the equivalent command, or the changed manifest if one owns the subject.
+
+import { h, update } from "./dom.js";
+import { afterTyping, field, onSubmit, valuesOf } from "./forms.js";
+import { button, copyable, notice } from "./parts.js";
+import { call, messageOf, refresh, use } from "./store.js";
+
+/**
+ * @typedef {object} Action
+ * @property {string} name the server's name for it
+ * @property {string} title
+ * @property {string} [warning] marks an action that destroys something
+ * @property {Field[]} [fields]
+ * @property {(values: Values) => Arguments} given
+ * @property {(given: Arguments) => Promise<() => Child>} [preview]
+ * @property {(values: Values) => unknown} [done]
+ */
+
+export const useSession = () => use("session", {}, 30000);
+
+/** @param {string} title */
+export function openDialog(title) {
+  const dialog = /** @type {HTMLDialogElement} */ (h("dialog", { "aria-label": title, "onclose": () => dialog.remove() }));
+  document.body.append(dialog);
+  const show = (/** @type {Child} */ content) => {
+    update(dialog, h("div.stack", {}, h("h2", {}, title), content));
+    if (!dialog.open && dialog.isConnected) dialog.showModal();
+  };
+  return { dialog, show, close: () => dialog.close() };
+}
+
+/** @param {ManifestChange} change */
+function manifestChange({ object, advice, before, after }) {
+  const [old, now] = [before, after].map(text => text.split("\n").slice(0, -1));
+  let head = 0, tail = 0;
+  while (head < old.length && old[head] === now[head]) head++;
+  while (head + tail < Math.min(old.length, now.length) && old.at(-1 - tail) === now.at(-1 - tail)) tail++;
+  /** @type {(lines: string[], sign: string, tone: string) => Child} */
+  const marked = (lines, sign, tone) => h(`span.${tone}`, {}, lines.map(line => `${sign} ${line}\n`).join(""));
+  return h("div.stack", {}, notice(`${object} owns this, so the console does not change it. ${advice}`, "accent"),
+    copyable("Manifest", after || before, [marked(old.slice(0, head), " ", ""), marked(old.slice(head, old.length - tail), "-", "bad"),
+      marked(now.slice(head, now.length - tail), "+", "good"), marked(now.slice(now.length - tail), " ", "")]));
+}
+
+/**
+ * @param {string} verb
+ * @param {Action} action
+ */
+function openAction(verb, { name, title, warning, fields = [], given, preview, done }) {
+  const { dialog, show, close } = openDialog(title);
+  /** @type {(() => Child) | null} */
+  let explanation = null;
+  let error = "", isReady = false, isRunning = false, isOwned = false, edits = 0;
+
+  function render() {
+    show(h("form.stack", { onsubmit: onSubmit(submit), oninput: edited },
+      warning && !isOwned && notice(warning, "warn"), fields.length > 0 && h("div.fields", {}, fields.map(field)), explanation?.(), error && notice(error),
+      h("div.row.end", {}, button(isOwned ? "Close" : "Cancel", close),
+        !isOwned && h(warning ? "button.primary.bad" : "button.primary", { disabled: !isReady || isRunning }, verb))));
+  }
+
+  function edited() {
+    edits++;
+    if (preview) isReady = false;  // The user must see the effect of exactly these values.
+    render();
+    afterTyping(explain);
+  }
+
+  async function explain() {
+    const edit = edits;
+    try {
+      const values = given(valuesOf(dialog.querySelector("form")));
+      const { command, manifest } = await call(`actions/${name}`, { ...values, preview: "true" });
+      const effect = await preview?.(values);
+      if (edit !== edits) return;
+      explanation = () => manifest ? manifestChange(manifest) : h("div.stack", {}, effect?.(), copyable("Equivalent command", command));
+      [error, isOwned, isReady] = ["", Boolean(manifest), !manifest];
+    } catch (failure) {
+      if (edit === edits) [error, explanation] = [messageOf(failure), null];
+    }
+    render();
+  }
+
+  /** @param {Values} values */
+  async function submit(values) {
+    if (!isReady || isRunning) return;
+    edits++;
+    afterTyping(() => {});  // A pending explanation would hide the outcome.
+    isRunning = true;
+    render();
+    try {
+      const { manifest } = await call(`actions/${name}`, given(values));
+      if (!manifest) {
+        close();
+        refresh();
+        done?.(values);
+        return;
+      }
+      [explanation, isOwned, isReady] = [() => manifestChange(manifest), true, false];
+    } catch (failure) {
+      error = messageOf(failure);
+    }
+    isRunning = false;
+    render();
+  }
+
+  render();
+  explain();
+}
+
+/**
+ * A button that opens an action's dialog. A read-only console has none.
+ * @type {(verb: string, action: Action, style?: string) => Child}
+ */
+export const actionButton = (verb, action, style) =>
+  !useSession().data?.readOnly && button(verb, () => openAction(verb === "Edit" ? "Save" : verb, action), style);

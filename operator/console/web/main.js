@@ -1,0 +1,81 @@
+// The frame around the pages: navigation, theme and token.
+
+import { useSession } from "./lib/actions.js";
+import { h, update } from "./lib/dom.js";
+import { useMetrics } from "./lib/history.js";
+import { badge, button, empty, loaded } from "./lib/parts.js";
+import { href, route } from "./lib/route.js";
+import { call, forgetToken, redraw, start, token } from "./lib/store.js";
+import { access } from "./pages/access.js";
+import { diagnosis } from "./pages/diagnosis.js";
+import { groups } from "./pages/groups.js";
+import { login } from "./pages/login.js";
+import { overview } from "./pages/overview.js";
+import { records } from "./pages/records.js";
+import { scaling } from "./pages/scaling.js";
+import { topics } from "./pages/topics.js";
+
+/** @type {[title: string, render: (view: Values, session: Session) => Child, icon: string][]} */
+const PAGES = [
+  ["Overview", overview, "M4 4h6v9H4zM14 4h6v4h-6zM14 12h6v8h-6zM4 17h6v3H4z"],
+  ["Scaling", scaling, "M3 19h5v-5h5V9h4V5h4"],
+  ["Topics", topics, "M4 5h16v5H4zM4 14h16v5H4zM9 5v5M14 14v5"],
+  ["Records", records, "M4 6h1M9 6h11M4 12h1M9 12h8M4 18h1M9 18h10"],
+  ["Groups", groups, "M3 12h7M10 5v14M10 5h5M10 19h5M15 3h5v5h-5zM15 16h5v5h-5z"],
+  ["Access", access, "M5 11h14v9H5zM8 11V8a4 4 0 0 1 8 0v3"],
+  ["Diagnosis", diagnosis, "M3 13h4l3-8 4 14 3-6h4"],
+];
+const prefersDark = matchMedia("(prefers-color-scheme: dark)");
+
+const theme = () => localStorage.getItem("theme") ?? (prefersDark.matches ? "dark" : "light");
+const focusPage = () => document.querySelector("main")?.focus({ preventScroll: true });
+
+function switchTheme() {
+  localStorage.setItem("theme", theme() === "dark" ? "light" : "dark");
+  redraw();
+}
+
+/** @param {string} subtitle */
+const brand = subtitle => h("div.brand", {}, h("img", { src: "icon.svg", alt: "", width: 32, height: 32 }),
+  h("div", {}, h("strong", {}, "Millrace"), h("small.clip.muted", { title: subtitle }, subtitle)));
+
+/** @param {Session} session */
+function frame(session) {
+  const { page, view } = route();
+  const pages = PAGES.filter(([, render]) => session.operator || render !== scaling);
+  const current = pages.find(([title]) => title.toLowerCase() === page);
+  document.title = `${current?.[0] ?? "Not found"} · ${session.cluster} · Millrace`;
+  const content = current ? current[1](view, session) : empty("There is no such page.");
+  if (session.operator) useMetrics();  // The plots keep growing while other pages are open.
+  return h("div.frame", {}, button("Skip to the content", focusPage, "skip"),
+    h("aside.side", {}, brand(session.cluster),
+      h("nav", { "aria-label": "Pages" }, pages.map(([title, , d]) => h("a", { "href": href(title.toLowerCase()), "aria-current": title === current?.[0] && "page" },
+        h("svg", { "viewBox": "0 0 24 24", "aria-hidden": "true" }, h("path", { d })), title))),
+      h("footer", {}, session.readOnly && h("p", {}, badge("Read-only", "warn")),
+        session.user && [h("p", {}, session.user), button("Log out", () => call("logout").then(forgetToken, forgetToken))],
+        button(theme() === "dark" ? "Light theme" : "Dark theme", switchTheme), h("p.muted.version", {}, session.version))),
+    h("main", { tabindex: -1 }, content));
+}
+
+// The token leaves the URL at once, so that a copied link does not contain it.
+function takeToken() {
+  const given = /^#token=(\w+)/.exec(location.hash);
+  if (!given) return;
+  sessionStorage.setItem("token", given[1]);
+  history.replaceState(null, "", href("overview"));
+}
+
+prefersDark.addEventListener("change", redraw);
+addEventListener("hashchange", () => {
+  document.querySelector("dialog")?.close();
+  scrollTo(0, 0);
+  focusPage();
+  redraw();
+});
+start(() => {
+  takeToken();
+  document.documentElement.dataset.theme = theme();
+  const session = token() ? useSession() : null;
+  update(/** @type {Element} */ (document.getElementById("app")),
+    session?.data ? frame(session.data) : h("main.entrance", {}, brand("Console"), session ? loaded(session, () => null) : login()));
+});

@@ -1,0 +1,92 @@
+import { actionButton } from "../lib/actions.js";
+import { h } from "../lib/dom.js";
+import { UNKNOWN, bytes, count, highest, place, plural, seconds, sum } from "../lib/format.js";
+import { SEARCH, filters } from "../lib/forms.js";
+import { track } from "../lib/history.js";
+import { badge, card, heading, link, loaded, longTable, notice, pager, table } from "../lib/parts.js";
+import { plot, sparkline } from "../lib/plots.js";
+import { href } from "../lib/route.js";
+import { call, use } from "../lib/store.js";
+
+const PREVIEW_ROWS_MAX = 200;
+
+/** @param {GroupSummary} group */
+const stateBadge = ({ state }) => badge(state, state === "Stable" ? "good" : state === "Empty" ? "muted" : "warn");
+
+/** @param {GroupPartition} partition */
+const lagOf = partition => partition.caughtUp ? 0 : partition.lag;
+
+/**
+ * @param {Resource<Group[]>} details
+ * @param {string} name
+ */
+function measureGroup({ data, time }, name) {
+  const found = data?.find(one => one.group === name), partitions = found?.partitions ?? [];
+  const isPartial = partitions.some(one => one.committed !== null && one.lag === null);
+  return {
+    members: found?.members?.length,
+    lag: track(`lag ${name}`, time, isPartial ? null : sum(partitions.map(lagOf))),
+    delay: track(`delay ${name}`, time, isPartial ? null : highest(partitions.map(one => one.lagSeconds))),
+  };
+}
+
+/** @param {Arguments} given */
+async function resetPreview(given) {
+  const { result } = await call("actions/group-reset-preview", given);
+  return () => [table(result.slice(0, PREVIEW_ROWS_MAX), "There are no offsets to reset.", [
+    ["Partition", place, "text"], ["Before", one => one.before ?? UNKNOWN, "number"], ["After", one => one.after, "number"],
+    ["Change", one => count(one.before && String(BigInt(one.after) - BigInt(one.before))), "number"]]),
+  result.length > PREVIEW_ROWS_MAX && h("p.muted", {}, `… and ${plural(result.length - PREVIEW_ROWS_MAX, "further partition")}.`)];
+}
+
+/** @param {string} name */
+const groupButtons = name => [
+  actionButton("Delete", {
+    name: "group-delete", title: `Delete ${name}`, warning: "This deletes the group's committed offsets.",
+    given: () => ({ name }), done: () => location.assign(href("groups")),
+  }, "bad"),
+  actionButton("Reset offsets", {
+    name: "group-reset", title: `Reset the offsets of ${name}`, preview: resetPreview,
+    fields: [{ name: "to", label: "To: beginning, end, an offset, a time such as 2026-12-24T07:00:00Z, or 15m ago as 15m", value: "beginning", required: true, wide: true },
+      { name: "topic", label: "Only this topic", hint: "All topics, orders, or orders:0,2", wide: true }],
+    given: ({ to, topic }) => ({ name, to: to.trim(), topic: topic.trim() }),
+  }, "primary")];
+
+/** @param {Group} group */
+function assignments({ members, partitions }) {
+  const clientOf = (/** @type {string | null} */ id) => members.find(one => one.id === id)?.client || id || UNKNOWN;
+  return [
+    card("Partitions", longTable(partitions, "The group has neither assignments nor committed offsets.", [
+      ["Partition", one => link(place(one), "records", { topic: one.topic, partition: String(one.partition), order: "oldest", offset: one.committed ?? "" }), "text"],
+      ["Committed", one => one.committed ?? UNKNOWN, "number"], ["End", one => one.end ?? UNKNOWN, "number"], ["Lag", one => count(lagOf(one)), "number"],
+      ["Lag in bytes", one => bytes(one.caughtUp ? 0 : one.lagBytes), "number"], ["Lag in time", one => seconds(one.lagSeconds), "number"],
+      ["Client", one => [clientOf(one.member), one.nextMember && ` → ${clientOf(one.nextMember)}`], "text"]])),
+    card("Members", longTable(members, "The group has no active members.", [
+      ["Client", one => one.client, "text"], ["Host", one => one.host], ["Member ID", one => [one.id, one.instance && ` (${one.instance})`], "text"],
+      ["Assignment", one => partitions.filter(({ member }) => member === one.id).map(place).join(", ") || UNKNOWN, "text"]], "members"))];
+}
+
+/** @type {(name: string, session: Session) => Child} */
+function group(name, session) {
+  const details = use("group-details", { names: name }, 2000), known = details.data?.find(one => !one.message);
+  const { lag, delay } = measureGroup(details, name);
+  return [
+    heading([link("Groups", "groups"), " / ", name],
+      known && [stateBadge(known), ` ${known.type} protocol`, known.strategy && ` · ${known.strategy} assignor`, ` · coordinated by broker ${known.coordinator}`],
+      known && groupButtons(name)),
+    loaded(details, ([found]) => found.message ? notice(found.message) : [
+      h("div.grid", {}, plot("Lag", count, { "Offsets behind": lag }), session.millrace && plot("Lag in time", seconds, { "Oldest unread record": delay })),
+      assignments(found)])];
+}
+
+/** @type {(view: Values, session: Session) => Child} */
+export function groups({ name, search, page }, session) {
+  if (name) return group(name, session);
+  return [heading("Groups", "Consumer groups, and how far they are behind"), card("", filters([SEARCH]), loaded(use("groups", { search, page }), paged => {
+    const details = use("group-details", { names: paged.rows.map(one => one.group) });
+    return [table(paged.rows.map(one => ({ ...one, ...measureGroup(details, one.group) })), search ? "No group matches." : "There are no groups yet.", [
+      ["Group", one => link(one.group, "groups", { name: one.group }), "text"], ["State", stateBadge], ["Protocol", one => one.type],
+      ["Members", one => count(one.members), "number"], ["Lag", one => count(one.lag.at(-1)?.[1]), "number"],
+      ["Lag in time", one => seconds(one.delay.at(-1)?.[1]), "number"], ["Trend", one => sparkline(one.lag)]]), pager(paged)];
+  }))];
+}

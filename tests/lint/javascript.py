@@ -1,0 +1,23 @@
+"""Runs ESLint and TypeScript's checker on the console's JavaScript."""
+
+import sys
+
+from changes import Changes
+from tools import HERE, TOP, passes
+
+SOURCES = "operator/console/web"
+
+
+def node_tool(name: str) -> str:
+    sys.path.append(str(TOP / "tests/conformance"))
+    import npm
+
+    return str(npm.install(HERE / "web") / "node_modules/.bin" / name)
+
+
+def eslint(changes: Changes) -> bool:
+    return passes(changes.top, node_tool("eslint"), "--no-eslintrc", "--config", str(HERE / "web/eslint.json"), "--max-warnings", "0", SOURCES)
+
+
+def tsc(changes: Changes) -> bool:
+    return passes(changes.top, node_tool("tsc"), "--project", SOURCES)
