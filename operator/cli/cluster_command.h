@@ -50,6 +50,7 @@ void add_user_verbs(CLI::App& app, ClusterCommand& command);
 void add_quota_verbs(CLI::App& app, ClusterCommand& command);
 void add_reassign_verbs(CLI::App& app, ClusterCommand& command);
 void add_transaction_verbs(CLI::App& app, ClusterCommand& command);
+void add_cluster_verbs(CLI::App& app, ClusterCommand& command);
 void add_backup_verbs(CLI::App& app, ClusterCommand& command);
 void add_bench_verb(CLI::App& app, ClusterCommand& command);
 void add_console_verb(CLI::App& app, ClusterCommand& command);

@@ -45,11 +45,13 @@ class Parser {
     add_quota_verbs(app_, line_.cluster);
     add_reassign_verbs(app_, line_.cluster);
     add_transaction_verbs(app_, line_.cluster);
+    add_cluster_verbs(app_, line_.cluster);
     add_backup_verbs(app_, line_.cluster);
     add_bench_verb(app_, line_.cluster);
     add_console_verb(app_, line_.cluster);
     add_target_options(app_);
     add_kafka_topics(app_, line_.cluster);
+    add_kafka_offsets(app_, line_.cluster);
     add_kafka_console(app_, line_.cluster);
     add_kafka_groups(app_, line_.cluster);
     add_kafka_configs(app_, line_.cluster);

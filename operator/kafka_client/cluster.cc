@@ -54,6 +54,11 @@ Result<Connection*> Cluster::any() {
   // Brokers of the last view stay known while the bootstrap addresses are down.
   std::vector<io::Endpoint> addresses = bootstrap_;
   for (const auto& broker : brokers_) addresses.push_back({broker.host, broker.port});
+  // An open connection comes first. Otherwise each request would wait for an earlier address that does not answer.
+  for (const io::Endpoint& address : addresses) {
+    const auto known = connections_.find({address, Purpose::questions});
+    if (known != connections_.end() && known->second && known->second->is_open()) return known->second.get();
+  }
   std::string tried;
   for (const io::Endpoint& address : addresses) {
     Result<Connection*> opened = open(address, Purpose::questions);

@@ -6,3 +6,7 @@ set_tests_properties(local PROPERTIES LABELS local RESOURCE_LOCK port_9092 SKIP_
 add_test(NAME local.recovery COMMAND ${DEBIAN_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/recovery_test.py -v)
 set_tests_properties(local.recovery PROPERTIES LABELS "local;slow" RESOURCE_LOCK port_9092 SKIP_RETURN_CODE 77 TIMEOUT 600
   ENVIRONMENT "MILLRACE_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
+# This one also needs Chromium.
+add_test(NAME local.console COMMAND ${DEBIAN_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/console_test.py -v)
+set_tests_properties(local.console PROPERTIES LABELS "local;slow" RESOURCE_LOCK "port_9092;browser" SKIP_RETURN_CODE 77 TIMEOUT 900
+  ENVIRONMENT "MILLRACE_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")

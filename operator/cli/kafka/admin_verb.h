@@ -39,6 +39,4 @@ void print_listing(Session& session, const nlohmann::json& rows, const Table& ta
 // "" for a time that is missing or outside the calendar.
 std::string moment_cell(Timestamp time);
 
-void add_cluster_verbs(CLI::App& app, ClusterCommand& command);
-
 }  // namespace millrace::cli

@@ -73,10 +73,15 @@ class SettingsReader {
     return ok();
   }
 
-  Result<std::shared_ptr<const tls::Context>> encryption() const {
+  Result<tls::Material> keys() const {
     tls::Material material;
     TRY_ASSIGN(material.trusted, trusted());
     TRY_ASSIGN(material.own, own_keys());
+    return material;
+  }
+
+  Result<std::shared_ptr<const tls::Context>> encryption() const {
+    TRY_ASSIGN(const tls::Material material, keys());
     tls::Rules rules{.cipher_suites = split_list(text("ssl.cipher.suites"))};
     if (const std::vector<std::string> versions = split_list(text("ssl.enabled.protocols")); !versions.empty()) {
       rules.has_tls12 = std::count(versions.begin(), versions.end(), "TLSv1.2") > 0;
@@ -153,11 +158,14 @@ class SettingsReader {
 
   Result<kafka_client::Login> with_token(kafka_client::Login result, const security::JaasEntry& entry) const {
     const std::string path = path_of_url(text(kTokenUrl));
-    if (path.empty()) {
+    if (!path.empty()) {
+      TRY(token_in(fs_, path));
+      result.read_token = [fs = &fs_, path] { return token_in(*fs, path); };
+    } else if (entry.options.contains("token")) {
+      result.read_token = [token = entry.options.at("token")]() -> Result<std::string> { return token; };
+    } else {
       return bad_setting(kTokenUrl, "this command asks no server for tokens; name a file with one, as file:///PATH");
     }
-    TRY(token_in(fs_, path));
-    result.read_token = [fs = &fs_, path] { return token_in(*fs, path); };
     constexpr std::string_view kExtension = "extension_";
     for (const auto& [name, value] : entry.options) {
       if (name.starts_with(kExtension)) result.extensions[name.substr(kExtension.size())] = value;
@@ -199,6 +207,10 @@ Status use_settings(io::FileSystem& fs, const ClientSettings& settings, kafka_cl
     TRY_ASSIGN(wires.login, reader.login());
   }
   return ok();
+}
+
+Result<tls::Material> tls_material(io::FileSystem& fs, const ClientSettings& settings) {
+  return SettingsReader(fs, settings).keys();
 }
 
 std::string without_protocols(std::string addresses) {

@@ -6,6 +6,7 @@
 
 #include "broker/base/result.h"
 #include "broker/io/file_system.h"
+#include "broker/tls/stores.h"
 #include "operator/kafka_client/connection.h"
 
 // The settings of Kafka's Java clients, as in a client.properties. All errors are invalid_config, with a complete
@@ -20,6 +21,8 @@ Status add_settings(const std::string& path, std::string_view text, ClientSettin
 // Gives `wires` the client id, the TLS and the login of the settings, and reads the files that these name. Like Java's
 // clients, ignores the settings that security.protocol does not need. `fs` must outlive `wires`.
 Status use_settings(io::FileSystem& fs, const ClientSettings& settings, kafka_client::Wires& wires);
+// The contents of the truststore and the keystore.
+Result<tls::Material> tls_material(io::FileSystem& fs, const ClientSettings& settings);
 
 // Like Kafka's clients, accepts URLs as addresses: PLAINTEXT://host:port is host:port.
 std::string without_protocols(std::string addresses);

@@ -49,6 +49,8 @@ std::optional<int64_t> GroupPartition::lag() const {
   return std::max<int64_t>(0, end->value() - committed->value());
 }
 
+bool GroupPartition::is_caught_up() const { return lag() == 0 || has_only_markers; }
+
 Result<std::unique_ptr<GroupView>> view_group(Session& session, const std::string& group) {
   auto view = std::make_unique<GroupView>();
   TRY_ASSIGN(view->group, kafka_client::describe_group(session.cluster(), group));
@@ -88,6 +90,9 @@ void measure_lag(Session& session, GroupView& view) {
     const kafka_client::Backlog& backlog = found->second;
     row.end = backlog.end;  // so that records and bytes are from the same moment
     row.lag_bytes = backlog.bytes;
+    constexpr int64_t kMarkerBytes = 78;  // The size tells markers from most records that lack a timestamp.
+    row.has_only_markers =
+        backlog.oldest < 0 && backlog.bytes % kMarkerBytes == 0 && row.lag() == backlog.bytes / kMarkerBytes;
     row.lag_ms = backlog.oldest < 0 ? 0 : std::max<int64_t>(now - backlog.oldest, 0);
   }
 }

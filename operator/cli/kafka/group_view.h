@@ -1,5 +1,6 @@
 #pragma once
 
+#include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
 #include <vector>
@@ -20,7 +21,10 @@ struct GroupPartition {
   // Set by measure_lag():
   std::optional<int64_t> lag_bytes{};
   std::optional<int64_t> lag_ms{};  // age of the oldest record that the group has not consumed
+  bool has_only_markers = false;    // after the committed offset
   std::optional<int64_t> lag() const;
+  // Whether the group has nothing left to read. lag() also counts the markers at the end of transactions.
+  bool is_caught_up() const;
 };
 struct GroupView {
   kafka_client::GroupDescription group;
@@ -30,6 +34,10 @@ struct GroupView {
 Result<std::unique_ptr<GroupView>> view_group(Session& session, const std::string& group);
 // Adds the lag in bytes and time where the leader measures it.
 void measure_lag(Session& session, GroupView& view);
+
+// An element of the output of `group list`, and of `group describe`.
+nlohmann::json group_json(const kafka_client::GroupSummary& group);
+nlohmann::json group_json(const GroupView& view);
 
 // "orders", or "orders:0,2" for some partitions.
 struct TopicChoice {

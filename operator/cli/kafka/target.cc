@@ -91,8 +91,17 @@ Result<Target> find_target(World& world, const ClusterCommand& command) {
                         !command.cluster_name.empty() || !command.as_user.empty() || !command.listener.empty();
   if (target.bootstrap.empty() && !is_named) target.bootstrap = configured_bootstrap(target.settings);
   if (!target.bootstrap.empty()) return target;
-  if (command.is_on_kubernetes) {
-    TRY(attach_kubernetes(world, command.server, target));
+  const std::string directory = command.data_dir.value_or(CommandLine().data_dir);
+  if (!command.is_on_kubernetes || !is_named) {
+    TRY_ASSIGN(target.objects, running_store(world, directory));
+  }
+  if (command.is_on_kubernetes && !target.objects) {
+    const Status attached = attach_kubernetes(world, command.server, target);
+    if (!attached && !is_named) {
+      world.err << "millrace: using " << kDefaultBootstrap << ": " << attached.error().context << std::endl;
+      return Target{.bootstrap = kDefaultBootstrap, .settings = target.settings};
+    }
+    TRY(attached);
     TRY_ASSIGN(const auto router, choose_listener(command, /*is_local=*/false, target));
     if (router) {
       target.forwarder = std::make_shared<kube::http::PortForwarder>(
@@ -100,8 +109,6 @@ Result<Target> find_target(World& world, const ClusterCommand& command) {
     }
     return target;
   }
-  const std::string directory = command.data_dir.value_or(CommandLine().data_dir);
-  TRY_ASSIGN(target.objects, running_store(world, directory));
   if (target.objects) {
     const auto chosen = choose_listener(command, /*is_local=*/true, target);
     if (chosen) return target;

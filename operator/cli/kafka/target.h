@@ -32,8 +32,8 @@ struct Target {
 //   1. the addresses of the command line
 //   2. the local or Kubernetes cluster that an option names
 //   3. bootstrap.servers of the settings, or the environment variable MILLRACE_BOOTSTRAP
-//   4. for the plugin of kubectl, the cluster in the current context
-//   5. the local cluster in ./millrace-local, if it runs
+//   4. the local cluster in ./millrace-local, if it runs
+//   5. for the plugin of kubectl, the cluster in the current context, if there is a context
 //   6. localhost:9092
 // Errors have complete messages. The code is invalid_config only for bad settings.
 Result<Target> find_target(World& world, const ClusterCommand& command);

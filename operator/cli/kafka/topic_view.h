@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "operator/cli/kafka/session.h"
+#include "operator/kafka_client/cluster.h"
 
 namespace CLI {
 class App;
@@ -18,6 +19,8 @@ std::string replica_words(const admin::TopicDescription& topic);
 // "ok", or the number of partitions without a leader or with replicas that are not in sync.
 std::string health_of(const admin::TopicDescription& topic);
 nlohmann::json summary_json(const admin::TopicDescription& topic);
+// The output of `topic describe` without the configuration, which needs a further permission.
+nlohmann::json details_json(kafka_client::Cluster& cluster, const std::vector<admin::TopicDescription>& topics);
 // "0,2,1".
 std::string ids_text(const std::vector<BrokerId>& brokers);
 

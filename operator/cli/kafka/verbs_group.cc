@@ -36,10 +36,7 @@ int list(Session& session, const GroupOptions& options) {
   Table table({"GROUP", "STATE", "COORDINATOR", "TYPE"});
   for (const kafka_client::GroupSummary& group : *groups) {
     if (options.names_only) out << group.id << "\n";
-    all.push_back({{"group", group.id},
-                   {"state", group.state},
-                   {"coordinator", group.coordinator.value()},
-                   {"type", group.type}});
+    all.push_back(group_json(group));
     table.add({group.id, group.state, std::to_string(group.coordinator.value()), group.type});
   }
   if (options.names_only) return kDone;
@@ -51,33 +48,6 @@ int list(Session& session, const GroupOptions& options) {
     table.print(out);
   }
   return kDone;
-}
-
-json to_json(const GroupView& view) {
-  json members = json::array();
-  for (const kafka_client::GroupMember& member : view.group.members) {
-    members.push_back({{"id", member.id},
-                       {"instance", member.instance},
-                       {"client", member.client},
-                       {"host", member.host},
-                       {"epoch", member.epoch ? json(*member.epoch) : json(nullptr)}});
-  }
-  json partitions = json::array();
-  for (const GroupPartition& row : view.partitions) {
-    partitions.push_back({{"topic", row.partition.topic},
-                          {"partition", row.partition.index.value()},
-                          {"committed", json_for(row.committed)},
-                          {"end", json_for(row.end)},
-                          {"lag", json_for(row.lag())},
-                          {"lagBytes", json_for(row.lag_bytes)},
-                          {"lagSeconds", row.lag_ms ? json(static_cast<double>(*row.lag_ms) / 1000) : json(nullptr)},
-                          {"nextMember", row.next != nullptr ? json(row.next->id) : json(nullptr)},
-                          {"member", row.member != nullptr ? json(row.member->id) : json(nullptr)}});
-  }
-  return {{"group", view.group.id},          {"state", view.group.state},
-          {"strategy", view.group.strategy}, {"coordinator", view.group.coordinator.value()},
-          {"type", view.group.type},         {"epoch", view.group.epoch ? json(*view.group.epoch) : json(nullptr)},
-          {"members", std::move(members)},   {"partitions", std::move(partitions)}};
 }
 
 void print(std::ostream& out, const GroupView& view) {
@@ -113,7 +83,7 @@ int describe(Session& session, const GroupOptions& options) {
     if (!view) {
       code = fail(session, view.error());
     } else if (session.is_json()) {
-      all.push_back(to_json(**view));
+      all.push_back(group_json(**view));
     } else {
       if (i > 0) session.world().out << "\n";
       print(session.world().out, **view);
@@ -183,6 +153,39 @@ int remove(Session& session, const GroupOptions& options) {
 }
 
 }  // namespace
+
+json group_json(const kafka_client::GroupSummary& group) {
+  return {
+      {"group", group.id}, {"state", group.state}, {"coordinator", group.coordinator.value()}, {"type", group.type}};
+}
+
+json group_json(const GroupView& view) {
+  json members = json::array();
+  for (const kafka_client::GroupMember& member : view.group.members) {
+    members.push_back({{"id", member.id},
+                       {"instance", member.instance},
+                       {"client", member.client},
+                       {"host", member.host},
+                       {"epoch", member.epoch ? json(*member.epoch) : json(nullptr)}});
+  }
+  json partitions = json::array();
+  for (const GroupPartition& row : view.partitions) {
+    partitions.push_back({{"topic", row.partition.topic},
+                          {"partition", row.partition.index.value()},
+                          {"committed", json_for(row.committed)},
+                          {"end", json_for(row.end)},
+                          {"lag", json_for(row.lag())},
+                          {"caughtUp", row.is_caught_up()},
+                          {"lagBytes", json_for(row.lag_bytes)},
+                          {"lagSeconds", row.lag_ms ? json(static_cast<double>(*row.lag_ms) / 1000) : json(nullptr)},
+                          {"nextMember", row.next != nullptr ? json(row.next->id) : json(nullptr)},
+                          {"member", row.member != nullptr ? json(row.member->id) : json(nullptr)}});
+  }
+  return {{"group", view.group.id},          {"state", view.group.state},
+          {"strategy", view.group.strategy}, {"coordinator", view.group.coordinator.value()},
+          {"type", view.group.type},         {"epoch", view.group.epoch ? json(*view.group.epoch) : json(nullptr)},
+          {"members", std::move(members)},   {"partitions", std::move(partitions)}};
+}
 
 void add_group_verbs(CLI::App& app, ClusterCommand& command) {
   CLI::App* const group = app.add_subcommand("group", "List, describe, reset and delete consumer groups");

@@ -174,7 +174,6 @@ void add_reassign_verbs(CLI::App& app, ClusterCommand& command) {
       ->needs("--wait");
   elects->add_flag("--unclean", options->is_unclean,
                    "Instead, give partitions without a leader one that is not in sync. This can lose records");
-  add_cluster_verbs(app, command);
 }
 
 }  // namespace millrace::cli

@@ -8,6 +8,7 @@
 #include "operator/cli/output/outcomes.h"
 #include "operator/cli/output/table.h"
 #include "operator/cli/output/text.h"
+#include "operator/kafka_client/backlogs.h"
 #include "operator/kafka_client/configs.h"
 #include "operator/kafka_client/offsets.h"
 
@@ -22,16 +23,40 @@ struct Facts {
   kafka_client::Offsets begins;
   kafka_client::Offsets ends;
   std::map<kafka_client::TopicPartition, int64_t> sizes;
+  std::map<kafka_client::TopicPartition, int64_t> tiered{};
 };
+
+// The size of the records that only the object store has, for partitions that have such records.
+std::map<kafka_client::TopicPartition, int64_t> tiered_sizes(kafka_client::Cluster& cluster,
+                                                             const kafka_client::Offsets& begins) {
+  constexpr Timestamp kEarliestLocal = -4;
+  kafka_client::Positions first, first_local;
+  for (const auto& [partition, offset] : begins) {
+    if (offset) first[partition] = *offset;
+  }
+  const auto all = kafka_client::measure_backlogs(cluster, first);
+  std::map<kafka_client::TopicPartition, Timestamp> times;
+  for (const auto& [partition, backlog] : all) times[partition] = kEarliestLocal;
+  for (const auto& [partition, offset] : kafka_client::list_offsets(cluster, times)) {
+    if (offset && first.contains(partition) && *offset > first.at(partition)) first_local[partition] = *offset;
+  }
+  std::map<kafka_client::TopicPartition, int64_t> sizes;
+  for (const auto& [partition, local] : kafka_client::measure_backlogs(cluster, first_local)) {
+    sizes[partition] = std::max<int64_t>(all.at(partition).bytes - local.bytes, 0);
+  }
+  return sizes;
+}
 
 Facts ask_leaders(kafka_client::Cluster& cluster, const std::vector<admin::TopicDescription>& topics) {
   std::vector<kafka_client::TopicPartition> partitions;
   for (const auto& topic : topics) {
     for (const auto& partition : topic.partitions) partitions.push_back({topic.name, partition.index});
   }
-  return {.begins = kafka_client::list_offsets(cluster, partitions, kafka_client::kEarliest),
-          .ends = kafka_client::list_offsets(cluster, partitions, kafka_client::kLatest),
-          .sizes = kafka_client::sizes_of(cluster, partitions)};
+  Facts facts{.begins = kafka_client::list_offsets(cluster, partitions, kafka_client::kEarliest),
+              .ends = kafka_client::list_offsets(cluster, partitions, kafka_client::kLatest),
+              .sizes = kafka_client::sizes_of(cluster, partitions)};
+  facts.tiered = tiered_sizes(cluster, facts.begins);
+  return facts;
 }
 
 json ids_json(const std::vector<BrokerId>& brokers) {
@@ -89,6 +114,7 @@ json to_json(const admin::TopicDescription& topic, const std::vector<kafka_clien
                           {"inSync", ids_json(partition.in_sync)},
                           {"begin", offset(facts.begins)},
                           {"end", offset(facts.ends)},
+                          {"tieredBytes", facts.tiered.contains(key) ? json(facts.tiered.at(key)) : json(nullptr)},
                           {"bytes", size == facts.sizes.end() ? json(nullptr) : json(size->second)}});
   }
   result["partitions"] = std::move(partitions);
@@ -118,6 +144,13 @@ int describe(Session& session, const std::vector<std::string>& names) {
 }
 
 }  // namespace
+
+json details_json(kafka_client::Cluster& cluster, const std::vector<admin::TopicDescription>& topics) {
+  const Facts facts = ask_leaders(cluster, topics);
+  json all = json::array();
+  for (const auto& topic : topics) all.emplace_back(to_json(topic, {}, facts)).erase("config");
+  return all;
+}
 
 void add_describe_topic(CLI::App& topic, ClusterCommand& command) {
   const auto names = std::make_shared<std::vector<std::string>>();

@@ -10,7 +10,6 @@ namespace millrace::cli {
 namespace {
 
 constexpr std::chrono::seconds kPageConnectTimeout{5};
-constexpr size_t kPageBytesMax = 4 << 20;
 
 Error no_such_page(const std::string& path) { return {Errc::unsupported_version, "the broker has no page " + path}; }
 
@@ -44,9 +43,13 @@ Result<std::string> read_page(const std::string& address, const PageRequest& req
   client.set_connection_timeout(kPageConnectTimeout);
   client.set_read_timeout(request.timeout);
   std::string text;
-  const httplib::Result answer = client.Get(request.path, [&text](const char* bytes, size_t size) {
-    return text.append(bytes, size).size() <= kPageBytesMax;
+  const httplib::Result answer = client.Get(request.path, [&](const char* bytes, size_t size) {
+    return text.append(bytes, size).size() <= request.bytes_max;
   });
+  if (text.size() > request.bytes_max) {
+    return Error{Errc::overloaded,
+                 request.path + " is larger than " + std::to_string(request.bytes_max >> 20) + " MiB"};
+  }
   if (!answer) {
     return Error{Errc::connection_refused,
                  "no HTTP answer; check that the broker runs and that its millrace.http.listener is " + address};

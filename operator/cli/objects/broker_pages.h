@@ -19,6 +19,7 @@ Result<ClusterView> chosen_cluster(const CommandLine& line, kube::Client& kube);
 struct PageRequest {
   std::string path;
   std::chrono::seconds timeout{5};  // for the answer of a broker; the API server's client has its own timeout
+  size_t bytes_max = 4U << 20;      // likewise
 };
 
 // Reads a page from "host:port". Errors:

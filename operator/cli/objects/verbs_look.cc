@@ -7,6 +7,7 @@
 #include "broker/base/strings.h"
 #include "operator/api/kafka_topic.h"
 #include "operator/api/yaml_json.h"
+#include "operator/cli/output/blocked.h"
 #include "operator/cli/output/brokers.h"
 #include "operator/cli/output/outcomes.h"
 #include "operator/cli/output/table.h"
@@ -172,14 +173,6 @@ void print_indented(World& world, const std::string& title, const Json& value) {
   }
 }
 
-// What keeps an object from being ready.
-struct Blocked {
-  std::string object;
-  std::string rule;
-  std::string since;
-  std::string why;
-};
-
 // Asks the brokers only if the cluster is not ready.
 Status add_quorum(World& world, const CommandLine& line, kube::Client& kube, std::vector<Blocked>& all) {
   TRY_ASSIGN(const std::vector<ClusterView> clusters, view_clusters(kube, line.name_space, /*is_running=*/true));
@@ -193,38 +186,9 @@ Status add_quorum(World& world, const CommandLine& line, kube::Client& kube, std
   return ok();
 }
 
-// An operator renews the time every 30 seconds. Older operators do not write it.
-void add_age(const kube::Object& object, Timestamp now_ms, std::vector<Blocked>& all) {
-  constexpr Timestamp kAgeMaxMs = 90'000;
-  const std::string checked = object.text_at({"status", "checkedAt"});
-  if (now_ms - kube::time_of(checked).value_or(now_ms) <= kAgeMaxMs) return;
-  all.push_back({"KafkaCluster " + object.name(), "StatusOutdated", checked,
-                 "no operator has checked the cluster since then, so its status may be wrong. Check that the operator "
-                 "runs and watches this namespace"});
-}
-
-void add_cluster(const kube::Object& object, std::vector<Blocked>& all) {
-  const std::string name = "KafkaCluster " + object.name();
-  const std::optional<ConditionView> ready = ready_of(object);
-  if (!ready) {
-    all.push_back({name, "NotReconciled", "", "the operator has not processed the latest specification yet"});
-  } else if (ready->status != "True") {
-    all.push_back({name, ready->reason, ready->since, ready->message});
-  }
-  if (!object.has({"status", "rollout", "blockedBy"})) return;
-  for (const Json& block : object.json()["status"]["rollout"]["blockedBy"]) {
-    if (ready && block.value("message", "") == ready->message) continue;  // the row above contains this message
-    all.push_back(
-        {block.value("object", ""), block.value("rule", ""), block.value("since", ""), block.value("message", "")});
-  }
-}
-
 Status add_topics(const CommandLine& line, kube::Client& kube, std::vector<Blocked>& all) {
-  Result<std::vector<kube::Object>> topics = kube.list("KafkaTopic", "", {});
-  // Many users have rights in one namespace only.
-  if (!topics && topics.error().code == Errc::permission_denied) topics = kube.list("KafkaTopic", line.name_space, {});
-  if (!topics) return topics.error();
-  for (const kube::Object& topic : *topics) {
+  TRY_ASSIGN(const std::vector<kube::Object> topics, visible_topics(kube, line.name_space));
+  for (const kube::Object& topic : topics) {
     if (api::cluster_of(topic) != kube::ObjectKey{"KafkaCluster", line.name_space, line.name}) continue;
     const std::optional<ConditionView> state = ready_of(topic);
     if (state && state->status == "True") continue;
@@ -232,26 +196,6 @@ Status add_topics(const CommandLine& line, kube::Client& kube, std::vector<Block
                    state ? state->message : "the operator has not processed the latest specification yet"});
   }
   return ok();
-}
-
-int print_why(World& world, const kube::Object& cluster, const std::vector<Blocked>& all, bool is_running) {
-  Json blocked = Json::array();
-  for (const Blocked& one : all) {
-    blocked.push_back({{"object", one.object},
-                       {"rule", one.rule},
-                       {"since", one.since.empty() ? Json(nullptr) : Json(one.since)},
-                       {"message", one.why}});
-  }
-  Json warnings = Json::array();
-  for (const ConditionView& one : conditions_of(cluster)) {
-    if (one.type != plan::kWarning || one.status != "True") continue;
-    warnings.push_back({{"reason", one.reason}, {"message", one.message}});
-  }
-  Json result{{"running", is_running}, {"blocked", blocked}, {"warnings", warnings}};
-  if (is_running) add_scaling(scaling_of(cluster), result);
-  add_recovery(recovery_of(cluster), result);
-  print_json(world.out, result);
-  return kDone;
 }
 
 }  // namespace
@@ -322,11 +266,13 @@ int why(World& world, const CommandLine& line, kube::Client& kube, bool is_runni
   std::vector<Blocked> all;
   if (is_running) {
     if (const Status asked = add_quorum(world, line, kube, all); !asked) return fail(world, asked.error().to_string());
-    add_age(*object, world.clock.wall_ms(), all);
-    add_cluster(*object, all);
+    for (Blocked& one : blocks_of(*object, world.clock.wall_ms())) all.push_back(std::move(one));
     if (const Status listed = add_topics(line, kube, all); !listed) return fail(world, listed.error().to_string());
   }
-  if (line.output == Output::json) return print_why(world, *object, all, is_running);
+  if (line.output == Output::json) {
+    print_json(world.out, why_json(*object, all, is_running));
+    return kDone;
+  }
   if (!is_running) {
     world.out << "The local cluster is stopped; start it with `millrace local up`." << std::endl;
     return kDone;

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "broker/base/logger.h"
+#include "operator/cli/local_consoles.h"
 #include "operator/cli/objects/local_cluster.h"
 #include "operator/cli/objects/manifests.h"
 #include "operator/cli/objects/progress.h"
@@ -86,6 +87,7 @@ void print_ready(World& world, kube::Client& kube, const StateDir& dir, bool det
               << "  kcat -b " << cluster.bootstrap << " -C -t " << topic << " -o beginning -e\n\n";
   }
   const std::string where = CommandLine{.data_dir = dir.path()}.where();
+  if (detached) world.out << "For a web console, run `millrace console" << where << "`.\n";
   world.out << (detached ? "The cluster runs in the background. To stop it, run `millrace local down" + where + "`."
                          : std::string("Press Ctrl-C to stop the cluster."))
             << " Its data stays in " << dir.path() << "." << std::endl;
@@ -190,6 +192,7 @@ int run_here(World& world, const CommandLine& line, app::Signals& signals, State
   if (!stopped_by && !line.is_background) {
     if (!ready)
       world.out << "Some objects are not ready. To correct a manifest while the cluster runs, use `millrace apply`.\n";
+    const auto consoles = start_local_consoles(world, line, **store);
     when_ready(**store, dir);
     watch_over(world, signals, **store, goal);
   } else {

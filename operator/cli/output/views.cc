@@ -120,6 +120,12 @@ std::optional<ConditionView> ready_of(const kube::Object& object) {
   return std::nullopt;
 }
 
+Result<std::vector<kube::Object>> visible_topics(kube::Client& kube, const std::string& name_space) {
+  Result<std::vector<kube::Object>> all = kube.list("KafkaTopic", "", {});
+  if (all || all.error().code != Errc::permission_denied) return all;
+  return kube.list("KafkaTopic", name_space, {});
+}
+
 Result<std::vector<TopicView>> view_topics(kube::Client& kube, const std::string& name_space, bool is_running) {
   TRY_ASSIGN(const std::vector<kube::Object> objects, kube.list("KafkaTopic", name_space, {}));
   std::vector<TopicView> result;
@@ -129,7 +135,7 @@ Result<std::vector<TopicView>> view_topics(kube::Client& kube, const std::string
 
 Result<std::vector<ClusterView>> view_clusters(kube::Client& kube, const std::string& name_space, bool is_running) {
   TRY_ASSIGN(const std::vector<kube::Object> objects, kube.list("KafkaCluster", name_space, {}));
-  TRY_ASSIGN(const std::vector<TopicView> topics, view_topics(kube, "", is_running));
+  TRY_ASSIGN(const std::vector<kube::Object> topics, visible_topics(kube, name_space));
   std::vector<ClusterView> result;
   for (const kube::Object& object : objects) {
     ClusterView view{
@@ -163,8 +169,9 @@ Result<std::vector<ClusterView>> view_clusters(kube::Client& kube, const std::st
       view.reason = "BrokersNotReady";
       view.message = std::to_string(view.ready) + " of " + std::to_string(view.wanted) + " brokers are ready";
     }
-    std::copy_if(topics.begin(), topics.end(), std::back_inserter(view.topics),
-                 [&](const TopicView& topic) { return topic.cluster == object.key(); });
+    for (const kube::Object& topic : topics) {
+      if (api::cluster_of(topic) == object.key()) view.topics.push_back(view_topic(topic, is_running));
+    }
     result.push_back(std::move(view));
   }
   return result;

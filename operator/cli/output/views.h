@@ -81,6 +81,9 @@ std::vector<ConditionView> conditions_of(const kube::Object& object);
 // The condition Ready, if it is about the latest specification.
 std::optional<ConditionView> ready_of(const kube::Object& object);
 
+// The KafkaTopics of all namespaces, or of this one if the user has no permission for all.
+Result<std::vector<kube::Object>> visible_topics(kube::Client& kube, const std::string& name_space);
+
 // `name_space` "" means all namespaces. `is_running` is false if the processes of the local cluster are stopped; the
 // status of the objects is then outdated.
 Result<std::vector<ClusterView>> view_clusters(kube::Client& kube, const std::string& name_space, bool is_running);

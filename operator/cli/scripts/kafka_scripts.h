@@ -10,7 +10,7 @@ namespace millrace::cli {
 
 struct ClusterCommand;
 
-void add_kafka_topics(CLI::App& app, ClusterCommand& command);   // also kafka-broker-api-versions, and the next
+void add_kafka_topics(CLI::App& app, ClusterCommand& command);   // also kafka-broker-api-versions
 void add_kafka_offsets(CLI::App& app, ClusterCommand& command);  // kafka-get-offsets and kafka-delete-records
 void add_kafka_console(CLI::App& app, ClusterCommand& command);  // kafka-console-producer and -consumer
 void add_kafka_groups(CLI::App& app, ClusterCommand& command);   // kafka-consumer-groups

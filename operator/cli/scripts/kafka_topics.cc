@@ -217,7 +217,6 @@ void add_kafka_topics(CLI::App& app, ClusterCommand& command) {
                     .options = {},
                     .run = &run_versions,
                     .waits_for_cluster = false});  // health checks ask again anyway
-  add_kafka_offsets(app, command);
 }
 
 }  // namespace millrace::cli

@@ -61,7 +61,8 @@ Result<std::unique_ptr<RawConnection>> ApiClient::forward_port(const ObjectKey& 
   return object_of(upgrade.answer, about).error();
 }
 
-Result<ApiClient::Listed> ApiClient::list_pages(const kube::Kind& kind, const std::string& target, int page_objects) {
+Result<ApiClient::Listed> ApiClient::list_pages(const kube::Kind& kind, const std::string& target, int page_objects,
+                                                const Visitor& instead_of_keeping) {
   Listed result;
   std::string next;
   do {
@@ -76,6 +77,9 @@ Result<ApiClient::Listed> ApiClient::list_pages(const kube::Kind& kind, const st
         item["apiVersion"] = std::string(kind.api_version);
         result.objects.push_back(trimmed(std::move(item)));
       }
+    }
+    if (instead_of_keeping) {
+      for (const Object& object : std::exchange(result.objects, {})) instead_of_keeping(object);
     }
     result.resource_version = list.resource_version();
     next = url_encoded(list.text_at({"metadata", "continue"}));
@@ -97,6 +101,13 @@ Result<std::vector<Object>> ApiClient::list(std::string_view kind, std::string_v
   TRY_ASSIGN(const kube::Kind* const known, kind_of(kind));
   TRY_ASSIGN(Listed listed, list_all(*known, name_space, "labelSelector=" + selector_text(selector)));
   return std::move(listed.objects);
+}
+
+Status ApiClient::for_each(std::string_view kind, std::string_view name_space, const Visitor& visit) {
+  constexpr int kVisitedObjects = 500;
+  TRY_ASSIGN(const kube::Kind* const known, kind_of(kind));
+  TRY(list_pages(*known, path_of(*known, name_space, "") + "?labelSelector=", kVisitedObjects, visit));
+  return ok();
 }
 
 Result<std::vector<Object>> ApiClient::events_about(const ObjectKey& key) {

@@ -57,6 +57,9 @@ class ApiClient final : public kube::Client {
   Result<std::unique_ptr<kube::Watch>> watch(const kube::WatchScope& scope,
                                              std::function<void(const kube::WatchEvent&)> handler) override;
 
+  // Like list(), but holds only one page of objects in memory.
+  using Visitor = std::function<void(const kube::Object&)>;
+  Status for_each(std::string_view kind, std::string_view name_space, const Visitor& visit);
   // Whether the server has an API group, such as "apps". Every user may ask, unless an administrator has changed that.
   Result<bool> has_group(std::string_view group);
 
@@ -78,7 +81,8 @@ class ApiClient final : public kube::Client {
   Result<kube::Object> exchange(const HttpRequest& request, const std::string& about);
   // `query` selects objects, such as "labelSelector=a%3Db".
   Result<Listed> list_all(const kube::Kind& kind, std::string_view name_space, const std::string& query);
-  Result<Listed> list_pages(const kube::Kind& kind, const std::string& target, int page_objects);
+  Result<Listed> list_pages(const kube::Kind& kind, const std::string& target, int page_objects,
+                            const Visitor& instead_of_keeping = {});
 
   Credentials credentials_;
   Http http_;

@@ -1,0 +1,217 @@
+"""Chromium uses the console's pages and actions with a Kafka login, on a broker with TLS and ACLs."""
+
+import base64
+import json
+import subprocess
+import unittest
+
+import wire
+from browser import Browser
+from console_test_support import MARKUP, SHOWN_MARKUP, SecuredBroker
+from harness import BINARIES, NEWER_CLIENTS, run, until
+from mock_registry import MockRegistry
+from secure import Client, error_codes
+
+TRANSACTIONAL = 0x10
+MEMBER = """import confluent_kafka, json, sys
+consumer = confluent_kafka.Consumer(json.loads(sys.argv[1]))
+consumer.subscribe(["shipments"])
+for _ in range(600):
+    consumer.poll(1)
+"""
+
+
+class Pages(SecuredBroker):
+    def log_in(self, *arguments):
+        with Client(self.broker.bootstrap) as admin:
+            admin.set_password("admin", "secret")
+        page = Browser(self.console_with_login(*arguments).link)
+        self.addCleanup(page.close)
+        page.fill({"User name": "admin", "Password": "secret"})
+        page.press("Log in")
+        page.shows("The cluster is healthy")
+        return page
+
+    def millrace(self, *words, records=()):
+        return json.loads(run(BINARIES / "millrace", *words, "-b", self.broker.bootstrap, "-o", "json", input="\n".join(map(json.dumps, records)).encode()).stdout)
+
+    def write(self, topic, *records):
+        self.millrace("topic", "create", topic, "--set", "retention.ms=-1")
+        self.millrace("records", "produce", topic, "-i", "json", records=records)
+
+    def test_topics(self):
+        page = self.log_in()
+        page.press("Topics")
+        page.act("Create topic", {"Name": "invoices", "Partitions": "2", "Configuration": "retention.ms=7000000"}, "--partitions=2 --set=retention.ms=7000000 invoices")
+        page.act("Resize", {"Partitions": "3"}, "--partitions=3 invoices")
+        page.shows("Partitions 3")
+        page.press("Configuration")
+        page.act("Edit", {"Value": "8000000"}, "--set=retention.ms=8000000", row="7000000")
+        page.shows("retention.ms 8000000 This topic")
+        page.act("Reset", {}, "--unset=retention.ms")
+        page.lacks("This topic")
+        page.act("Delete", {}, "topic delete")
+        page.press("Trash")
+        page.photograph("trash")
+        page.act("Undelete", {"New name": "bills"}, "--as=bills")
+        page.open("topics")
+        page.fill({"Search": "BILL"})
+        page.wait(lambda: "search=BILL" in page.driver.current_url, "the URL holds the search")
+        page.driver.refresh()
+        page.shows("bills Healthy 3")
+
+    def test_records(self):
+        large = "x" * (10 << 20)
+        self.write("orders", *({"key": f"order-{n}", "value": json.dumps({"total": n, "status": "paid"}), "timestamp": 1_000_000_000_000 + n * 86_400_000} for n in range(70)))
+        self.write("odd", {"key": MARKUP, "value": MARKUP, "headers": [{"name": MARKUP, "value": MARKUP}]}, {"key": "gone", "value": None}, {"value": ""},
+                   {"key": "exact", "value": '{"n":9223372036854775807}'}, {"valueBase64": base64.b64encode(b"\xff\xfe").decode()}, {"key": "large", "value": large})
+        page = self.log_in()
+        page.press("Records")
+        page.press("odd")
+        page.shows("Complete 6 records shown", SHOWN_MARKUP, "gone tombstone", "null empty", "hex ff", "10 MiB")
+        page.photograph("records")
+        page.press("Open", "onerror")
+        page.shows(f"Header Value {SHOWN_MARKUP} {SHOWN_MARKUP}")
+        page.press("Close")
+        page.press("Open", "exact")
+        page.shows('"n": 9223372036854775807')
+        page.photograph("record")
+        page.fill({"Value format": "Hex"})
+        page.shows("Value hex")
+        page.press("Close")
+        page.press("Open", "large")
+        page.press("Download value")
+        self.assertTrue(page.downloaded("odd-0-5.value") == large.encode())
+
+        page.open("records", topic="orders")
+        page.shows("50 records shown", "order-69")
+        page.press("Load more")
+        page.shows("Complete 70 records shown")
+        for kind, match, found in (("JSON field", "total >= 67", 3), ("Regular expression (RE2)", "^order-.$", 10), ("Key", "order-1", 11), ("Text", ": 7,", 1)):
+            page.fill({"Filter by": kind, "Match": match})
+            page.shows(f"Complete {found} record")
+        page.press("Download list")
+        self.assertEqual(json.loads(page.downloaded("orders.jsonl"))["offset"], "7")
+        page.fill({"Match": "", "Order": "Oldest first", "From offset": "65"})
+        page.shows("Complete 5 records shown")
+        page.open("records", topic="orders", order="oldest", time=page.evaluate("new Date(1e12 + 67.5 * 864e5).toLocaleString('sv').replace(' ', 'T')"))
+        page.shows("Complete 2 records shown")
+        page.open("records", topic="orders", order="tail", filter="header", match="trace=7")
+        page.shows("Waiting for new records")
+        page.act("Produce", {"Key": "typed", "Value": "by hand", "Headers": "trace=7"}, '"value":"7"')
+        page.shows("typed by hand")
+        page.press("Stop")
+        page.shows("Paused")
+
+    def test_records_are_decoded_once_the_registry_is_back(self):
+        registry = MockRegistry()
+        self.addCleanup(registry.stop)
+        registry.register("readings-value", {"schema": json.dumps({"type": "record", "name": "Reading", "fields": [{"name": "degrees", "type": "int"}]})})
+        registry.is_down = True
+        self.write("readings", *({"valueBase64": base64.b64encode(bytes([0, 0, 0, 0, 1, 2 * degrees])).decode()} for degrees in (21, 22)))
+        page = self.log_in("--schema-registry", registry.url)
+        page.open("records", topic="readings")
+        page.shows("not decoded")
+        page.press("Open")
+        page.shows("schema registry")
+        page.press("Close")
+        registry.is_down = False
+        page.shows('avro {"degrees":21}', 'avro {"degrees":22}')
+
+    def test_groups(self):
+        self.write("shipments", *[{"value": "parcel"}] * 5)
+        self.millrace("group", "reset-offsets", MARKUP, "--to", "1", "--topic", "shipments")
+        for protocol in ("classic", "consumer"):
+            settings = {"bootstrap.servers": self.broker.bootstrap, "group.id": f"with-{protocol}", "group.protocol": protocol, "client.id": MARKUP}
+            self.addCleanup(self.enterContext(subprocess.Popen([NEWER_CLIENTS / "bin/python", "-c", MEMBER, json.dumps(settings)])).kill)
+        page = self.log_in()
+        page.press("Groups")
+        page.shows(f"{SHOWN_MARKUP} Empty classic 0 4", "with-classic Stable classic 1", "with-consumer Stable consumer 1")
+        page.photograph("groups")
+        for protocol in ("classic", "consumer"):
+            page.open("groups", name=f"with-{protocol}")
+            page.shows(f"{protocol} protocol", "shipments-0", SHOWN_MARKUP)
+        page.photograph("group")
+        page.press("Reset offsets")
+        page.shows("active members")
+        page.open("groups")
+        page.press(SHOWN_MARKUP)
+        page.act("Reset offsets", {"To": "3"}, "shipments-0 1 3 2")
+        page.shows("shipments-0 3 5 2")
+        page.act("Delete", {}, "group delete")
+        page.shows("with-classic")
+        page.lacks(SHOWN_MARKUP)
+
+    def test_access(self):
+        page = self.log_in()
+        page.press("Access")
+        page.act("Add user", {"User name": "billing", "Password": "first"}, "billing")
+        page.act("Set password", {"Password": "second"}, "user set", row="billing")
+        page.photograph("users")
+        with Client(self.broker.at["SECURE"], self.authority) as client:
+            client.scram("billing", "second")
+        page.act("Add ACL", {"User": "billing", "Resource name": "pay", "Pattern": "Prefixed"}, "--topic=pay --prefixed")
+        page.press("Check a permission")
+        for operation, answer in (("Write", "No."), ("Describe", "Yes.")):
+            page.fill({"User": "billing", "Operation": operation, "Resource name": "payments"})
+            page.press("Check")
+            page.shows(answer)
+        page.photograph("permission")
+        page.press("ACLs")
+        page.photograph("acls")
+        page.act("Remove", {}, "acl remove")
+        page.shows("No ACLs were found")
+        page.press("Quotas")
+        page.act("Set quota", {"Name": "billing", "Limit": "1048576"}, "producer_byte_rate=1048576")
+        page.shows("User billing producer_byte_rate 1 MiB/s")
+        page.photograph("quotas")
+        page.act("Remove", {}, "quota unset")
+        page.shows("There are no quotas")
+        page.press("Certificates")
+        page.shows("CN=Console test CA Trusted CA")
+        page.photograph("certificates")
+        page.press("Users")
+        page.act("Delete", {}, "user delete", row="billing")
+        page.lacks("billing")
+
+    def test_transactions(self):
+        self.write("ledger", {"value": "first"})
+        with Client(self.broker.bootstrap) as client:
+            def succeeds(api, version, **fields):
+                return until(lambda: not any(error_codes(answer := client.ask(api, version, **fields))) and answer, f"{api} succeeds")
+
+            succeeds("FindCoordinator", 3, Key=MARKUP, KeyType=1)
+            live = succeeds("InitProducerId", 1, TransactionalId=MARKUP, TransactionTimeoutMs=900_000)
+            succeeds("AddPartitionsToTxn", 1, V3AndBelowTransactionalId=MARKUP, V3AndBelowProducerId=live["ProducerId"],
+                     V3AndBelowProducerEpoch=live["ProducerEpoch"], V3AndBelowTopics=[{"Name": "ledger", "Partitions": [0]}])
+            orphan = wire.batch([b"open"], attributes=TRANSACTIONAL, producer=(2**63 - 1, 0, 0))
+            succeeds("Produce", 8, TransactionalId="lost", Acks=-1, TimeoutMs=10_000, TopicData=[{"Name": "ledger", "PartitionData": [{"Index": 0, "Records": orphan}]}])
+        page = self.log_in()
+        page.press("Diagnosis")
+        page.shows(f"{SHOWN_MARKUP} Ongoing", "ledger-0 9223372036854775807 1")
+        page.photograph("transactions")
+        page.act("Abort", {}, "--start-offset=1")
+        page.shows("No hanging transaction was found")
+        page.open("records", topic="ledger")
+        page.shows("aborted 1")
+        self.millrace("group", "reset-offsets", "auditors", "--to", "2", "--topic", "ledger")
+        page.open("groups", name="auditors")
+        page.shows("ledger-0 2 3 0 0 B")  # The marker is no lag.
+
+    def test_read_only_mode_the_theme_and_the_end_of_a_login(self):
+        page = self.log_in("--read-only")
+        page.open("topics")
+        page.shows("Read-only", "Sizes count")
+        self.assertNotRegex(page.text(), "Create topic|Scaling")
+        page.press("Dark theme")
+        self.assertEqual(page.evaluate("getComputedStyle(document.body).colorScheme"), "dark")
+        page.evaluate("localStorage.clear()")
+        page.operate("button", "Log out", "", lambda found: found.click())
+        page.fill({"User name": "admin", "Password": "wrong"})
+        page.press("Log in")
+        page.wait(lambda: page.evaluate("!!document.querySelector('[role=alert]')"), "the refusal is shown")
+        page.photograph("login")
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,106 @@
+"""The console's HTTP interface: its guards, logins, permissions and equivalent commands."""
+
+import json
+import os
+import socket
+import subprocess
+import unittest
+
+from console import Console
+from console_test_support import MARKUP, SecuredBroker
+from harness import BINARIES, WAIT_SECONDS_MAX, run, until
+from secure import Client, acl, new_file
+
+CHANGES = ("topic-create topic-alter topic-delete topic-undelete records-produce group-reset group-delete acl-add acl-remove user-set user-delete "
+           "quota-set quota-unset transaction-abort")
+
+
+class Interface(SecuredBroker):
+    def console(self, *arguments):
+        console = Console("-b", self.broker.bootstrap, *arguments)
+        self.addCleanup(console.stop)
+        return console
+
+    def topics(self, console, search):
+        return [row["name"] for row in console.post("/api/topics", {"search": search})["rows"]]
+
+    def test_a_change_needs_the_host_the_origin_the_token_and_post(self):
+        console, path, body = self.console(), "/api/actions/topic-create", '{"name":"guarded"}'
+        for status, headers in ((403, {"Host": "other.test", "Origin": "http://other.test"}), (403, {"Origin": "http://127.0.0.1:1"}),
+                                (403, {"Origin": None}), (401, {"Authorization": None}), (401, {"Authorization": "Bearer "}),
+                                (401, {"Authorization": f"Bearer {console.token[:-1]}"}), (415, {"Content-Type": "text/plain"}),
+                                (415, {"Content-Encoding": "gzip"}), (415, {"Transfer-Encoding": "chunked"}), (413, {"Content-Length": "3000000"})):
+            self.assertEqual(console.request("POST", path, body, headers)[0], status, headers)
+        self.assertEqual([console.request(method, f"{path}?name=guarded")[0] for method in ("GET", "OPTIONS")], [403, 405])
+        self.assertEqual(console.request("GET", "/", headers={"Host": "other.test", "Origin": None})[0], 403)
+        self.assertEqual(self.topics(console, "guarded"), [])
+        status, headers, _ = console.request("POST", path, body)
+        self.assertEqual((status, headers["X-Content-Type-Options"], headers["Access-Control-Allow-Origin"]), (200, "nosniff", None))
+        self.assertIn("require-trusted-types-for 'script'", console.request("GET", "/")[1]["Content-Security-Policy"])
+
+    def test_idle_connections_and_endless_headers_do_not_hold_up_others(self):
+        console = self.console()
+        idle = [self.enterContext(socket.create_connection((console.url.hostname, console.url.port), WAIT_SECONDS_MAX)) for _ in range(40)]
+        with self.assertRaises(ConnectionError):
+            idle[0].sendall(b"GET / HTTP/1.1\r\nX: " + b"x" * (64 << 20))
+        self.assertEqual(console.request("GET", "/", headers={"Range": "bytes=" + "0-," * 2000 + "0-", "Cookie": "x" * 20_000})[0], 200)
+
+    def test_read_only_mode_refuses_every_change(self):
+        console = self.console("--read-only")
+        for action in CHANGES.split():
+            self.assertIn("read-only", console.post(f"/api/actions/{action}", {"name": "refused"}, 403)["message"])
+        self.assertEqual(self.topics(console, "refused"), [])
+
+    def test_arguments_name_no_file_no_address_and_no_other_object(self):
+        console = self.console()
+        for name in ("kept", "--help"):
+            console.post("/api/actions/topic-create", {"name": name})
+        for given in ({"name": "kept", "command-config": "x"}, {"name": "kept", "bootstrap-server": self.broker.bootstrap}, {"name": "[kept]"},
+                      {"name": ["kept", "--help"]}, {"name": "x" * 40_000}):
+            console.post("/api/actions/topic-delete", given, 400)
+        until(lambda: self.topics(console, "kept") + self.topics(console, "--help") == ["kept", "--help"], "both topics exist")
+
+    def test_the_equivalent_command_has_the_same_effect(self):
+        console = self.console()
+        console.post("/api/actions/topic-create", {"name": "typed"})
+        for action, given in (("records-produce", {"name": "typed", "record": json.dumps({"value": MARKUP})}),
+                              ("group-reset", {"name": f"-{MARKUP}", "to": "end", "topic": "typed"})):
+            command = console.post(f"/api/actions/{action}", {**given, "preview": "true"})["command"]
+            self.assertTrue(command.isprintable(), command)
+            subprocess.run(["bash", "-c", command], env={**os.environ, "PATH": f"{BINARIES}:{os.environ['PATH']}"}, check=True, timeout=WAIT_SECONDS_MAX)
+        self.assertEqual(console.post("/api/record/raw", {"topic": "typed", "partition": "0", "offset": "0", "part": "value"}), MARKUP.encode())
+        self.assertEqual(console.post("/api/group-details", {"names": f"-{MARKUP}"})[0]["partitions"][0]["committed"], "1")
+        self.assertNotIn("sesame", console.post("/api/actions/user-set", {"name": "typed", "password": "sesame"})["command"])
+
+    def test_unsafe_options_are_refused(self):
+        sasl = ("--login", "--command-config", new_file("security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN"))
+        for options, words in ((("--listen", "0.0.0.0:0", *self.tls_options), "--login"), (("--listen", "0.0.0.0:0", *sasl), "--tls-key"), (("--login",), "SASL_SSL")):
+            done = run(BINARIES / "millrace", "console", "-b", self.broker.bootstrap, *options, check=False)
+            self.assertEqual(done.returncode, 2, done)
+            self.assertIn(words, done.stderr.decode())
+
+    def test_each_login_has_its_own_permissions(self):
+        console, password, tokens = self.console_with_login(), 'a" username="admin\\', {}
+        with Client(self.broker.bootstrap) as admin:
+            for user in ("red", "blue"):
+                admin.allow(acl(user, "ALL", "TOPIC", user, prefixed=True))
+                admin.set_password(user, password)
+        console.post("/api/topics", status=401)
+        console.post("/api/login", {"username": "red", "password": "wrong"}, 401)
+        for user in ("red", "blue"):
+            tokens[user] = console.token = until(lambda user=user: console.post("/api/login", {"username": user, "password": password}, None).get("token"), "a login")
+            console.post("/api/actions/topic-create", {"name": user})
+        for user, other in (("red", "blue"), ("blue", "red")):
+            console.token = tokens[user]
+            until(lambda user=user: self.topics(console, "") == [user], f"{user} sees only its topic")
+            console.post("/api/records", {"topic": other}, 403)
+            self.assertIn("not authorized", console.post("/api/actions/topic-delete", {"name": other}, 409)["message"])
+        console.post("/api/logout")
+        console.post("/api/topics", status=401)
+        console.token = tokens["red"]
+        self.console().post("/api/actions/user-delete", {"name": "red"})
+        until(lambda: console.request("GET", "/api/topics")[0] == 401, "the login of a deleted user ends", 2 * WAIT_SECONDS_MAX)
+
+
+if __name__ == "__main__":
+    unittest.main()

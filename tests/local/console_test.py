@@ -1,0 +1,123 @@
+"""Chromium follows the link of `millrace local up`, and uses the pages that need the operator."""
+
+import json
+import os
+import pathlib
+import re
+import signal
+import subprocess
+import sys
+import tempfile
+import unittest
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "conformance"))
+from browser import Browser
+from harness import BINARIES, run, until
+from minio import BUCKET, REGION, Minio
+
+
+def manifests(endpoint):
+    owned = {"clusterRef": {"name": "shop"}}
+    resources = [
+        ("KafkaCluster", "shop", {
+            "replicas": 3, "storage": {"type": "persistent-claim", "size": "1Gi"}, "autoscaling": {"minReplicas": 3, "maxReplicas": 6, "networkCapacity": "10M"},
+            "objectStorage": {"bucket": BUCKET, "endpoint": endpoint, "region": REGION, "credentials": {"type": "environment"}},
+            "config": {"log.retention.check.interval.ms": 1000, "offsets.topic.num.partitions": 3}}),
+        ("KafkaTopic", "orders", {**owned, "partitions": 3, "replicas": 3, "config": {"retention.ms": 7000000, "segment.bytes": 1 << 20, "local.retention.ms": 1}})]
+    return "\n---\n".join(json.dumps({"apiVersion": "millrace.dev/v1alpha1", "kind": kind, "metadata": {"name": name}, "spec": spec}) for kind, name, spec in resources)
+
+
+class LocalConsole(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="millrace-console-")))
+        cls.store = Minio()
+        cls.addClassCleanup(cls.store.remove)
+        cls.store.start()
+        (cls.folder / "shop.yaml").write_text(manifests(cls.store.endpoint))
+        output = cls.background("local", "up", "-f", "shop.yaml")
+        link = until(lambda: re.search(r"(http://\S+#token=\w+)\n", output.read_text()), output.read_text, 180)[1]
+        cls.millrace("group", "reset-offsets", "billing", "--to", "end", "--topic", "orders")
+        cls.background("bench", "orders", "--rate", "20", "--record-size", "20000", "--duration", "10m", "--consume")
+        cls.page = Browser(link)
+        cls.addClassCleanup(cls.page.close)
+        cls.page.shows("Overview")
+
+    @classmethod
+    def background(cls, *words):
+        output = cls.folder / f"{words[0]}.log"
+        environment = {name: value for name, value in os.environ.items() if name != "AWS_SESSION_TOKEN"} | cls.store.credentials
+        with output.open("w") as file:
+            process = subprocess.Popen([BINARIES / "millrace", *words], cwd=cls.folder, stdout=file, stderr=file, env=environment)
+        cls.addClassCleanup(cls.enterClassContext(process).terminate)
+        return output
+
+    @classmethod
+    def millrace(cls, *words):
+        return json.loads(run(BINARIES / "millrace", *words, "--data-dir", cls.folder / "millrace-local", "-o", "json").stdout)
+
+    def matches(self, pattern):
+        self.page.wait(lambda: re.search(pattern, self.page.text()), f"the page matches {pattern}")
+
+    def test_an_edit_of_what_a_manifest_owns_changes_only_the_manifest(self):
+        page = self.page
+        page.open("topics", name="orders", tab="configuration")
+        page.shows("retention.ms 7000000 Manifest")
+        page.photograph("configuration")
+        page.press("Edit", "7000000")
+        page.fill({"Value": "8000000\n"})
+        page.shows("KafkaTopic default/orders owns this", "- retention.ms: 7000000", "8000000")
+        page.photograph("manifest")
+        page.evaluate("navigator.clipboard.writeText = async text => { window.copied = text; }")
+        page.press("Copy")
+        page.press("Close")
+        page.press("Delete")
+        page.shows("Remove it from your manifests")
+        page.press("Close")
+        page.act("Edit", {"Value": "2222222"}, "--set=max.message.bytes=2222222", row="max.message.bytes")
+        page.shows("max.message.bytes 2222222 This topic", "retention.ms 7000000 Manifest")
+        (self.folder / "orders.yaml").write_text(page.evaluate("window.copied"))
+        self.millrace("apply", "-f", self.folder / "orders.yaml")
+        page.shows("retention.ms 8000000 Manifest", "max.message.bytes 2222222 This topic")
+
+    def test_load_tiers_plans_and_diagnosis_are_shown(self):
+        page = self.page
+        page.open("topics")
+        self.matches(r"orders Manifest Healthy 3 3 [\d.]+ .iB [\d.]+ .iB [1-9]")
+        page.photograph("topics")
+        page.press("orders")
+        self.matches(r"\d\.\d\u00d7")
+        page.photograph("topic")
+        page.press("Diagnosis")
+        page.shows("Stages", "ANONYMOUS")
+        page.photograph("slow")
+        page.press("Restore points")
+        self.matches(r"shop This cluster \S+ [1-9]")
+        page.photograph("backups")
+        page.press("Scaling")
+        page.shows("Target 60%", "Mode Auto")
+        page.photograph("scaling")
+        page.fill({"Preview another number of brokers": "4"})
+        page.shows("3 New")
+        page.evaluate("scrollTo(0, document.body.scrollHeight)")
+        page.photograph("plan")
+        page.press("Overview")
+        self.matches(r"The cluster is healthy.*Produced [\d.]+ .iB/s.*p99 [\d.]+ m?s.*Slowest group [1-9]")
+        page.photograph("overview")
+        self.assertNotIn("token", page.driver.current_url)
+
+    def test_the_page_names_a_broker_that_hangs_and_recovers_after_its_death(self):
+        self.page.open("overview")
+        self.page.shows("The cluster is healthy")
+        pid = self.millrace("local", "status")["clusters"][0]["brokers"][0]["pid"]
+        os.kill(pid, signal.SIGSTOP)
+        try:
+            self.page.shows("Broker 0 is down", "Waiting for")
+            self.page.photograph("outage")
+        finally:
+            os.kill(pid, signal.SIGKILL)
+        self.page.shows("The cluster is healthy: all 3 brokers are up")
+
+
+if __name__ == "__main__":
+    unittest.main()
