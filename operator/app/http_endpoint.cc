@@ -12,7 +12,6 @@ namespace millrace::app {
 namespace {
 
 constexpr size_t kThreads = 2;
-constexpr size_t kRequestBytesMax = 64 << 10;
 constexpr int kTimeoutSeconds = 5;
 constexpr const char* kText = "text/plain; charset=utf-8";
 constexpr const char* kMetrics = "text/plain; version=0.0.4; charset=utf-8";
@@ -34,7 +33,6 @@ HttpEndpoint::HttpEndpoint(std::unique_ptr<httplib::Server> server, size_t threa
     const int no = 0;
     ::setsockopt(socket, IPPROTO_IPV6, IPV6_V6ONLY, &no, sizeof no);  // has no effect on a socket of IPv4
   });
-  server_->set_payload_max_length(kRequestBytesMax);
   server_->set_read_timeout(kTimeoutSeconds);
   server_->set_write_timeout(kTimeoutSeconds);
   server_->set_keep_alive_max_count(1);
@@ -56,7 +54,9 @@ Result<std::unique_ptr<HttpEndpoint>> HttpEndpoint::start(HttpOptions options) {
 }
 
 Result<std::unique_ptr<HttpEndpoint>> HttpEndpoint::serve(std::unique_ptr<httplib::Server> server,
-                                                          const std::string& host, uint16_t port, size_t threads) {
+                                                          const std::string& host, uint16_t port, size_t threads,
+                                                          size_t body_bytes_max) {
+  server->set_payload_max_length(body_bytes_max);
   std::unique_ptr<HttpEndpoint> endpoint(new HttpEndpoint(std::move(server), threads));
   int bound = bind_to(host, port, *endpoint->server_);
   if (bound < 0 && host == "::") {  // without IPv6

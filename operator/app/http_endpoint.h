@@ -30,7 +30,7 @@ class HttpEndpoint {
   static Result<std::unique_ptr<HttpEndpoint>> start(HttpOptions options);
   // Serves the pages that `server` has.
   static Result<std::unique_ptr<HttpEndpoint>> serve(std::unique_ptr<httplib::Server> server, const std::string& host,
-                                                     uint16_t port, size_t threads);
+                                                     uint16_t port, size_t threads, size_t body_bytes_max = 64U << 10);
   ~HttpEndpoint();
   uint16_t port() const { return port_; }
 

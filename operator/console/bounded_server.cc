@@ -148,7 +148,6 @@ Status BoundedServer::use_tls(const tls::KeyPair& keys) {
 void BoundedServer::extend_backlog() { ::listen(svr_sock_, static_cast<int>(kConnectionsMax)); }
 
 bool BoundedServer::process_and_close_socket(socket_t socket) {
-  if (connections_.empty()) set_payload_max_length(kBodyBytesMax);
   connections_.remove_if([](const auto& one) { return one.wait_for(Duration::zero()) == std::future_status::ready; });
   try {
     if (connections_.size() < kConnectionsMax) {

@@ -17,7 +17,7 @@ namespace millrace::console {
 // Its task queue must have a single thread.
 class BoundedServer final : public httplib::Server {
  public:
-  static constexpr size_t kConnectionsMax = 128, kBodyBytesMax = 2U << 20;
+  static constexpr size_t kConnectionsMax = 128;
 
   explicit BoundedServer(const Clock& clock) : clock_(clock) {}
   ~BoundedServer() override;

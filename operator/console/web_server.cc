@@ -10,7 +10,7 @@ namespace millrace::console {
 
 namespace {
 
-constexpr size_t kAnonymousBodyBytesMax = 16U << 10, kPathBytesMax = 100;
+constexpr size_t kBodyBytesMax = 2U << 20, kAnonymousBodyBytesMax = 16U << 10, kPathBytesMax = 100;
 constexpr std::string_view kApi = "/api/";
 
 void send(Reply reply, httplib::Response& response) {
@@ -53,7 +53,7 @@ std::optional<Reply> screen(const Guard& guard, Backend& backend, const httplib:
       !request.get_header_value("Content-Type").starts_with("application/json")) {
     return refusal(415, "the body must be uncompressed application/json with a Content-Length");
   }
-  if (size > BoundedServer::kBodyBytesMax) return refusal(413, "the request is larger than 2 MiB");
+  if (size > kBodyBytesMax) return refusal(413, "the request is larger than 2 MiB");
   if (size > kAnonymousBodyBytesMax && !backend.knows(token_of(request))) {
     return refusal(401, "without a login, a request may have at most 16 KiB");
   }
@@ -105,7 +105,8 @@ Result<std::unique_ptr<app::HttpEndpoint>> serve(const WebOptions& options, cons
   server.Get("/healthz", [](const Request&, Response& response) { response.set_content("ok\n", "text/plain"); });
   server.Get(".*", &send_file);
 
-  auto endpoint = app::HttpEndpoint::serve(std::move(owned), options.address.host, options.address.port, /*threads=*/1);
+  auto endpoint = app::HttpEndpoint::serve(std::move(owned), options.address.host, options.address.port, /*threads=*/1,
+                                           kBodyBytesMax);
   if (!endpoint) {
     return Error{Errc::in_use, "the console cannot listen on " + endpoint.error().context + "; choose another address"};
   }

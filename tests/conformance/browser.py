@@ -45,7 +45,8 @@ class Browser:
     def close(self):
         """Fails if there was a script error, a violation of the content security policy, or a request to another origin."""
         try:
-            errors = [one for one in self.driver.get_log("browser") if one["level"] == "SEVERE" and not (one["source"] == "network" and "/api/" in one["message"])]
+            errors = [one for one in self.driver.get_log("browser")
+                      if one["level"] == "SEVERE" and not (one["source"] == "network" and "/api/" in one["message"])]
             events = [json.loads(one["message"])["message"] for one in self.driver.get_log("performance")]
         finally:
             self.driver.quit()

@@ -33,7 +33,8 @@ class Pages(SecuredBroker):
         return page
 
     def millrace(self, *words, records=()):
-        return json.loads(run(BINARIES / "millrace", *words, "-b", self.broker.bootstrap, "-o", "json", input="\n".join(map(json.dumps, records)).encode()).stdout)
+        return json.loads(run(BINARIES / "millrace", *words, "-b", self.broker.bootstrap, "-o", "json",
+                              input="\n".join(map(json.dumps, records)).encode()).stdout)
 
     def write(self, topic, *records):
         self.millrace("topic", "create", topic, "--set", "retention.ms=-1")
@@ -42,7 +43,8 @@ class Pages(SecuredBroker):
     def test_topics(self):
         page = self.log_in()
         page.press("Topics")
-        page.act("Create topic", {"Name": "invoices", "Partitions": "2", "Configuration": "retention.ms=7000000"}, "--partitions=2 --set=retention.ms=7000000 invoices")
+        page.act("Create topic", {"Name": "invoices", "Partitions": "2", "Configuration": "retention.ms=7000000"},
+                 "--partitions=2 --set=retention.ms=7000000 invoices")
         page.act("Resize", {"Partitions": "3"}, "--partitions=3 invoices")
         page.shows("Partitions 3")
         page.press("Configuration")
@@ -62,9 +64,11 @@ class Pages(SecuredBroker):
 
     def test_records(self):
         large = "x" * (10 << 20)
-        self.write("orders", *({"key": f"order-{n}", "value": json.dumps({"total": n, "status": "paid"}), "timestamp": 1_000_000_000_000 + n * 86_400_000} for n in range(70)))
+        self.write("orders", *({"key": f"order-{n}", "value": json.dumps({"total": n, "status": "paid"}), "timestamp": 1_000_000_000_000 + n * 86_400_000}
+                               for n in range(70)))
         self.write("odd", {"key": MARKUP, "value": MARKUP, "headers": [{"name": MARKUP, "value": MARKUP}]}, {"key": "gone", "value": None}, {"value": ""},
-                   {"key": "exact", "value": '{"n":9223372036854775807}'}, {"valueBase64": base64.b64encode(b"\xff\xfe").decode()}, {"key": "large", "value": large})
+                   {"key": "exact", "value": '{"n":9223372036854775807}'}, {"valueBase64": base64.b64encode(b"\xff\xfe").decode()},
+                   {"key": "large", "value": large})
         page = self.log_in()
         page.press("Records")
         page.press("odd")
@@ -87,7 +91,8 @@ class Pages(SecuredBroker):
         page.shows("50 records shown", "order-69")
         page.press("Load more")
         page.shows("Complete 70 records shown")
-        for kind, match, found in (("JSON field", "total >= 67", 3), ("Regular expression (RE2)", "^order-.$", 10), ("Key", "order-1", 11), ("Text", ": 7,", 1)):
+        for kind, match, found in (("JSON field", "total >= 67", 3), ("Regular expression (RE2)", "^order-.$", 10), ("Key", "order-1", 11),
+                                   ("Text", ": 7,", 1)):
             page.fill({"Filter by": kind, "Match": match})
             page.shows(f"Complete {found} record")
         page.press("Download list")
@@ -185,7 +190,8 @@ class Pages(SecuredBroker):
             succeeds("AddPartitionsToTxn", 1, V3AndBelowTransactionalId=MARKUP, V3AndBelowProducerId=live["ProducerId"],
                      V3AndBelowProducerEpoch=live["ProducerEpoch"], V3AndBelowTopics=[{"Name": "ledger", "Partitions": [0]}])
             orphan = wire.batch([b"open"], attributes=TRANSACTIONAL, producer=(2**63 - 1, 0, 0))
-            succeeds("Produce", 8, TransactionalId="lost", Acks=-1, TimeoutMs=10_000, TopicData=[{"Name": "ledger", "PartitionData": [{"Index": 0, "Records": orphan}]}])
+            succeeds("Produce", 8, TransactionalId="lost", Acks=-1, TimeoutMs=10_000,
+                     TopicData=[{"Name": "ledger", "PartitionData": [{"Index": 0, "Records": orphan}]}])
         page = self.log_in()
         page.press("Diagnosis")
         page.shows(f"{SHOWN_MARKUP} Ongoing", "ledger-0 9223372036854775807 1")

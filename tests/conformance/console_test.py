@@ -74,7 +74,8 @@ class Interface(SecuredBroker):
 
     def test_unsafe_options_are_refused(self):
         sasl = ("--login", "--command-config", new_file("security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN"))
-        for options, words in ((("--listen", "0.0.0.0:0", *self.tls_options), "--login"), (("--listen", "0.0.0.0:0", *sasl), "--tls-key"), (("--login",), "SASL_SSL")):
+        for options, words in ((("--listen", "0.0.0.0:0", *self.tls_options), "--login"), (("--listen", "0.0.0.0:0", *sasl), "--tls-key"),
+                               (("--login",), "SASL_SSL")):
             done = run(BINARIES / "millrace", "console", "-b", self.broker.bootstrap, *options, check=False)
             self.assertEqual(done.returncode, 2, done)
             self.assertIn(words, done.stderr.decode())
@@ -88,7 +89,8 @@ class Interface(SecuredBroker):
         console.post("/api/topics", status=401)
         console.post("/api/login", {"username": "red", "password": "wrong"}, 401)
         for user in ("red", "blue"):
-            tokens[user] = console.token = until(lambda user=user: console.post("/api/login", {"username": user, "password": password}, None).get("token"), "a login")
+            tokens[user] = console.token = until(lambda user=user: console.post("/api/login", {"username": user, "password": password}, None).get("token"),
+                                                 "a login")
             console.post("/api/actions/topic-create", {"name": user})
         for user, other in (("red", "blue"), ("blue", "red")):
             console.token = tokens[user]

@@ -25,6 +25,7 @@ class SecuredBroker(unittest.TestCase):
 
     def console_with_login(self, *arguments):
         settings = new_file(f"security.protocol=SASL_SSL\nsasl.mechanism=SCRAM-SHA-512\nssl.truststore.location={self.authority.certificate}")
-        console = Console("-b", self.broker.at["SECURE"], "--login", "--command-config", settings, *self.tls_options, *arguments, authority=self.authority.certificate)
+        console = Console("-b", self.broker.at["SECURE"], "--login", "--command-config", settings, *self.tls_options, *arguments,
+                          authority=self.authority.certificate)
         self.addCleanup(console.stop)
         return console

@@ -20,11 +20,14 @@ def manifests(endpoint):
     owned = {"clusterRef": {"name": "shop"}}
     resources = [
         ("KafkaCluster", "shop", {
-            "replicas": 3, "storage": {"type": "persistent-claim", "size": "1Gi"}, "autoscaling": {"minReplicas": 3, "maxReplicas": 6, "networkCapacity": "10M"},
+            "replicas": 3, "storage": {"type": "persistent-claim", "size": "1Gi"},
+            "autoscaling": {"minReplicas": 3, "maxReplicas": 6, "networkCapacity": "10M"},
             "objectStorage": {"bucket": BUCKET, "endpoint": endpoint, "region": REGION, "credentials": {"type": "environment"}},
             "config": {"log.retention.check.interval.ms": 1000, "offsets.topic.num.partitions": 3}}),
-        ("KafkaTopic", "orders", {**owned, "partitions": 3, "replicas": 3, "config": {"retention.ms": 7000000, "segment.bytes": 1 << 20, "local.retention.ms": 1}})]
-    return "\n---\n".join(json.dumps({"apiVersion": "millrace.dev/v1alpha1", "kind": kind, "metadata": {"name": name}, "spec": spec}) for kind, name, spec in resources)
+        ("KafkaTopic", "orders", {**owned, "partitions": 3, "replicas": 3,
+                                  "config": {"retention.ms": 7000000, "segment.bytes": 1 << 20, "local.retention.ms": 1}})]
+    return "\n---\n".join(json.dumps({"apiVersion": "millrace.dev/v1alpha1", "kind": kind, "metadata": {"name": name}, "spec": spec}) for kind, name,
+                          spec in resources)
 
 
 class LocalConsole(unittest.TestCase):

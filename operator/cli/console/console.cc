@@ -1,6 +1,7 @@
 #include "operator/cli/console/console.h"
 
 #include "broker/base/strings.h"
+#include "broker/tls/crypto.h"
 #include "operator/browse/browse.h"
 #include "operator/cli/console/actions.h"
 #include "operator/cli/console/kafka_pages.h"
@@ -100,12 +101,15 @@ Reply Console::answer(const Call& call) {
 }
 
 Reply Console::log_in(const Call& call) {
-  if (!call.is_post) {
-    return reply_of(
-        Json{{"mechanism", options_.has_login ? Json(trim(options_.target.settings.at("sasl.mechanism"))) : Json()}});
-  }
+  const std::string_view mechanism = options_.has_login ? trim(options_.target.settings.at("sasl.mechanism")) : "";
+  if (!call.is_post) return reply_of(Json{{"mechanism", mechanism}});
   if (!options_.has_login) return console::refusal(404, "this console has no logins");
-  const Result<std::string> token = accounts_.log_in(call.arguments.text("username"), call.arguments.text("password"));
+  std::string user = call.arguments.text("username"), password = call.arguments.text("password");
+  if (mechanism == kafka_client::kOAuthBearer) {  // The brokers would not check a name that comes with a token.
+    password = std::string(trim(password));
+    user = "Token " + to_hex(tls::digest(tls::Hash::sha256, password).substr(0, 4));
+  }
+  const Result<std::string> token = accounts_.log_in(user, password);
   if (token) return reply_of(Json{{"token", *token}});
   return console::refusal(token.error().code == Errc::permission_denied ? 401 : 503, token.error().context);
 }

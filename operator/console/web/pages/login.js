@@ -3,7 +3,7 @@ import { field, onSubmit } from "../lib/forms.js";
 import { card, loaded, notice } from "../lib/parts.js";
 import { call, messageOf, redraw } from "../lib/store.js";
 
-/** @type {Resource<{mechanism: string | null}>} */
+/** @type {Resource<{mechanism: string}>} */
 const offer = { time: 0 };
 let refusal = "";
 
@@ -31,7 +31,7 @@ async function logIn(values) {
 /** @param {string} mechanism */
 const form = mechanism => card("Log in", h("form.stack", { onsubmit: onSubmit(logIn) },
   h("p.muted", {}, "Use your own Kafka login. The cluster's ACLs decide what you can see and change."),
-  field({ name: "username", label: "User name", required: true }),
+  mechanism !== "OAUTHBEARER" && field({ name: "username", label: "User name", required: true }),
   field({ name: "password", label: mechanism === "OAUTHBEARER" ? "Access token" : "Password", type: "password", required: true }),
   refusal && notice(refusal), h("button.primary", {}, "Log in")));
 
