@@ -24,6 +24,17 @@ const std::string kPlugin = "kubectl millrace";
 
 const std::map<std::string, Output> kOutputs{{"table", Output::table}, {"yaml", Output::yaml}, {"json", Output::json}};
 
+// Scripts may rely on the default where an empty value is accepted, but the cause can also be an unset variable.
+void warn_of_empty_targets(const CLI::App& verb, std::ostream& err) {
+  for (const CLI::App* const below : verb.get_subcommands()) warn_of_empty_targets(*below, err);
+  for (const char* const name : {"--bootstrap-server", "--data-dir", "--kubeconfig", "--context", "--namespace"}) {
+    const CLI::Option* const option = verb.get_option_no_throw(name);
+    if (option != nullptr && option->count() > 0 && option->results().back().empty()) {
+      err << "millrace: warning: the value of " << name << " is empty\n";
+    }
+  }
+}
+
 class Parser {
  public:
   explicit Parser(const std::string& program)
@@ -76,6 +87,7 @@ class Parser {
       err << words_for_mistake(app_, error);
       return kUsage;
     }
+    warn_of_empty_targets(app_, err);
     line_.is_on_kubernetes = line_.server.is_given();
     // kubectl's users expect the cluster that kubectl uses.
     if (line_.program == kPlugin && line_.data_dir == CommandLine().data_dir) line_.is_on_kubernetes = true;
@@ -126,7 +138,11 @@ class Parser {
     if (made.get_option_no_throw("--command-config") == nullptr) return;
     client_verbs_.push_back(&made);
     const auto add = [&](const char* name, const char* type, std::string& value, const char* help) {
-      return made.add_option(name, value, help)->type_name(type)->group("Options for a KafkaCluster");
+      return made.add_option(name, value, help)
+          ->type_name(type)
+          ->group(kSelectorGroup)
+          ->excludes("--bootstrap-server")
+          ->check([](const std::string& text) { return text.empty() ? "the value is empty" : ""; });
     };
     ClusterCommand& client = line_.cluster;
     add("--kubeconfig", "FILE", client.server.kubeconfig, "Use the Kubernetes cluster of this kubeconfig")
@@ -136,10 +152,8 @@ class Parser {
     add(made.get_option_no_throw("-n") == nullptr ? "-n,--namespace" : "--namespace", "NAME", client.name_space,
         "Namespace of the KafkaCluster, or of the KafkaUser. Default: the context's namespace");
     add("--cluster", "NAME", client.cluster_name, "The KafkaCluster. Default: that of the KafkaUser, or the only one");
-    add("--as-user", "KAFKAUSER", client.as_user, "Log in with the Secret of this KafkaUser")
-        ->excludes("--bootstrap-server");
-    add("--listener", "NAME", client.listener, "Default: the first that fits the login, preferably an internal one")
-        ->excludes("--bootstrap-server");
+    add("--as-user", "KAFKAUSER", client.as_user, "Log in with the Secret of this KafkaUser");
+    add("--listener", "NAME", client.listener, "Default: the first that fits the login, preferably an internal one");
   }
 
   void add_version() {

@@ -54,6 +54,17 @@ bool is_name_space(const CLI::App& verb, const std::string& value) {
   return option != nullptr && option->get_snames().empty() && value[0] >= 'a' && value[0] <= 'z';
 }
 
+// The other options could mean something else to a script, as --cluster does to kafka-acls.
+bool is_for_scripts(const std::string& option) {
+  return option == "--bootstrap-server" || option == "--command-config";
+}
+
+// Whether the option is one of those with which a client verb selects a KafkaCluster.
+bool is_selector(const CLI::App& verb, const Global& option) {
+  const CLI::Option* const own = verb.get_option_no_throw(std::string(option.name));
+  return own != nullptr && own->get_group() == kSelectorGroup;
+}
+
 std::string assignment(const std::string& option, const std::string& value) { return option + "=" + value; }
 
 }  // namespace
@@ -90,6 +101,11 @@ Result<std::vector<std::string>> with_options_behind_verb(const CLI::App& app, c
     if (is_known && !verb->get_prefix_command() && verb->get_option_no_throw(long_name) == nullptr) {
       return no_such_option(name, long_name);
     }
+    if (verb->get_name().starts_with("kafka-") && !is_for_scripts(long_name)) {
+      return Error{Errc::invalid_argument, "only -b and --command-config may stand before " + verb->get_name()};
+    }
+    if (is_known && !verb->get_prefix_command() && value.empty())
+      return Error{Errc::invalid_argument, long_name + " needs a value"};
     if (is_known) result.push_back(assignment(long_name, value));
   }
   bool are_options = !verb->get_prefix_command();
@@ -99,6 +115,14 @@ Result<std::vector<std::string>> with_options_behind_verb(const CLI::App& app, c
     if (are_options && word == "-n" && at + 1 < words.size() && is_name_space(*verb, words[at + 1])) {
       result.emplace_back("--namespace");
       continue;
+    }
+    if (const Given given = read(word); are_options && given.value && is_selector(*verb, *given.option)) {
+      // CLI11 would take the next word for the value.
+      if (given.value->empty()) return Error{Errc::invalid_argument, word + " needs a value"};
+      if (given.option->letter == 'n' && is_name_space(*verb, *given.value)) {
+        result.push_back(assignment("--namespace", *given.value));
+        continue;
+      }
     }
     const bool has_equals = are_options && word.size() > 2 && word[2] == '=' && find_letter(word) != nullptr;
     result.push_back(has_equals ? word.substr(0, 2) + word.substr(3) : word);

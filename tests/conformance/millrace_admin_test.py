@@ -1,15 +1,24 @@
-"""The administrative verbs of the `millrace` command, and its kafka-acls and kafka-reassign-partitions.
+"""The administrative verbs of the `millrace` command, its kafka-acls and kafka-reassign-partitions, and its choice of a cluster.
 
 Brokers learn of a change one after another. Commands therefore start at the first broker, and each test waits until
 the broker that it asks has the change."""
 
+import base64
+import hashlib
+import http.server
 import itertools
 import json
+import os
 import pathlib
+import re
+import subprocess
+import tempfile
+import threading
 import unittest
+import urllib.request
 
 import wire
-from harness import BINARIES, Cluster, run, until
+from harness import BINARIES, Cluster, free_ports, run, until
 from secure import AUTHORIZER, OPERATIONS, Client, Refused, add_listeners, error_codes, new_file
 
 DONE, FAILED, USAGE = 0, 1, 2
@@ -199,7 +208,10 @@ class AdminTest(unittest.TestCase):
         self.assertIn("slow-0: replicas: 1,0. adding: 1. removing: 0.", self.text(script, "--list"))
         self.assertIn("still in progress", step("--verify"))
         self.assertIn("--additional", step("--execute", code=FAILED))
-        self.assertEqual(self.rows("reassign", "cancel", "--all"), [{"topic": "slow", "partition": 0, "result": "cancelled"}])
+        self.becomes(lambda: "throttled" in self.text("config", "describe", "--topic", "slow"), True)
+        cancelled = self.attempt("reassign", "cancel", "--all", "-o", "json")
+        self.assertEqual(json.loads(cancelled.stdout), [{"topic": "slow", "partition": 0, "result": "cancelled"}])
+        self.assertIn(b"stays throttled", cancelled.stderr)
         self.placed("slow", 0, [0])
         self.assertIn("continues", self.text("reassign", "start", "-f", file, "--wait", "--timeout", 0, code=FAILED))
         self.assertIn("Successfully cancelled", step("--cancel"))
@@ -254,6 +266,38 @@ class AdminTest(unittest.TestCase):
         self.text("kafka-configs", "--alter", "--entity-type", "groups", "--entity-name", "billing", "--add-config", "consumer.session.timeout.ms=50000")
         self.becomes(lambda: "consumer.session.timeout.ms=50000" in self.text("kafka-configs", "--describe", "--group", "billing"), True)
 
+    def test_the_configuration_of_a_broker_is_changed_at_that_broker(self):
+        def changes():
+            with urllib.request.urlopen(f"http://127.0.0.1:{self.brokers[2].http_port}/metrics", timeout=60) as page:
+                return sum(map(int, re.findall(r'millrace_server_requests_total{api="IncrementalAlterConfigs"} (\d+)', page.read().decode())))
+
+        key, before = "leader.replication.throttled.rate", changes()
+        self.text("config", "set", "--broker", 2, f"{key}=1000000")
+        self.text("kafka-configs", "--alter", "--broker", 2, "--add-config", f"{key}=2000000")
+        self.text("config", "unset", "--broker", 2, key)
+        self.becomes(changes, before + 3)
+
+    def test_names_that_match_nothing_cause_a_warning(self):
+        self.addCleanup(self.becomes, lambda: "User:zoe" in self.text("quota", "list"), False)
+        self.addCleanup(self.text, "quota", "unset", "--user", "User:zoe", "producer_byte_rate")
+        add = "acl add --operation Read --principal"
+        for words in (f"{add} system:serviceaccount:shop:app --topic z", f"{add} zoe --topic y,z", f"{add} User:z* --topic z",
+                      "kafka-acls --add --allow-principal user:zoe --topic z", "quota set --user User:zoe producer_byte_rate=1000"):
+            with self.subTest(words):
+                done = self.attempt(*words.split())
+                self.assertEqual((done.returncode, done.stderr.count(b"warning")), (DONE, 1), done)
+        self.assertEqual(self.attempt(*add.split(), "zoe", "--topic", "z").stderr, b"")
+
+    def test_an_option_before_a_script_does_not_become_one_of_its_own(self):
+        self.text("--cluster", "orders", "kafka-acls", "--add", "--allow-principal", "User:zoe", "--topic", "z", code=USAGE)
+
+    def test_kafka_configs_ignores_no_entity_silently(self):
+        self.text("kafka-configs", "--describe", "--group", "g", "--topic", "z", code=USAGE)
+        self.assertIn(b"overrides", self.attempt("kafka-configs", "--describe", "--broker", 0, "--broker-defaults").stderr)
+
+    def test_an_error_names_its_subject_once(self):
+        self.assertEqual(self.text("cluster", "unregister", 77, code=FAILED).count("broker 77:"), 1)
+
     def test_mistakes_are_refused(self):
         add = ("acl", "add", "--principal", "eve", "--operation")
         for words in ((*add, "Any", "--topic", "t"), (*add, "Write", "--group", "g"), (*add, "Read", "--topic", "t*"), (*add, "Read"),
@@ -296,6 +340,111 @@ class MembershipTest(unittest.TestCase):
                 return [one["BrokerId"] for one in client.ask("DescribeCluster", 2, IncludeFencedBrokers=True)["Brokers"]] == [0]
 
         until(is_unregistered, lambda: f"the broker is gone: {self.last}")
+
+    def test_a_voter_stays_if_the_quorum_needs_it_because_another_has_just_died(self):
+        cluster = Cluster(3, 3)
+        self.addCleanup(cluster.remove)
+        brokers = cluster.start().brokers
+
+        def known_leader():
+            with Client(brokers[0].bootstrap) as client:
+                answer = client.ask("DescribeQuorum", 1, Topics=[{"TopicName": "__cluster_metadata", "Partitions": [{"PartitionIndex": 0}]}])
+            return not any(error_codes(answer)) and [answer["Topics"][0]["Partitions"][0]["LeaderId"]]
+
+        def cluster_verb(*words):
+            self.last = run(BINARIES / "millrace", "cluster", *words, "-b", brokers[leader].bootstrap, check=False)
+            return self.last
+
+        def is_dead_one_removed():
+            cluster_verb("remove-voter", dead)
+            return cluster_verb("quorum").stdout.count(b"voter") == 2
+
+        [leader] = until(known_leader, "the quorum has a leader")
+        dead, alive = {0, 1, 2} - {leader}
+        brokers[dead].kill()
+        until(lambda: b"1 of the 2 remaining voters" in cluster_verb("remove-voter", alive).stderr, lambda: f"it is refused: {self.last}")
+        until(is_dead_one_removed, lambda: f"the dead voter is removed: {self.last}")
+
+
+class RefusingPods(http.server.BaseHTTPRequestHandler):
+    """An API server with a KafkaCluster whose ready pods refuse connections. It never answers for the namespace `silent`."""
+
+    protocol_version = "HTTP/1.1"
+
+    def log_message(self, *_):
+        pass
+
+    def do_GET(self):
+        self.server.paths.append(self.path)
+        if "/portforward" in self.path:
+            accept = hashlib.sha1((self.headers["Sec-WebSocket-Key"] + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11").encode()).digest()
+            self.wfile.write(b"HTTP/1.1 101 Switching\r\nSec-WebSocket-Accept: " + base64.b64encode(accept) +
+                             b"\r\n\r\n\x82\3\0\x84\x23\x82\3\1\x84\x23\x82\x13\1Connection refused")
+            self.close_connection = True
+        elif "/silent/" not in self.path:
+            pods = [{"apiVersion": "v1", "kind": "Pod", "metadata": {"name": f"pod-{i}", "namespace": "default"},
+                     "status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}} for i in range(3)]
+            body = json.dumps({"metadata": {}, "items": pods if "/pods" in self.path else [kafka_cluster(9092)]}).encode()
+            self.wfile.write(b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
+
+
+def kafka_cluster(port):
+    return {"apiVersion": "millrace.dev/v1alpha1", "kind": "KafkaCluster", "metadata": {"name": "orders", "namespace": "default"},
+            "spec": {"replicas": 1, "storage": {"type": "persistent-claim", "size": "1Gi"}, "listeners": [{"name": "plain", "port": port, "type": "internal"}]}}
+
+
+class TargetTest(unittest.TestCase):
+    def setUp(self):
+        self.api = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), RefusingPods))
+        self.api.paths = []
+        threading.Thread(target=self.api.serve_forever, daemon=True).start()
+        self.addCleanup(self.api.shutdown)
+        self.directory = self.enterContext(tempfile.TemporaryDirectory())
+        self.address = f"127.0.0.1:{free_ports(1)[0]}"
+        self.kubeconfig = new_file(json.dumps({
+            "current-context": "c", "contexts": [{"name": "c", "context": {"cluster": "c", "user": "u"}}], "users": [{"name": "u", "user": {}}],
+            "clusters": [{"name": "c", "cluster": {"server": f"http://127.0.0.1:{self.api.server_port}"}}]}))
+
+    def said(self, code, *words, program="millrace", bootstrap="", timeout=120):
+        done = subprocess.run([BINARIES / program, *words], executable=BINARIES / "millrace", cwd=self.directory, capture_output=True, text=True,
+                              timeout=timeout, env={**os.environ, "KUBECONFIG": str(self.kubeconfig), "MILLRACE_BOOTSTRAP": bootstrap})
+        self.assertEqual(done.returncode, code, done)
+        return done.stderr
+
+    def test_selectors_are_neither_empty_nor_overridden_by_an_address(self):
+        for option in ("--context", "--kubeconfig", "-n", "--cluster", "--as-user", "--listener"):
+            for words in (("topic", "delete", "a", option, ""), ("topic", "delete", f"{option}=", "a", "b"), (f"{option}=", "topic", "delete", "a", "b"),
+                          ("topic", "delete", "a", option, "c", "-b", self.address)):
+                with self.subTest(words):
+                    self.said(USAGE, *words, bootstrap=self.address)
+        self.assertIn("is empty", self.said(FAILED, "topic", "list", "-b", "", bootstrap=self.address))
+
+    def test_only_a_context_or_directory_leads_away_from_a_configured_address(self):
+        settings = new_file(f"bootstrap.servers={self.address}\n")
+        for program, option in itertools.product(("millrace", "kubectl-millrace"), ("-n", "--cluster", "--as-user", "--listener")):
+            self.assertIn(self.address, self.said(USAGE, "topic", "list", option, "x", program=program, bootstrap=self.address))
+            self.assertIn(self.address, self.said(USAGE, "topic", "list", option, "x", "--command-config", settings, program=program))
+        self.assertIn(f"using {self.address}", self.said(FAILED, "topic", "list", program="kubectl-millrace", bootstrap=self.address))
+        self.assertEqual(self.api.paths, [])
+
+    def test_consume_takes_an_attached_namespace(self):
+        self.said(FAILED, "records", "consume", "a", "-n=shop", "--context", "c", bootstrap=self.address)
+        self.assertIn("/namespaces/shop/", self.api.paths[0])
+
+    def test_other_pods_are_tried_if_a_ready_one_refuses(self):
+        for words in (("topic", "list"), ("cluster", "quorum")):  # They use different clients.
+            self.api.paths.clear()
+            self.said(FAILED, *words, "--context", "c")
+            self.assertEqual(set(re.findall(r"pod-\d", str(self.api.paths))), {"pod-0", "pod-1", "pod-2"})
+
+    def test_completion_does_not_wait_for_a_silent_api_server(self):
+        self.said(FAILED, "complete", "topic", "describe", "--context", "c", "-n", "silent", "", timeout=25)  # A request may take 30 s.
+
+    def test_the_plugin_prefers_a_running_local_cluster_to_the_context(self):
+        self.addCleanup(self.said, DONE, "local", "down")
+        self.said(DONE, "local", "up", "-f", new_file(json.dumps(kafka_cluster(free_ports(1)[0]))), "--detach", "--no-console")
+        self.assertIn("local cluster", self.said(DONE, "topic", "list", program="kubectl-millrace"))
+        self.assertEqual(self.api.paths, [])
 
 
 if __name__ == "__main__":

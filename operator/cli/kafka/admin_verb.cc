@@ -33,6 +33,10 @@ int conclude(Session& session, const Status& status) {
   return error.code == Errc::invalid_config ? usage_error(session, error) : fail(session, error);
 }
 
+void print_warning(Session& session, const std::string& what) {
+  session.world().err << "millrace: warning: " << printable(what) << std::endl;
+}
+
 CLI::Option* add_text_option(CLI::App* verb, const std::string& name, std::string& value, const std::string& type,
                              const std::string& help) {
   return verb->add_option(name, value, help)->type_name(type)->check([](const std::string& text) {
@@ -47,6 +51,26 @@ CLI::Option* add_number_option(CLI::App* verb, const std::string& name, int32_t&
 
 CLI::Option* add_number_option(CLI::App* verb, const std::string& name, int64_t& value, const std::string& help) {
   return add_decimal_option(verb, name, value, help);
+}
+
+Status change_config(Session& session, const admin::ConfigResource& resource,
+                     const std::vector<admin::ConfigChange>& changes) {
+  if (resource.type == admin::ConfigResource::Type::broker && !resource.name.empty()) {
+    kafka_client::Cluster& cluster = session.cluster();
+    TRY_ASSIGN(const auto seen, cluster.view(std::vector<std::string>{}));
+    for (const auto& broker : seen.brokers.brokers) {
+      if (std::to_string(broker.id.value()) != resource.name || !cluster.at(broker.id)) continue;
+      const kafka_client::Wires& wires = cluster.wires();
+      admin::WireClient direct(
+          {.network = wires.network,
+           .loop = wires.loop,
+           .client_id = wires.client_id,
+           .open_link = [&wires](const io::Endpoint& to) { return kafka_client::Connection::open_link(wires, to); }},
+          {io::Endpoint{broker.host, broker.port}});
+      return direct.alter_config(resource, changes);
+    }
+  }
+  return session.admin().alter_config(resource, changes);
 }
 
 void print_listing(Session& session, const nlohmann::json& rows, const Table& table, std::string_view if_empty) {

@@ -16,6 +16,8 @@ inline Error misuse(std::string what) { return {Errc::invalid_config, std::move(
 // Prints the error, with control characters escaped, and returns the exit code.
 int conclude(Session& session, const Status& status);
 
+void print_warning(Session& session, const std::string& what);
+
 // Adds a verb that has -o json.
 template <class Options>
 CLI::App* add_admin_verb(CLI::App& parent, ClusterCommand& command, const std::shared_ptr<Options>& options,
@@ -33,6 +35,10 @@ CLI::Option* add_text_option(CLI::App* verb, const std::string& name, std::strin
 // Refuses empty and negative values.
 CLI::Option* add_number_option(CLI::App* verb, const std::string& name, int32_t& value, const std::string& help);
 CLI::Option* add_number_option(CLI::App* verb, const std::string& name, int64_t& value, const std::string& help);
+
+// Sends the change of one broker to that broker, as Apache Kafka requires. If it cannot be reached, any other gets it.
+Status change_config(Session& session, const admin::ConfigResource& resource,
+                     const std::vector<admin::ConfigChange>& changes);
 
 // Prints the rows with -o json, and otherwise the table or the sentence for an empty one.
 void print_listing(Session& session, const nlohmann::json& rows, const Table& table, std::string_view if_empty);

@@ -1,12 +1,29 @@
 #include "operator/cli/kafka/session.h"
 
 #include <csignal>
+#include <cstdlib>
 #include <future>
 #include <ostream>
+#include <thread>
 
 #include "operator/kube/http/port_forwarder.h"
 
 namespace millrace::cli {
+
+namespace {
+
+constexpr size_t kBootstrapPodsMax = 3;
+constexpr std::chrono::seconds kImpatientRunMax{5};
+
+// Requests to the API server and credential plugins have their own, longer timeouts.
+void end_process_after(std::chrono::seconds time) {
+  std::thread([time] {
+    std::this_thread::sleep_for(time);
+    std::_Exit(kFailed);
+  }).detach();
+}
+
+}  // namespace
 
 Session::Session(World& world, const ClusterCommand& command, Target target)
     : world_(world), is_json_(command.is_json), target_(std::move(target)) {
@@ -16,7 +33,7 @@ Session::Session(World& world, const ClusterCommand& command, Target target)
 }
 
 Result<std::unique_ptr<Session>> Session::open(World& world, const ClusterCommand& command, Target target) {
-  TRY_ASSIGN(const std::vector<io::Endpoint> addresses, admin::parse_bootstrap(target.bootstrap));
+  TRY_ASSIGN(std::vector<io::Endpoint> addresses, admin::parse_bootstrap(target.bootstrap));
   std::unique_ptr<Session> session(new Session(world, command, std::move(target)));
   session->network_ = std::make_unique<io::posix::EpollNetwork>();
   TRY_ASSIGN(session->loop_, io::posix::EpollEventLoop::start("kafka"));
@@ -26,6 +43,8 @@ Result<std::unique_ptr<Session>> Session::open(World& world, const ClusterComman
   if (session->target_.forwarder) {
     wires.network = session->target_.forwarder.get();
     wires.connect_timeout = kube::http::PortForwarder::kConnectTime;
+    // Each connection to this address begins at another pod. A refused port shows only after the forwarder has chosen.
+    addresses = std::vector(kBootstrapPodsMax, addresses.front());
   }
   if (command.patience) wires.connect_timeout = wires.request_timeout = *command.patience;
   TRY(use_settings(world.fs, session->settings(), wires));
@@ -60,6 +79,7 @@ bool Session::is_interrupted() {
 }
 
 int run(World& world, const ClusterCommand& command) {
+  if (command.patience) end_process_after(kImpatientRunMax);
   Result<Target> target = find_target(world, command);
   if (!target) {
     fail(world, target.error().context);
@@ -78,6 +98,12 @@ int run(World& world, const ClusterCommand& command) {
 
 int fail(Session& session, const Error& error) {
   std::string what = error.context.empty() ? error.to_string() : error.context;
+  if (const size_t colon = what.find(": "); colon != std::string::npos) {
+    const std::string subject = what.substr(0, colon + 2);  // A broker's message may name it again.
+    if (what.starts_with(subject + subject)) what.erase(0, subject.size());
+  }
+  const bool is_only_address = what.find(' ') == std::string::npos && what.find(':') != std::string::npos;
+  if (is_only_address) what = error.to_string();
   if (error.code == Errc::unknown_topic_or_partition) {
     what +=
         "; `millrace topic list` lists " + std::string(what.ends_with("not exist") ? "those that do" : "all topics");

@@ -87,10 +87,21 @@ Status attach_kubernetes(World& world, const app::ServerChoice& choice, Target& 
 Result<Target> find_target(World& world, const ClusterCommand& command) {
   Target target{.bootstrap = command.bootstrap, .name_space = command.name_space, .cluster_name = command.cluster_name};
   TRY_ASSIGN(target.settings, load_settings(world.clock, command));
-  const bool is_named = command.data_dir || command.server.is_given() || !command.name_space.empty() ||
-                        !command.cluster_name.empty() || !command.as_user.empty() || !command.listener.empty();
-  if (target.bootstrap.empty() && !is_named) target.bootstrap = configured_bootstrap(target.settings);
   if (!target.bootstrap.empty()) return target;
+  const bool has_place = command.data_dir || command.server.is_given();
+  const bool is_named = has_place || !command.name_space.empty() || !command.cluster_name.empty() ||
+                        !command.as_user.empty() || !command.listener.empty();
+  if (!has_place) target.bootstrap = configured_bootstrap(target.settings);
+  if (!target.bootstrap.empty()) {
+    const std::string configured = target.bootstrap + " from bootstrap.servers or MILLRACE_BOOTSTRAP";
+    if (is_named) {
+      return Error{Errc::invalid_config,
+                   "-n, --cluster, --as-user and --listener do not apply to " + configured +
+                       "; omit them, or select a KafkaCluster with --context, --kubeconfig or --data-dir"};
+    }
+    if (command.is_on_kubernetes) world.err << "millrace: using " << configured << std::endl;
+    return target;
+  }
   const std::string directory = command.data_dir.value_or(CommandLine().data_dir);
   if (!command.is_on_kubernetes || !is_named) {
     TRY_ASSIGN(target.objects, running_store(world, directory));
@@ -111,6 +122,8 @@ Result<Target> find_target(World& world, const ClusterCommand& command) {
   }
   if (target.objects) {
     const auto chosen = choose_listener(command, /*is_local=*/true, target);
+    if (chosen && command.is_on_kubernetes)
+      world.err << "millrace: using the local cluster in " << directory << std::endl;
     if (chosen) return target;
     if (is_named || chosen.error().code != Errc::not_found) return chosen.error();
   }

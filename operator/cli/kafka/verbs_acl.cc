@@ -125,6 +125,7 @@ Status run_acl_add(Session& session, const AclVerbOptions& options) {
   if (first.type == AclResource::topic && !is_wildcard && first.name.find('*') != std::string::npos) {
     return misuse("'" + first.name + "' would match no topic; use --prefixed without the *, or only --topic '*'");
   }
+  warn_of_unmatched_acls(session, acls);
   TRY_ASSIGN(const auto before, kafka_client::list_acls(session.cluster(), {first.type, first.name, first.pattern}));
   TRY(kafka_client::create_acls(session.cluster(), acls));  // all of them, because `before` may be stale
   Outcomes outcomes(session.world().out, session.is_json());
@@ -147,6 +148,7 @@ Status run_acl_remove(Session& session, const AclVerbOptions& options) {
 Status run_acl_check(Session& session, const AclVerbOptions& options) {
   TRY_ASSIGN(const std::vector<Acl> asked, chosen_acls(options));
   if (asked.size() > 1) return misuse("check one operation at a time");
+  warn_of_unmatched_acls(session, asked);
   const Acl& one = asked.front();
   const std::string host = one.host == "*" ? "" : one.host;
   if (!host.empty() && !kafka_client::is_ip_address(host)) return misuse("--host needs the client's IP address");

@@ -3,10 +3,12 @@
 #include <CLI/CLI.hpp>
 
 #include "broker/base/host_port.h"
+#include "broker/protocol/messages/describe_quorum.h"
 #include "operator/cli/kafka/admin_verb.h"
 #include "operator/cli/output/outcomes.h"
 #include "operator/cli/output/text.h"
 #include "operator/kafka_client/cluster_control.h"
+#include "operator/kafka_client/requests.h"
 
 namespace millrace::cli {
 
@@ -25,10 +27,14 @@ struct ClusterVerbOptions {
 };
 
 Status run_cluster_features(Session& session, const ClusterVerbOptions&) {
-  TRY_ASSIGN(const auto features, kafka_client::list_features(session.cluster()));
+  TRY(session.cluster().any());
+  const auto features = kafka_client::list_features(session.cluster());
+  if (!features)
+    return Error{features.error().code,
+                 "every broker must answer, but one may hang or have just stopped: " + features.error().context};
   json rows = json::array();
   Table table({"FEATURE", "LEVEL", "MIN", "MAX"});
-  for (const auto& [name, one] : features) {
+  for (const auto& [name, one] : *features) {
     rows.push_back({{"name", name}, {"level", one.level}, {"min", one.supported.min}, {"max", one.supported.max}});
     table.add({name, std::to_string(one.level), std::to_string(one.supported.min), std::to_string(one.supported.max)});
   }
@@ -93,9 +99,47 @@ Status run_cluster_add_voter(Session& session, const ClusterVerbOptions& options
   return report_membership(session, options.broker, "added", "is now a voter");
 }
 
+// The remaining voters have to commit the removal, and a controller takes one that has just died for alive. This waits
+// until it hears from them again. Clients cannot ask them directly, because Apache Kafka's voters need not be brokers.
+Status await_majority_without(kafka_client::Cluster& cluster, const admin::QuorumMember& leaving) {
+  constexpr int kLooksMax = 50;           // 5 s
+  constexpr Timestamp kInFlightMs = 100;  // for the last messages of a dead voter
+  protocol::DescribeQuorumRequest request;
+  request.topics.emplace_back().topic_name = "__cluster_metadata";
+  request.topics.back().partitions.emplace_back().partition_index = 0;
+  Timestamp start = 0;  // by the controller's clock
+  int32_t epoch = -1;
+  size_t left = 0, live = 0;
+  for (int look = 0; look < kLooksMax; ++look) {
+    TRY_ASSIGN(kafka_client::Connection* const connection, cluster.any());
+    TRY_ASSIGN(const auto response, connection->call(request));
+    TRY(kafka_client::accepted(response, "the metadata quorum"));
+    if (response.topics.empty() || response.topics.front().partitions.empty())
+      return kafka_client::unanswered("the metadata quorum");
+    const auto& quorum = response.topics.front().partitions.front();
+    TRY(kafka_client::accepted(quorum, "the metadata quorum"));
+    if (std::exchange(epoch, quorum.leader_epoch) != quorum.leader_epoch) {
+      start = 0;
+      for (const auto& voter : quorum.current_voters) start = std::max(start, voter.last_fetch_timestamp);
+    }
+    left = live = 0;
+    for (const auto& voter : quorum.current_voters) {
+      if (voter.replica_id == leaving.id.value() && voter.replica_directory_id == leaving.directory) continue;
+      ++left;
+      if (voter.replica_id == quorum.leader_id || voter.last_fetch_timestamp > start + kInFlightMs) ++live;
+    }
+    if (left == 0 || live > left / 2) return ok();  // The controller refuses to remove the last voter.
+    TRY(cluster.wires().arrivals->pause());
+  }
+  return Error{Errc::policy_violation,
+               "only " + std::to_string(live) + " of the " + std::to_string(left) +
+                   " remaining voters answer, so the quorum would lose its majority; start or remove the others first"};
+}
+
 Status run_cluster_remove_voter(Session& session, const ClusterVerbOptions& options) {
   TRY_ASSIGN(const auto quorum, session.admin().describe_quorum());
   TRY_ASSIGN(const auto member, chosen_quorum_member(quorum.voters, "a voter", options));
+  TRY(await_majority_without(session.cluster(), member));
   TRY(session.admin().remove_voter(member.id, member.directory));
   return report_membership(session, options.broker, "removed", "is no longer a voter");
 }

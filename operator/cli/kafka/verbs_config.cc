@@ -4,7 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <ostream>
 
-#include "operator/cli/kafka/session.h"
+#include "operator/cli/kafka/admin_verb.h"
 #include "operator/cli/kafka/settings.h"
 #include "operator/cli/output/outcomes.h"
 #include "operator/cli/output/table.h"
@@ -83,7 +83,7 @@ int change(Session& session, const ConfigOptions& options, const std::vector<std
   if (!resource) return usage_error(session, resource.error());
   const Result<std::vector<admin::ConfigChange>> changes = changes_of(set, unset);
   if (!changes) return usage_error(session, changes.error());
-  const Status done = session.admin().alter_config(*resource, *changes);
+  const Status done = change_config(session, *resource, *changes);
   if (!done) return fail(session, done.error());
   const bool is_topic = resource->type == admin::ConfigResource::Type::topic;
   Outcomes(session.world().out, session.is_json())

@@ -5,6 +5,7 @@
 #include <cmath>
 
 #include "broker/base/strings.h"
+#include "operator/cli/kafka/acl_options.h"
 #include "operator/cli/kafka/admin_verb.h"
 #include "operator/cli/kafka/settings.h"
 #include "operator/cli/output/outcomes.h"
@@ -92,6 +93,7 @@ Status run_quota_set(Session& session, const QuotaVerbOptions& options) {
     }
     changes[key] = value;
   }
+  warn_of_principal_as_user(session, options.parts.at("user").name);
   return change_quotas(session, options, changes);
 }
 

@@ -6,6 +6,7 @@
 #include "operator/cli/kafka/partition_files.h"
 #include "operator/cli/output/outcomes.h"
 #include "operator/cli/output/text.h"
+#include "operator/kafka_client/configs.h"
 
 namespace millrace::cli {
 
@@ -121,6 +122,26 @@ Status report_partition_outcomes(Session& session, const kafka_client::Partition
   return status;
 }
 
+// They are not cleared, because other moves may need them.
+void warn_of_throttles(Session& session, const kafka_client::PartitionSet& cancelled) {
+  std::vector<admin::ConfigResource> topics;
+  for (const auto& one : cancelled) {
+    if (topics.empty() || topics.back().name != one.topic) topics.push_back(admin::topic_resource(one.topic));
+  }
+  if (topics.empty()) return;
+  const auto is_throttle = [](const kafka_client::ConfigEntry& entry) {
+    return entry.key.ends_with(".replication.throttled.replicas") && !entry.value.value_or("").empty();
+  };
+  const auto configs = kafka_client::read_configs(session.cluster(), topics);
+  if (!configs) return;
+  for (const auto& entries : *configs) {
+    if (std::none_of(entries.begin(), entries.end(), is_throttle)) continue;
+    return print_warning(session,
+                         "replication stays throttled; to clear the throttles, run "
+                         "`millrace kafka-reassign-partitions --cancel --reassignment-json-file FILE`");
+  }
+}
+
 Status run_reassign_cancel(Session& session, const ReassignVerbOptions& options) {
   kafka_client::PartitionSet chosen;
   if (!options.all) {
@@ -132,6 +153,7 @@ Status run_reassign_cancel(Session& session, const ReassignVerbOptions& options)
     if (options.all || chosen.contains(one)) moving.insert(one);
   }
   TRY_ASSIGN(const auto outcomes, kafka_client::cancel_reassignments(session.cluster(), moving));
+  warn_of_throttles(session, moving);
   return report_partition_outcomes(session, outcomes, "cancelled", "There is nothing to cancel.");
 }
 

@@ -217,6 +217,7 @@ Status add_script_acls(Session& session, const AclsByTarget& changes) {
       out << "Adding ACLs for resource `" << java_pattern(target) << "`: \n " << java_entries(fresh) << "\n";
     all.insert(all.end(), acls.begin(), acls.end());  // `existing` may be stale
   }
+  warn_of_unmatched_acls(session, all);
   return kafka_client::create_acls(session.cluster(), all);
 }
 

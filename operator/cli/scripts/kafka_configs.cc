@@ -2,7 +2,7 @@
 
 #include <ostream>
 
-#include "operator/cli/kafka/session.h"
+#include "operator/cli/kafka/admin_verb.h"
 #include "operator/cli/kafka/settings.h"
 #include "operator/cli/output/text.h"
 #include "operator/cli/scripts/kafka_options.h"
@@ -154,7 +154,7 @@ Result<std::vector<admin::ConfigChange>> config_changes_in(const KafkaOptions& o
 int alter(Session& session, const KafkaOptions& options, const admin::ConfigResource& resource) {
   const auto changes = config_changes_in(options);
   if (!changes) return usage_error(session, changes.error());
-  const Status done = session.admin().alter_config(resource, *changes);
+  const Status done = change_config(session, resource, *changes);
   if (!done) return fail(session, done.error());
   session.world().out << (resource.name.empty() ? "Completed updating default config for brokers in the cluster."
                                                 : "Completed updating config for " + kind_words(resource) + ".")
@@ -187,7 +187,17 @@ int run_configs(Session& session, const KafkaOptions& options) {
   if (options.has("describe") == options.has("alter")) {
     return usage_error(session, {Errc::invalid_argument, "exactly one of --describe and --alter is needed"});
   }
-  if (options.has("group") || options.get("entity-type") == "groups") return run_group_configs(session, options);
+  std::vector<std::string> named;  // in the order of their precedence
+  for (const char* const name : {"group", "topic", "broker", "broker-defaults", "entity-default", "entity-name"}) {
+    if (options.has(name)) named.push_back(std::string("--") + name);
+  }
+  const bool has_short_form = options.has("topic") || options.has("broker") || options.has("broker-defaults");
+  const bool is_group = options.has("group") || (options.get("entity-type") == "groups" && !has_short_form);
+  if (named.size() > 1) {
+    if (is_group) return usage_error(session, misuse(named[0] + " excludes " + named[1]));
+    print_warning(session, named[0] + " overrides " + named[1]);
+  }
+  if (is_group) return run_group_configs(session, options);
   const Result<std::vector<admin::ConfigResource>> resources = resources_of(session, options);
   if (!resources) return usage_error(session, resources.error());
   return options.has("alter") ? alter(session, options, resources->front()) : describe(session, options, *resources);
