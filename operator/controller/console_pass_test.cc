@@ -62,6 +62,20 @@ TEST_F(ConsolePassTest, a_setting_that_leaves_the_specification_leaves_the_objec
   EXPECT_EQ(store_->get({"Service", "default", "orders-console"})->annotation("a"), "");
 }
 
+TEST_F(ConsolePassTest, a_console_goes_although_the_brokers_have_no_secrets) {
+  change("{}");
+  start_console();
+  EXPECT_EQ(change("{}"), "Serving");
+  Json foreign = store_->get({"Secret", "default", "orders-cluster-ca-cert"})->json();
+  for (const char* const field : {"ownerReferences", "labels", "annotations"}) foreign["metadata"].erase(field);
+  ASSERT_TRUE(store_->update(kube::Object(foreign)));
+  specify("");
+  EXPECT_TRUE(reconciler_->reconcile(orders().key()));
+  EXPECT_EQ(state("KafkaCluster", "orders"), "NoSecrets");
+  EXPECT_EQ(objects(), 0U);
+  EXPECT_FALSE(orders().has({"status", "console"}));
+}
+
 TEST_F(ConsolePassTest, nothing_runs_without_a_listener_for_logins) {
   EXPECT_EQ(change("{listener: other}"), "NoLoginListener");
   EXPECT_EQ(objects(), 0U);

@@ -70,6 +70,12 @@ plan::Note kept_users_note(const admin::OwnedUser& first) {
               "completed. To keep them, create their KafkaUsers in the cluster's namespace, or list their namespaces"};
 }
 
+plan::Plan refusal_plan(const Error& error, const char* reason) {
+  plan::Plan plan{.check_again = plan::kResync};
+  plan.conditions.push_back({std::string(plan::kReady), plan::ConditionStatus::no, reason, error.context, true});
+  return plan;
+}
+
 }  // namespace
 
 Result<Outcome> Reconciler::reconcile(const kube::ObjectKey& key) {
@@ -206,7 +212,19 @@ Result<Outcome> Reconciler::reconcile_cluster(const kube::Object& object, uint64
   health_.note(object, objects.pods);
   const Result<KeptKeys> keys = choose_and_keep_keys(*cluster, objects);
   if (!keys && (admin::is_unreachable(keys.error().code) || keys.error().code == Errc::conflict)) return keys.error();
-  if (!keys) return refuse_spec(object, keys.error(), "NoSecrets");
+  if (!keys) {
+    // A console can always be removed, but its certificate must not come from the Secrets of another owner.
+    const bool must_wait = cluster->console && keys.error().code == Errc::already_exists;
+    const std::optional<plan::Condition> console =
+        must_wait ? plan::last_console_condition(object)
+                  : reconcile_console({kube_, applied_, console_looks_, clock_, defaults_}, *cluster);
+    plan::Plan refusal = refusal_plan(keys.error(), "NoSecrets");
+    plan::add_console_condition(console, refusal);
+    Json fields = object.json().value("status", Json::object());
+    if (fields.is_object() && (!console || console->status != plan::ConditionStatus::yes)) fields.erase("console");
+    TRY(write(object, std::move(fields), refusal));
+    return Outcome{.check_again = refusal.check_again};
+  }
   if (keys->have_changed && on_new_keys_) on_new_keys_(object.key());
   objects.key_problems = keys->problems;
   objects.has_new_authorities = keys->are_new;
@@ -323,8 +341,7 @@ Result<Outcome> Reconciler::reconcile_topic(kube::Object object) {
 // The operator takes no step. With the default reason, the API server has accepted the object under another version of
 // the schema.
 Result<Outcome> Reconciler::refuse_spec(const kube::Object& object, const Error& error, const char* reason) {
-  plan::Plan plan{.check_again = plan::kResync};
-  plan.conditions.push_back({std::string(plan::kReady), plan::ConditionStatus::no, reason, error.context, true});
+  const plan::Plan plan = refusal_plan(error, reason);
   TRY(write(object, object.has({"status"}) ? object.json()["status"] : Json::object(), plan));
   return Outcome{.check_again = plan.check_again};
 }
