@@ -287,6 +287,7 @@ class AdminTest(unittest.TestCase):
                 done = self.attempt(*words.split())
                 self.assertEqual((done.returncode, done.stderr.count(b"warning")), (DONE, 1), done)
         self.assertEqual(self.attempt(*add.split(), "zoe", "--topic", "z").stderr, b"")
+        self.assertIn("warning", self.text("user", "set", "User:zoe", code=USAGE))  # without a password
 
     def test_an_option_before_a_script_does_not_become_one_of_its_own(self):
         self.text("--cluster", "orders", "kafka-acls", "--add", "--allow-principal", "User:zoe", "--topic", "z", code=USAGE)

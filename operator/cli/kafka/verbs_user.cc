@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "broker/base/strings.h"
+#include "operator/cli/kafka/acl_options.h"
 #include "operator/cli/kafka/admin_verb.h"
 #include "operator/cli/kafka/text_input.h"
 #include "operator/cli/output/outcomes.h"
@@ -79,6 +80,7 @@ Status run_user_list(Session& session, const UserVerbOptions&) {
 
 Status run_user_set(Session& session, const UserVerbOptions& options) {
   TRY_ASSIGN(auto mechanisms, chosen_mechanisms(session, options));
+  warn_of_principal_as_user(session, options.name);
   TRY_ASSIGN(const std::string password, chosen_password(session, options));
   TRY_ASSIGN(auto users, kafka_client::list_scram_users(session.cluster()));
   const kafka_client::ScramIterations& before = users[options.name];
