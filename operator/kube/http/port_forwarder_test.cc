@@ -30,8 +30,9 @@ TEST(PortFramesTest, the_accept_key_is_that_of_the_specification) {
 TEST(PortFramesTest, messages_may_arrive_in_any_pieces) {
   const std::string large(65'535, 'x');
   PortFrames frames;
-  for (const char byte : kPortsOfChannels + "\2\0\0\2\0g\x89\1?\x80\1o\x82\x7f\0\0\0\0\0\1\0\0\0"s + large +
-                             "\x82\3\1no\x88\0\x82\2\0z"s) {
+  const std::string stream =
+      kPortsOfChannels + "\2\0\0\2\0g\x89\1?\x80\1o\x82\x7f\0\0\0\0\0\1\0\0\0"s + large + "\x82\3\1no\x88\0\x82\2\0z"s;
+  for (const char byte : stream) {
     ASSERT_TRUE(frames.add({&byte, 1}).has_value());
   }
   EXPECT_TRUE(frames.data == "go" + large);
