@@ -79,7 +79,9 @@ Result<nlohmann::json> read_records(kafka_client::Cluster& cluster, Registry* re
   } else {
     std::erase_if(cursor.lanes, [](const Lane& lane) { return lane.is_placed && lane.low == lane.high; });
   }
-  return answer_of(parsed.topic, page, cursor, notes);
+  nlohmann::json answer = answer_of(parsed.topic, page, cursor, notes);
+  if (source.failure_count() > 0) answer["problem"] = source.failure().context;  // This note is transient.
+  return answer;
 }
 
 Result<nlohmann::json> read_record(kafka_client::Cluster& cluster, Registry* registry, const nlohmann::json& query) {

@@ -58,7 +58,8 @@ class ProtobufReader {
   }
 
   static Items numbered(Items sorted, int number) {
-    const auto found = std::ranges::equal_range(sorted, number, {}, &Item::number);
+    const std::span found(std::ranges::lower_bound(sorted, number, {}, &Item::number),
+                          std::ranges::upper_bound(sorted, number, {}, &Item::number));
     return {found.begin(), found.end()};
   }
 

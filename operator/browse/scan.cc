@@ -13,6 +13,22 @@ constexpr size_t kFetchPartitionsMax = 128;
 constexpr int64_t kResponseKibMax = 4000, kWindowKibMin = 64, kWindowKibMax = 1024;
 constexpr int64_t kGrowth = 4;
 
+// For each batch, the highest known timestamp at its start. A record counts as at least that new, because one late
+// record would otherwise keep all newer records before it off the first pages.
+std::vector<Timestamp> time_floors(const std::vector<Batch>& batches) {
+  std::vector<Timestamp> floors;
+  Timestamp highest = INT64_MIN;
+  for (const Batch& batch : batches) {
+    floors.push_back(highest);
+    if (batch.bytes.size() < protocol::kBatchHeaderBytes) continue;
+    const protocol::BatchHeader header = protocol::BatchHeader::decode(batch.bytes.data());
+    if (header.has(protocol::kControlBit)) continue;
+    if (header.base_timestamp <= header.max_timestamp) floors.back() = std::max(highest, header.base_timestamp);
+    highest = std::max(highest, header.max_timestamp);
+  }
+  return floors;
+}
+
 class Scan {
  public:
   Scan(TopicSource& source, Registry* registry, const Query& query, Cursor& cursor, Notes& notes)
@@ -170,9 +186,11 @@ class Scan {
       return;
     }
     const bool is_gap = batches.front().begin >= lane.high;
+    const std::vector<Timestamp> floors = is_backward_ ? time_floors(batches) : std::vector<Timestamp>();
     for (size_t i = 0; i < batches.size(); ++i) {
       const Batch& batch = batches[is_backward_ ? batches.size() - 1 - i : i];
       if (batch.begin >= lane.high || batch.end <= lane.low) continue;
+      if (is_backward_) time_floor_ = floors[batches.size() - 1 - i];
       if (!read_batch(runner, batch) || is_spent(stop_at_)) return;
     }
     pass(lane, from, batches.back().end);
@@ -197,7 +215,7 @@ class Scan {
     Lane& lane = runner.lane;
     if (record.offset < lane.low || record.offset >= lane.high) return true;
     ++page_.scanned_records;
-    lane.rank = std::max(runner.matched, is_backward_ ? ~record.timestamp : record.timestamp);
+    lane.rank = std::max(runner.matched, is_backward_ ? ~std::max(record.timestamp, time_floor_) : record.timestamp);
     if (!query_.filter || query_.filter(record.view, decoder_, notes_)) {
       if (!has_room_for(lane.rank)) {
         rest_at(runner, record.offset, lane.rank);
@@ -239,6 +257,7 @@ class Scan {
   std::vector<Runner> runners_;
   std::multimap<int64_t, Match> matches_;  // by rank, and then in the order of their arrival
   TimePoint stop_at_;                      // for the current response
+  Timestamp time_floor_ = INT64_MIN;       // of the current batch
   size_t unclocked_bytes_ = 0;
   Page page_;
 };

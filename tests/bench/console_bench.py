@@ -67,7 +67,8 @@ def main() -> None:
         cleanup.callback(millrace, "local", "down")
         [cluster] = json.loads(millrace("local", "up", "-f", TOP / "deploy/local", "--detach"))["clusters"]
         for size in (100, 1000):
-            millrace("bench", f"values-{size}", "--create", "--replicas", 1, "--record-size", size, "--rate", 100_000_000 // size, "--duration", "5s", "--acks", 1)
+            millrace("bench", f"values-{size}", "--create", "--replicas", 1, "--record-size", size, "--rate", 100_000_000 // size, "--duration", "5s",
+                     "--acks", 1)
         populate([cleanup.enter_context(Client(one["kafka"])) for one in cluster["brokers"]])
         console = Console("--data-dir", folder)
         cleanup.callback(console.stop)

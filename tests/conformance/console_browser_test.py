@@ -25,12 +25,17 @@ class Pages(SecuredBroker):
     def log_in(self, *arguments):
         with Client(self.broker.bootstrap) as admin:
             admin.set_password("admin", "secret")
-        page = Browser(self.console_with_login(*arguments).link)
+        self.console = self.console_with_login(*arguments)
+        self.await_login("admin", "secret")
+        page = Browser(self.console.link)
         self.addCleanup(page.close)
         page.fill({"User name": "admin", "Password": "secret"})
         page.press("Log in")
         page.shows("The cluster is healthy")
         return page
+
+    def await_login(self, user, password):
+        until(lambda: "token" in self.console.post("/api/login", {"username": user, "password": password}, None), f"{user} can log in")
 
     def millrace(self, *words, records=()):
         return json.loads(run(BINARIES / "millrace", *words, "-b", self.broker.bootstrap, "-o", "json",
@@ -61,6 +66,12 @@ class Pages(SecuredBroker):
         page.wait(lambda: "search=BILL" in page.driver.current_url, "the URL holds the search")
         page.driver.refresh()
         page.shows("bills Healthy 3")
+        page.press("bills")
+        page.press("Delete")
+        self.millrace("topic", "delete", "bills")
+        self.write("bills", {"value": "of another topic"})
+        page.press("Delete")
+        page.shows("has another ID")
 
     def test_records(self):
         large = "x" * (10 << 20)
@@ -105,6 +116,10 @@ class Pages(SecuredBroker):
         page.shows("Waiting for new records")
         page.act("Produce", {"Key": "typed", "Value": "by hand", "Headers": "trace=7"}, '"value":"7"')
         page.shows("typed by hand")
+        page.evaluate("document.querySelector('td button').focus()")
+        self.millrace("records", "produce", "orders", "-H", "trace=7", records=["later"])
+        page.shows("later")
+        self.assertIn("by hand", page.evaluate("document.activeElement.closest('tr').textContent"))
         page.press("Stop")
         page.shows("Paused")
 
@@ -151,10 +166,9 @@ class Pages(SecuredBroker):
         page = self.log_in()
         page.press("Access")
         page.act("Add user", {"User name": "billing", "Password": "first"}, "billing")
-        page.act("Set password", {"Password": "second"}, "user set", row="billing")
+        page.act("Set password", {"Password": "second"}, "its password will be replaced", row="billing")
         page.photograph("users")
-        with Client(self.broker.at["SECURE"], self.authority) as client:
-            client.scram("billing", "second")
+        self.await_login("billing", "second")
         page.act("Add ACL", {"User": "billing", "Resource name": "pay", "Pattern": "Prefixed"}, "--topic=pay --prefixed")
         page.press("Check a permission")
         for operation, answer in (("Write", "No."), ("Describe", "Yes.")):

@@ -72,6 +72,15 @@ class Interface(SecuredBroker):
         self.assertEqual(console.post("/api/group-details", {"names": f"-{MARKUP}"})[0]["partitions"][0]["committed"], "1")
         self.assertNotIn("sesame", console.post("/api/actions/user-set", {"name": "typed", "password": "sesame"})["command"])
 
+    def test_a_late_record_does_not_hide_the_newest_records_of_its_partition(self):
+        console = self.console()
+        console.post("/api/actions/topic-create", {"name": "late", "partitions": "2", "set": "retention.ms=-1"})
+        for partition, count, timestamp in ((0, 300, 2000), (1, 300, 3000), (1, 1, 1000)):
+            run(BINARIES / "millrace", "records", "produce", "late", "-p", partition, "--timestamp", timestamp, "-b", self.broker.bootstrap,
+                input=b"x\n" * count)
+        rows = until(lambda: console.post("/api/records", {"topic": "late"})["records"], "a page has records")
+        self.assertEqual({row["partition"] for row in rows}, {1})
+
     def test_unsafe_options_are_refused(self):
         sasl = ("--login", "--command-config", new_file("security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN"))
         for options, words in ((("--listen", "0.0.0.0:0", *self.tls_options), "--login"), (("--listen", "0.0.0.0:0", *sasl), "--tls-key"),

@@ -1,5 +1,7 @@
 #include "operator/cli/console/accounts.h"
 
+#include "broker/base/host_port.h"
+#include "broker/base/strings.h"
 #include "broker/tls/crypto.h"
 
 namespace millrace::cli {
@@ -8,7 +10,7 @@ namespace {
 
 constexpr size_t kLoginsMax = 256, kLoginsOfUserMax = 32, kIdleWorkersMax = 6, kTokenCharacters = 32;
 constexpr std::chrono::hours kLoginAgeMax{12};
-constexpr std::chrono::seconds kBrokerPatience{5};
+constexpr std::chrono::seconds kBrokerPatience{10};
 // New connections authenticate again, so a changed password ends a login after this time at the latest.
 constexpr std::chrono::seconds kWorkerAgeMax{60};
 
@@ -85,6 +87,7 @@ std::shared_ptr<const Account> Accounts::find(const std::string& token) {
 Result<std::unique_ptr<Worker>> Accounts::borrow(const std::shared_ptr<const Account>& account) {
   std::list<std::unique_ptr<Worker>> expired;  // They close their connections outside of the lock.
   std::unique_ptr<Worker> worker;
+  std::vector<std::string_view> addresses = split(account->target.bootstrap, ',');
   {
     const MutexLock lock(mutex_);
     for (auto& one : idle_) {
@@ -95,19 +98,28 @@ Result<std::unique_ptr<Worker>> Accounts::borrow(const std::shared_ptr<const Acc
       }
     }
     idle_.remove(nullptr);
+    // Otherwise each new session would wait for a broker that hangs.
+    std::stable_partition(addresses.begin(), addresses.end(),
+                          [&up = brokers_up_](std::string_view one) { return up.contains(std::string(one)); });
   }
   if (worker) return worker;
   worker = std::make_unique<Worker>(world_, account);
   ClusterCommand command;
   command.is_json = true;
   command.patience = kBrokerPatience;
-  TRY_ASSIGN(worker->session, Session::open(worker->world, command, account->target));
+  Target target = account->target;
+  target.bootstrap = join(addresses, ",");
+  TRY_ASSIGN(worker->session, Session::open(worker->world, command, std::move(target)));
   return worker;
 }
 
 void Accounts::give_back(std::unique_ptr<Worker> worker) {
   std::unique_ptr<Worker> surplus;  // It closes its connections outside of the lock.
   const MutexLock lock(mutex_);
+  if (const auto& brokers = worker->session->cluster().brokers(); !brokers.empty()) {
+    brokers_up_.clear();
+    for (const auto& one : brokers) brokers_up_.insert(host_port(one.host, one.port));
+  }
   idle_.push_front(std::move(worker));
   if (idle_.size() <= kIdleWorkersMax) return;
   surplus = std::move(idle_.back());

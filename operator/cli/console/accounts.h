@@ -1,6 +1,7 @@
 #pragma once
 
 #include <list>
+#include <set>
 #include <sstream>
 
 #include "operator/cli/kafka/session.h"
@@ -56,6 +57,7 @@ class Accounts {
   Mutex mutex_;                                  // No other lock is held with it.
   std::list<Entry> entries_ GUARDED_BY(mutex_);  // oldest first
   std::list<std::unique_ptr<Worker>> idle_ GUARDED_BY(mutex_);
+  std::set<std::string> brokers_up_ GUARDED_BY(mutex_);  // as the last session saw them
 };
 
 // Replaces the credentials in the settings. With OAUTHBEARER, the password is the access token.

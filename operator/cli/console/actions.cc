@@ -20,7 +20,7 @@ std::vector<Action> all_actions() {
   return {
       {"topic-create", changes, {"topic", "create"}, "name", {"partitions", "replicas", "set"}},
       {"topic-alter", changes, {"topic", "alter"}, "name", {"partitions", "replicas", "set", "unset"}},
-      {"topic-delete", changes, {"topic", "delete"}, "name"},
+      {"topic-delete", changes, {"topic", "delete"}, "name", {"id"}},
       {"topic-undelete", changes, {"topic", "undelete"}, "name", {"as"}, {"allow-partial"}},
       {"topic-trash", reads, {"topic", "list", "--deleted"}},
       {"records-produce", changes, {"records", "produce", "-i", "json"}, "name", {"record"}},

@@ -1,5 +1,7 @@
 #include "operator/cli/console/console.h"
 
+#include <malloc.h>
+
 #include "broker/base/strings.h"
 #include "broker/tls/crypto.h"
 #include "operator/browse/browse.h"
@@ -59,6 +61,9 @@ Result<std::unique_ptr<Console>> Console::start(World& world, ConsoleOptions opt
     return Error{Errc::invalid_config,
                  "--login needs security.protocol=SASL_SSL or SASL_PLAINTEXT in the file of --command-config"};
   }
+  ::mallopt(M_ARENA_MAX, 1);               // Otherwise each thread's arena keeps the memory of its largest request.
+  ::mallopt(M_MMAP_THRESHOLD, 4'300'000);  // A usual Fetch response reuses memory, and larger ones return it at once.
+  ::mallopt(M_TRIM_THRESHOLD, 8 << 20);
   options.target.settings.try_emplace("client.id", "millrace-console");
   std::unique_ptr<Console> made(new Console(world, std::move(options)));
   TRY_ASSIGN(made->server_, console::serve(made->options_.web, world.clock, *made));

@@ -31,7 +31,7 @@ using testing::AllOf, testing::HasSubstr, testing::Not;
 
 TEST(ManifestEdits, ATopicOwnsItsSizeAndThePropertiesThatItHasNamed) {
   EXPECT_THAT(manifest_after("topic-alter", R"({"name":"a","partitions":"4"})"), HasSubstr("partitions: 4"));
-  EXPECT_THAT(manifest_after("topic-alter", R"({"name":"a","partitions":"0"})"), HasSubstr("error"));
+  EXPECT_THAT(manifest_after("topic-alter", R"({"name":"a","partitions":"2"})"), HasSubstr("error"));
   EXPECT_THAT(manifest_after("topic-alter", R"({"name":"a","set":"segment.ms=9"})"), HasSubstr("segment.ms"));
   EXPECT_THAT(manifest_after("topic-alter", R"({"name":"a","unset":"retention.ms"})"),
               AllOf(HasSubstr("partitions: 3"), Not(HasSubstr("config"))));

@@ -20,6 +20,9 @@ Result<bool> edit_topic(const kube::Object& owner, const Arguments& given, Json&
     TRY_ASSIGN(spec[field], given.number(field));
     is_owned = true;
   }
+  if (spec.value("partitions", int64_t{0}) < owner.number_at({"spec", "partitions"})) {
+    return Error{Errc::invalid_argument, "the number of partitions cannot be reduced"};
+  }
   const Json former = owner.json().value(Json::json_pointer("/status/configKeys"), Json::array());
   Json config = spec.value("config", Json::object());
   TRY_ASSIGN(const auto changes, changes_of(given.list("set"), given.list("unset")));
@@ -103,7 +106,8 @@ Json manifest_of(const kube::Object& object) {
 
 std::optional<Ownership> possible_owner(const std::string& action, const Arguments& given) {
   constexpr std::string_view kUser = "User:";
-  if (action == "topic-alter" || action == "topic-delete") return Ownership{"KafkaTopic", given.text("name")};
+  if (action == "topic-create" || action == "topic-alter" || action == "topic-delete")
+    return Ownership{"KafkaTopic", given.text("name")};
   if (action == "user-set" || action == "user-delete") return Ownership{"KafkaUser", given.text("name")};
   if (action == "acl-add" || action == "acl-remove") {
     const std::string principal = given.text("principal");
@@ -123,8 +127,10 @@ Result<Json> edited_manifest(const kube::Object& owner, const std::string& actio
                            : "Remove it from your manifests, and delete the resource.";
     return result;
   }
-  if (action == "user-set") {
-    result["advice"] = "The password comes from a Secret. To choose it, set secretRef in spec.authentication.";
+  if (action == "user-set" || action == "topic-create") {
+    result["advice"] = action == "topic-create"
+                           ? "The operator creates the topic from this manifest."
+                           : "The password comes from a Secret. To choose it, set secretRef in spec.authentication.";
     result["after"] = result["before"];
     return result;
   }

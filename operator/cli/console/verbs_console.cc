@@ -70,9 +70,6 @@ Result<std::unique_ptr<Console>> start_console(Session& session, const ConsoleFl
 
 int run_console(Session& session, const ConsoleFlags& flags) {
   World& world = session.world();
-  ::mallopt(M_ARENA_MAX, 1);               // Otherwise each thread's arena keeps the memory of its largest request.
-  ::mallopt(M_MMAP_THRESHOLD, 4'300'000);  // A usual Fetch response reuses memory, and larger ones return it at once.
-  ::mallopt(M_TRIM_THRESHOLD, 8 << 20);
   Result<std::unique_ptr<Console>> started = start_console(session, flags);
   if (!started) {
     fail(world, started.error().context);

@@ -23,6 +23,7 @@ struct TopicOptions {
   int32_t replicas = -1;
   std::vector<std::string> settings;  // "key=value"
   std::vector<std::string> unset;
+  std::string id;
   bool if_not_exists = false;
   bool if_exists = false;
   bool with_internal = false;
@@ -122,6 +123,10 @@ int remove(Session& session, const TopicOptions& options) {
   for (const auto& [name, error] : seen->errors) {
     if (!options.if_exists) code = fail(session, kafka_client::topic_error(name, error));
   }
+  for (const admin::TopicDescription& topic : seen->topics) {
+    if (options.id.empty() || options.id == topic.id.to_string()) continue;
+    code = fail(session, {Errc::conflict, "topic " + topic.name + " has another ID; it may have been created again"});
+  }
   if (code != kDone) return code;  // a mistake in one name deletes nothing
   Outcomes outcomes(session.world().out, session.is_json());
   for (const admin::TopicDescription& topic : seen->topics) {
@@ -178,6 +183,7 @@ void add_topic_verbs(CLI::App& app, ClusterCommand& command) {
   CLI::App* const deletes = add("delete", "Delete topics and their records", &remove);
   names(deletes);
   deletes->add_flag("--if-exists", options->if_exists, "Succeed if a topic does not exist");
+  deletes->add_option("--id", options->id, "Delete the topic only if it has this ID")->type_name("ID");
   deletes->footer("If the cluster has a trash, `millrace topic undelete` brings a deleted topic back.");
   add_trash_verbs(*topic, command);
 }

@@ -189,10 +189,11 @@ int run_here(World& world, const CommandLine& line, app::Signals& signals, State
     return signal.has_value();
   };
   const bool ready = wait_until_ready(world, signals, **store, dir, goal, is_stopped);
+  std::vector<std::shared_ptr<Console>> consoles;  // They stop after the brokers, for which their requests may wait.
   if (!stopped_by && !line.is_background) {
     if (!ready)
       world.out << "Some objects are not ready. To correct a manifest while the cluster runs, use `millrace apply`.\n";
-    const auto consoles = start_local_consoles(world, line, **store);
+    consoles = start_local_consoles(world, line, **store);
     when_ready(**store, dir);
     watch_over(world, signals, **store, goal);
   } else {

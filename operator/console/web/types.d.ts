@@ -42,7 +42,7 @@ interface Operator {
     };
     status: {
       readyReplicas?: number;
-      brokers?: { id: number; rack?: string }[];
+      brokers?: { id: number; ready?: boolean; rack?: string }[];
       rollout?: { done: number; total: number; current?: string };
       restore?: { stage: string; percent?: number };
       load?: { utilizationPercent: number; resource: string };
@@ -107,13 +107,13 @@ interface Api {
   "groups": Paged<GroupSummary>;
   "group-details": Group[];
   "certificates": { use: string; subject: string; expires: number }[];
-  "records": { records: KafkaRecord[]; cursor: string | null; scannedRecords: number; scannedBytes: number; progress: number; notes: string[] };
+  "records": { records: KafkaRecord[]; cursor: string | null; scannedRecords: number; scannedBytes: number; progress: number; notes: string[]; problem?: string };
   "record": KafkaRecord;
   "actions/config-describe": Outcome<Setting[]>;
   "actions/topic-trash": Outcome<{ name: string; id: string; partitions: number; deleted: string; expires: string }[]>;
   "actions/group-reset-preview": Outcome<(Place & { before: string | null; after: string })[]>;
   "actions/acl-list": Outcome<Acl[]>;
-  "actions/acl-check": Outcome<{ allowed: boolean; reason: string; acls: Acl[] }>;
+  "actions/acl-check": Outcome<{ allowed: boolean; reason: string; unknown?: string[]; acls: Acl[] }>;
   "actions/user-list": Outcome<{ name: string; mechanisms: { mechanism: string }[] }[]>;
   "actions/quota-list": Outcome<{ entity: Record<string, string | null>; quotas: Record<string, number> }[]>;
   "actions/reassign-list": Outcome<(Place & { replicas: number[]; adding: number[]; removing: number[] })[]>;

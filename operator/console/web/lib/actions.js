@@ -16,6 +16,8 @@ import { call, messageOf, refresh, use } from "./store.js";
  * @property {(values: Values) => unknown} [done]
  */
 
+const RETRY_MS = 3000;
+
 export const useSession = () => use("session", {}, 30000);
 
 /** @param {string} title */
@@ -50,17 +52,19 @@ function openAction(verb, { name, title, warning, fields = [], given, preview, d
   const { dialog, show, close } = openDialog(title);
   /** @type {(() => Child) | null} */
   let explanation = null;
-  let error = "", isReady = false, isRunning = false, isOwned = false, edits = 0;
+  let error = "", refusal = "", isReady = false, isRunning = false, isOwned = false, edits = 0;
 
   function render() {
     show(h("form.stack", { onsubmit: onSubmit(submit), oninput: edited },
-      warning && !isOwned && notice(warning, "warn"), fields.length > 0 && h("div.fields", {}, fields.map(field)), explanation?.(), error && notice(error),
+      warning && !isOwned && notice(warning, "warn"), fields.length > 0 && h("div.fields", {}, fields.map(field)), explanation?.(),
+      (refusal || error) && notice(refusal || error),
       h("div.row.end", {}, button(isOwned ? "Close" : "Cancel", close),
         !isOwned && h(warning ? "button.primary.bad" : "button.primary", { disabled: !isReady || isRunning }, verb))));
   }
 
   function edited() {
     edits++;
+    refusal = "";
     if (preview) isReady = false;  // The user must see the effect of exactly these values.
     render();
     afterTyping(explain);
@@ -77,6 +81,7 @@ function openAction(verb, { name, title, warning, fields = [], given, preview, d
       [error, isOwned, isReady] = ["", Boolean(manifest), !manifest];
     } catch (failure) {
       if (edit === edits) [error, explanation] = [messageOf(failure), null];
+      setTimeout(() => edit === edits && dialog.open && explain(), RETRY_MS);
     }
     render();
   }
@@ -84,8 +89,6 @@ function openAction(verb, { name, title, warning, fields = [], given, preview, d
   /** @param {Values} values */
   async function submit(values) {
     if (!isReady || isRunning) return;
-    edits++;
-    afterTyping(() => {});  // A pending explanation would hide the outcome.
     isRunning = true;
     render();
     try {
@@ -98,7 +101,7 @@ function openAction(verb, { name, title, warning, fields = [], given, preview, d
       }
       [explanation, isOwned, isReady] = [() => manifestChange(manifest), true, false];
     } catch (failure) {
-      error = messageOf(failure);
+      refusal = messageOf(failure);
     }
     isRunning = false;
     render();

@@ -46,12 +46,30 @@ function updateElement(shown, wanted) {
   for (const { name } of [...shown.attributes]) if (!wanted.hasAttribute(name)) shown.removeAttribute(name);
   for (const { name, value } of wanted.attributes) if (shown.getAttribute(name) !== value) shown.setAttribute(name, value);
   for (const name of HANDLERS) Reflect.set(shown, name, Reflect.get(wanted, name));
-  update(shown, [...wanted.childNodes]);
+  if (shown.nodeName === "TBODY") updateRows(shown, [...wanted.children]);
+  else update(shown, [...wanted.childNodes]);
   if (hasNewValue && Reflect.get(shown, "value") !== wanted.getAttribute("value")) Reflect.set(shown, "value", wanted.getAttribute("value") ?? "");
 }
 
 /** @param {Node} node */
-const identity = node => node instanceof Element ? `${node.nodeName} ${node.getAttribute("name")}` : "";
+const identity = node => node instanceof Element ? `${node.nodeName} ${node.getAttribute("name") ?? node.getAttribute("data-key")}` : "";
+
+/**
+ * Rows keep their elements when others come and go, so that a focused button keeps its meaning.
+ * @type {(body: Element, rows: Element[]) => void}
+ */
+function updateRows(body, rows) {
+  const kept = new Set(rows.map(identity)), known = new Map([...body.children].map(row => [identity(row), row]));
+  for (const row of [...body.children]) if (!kept.has(identity(row)) || known.get(identity(row)) !== row) row.remove();
+  let next = body.firstElementChild;
+  for (const wanted of rows) {
+    const shown = known.get(identity(wanted));
+    known.delete(identity(wanted));
+    if (shown) updateElement(shown, wanted);
+    if (shown?.isSameNode(next)) next = shown.nextElementSibling;
+    else body.insertBefore(shown ?? wanted, next);
+  }
+}
 
 /**
  * Changes only what differs, so that focus, selected text, typed text and scroll positions survive.

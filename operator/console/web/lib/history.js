@@ -46,7 +46,7 @@ function quantile(buckets, share) {
 }
 
 /** @type {(before: Metrics | undefined, now: Metrics) => Record<string, number | null>} */
-function measure(before, { brokers }) {
+function measure(before, { brokers, problems }) {
   // A broker that has restarted is left out once, because its counters begin at zero again.
   const pairs = brokers.flatMap(now => (before?.brokers ?? [])
     .filter(old => old.id === now.id && old.timestamp < now.timestamp && old.receivedBytes <= now.receivedBytes && old.sentBytes <= now.sentBytes)
@@ -64,7 +64,7 @@ function measure(before, { brokers }) {
   return {
     received: rate("receivedBytes"), sent: rate("sentBytes"), records: rate("receivedRecords"),
     p50: quantile(buckets, 0.5), p99: quantile(buckets, 0.99),
-    lagSeconds: highest(brokers.map(one => one.lagSeconds)),
+    lagSeconds: problems.length ? null : highest(brokers.map(one => one.lagSeconds)),  // A missing broker may have the slowest group.
     cpu: mean(one => one.cpuRatio * 100), busiestCpu: highest(brokers.map(one => one.cpuRatio * 100)),
     networkIn: mean(one => one.receivedBytesPerSecond), networkOut: mean(one => one.sentBytesPerSecond),
     disk: mean(one => 100 * one.logBytes / Math.max(1, one.logBytes + one.freeBytes)), partitions: mean(one => one.partitions),

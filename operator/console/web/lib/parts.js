@@ -65,10 +65,14 @@ export const loaded = ({ data, error, isRefused }, render) => [
  * @param {Row[]} rows
  * @param {string} whenEmpty
  * @param {Column<Row>[]} columns
+ * @param {(row: Row) => string} [keyOf] identifies a row if the text of its first cell does not
  */
-export const table = (rows, whenEmpty, columns) => rows.length === 0 ? empty(whenEmpty) : h("div.scroll", {}, h("table", {},
+export const table = (rows, whenEmpty, columns, keyOf) => rows.length === 0 ? empty(whenEmpty) : h("div.scroll", {}, h("table", {},
   h("thead", {}, h("tr", {}, columns.map(([title, , style = ""]) => h(`th.${style}`, { scope: "col" }, title)))),
-  h("tbody", {}, rows.map(row => h("tr", {}, columns.map(([, cell, style = ""]) => h(`td.${style}`, {}, cell(row))))))));
+  h("tbody", {}, rows.map(row => {
+    const cells = columns.map(([, cell, style = ""]) => h(`td.${style}`, {}, cell(row)));
+    return h("tr", { "data-key": keyOf?.(row) ?? cells[0].firstChild?.textContent ?? "" }, cells);
+  }))));
 
 /** @type {(paged: Paged<unknown>, parameter?: string) => Child} */
 export const pager = ({ total, page, rows }, parameter = "page") => total > PAGE_ROWS && h("div.row.end", {},
@@ -82,11 +86,12 @@ export const pager = ({ total, page, rows }, parameter = "page") => total > PAGE
  * @param {Row[]} all
  * @param {string} whenEmpty
  * @param {Column<Row>[]} columns
+ * @param {(row: Row) => string} [keyOf]
  */
-export function longTable(all, whenEmpty, columns, parameter = "page") {
+export function longTable(all, whenEmpty, columns, parameter = "page", keyOf = undefined) {
   const page = Math.max(0, Math.min(parseInt(route().view[parameter]) || 0, Math.ceil(all.length / PAGE_ROWS) - 1));
   const rows = all.slice(page * PAGE_ROWS, (page + 1) * PAGE_ROWS);
-  return [table(rows, whenEmpty, columns), pager({ total: all.length, page, rows }, parameter)];
+  return [table(rows, whenEmpty, columns, keyOf), pager({ total: all.length, page, rows }, parameter)];
 }
 
 /**

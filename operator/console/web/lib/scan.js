@@ -45,7 +45,7 @@ export class Scan {
         else if (this.isTail || answer.scannedBytes === 0) await pause(TAIL_PAUSE_MS);
       } catch (error) {
         this.error = messageOf(error);
-        if (isRefusal(error)) this.stop();
+        if (isRefusal(error) && !(this.isTail && this.cursor === "")) this.stop();
         redraw();
         await pause(RETRY_MS);
       }
@@ -53,14 +53,14 @@ export class Scan {
   }
 
   /** @param {Api["records"]} answer */
-  add({ records, cursor, progress, notes, scannedRecords, scannedBytes }) {
+  add({ records, cursor, progress, notes, problem, scannedRecords, scannedBytes }) {
     const all = this.isTail ? [...records].reverse().concat(this.records) : this.records.concat(records);
     this.records = this.isTail ? all.slice(0, RECORDS_MAX) : all.slice(-RECORDS_MAX);
     if (all.length > RECORDS_MAX) notes.push("The list keeps the 1,000 records that were read last.");
-    this.notes = [...new Set([...this.notes, ...notes])].slice(-NOTES_MAX);
+    this.notes = [...new Set([...this.notes, ...notes])].filter(note => note !== problem).slice(-NOTES_MAX);
     this.scannedRecords += scannedRecords;
     this.scannedBytes += scannedBytes;
-    Object.assign(this, { cursor, progress, error: "" });
+    Object.assign(this, { cursor, progress, error: problem ?? "" });
     redraw();
   }
 }

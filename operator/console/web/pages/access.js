@@ -3,7 +3,7 @@ import { h } from "../lib/dom.js";
 import { UNKNOWN, byteRate, seconds, time } from "../lib/format.js";
 import { SEARCH, filters, matchesSearch } from "../lib/forms.js";
 import { badge, card, heading, link, loaded, longTable, notice, tabs } from "../lib/parts.js";
-import { use } from "../lib/store.js";
+import { call, use } from "../lib/store.js";
 import { acls, addAclButton, permissionCheck } from "./acls.js";
 
 const EXPIRY_WARNING_SECONDS = 30 * 86400;
@@ -11,9 +11,15 @@ const QUOTAS = ["producer_byte_rate", "consumer_byte_rate", "request_percentage"
 /** @type {Values} */
 const ENTITIES = { "user": "User", "client-id": "Client ID", "ip": "IP address" };
 
+/** @param {Arguments} given */
+async function warnOfExistingUser({ name }) {
+  const exists = await call("actions/user-list").then(({ result }) => result.some(one => one.name === name));
+  return () => exists && notice("This user exists, so its password will be replaced.", "warn");
+}
+
 /** @type {(verb: string, name?: string) => Child} */
 const passwordButton = (verb, name) => actionButton(verb, {
-  name: "user-set", title: "Set the password of a user", given: values => values,
+  name: "user-set", title: "Set the password of a user", given: values => values, preview: warnOfExistingUser,
   fields: [{ name: "name", label: "User name", value: name, required: true, wide: true }, { name: "password", label: "Password", type: "password", required: true },
     { name: "mechanism", label: "Mechanism", choices: [["", "All of the user, or SCRAM-SHA-512"], "SCRAM-SHA-512", "SCRAM-SHA-256"] }],
 });
@@ -48,7 +54,8 @@ const quotas = () => card("", loaded(use("actions/quota-list"), ({ result }) =>
   longTable(result.flatMap(one => Object.entries(one.quotas).map(([key, limit]) => ({ entity: one.entity, key, limit }))), "There are no quotas.", [
     ["Applies to", one => Object.entries(one.entity).map(([type, name]) => [h("span.muted", {}, ENTITIES[type]), " ", name ?? badge("Default"), " "]), "text"],
     ["Quota", one => h("code", {}, one.key)], ["Limit", one => one.key.endsWith("byte_rate") ? byteRate(one.limit) : one.limit, "number"],
-    ["", ({ entity, key }) => actionButton("Remove", { name: "quota-unset", title: `Remove ${key}`, given: () => ({ ...entityArguments(entity), unset: key }) }), "number"]])));
+    ["", ({ entity, key }) => actionButton("Remove", { name: "quota-unset", title: `Remove ${key}`, given: () => ({ ...entityArguments(entity), unset: key }) }), "number"]],
+  "page", JSON.stringify)));
 
 /** @param {number} left in seconds */
 const expiry = left => left <= 0 ? badge("Expired", "bad") : badge(seconds(left), left < EXPIRY_WARNING_SECONDS ? "warn" : "good");

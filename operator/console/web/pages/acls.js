@@ -43,10 +43,11 @@ export const acls = () => card("", filters([SEARCH]), loaded(use("actions/acl-li
   longTable(result.filter(one => matchesSearch(`${one.principal} ${one.resourceName}`)), "No ACLs were found.", [...COLUMNS,
     ["", one => actionButton("Remove", {
       name: "acl-remove", title: "Remove an ACL", warning: `This changes the permissions of ${one.principal} at once.`, given: () => aclArguments(one),
-    }), "number"]])));
+    }), "number"]], "page", JSON.stringify)));
 
 /** @param {Values} view */
 export const permissionCheck = view => card("May this user do that?", filters(aclFields(OPERATIONS), "Check"),
   view.principal && loaded(use("actions/acl-check", aclArguments(view)), ({ command, result }) => [
-    notice(`${result.allowed ? "Yes" : "No"}. ${sentence(result.reason)}`, result.allowed ? "large.good" : "large.bad"),
+    !result.allowed && result.unknown?.length ? notice(`Not by the ACLs. ${sentence(result.reason)}`, "large.warn")
+      : notice(`${result.allowed ? "Yes" : "No"}. ${sentence(result.reason)}`, result.allowed ? "large.good" : "large.bad"),
     result.acls.length > 0 && longTable(result.acls, "", COLUMNS), copyable("Equivalent command", command)]));

@@ -16,13 +16,16 @@ const stateBadge = ({ state }) => badge(state, state === "Stable" ? "good" : sta
 /** @param {GroupPartition} partition */
 const lagOf = partition => partition.caughtUp ? 0 : partition.lag;
 
+/** @param {GroupPartition} partition */
+const isBeyondEnd = ({ committed, end }) => committed !== null && end !== null && BigInt(committed) > BigInt(end);
+
 /**
  * @param {Resource<Group[]>} details
  * @param {string} name
  */
 function measureGroup({ data, time }, name) {
   const found = data?.find(one => one.group === name), partitions = found?.partitions ?? [];
-  const isPartial = partitions.some(one => one.committed !== null && one.lag === null);
+  const isPartial = partitions.some(one => one.committed !== null && (one.lag === null || isBeyondEnd(one)));
   return {
     members: found?.members?.length,
     lag: track(`lag ${name}`, time, isPartial ? null : sum(partitions.map(lagOf))),
@@ -58,7 +61,8 @@ function assignments({ members, partitions }) {
   return [
     card("Partitions", longTable(partitions, "The group has neither assignments nor committed offsets.", [
       ["Partition", one => link(place(one), "records", { topic: one.topic, partition: String(one.partition), order: "oldest", offset: one.committed ?? "" }), "text"],
-      ["Committed", one => one.committed ?? UNKNOWN, "number"], ["End", one => one.end ?? UNKNOWN, "number"], ["Lag", one => count(lagOf(one)), "number"],
+      ["Committed", one => [isBeyondEnd(one) && badge("Beyond the end", "warn"), ` ${one.committed ?? UNKNOWN}`], "number"],
+      ["End", one => one.end ?? UNKNOWN, "number"], ["Lag", one => count(lagOf(one)), "number"],
       ["Lag in bytes", one => bytes(one.caughtUp ? 0 : one.lagBytes), "number"], ["Lag in time", one => seconds(one.lagSeconds), "number"],
       ["Client", one => [clientOf(one.member), one.nextMember && ` → ${clientOf(one.nextMember)}`], "text"]])),
     card("Members", longTable(members, "The group has no active members.", [
@@ -85,7 +89,8 @@ export function groups({ name, search, page }, session) {
   return [heading("Groups", "Consumer groups, and how far they are behind"), card("", filters([SEARCH]), loaded(use("groups", { search, page }), paged => {
     const details = use("group-details", { names: paged.rows.map(one => one.group) });
     return [table(paged.rows.map(one => ({ ...one, ...measureGroup(details, one.group) })), search ? "No group matches." : "There are no groups yet.", [
-      ["Group", one => link(one.group, "groups", { name: one.group }), "text"], ["State", stateBadge], ["Protocol", one => one.type],
+      ["Group", one => one.group ? link(one.group, "groups", { name: one.group }) : badge("Empty name"), "text"],
+      ["State", stateBadge], ["Protocol", one => one.type],
       ["Members", one => count(one.members), "number"], ["Lag", one => count(one.lag.at(-1)?.[1]), "number"],
       ["Lag in time", one => seconds(one.delay.at(-1)?.[1]), "number"], ["Trend", one => sparkline(one.lag)]]), pager(paged)];
   }))];

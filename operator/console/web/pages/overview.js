@@ -14,18 +14,21 @@ function health({ withoutLeader, notInSync }, brokers, operator) {
     notInSync && `${plural(notInSync, "partition")} ${notInSync === 1 ? "is" : "are"} under-replicated`,
   ].filter(Boolean);
   if (troubles.length) return notice(troubles.join(", and "), withoutLeader ? "large.bad" : "large.warn");
-  if (operator?.blocked.length) return notice(`All replicas are in sync, but ${operator.blocked[0].message}`, "large.warn");
+  if (operator?.blocked.length) return notice(operator.blocked[0].message, "large.warn");
   return notice(`The cluster is healthy: ${brokers.length === 1 ? "its broker is" : `all ${brokers.length} brokers are`} up, and all replicas are in sync`, "large.good");
 }
 
 /**
- * Kafka's metadata lacks brokers that are down, and their racks. The operator knows both.
- * @type {(cluster: Overview, operator?: Operator) => Broker[]}
+ * Kafka's metadata lacks brokers that are down, and their racks. The operator knows both. Without a quorum the metadata
+ * stops changing, so a broker that is not ready and does not answer counts as down, too.
+ * @type {(cluster: Overview, operator?: Operator, metrics?: Metrics) => Broker[]}
  */
-function allBrokers(cluster, operator) {
+function allBrokers(cluster, operator, metrics) {
+  const isLost = (/** @type {number} */ id) =>
+    metrics?.problems.some(one => one.id === id) && operator?.cluster.status.brokers?.some(one => one.id === id && !one.ready);
   /** @type {Map<number, Broker>} */
   const brokers = new Map(operator?.cluster.status.brokers?.map(({ id, rack }) => [id, { id, rack, up: false, leaders: 0, partitions: 0 }]));
-  for (const one of cluster.brokers) brokers.set(one.id, { ...brokers.get(one.id), ...one });
+  for (const one of cluster.brokers) brokers.set(one.id, { ...brokers.get(one.id), ...one, up: one.up && !isLost(one.id) });
   return [...brokers.values()].sort((a, b) => a.id - b.id);
 }
 
@@ -64,7 +67,7 @@ function activity({ blocked, warnings, events, balancing, cluster: { status: { r
 /** @type {(view: Values, session: Session) => Child} */
 export function overview(view, session) {
   const cluster = use("overview"), operator = session.operator ? use("operator") : null, metrics = operator && useMetrics();
-  const brokers = cluster.data ? allBrokers(cluster.data, operator?.data) : [];
+  const brokers = cluster.data ? allBrokers(cluster.data, operator?.data, metrics?.data) : [];
   return [
     heading("Overview", cluster.data ? `Cluster ID ${cluster.data.clusterId}` : session.cluster),
     loaded(cluster, data => [!cluster.error && health(data, brokers, operator?.data), figures({

@@ -46,7 +46,8 @@ export function openRecord(listed, view) {
   const render = () => show([
     h("p.row.muted", {}, `${time(listed.timestamp)} (timestamp ${listed.timestamp})`, listed.aborted && badge("Its transaction was aborted", "warn")),
     h("form.fields", { onchange: event => load(valuesOf(event.currentTarget)) }, FORMAT_FIELDS.map(one => field({ ...one, value: view[one.name] }))),
-    h("div.stack", {}, loaded(record, ({ key, value, headers, omittedHeaders }) => [
+    h("div.stack", {}, loaded(record, ({ timestamp, key, value, headers, omittedHeaders }) => [
+      timestamp !== listed.timestamp && notice("Another record has this offset now. The topic may have been created again.", "warn"),
       partDetails("Key", key, () => save("key")), partDetails("Value", value, () => save("value")),
       headers.length > 0 && table(headers, "", [["Header", one => h("code", {}, one.name), "text"],
         ["Value", one => one.value?.bytes ? h("code", {}, one.value.text, one.value.truncated && "…") : partPreview(one.value), "text"]]),

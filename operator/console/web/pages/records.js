@@ -110,6 +110,6 @@ export function records(view) {
         ["Time", one => time(one.timestamp)], ["Partition", one => one.partition, "number"],
         ["Offset", one => [one.aborted && badge("aborted", "warn"), ` ${one.offset}`], "number"],
         ["Key", one => partPreview(one.key), "key"], ["Value", one => partPreview(one.value, "tombstone"), "fill"],
-        ["Size", one => bytes(one.value?.bytes), "number"], ["", one => button("Open", () => openRecord(one, view))]]),
+        ["Size", one => bytes(one.value?.bytes), "number"], ["", one => button("Open", () => openRecord(one, view))]], one => `${one.partition} ${one.offset}`),
       !scan.isTail && scan.cursor && button("Load more", () => scan.running || scan.resume()))];
 }

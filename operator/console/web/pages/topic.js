@@ -55,9 +55,9 @@ function configuration(name, owner) {
 }
 
 /** @type {(found: Topic<Partition[]>, session: Session) => Child} */
-const topicButtons = ({ name, partitions, replicas }, session) => [
+const topicButtons = ({ name, id, partitions, replicas }, session) => [
   actionButton("Delete", {
-    name: "topic-delete", title: `Delete ${name}`, given: () => ({ name }), done: () => location.assign(href("topics")),
+    name: "topic-delete", title: `Delete ${name}`, given: () => ({ name, id }), done: () => location.assign(href("topics")),
     warning: `This deletes the topic and all of its records. ${session.millrace ? "You can undelete it only if the cluster has a trash." : "You cannot undo it."}`,
   }, "bad"),
   actionButton("Resize", {

@@ -14,7 +14,7 @@ const createButton = () => actionButton("Create topic", {
     { name: "partitions", label: "Partitions", type: "number", hint: "The cluster's default" },
     { name: "replicas", label: "Replicas", type: "number", hint: "The cluster's default" },
     { name: "set", label: "Configuration, one property on each line", type: "lines", hint: "retention.ms=86400000" }],
-  given: values => ({ ...values, name: values.name.trim(), set: linesOf(values.set) }),
+  given: values => ({ ...values, name: values.name.trim(), set: linesOf(values.set).map(line => line.replace(/\s*=\s*/, "=")) }),
   done: ({ name }) => location.assign(href("topics", { name: name.trim() })),
 }, "primary");
 
