@@ -111,10 +111,18 @@ Result<int16_t> WireClient::version_for(protocol::ApiKey api, VersionRange ours)
 
 Result<Bytes> WireClient::exchange(OutputChain frame) {
   Waiter<Bytes> waiter;
-  options_.loop->post(
-      [link = link_, frame = std::move(frame), timeout = options_.request_timeout, completion = waiter.completion()] {
-        link->exchange(frame, timeout, [completion](Result<Bytes> reply) { completion->complete(std::move(reply)); });
-      });
+  options_.loop->post([loop = options_.loop, link = link_, frame = std::move(frame), timeout = options_.request_timeout,
+                       completion = waiter.completion()] {
+    // A timer owns the completion, so that a loop that stops destroys it. The link would outlive the loop.
+    const io::TimerId owner =
+        loop->run_after(timeout + std::chrono::seconds(1), [completion] { completion->complete(Errc::timed_out); });
+    link->exchange(frame, timeout, [loop, owner, weak = std::weak_ptr(completion)](Result<Bytes> reply) {
+      const auto waiting = weak.lock();
+      if (!waiting) return;
+      loop->cancel(owner);
+      waiting->complete(std::move(reply));
+    });
+  });
   return waiter.wait(options_.run_loop);
 }
 

@@ -337,6 +337,15 @@ TEST_F(WireClientTest, a_stopped_loop_ends_the_call) {
   EXPECT_EQ(client().describe_topics().error().code, Errc::shutting_down);
 }
 
+TEST_F(WireClientTest, a_loop_that_stops_during_a_call_ends_it) {
+  broker_.on<protocol::MetadataRequest>([this](const protocol::MetadataRequest& request, int16_t version) {
+    loop_->stop();
+    return two_partitions(request, version);
+  });
+  EXPECT_EQ(client().describe_topics().error().code, Errc::shutting_down);
+  broker_.close_connections();  // This waits for the handler.
+}
+
 TEST(Bootstrap, addresses_are_host_and_port) {
   const auto two = parse_bootstrap("a:1,[::1]:9092");
   ASSERT_TRUE(two.has_value());
