@@ -12,7 +12,7 @@ Result<std::unique_ptr<Console>> start_local_console(World& world, ClusterComman
   ConsoleOptions options;
   options.web.address.port = port;
   TRY_ASSIGN(options.target, find_target(world, command));
-  if (command.data_dir == CommandLine().data_dir) command.data_dir.reset();
+  if (command.data_dir == CommandLine().data_dir && command.cluster_name.empty()) command.data_dir.reset();
   options.where = where_of(command);
   return Console::start(world, std::move(options));
 }
