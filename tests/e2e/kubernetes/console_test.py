@@ -10,6 +10,8 @@ import unittest
 
 from kubectl import apply, condition, get, install_operator, kubectl, until
 
+import console
+
 NAMESPACE = "console"
 HOST = "kafka.example.com"  # never resolved
 SECONDS_MAX = 180
@@ -118,6 +120,7 @@ class Console(unittest.TestCase):
         self.assertEqual(status["replicas"], 1)
         self.check_administrator()
         self.check_others()
+        self.check_from_a_laptop()
         for right in ("get", "secrets"), ("patch", "kafkaclusters"):
             answer = kubectl("-n", NAMESPACE, "auth", "can-i", *right, f"--as=system:serviceaccount:{NAMESPACE}:shop-console", check=False)
             self.assertEqual(answer.strip(), "no", right)
@@ -149,6 +152,22 @@ class Console(unittest.TestCase):
         for path in "/api/operator", "/api/metrics":
             self.assertEqual(anna.ask(path)[0], 403, path)
         eventually(lambda: anna.ask("/api/actions/topic-create", {"name": "refused"})[1], lambda answer: "not authorized" in answer["message"])
+        status, answer = anna.ask("/api/actions/topic-delete", {"name": "orders"})
+        self.assertEqual((status, list(answer)), (403, ["message"]))  # She may not see the manifest.
+
+    def check_from_a_laptop(self):
+        laptop = console.Console("--context", kubectl("config", "current-context").strip(), "-n", NAMESPACE, "--as-user", "admin")
+        self.addCleanup(laptop.stop)
+
+        def field(name, path, **given):
+            return eventually(lambda: laptop.post(f"/api/{path}", given, None), lambda answer: answer.get(name))[name]
+
+        field("result", "actions/records-produce", name="orders", record='{"value":"forwarded"}')
+        self.assertEqual(field("records", "records", topic="orders")[0]["value"]["text"], "forwarded")
+        self.assertEqual(field("brokers", "metrics")[0]["id"], 0)
+        self.assertIn("partitions: 2", field("manifest", "actions/topic-alter", name="orders", partitions="2")["after"])
+        self.assertIn("acls: []", " ".join(field("manifest", "actions/acl-remove", principal="User:anna", operation="Read", topic="orders")["after"].split()))
+        self.assertTrue(field("result", "actions/acl-check", principal="User:anna", operation="Read", topic="orders")["allowed"])
 
 
 if __name__ == "__main__":
