@@ -181,10 +181,16 @@ Result<nlohmann::json> Console::manifest_for(const std::string& action, const co
                                              Session& session) {
   const std::optional<Ownership> subject = possible_owner(action, given);
   if (!operator_ || !subject) return Json();
+  const Status access = check_operator_access(session);
+  if (!access) {  // The answer must not reveal that a topic or user exists.
+    if (subject->kind != "KafkaTopic" || access.error().code != Errc::permission_denied) return access.error();
+    if (action == "topic-create") return Json();
+    TRY(session.cluster().view_existing({subject->name}));
+  }
   TRY_ASSIGN(const auto owner, operator_->owner_of(subject->kind, subject->name, !given.has("preview")));
   if (!owner) return Json();
   Result<Json> manifest = edited_manifest(*owner, action, given);
-  if ((manifest && manifest->is_null()) || check_operator_access(session)) return manifest;
+  if ((manifest && manifest->is_null()) || access) return manifest;
   return Error{
       Errc::permission_denied,
       "a " + subject->kind + " owns this; to see its manifest, you need the permission Describe on the cluster"};

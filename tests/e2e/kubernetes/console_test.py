@@ -154,6 +154,8 @@ class Console(unittest.TestCase):
         eventually(lambda: anna.ask("/api/actions/topic-create", {"name": "refused"})[1], lambda answer: "not authorized" in answer["message"])
         status, answer = anna.ask("/api/actions/topic-delete", {"name": "orders"})
         self.assertEqual((status, list(answer)), (403, ["message"]))  # She may not see the manifest.
+        existing, missing = (anna.ask("/api/actions/user-delete", {"name": name, "preview": "true"}) for name in ("admin", "nobody"))
+        self.assertEqual(existing, missing)
 
     def check_from_a_laptop(self):
         laptop = console.Console("--context", kubectl("config", "current-context").strip(), "-n", NAMESPACE, "--as-user", "admin")
