@@ -16,10 +16,9 @@ constexpr size_t kBootstrapPodsMax = 3;
 constexpr std::chrono::seconds kImpatientRunMax{5};
 
 // Requests to the API server and credential plugins have their own, longer timeouts.
-void end_process_after(std::chrono::seconds time) {
-  std::thread([time] {
-    std::this_thread::sleep_for(time);
-    std::_Exit(kFailed);
+void end_process_unless(std::future<void> finished, std::chrono::seconds time) {
+  std::thread([finished = std::move(finished), time] {
+    if (finished.wait_for(time) == std::future_status::timeout) std::_Exit(kFailed);
   }).detach();
 }
 
@@ -79,7 +78,8 @@ bool Session::is_interrupted() {
 }
 
 int run(World& world, const ClusterCommand& command) {
-  if (command.patience) end_process_after(kImpatientRunMax);
+  std::promise<void> finished;  // Its destructor ends the wait.
+  if (command.patience) end_process_unless(finished.get_future(), kImpatientRunMax);
   Result<Target> target = find_target(world, command);
   if (!target) {
     fail(world, target.error().context);
