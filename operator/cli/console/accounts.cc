@@ -99,8 +99,9 @@ Result<std::unique_ptr<Worker>> Accounts::borrow(const std::shared_ptr<const Acc
     }
     idle_.remove(nullptr);
     // Otherwise each new session would wait for a broker that hangs.
+    const std::set<std::string>& up = brokers_up_;
     std::stable_partition(addresses.begin(), addresses.end(),
-                          [&up = brokers_up_](std::string_view one) { return up.contains(std::string(one)); });
+                          [&up](std::string_view one) { return up.contains(std::string(one)); });
   }
   if (worker) return worker;
   worker = std::make_unique<Worker>(world_, account);
