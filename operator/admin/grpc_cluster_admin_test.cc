@@ -34,6 +34,19 @@ std::unique_ptr<ClusterAdmin> client(std::vector<io::Endpoint> brokers, const st
 }
 metadata::DrainLeadershipReply drained(int32_t moved) { return {.moved = moved}; }
 
+// During the first connections, ThreadSanitizer loads symbols to match its suppressions. On a busy machine, that takes
+// longer than the client waits for a connection.
+class WarmUp final : public testing::Environment {
+  void SetUp() override {
+    for (int round = 0; round < 5; ++round) {
+      PlayedBroker broker;
+      broker.answer(ControllerAnswer(drained(1)));
+      (void)client({dead_address(), broker.at()})->drain_leadership(BrokerId{1});
+    }
+  }
+};
+[[maybe_unused]] const auto* const kWarmUp = testing::AddGlobalTestEnvironment(new WarmUp);
+
 // ---- one broker
 
 TEST(GrpcClusterAdmin, asks_whether_a_broker_may_stop) {
