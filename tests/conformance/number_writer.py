@@ -69,6 +69,7 @@ class Writer:
             except BufferError:
                 self.producer.poll(0.01)
         self.left = self.producer.flush(WAIT_SECONDS_MAX)
+        del self.producer  # It would stay until a garbage collection, and create its topic in the next cluster on these ports.
 
     def count(self):
         with self.lock:
