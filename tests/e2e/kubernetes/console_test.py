@@ -161,7 +161,7 @@ class Console(unittest.TestCase):
         laptop = console.Console("--context", kubectl("config", "current-context").strip(), "-n", NAMESPACE, "--as-user", "admin")
         self.addCleanup(laptop.stop)
 
-        def field(name, path, **given):
+        def field(name, path, /, **given):
             return eventually(lambda: laptop.post(f"/api/{path}", given, None), lambda answer: answer.get(name))[name]
 
         field("result", "actions/records-produce", name="orders", record='{"value":"forwarded"}')
