@@ -87,7 +87,7 @@ std::shared_ptr<const Account> Accounts::find(const std::string& token) {
 Result<std::unique_ptr<Worker>> Accounts::borrow(const std::shared_ptr<const Account>& account) {
   std::list<std::unique_ptr<Worker>> expired;  // They close their connections outside of the lock.
   std::unique_ptr<Worker> worker;
-  std::vector<std::string_view> addresses = split(account->target.bootstrap, ',');
+  std::set<std::string> up;
   {
     const MutexLock lock(mutex_);
     for (auto& one : idle_) {
@@ -98,16 +98,17 @@ Result<std::unique_ptr<Worker>> Accounts::borrow(const std::shared_ptr<const Acc
       }
     }
     idle_.remove(nullptr);
-    // Otherwise each new session would wait for a broker that hangs.
-    const std::set<std::string>& up = brokers_up_;
-    std::stable_partition(addresses.begin(), addresses.end(),
-                          [&up](std::string_view one) { return up.contains(std::string(one)); });
+    up = brokers_up_;
   }
   if (worker) return worker;
   worker = std::make_unique<Worker>(world_, account);
   ClusterCommand command;
   command.is_json = true;
   command.patience = kBrokerPatience;
+  // Brokers that are up come first. Otherwise each new session would wait for one that hangs.
+  std::vector<std::string_view> addresses = split(account->target.bootstrap, ',');
+  std::stable_partition(addresses.begin(), addresses.end(),
+                        [&](std::string_view one) { return up.contains(std::string(one)); });
   Target target = account->target;
   target.bootstrap = join(addresses, ",");
   TRY_ASSIGN(worker->session, Session::open(worker->world, command, std::move(target)));
