@@ -1,7 +1,7 @@
 find_package(ZLIB REQUIRED)
 
 broker_library(groups COLD
-  PARTS state classic consumer offsets coordinator
+  PARTS state classic consumer share offsets coordinator
   SRCS
     coordinator_config.cc
     classic/decide_join.cc classic/decide_leave.cc classic/decide_sync.cc classic/transition.cc
@@ -9,10 +9,12 @@ broker_library(groups COLD
     consumer/reconcile.cc
     coordinator/decide_admin.cc coordinator/decide_alarm.cc coordinator/group_coordinator.cc coordinator/group_shard.cc
     coordinator/group_shard_consumers.cc coordinator/group_shard_replies.cc coordinator/group_shard_transactions.cc
-    coordinator/group_shards.cc
+    coordinator/group_shard_share.cc coordinator/group_shards.cc
     offsets/consumer_offsets.cc offsets/decide_end.cc offsets/decide_offsets.cc
+    share/decide_share_admin.cc share/decide_share_alarm.cc share/decide_share_heartbeat.cc share/decide_share_state.cc
+    share/share_assignor.cc share/share_topics.cc
     state/consumer_group.cc state/consumer_records.cc state/group.cc state/groups.cc state/migration.cc
-    state/pending_offsets.cc state/records.cc
+    state/pending_offsets.cc state/records.cc state/share_groups.cc state/share_records.cc
   TESTS
     classic/group_machine_test.cc classic/group_static_test.cc
     consumer/assignors_test.cc consumer/consumer_group_test.cc consumer/consumer_random_test.cc
@@ -20,6 +22,7 @@ broker_library(groups COLD
     coordinator/group_reload_test.cc
     offsets/consumer_offsets_test.cc offsets/group_offsets_test.cc offsets/group_transaction_keys_test.cc
     offsets/group_transactions_random_test.cc offsets/group_transactions_test.cc
+    share/share_assignor_test.cc share/share_group_test.cc share/share_random_test.cc share/share_state_test.cc
     state/migration_test.cc state/records_test.cc
   LONG Random*
   DEPS machine/shards

@@ -22,6 +22,14 @@ struct TopicShape {
   int32_t partitions = 0;
 };
 
+// The configuration of a share group that concerns its coordinator.
+struct ShareSettings {
+  std::chrono::milliseconds session_timeout{45'000};
+  std::chrono::milliseconds heartbeat_interval{5'000};
+  size_t size_max = 200;
+  bool begins_at_end = true;  // share.auto.offset.reset is latest
+};
+
 // The cluster's topics and the configurations of its groups at one moment. Immutable. This class describes a cluster
 // that has neither; host/ derives a view of an image from it.
 class ClusterView {
@@ -36,6 +44,14 @@ class ClusterView {
   virtual void for_each_topic(const std::function<void(const std::string&)>& /*visit*/) const {}  // sorted by name
   virtual ConsumerTimes times_of(std::string_view /*group*/, const ConsumerConfig& config) const {
     return config.times;
+  }
+  virtual ShareSettings share_settings(std::string_view /*group*/) const { return {}; }
+  // Returns the new id of a topic that was undeleted, and otherwise `topic`.
+  virtual Uuid current_id(const Uuid& topic) const { return topic; }
+  // Returns 0 if there is no such topic.
+  int32_t partitions_of(const Uuid& topic) const {
+    const std::string* const name = name_of(topic);
+    return name == nullptr ? 0 : find_topic(*name).value_or(TopicShape{}).partitions;
   }
 };
 

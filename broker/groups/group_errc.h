@@ -26,6 +26,7 @@ enum class GroupErrc : int16_t {
   transaction_coordinator_fenced = 52,
   non_empty_group = 68,
   group_id_not_found = 69,
+  fenced_leader_epoch = 74,
   member_id_required = 79,
   group_max_size_reached = 81,
   fenced_instance_id = 82,
@@ -34,7 +35,9 @@ enum class GroupErrc : int16_t {
   unreleased_instance_id = 111,
   unsupported_assignor = 112,
   stale_member_epoch = 113,
+  fenced_state_epoch = 124,
   invalid_regular_expression = 128,
+  streams_invalid_topology = 130,
 };
 
 }  // namespace millrace::coordinator

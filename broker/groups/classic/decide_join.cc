@@ -31,6 +31,7 @@ class Join {
 
   GroupDecision<Unit> decide() {
     if (const GroupErrc error = check_join(groups_.config(), command_); error != GroupErrc::none) return refuse(error);
+    if (groups_.is_share_group(command_.group)) return refuse(GroupErrc::inconsistent_group_protocol);
     Group& group = transition_.group();
     if (groups_.find(command_.group) == nullptr && !command_.member_id.empty()) {
       return refuse(GroupErrc::unknown_member_id);

@@ -182,6 +182,9 @@ const char* find_fault(const ConsumerHeartbeat& command) {
 
 GroupDecision<ConsumerHeartbeatReply> decide_consumer_heartbeat(const Groups& groups, const ConsumerHeartbeat& command,
                                                                 const Context& context) {
+  if (groups.is_share_group(command.group)) {
+    return just(ConsumerHeartbeatReply{GroupErrc::group_id_not_found, "The group with this id is a share group."});
+  }
   return Beat(groups, command, context).decide();
 }
 

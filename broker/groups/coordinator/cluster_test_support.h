@@ -12,6 +12,8 @@ namespace millrace::coordinator {
 class TestCluster final : public ClusterView {
  public:
   std::optional<ConsumerTimes> group_times;  // the configuration of every group
+  ShareSettings share;
+  std::map<Uuid, Uuid> undeleted;  // former id -> new id
 
   // Creates the topic, or changes its size.
   void set(const std::string& name, int32_t partitions, std::optional<Uuid> id = {}) {
@@ -41,6 +43,8 @@ class TestCluster final : public ClusterView {
   ConsumerTimes times_of(std::string_view, const ConsumerConfig& config) const override {
     return group_times.value_or(config.times);
   }
+  ShareSettings share_settings(std::string_view) const override { return share; }
+  Uuid current_id(const Uuid& topic) const override { return undeleted.contains(topic) ? undeleted.at(topic) : topic; }
 
  private:
   int64_t version_ = 0;

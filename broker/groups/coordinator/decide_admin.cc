@@ -5,6 +5,7 @@
 #include "broker/groups/state/burial.h"
 #include "broker/groups/state/consumer_decisions.h"
 #include "broker/groups/state/consumer_records.h"
+#include "broker/groups/state/share_decisions.h"
 
 namespace millrace::coordinator {
 namespace {
@@ -130,6 +131,10 @@ GroupDecision<ListReply> decide_list(const Groups& groups, const ListCommand& co
     if (!matches(command.types, listing.type) || !matches(command.states, listing.state)) continue;
     reply.groups.push_back(std::move(listing));
   }
+  for (const auto& [id, group] : groups.shares().all()) {
+    if (!matches(command.types, kShareGroupType) || !matches(command.states, group.state())) continue;
+    reply.groups.push_back({id, std::string(kShareGroupType), group.state(), kShareGroupType});
+  }
   return just(std::move(reply));
 }
 
@@ -160,7 +165,8 @@ GroupDecision<GroupDescription> decide_describe(const Groups& groups, const std:
 GroupDecision<ConsumerGroupDescription> decide_describe_consumers(const Groups& groups, const std::string& id) {
   const ConsumerGroup* group = groups.find_consumers(id);
   if (group == nullptr) {
-    return just(ConsumerGroupDescription{GroupErrc::group_id_not_found, id, groups.find(id) != nullptr});
+    const bool has_other_type = groups.find(id) != nullptr || groups.is_share_group(id);
+    return just(ConsumerGroupDescription{GroupErrc::group_id_not_found, id, has_other_type});
   }
   ConsumerGroupDescription description{.id = id,
                                        .state = group->state(),
@@ -172,6 +178,7 @@ GroupDecision<ConsumerGroupDescription> decide_describe_consumers(const Groups& 
 }
 
 GroupDecision<DeleteStep> decide_delete(const Groups& groups, const std::string& id) {
+  if (groups.is_share_group(id)) return decide_delete_share_group(groups.shares(), id);
   const Group* group = groups.find(id);
   if (group == nullptr) return just(DeleteStep{GroupErrc::group_id_not_found, false});
   if (!is_empty(groups, *group)) return just(DeleteStep{GroupErrc::non_empty_group, false});
@@ -291,6 +298,7 @@ GroupDecision<ForgetStep> forget_pending(const Groups& groups, const DeletedTopi
 }  // namespace
 
 GroupDecision<ForgetStep> decide_forget(const Groups& groups, const DeletedTopics& topics, const ForgetPlace& place) {
+  if (auto step = decide_forget_share_topics(groups.shares(), topics, place); !step.records.empty()) return step;
   if (place.topic == topics.size()) return forget_pending(groups, topics, place.after);
   GroupDecision<ForgetStep> decision;
   Burial burial(decision.records);

@@ -3,6 +3,7 @@
 #include "broker/groups/classic/transition.h"
 #include "broker/groups/consumer/consumer_change.h"
 #include "broker/groups/state/burial.h"
+#include "broker/groups/state/share_decisions.h"
 #include "broker/machine/log_writer.h"
 
 namespace millrace::coordinator {
@@ -82,9 +83,9 @@ GroupDecision<Unit> look_at_consumers(const Groups& groups, const std::string& i
 GroupDecision<Unit> decide_alarm(const Groups& groups, const Context& context) {
   const auto alarm = groups.next_alarm();
   GroupDecision<Unit> decision = just(Unit{});
-  if (!alarm) return decision;
-  if (alarm->first > context.now.monotonic) {
-    decision.reply.effects.alarm = alarm->first;
+  if (!alarm || alarm->first > context.now.monotonic) {
+    decision = decide_share_alarm(groups.shares(), context.now.monotonic);
+    if (alarm) decision.reply.effects.alarm = earlier(decision.reply.effects.alarm, alarm->first);
     return decision;
   }
   const std::string& id = alarm->second;
@@ -94,6 +95,8 @@ GroupDecision<Unit> decide_alarm(const Groups& groups, const Context& context) {
   const auto next = groups.alarm_after(*alarm);
   decision.reply.effects.alarm =
       earlier(decision.reply.effects.alarm, next ? std::optional(next->first) : std::nullopt);
+  decision.reply.effects.alarm =
+      earlier(decision.reply.effects.alarm, groups.shares().next_alarm(context.now.monotonic));
   return decision;
 }
 

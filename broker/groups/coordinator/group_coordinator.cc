@@ -8,6 +8,7 @@
 #include "broker/groups/coordinator/group_shard.h"
 #include "broker/groups/coordinator/group_shards.h"
 #include "broker/groups/state/consumer_decisions.h"
+#include "broker/groups/state/share_decisions.h"
 
 namespace millrace::coordinator {
 namespace {
@@ -33,9 +34,15 @@ std::string group_in(PartitionIndex partition) {
 }
 
 std::string_view group_of(const std::string& group) { return group; }
+std::string_view group_of(const ShareStateCommand& command) { return command.id.group; }
 template <class Command>
 std::string_view group_of(const Command& command) {
   return command.group;
+}
+
+template <class Command, class Reply>
+Reply only_error(const Command& /*refused*/, GroupErrc error) {
+  return Reply{error};
 }
 
 }  // namespace
@@ -218,6 +225,30 @@ void GroupCoordinator::describe(std::string group, Done<GroupDescription> done) 
 void GroupCoordinator::remove(std::string group, Done<GroupErrc> done) {
   ask<std::string, GroupErrc>(std::move(group), std::move(done), &GroupShard::remove,
                               [](const std::string&, GroupErrc error) { return error; });
+}
+
+void GroupCoordinator::share_heartbeat(ShareHeartbeat command, Done<ShareHeartbeatReply> done) {
+  if (const char* fault = find_fault(command)) return done({GroupErrc::invalid_request, fault});
+  ask(std::move(command), std::move(done), &GroupShard::share_heartbeat, only_error);
+}
+
+void GroupCoordinator::describe_share_group(std::string group, Done<ShareGroupDescription> done) {
+  if (group.empty()) return done({GroupErrc::invalid_group_id});
+  ask(std::move(group), std::move(done), &GroupShard::describe_share_group, only_error);
+}
+
+void GroupCoordinator::access_share_state(ShareStateCommand command, Done<ShareStateReply> done) {
+  ask(std::move(command), std::move(done), &GroupShard::access_share_state, only_error);
+}
+
+void GroupCoordinator::read_share_offsets(std::string group, Done<ShareOffsets> done) {
+  if (group.empty()) return done({GroupErrc::invalid_group_id});
+  ask(std::move(group), std::move(done), &GroupShard::read_share_offsets, only_error);
+}
+
+void GroupCoordinator::change_share_offsets(ShareOffsetsChange command, Done<ShareOffsetsChanged> done) {
+  if (command.group.empty() || command.group.size() > kTextBytesMax) return done({GroupErrc::invalid_group_id});
+  ask(std::move(command), std::move(done), &GroupShard::change_share_offsets, only_error);
 }
 
 void GroupCoordinator::forget(DeletedTopics topics) {

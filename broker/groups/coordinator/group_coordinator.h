@@ -13,6 +13,7 @@
 #include "broker/groups/state/consumer_commands.h"
 #include "broker/groups/state/decisions.h"
 #include "broker/groups/state/groups.h"
+#include "broker/groups/state/share_commands.h"
 #include "broker/machine/log_writer.h"
 #include "broker/machine/shards/timers.h"
 
@@ -80,6 +81,13 @@ class GroupCoordinator {
   size_t read_commits(const Done<AllCommits>& done);
   void describe(std::string group, Done<GroupDescription> done);
   void remove(std::string group, Done<GroupErrc> done);
+
+  // Share groups (KIP-932). list(), read_commits(), remove() and forget() also cover them.
+  void share_heartbeat(ShareHeartbeat command, Done<ShareHeartbeatReply> done);
+  void describe_share_group(std::string group, Done<ShareGroupDescription> done);
+  void access_share_state(ShareStateCommand command, Done<ShareStateReply> done);
+  void read_share_offsets(std::string group, Done<ShareOffsets> done);
+  void change_share_offsets(ShareOffsetsChange command, Done<ShareOffsetsChanged> done);
 
   // Deletes the committed offsets of deleted topics. Not needed for correctness: offsets have the id of their topic, so
   // a later topic with the same name does not use them.

@@ -4,6 +4,7 @@
 
 #include "broker/groups/coordinator/group_shard_run.h"
 #include "broker/groups/state/consumer_decisions.h"
+#include "broker/groups/state/share_decisions.h"
 
 namespace millrace::coordinator {
 namespace {
@@ -185,11 +186,16 @@ void GroupShard::list(ListCommand command, Done<ListReply> done) {
 
 void GroupShard::read_commits(Done<AllCommits> done) {
   if (!log_->is_current()) return done(AllCommits{GroupErrc::not_coordinator, {}});
-  run<AllCommits>([](const Groups& groups, machine::Now) { return decide_read_commits(groups); },
-                  [](GroupErrc error) {
-                    return AllCommits{error, {}};
-                  },
-                  std::move(done));
+  run<AllCommits>(
+      [this](const Groups& groups, machine::Now) {
+        GroupDecision<AllCommits> decision = decide_read_commits(groups);
+        add_share_commits(groups.shares(), *options_.cluster(), decision.reply.reply);
+        return decision;
+      },
+      [](GroupErrc error) {
+        return AllCommits{error, {}};
+      },
+      std::move(done));
 }
 
 void GroupShard::describe(std::string group, Done<GroupDescription> done) {

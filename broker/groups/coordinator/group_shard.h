@@ -36,6 +36,11 @@ class GroupShard : public std::enable_shared_from_this<GroupShard> {
   void leave(LeaveCommand command, Done<LeaveReply> done);
   void consumer_heartbeat(ConsumerHeartbeat command, Done<ConsumerHeartbeatReply> done);
   void describe_consumers(std::string group, Done<ConsumerGroupDescription> done);
+  void share_heartbeat(ShareHeartbeat command, Done<ShareHeartbeatReply> done);
+  void describe_share_group(std::string group, Done<ShareGroupDescription> done);
+  void access_share_state(ShareStateCommand command, Done<ShareStateReply> done);
+  void read_share_offsets(std::string group, Done<ShareOffsets> done);
+  void change_share_offsets(ShareOffsetsChange command, Done<ShareOffsetsChanged> done);
   void commit_offsets(CommitCommand command, Done<CommitReply> done);
   void commit_in_transaction(TransactionalCommitCommand command, Done<CommitReply> done);
   void end_transaction(const protocol::TransactionEnd& end, Done<GroupErrc> done);
@@ -78,6 +83,8 @@ class GroupShard : public std::enable_shared_from_this<GroupShard> {
                      LeaderEpoch coordinator_epoch, Done<CommitReply> done);
   void delete_offsets(std::shared_ptr<const DeleteOffsetsCommand> command, DeleteOffsetsReply so_far,
                       Done<DeleteOffsetsReply> done);
+  void continue_share_change(std::shared_ptr<const ShareOffsetsChange> command, std::vector<GroupErrc> so_far,
+                             Done<ShareOffsetsChanged> done);
   Context context(machine::Now now) const;
   void carry_out(Effects effects);
   void give_up_in_time(std::shared_ptr<Unanswered> operation);

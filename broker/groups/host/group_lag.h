@@ -26,7 +26,7 @@ struct GroupLagRow {
   std::string group;
   std::string topic;                        // empty: all topics
   std::optional<PartitionIndex> partition;  // none: all partitions
-  Offset committed = kNoOffset;             // of the partition
+  Offset committed = kNoOffset;             // of the partition; none in a share group
   Lag lag{};
 };
 

@@ -5,12 +5,14 @@
 
 #include "broker/groups/coordinator_config.h"
 #include "broker/metadata/config/group_config.h"
+#include "broker/metadata/config/group_properties.h"
+#include "broker/metadata/image/recovery.h"
 #include "broker/security/security_config.h"
 
 namespace millrace::coordinator {
 
 GroupView::GroupView(const GroupView& before, metadata::ImagePointer image, const metadata::BrokerConfigView* broker)
-    : image_(std::move(image)), topics_version_(before.topics_version_) {
+    : image_(std::move(image)), broker_(broker), topics_version_(before.topics_version_) {
   // Most images only change leaders or in-sync sets, which do not concern groups.
   const auto changes = metadata::TopicChanges::between(*before.image_, *image_);
   const auto changes_shape = [](const metadata::TopicChange& change) {
@@ -55,6 +57,25 @@ ConsumerTimes GroupView::times_of(std::string_view group, const ConsumerConfig& 
   // The two values may come from different places. Members must not expire between two heartbeats.
   if (times.heartbeat_interval >= times.session_timeout) times.heartbeat_interval = times.session_timeout / 3;
   return times;
+}
+
+ShareSettings GroupView::share_settings(std::string_view group) const {
+  if (broker_ == nullptr) return {};
+  const auto time_of = [&](std::string_view name) {
+    return std::chrono::milliseconds(metadata::group_config_int(*image_, group, name, *broker_));
+  };
+  const std::chrono::milliseconds session = time_of("share.session.timeout.ms");
+  const std::chrono::milliseconds interval = time_of("share.heartbeat.interval.ms");
+  return {
+      .session_timeout = session,
+      .heartbeat_interval = interval < session ? interval : session / 3,
+      .size_max = static_cast<size_t>(metadata::effective_broker_int(*image_, metadata::kShareMaxSize, *broker_)),
+      .begins_at_end = metadata::group_config_text(*image_, group, "share.auto.offset.reset", *broker_) == "latest"};
+}
+
+Uuid GroupView::current_id(const Uuid& topic) const {
+  const metadata::TrashedTopic* const trashed = find_trashed(*image_, topic);
+  return trashed == nullptr || trashed->successor.is_zero() ? topic : trashed->successor;
 }
 
 }  // namespace millrace::coordinator

@@ -25,9 +25,12 @@ class GroupView final : public ClusterView {
   const std::string* name_of(const Uuid& topic) const override;
   void for_each_topic(const std::function<void(const std::string&)>& visit) const override;
   ConsumerTimes times_of(std::string_view group, const ConsumerConfig& config) const override;
+  ShareSettings share_settings(std::string_view group) const override;
+  Uuid current_id(const Uuid& topic) const override;
 
  private:
   metadata::ImagePointer image_ = std::make_shared<const metadata::ClusterImage>();
+  const metadata::BrokerConfigView* broker_ = nullptr;
   int64_t topics_version_ = 0;
   bool hides_topics_ = false;
   std::optional<std::chrono::milliseconds> assignment_interval_;  // the broker's, which may change while it runs

@@ -97,8 +97,9 @@ void bury_older(const PendingOffsets& offsets, const Producer& producer, Burial&
 GroupDecision<CommitReply> decide_commit(const Groups& groups, const CommitCommand& command, machine::Now now) {
   bool is_member = false;
   const ConsumerGroup* consumers = groups.find_consumers(command.group);
-  const GroupErrc error = consumers != nullptr ? check_consumer_commit(*consumers, command)
-                                               : check(groups.find(command.group), command, is_member);
+  GroupErrc error = consumers != nullptr ? check_consumer_commit(*consumers, command)
+                                         : check(groups.find(command.group), command, is_member);
+  if (groups.is_share_group(command.group)) error = GroupErrc::group_id_not_found;
   GroupDecision<CommitReply> decision;
   if (is_member) {
     decision.also = [id = command.group, member = command.member_id, at = now.monotonic](Groups& state) {
@@ -119,6 +120,7 @@ GroupDecision<TransactionalCommitStep> decide_transactional_commit(const Groups&
   const ConsumerGroup* consumers = groups.find_consumers(command.group);
   GroupErrc error = consumers != nullptr ? check_consumer_transaction(*consumers, command)
                                          : check_transactional(groups.find(command.group), command);
+  if (groups.is_share_group(command.group)) error = GroupErrc::group_id_not_found;
   GroupDecision<TransactionalCommitStep> decision;
   if (error == GroupErrc::none) {
     const auto& producers = groups.pending_offsets().by_producer();

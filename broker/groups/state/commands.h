@@ -179,6 +179,9 @@ struct TopicCommits {
     PartitionIndex partition;
     Offset offset;
     Uuid topic_id;
+    // In a share group, these and `offset` are the end, the count and the start of a ShareHead.
+    Offset share_end = kNoOffset;
+    int64_t share_unfinished = 0;
   };
   std::string group;
   std::string topic;

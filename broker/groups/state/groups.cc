@@ -3,10 +3,15 @@
 #include <algorithm>
 
 #include "broker/groups/state/consumer_records.h"
+#include "broker/groups/state/share_records.h"
 
 namespace millrace::coordinator {
 
 void Groups::apply(Offset offset, const machine::Record& record) {
+  if (is_share_record(record)) {
+    if (!apply_share_record(shares_, record)) ++unreadable_;
+    return;
+  }
   Result<GroupLogRecord> read = read_record(record);
   if (!read) {
     ++unreadable_;
@@ -97,6 +102,7 @@ void Groups::erase(std::string_view id) {
 }
 
 void Groups::start(TimePoint now, const ClusterView& cluster) {
+  shares_.start(now, cluster);
   for (auto& [id, group] : groups_) {
     group.start(now);
     set_alarm(id, group.next_look());
@@ -192,6 +198,9 @@ DeletedTopics Groups::find_gone(const std::function<bool(const std::string&, con
       }
     }
   }
+  for (const auto& [id, groups] : shares_.by_topic()) {
+    if (!exists("", id)) gone.push_back({"", id});  // share groups do not store the name
+  }
   return gone;
 }
 
@@ -221,7 +230,7 @@ void Groups::set_alarm(const std::string& id, std::optional<TimePoint> next) {
 }
 
 size_t Groups::live_records() const {
-  size_t records = groups_.size() - consumers_.size() + pending_.size();
+  size_t records = groups_.size() - consumers_.size() + pending_.size() + shares_.live_records();
   for (const auto& [id, consumers] : consumers_) records += records_between(id, consumers.group, {}).size();
   for (const auto& [group, topics] : offsets_) {
     for (const auto& [topic, partitions] : topics) records += partitions.size();
@@ -230,7 +239,7 @@ size_t Groups::live_records() const {
 }
 
 bool same_logged_state(const Groups& a, const Groups& b) {
-  if (a.offsets_ != b.offsets_ || a.pending_ != b.pending_) return false;
+  if (a.offsets_ != b.offsets_ || a.pending_ != b.pending_ || !a.shares_.has_logged_state_of(b.shares_)) return false;
   const auto same_consumers = [](const auto& x, const auto& y) {
     return x.first == y.first && records_between(x.first, x.second.group, y.second.group).empty();
   };

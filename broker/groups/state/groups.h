@@ -14,6 +14,7 @@
 #include "broker/groups/state/offsets.h"
 #include "broker/groups/state/pending_offsets.h"
 #include "broker/groups/state/records.h"
+#include "broker/groups/state/share_groups.h"
 #include "broker/machine/record.h"
 
 namespace millrace::coordinator {
@@ -36,6 +37,7 @@ class Groups {
   void install(Group group);
   void install(const std::string& id, ConsumerTimers timers);
   void hear(std::string_view group, std::string_view member, TimePoint now);  // ignores unknown groups and members
+  ShareGroups& shares() { return shares_; }
 
   const GroupConfig& config() const { return config_; }
   const Group* find(std::string_view id) const;
@@ -46,8 +48,11 @@ class Groups {
   const GroupOffsets* offsets(std::string_view id) const;  // null if it has none
   const CommittedOffset* offset(std::string_view id, std::string_view topic, PartitionIndex partition) const;
   const GroupNames* committed_to(std::string_view topic) const;  // groups with offsets of the topic; null: none
+  // Share groups have no offsets and have alarms of their own. find() and all() do not include them.
+  const ShareGroups& shares() const { return shares_; }
+  bool is_share_group(std::string_view id) const { return shares_.find(id) != nullptr; }
   const PendingOffsets& pending_offsets() const { return pending_; }
-  // Returns the topics of committed and pending offsets for which `exists` is false. Reads every offset.
+  // Returns the topics of offsets and share groups for which `exists` is false. Reads every offset.
   DeletedTopics find_gone(const std::function<bool(const std::string& topic, const Uuid& id)>& exists) const;
   // Includes every group that has committed or pending offsets.
   const std::map<std::string, Group, std::less<>>& all() const { return groups_; }
@@ -80,6 +85,7 @@ class Groups {
   std::map<std::string, GroupOffsets, std::less<>> offsets_;
   std::map<std::string, GroupNames, std::less<>> committed_to_;  // topic -> groups with offsets of it
   PendingOffsets pending_;
+  ShareGroups shares_;
   std::map<std::string, TimePoint, std::less<>> alarm_of_;
   std::set<std::pair<TimePoint, std::string>> alarms_;
   size_t unreadable_ = 0;
