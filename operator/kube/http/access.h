@@ -24,7 +24,7 @@ struct ExecPlugin {
   std::string cluster;  // JSON that describes the API server; "" if the plugin does not ask for it
 };
 
-// The user that requests are made for, if the client's own user has the right to impersonate that one.
+// The user that requests are made for, if the client's own user has permission to impersonate that one.
 struct Impersonation {
   std::string user;  // "": none
   std::string uid;

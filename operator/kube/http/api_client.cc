@@ -57,7 +57,7 @@ Result<std::unique_ptr<RawConnection>> ApiClient::forward_port(const ObjectKey& 
   std::string about = "port forwarding to " + pod.to_string();
   if (upgrade.answer.status < 300)
     return Error{Errc::io, about + ": the server or a proxy does not support WebSockets"};
-  if (upgrade.answer.status == 403) about += ", which needs the rights to get and create pods/portforward";
+  if (upgrade.answer.status == 403) about += ", which needs permission to get and create pods/portforward";
   return object_of(upgrade.answer, about).error();
 }
 

@@ -28,7 +28,7 @@ struct ApiClientOptions {
 
 // A kube::Client for a real API server. If another manager has set the same field, apply() overrides it. Errors in
 // addition to those of kube::Client:
-//   permission_denied   the server rejects the credentials, or a right is missing; context has the server's message
+//   permission_denied   the server rejects the credentials, or a permission is missing; context has its message
 //   overloaded          the server asks the client to try again later
 class ApiClient final : public kube::Client {
  public:
@@ -52,8 +52,8 @@ class ApiClient final : public kube::Client {
   }
   Status remove_alone(const kube::ObjectKey& key, std::string_view uid) override { return end(key, uid, "", "Orphan"); }
   Status evict(const kube::ObjectKey& pod, std::string_view uid) override;
-  // Lists the existing objects before it returns. It therefore fails if the kind is unknown, or if the right to list it
-  // is missing.
+  // Lists the existing objects before it returns. It therefore fails if the kind is unknown, or if permission to list
+  // it is missing.
   Result<std::unique_ptr<kube::Watch>> watch(const kube::WatchScope& scope,
                                              std::function<void(const kube::WatchEvent&)> handler) override;
 
@@ -63,9 +63,9 @@ class ApiClient final : public kube::Client {
   // Whether the server has an API group, such as "apps". Every user may ask, unless an administrator has changed that.
   Result<bool> has_group(std::string_view group);
 
-  // Reads a page from an HTTP port of a pod, through the API server. Needs the right to get pods/proxy.
+  // Reads a page from an HTTP port of a pod, through the API server. Needs permission to get pods/proxy.
   Result<std::string> read_from_pod(const kube::ObjectKey& pod, uint16_t port, const std::string& path);
-  // Opens a WebSocket to a port of a pod, for PortForwarder. Needs the rights to get and create pods/portforward.
+  // Opens a WebSocket to a port of a pod, for PortForwarder. Needs permission to get and create pods/portforward.
   Result<std::unique_ptr<RawConnection>> forward_port(const kube::ObjectKey& pod, uint16_t port, int cancel);
 
   const ApiMetrics& metrics() const { return metrics_; }
