@@ -76,7 +76,8 @@ inline constexpr ConfigKey kRestoreHoldMs{.name = "millrace.restore.hold.ms",
                                           .dynamic = true,
                                           .doc =
                                               "Time in milliseconds after the start of a restore for which its topics "
-                                              "ignore retention.ms, so that old records are not deleted at once."};
+                                              "ignore retention.ms, so that old records are not deleted at once. "
+                                              "Compacted topics that are not tiered also ignore retention.bytes."};
 inline constexpr ConfigKey kTrashRetentionMs{
     .name = "millrace.trash.retention.ms",
     .type = ConfigType::int64,
