@@ -3,7 +3,7 @@ broker_library(metadata COLD
   SRCS
     config/added_listeners.cc config/balancing_config.cc config/connection_overrides.cc config/effective_config.cc config/group_config.cc
     config/group_config_table.cc config/idle_config.cc config/idle_notices.cc config/metadata_config.cc
-    config/topic_config.cc
+    config/client_metrics_config.cc config/group_properties.cc config/topic_config.cc
     controller/controller.cc controller/decide_acls.cc controller/decide_brokers.cc controller/decide_configs.cc
     controller/decide_deletion.cc controller/decide_drain.cc controller/decide_features.cc
     controller/decide_heartbeat.cc controller/decide_partitions.cc controller/decide_permits.cc
@@ -21,7 +21,7 @@ broker_library(metadata COLD
   HOT
     image/acl.cc image/client_quotas.cc image/cluster_image.cc
   TESTS
-    config/added_listeners_test.cc config/group_config_test.cc
+    config/added_listeners_test.cc config/client_metrics_config_test.cc config/group_config_test.cc
     controller/cluster_history_test.cc controller/controller_test.cc controller/decide_access_test.cc
     controller/decide_brokers_test.cc controller/decide_configs_test.cc controller/decide_drain_test.cc
     controller/decide_features_test.cc controller/decide_heartbeat_test.cc controller/decide_partitions_test.cc

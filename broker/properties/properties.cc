@@ -5,7 +5,9 @@
 #include <vector>
 
 #include "broker/groups/coordinator_config.h"
+#include "broker/metadata/config/client_metrics_config.h"
 #include "broker/metadata/config/connection_overrides.h"
+#include "broker/metadata/config/group_properties.h"
 #include "broker/metadata/config/metadata_config.h"
 #include "broker/metadata/config/recovery_config.h"
 #include "broker/metadata/config/tiering_config.h"
@@ -44,6 +46,12 @@ std::string_view key_name(std::string_view name) {
   return security::may_differ_by_listener(general) ? general : newer_name(name);
 }
 
+// Earlier releases started with any value of these properties, so an invalid one must not stop an upgraded broker.
+bool was_ignored(std::string_view name) {
+  return name == metadata::kTelemetryMaxBytes.name ||
+         (is_kafka_only_property(name) && find_config_key(metadata::group_properties(), name) != nullptr);
+}
+
 }  // namespace
 
 std::span<const KeyGroup> key_groups() {
@@ -57,7 +65,9 @@ std::span<const KeyGroup> key_groups() {
                                  KeyGroup{"Backup, restore and undelete", metadata::kRecoveryConfig},
                                  KeyGroup{"Replication and log maintenance", replication::kReplicationConfig},
                                  KeyGroup{"Consumer groups", coordinator::kCoordinatorConfig},
-                                 KeyGroup{"Transactions", transactions::kTransactionConfig}};
+                                 KeyGroup{"Share groups and streams groups", metadata::group_properties()},
+                                 KeyGroup{"Transactions", transactions::kTransactionConfig},
+                                 KeyGroup{"Client metrics", metadata::client_metrics_properties()}};
   return groups;
 }
 
@@ -81,7 +91,10 @@ bool is_known(std::string_view name) { return find_config_key(all_keys(), key_na
 
 Result<Checked> check(std::string_view name, std::string_view value) {
   if (const ConfigKey* const key = find_config_key(all_keys(), key_name(name)); key != nullptr) {
-    TRY_ASSIGN(std::string canonical, normalize_config(*key, value));
+    Result<std::string> normalized = normalize_config(*key, value);
+    if (!normalized && was_ignored(name))
+      return Checked{.value = std::string(value), .problem = normalized.error().context};
+    TRY_ASSIGN(std::string canonical, std::move(normalized));
     if (name == metadata::kConnectionOverridesName) TRY(metadata::parse_connection_overrides(canonical));
     return Checked{key, std::move(canonical), std::string(newer_name(name))};
   }

@@ -31,6 +31,7 @@ struct Checked {
   const ConfigKey* key = nullptr;  // null: a Kafka property without effect here
   std::string value;               // in canonical form
   std::string name{};              // that of the key, with the prefix for a listener if it has one
+  std::string problem{};           // without a key: why the value is ignored, if a valid one would have an effect
 };
 
 // Checks a property as a broker does when it starts. Fails with invalid_config if the broker would refuse it. The

@@ -38,5 +38,16 @@ TEST(Properties, others_have_a_key_and_a_canonical_value_or_no_meaning_here) {
   EXPECT_EQ(ignored->key, nullptr);
 }
 
+TEST(Properties, an_invalid_value_is_ignored_if_earlier_releases_ignored_the_property) {
+  for (const char* name : {"group.share.max.size", "group.streams.session.timeout.ms", "telemetry.max.bytes"}) {
+    EXPECT_NE(check(name, "7")->key, nullptr) << name;
+    const Result<Checked> invalid = check(name, "0");
+    ASSERT_TRUE(invalid) << name;
+    EXPECT_EQ(invalid->key, nullptr) << name;
+    EXPECT_NE(invalid->problem.find(name), std::string::npos);
+  }
+  EXPECT_FALSE(check("millrace.share.waiting.max.bytes", "many"));
+}
+
 }  // namespace
 }  // namespace millrace::properties

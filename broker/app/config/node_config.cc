@@ -115,6 +115,8 @@ Status take(const Setting& setting, NodeConfig& config, Ignored& ignored) {
   if (!checked) return Error{Errc::invalid_config, setting.source + ": " + checked.error().context};
   if (checked->key != nullptr) {
     config.values[checked->name] = std::move(checked->value);
+  } else if (!checked->problem.empty()) {
+    config.warnings.push_back(setting.source + ": ignored an invalid value: " + checked->problem);
   } else {
     std::string& names = ignored[setting.source.substr(0, setting.source.rfind(':'))];
     names += (names.empty() ? "" : ", ") + setting.name;

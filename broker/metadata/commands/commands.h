@@ -75,10 +75,10 @@ struct CreatePartitionsReply {
 };
 
 // ---- configuration
-enum class ConfigResourceType : int8_t { topic = 2, broker = 4, group = 32 };
+enum class ConfigResourceType : int8_t { topic = 2, broker = 4, client_metrics = 16, group = 32 };
 struct ConfigResource {
   int8_t type = 0;   // wire value; values outside ConfigResourceType are refused
-  std::string name;  // topic, group id, broker id, or "" for the defaults of all brokers
+  std::string name;  // topic, group id, subscription, broker id, or "" for the defaults of all brokers
   friend auto operator<=>(const ConfigResource&, const ConfigResource&) = default;
 };
 enum class ConfigOperation : int8_t { set = 0, remove = 1, append = 2, subtract = 3 };

@@ -1,14 +1,16 @@
 #include "broker/metadata/config/group_config.h"
 
 #include <algorithm>
+#include <charconv>
 #include <set>
 
 #include "broker/base/strings.h"
+#include "broker/metadata/image/level_in_use.h"
 
 namespace millrace::metadata {
 namespace {
 
-// Returns the broker key of that name. The properties of unsupported kinds of groups have none, so they get a key of
+// Returns the broker key of that name. Properties without effect have none, so they get a key of
 // the same type as `like`.
 ConfigKey broker_key(const BrokerConfigView& broker, std::string_view name, std::string_view fallback, ConfigKey like) {
   if (const ConfigKey* const known = find_config_key(broker.keys, name)) return *known;
@@ -32,39 +34,31 @@ Status check_bounds(const ClusterImage& image, const GroupConfigKey& key, const 
   return ok();
 }
 
-// Whether the text is a duration of ISO 8601 in days, hours, minutes and seconds: PnDTnHnMn.nS.
-bool is_duration(std::string_view text) {
-  const auto take = [&](char letter) {
-    const bool is_there = !text.empty() && to_upper(text.front()) == letter;
-    if (is_there) text.remove_prefix(1);
-    return is_there;
-  };
-  const auto take_digits = [&] {
-    const size_t count = std::min(text.find_first_not_of("0123456789"), text.size());
-    text.remove_prefix(count);
-    return count > 0;
-  };
-  const auto take_part = [&](char unit) {
-    const std::string_view before = text;
-    if (!take_digits()) return false;
-    if (unit == 'S' && take('.')) take_digits();
-    if (take(unit)) return true;
-    text = before;
-    return false;
-  };
-  if (!take('P')) return false;
-  const bool has_days = take_part('D');
-  if (!take('T')) return has_days && text.empty();
-  bool has_time = false;
-  for (const char unit : {'H', 'M', 'S'}) has_time = take_part(unit) || has_time;
-  return has_time && text.empty();
+const GroupConfigKey& known_group_key(std::string_view name) {
+  const GroupConfigKey* const key = find_group_config(name);
+  ENSURE(key != nullptr);
+  return *key;
+}
+
+std::string group_value(const ClusterImage& image, const GroupConfigKey& key, const ConfigValues& overrides,
+                        const BrokerConfigView& broker) {
+  if (const auto set = overrides.find(key.key.name); set != overrides.end()) return set->second;
+  if (key.synonym.empty()) return std::string(key.key.fallback);
+  return effective_broker_config(image, {.name = key.synonym, .fallback = key.key.fallback}, broker);
+}
+
+// Saturates at the largest number.
+int64_t whole_number(std::string_view digits) {
+  int64_t number = INT64_MAX;
+  std::from_chars(digits.data(), digits.data() + digits.size(), number);
+  return number;
 }
 
 // Checks the values whose form a ConfigKey cannot state.
 Status check_form(std::string_view name, std::string_view value) {
   constexpr std::string_view kByDuration = "by_duration:";
   if (name == "share.auto.offset.reset" && value != "latest" && value != "earliest" &&
-      !(value.starts_with(kByDuration) && is_duration(value.substr(kByDuration.size())))) {
+      !(value.starts_with(kByDuration) && parse_duration_ms(value.substr(kByDuration.size())))) {
     return Error{Errc::invalid_config, std::string(name) + " must be latest, earliest or by_duration:PnDTnHnMn.nS"};
   }
   if (name == "streams.rack.aware.assignment.tags") {
@@ -109,6 +103,69 @@ ConsumerGroupOverrides consumer_group_overrides(const ClusterImage& image, std::
           .assignment_interval_ms = number("consumer.assignment.interval.ms")};
 }
 
+std::string group_config_text(const ClusterImage& image, std::string_view group, std::string_view name,
+                              const BrokerConfigView& broker) {
+  return group_value(image, known_group_key(name), image.group_config(group), broker);
+}
+
+int64_t group_config_int(const ClusterImage& image, std::string_view group, std::string_view name,
+                         const BrokerConfigView& broker) {
+  const GroupConfigKey& key = known_group_key(name);
+  const ConfigValues& overrides = image.group_config(group);
+  int64_t number = whole_number(group_value(image, key, overrides, broker));
+  if (!overrides.contains(name)) return number;
+  const auto limit = [&](const GroupConfigKey::Bound& bound) {
+    return whole_number(effective_broker_config(image, {.name = bound.name, .fallback = bound.fallback}, broker));
+  };
+  if (!key.max.name.empty()) number = std::min(number, limit(key.max));
+  if (!key.min.name.empty()) number = std::max(number, limit(key.min));
+  return number;
+}
+
+double group_config_double(const ClusterImage& image, std::string_view group, std::string_view name,
+                           const BrokerConfigView& broker) {
+  return config_double({{std::string(name), group_config_text(image, group, name, broker)}}, known_group_key(name).key);
+}
+
+std::optional<int64_t> parse_duration_ms(std::string_view iso8601) {
+  std::string_view text = iso8601;
+  int64_t total = 0;
+  const auto add = [&](int64_t count, int64_t unit_ms) {
+    total = count > (INT64_MAX - total) / unit_ms ? INT64_MAX : total + count * unit_ms;
+  };
+  const auto take = [&](char letter) {
+    const bool is_there = !text.empty() && to_upper(text.front()) == letter;
+    if (is_there) text.remove_prefix(1);
+    return is_there;
+  };
+  const auto take_digits = [&] {
+    const std::string_view digits = text.substr(0, text.find_first_not_of("0123456789"));
+    text.remove_prefix(digits.size());
+    return digits;
+  };
+  const auto take_part = [&](char unit, int64_t unit_ms) {
+    const std::string_view before = text;
+    const std::string_view whole = take_digits();
+    std::string thousandths(unit == 'S' && take('.') ? take_digits() : "");
+    if (whole.empty() || !take(unit)) {
+      text = before;
+      return false;
+    }
+    thousandths.resize(3, '0');
+    add(whole_number(whole), unit_ms);
+    add(whole_number(thousandths), 1);
+    return true;
+  };
+  if (!take('P')) return std::nullopt;
+  bool has_part = take_part('D', 86'400'000);
+  if (take('T')) {
+    has_part = take_part('H', 3'600'000);
+    has_part = take_part('M', 60'000) || has_part;
+    has_part = take_part('S', 1000) || has_part;
+  }
+  return has_part && text.empty() ? std::optional(total) : std::nullopt;
+}
+
 Result<std::string> normalize_group_config(const ClusterImage& image, std::string_view name, std::string_view text,
                                            const BrokerConfigView& broker) {
   const GroupConfigKey* const key = find_group_config(name);
@@ -119,6 +176,7 @@ Result<std::string> normalize_group_config(const ClusterImage& image, std::strin
     return Error{Errc::invalid_config, "unknown group configuration " + std::string(name) +
                                            (near.empty() ? "" : "; did you mean " + near + "?")};
   }
+  TRY(require_level(image, key->level, "configurations such as " + std::string(name)));
   if (text.size() > kGroupConfigTextBytesMax) {
     return Error{Errc::invalid_config,
                  std::string(name) + " can have at most " + std::to_string(kGroupConfigTextBytesMax) + " bytes"};
@@ -131,8 +189,7 @@ Result<std::string> normalize_group_config(const ClusterImage& image, std::strin
 
 Status check_group_config(const ClusterImage& image, const ConfigValues& overrides, const BrokerConfigView& broker) {
   const auto number = [&](const std::string& name) {
-    const GroupConfigKey& key = *find_group_config(name);
-    return config_int({{name, *describe_group_key(image, key, overrides, broker).value}}, key.key);
+    return whole_number(group_value(image, known_group_key(name), overrides, broker));
   };
   for (const char* const kind : {"consumer", "share", "streams"}) {
     std::string session = std::string(kind) + ".session.timeout.ms";
@@ -140,6 +197,14 @@ Status check_group_config(const ClusterImage& image, const ConfigValues& overrid
     if (!overrides.contains(session) && !overrides.contains(heartbeat)) continue;
     if (number(session) > number(heartbeat)) continue;
     return Error{Errc::invalid_config, session.append(" must be greater than ").append(heartbeat)};
+  }
+  for (const char* const wait : {"millrace.share.backoff", "millrace.share.delay"}) {
+    std::string time = std::string(wait) + ".ms";
+    const std::string limit = std::string(wait) + ".max.ms";
+    if (number(time) <= number(limit)) continue;
+    return Error{
+        Errc::invalid_config,
+        time.append(" must be at most ").append(limit).append(", which is ").append(std::to_string(number(limit)))};
   }
   return ok();
 }

@@ -27,6 +27,18 @@ struct ConsumerGroupOverrides {
 };
 ConsumerGroupOverrides consumer_group_overrides(const ClusterImage& image, std::string_view group);
 
+// Return the effective value of a key of group_config_table(): the group's own, else that of the broker's synonym, else
+// the default. As a number, a group's own value is clamped to this broker's limits.
+std::string group_config_text(const ClusterImage& image, std::string_view group, std::string_view name,
+                              const BrokerConfigView& broker);
+int64_t group_config_int(const ClusterImage& image, std::string_view group, std::string_view name,
+                         const BrokerConfigView& broker);
+double group_config_double(const ClusterImage& image, std::string_view group, std::string_view name,
+                           const BrokerConfigView& broker);
+
+// Parses a duration of ISO 8601 in days, hours, minutes and seconds: PnDTnHnMn.nS. The result saturates.
+std::optional<int64_t> parse_duration_ms(std::string_view iso8601);
+
 struct GroupConfigKey {
   // A broker property that limits the values, and its default. Without a name there is no such limit.
   struct Bound {
@@ -39,9 +51,10 @@ struct GroupConfigKey {
   Bound max{};
   std::string_view idle{};   // the reason why the key has no effect; empty: it has one
   bool is_internal = false;  // described only if it is set
+  int16_t level = 0;         // of millrace.version, if the key needs a higher one than group configurations do
 };
 
-// All group configurations of Kafka, sorted by name.
+// All group configurations of Kafka and of Millrace, sorted by name.
 std::span<const GroupConfigKey> group_config_table();
 const GroupConfigKey* find_group_config(std::string_view name);
 
@@ -49,7 +62,7 @@ const GroupConfigKey* find_group_config(std::string_view name);
 // or is outside the broker's limits.
 Result<std::string> normalize_group_config(const ClusterImage& image, std::string_view name, std::string_view text,
                                            const BrokerConfigView& broker);
-// Fails with invalid_config if sessions would end between two heartbeats.
+// Fails with invalid_config if values contradict each other, for example if sessions would end between two heartbeats.
 Status check_group_config(const ClusterImage& image, const ConfigValues& overrides, const BrokerConfigView& broker);
 
 // Returns the effective values with their sources and synonyms, in the order of the table.

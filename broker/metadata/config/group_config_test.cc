@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "broker/metadata/config/group_properties.h"
 #include "broker/metadata/controller/cluster_test_support.h"
 
 namespace millrace::metadata {
@@ -58,6 +59,59 @@ TEST_F(GroupConfigTest, a_reset_by_duration_needs_a_duration) {
   };
   for (const char* text : {"P1D", "PT5M", "p1dt2h3m4.5s"}) EXPECT_TRUE(reset(text)) << text;
   for (const char* text : {"", "P", "P1DT", "PT1S1H", "-PT1S", "P1Y", "PT1.5H"}) EXPECT_FALSE(reset(text)) << text;
+}
+
+TEST_F(GroupConfigTest, durations_are_counted_in_milliseconds_and_saturate) {
+  EXPECT_EQ(parse_duration_ms("P1DT2H3M4.5S"), 93'784'500);
+  EXPECT_EQ(parse_duration_ms("PT0.0019S"), 1);
+  EXPECT_EQ(parse_duration_ms("P999999999999DT1S"), INT64_MAX);
+  EXPECT_EQ(parse_duration_ms("PT99999999999999999999999.9S"), INT64_MAX);
+}
+
+TEST_F(GroupConfigTest, a_broker_provides_defaults_and_clamps_the_values_of_groups) {
+  const char* const name = "share.record.lock.duration.ms";
+  const auto on_broker = [&](const char* group, const char* property, const char* value) {
+    const ConfigValues file{{property, value}};
+    return group_config_int(cluster.image(), group, name, {.static_values = &file});
+  };
+  ASSERT_TRUE(set(name, "40000"));
+  EXPECT_EQ(group_config_int(cluster.image(), "other", name, {}), 30'000);
+  EXPECT_EQ(on_broker("other", "group.share.record.lock.duration.ms", "1000"), 1000);
+  EXPECT_EQ(on_broker("g", "group.share.record.lock.duration.ms", "1000"), 40'000);
+  EXPECT_EQ(on_broker("g", "group.share.max.record.lock.duration.ms", "35000"), 35'000);
+  ASSERT_TRUE(set(name, "15000"));
+  EXPECT_EQ(on_broker("g", "group.share.min.record.lock.duration.ms", "20000"), 20'000);
+}
+
+TEST_F(GroupConfigTest, the_defaults_and_limits_of_share_and_streams_groups_are_broker_properties) {
+  for (const GroupConfigKey& each : group_config_table()) {
+    if (!each.idle.empty() || each.key.name.starts_with("consumer.") || each.key.type == ConfigType::string) continue;
+    for (const auto& property : {GroupConfigKey::Bound{each.synonym, each.key.fallback}, each.min, each.max}) {
+      if (property.name.empty()) continue;
+      const ConfigKey* const key = find_config_key(group_properties(), property.name);
+      ASSERT_NE(key, nullptr) << property.name;
+      EXPECT_EQ(key->fallback, property.fallback) << property.name;
+    }
+  }
+}
+
+TEST_F(GroupConfigTest, order_backoff_and_delay_need_their_level_and_consistent_values) {
+  cluster.set_level(kShareGroupsLevel - 1);
+  EXPECT_EQ(TestCluster::code(set("millrace.share.order", "key")), Errc::unsupported_version);
+  cluster.set_level(kShareGroupsLevel);
+  EXPECT_TRUE(set("millrace.share.order", "key"));
+  EXPECT_FALSE(set("millrace.share.order", "value"));
+  for (const char* text : {"0.9", "10.1", "nan", ""})
+    EXPECT_FALSE(set("millrace.share.backoff.multiplier", text)) << text;
+  ASSERT_TRUE(set("millrace.share.backoff.multiplier", "1.5"));
+  EXPECT_EQ(group_config_double(cluster.image(), "g", "millrace.share.backoff.multiplier", {}), 1.5);
+  EXPECT_EQ(set("millrace.share.backoff.ms", "300001").error().context,
+            "millrace.share.backoff.ms must be at most millrace.share.backoff.max.ms, which is 300000");
+  EXPECT_FALSE(set("millrace.share.delay.ms", "31536000000"));
+  EXPECT_FALSE(set("millrace.share.delay.max.ms", "31536000001"));
+  EXPECT_TRUE(set("millrace.share.delay.max.ms", "31536000000"));
+  EXPECT_TRUE(set("millrace.share.delay.ms", "31536000000"));
+  EXPECT_FALSE(set("millrace.share.delay.max.ms", std::nullopt));
 }
 
 TEST_F(GroupConfigTest, the_number_of_configured_groups_is_limited) {

@@ -17,16 +17,13 @@ constexpr ConfigKey key(std::string_view name, ConfigType type, std::string_view
 
 constexpr std::array kIdle{
     key("background.threads", int32, "10", kOwnThreads, 1),
-    key("errors.deadletterqueue.auto.create.topics.enable", boolean, "false", kNoShareGroups),
-    key("errors.deadletterqueue.topic.name.prefix", string, "dlq.", kNoShareGroups),
     key("follower.fetch.last.tiered.offset.enable", boolean, "false",
         "a new replica always skips the uploaded records"),
     key("group.consumer.assignor.offload.enable", boolean, "true", kNoOffload),
     key("group.coordinator.cached.buffer.max.bytes", int32, "1048588", kOwnBuffers, 524288),
-    key("group.share.assignment.interval.ms", int32, "1000", kNoShareGroups, 0),
-    key("group.share.assignor.offload.enable", boolean, "true", kNoShareGroups),
-    key("group.streams.assignment.interval.ms", int32, "1000", kNoStreamsGroups, 0),
-    key("group.streams.assignor.offload.enable", boolean, "true", kNoStreamsGroups),
+    key("group.share.assignment.interval.ms", int32, "1000", kAssignsAtOnce, 0),
+    key("group.share.assignor.offload.enable", boolean, "true", kNoOffload),
+    key("group.streams.assignor.offload.enable", boolean, "true", kNoOffload),
     key("log.cleaner.io.buffer.load.factor", float64, "0.9", kOwnBuffers),
     key("log.cleaner.io.buffer.size", int32, "524288", kOwnBuffers, 0),
     key("log.cleaner.threads", int32, "1", kOwnThreads, 0),
@@ -42,7 +39,8 @@ constexpr std::array kIdle{
     key("remote.log.reader.threads", int32, "10", kOwnThreads, 1),
     key("replica.alter.log.dirs.io.max.bytes.per.second", int64, "9223372036854775807",
         "a broker has one data directory", 0),
-    key("share.coordinator.cached.buffer.max.bytes", int32, "1048588", kNoShareGroups, 524288),
+    key("share.coordinator.cached.buffer.max.bytes", int32, "1048588",
+        "the group coordinator stores the state of share groups", 524288),
 };
 
 }  // namespace

@@ -59,9 +59,8 @@ constexpr std::array kTable{
                                  "Time in milliseconds for which a compacted topic keeps tombstones. A tombstone is a "
                                  "record without a value, which deletes its key."),
                    .synonyms = {{{"log.cleaner.delete.retention.ms"}}}},
-    without_effect(one_of("errors.deadletterqueue.group.enable", boolean, "false", "",
-                          "Whether share groups can use this topic as a dead-letter queue."),
-                   idle::kNoShareGroups),
+    TopicConfigKey{.key = one_of(kDeadLetterGroupEnable, boolean, "false", "",
+                                 "Whether share groups can use this topic as a dead-letter queue.")},
     TopicConfigKey{
         .key =
             number(kFileDeleteDelayMs, int64, "60000", 0,

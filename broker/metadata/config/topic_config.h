@@ -22,6 +22,7 @@ inline constexpr std::string_view kLz4Level = "compression.lz4.level";
 inline constexpr std::string_view kCompressionType = "compression.type";
 inline constexpr std::string_view kZstdLevel = "compression.zstd.level";
 inline constexpr std::string_view kDeleteRetentionMs = "delete.retention.ms";
+inline constexpr std::string_view kDeadLetterGroupEnable = "errors.deadletterqueue.group.enable";
 inline constexpr std::string_view kFileDeleteDelayMs = "file.delete.delay.ms";
 inline constexpr std::string_view kFlushMessages = "flush.messages";
 inline constexpr std::string_view kFlushMs = "flush.ms";
@@ -100,6 +101,7 @@ enum class ConfigSource : int8_t {
   default_broker = 3,  // dynamic, all brokers
   static_broker = 4,   // file or command line
   fallback = 5,        // built in
+  client_metrics = 7,
   group = 8,
 };
 

@@ -4,10 +4,12 @@
 
 #include "broker/base/strings.h"
 #include "broker/metadata/config/added_listeners.h"
+#include "broker/metadata/config/client_metrics_config.h"
 #include "broker/metadata/config/connection_overrides.h"
 #include "broker/metadata/config/group_config.h"
 #include "broker/metadata/config/metadata_config.h"
 #include "broker/metadata/config/min_insync.h"
+#include "broker/metadata/controller/config_level.h"
 #include "broker/metadata/controller/tier_decisions.h"
 #include "broker/metadata/image/features.h"
 #include "broker/metadata/image/level_in_use.h"
@@ -55,6 +57,14 @@ Result<Subject> find_subject(const ClusterImage& image, const ConfigResource& re
     }
     return Subject{type, image, context.config, &image.group_config(resource.name)};
   }
+  if (type == ConfigResourceType::client_metrics) {
+    TRY(require_level(image, kClientMetricsLevel, "subscriptions to client metrics"));
+    if (resource.name.empty() || resource.name.size() > kSubscriptionTextBytesMax) {
+      return Error{Errc::invalid_argument,
+                   "the name of a subscription must have 1 to " + std::to_string(kSubscriptionTextBytesMax) + " bytes"};
+    }
+    return Subject{type, image, context.config, &image.metric_subscription(resource.name)};
+  }
   if (type != ConfigResourceType::broker) {
     return Error{Errc::invalid_argument,
                  "configurations of resource type " + std::to_string(resource.type) + " cannot be changed"};
@@ -74,6 +84,7 @@ Result<Subject> find_subject(const ClusterImage& image, const ConfigResource& re
 }
 
 const ConfigKey* find_key(const Subject& subject, std::string_view name) {
+  if (subject.type == ConfigResourceType::client_metrics) return find_config_key(subscription_config_table(), name);
   if (subject.type == ConfigResourceType::group) {
     const GroupConfigKey* key = find_group_config(name);
     return key == nullptr ? nullptr : &key->key;
@@ -87,6 +98,7 @@ const ConfigKey* find_key(const Subject& subject, std::string_view name) {
 }
 
 Result<std::string> normalize(const Subject& subject, const std::string& name, const std::string& value) {
+  if (subject.type == ConfigResourceType::client_metrics) return normalize_subscription_config(name, value);
   if (subject.type == ConfigResourceType::group) {
     return normalize_group_config(subject.image, name, value, subject.broker);
   }
@@ -249,14 +261,14 @@ Result<ConfigValues> plan(const Subject& subject, const AlterConfigs::Item& item
   return after;
 }
 
-// Updates the number of groups that have a configuration, unless it would exceed the limit.
-Status count_group(size_t& groups, const ConfigValues& before, const ConfigValues& after) {
-  if (before.empty() && groups >= kConfiguredGroupsMax) {
-    return Error{Errc::policy_violation,
-                 "at most " + std::to_string(kConfiguredGroupsMax) + " groups can have a configuration"};
+// Updates the number of resources that have a configuration, unless it would exceed the limit.
+Status count_resource(size_t& count, size_t limit, const char* kind, const ConfigValues& before,
+                      const ConfigValues& after) {
+  if (before.empty() && count >= limit) {
+    return Error{Errc::policy_violation, "at most " + std::to_string(limit) + " " + kind + " can have a configuration"};
   }
-  if (before.empty()) ++groups;
-  if (after.empty()) --groups;
+  if (before.empty()) ++count;
+  if (after.empty()) --count;
   return ok();
 }
 
@@ -308,7 +320,8 @@ Decision<AlterConfigsReply> decide(const ClusterImage& image, const AlterConfigs
   std::map<ConfigResource, int> mentions;
   for (const AlterConfigs::Item& item : command.resources) ++mentions[item.resource];
   size_t groups = image.group_configs ? image.group_configs->size() : 0;
-  bool changes_groups = false;
+  size_t subscriptions = image.metric_subscriptions ? image.metric_subscriptions->size() : 0;
+  int16_t level = 0;
   const auto alter = [&](const AlterConfigs::Item& item) -> Status {
     if (mentions[item.resource] > 1) {
       return Error{Errc::invalid_argument, "the resource appears more than once in the request"};
@@ -322,10 +335,12 @@ Decision<AlterConfigsReply> decide(const ClusterImage& image, const AlterConfigs
     if (after == before) return ok();
     if (topic != nullptr && is_being_restored(*topic) && tier_id_of(after) != tier_id_of(before))
       return Error{Errc::invalid_config, "tiered storage cannot be enabled or disabled until the topic is restored"};
-    const bool is_group = subject.type == ConfigResourceType::group;
-    if (is_group) TRY(count_group(groups, before, after));
+    if (subject.type == ConfigResourceType::group)
+      TRY(count_resource(groups, kConfiguredGroupsMax, "groups", before, after));
+    if (subject.type == ConfigResourceType::client_metrics)
+      TRY(count_resource(subscriptions, kMetricSubscriptionsMax, "subscriptions", before, after));
     if (command.validate_only) return ok();
-    changes_groups = changes_groups || is_group;
+    for (const auto& value : after) level = std::max(level, config_level(subject.type, value.first));
     add_difference(decision.records, item.resource, before, after);
     add_min_insync_change(decision.records, image, item.resource, before, after);
     if (topic != nullptr) add_tiering_change(decision.records, image, topic, after);
@@ -334,11 +349,11 @@ Decision<AlterConfigsReply> decide(const ClusterImage& image, const AlterConfigs
   for (const AlterConfigs::Item& item : command.resources) {
     decision.reply.resources.emplace_back(item.resource, alter(item));
   }
-  if (changes_groups) {  // first, because a topic of the same request may record a higher level
-    std::vector<machine::Record> level;
-    add_level_in_use(level, image, kConsumerGroupsLevel);
-    decision.records.insert(decision.records.begin(), level.begin(), level.end());
-  }
+  // A topic of the same request may have recorded kTieringLevel, and the higher level must come last.
+  std::vector<machine::Record> in_use;
+  add_level_in_use(in_use, image, level);
+  decision.records.insert(level < kTieringLevel ? decision.records.begin() : decision.records.end(), in_use.begin(),
+                          in_use.end());
   return decision;
 }
 

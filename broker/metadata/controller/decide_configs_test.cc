@@ -83,7 +83,7 @@ TEST_F(ConfigsTest, what_cannot_be_is_refused_with_its_own_error) {
   EXPECT_EQ(code({kTopic, "t"}, {{"flush.ms", 9, "1"}}), Errc::invalid_argument) << "unknown operation";
   EXPECT_EQ(code({kTopic, "t"}, {{"flush.ms", kSet, "1"}, {"flush.ms", kDelete, {}}}), Errc::invalid_argument);
   EXPECT_EQ(code({kTopic, "t"}, {{"compression.type", kSet, "lzma"}}), Errc::invalid_config);
-  EXPECT_EQ(code({16, "metrics"}, {}), Errc::invalid_argument);
+  EXPECT_EQ(code({64, "unknown"}, {}), Errc::invalid_argument);
   EXPECT_EQ(code({8, "0"}, {}), Errc::invalid_argument) << "loggers";
   EXPECT_EQ(code({kBroker, "x"}, {}), Errc::invalid_argument);
   EXPECT_EQ(code({kBroker, "01"}, {}), Errc::invalid_argument) << "a second spelling of broker 1";

@@ -17,6 +17,10 @@ std::string why_no_downgrade(const ClusterImage& image, const UpdateFeatures::It
     return "clients have used transactions, whose records need level " + std::to_string(kTransactionsLevel);
   }
   if (const int64_t used = level_in_use(image); item.level < used) {
+    if (used == kShareGroupsLevel) {
+      return "clients have set millrace.share.* on a group or subscribed to client metrics, which needs level " +
+             std::to_string(used);
+    }
     if (used == kTieringLevel)
       return "topics have used tiered storage, whose records need level " + std::to_string(used);
     return "clients have set quotas, configurations of groups, ACLs or credentials, whose records need level " +
@@ -33,6 +37,11 @@ std::string why_no_downgrade(const ClusterImage& image, const UpdateFeatures::It
       item.kind != UpdateFeatures::Kind::unsafe_downgrade) {
     return "the offsets of open transactions need level " + std::to_string(kRepeatedKeysLevel) +
            "; request an unsafe downgrade, and start an older release only after transaction.max.timeout.ms";
+  }
+  if (item.level < kShareGroupsLevel && version_level(image) >= kShareGroupsLevel && image.find_topic(kOffsetsTopic) &&
+      item.kind != UpdateFeatures::Kind::unsafe_downgrade) {
+    return "share groups and streams groups need level " + std::to_string(kShareGroupsLevel) +
+           "; request an unsafe downgrade if no client has used them";
   }
   return {};
 }

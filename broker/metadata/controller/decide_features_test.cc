@@ -83,8 +83,9 @@ struct DowngradeTest : testing::Test {
     cluster.beat(0);
     cluster.set_level(3);
   }
-  Status to_level_2(UpdateFeatures::Kind kind) {
-    return cluster(UpdateFeatures{{{std::string(kVersionFeature), 2, kind}}}).features.front().second;
+  Status to_level_2(UpdateFeatures::Kind kind) { return to_level(2, kind); }
+  Status to_level(int16_t level, UpdateFeatures::Kind kind) {
+    return cluster(UpdateFeatures{{{std::string(kVersionFeature), level, kind}}}).features.front().second;
   }
 };
 
@@ -111,6 +112,31 @@ TEST_F(DowngradeTest, it_is_unsafe_once_clients_have_used_groups) {
   ASSERT_TRUE(cluster.run(decide_offsets_topic(cluster.image(), cluster.context())));
   EXPECT_FALSE(to_level_2(UpdateFeatures::Kind::safe_downgrade));
   EXPECT_TRUE(to_level_2(UpdateFeatures::Kind::unsafe_downgrade));
+}
+
+TEST_F(DowngradeTest, leaving_level_7_is_unsafe_once_clients_have_used_groups) {
+  cluster.set_level(7);
+  ASSERT_TRUE(cluster(AlterConfigs{.resources = {{{32, "g"}, {{"share.delivery.count.limit", 0, "3"}}}}})
+                  .resources.front()
+                  .second);
+  EXPECT_TRUE(to_level(6, UpdateFeatures::Kind::safe_downgrade));
+  cluster.set_level(7);
+  ASSERT_TRUE(cluster.run(decide_offsets_topic(cluster.image(), cluster.context())));
+  EXPECT_FALSE(to_level(6, UpdateFeatures::Kind::safe_downgrade));
+  EXPECT_TRUE(to_level(6, UpdateFeatures::Kind::unsafe_downgrade));
+}
+
+TEST_F(DowngradeTest, an_own_configuration_of_share_groups_keeps_level_7) {
+  cluster.set_level(7);
+  ASSERT_TRUE(
+      cluster(AlterConfigs{.resources = {{{32, "g"}, {{"millrace.share.order", 0, "key"}}}}}).resources.front().second);
+  EXPECT_FALSE(to_level(6, UpdateFeatures::Kind::unsafe_downgrade));
+}
+
+TEST_F(DowngradeTest, a_subscription_to_client_metrics_keeps_level_7) {
+  cluster.set_level(7);
+  ASSERT_TRUE(cluster(AlterConfigs{.resources = {{{16, "s"}, {{"metrics", 0, "*"}}}}}).resources.front().second);
+  EXPECT_FALSE(to_level(6, UpdateFeatures::Kind::unsafe_downgrade));
 }
 
 TEST_F(FeaturesTest, a_request_happens_whole_or_not_at_all) {

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "broker/metadata/config/recovery_config.h"
+#include "broker/metadata/controller/config_level.h"
 #include "broker/metadata/controller/recovery_decisions.h"
 #include "broker/metadata/image/features.h"
 #include "broker/metadata/image/level_in_use.h"
@@ -64,6 +65,8 @@ bool is_missing_setting(const ClusterImage& image, const MetadataRecord& record)
   if (const auto* ids = std::get_if<ProducerIdsRecord>(&record)) return ids->next > image.next_producer_id;
   if (const auto* config = std::get_if<ConfigRecord>(&record)) {
     const auto type = static_cast<ConfigResourceType>(config->resource_type);
+    if (type == ConfigResourceType::client_metrics)
+      return !image.metric_subscription(config->resource).contains(config->name);
     if (type == ConfigResourceType::group) return !image.group_config(config->resource).contains(config->name);
     return type == ConfigResourceType::broker && config->resource.empty() &&
            !image.cluster_config.contains(config->name);
@@ -74,10 +77,17 @@ bool is_missing_setting(const ClusterImage& image, const MetadataRecord& record)
 Status add_change(std::vector<machine::Record>& records, const ClusterImage& image, const RestoreSettings& command,
                   const DecisionContext& /*context*/) {
   if (!awaits_restore(image)) return Errc::conflict;
+  int16_t level = 0;
   for (const Bytes& encoded : command.records) {
     TRY_ASSIGN(const MetadataRecord record, decode_record(encoded.view()));
-    if (is_missing_setting(image, record)) add(records, record);
+    if (!is_missing_setting(image, record)) continue;
+    add(records, record);
+    if (const auto* config = std::get_if<ConfigRecord>(&record)) {
+      level = std::max(level, config_level(static_cast<ConfigResourceType>(config->resource_type), config->name));
+    }
   }
+  TRY(require_level(image, level, "the configurations of the restore point"));
+  if (level > kTieringLevel) add_level_in_use(records, image, level);
   return ok();
 }
 

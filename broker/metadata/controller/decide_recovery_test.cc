@@ -1,8 +1,10 @@
 #include <gtest/gtest.h>
 
+#include "broker/metadata/config/recovery_config.h"
 #include "broker/metadata/controller/cluster_test_support.h"
 #include "broker/metadata/controller/recovery_decisions.h"
 #include "broker/metadata/image/features.h"
+#include "broker/metadata/image/level_in_use.h"
 
 namespace millrace::metadata {
 
@@ -42,6 +44,18 @@ TEST_F(RecoveryDecisions, only_new_clusters_keep_deleted_topics_and_only_for_a_d
   cluster_.pass(std::chrono::hours(24));
   tick();
   EXPECT_EQ(change({UndeleteTopic{id, "t"}}).error().code, Errc::unknown_topic_id);
+}
+
+TEST_F(RecoveryDecisions, a_restored_subscription_to_client_metrics_needs_and_keeps_its_level) {
+  cluster_.static_config[std::string(kRestoreFrom.name)] = "original";
+  be_new();
+  const ConfigRecord record{static_cast<int8_t>(ConfigResourceType::client_metrics), "s", "metrics", "*"};
+  const RestoreSettings settings{.records = {encode(record)}};
+  EXPECT_EQ(TestCluster::code(change({settings})), Errc::unsupported_version);
+  cluster_.set_level(kClientMetricsLevel);
+  ASSERT_TRUE(change({settings}));
+  EXPECT_EQ(image().metric_subscription("s"), (ConfigValues{{"metrics", "*"}}));
+  EXPECT_EQ(image().cluster_config.at(std::string(kLevelInUse)), "7");
 }
 
 TEST_F(RecoveryDecisions, a_full_disk_loses_its_oldest_trash_first) {

@@ -43,10 +43,22 @@ const BrokerImage* ClusterImage::find_broker(BrokerId id) const {
   return found == brokers.end() ? nullptr : &found->second;
 }
 
-const ConfigValues& ClusterImage::group_config(std::string_view group) const {
+namespace {
+
+const ConfigValues& values_in(const GroupConfigs* configs, std::string_view name) {
   static const ConfigValues kNone;
-  const ConfigValues* const found = group_configs ? group_configs->find(group) : nullptr;
+  const ConfigValues* const found = configs != nullptr ? configs->find(name) : nullptr;
   return found == nullptr ? kNone : *found;
+}
+
+}  // namespace
+
+const ConfigValues& ClusterImage::group_config(std::string_view group) const {
+  return values_in(group_configs.get(), group);
+}
+
+const ConfigValues& ClusterImage::metric_subscription(std::string_view name) const {
+  return values_in(metric_subscriptions.get(), name);
 }
 
 bool PartitionImage::seeks_longest_log() const {
@@ -84,14 +96,17 @@ bool operator==(const ClusterImage& a, const ClusterImage& b) {
     return std::equal(one.begin(), one.end(), other.begin(), other.end());
   };
   const bool same_quotas = a.quotas && b.quotas ? same(a.quotas->entities, b.quotas->entities) : a.quotas == b.quotas;
-  const bool same_groups = a.group_configs && b.group_configs ? same(*a.group_configs, *b.group_configs)
-                                                              : a.group_configs == b.group_configs;
+  const auto same_map = [&](const auto& one, const auto& other) {
+    return one && other ? same(*one, *other) : one == other;
+  };
+  const bool same_configs =
+      same_map(a.group_configs, b.group_configs) && same_map(a.metric_subscriptions, b.metric_subscriptions);
   const bool same_acls = a.acls && b.acls ? same(a.acls->all, b.acls->all) : a.acls == b.acls;
   const bool same_users = a.users && b.users
                               ? a.users->secret == b.users->secret && same(a.users->by_name, b.users->by_name) &&
                                     same(a.users->tokens, b.users->tokens)
                               : a.users == b.users;
-  return same_quotas && same_groups && same_acls && same_users && a.applied == b.applied &&
+  return same_quotas && same_configs && same_acls && same_users && a.applied == b.applied &&
          a.cluster_id == b.cluster_id && a.controller == b.controller && a.features == b.features &&
          a.brokers == b.brokers && a.cluster_config == b.cluster_config && a.broker_config == b.broker_config &&
          a.permits == b.permits && a.voters == b.voters && a.next_producer_id == b.next_producer_id &&

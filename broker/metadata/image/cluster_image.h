@@ -128,6 +128,7 @@ struct Recovery;                                            // recovery.h
 struct Tiers;                                               // tiers.h
 struct ClientQuotas;                                        // client_quotas.h
 using GroupConfigs = SharedMap<std::string, ConfigValues>;  // by group id; each has at least one value
+using MetricSubscriptions = GroupConfigs;                   // to the metrics of clients (KIP-714), by name
 using Topics = SharedMap<std::string, std::shared_ptr<const TopicImage>>;
 
 // The cluster's state at one offset of the metadata log. Immutable once published and shared by pointer, so readers
@@ -147,6 +148,7 @@ class ClusterImage {
   // Null while there are none. Successive images have the same pointers until the contents change.
   std::shared_ptr<const ClientQuotas> quotas;
   std::shared_ptr<const GroupConfigs> group_configs;
+  std::shared_ptr<const MetricSubscriptions> metric_subscriptions;
   std::shared_ptr<const Acls> acls;
   std::shared_ptr<const Users> users;
   std::shared_ptr<const Tiers> tiers;
@@ -158,9 +160,10 @@ class ClusterImage {
   const TopicImage* find_topic(const Uuid& id) const;
   const PartitionImage* find_partition(std::string_view topic, PartitionIndex index) const;
   const BrokerImage* find_broker(BrokerId id) const;
-  const ConfigValues& group_config(std::string_view group) const;  // the values that are set on it
-  std::vector<BrokerId> alive_brokers() const;                     // not fenced, ascending
-  size_t placeable_brokers() const;                                // brokers that new replicas may be placed on
+  const ConfigValues& group_config(std::string_view group) const;        // the values that are set on it
+  const ConfigValues& metric_subscription(std::string_view name) const;  // likewise
+  std::vector<BrokerId> alive_brokers() const;                           // not fenced, ascending
+  size_t placeable_brokers() const;                                      // brokers that new replicas may be placed on
 
   // Compares contents, not pointers.
   friend bool operator==(const ClusterImage& a, const ClusterImage& b);

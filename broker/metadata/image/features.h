@@ -12,7 +12,7 @@ namespace millrace::metadata {
 // level is finalized, and UpdateFeatures refuses a level that some broker does not support. A new cluster starts at the
 // newest level of its first controller. A broker that does not support the cluster's level is refused.
 inline constexpr std::string_view kVersionFeature = "millrace.version";
-inline constexpr FeatureRange kVersionRange{.min = 1, .max = 6};
+inline constexpr FeatureRange kVersionRange{.min = 1, .max = 7};
 
 // The cluster's finalized level; 0 if it has none.
 inline int16_t version_level(const ClusterImage& image) {
@@ -41,6 +41,11 @@ inline constexpr int16_t kRepeatedKeysLevel = 5;
 
 // From this level on, the cluster has tiered storage, backups and a trash.
 inline constexpr int16_t kTieringLevel = 6;
+
+// From this level on, the cluster has share groups, streams groups and subscriptions to client metrics.
+inline constexpr int16_t kShareGroupsLevel = 7;
+inline constexpr int16_t kStreamsGroupsLevel = 7;
+inline constexpr int16_t kClientMetricsLevel = 7;
 
 // The feature levels that this build supports.
 inline FeatureRanges own_features() { return {{std::string(kVersionFeature), kVersionRange}}; }

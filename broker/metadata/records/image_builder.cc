@@ -15,6 +15,7 @@ namespace {
 
 constexpr auto kTopicResource = static_cast<int8_t>(ConfigResourceType::topic);
 constexpr auto kBrokerResource = static_cast<int8_t>(ConfigResourceType::broker);
+constexpr auto kClientMetricsResource = static_cast<int8_t>(ConfigResourceType::client_metrics);
 constexpr auto kGroupResource = static_cast<int8_t>(ConfigResourceType::group);
 
 Error does_not_fit(std::string what) { return Error{Errc::corrupt, "metadata record: " + std::move(what)}; }
@@ -38,6 +39,21 @@ void set_or_remove(ConfigValues& values, const ConfigRecord& record) {
   } else {
     values.erase(record.name);
   }
+}
+
+// For resources that exist as long as they have a value.
+void change_named(std::shared_ptr<GroupConfigs>& own, std::shared_ptr<const GroupConfigs>& in_image,
+                  const ConfigRecord& record) {
+  GroupConfigs& configs = own_copy(own, in_image);
+  const ConfigValues* const before = configs.find(record.resource);
+  ConfigValues values = before == nullptr ? ConfigValues() : *before;
+  set_or_remove(values, record);
+  if (values.empty()) {
+    configs.erase(record.resource);
+  } else {
+    configs.put(record.resource, std::move(values));
+  }
+  in_image = configs.empty() ? nullptr : own;
 }
 
 }  // namespace
@@ -69,6 +85,7 @@ ImagePointer ImageBuilder::image() {
   own_topics_.clear();
   own_quotas_.reset();
   own_group_configs_.reset();
+  own_subscriptions_.reset();
   own_acls_.reset();
   own_users_.reset();
   own_tiers_.reset();
@@ -215,21 +232,13 @@ void ImageBuilder::tell(BrokerImage& broker, std::string_view name, const std::s
   }
 }
 
-void ImageBuilder::change_group(const ConfigRecord& record) {
-  ConfigValues values = image_->group_config(record.resource);
-  set_or_remove(values, record);
-  GroupConfigs& groups = own_copy(own_group_configs_, image_->group_configs);
-  if (values.empty()) {
-    groups.erase(record.resource);
-  } else {
-    groups.put(record.resource, std::move(values));
-  }
-  image_->group_configs = groups.empty() ? nullptr : own_group_configs_;
-}
-
 Status ImageBuilder::change(const ConfigRecord& record) {
+  if (record.resource_type == kClientMetricsResource) {
+    change_named(own_subscriptions_, image_->metric_subscriptions, record);
+    return ok();
+  }
   if (record.resource_type == kGroupResource) {
-    change_group(record);
+    change_named(own_group_configs_, image_->group_configs, record);
     return ok();
   }
   if (record.resource_type == kTopicResource) {
@@ -347,6 +356,9 @@ std::vector<MetadataRecord> snapshot_of(const ClusterImage& image) {
   }
   if (image.group_configs) {
     for (const auto& [group, values] : *image.group_configs) add_config(kGroupResource, group, values);
+  }
+  if (image.metric_subscriptions) {
+    for (const auto& [name, values] : *image.metric_subscriptions) add_config(kClientMetricsResource, name, values);
   }
   if (image.quotas) {
     for (const auto& [entity, limits] : image.quotas->entities) records.emplace_back(ClientQuotaRecord{entity, limits});

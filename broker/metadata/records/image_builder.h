@@ -66,7 +66,6 @@ class ImageBuilder {
   Status change(const BackupRecord& record);
   Status change(const RestoreRecord& record);
   Status change(const TrashRecord& record);
-  void change_group(const ConfigRecord& record);
   ClusterImage& own_image();
   void own_maps();
   TopicImage* own_topic(Uuid id);  // null if unknown
@@ -77,6 +76,7 @@ class ImageBuilder {
   std::map<Uuid, std::shared_ptr<TopicImage>> own_topics_;  // created or copied since
   std::shared_ptr<ClientQuotas> own_quotas_;                // likewise, or null
   std::shared_ptr<GroupConfigs> own_group_configs_;         // likewise, or null
+  std::shared_ptr<MetricSubscriptions> own_subscriptions_;  // likewise, or null
   std::shared_ptr<Acls> own_acls_;                          // likewise, or null
   std::shared_ptr<Tiers> own_tiers_;                        // likewise, or null
   std::shared_ptr<Recovery> own_recovery_;                  // likewise, or null
