@@ -1,0 +1,28 @@
+#pragma once
+
+#include <span>
+#include <string_view>
+
+#include "broker/queues/share_partition.h"
+
+namespace millrace::queues {
+
+struct LetterOptions {
+  std::string_view group;
+  std::string_view topic;  // of the records
+  PartitionIndex partition;
+  bool copies = false;
+  size_t batch_bytes_max = 0;  // max.message.bytes of the dead-letter topic
+  Timestamp now = 0;
+};
+
+struct Letters {
+  Bytes batch;
+  size_t count = 0;
+};
+
+// Builds the dead letters (KIP-1191) of as many of the first `records` as fit one batch, and at least one. A letter has
+// no copy if the log no longer has the record, or if the copy is too large for the topic. Errors: those of the log.
+Result<Letters> build_letters(RecordSource& log, std::span<const DeadRecord> records, const LetterOptions& options);
+
+}  // namespace millrace::queues

@@ -1,0 +1,50 @@
+#include "broker/queues/dead_letters.h"
+
+#include "broker/queues/share_test_support.h"
+
+namespace millrace::queues {
+
+namespace {
+
+class LettersTest : public ShareTest {
+ protected:
+  LettersTest() { config_->dead_letter_topic = "dlq.g"; }
+
+  std::vector<protocol::Record> letters(size_t bytes_max = 1 << 20) {
+    const std::vector<DeadRecord> dead(share_->dead().begin(), share_->dead().end());
+    const Letters built = *build_letters(log_, dead, {"g", "t", PartitionIndex(3), true, bytes_max, now_.wall_ms});
+    EXPECT_LE(built.batch.size(), bytes_max);
+    share_->finish_dead(built.count, now_);
+    return *protocol::read_batch(built.batch);
+  }
+};
+
+TEST_F(LettersTest, a_rejected_record_holds_back_its_key_until_it_has_a_letter) {
+  config_->scheduling.orders_by_key = true;
+  produce({{"k", "1", "bad"}, {"k"}});
+  acknowledge(fetch(), Type::reject);
+  fail_over();
+  EXPECT_EQ(fetch(), Offsets());
+  const protocol::Record letter = letters().at(0);
+  EXPECT_EQ(letter.value->text(), "bad");
+  std::vector<std::string_view> values;
+  for (const auto& header : letter.headers) values.push_back(header.value->text());
+  EXPECT_EQ(values, (std::vector<std::string_view>{"1", "t", "3", "0", "g", "1", "Offset rejected by client."}));
+  EXPECT_EQ(fetch(), Offsets{1});
+}
+
+TEST_F(LettersTest, a_letter_has_no_copy_of_a_record_that_is_gone_or_too_large) {
+  produce({{}, {}, {.value = std::string(5000, 'x')}, {}});
+  acknowledge(fetch(), Type::reject);
+  log_.compact(0, {2, 3});
+  log_.start = Offset(1);
+  std::vector<bool> copies;
+  while (!share_->dead().empty()) {
+    for (const protocol::Record& letter : letters(600)) copies.push_back(letter.value.has_value());
+  }
+  EXPECT_EQ(copies, (std::vector{false, false, false, true}));
+}
+
+}  // namespace
+
+}  // namespace millrace::queues

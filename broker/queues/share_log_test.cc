@@ -1,0 +1,107 @@
+#include "broker/queues/share_test_support.h"
+
+namespace millrace::queues {
+
+namespace {
+
+TEST_F(ShareTest, committed_readers_get_neither_aborted_nor_open_transactions) {
+  config_->reads_committed = true;
+  const auto of_producer = [](int16_t bits) {
+    return protocol::RecordBatchBuilder()
+        .producer(ProducerId(1), ProducerEpoch(0), Sequence(0))
+        .attributes(static_cast<int16_t>(protocol::kTransactionalBit | bits));
+  };
+  for (int i = 0; i < 3; ++i) {
+    produce(std::vector<TestRecord>(2), of_producer(0));
+    produce(std::vector<TestRecord>(1), of_producer(protocol::kControlBit));
+  }
+  log_.aborted = {{ProducerId(1), Offset(0), Offset(2), Offset(3)}};
+  log_.stable = Offset(6);
+  EXPECT_EQ(fetch(), (Offsets{3, 4}));
+  acknowledge({3, 4});
+  store();
+  EXPECT_EQ(head_.start, Offset(6));
+}
+
+TEST_F(ShareTest, released_records_that_compaction_removes_are_finished) {
+  for (int i = 0; i < 3; ++i) produce(4);
+  acknowledge(fetch(), Type::release);
+  log_.batches.erase(Offset(4));
+  log_.compact(4, {5});
+  log_.compact(8, {});
+  EXPECT_EQ(fetch(), Offsets{5});
+  EXPECT_EQ(share_->waiting(), 0);
+}
+
+TEST_F(ShareTest, nothing_below_the_log_start_is_delivered) {
+  produce(10);
+  produce(10);
+  fetch("a", 2);
+  log_.start = Offset(15);
+  EXPECT_EQ(fetch("b"), offsets_from(15, 20));
+  EXPECT_EQ(acknowledge({0}), Code::none);
+  EXPECT_EQ(acknowledge({1}, Type::release), Code::none);
+  EXPECT_EQ(fetch("b"), Offsets());
+  EXPECT_EQ(counters_.deleted.value(), 14U);
+}
+
+TEST_F(ShareTest, a_failed_read_skips_nothing) {
+  produce(2);
+  produce(2);
+  log_.unreadable = Offset(2);
+  EXPECT_EQ(fetch(), (Offsets{0, 1}));
+  FetchBudget budget{1, 1};
+  EXPECT_FALSE(share_->acquire("a", budget, 1000, now_).has_value());
+  log_.unreadable = log_.end;
+  EXPECT_EQ(fetch(), (Offsets{2, 3}));
+}
+
+TEST_F(ShareTest, new_records_at_the_offsets_of_lost_ones_are_delivered) {
+  produce(2);
+  produce(3);
+  fetch();
+  acknowledge({0, 2, 3});
+  acknowledge({4}, Type::release);
+  log_.elect(1, 2);
+  produce(4);
+  fail_over();
+  fetch();
+  EXPECT_EQ(last_.ranges, (std::vector<AcquiredRange>{{Offset(1), Offset(5), 1}}));
+}
+
+TEST_F(ShareTest, records_of_a_returning_leader_are_delivered_after_two_unclean_elections) {
+  produce(2);
+  produce(3);
+  const TestLog first = log_;
+  log_.elect(1, 2);
+  produce(3);
+  acknowledge(fetch());
+  log_ = first;
+  log_.elect(2, 5);
+  fail_over();
+  EXPECT_EQ(fetch(), (Offsets{2, 3, 4}));
+}
+
+TEST_F(ShareTest, pages_of_an_interrupted_write_do_not_return) {
+  produce(3);
+  fetch();
+  store();
+  head_ = {.end = Offset(0)};
+  load();
+  store();
+  EXPECT_TRUE(pages_.empty());
+}
+
+TEST_F(ShareTest, the_stored_form_stays_readable) {
+  produce(1030);
+  head_.end = Offset(1030);
+  pages_[1] = Bytes::copy_of(std::string_view("\x02\x04\x02\x00\x00", 5));
+  load();
+  fetch();
+  EXPECT_EQ(last_.ranges, (std::vector<AcquiredRange>{{Offset(1025), Offset(1026), 2}}));
+  EXPECT_FALSE(UnfinishedRecords().load({1, pages_[1].slice(0, 4)}, head_.end).has_value());
+}
+
+}  // namespace
+
+}  // namespace millrace::queues

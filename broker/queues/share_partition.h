@@ -1,0 +1,159 @@
+#pragma once
+
+#include <deque>
+#include <map>
+#include <memory>
+#include <optional>
+#include <queue>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+
+#include "broker/machine/decision.h"
+#include "broker/protocol/error_code.h"
+#include "broker/queues/batch_reader.h"
+#include "broker/queues/epoch_history.h"
+#include "broker/queues/share_config.h"
+#include "broker/queues/share_metrics.h"
+#include "broker/queues/unfinished_records.h"
+
+namespace millrace::queues {
+
+using machine::Now;
+
+enum class AcknowledgeType : int8_t { gap = 0, accept = 1, release = 2, reject = 3, renew = 4 };
+
+// A client's acknowledgement, not yet validated. It has one type, or one for each offset.
+struct Acknowledgement {
+  Offset first;
+  Offset last;
+  std::vector<int8_t> types;
+};
+
+// An error for a client. The message is a constant text.
+struct ShareError {
+  protocol::ErrorCode code = protocol::ErrorCode::none;
+  std::string_view message{};
+  explicit operator bool() const { return code != protocol::ErrorCode::none; }
+};
+
+// Checks what needs no state: the order of the ranges, and their types.
+ShareError check_form(std::span<const Acknowledgement> all, bool may_renew);
+
+// What a fetch can still take. It is passed to the fetch's partitions in turn.
+struct FetchBudget {
+  int64_t records = 0;
+  int64_t bytes = 0;
+  bool rounds_to_batches = true;  // the acquire mode batch_optimized
+  bool is_untouched = true;       // the first batch may exceed `bytes`
+};
+
+struct Acquired {
+  LockId lock = 0;  // 0: there are no records
+  Bytes batches{};
+  std::vector<AcquiredRange> ranges{};
+  // Without records: when another attempt can succeed although nothing else has changed.
+  TimePoint retry_at = TimePoint::max();
+};
+
+struct StoredState {
+  coordinator::ShareHead head{};
+  std::vector<coordinator::SharePage> pages{};
+};
+
+struct DeadRecord {
+  Offset offset;
+  int deliveries = 0;
+  Failure failure = Failure::none;
+};
+
+// The progress of one share group in one partition (KIP-932), at the partition's leader. It reads the log through a
+// RecordSource, gets the time as an argument, and is not thread-safe.
+//
+// Changes apply in memory at once. The owner must commit the result of take_changes() before a client or the
+// dead-letter topic learns of them, and must discard the object if that fails. See docs/internals/queues.md.
+class SharePartition {
+ public:
+  // `log` and `counters` outlive the object.
+  SharePartition(RecordSource& log, std::shared_ptr<const ShareConfig> config, ShareCounters& counters, uint64_t seed)
+      : log_(log), config_(std::move(config)), counters_(counters), seed_(seed) {}
+
+  // Call it once, first. The head must have an end. Errors: malformed, and those of the log.
+  Status load(const StoredState& stored, Now now);
+  void configure(std::shared_ptr<const ShareConfig> config) { config_ = std::move(config); }  // with equal Scheduling
+  bool has_changes() const { return records_.has_changes() || end_ != taken_end_; }
+  StoredState take_changes();  // the head, and the pages that have changed
+
+  // Reserves records for the member. Follow it with deliver() or cancel(). Reads no new records while `waiting_max` are
+  // waiting. Errors: those of the log, if no record was acquired.
+  Result<Acquired> acquire(std::string_view member, FetchBudget& budget, int64_t waiting_max, Now now);
+  // Starts the lock's time. False: the member has been released meanwhile, and the records must not be sent.
+  bool deliver(LockId id, Now now);
+  void cancel(LockId id, Now now);  // the delivery does not count
+  // Applies all or nothing. `all` has passed check_form().
+  ShareError acknowledge(std::string_view member, std::span<const Acknowledgement> all, Now now);
+  void release(std::string_view member, bool is_clean_close, Now now);
+  void advance(Now now);  // ends locks, delays and back-offs
+
+  // The records that wait for their dead letters, in the order in which they failed.
+  const std::deque<DeadRecord>& dead() const { return dead_; }
+  void finish_dead(size_t count, Now now);  // the first ones
+
+  bool is_held_by(std::string_view member) const;
+  // Whether an acknowledgement can let a fetch take more.
+  bool is_contended() const { return waiting() > 0 || locked() >= config_->locks_max; }
+  int64_t locked() const { return records_.count(RecordState::acquired); }
+  int64_t waiting() const { return records_.size() - locked(); }
+  Offset next_to_fetch();
+  void add_to(ShareGauges& gauges) const;
+
+ private:
+  class Fetch;  // share_partition_fetch.cc
+
+  // The records of one delivery or renewal. Those that have been acknowledged stay in `ranges`.
+  struct Lock {
+    std::string member;
+    std::vector<AcquiredRange> ranges{};
+    int64_t held = 0;
+    std::optional<TimePoint> deadline{};  // set by deliver()
+  };
+  enum class Return : uint8_t { undelivered, closed, failed };
+  using Due = std::pair<Timestamp, Offset>;
+
+  void admit(uint64_t key, Timestamp due, Timestamp now);  // the record at next_unread_
+  int64_t skip(Offset from, Offset below, Timestamp now);
+  void schedule(UnfinishedRecord& record, Timestamp now);
+  void finish(UnfinishedRecord& record, Timestamp now);
+  void fail(UnfinishedRecord& record, Failure failure, Timestamp now);
+  void give_back(UnfinishedRecord& record, Return how, Timestamp now);
+  void limit_backoffs(Timestamp now);
+
+  LockId new_lock_id();
+  void hold(LockId id, Lock& lock, UnfinishedRecord& record);
+  void start_lock(Lock& lock, Now now);
+  void end_lock(LockId id, Return how, Timestamp now);
+  ShareError check_ownership(std::string_view member, const Acknowledgement& one);
+
+  RecordSource& log_;
+  std::shared_ptr<const ShareConfig> config_;
+  ShareCounters& counters_;
+  const uint64_t seed_;
+
+  UnfinishedRecords records_;
+  Offset end_;          // see ShareHead
+  Offset next_unread_;  // the first record in the state `unread`, or end_
+  Offset taken_end_ = kNoOffset;
+  Offset log_start_{0};  // as last seen
+  EpochHistory epochs_;
+  std::unordered_map<uint64_t, Offset> last_of_key_;
+  std::priority_queue<Due, std::vector<Due>, std::greater<>> due_;  // can have outdated entries
+  std::deque<DeadRecord> dead_;
+  std::map<LockId, Lock> locks_;
+  LockId last_lock_ = 0;
+  TimePoint check_locks_at_ = TimePoint::max();  // no lock ends earlier
+  Timestamp last_wall_ms_ = 0;
+  size_t record_bytes_ = 128;  // in the last batch; sizes the next read
+  bool is_limited_ = false;
+};
+
+}  // namespace millrace::queues

@@ -1,0 +1,192 @@
+// SharePartition: reading the log, and choosing the records of a fetch.
+#include <algorithm>
+
+#include "broker/queues/due_times.h"
+#include "broker/queues/share_partition.h"
+
+namespace millrace::queues {
+
+// One call of acquire(). It visits the batches of available and unread records in the order of the log. A record is
+// acquired only while its batch is at hand, because clients take an acquired offset without a record for a gap.
+class SharePartition::Fetch {
+ public:
+  Fetch(SharePartition& share, FetchBudget& budget, int64_t waiting_max, Now now)
+      : share_(share),
+        config_(*share.config_),
+        budget_(budget),
+        waiting_max_(waiting_max),
+        now_(now),
+        reader_(share.log_, config_.reads_committed),
+        id_(share.new_lock_id()) {}
+
+  Result<Acquired> run(std::string_view member) {
+    const Status walked = walk();
+    if (lock_.held == 0) {
+      if (!walked && walked.error().code == Errc::offset_out_of_range) return Acquired{.retry_at = now_.monotonic};
+      TRY(walked);
+      return Acquired{.retry_at = retry_at()};
+    }
+    if (suspect_deliveries_ != 0) budget_.records = 0;
+    Acquired acquired{.lock = id_, .batches = joined(), .ranges = lock_.ranges};
+    lock_.member = member;
+    share_.locks_.emplace(id_, std::move(lock_));
+    return acquired;
+  }
+
+ private:
+  static constexpr size_t kRangesMax = 500;              // librdkafka searches all of them for each record
+  static constexpr int64_t kRoundedRecordsMax = 20'000;  // for batches that compress extremely well
+  static constexpr size_t kReducedBytesMin = 1024;       // a smaller batch is sent whole
+
+  Status walk() {
+    TRY_ASSIGN(const LogBounds bounds, share_.log_.bounds(config_.reads_committed));
+    if (bounds.start > share_.log_start_ || share_.next_to_fetch() < bounds.start) {
+      share_.log_start_ = bounds.start;
+      share_.counters_.deleted.add(static_cast<uint64_t>(share_.skip(Offset(0), bounds.start, now_.wall_ms)));
+    }
+    share_.is_limited_ = false;
+    for (Offset visited(0); wants_more() && !reader_.is_exhausted(); visited = reader_.header().next_offset()) {
+      const Offset next = share_.next_to_fetch();
+      if (next >= bounds.readable) break;
+      share_.is_limited_ = next == share_.end_ && !may_admit();
+      if (next < visited || share_.is_limited_) break;
+      const auto expected = static_cast<size_t>(std::min(budget_.records, config_.locks_max)) * share_.record_bytes_;
+      TRY_ASSIGN(const bool found, reader_.seek(next, next == share_.end_ ? expected : 0));
+      if (!found) break;
+      TRY(visit(next));
+    }
+    return ok();
+  }
+
+  bool wants_more() const { return budget_.records > 0 && share_.locked() < config_.locks_max; }
+  bool may_admit() const { return share_.next_unread_ < share_.end_ || share_.waiting() < waiting_max_; }
+
+  Status visit(Offset from) {
+    const protocol::BatchHeader& batch = reader_.header();
+    if (batch.next_offset() > share_.end_)
+      share_.epochs_.note(batch.leader_epoch, std::max(share_.end_, batch.base_offset));
+    if (!reader_.is_for_consumers()) {
+      share_.skip(from, batch.next_offset(), now_.wall_ms);
+      return ok();
+    }
+    share_.skip(from, batch.base_offset, now_.wall_ms);
+    share_.record_bytes_ = batch.total_bytes() / static_cast<size_t>(batch.record_count) + 1;
+    const Timestamp due = due_by_fixed_delay(config_.scheduling, batch);
+    // Later batches are not due either, unless this one has a timestamp in the future.
+    if (due > now_.wall_ms && batch.max_timestamp <= now_.wall_ms && share_.next_to_fetch() == share_.end_) {
+      next_due_ = due;
+      return ok();
+    }
+    const bool has_holes = batch.record_count <= batch.last_offset_delta;
+    const bool inspects = config_.scheduling.orders_by_key || !config_.scheduling.delay_header.empty();
+    if (has_holes || (inspects && share_.next_unread_ < batch.next_offset() && may_admit())) {
+      TRY(admit_decoded(due));
+    } else {
+      while (share_.next_unread_ < batch.next_offset() && may_admit()) share_.admit(0, due, now_.wall_ms);
+    }
+    take();
+    return ok();
+  }
+
+  Status admit_decoded(Timestamp batch_due) {
+    const protocol::BatchHeader& batch = reader_.header();
+    TRY_ASSIGN(const BytesView records, reader_.records());
+    Offset expected = batch.base_offset;
+    for (protocol::RecordCursor cursor(records); !cursor.at_end();) {
+      TRY_ASSIGN(const protocol::RecordView record, cursor.next());
+      const Offset offset = batch.base_offset.next(record.offset_delta);
+      if (offset != expected) share_.skip(expected, offset, now_.wall_ms);
+      expected = offset.next();
+      if (offset != share_.next_unread_) continue;
+      if (!may_admit()) return ok();
+      const std::optional<Timestamp> due = due_by_header(config_.scheduling, batch, record, now_.wall_ms);
+      if (!due && offset == share_.end_) share_.counters_.malformed_delays.add();
+      share_.admit(key_of(record), std::max(batch_due, due.value_or(0)), now_.wall_ms);
+    }
+    share_.skip(expected, batch.next_offset(), now_.wall_ms);
+    return ok();
+  }
+
+  // Two keys with the same hash only take turns.
+  uint64_t key_of(const protocol::RecordView& record) const {
+    if (!config_.scheduling.orders_by_key || !record.key) return 0;
+    return (std::hash<std::string_view>()(as_text(*record.key)) * (share_.seed_ | 1)) | 1;
+  }
+
+  // Acquires available records of the current batch.
+  void take() {
+    const protocol::BatchHeader& batch = reader_.header();
+    if (!budget_.is_untouched && static_cast<int64_t>(batch.total_bytes()) > budget_.bytes) return;
+    const bool rounds = budget_.rounds_to_batches && !config_.scheduling.orders_by_key;
+    const size_t first_range = lock_.ranges.empty() ? 0 : lock_.ranges.size() - 1;
+    int64_t taken = 0;
+    while (UnfinishedRecord* const record = share_.records_.first_available()) {
+      if (record->offset >= batch.next_offset() || lock_.ranges.size() >= kRangesMax) break;
+      if (!wants_more() && (!rounds || suspect_deliveries_ != 0 || taken >= kRoundedRecordsMax)) break;
+      if (record->due > now_.wall_ms) {  // The clock went back.
+        share_.schedule(*record, now_.wall_ms);
+        continue;
+      }
+      if (!may_join(*record)) break;
+      share_.hold(id_, lock_, *record);
+      budget_.is_untouched = false;
+      --budget_.records;
+      ++taken;
+    }
+    if (taken == 0) return;
+    const bool reduces = taken < batch.record_count / 4 && batch.total_bytes() >= kReducedBytesMin;
+    batches_.push_back(reduces ? reader_.reduced_to(std::span(lock_.ranges).subspan(first_range)) : reader_.bytes());
+    budget_.bytes -= static_cast<int64_t>(batches_.back().size());
+  }
+
+  // A record that crashes its consumers must not use up the deliveries of others. So from half of the limit on, each
+  // delivery has half as many records, and the last delivery has only one.
+  bool may_join(const UnfinishedRecord& record) {
+    if (suspect_deliveries_ != 0) return record.deliveries == suspect_deliveries_;
+    const int64_t halvings = record.deliveries + 1 - std::max<int64_t>(2, (config_.deliveries_max + 1) / 2);
+    if (halvings <= 0) return true;
+    if (!budget_.is_untouched) return false;
+    suspect_deliveries_ = record.deliveries;
+    const bool is_last = record.deliveries + 1 >= config_.deliveries_max;
+    const int64_t part = is_last ? 1 : reader_.header().record_count >> std::min<int64_t>(halvings, 30);
+    budget_.records = std::clamp<int64_t>(part, 1, budget_.records);
+    return true;
+  }
+
+  TimePoint retry_at() const {
+    if (reader_.is_exhausted() && next_due_ == INT64_MAX && !share_.is_limited_) return now_.monotonic;
+    const Timestamp due = share_.due_.empty() ? next_due_ : std::min(next_due_, share_.due_.top().first);
+    if (due == INT64_MAX) return share_.check_locks_at_;
+    constexpr int64_t kClockCheckMs = 1'000;  // the wall clock can jump
+    return std::min(share_.check_locks_at_,
+                    now_.monotonic + std::chrono::milliseconds(std::min(due - now_.wall_ms, kClockCheckMs)));
+  }
+
+  Bytes joined() const {
+    size_t size = 0;
+    for (const Bytes& batch : batches_) size += batch.size();
+    Bytes all = Bytes::uninitialized(size);
+    std::byte* at = all.mutable_data();
+    for (const Bytes& batch : batches_) at = std::copy_n(batch.data(), batch.size(), at);
+    return all;
+  }
+
+  SharePartition& share_;
+  const ShareConfig& config_;
+  FetchBudget& budget_;
+  const int64_t waiting_max_;
+  const Now now_;
+  BatchReader reader_;
+  const LockId id_;
+  Lock lock_;
+  std::vector<Bytes> batches_;
+  Timestamp next_due_ = INT64_MAX;  // of the batch at which a fixed delay has stopped the fetch
+  int suspect_deliveries_ = 0;      // see may_join()
+};
+
+Result<Acquired> SharePartition::acquire(std::string_view member, FetchBudget& budget, int64_t waiting_max, Now now) {
+  advance(now);
+  return Fetch(*this, budget, std::min(waiting_max, config_->waiting_max), now).run(member);
+}
+
+}  // namespace millrace::queues

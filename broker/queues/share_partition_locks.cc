@@ -1,0 +1,170 @@
+// SharePartition: locks and acknowledgements.
+#include <algorithm>
+
+#include "broker/queues/share_partition.h"
+
+namespace millrace::queues {
+
+using protocol::ErrorCode;
+
+namespace {
+
+AcknowledgeType type_at(const Acknowledgement& one, Offset offset) {
+  const size_t index = one.types.size() == 1 ? 0 : static_cast<size_t>(offset.value() - one.first.value());
+  return static_cast<AcknowledgeType>(one.types[index]);
+}
+
+}  // namespace
+
+ShareError check_form(std::span<const Acknowledgement> all, bool may_renew) {
+  Offset last = kNoOffset;
+  for (const Acknowledgement& one : all) {
+    if (one.first <= last || one.last < one.first) {
+      return {ErrorCode::invalid_request, "The acknowledged ranges must ascend and must not overlap."};
+    }
+    last = one.last;
+    if (one.types.size() != 1 && one.types.size() - 1 != static_cast<size_t>(one.last.value() - one.first.value())) {
+      return {ErrorCode::invalid_request, "A range needs one acknowledge type, or one for each offset."};
+    }
+    const auto highest = static_cast<int8_t>(may_renew ? AcknowledgeType::renew : AcknowledgeType::reject);
+    if (std::any_of(one.types.begin(), one.types.end(), [&](int8_t type) { return type < 0 || type > highest; })) {
+      return {ErrorCode::invalid_request, "An acknowledge type is unknown, or is a renewal without IsRenewAck."};
+    }
+  }
+  return {};
+}
+
+LockId SharePartition::new_lock_id() {
+  do {
+    ++last_lock_;
+  } while (last_lock_ == 0 || locks_.contains(last_lock_));
+  return last_lock_;
+}
+
+void SharePartition::hold(LockId id, Lock& lock, UnfinishedRecord& record) {
+  records_.set_state(record, RecordState::acquired);
+  record.lock = id;
+  ++lock.held;
+  const auto count = static_cast<int16_t>(record.deliveries + 1);
+  if (!lock.ranges.empty() && lock.ranges.back().last.next() == record.offset &&
+      lock.ranges.back().delivery_count == count) {
+    lock.ranges.back().last = record.offset;
+  } else {
+    lock.ranges.push_back({record.offset, record.offset, count});
+  }
+}
+
+void SharePartition::start_lock(Lock& lock, Now now) {
+  lock.deadline = now.monotonic + config_->lock_duration;
+  check_locks_at_ = std::min(check_locks_at_, *lock.deadline);
+}
+
+void SharePartition::end_lock(LockId id, Return how, Timestamp now) {
+  const Lock lock = std::move(locks_.extract(id).mapped());
+  if (!lock.deadline) how = Return::undelivered;
+  if (how != Return::undelivered)
+    (how == Return::closed ? counters_.released : counters_.expired).add(static_cast<uint64_t>(lock.held));
+  for (const AcquiredRange& range : lock.ranges) {
+    for (UnfinishedRecord& record : records_.from(range.first)) {
+      if (record.offset > range.last) break;
+      if (record.state == RecordState::acquired && record.lock == id) give_back(record, how, now);
+    }
+  }
+}
+
+bool SharePartition::deliver(LockId id, Now now) {
+  const auto found = locks_.find(id);
+  if (found == locks_.end()) return false;
+  start_lock(found->second, now);
+  counters_.deliveries.add(static_cast<uint64_t>(found->second.held));
+  for (const AcquiredRange& range : found->second.ranges) {
+    if (range.delivery_count > 1)
+      counters_.redeliveries.add(static_cast<uint64_t>(range.last.value() - range.first.value()) + 1);
+  }
+  return true;
+}
+
+void SharePartition::cancel(LockId id, Now now) {
+  if (locks_.contains(id)) end_lock(id, Return::undelivered, now.wall_ms);
+}
+
+void SharePartition::release(std::string_view member, bool is_clean_close, Now now) {
+  for (auto next = locks_.begin(); next != locks_.end();) {
+    const auto& [id, lock] = *next++;
+    if (lock.member == member) end_lock(id, is_clean_close ? Return::closed : Return::failed, now.wall_ms);
+  }
+}
+
+bool SharePartition::is_held_by(std::string_view member) const {
+  return std::any_of(locks_.begin(), locks_.end(), [&](const auto& one) { return one.second.member == member; });
+}
+
+// As in Kafka, offsets below the first unfinished one pass, whoever has finished them.
+ShareError SharePartition::check_ownership(std::string_view member, const Acknowledgement& one) {
+  if (one.last >= end_) return {ErrorCode::invalid_request, "An acknowledged offset has never been acquired."};
+  if (!config_->may_renew &&
+      std::count(one.types.begin(), one.types.end(), static_cast<int8_t>(AcknowledgeType::renew)) != 0) {
+    return {ErrorCode::invalid_record_state, "The group does not allow renewals (share.renew.acknowledge.enable)."};
+  }
+  Offset next = std::max(one.first, records_.first_or(end_));
+  LockId owned = 0;
+  for (const UnfinishedRecord& record : records_.from(next)) {
+    if (next > one.last || record.offset != next || record.state != RecordState::acquired) break;
+    if (record.lock != owned) {
+      const Lock& lock = locks_.at(record.lock);
+      if (lock.member != member || !lock.deadline) break;
+      owned = record.lock;
+    }
+    next = next.next();
+  }
+  if (next > one.last) return {};
+  return {ErrorCode::invalid_record_state,
+          "The member does not hold the record. Its lock has expired, the leader has changed, or it was acknowledged "
+          "before."};
+}
+
+ShareError SharePartition::acknowledge(std::string_view member, std::span<const Acknowledgement> all, Now now) {
+  advance(now);
+  for (const Acknowledgement& one : all) {
+    if (const ShareError error = check_ownership(member, one)) return error;
+  }
+  const LockId renewal_id = new_lock_id();
+  Lock renewal;
+  uint64_t accepted = 0;
+  auto lock = locks_.end();
+  for (const Acknowledgement& one : all) {
+    for (UnfinishedRecord& record : records_.from(one.first)) {
+      if (record.offset > one.last) break;
+      if (lock == locks_.end() || lock->first != record.lock) lock = locks_.find(record.lock);
+      if (--lock->second.held == 0) lock = locks_.erase(lock);
+      switch (type_at(one, record.offset)) {
+        case AcknowledgeType::accept:
+          ++accepted;
+          [[fallthrough]];
+        case AcknowledgeType::gap:
+          finish(record, now.wall_ms);
+          break;
+        case AcknowledgeType::release:
+          counters_.released.add();
+          give_back(record, Return::failed, now.wall_ms);
+          break;
+        case AcknowledgeType::reject:
+          fail(record, Failure::rejected, now.wall_ms);
+          break;
+        case AcknowledgeType::renew:
+          hold(renewal_id, renewal, record);
+          break;
+      }
+    }
+  }
+  counters_.accepted.add(accepted);
+  if (renewal.held != 0) {
+    renewal.member = member;
+    start_lock(renewal, now);
+    locks_.emplace(renewal_id, std::move(renewal));
+  }
+  records_.tidy();
+  return {};
+}
+
+}  // namespace millrace::queues

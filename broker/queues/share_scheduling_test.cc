@@ -1,0 +1,94 @@
+#include "broker/queues/share_test_support.h"
+
+namespace millrace::queues {
+
+namespace {
+
+TEST_F(ShareTest, a_record_waits_for_the_earlier_ones_of_its_key) {
+  config_->scheduling.orders_by_key = true;
+  produce({{"x"}, {"x"}, {"y"}, {}, {}, {"x"}});
+  EXPECT_EQ(fetch(), (Offsets{0, 2, 3, 4}));
+  acknowledge({2, 3, 4});
+  acknowledge({0}, Type::release);
+  fail_over();
+  EXPECT_EQ(fetch(), Offsets{0});
+  EXPECT_EQ(gauges().behind_key, 2);
+  acknowledge({0});
+  EXPECT_EQ(fetch("b"), Offsets{1});
+}
+
+TEST_F(ShareTest, the_back_off_grows_to_its_limit_and_survives_a_failover) {
+  config_->backoff_ms = 100;
+  config_->backoff_max_ms = 300;
+  produce(1);
+  fetch();
+  for (const int64_t wait : {100, 200, 300}) {
+    acknowledge({0}, Type::release);
+    fail_over();
+    pass(wait);
+    EXPECT_EQ(fetch(), Offsets());
+    EXPECT_EQ(last_.retry_at, now_.monotonic + std::chrono::milliseconds(1));
+    pass(1);
+    EXPECT_EQ(fetch(), Offsets{0});
+  }
+  share_->release("a", true, now_);
+  EXPECT_EQ(fetch(), Offsets{0});
+}
+
+TEST_F(ShareTest, a_clock_that_goes_back_prolongs_a_delay_but_no_back_off) {
+  config_->backoff_ms = 100;
+  config_->scheduling.delay_header = "due";
+  produce({{}, {.due = std::to_string(now_.wall_ms)}});
+  acknowledge(fetch("a", 1), Type::release);
+  now_.wall_ms -= 86'400'000;
+  EXPECT_EQ(fetch(), Offsets());
+  pass(101);
+  EXPECT_EQ(fetch(), Offsets{0});
+}
+
+TEST_F(ShareTest, a_fixed_delay_needs_no_memory_and_passes_a_timestamp_in_the_future) {
+  config_->scheduling.delay_ms = 500;
+  log_.append({{}}, INT64_MAX, protocol::RecordBatchBuilder());
+  produce(2);
+  pass(499);
+  EXPECT_EQ(fetch(), Offsets());
+  EXPECT_EQ(share_->waiting(), 1);
+  pass(1);
+  EXPECT_EQ(fetch(), (Offsets{1, 2}));
+}
+
+TEST_F(ShareTest, a_header_delays_its_record_up_to_the_limit) {
+  config_->scheduling = {.delay_header = "due", .delay_max_ms = 1000};
+  produce({{.due = std::to_string(INT64_MAX)},
+           {.due = std::to_string(now_.wall_ms + 10)},
+           {.due = "soon"},
+           {.due = "-1"},
+           {.due = ""},
+           {}});
+  EXPECT_EQ(fetch(), (Offsets{2, 3, 4, 5}));
+  EXPECT_EQ(counters_.malformed_delays.value(), 3U);
+  acknowledge({2, 3, 4, 5});
+  fail_over();
+  pass(9);
+  EXPECT_EQ(fetch(), Offsets());
+  pass(1);
+  EXPECT_EQ(fetch(), Offsets{1});
+  pass(990);
+  EXPECT_EQ(fetch(), Offsets{0});
+}
+
+TEST_F(ShareTest, a_million_records_of_one_key_wait_within_the_limit) {
+  config_->scheduling.orders_by_key = true;
+  for (int i = 0; i < 1000; ++i) produce(std::vector<TestRecord>(1000, {"hot"}));
+  EXPECT_EQ(fetch(), Offsets{0});
+  for (int i = 0; i < 10; ++i) EXPECT_EQ(fetch("b"), Offsets());
+  EXPECT_GT(last_.retry_at, now_.monotonic);
+  EXPECT_EQ(share_->waiting(), config_->waiting_max);
+  EXPECT_EQ(gauges().limited_partitions, 1);
+  acknowledge({0});
+  EXPECT_EQ(fetch("b"), Offsets{1});
+}
+
+}  // namespace
+
+}  // namespace millrace::queues

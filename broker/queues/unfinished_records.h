@@ -1,0 +1,82 @@
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <set>
+#include <span>
+#include <vector>
+
+#include "broker/base/clock.h"
+#include "broker/base/result.h"
+#include "broker/groups/share_state.h"
+
+namespace millrace::queues {
+
+using LockId = uint32_t;
+
+enum class RecordState : uint8_t {
+  unread,      // loaded from the coordinator, but not yet read from the log again
+  behind_key,  // an earlier record of its key is unfinished
+  delayed,
+  backing_off,
+  available,
+  acquired,
+  dead,  // its dead letter has yet to be written; Kafka's "Archiving"
+  finished,
+};
+
+// Why a record is not delivered again. The values are stored.
+enum class Failure : uint8_t { none = 0, rejected = 1, exhausted = 2 };
+
+struct UnfinishedRecord {
+  Offset offset;
+  uint64_t key = 0;  // a hash; 0: the record has no place in an order
+  Offset next_of_key = kNoOffset;
+  Timestamp due = 0;
+  LockId lock = 0;         // while it is acquired
+  uint8_t deliveries = 0;  // that have ended
+  Failure failure = Failure::none;
+  RecordState state = RecordState::unread;  // changed only by UnfinishedRecords
+};
+
+// The unfinished records of a share partition, by offset, and their stored form. Finished records stay in the table
+// until tidy(). Only that function, append() and load() invalidate references. Not thread-safe.
+//
+// A page consists of runs of equal records. A run is five varints: its distance from the end of the previous run or the
+// start of the page, its length, the deliveries, the failure, and the end of the back-off or 0.
+class UnfinishedRecords {
+ public:
+  static constexpr int64_t kPageOffsets = 1024;
+
+  UnfinishedRecord& append(Offset offset);  // behind all others, as unread
+  void set_state(UnfinishedRecord& record, RecordState state);
+  void note_change(Offset offset);  // its page has to be written
+  void tidy();
+
+  UnfinishedRecord* find(Offset offset);  // null unless it is unfinished
+  UnfinishedRecord* first_available();
+  std::span<UnfinishedRecord> from(Offset offset);  // includes finished ones
+  Offset first_or(Offset fallback) const { return first_ == all_.size() ? fallback : all_[first_].offset; }
+  int64_t count(RecordState state) const { return counts_[static_cast<size_t>(state)]; }
+  int64_t size() const { return static_cast<int64_t>(all_.size()) - count(RecordState::finished); }
+
+  // Appends the page's records below `end`. Error: malformed.
+  Status load(const coordinator::SharePage& page, Offset end);
+  bool has_changes() const { return !changed_pages_.empty(); }
+  std::vector<coordinator::SharePage> take_changes();
+
+ private:
+  static constexpr size_t kWordBits = 64;
+
+  Bytes encode(int64_t page);
+
+  std::vector<UnfinishedRecord> all_;
+  size_t first_ = 0;                 // all records before it are finished
+  std::vector<uint64_t> available_;  // a bit for each element of all_
+  size_t first_word_ = 0;            // all words before it are 0
+  std::array<int64_t, static_cast<size_t>(RecordState::finished) + 1> counts_{};
+  std::set<int64_t> changed_pages_;
+  int64_t last_changed_page_ = -1;
+};
+
+}  // namespace millrace::queues
