@@ -1,5 +1,5 @@
 broker_library(handlers COLD
-  PARTS records groups transactions admin security
+  PARTS records groups share transactions admin security
   SRCS
     api_versions.cc
     admin/add_raft_voter.cc admin/alter_client_quotas.cc admin/alter_configs.cc admin/alter_partition_reassignments.cc
@@ -18,6 +18,11 @@ broker_library(handlers COLD
     security/delete_acls.cc security/describe_acls.cc security/describe_delegation_token.cc
     security/describe_user_scram_credentials.cc security/expire_delegation_token.cc security/put_user.cc
     security/renew_delegation_token.cc security/sasl_authenticate.cc security/sasl_handshake.cc
+    admin/get_telemetry_subscriptions.cc admin/push_telemetry.cc
+    groups/streams_group_describe.cc groups/streams_group_heartbeat.cc
+    share/access_share_state.cc share/alter_share_group_offsets.cc share/delete_share_group_offsets.cc
+    share/describe_share_group_offsets.cc share/share_group_describe.cc
+    share/share_group_heartbeat.cc
     transactions/add_offsets_to_txn.cc transactions/add_partitions_to_txn.cc transactions/describe_transactions.cc
     transactions/end_txn.cc transactions/init_producer_id.cc transactions/list_transactions.cc
     transactions/producer_ids.cc transactions/txn_offset_commit.cc transactions/write_txn_markers.cc
@@ -25,6 +30,7 @@ broker_library(handlers COLD
     handlers.cc
     records/fetch.cc records/fetch_operation.cc records/fetch_session.cc records/partition_lookup.cc records/produce.cc
     records/produce_transaction.cc records/replica_selector.cc
+    share/share_acknowledge.cc share/share_fetch.cc share/share_operation.cc
   TESTS
     api_versions_test.cc throttled_requests_test.cc
     admin/admin_test.cc admin/metadata_test.cc admin/quorum_test.cc admin/reassignment_test.cc
@@ -39,4 +45,4 @@ broker_library(handlers COLD
     groups/offset_fetch.cc
     records/follower_fetch_test.cc records/produce.cc
   TEST_DEPS io/sim
-  DEPS backup groups/host transactions/host)
+  DEPS backup groups/host queues/host telemetry transactions/host)

@@ -106,10 +106,27 @@ std::span<const Handler> table() {
                  serve(ApiKey::consumer_group_heartbeat, 0, 1, run_consumer_group_heartbeat)),
       from_level(metadata::kConsumerGroupsLevel,
                  serve(ApiKey::consumer_group_describe, 0, 1, run_consumer_group_describe)),
+      from_level(metadata::kClientMetricsLevel,
+                 serve(ApiKey::get_telemetry_subscriptions, 0, 0, run_get_telemetry_subscriptions)),
+      from_level(metadata::kClientMetricsLevel, serve(ApiKey::push_telemetry, 0, 0, run_push_telemetry)),
       serve(ApiKey::list_config_resources, 0, 1, run_list_config_resources),
       serve(ApiKey::describe_topic_partitions, 0, 0, run_describe_topic_partitions),
+      from_level(metadata::kShareGroupsLevel, serve(ApiKey::share_group_heartbeat, 1, 1, run_share_group_heartbeat)),
+      from_level(metadata::kShareGroupsLevel, serve(ApiKey::share_group_describe, 1, 1, run_share_group_describe)),
+      from_level(metadata::kShareGroupsLevel, serve(ApiKey::share_fetch, 1, 2, run_share_fetch)),
+      from_level(metadata::kShareGroupsLevel, serve(ApiKey::share_acknowledge, 1, 2, run_share_acknowledge)),
       on_controller(ApiKey::add_raft_voter, 0, 1, run_add_raft_voter),
       on_controller(ApiKey::remove_raft_voter, 0, 0, run_remove_raft_voter),
+      from_level(metadata::kStreamsGroupsLevel,
+                 serve(ApiKey::streams_group_heartbeat, 0, 1, run_streams_group_heartbeat)),
+      from_level(metadata::kStreamsGroupsLevel,
+                 serve(ApiKey::streams_group_describe, 0, 1, run_streams_group_describe)),
+      from_level(metadata::kShareGroupsLevel,
+                 serve(ApiKey::describe_share_group_offsets, 0, 1, run_describe_share_group_offsets)),
+      from_level(metadata::kShareGroupsLevel,
+                 serve(ApiKey::alter_share_group_offsets, 0, 0, run_alter_share_group_offsets)),
+      from_level(metadata::kShareGroupsLevel,
+                 serve(ApiKey::delete_share_group_offsets, 0, 0, run_delete_share_group_offsets)),
       Handler{.api = ApiKey::measure_lag, .run = run_measure_lag, .is_private = true},
       Handler{.api = ApiKey::put_user, .run = run_put_user, .on_controller = true, .is_private = true},
       Handler{.api = ApiKey::manage_trash, .run = run_manage_trash, .on_controller = true, .is_private = true},
@@ -120,11 +137,12 @@ std::span<const Handler> table() {
 
 std::span<const Handler> table_for_brokers() {
   static const std::array kTable{
-      serve(ApiKey::produce, 9, 9, run_produce),  // for the audit log
+      serve(ApiKey::produce, 9, 9, run_produce),  // for the audit log and dead letters
       serve(ApiKey::add_partitions_to_txn, 0, 5, run_add_partitions_to_txn),
       serve(ApiKey::write_txn_markers, 1, 2, run_write_txn_markers),
       serve(ApiKey::measure_lag, 0, 0, run_measure_lag),
       serve(ApiKey::backup_step, 0, 0, run_backup_step),
+      serve(ApiKey::access_share_state, 0, 0, run_access_share_state),
   };
   return kTable;
 }

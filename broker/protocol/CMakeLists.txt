@@ -35,12 +35,10 @@ add_custom_command(OUTPUT ${values_sources}
 
 # Only tests compile the messages that no program uses. Remove a message from this list when you serve it.
 set(unused_sources
-  alter_share_group_offsets.cc control_records.cc delete_share_group_offsets.cc delete_share_group_state.cc describe_share_group_offsets.cc
-  get_telemetry_subscriptions.cc initialize_share_group_state.cc push_telemetry.cc read_share_group_state.cc
-  read_share_group_state_summary.cc share_acknowledge.cc share_coordinator_records.cc share_fetch.cc share_group_describe.cc
-  share_group_heartbeat.cc streams_group_describe.cc streams_group_heartbeat.cc streams_group_topology_description_update.cc
+  control_records.cc delete_share_group_state.cc initialize_share_group_state.cc read_share_group_state.cc
+  read_share_group_state_summary.cc share_coordinator_records.cc streams_group_topology_description_update.cc
   unregister_controller.cc write_share_group_state.cc)
-set(hot_sources fetch.cc produce.cc)
+set(hot_sources fetch.cc produce.cc share_acknowledge.cc share_fetch.cc)
 list(REMOVE_ITEM message_sources ${unused_sources} ${hot_sources})
 millrace_batches(unused_messages unused_messages broker/protocol/messages SRCS ${unused_sources})
 millrace_batches(hot_messages hot_messages broker/protocol/messages SRCS ${hot_sources})

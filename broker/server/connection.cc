@@ -32,7 +32,6 @@ void Connection::close(CloseReason reason, std::string_view detail) {
   if (login_timer_ != 0) reactor_.loop().cancel(std::exchange(login_timer_, 0));
   // If the memory is already granted, granted() releases it.
   if (memory_place_ != 0) shared_.memory.stop_waiting(std::exchange(memory_place_, 0));
-  const bool owes_replies = first_slot_ < slots_.size();
   const TimePoint now = shared_.clock.now();
   for (Sending& one : std::exchange(sending_, {})) record(one.trace, now, false);
   for (size_t i = first_slot_; i < slots_.size(); ++i) {
@@ -51,7 +50,7 @@ void Connection::close(CloseReason reason, std::string_view detail) {
   shared_.metrics.closed[static_cast<size_t>(reason)].add();
   if (!detail.empty()) shared_.refused.warn("connection closed", info_->peer.to_string(), detail);
   reactor_.remove(*this);
-  if (owes_replies) shared_.dispatcher->end_waits(*info_);
+  shared_.dispatcher->end_waits(*info_);
 }
 
 void Connection::read_later() {

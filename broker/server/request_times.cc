@@ -14,8 +14,8 @@ bool is_slower(const SlowRequest& a, const SlowRequest& b) { return a.delay > b.
 
 Duration delay_of(const RequestTrace& trace) {
   using protocol::ApiKey;
-  const bool waits_by_design =
-      trace.api == ApiKey::fetch || trace.api == ApiKey::join_group || trace.api == ApiKey::sync_group;
+  const bool waits_by_design = trace.api == ApiKey::fetch || trace.api == ApiKey::share_fetch ||
+                               trace.api == ApiKey::join_group || trace.api == ApiKey::sync_group;
   return trace.total() - (waits_by_design ? trace.time_in(static_cast<size_t>(Stage::wait)) : Duration::zero());
 }
 

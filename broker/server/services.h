@@ -32,6 +32,12 @@ struct DelegationSettings;
 namespace millrace::backup {
 class Backups;
 }
+namespace millrace::queues {
+class Queues;
+}
+namespace millrace::telemetry {
+class ClientTelemetry;
+}
 namespace millrace::tiering {
 class RemoteReader;
 }
@@ -74,6 +80,8 @@ struct Services {
   // This broker's id, all its configuration keys and its static configuration.
   const metadata::BrokerConfigView* broker = nullptr;
   coordinator::GroupCoordinator* groups = nullptr;
+  queues::Queues* queues = nullptr;
+  telemetry::ClientTelemetry* telemetry = nullptr;
   transactions::TransactionCoordinator* transactions = nullptr;
   TransactionGate* transaction_gate = nullptr;
   const security::Authorizer* authorizer = nullptr;  // null: every client may do everything

@@ -216,6 +216,8 @@ std::string metrics_page(const MetricSources& sources) {
   add_follower_reads(page, *sources.follower_reads);
   add_coordinator(page, *sources.coordinator);
   add_group_lag(page, sources.lags);
+  add_share_groups(page, sources.shares);
+  add_client_metrics(page, sources);
   add_transactions(page, *sources.transactions);
   add_raft(page, sources);
   add_control(page, sources);

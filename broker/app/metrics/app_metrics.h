@@ -14,6 +14,7 @@
 #include "broker/metadata/commands/admin_types.h"
 #include "broker/metadata/image/cluster_image.h"
 #include "broker/objects/object_metrics.h"
+#include "broker/queues/share_metrics.h"
 #include "broker/raft/node/node.h"
 #include "broker/replication/partition_types.h"
 #include "broker/replication/replication_metrics.h"
@@ -22,6 +23,7 @@
 #include "broker/server/quotas.h"
 #include "broker/server/request_times.h"
 #include "broker/server/server_metrics.h"
+#include "broker/server/services.h"
 #include "broker/storage/storage_metrics.h"
 #include "broker/tiering/tiering_metrics.h"
 #include "broker/transactions/transaction_metrics.h"
@@ -69,6 +71,8 @@ struct MetricSources {
   std::optional<std::vector<PartitionRow>> rows;  // set with millrace.metrics.strimzi.compatible
   std::vector<TopicRow> topics{};
   coordinator::GroupLags lags;
+  queues::ShareMetrics shares{};
+  telemetry::ClientTelemetry* telemetry = nullptr;
   size_t tail_bytes = 0;
   bool is_controller = false;
   bool is_isolated = false;
@@ -90,6 +94,12 @@ void add_request_stages(Page& page, const MetricSources& sources);
 // Lag of consumer groups: app_metrics_groups.cc. The second function uses the names of Kafka Exporter.
 void add_group_lag(Page& page, const coordinator::GroupLags& lags);
 void add_exporter_groups(Page& page, const coordinator::GroupLags& lags);
+// Share groups: app_metrics_queues.cc.
+void add_share_groups(Page& page, const queues::ShareMetrics& metrics);
+
+// The metrics that clients have pushed: app_metrics_telemetry.cc.
+void add_client_metrics(Page& page, const MetricSources& sources);
+
 // The object store, if there is one: app_metrics_objects.cc.
 void add_object_store(Page& page, const MetricSources& sources);
 // The same values under the names that dashboards and alerts for Strimzi use: app_metrics_strimzi.cc.

@@ -53,6 +53,7 @@ struct ClientsPart {
   std::unique_ptr<server::Purgatory> purgatory;
   server::ProgressWaker progress;
   std::unique_ptr<server::FetchSessionCache> sessions;
+  std::shared_ptr<telemetry::ClientTelemetry> telemetry;
   server::FollowerReadMetrics follower_reads;
   server::Services services;
   std::unique_ptr<server::Server> server;
@@ -98,6 +99,7 @@ struct CoordinatorsPart {
   coordinator::CoordinatorMetrics group_metrics;
   std::unique_ptr<coordinator::GroupHost> groups;
   std::unique_ptr<coordinator::GroupLag> group_lag;
+  std::shared_ptr<queues::Queues> queues;
   transactions::TransactionMetrics transaction_metrics;
   std::unique_ptr<transactions::TransactionHost> transactions;
   std::unique_ptr<server::ForwardedRequests> from_peers;

@@ -6,6 +6,7 @@
 #include "broker/app/node/broker.h"
 #include "broker/backup/backups.h"
 #include "broker/handlers/handlers.h"
+#include "broker/queues/host/queues.h"
 #include "broker/tiering/tiered_storage.h"
 
 namespace millrace::app {
@@ -132,6 +133,8 @@ void Broker::open_coordinators() {
   services.groups = &coordinators.groups->coordinator();
   services.transactions = &coordinators.transactions->coordinator();
   services.transaction_gate = &coordinators.transactions->gate();
+  coordinators.queues = std::make_shared<queues::Queues>(services, *loops_.transactions, *quorum.peer_route);
+  services.queues = coordinators.queues.get();
   server::Services for_peers = services;
   for_peers.handlers = server::handlers::table_for_brokers();
   coordinators.from_peers = std::make_unique<server::ForwardedRequests>(for_peers, *loops_.transactions,
@@ -170,7 +173,7 @@ void Broker::measure_partitions() {
     const protocol::ApiKey api = clients.services.handlers[row].api;
     const uint64_t count = clients.server->metrics().apis[row].requests.value();
     if (api == protocol::ApiKey::produce) requests.produces += count;
-    if (api == protocol::ApiKey::fetch) requests.fetches += count;
+    if (api == protocol::ApiKey::fetch || api == protocol::ApiKey::share_fetch) requests.fetches += count;
   }
   membership.partition_meter.measure(clock().now(), all, requests);
   loops_.load->run_after(control::PartitionMeter::kMeasureEvery, [this] { measure_partitions(); });

@@ -16,6 +16,7 @@
 #include "broker/properties/properties.h"
 #include "broker/replication/replication_config.h"
 #include "broker/storage/storage_config.h"
+#include "broker/telemetry/client_telemetry.h"
 
 namespace millrace::app {
 namespace {
@@ -131,6 +132,8 @@ Status Broker::open_server(std::vector<io::EventLoop*> reactors,
   services.fetch_sessions = clients.sessions.get();
   services.follower_reads = &clients.follower_reads;
   services.broker = &view_;
+  clients.telemetry = std::make_shared<telemetry::ClientTelemetry>(*platform_.clock, *platform_.random, images, view_);
+  services.telemetry = clients.telemetry.get();
   services.backups = [this] { return is_serving() ? coordinators.backups.get() : nullptr; };
   server::ServerOptions options{.network = platform_.network,
                                 .loops = std::move(reactors),

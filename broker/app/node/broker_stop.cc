@@ -6,6 +6,7 @@
 #include "broker/app/node/broker.h"
 #include "broker/backup/backups.h"
 #include "broker/properties/process_config.h"
+#include "broker/queues/host/queues.h"
 
 namespace millrace::app {
 namespace {
@@ -55,6 +56,7 @@ void Broker::end_start(Done done) {
 void Broker::stop_serving(Done done) {
   if (!clients.server) return done();
   clients.purgatory->shut_down();
+  if (coordinators.queues) coordinators.queues->stop();
   if (coordinators.backups) coordinators.backups->stop();
   if (coordinators.transactions) coordinators.transactions->stop();
   if (coordinators.groups) coordinators.groups->stop();
@@ -89,6 +91,7 @@ void Broker::destroy() {
   coordinators.group_lag.reset();
   coordinators.groups.reset();
   replicas.tiered_storage.reset();
+  coordinators.queues.reset();
   replicas.partitions.reset();
   membership.isr_keeper.reset();
   membership.isr_changer.reset();

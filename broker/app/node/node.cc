@@ -24,6 +24,7 @@
 #include "broker/io/posix/real_clock.h"
 #include "broker/metadata/state/recovery_report.h"
 #include "broker/properties/process_config.h"
+#include "broker/queues/host/queues.h"
 #include "broker/storage/storage_config.h"
 #include "broker/tiering/tiered_storage.h"
 
@@ -189,6 +190,7 @@ std::string Node::State::metrics() const {
                         .partitions = {},
                         .load = reported_load(),
                         .version = kBuildVersion};
+  sources.telemetry = broker.clients.telemetry.get();
   sources.add_security = [this](Page& page) { security.add_metrics(page); };
   if (object_store) {
     sources.object_store = &object_store->metrics();
@@ -205,6 +207,7 @@ std::string Node::State::metrics() const {
     sources.partitions.offline = partitions.unreadable().unopened;
     sources.stray_bytes = partitions.stray_bytes();
     if (!broker.is_stopping()) sources.lags = broker.coordinators.group_lag->measure();
+    sources.shares = broker.coordinators.queues->metrics();
     std::vector<PartitionRow> rows;
     for (const auto& partition : partitions.all()) {
       const replication::PartitionSummary summary = partition->summary();

@@ -8,6 +8,7 @@
 
 #include "broker/handlers/handlers.h"
 #include "broker/handlers/records/fetch_operation.h"
+#include "broker/handlers/records/fetch_quota.h"
 #include "broker/handlers/records/leader_hints.h"
 #include "broker/handlers/rights.h"
 #include "broker/metadata/config/tiering_config.h"
@@ -91,18 +92,6 @@ SessionPlan plan_session(FetchSessionCache& sessions, std::string_view user, Fet
     sessions.resized(*plan.session);
   }
   return plan;
-}
-
-QuotaBucket* fetch_quota(const RequestContext& context) {
-  return context.quota ? context.quota->fetched_bytes.get() : nullptr;
-}
-
-// Cuts a fetch to the client's savings, or to one second of its quota. This keeps the pause after the reply short.
-int64_t within_quota(const RequestContext& context, int32_t bytes) {
-  QuotaBucket* const quota = fetch_quota(context);
-  if (quota == nullptr) return bytes;
-  const QuotaBucket::State state = quota->state();
-  return static_cast<int64_t>(std::min<double>(bytes, std::max(state.tokens, state.rate)));
 }
 
 // Handles one fetch, from decoding to reply.

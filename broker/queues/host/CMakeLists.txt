@@ -1,0 +1,7 @@
+broker_library(queues/host COLD
+  SRCS
+    coordinator_route.cc group_settings.cc letter_sender.cc partition_source.cc queue.cc queue_letters.cc queues.cc
+    share_sessions.cc state_messages.cc state_store.cc
+  TESTS
+    share_sessions_test.cc
+  DEPS queues server tiering)

@@ -1,0 +1,42 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+
+#include "broker/base/clock.h"
+#include "broker/queues/record_source.h"
+#include "broker/queues/share_config.h"
+
+namespace millrace::replication {
+class Partition;
+}
+namespace millrace::tiering {
+class RemoteReader;
+}
+
+namespace millrace::queues {
+
+// Reads a partition that this broker leads, from the local log or from the bucket. Thread-safe.
+class PartitionSource final : public RecordSource {
+ public:
+  // It stays bound to the partition's current leader epoch. `remote` may be null.
+  PartitionSource(std::shared_ptr<replication::Partition> partition, tiering::RemoteReader* remote);
+
+  replication::Partition& partition() const { return *partition_; }
+  LeaderEpoch epoch() const { return epoch_; }
+  bool is_leading() const;
+  // Applies share.auto.offset.reset. Calls `done` on any thread, possibly before it returns.
+  void find_start(const ShareConfig& config, const Clock& clock, const std::function<void(Result<Offset>)>& done);
+
+  Result<LogBounds> bounds(bool committed) override;
+  Result<LogRead> read(Offset from, size_t bytes_max, bool committed) override;
+  Result<storage::EpochEndOffset> end_of(LeaderEpoch epoch) override;
+  LeaderEpoch epoch_at(Offset offset) override;
+
+ private:
+  const std::shared_ptr<replication::Partition> partition_;
+  tiering::RemoteReader* const remote_;
+  const LeaderEpoch epoch_;
+};
+
+}  // namespace millrace::queues

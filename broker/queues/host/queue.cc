@@ -1,0 +1,274 @@
+#include "broker/queues/host/queue.h"
+
+#include <algorithm>
+
+#include "broker/base/logger.h"
+#include "broker/io/random.h"
+#include "broker/replication/partition.h"
+#include "broker/server/purgatory.h"
+
+namespace millrace::queues {
+
+using coordinator::GroupErrc;
+using protocol::ErrorCode;
+
+namespace {
+
+const Logger kLog("queues");
+
+constexpr std::chrono::seconds kUnloadAfter{120}, kVerifyAfter{5};
+constexpr std::chrono::milliseconds kDownloadPoll{10};
+constexpr int64_t kWaitingGranted = 1'000;  // to each queue, whatever the others use
+
+// Share consumers treat most error codes as fatal, so every failure of the log becomes one of these two.
+ShareError error_for_client(Errc error) {
+  const bool has_moved = error == Errc::not_leader || error == Errc::fenced_leader_epoch ||
+                         error == Errc::unknown_leader_epoch || error == Errc::unknown_topic_or_partition;
+  return has_moved ? kNotLeader : ShareError{ErrorCode::kafka_storage_error};
+}
+
+}  // namespace
+
+Queue::Queue(QueueContext& context, coordinator::SharePartitionId id, std::shared_ptr<replication::Partition> partition,
+             std::shared_ptr<const ShareConfig> config, std::shared_ptr<ShareCounters> counters)
+    : context_(context),
+      source_(std::move(partition), context.services.remote_reader),
+      store_(context.route, std::move(id)),
+      counters_(std::move(counters)),
+      config_(std::move(config)),
+      used_at_(now().monotonic),
+      verified_at_(used_at_) {}
+
+Now Queue::now() const { return {context_.services.clock->now(), context_.services.clock->wall_ms()}; }
+
+std::shared_ptr<const ShareConfig> Queue::config() const {
+  const MutexLock lock(mutex_);
+  return config_;
+}
+
+void Queue::warn(std::string_view message, const std::string& reason) {
+  const std::string& topic = partition().id().topic;
+  if (!context_.logged.is_new(store_.id().group + '/' + topic + '/' + reason)) return;
+  kLog.warn(message,
+            {{"group", store_.id().group}, {"topic", topic}, {"partition", store_.id().partition}, {"reason", reason}});
+}
+
+void Queue::start() {
+  // A follower knows the leader's epoch too, and would take the state away from it.
+  if (!source_.is_leading()) return close(kNotLeader);
+  store_.load(source_.epoch(), [self = shared_from_this()](GroupErrc error, StoredState stored) {
+    self->take_loaded(error, std::move(stored));
+  });
+}
+
+void Queue::take_loaded(GroupErrc error, StoredState stored) {
+  if (error != GroupErrc::none) return fail(error);
+  if (stored.head.end != kNoOffset) return open(stored);
+  source_.find_start(*config(), *context_.services.clock, [self = shared_from_this()](const Result<Offset>& start) {
+    if (!start) return self->close(error_for_client(start.error().code));
+    self->open({.head = {.end = *start}});
+  });
+}
+
+void Queue::open(const StoredState& stored) {
+  Status loaded = ok();
+  {
+    const MutexLock lock(mutex_);
+    if (is_closed_) return;
+    loaded = share_.emplace(source_, config_, *counters_, context_.services.random->next()).load(stored, now());
+    if (!loaded) share_.reset();
+    needs_wake_ = true;
+  }
+  if (loaded) return flush();
+  if (loaded.error().code == Errc::malformed)
+    warn("cannot load a share partition", "its stored state is unreadable; reset the group's offsets");
+  close(error_for_client(loaded.error().code));
+}
+
+void Queue::fail(GroupErrc error) {
+  switch (error) {
+    case GroupErrc::fenced_state_epoch:  // The next fetch loads the state again, or finds the new leader.
+      return close({});
+    case GroupErrc::fenced_leader_epoch:
+      return close(kNotLeader);
+    case GroupErrc::group_id_not_found:
+    case GroupErrc::unknown_topic_or_partition:
+      return close({ErrorCode::unknown_topic_or_partition, "The share group has not subscribed to this partition."});
+    default:
+      warn("cannot reach the stored state of a share partition",
+           std::string(protocol::name(static_cast<ErrorCode>(error))));
+      return close(kNotLeader);
+  }
+}
+
+void Queue::close(ShareError why) {
+  {
+    const MutexLock lock(mutex_);
+    if (is_closed_.exchange(true)) return;
+    closed_with_ = why;
+    share_.reset();
+    context_.waiting -= counted_waiting_;
+  }
+  ++version_;
+  context_.services.purgatory->wake(server::watch_key(version_key()));
+  context_.services.purgatory->wake(server::watch_key(commit_key()));
+}
+
+void Queue::refresh(const std::shared_ptr<const ShareConfig>& config) {
+  if (!source_.is_leading()) return close(kNotLeader);
+  {
+    const MutexLock lock(mutex_);
+    if (config == config_) return;
+    if (config->scheduling == config_->scheduling) {
+      config_ = config;
+      if (share_) share_->configure(config);
+      needs_wake_ = true;
+      return;
+    }
+  }
+  close({});
+}
+
+void Queue::verify() {
+  {
+    const MutexLock lock(mutex_);
+    if (!share_ || is_verifying_.exchange(true)) return;
+    verified_at_ = now().monotonic;
+  }
+  store_.check([self = shared_from_this()](GroupErrc error) {
+    self->is_verifying_ = false;
+    if (error == GroupErrc::fenced_state_epoch) self->fail(error);
+  });
+}
+
+void Queue::tick() {
+  const Now time = now();
+  bool is_idle = false, is_unverified = false;
+  {
+    const MutexLock lock(mutex_);
+    if (!share_) return;
+    const int64_t locked = share_->locked();
+    share_->advance(time);
+    // Other queues may have made room for more waiting records.
+    needs_wake_ |= share_->locked() != locked || share_->waiting() >= kWaitingGranted;
+    is_idle = time.monotonic - used_at_ > kUnloadAfter && locked == 0 && share_->dead().empty() &&
+              !share_->has_changes() && is_committed(started_);
+    is_unverified = time.monotonic - verified_at_ > kVerifyAfter;
+  }
+  if (is_idle) return close({});
+  if (is_unverified) verify();
+  flush();
+  start_letters();
+}
+
+Queue::Fetched Queue::acquire(std::string_view member, FetchBudget& budget) {
+  const MutexLock lock(mutex_);
+  if (!share_) return {.error = closed_with_, .is_loading = !is_closed_};
+  const Now time = now();
+  used_at_ = time.monotonic;
+  const int64_t room = std::max(kWaitingGranted, counted_waiting_ + context_.waiting_max - context_.waiting);
+  Result<Acquired> acquired = share_->acquire(member, budget, room, time);
+  if (!acquired) {
+    if (acquired.error().code == Errc::would_block)
+      return {.acquired = {.retry_at = time.monotonic + kDownloadPoll}, .is_loading = true};
+    const ShareError error = error_for_client(acquired.error().code);
+    if (error.code != kNotLeader.code)
+      warn("cannot read the records of a share partition", acquired.error().to_string());
+    return {.error = error};
+  }
+  if (acquired->lock == 0) {
+    // The first write has the result of share.auto.offset.reset.
+    return {.acquired = std::move(*acquired),
+            .write = 1,
+            .awaits_member = share_->is_contended() && share_->is_held_by(member)};
+  }
+  // Only a write that begins now proves that no other leader has had these records accepted.
+  needs_write_ = true;
+  return {.acquired = std::move(*acquired), .write = started_ + 1};
+}
+
+bool Queue::deliver(LockId id) {
+  const MutexLock lock(mutex_);
+  return share_ && share_->deliver(id, now());
+}
+
+void Queue::cancel(LockId id) {
+  const MutexLock lock(mutex_);
+  if (share_) share_->cancel(id, now());
+  needs_wake_ = true;
+}
+
+Queue::Acknowledged Queue::acknowledge(std::string_view member, std::span<const Acknowledgement> all) {
+  const MutexLock lock(mutex_);
+  if (!share_) return {.error = kNotLeader};
+  const Now time = now();
+  used_at_ = time.monotonic;
+  needs_wake_ |= share_->is_contended();
+  const ShareError error = share_->acknowledge(member, all, time);
+  needs_wake_ |= share_->is_contended();
+  if (error) return {.error = error};
+  needs_write_ = true;
+  return {.write = started_ + 1};
+}
+
+void Queue::release(std::string_view member, bool is_clean_close) {
+  const MutexLock lock(mutex_);
+  if (!share_ || !share_->is_held_by(member)) return;
+  share_->release(member, is_clean_close, now());
+  needs_wake_ = true;
+}
+
+void Queue::flush() {
+  std::optional<StoredState> changes;
+  size_t dead = 0;
+  bool wakes = false;
+  {
+    const MutexLock lock(mutex_);
+    if (!share_) return;
+    context_.waiting += share_->waiting() - counted_waiting_;
+    counted_waiting_ = share_->waiting();
+    wakes = std::exchange(needs_wake_, false);
+    if (is_committed(started_) && (needs_write_ || share_->has_changes())) {
+      needs_write_ = false;
+      ++started_;
+      verified_at_ = context_.services.clock->now();
+      changes = share_->take_changes();
+      dead = dead_finished_ + share_->dead().size();
+    }
+  }
+  if (wakes) {
+    ++version_;
+    context_.services.purgatory->wake(server::watch_key(version_key()));
+  }
+  if (!changes) return;
+  const Clock& clock = *context_.services.clock;
+  store_.write(std::move(*changes), [self = shared_from_this(), dead, &clock, begun = clock.now()](GroupErrc error) {
+    self->context_.state_writes.record(clock.now() - begun);
+    self->end_write(error, dead);
+  });
+}
+
+void Queue::end_write(GroupErrc error, size_t dead) {
+  if (error != GroupErrc::none) return fail(error);
+  {
+    const MutexLock lock(mutex_);
+    committed_ = started_;
+    dead_committed_ = dead;
+  }
+  context_.services.purgatory->wake(server::watch_key(commit_key()));
+  flush();
+  start_letters();
+}
+
+uint64_t Queue::unfetched_bytes() {
+  const MutexLock lock(mutex_);
+  const Result<storage::Backlog> backlog = share_ ? partition().backlog(share_->next_to_fetch()) : Errc::would_block;
+  return backlog ? backlog->bytes : INT32_MAX;  // The fetch goes on, and finds the cause.
+}
+
+void Queue::add_to(ShareGauges& gauges) const {
+  const MutexLock lock(mutex_);
+  if (share_) share_->add_to(gauges);
+}
+
+}  // namespace millrace::queues

@@ -1,0 +1,118 @@
+#pragma once
+
+#include <atomic>
+#include <memory>
+
+#include "broker/base/once_each.h"
+#include "broker/queues/host/letter_sender.h"
+#include "broker/queues/host/partition_source.h"
+#include "broker/queues/host/state_store.h"
+
+namespace millrace::queues {
+
+// What all queues of a broker share.
+struct QueueContext {
+  QueueContext(const server::Services& all, io::EventLoop& background, server::PeerChannel& channel)
+      : services(all), loop(background), route(all, background, channel), letters(all, channel) {}
+
+  const server::Services& services;
+  io::EventLoop& loop;
+  CoordinatorRoute route;
+  LetterSender letters;
+  std::atomic<int64_t> waiting{0};  // records in all queues
+  std::atomic<int64_t> waiting_max{0};
+  DurationHistogram state_writes;
+  OnceEach logged;
+};
+
+// Counts the writes of a queue. A result may be sent once its write is committed; 0: it needs none.
+using WriteNumber = uint64_t;
+
+// Runs a SharePartition during one leader epoch: loads it, stores its changes and sends its dead letters. After any
+// failure it closes, and the next fetch makes a new one. Thread-safe.
+//
+// Calls that change it do not start the write. Call flush() afterwards, so that one write covers a request's
+// acknowledgements and its new records.
+class Queue : public std::enable_shared_from_this<Queue> {
+ public:
+  struct Fetched {
+    ShareError error{};
+    Acquired acquired{};
+    WriteNumber write = 0;
+    bool is_loading = false;     // its state, or records from the bucket
+    bool awaits_member = false;  // the member's own acknowledgements may be what lets it go on
+  };
+  struct Acknowledged {
+    ShareError error{};
+    WriteNumber write = 0;
+  };
+
+  Queue(QueueContext& context, coordinator::SharePartitionId id, std::shared_ptr<replication::Partition> partition,
+        std::shared_ptr<const ShareConfig> config, std::shared_ptr<ShareCounters> counters);
+
+  void start();
+  void close(ShareError why) EXCLUDES(mutex_);  // `why` is for waiting fetches
+  bool is_closed() const { return is_closed_; }
+  // Applies the configuration. Closes if the leader epoch or the Scheduling has changed.
+  void refresh(const std::shared_ptr<const ShareConfig>& config) EXCLUDES(mutex_);
+  void verify() EXCLUDES(mutex_);  // closes soon if the group has been reset or deleted
+  void tick() EXCLUDES(mutex_);    // about every second
+
+  Fetched acquire(std::string_view member, FetchBudget& budget) EXCLUDES(mutex_);
+  bool deliver(LockId id) EXCLUDES(mutex_);
+  void cancel(LockId id) EXCLUDES(mutex_);
+  Acknowledged acknowledge(std::string_view member, std::span<const Acknowledgement> all) EXCLUDES(mutex_);
+  void release(std::string_view member, bool is_clean_close) EXCLUDES(mutex_);
+  void flush() EXCLUDES(mutex_);
+
+  bool is_committed(WriteNumber write) const { return write <= committed_; }
+  // Grows when a fetch may find more, unless the log is the cause.
+  uint64_t version() const { return version_; }
+  // For the purgatory. Both are also woken when the queue closes.
+  const void* commit_key() const { return &committed_; }
+  const void* version_key() const { return &version_; }
+
+  replication::Partition& partition() const { return source_.partition(); }
+  uint64_t unfetched_bytes() EXCLUDES(mutex_);  // an upper estimate
+  const ShareCounters& counters() const { return *counters_; }
+  void add_to(ShareGauges& gauges) const EXCLUDES(mutex_);
+
+ private:
+  Now now() const;
+  void take_loaded(coordinator::GroupErrc error, StoredState stored);
+  void open(const StoredState& stored) EXCLUDES(mutex_);
+  std::shared_ptr<const ShareConfig> config() const EXCLUDES(mutex_);
+  void end_write(coordinator::GroupErrc error, size_t dead) EXCLUDES(mutex_);
+  void fail(coordinator::GroupErrc error);
+  void warn(std::string_view message, const std::string& reason);
+
+  // queue_letters.cc
+  void start_letters() EXCLUDES(mutex_);
+  void send_letters(const std::vector<DeadRecord>& records);
+  void end_letters(const Result<size_t>& count) EXCLUDES(mutex_);
+
+  QueueContext& context_;
+  PartitionSource source_;
+  StateStore store_;
+  const std::shared_ptr<ShareCounters> counters_;
+  std::atomic<bool> is_closed_{false}, is_verifying_{false};
+  std::atomic<WriteNumber> committed_{0};
+  std::atomic<uint64_t> version_{0};
+
+  mutable Mutex mutex_;  // the locks of the partition and of the bucket's cache are taken under it
+  std::shared_ptr<const ShareConfig> config_ GUARDED_BY(mutex_);
+  std::optional<SharePartition> share_ GUARDED_BY(mutex_);  // unset while it loads, and once it is closed
+  ShareError closed_with_ GUARDED_BY(mutex_);
+  WriteNumber started_ GUARDED_BY(mutex_) = 0;
+  bool needs_write_ GUARDED_BY(mutex_) = false;  // even without changes
+  bool needs_wake_ GUARDED_BY(mutex_) = false;
+  int64_t counted_waiting_ GUARDED_BY(mutex_) = 0;  // its share of QueueContext::waiting
+  // These count dead records since the load: those whose failure is committed, and those that have their letter.
+  size_t dead_committed_ GUARDED_BY(mutex_) = 0, dead_finished_ GUARDED_BY(mutex_) = 0;
+  bool is_sending_letters_ GUARDED_BY(mutex_) = false;
+  TimePoint send_letters_at_ GUARDED_BY(mutex_){}, used_at_ GUARDED_BY(mutex_), verified_at_ GUARDED_BY(mutex_);
+};
+
+inline constexpr ShareError kNotLeader{protocol::ErrorCode::not_leader_or_follower};
+
+}  // namespace millrace::queues

@@ -1,0 +1,64 @@
+// Queue: dead letters. A record is stored as failed, then gets its letter, and only then is finished.
+#include <algorithm>
+
+#include "broker/queues/dead_letters.h"
+#include "broker/queues/host/queue.h"
+#include "broker/replication/partition.h"
+
+namespace millrace::queues {
+
+void Queue::start_letters() {
+  constexpr size_t kLettersMax = 1'000;  // in one batch
+  const MutexLock lock(mutex_);
+  if (!share_ || dead_committed_ == dead_finished_ || is_sending_letters_ || now().monotonic < send_letters_at_) return;
+  is_sending_letters_ = true;
+  const auto first = share_->dead().begin();
+  const auto count = static_cast<ptrdiff_t>(std::min(dead_committed_ - dead_finished_, kLettersMax));
+  context_.loop.post([self = shared_from_this(), records = std::vector<DeadRecord>(first, first + count)] {
+    self->send_letters(records);
+  });
+}
+
+void Queue::send_letters(const std::vector<DeadRecord>& records) {
+  if (is_closed_) return;
+  const std::shared_ptr<const ShareConfig> settings = config();
+  if (settings->dead_letter_topic.empty()) return end_letters(records.size());
+  const Result<LetterAddress> address = context_.letters.find(settings->dead_letter_topic, store_.id().partition);
+  if (!address) return end_letters(address.error());
+  Result<Letters> letters = build_letters(source_, records,
+                                          {.group = store_.id().group,
+                                           .topic = partition().id().topic,
+                                           .partition = store_.id().partition,
+                                           .copies = settings->copies_dead_letters,
+                                           .batch_bytes_max = address->batch_bytes_max,
+                                           .now = now().wall_ms});
+  if (!letters) return end_letters(letters.error());
+  context_.letters.send(*address, std::move(letters->batch),
+                        [self = shared_from_this(), count = letters->count](const Status& sent) {
+                          if (!sent) return self->end_letters(sent.error());
+                          self->counters_->dead_letters.add(count);
+                          self->end_letters(count);
+                        });
+}
+
+void Queue::end_letters(const Result<size_t>& count) {
+  constexpr std::chrono::milliseconds kLetterPause{500};
+  {
+    const MutexLock lock(mutex_);
+    if (!share_) return;
+    is_sending_letters_ = false;
+    if (count) {
+      share_->finish_dead(*count, now());
+      dead_finished_ += *count;
+      needs_wake_ = true;
+    } else {
+      send_letters_at_ = now().monotonic + kLetterPause;
+    }
+  }
+  if (count) return flush();
+  if (count.error().code == Errc::would_block) return;
+  counters_->dead_letter_failures.add();
+  warn("cannot write dead letters; their records wait", config()->dead_letter_topic + ": " + count.error().to_string());
+}
+
+}  // namespace millrace::queues

@@ -1,0 +1,34 @@
+#pragma once
+
+#include "broker/queues/host/coordinator_route.h"
+#include "broker/queues/share_partition.h"
+
+namespace millrace::queues {
+
+// The stored state of one share partition, which may take several commands to read or write. Only one load or write
+// may be under way, and none may follow a failure. Callbacks run on any thread, and must keep the object alive.
+class StateStore {
+ public:
+  using Loaded = std::function<void(coordinator::GroupErrc, StoredState)>;
+  using Done = std::function<void(coordinator::GroupErrc)>;
+
+  StateStore(CoordinatorRoute& route, coordinator::SharePartitionId id) : route_(route), id_(std::move(id)) {}
+
+  const coordinator::SharePartitionId& id() const { return id_; }
+  void load(LeaderEpoch epoch, Loaded done);  // makes this object the owner
+  void write(StoredState changes, Done done);
+  void check(Done done);  // whether it still is the owner; at any time after the load
+
+ private:
+  void take_pages(coordinator::ShareStateReply reply, const Loaded& done);
+  void write_from(size_t page, Done done);
+
+  CoordinatorRoute& route_;
+  const coordinator::SharePartitionId id_;
+  Uuid owner_;
+  int64_t sequence_ = 0;
+  coordinator::ShareHead head_;  // as stored
+  StoredState transfer_;         // what is being read or written
+};
+
+}  // namespace millrace::queues

@@ -1,0 +1,183 @@
+"""Share groups as queues: what survives failures, dead letters, order, delays and bad input."""
+
+import signal
+import time
+import unittest
+
+from cluster_test_support import ClusterTest  # This comes first, because it switches to the newer clients.
+
+from harness import until
+from queue_test_support import WithQueue, offsets
+from share_wire import ACCEPT, RECORD_LIMIT, REJECT, RELEASE, Message
+from tiered import Topic
+
+INVALID_REQUEST, INVALID_RECORD_STATE, SESSION_NOT_FOUND, INVALID_SESSION_EPOCH, SESSION_LIMIT_REACHED = 42, 121, 122, 123, 133
+JOBS = ("jobs", 0)
+
+
+def now_ms():
+    return int(time.time() * 1000)
+
+
+class OneBroker(WithQueue, ClusterTest):
+    def queue(self, records=(), broker=None, **configs):
+        self.start(group_share_min_record_lock_duration_ms=1000, **(broker or {}))
+        self.topic = Topic(self.brokers, "jobs", [[0]])
+        self.configure_group(**configs)
+        if records:
+            self.admin.produce("jobs", records)
+
+    def crash(self):
+        self.broker.kill()
+        self.broker.start()
+
+    def letters(self, count):
+        self.admin.configure("inspectors", {"share.auto.offset.reset": "earliest"})
+        return self.member("inspectors", "dlq.jobs").take(count)
+
+    def test_accepted_records_stay_accepted_after_a_crash(self):
+        self.queue([b"job"] * 4)
+        member = self.member()
+        records = member.take(4)
+        self.assertEqual((member.acknowledge(records[::2]), member.acknowledge(records[3:], RELEASE)), (0, 0))
+        self.crash()
+        self.assertEqual([(one.offset, one.delivery) for one in member.take(2)], [(1, 1), (3, 2)])
+
+    def test_the_first_position_is_stored(self):
+        self.queue([b"old"], share_auto_offset_reset="latest")
+        member = self.member()
+        until(lambda: member.fetch() or self.admin.offsets("workers").get(JOBS) == (1, 0), "the position is stored")
+        self.crash()
+        self.admin.produce("jobs", [b"new"])
+        self.assertEqual(offsets(member.take(1)), [1])
+
+    def test_a_group_that_starts_by_duration_waits_for_a_young_record(self):
+        self.queue(share_auto_offset_reset="by_duration:PT1H")
+        self.admin.produce("jobs", [b"old"], timestamp=now_ms() - 7_200_000)
+        member = self.member()
+        self.assertEqual((member.fetch(), member.errors), ([], {}))
+        self.admin.produce("jobs", [b"new"])
+        self.assertEqual(offsets(member.take(1)), [1])
+
+    def test_a_reset_reaches_a_leader_that_has_nothing_to_deliver(self):
+        self.queue([b"job"] * 3)
+        member = self.member()
+        self.drain(member, 3)
+        member.heartbeat(MemberEpoch=-1)
+        self.assertEqual(self.admin.alter_offsets("workers", "jobs", {0: 1}), 0)
+        self.assertEqual(offsets(self.member().take(2)), [1, 2])
+
+    def test_the_records_of_a_vanished_member_need_not_wait_for_its_lock(self):
+        self.queue([b"job"], {"group_share_max_record_lock_duration_ms": 3_600_000}, share_record_lock_duration_ms=3_600_000)
+        first = self.member()
+        first.take(1)
+        first.disconnect()
+        self.assertEqual(self.member().take(1)[0].delivery, 2)
+
+    def test_a_record_that_stalls_its_members_becomes_a_dead_letter(self):
+        self.queue([b"job"], {"errors_deadletterqueue_auto_create_topics_enable": "true"}, share_record_lock_duration_ms=1000,
+                   share_delivery_count_limit=2, errors_deadletterqueue_topic_name="dlq.jobs")
+        self.assertEqual([one.delivery for one in self.member().take(2)], [1, 2])
+        self.has_backlog(0)
+        letter = self.letters(1)[0]
+        self.assertEqual((letter.value, dict(letter.headers)["__dlq.errors.delivery.count"]), (None, b"2"))
+
+    def test_a_rejected_record_waits_for_its_dead_letter_topic(self):
+        self.queue([Message(b"bad", b"key", (("trace", b"7"), ("__dlq.errors.topic", b"forged"))), b"good"],
+                   errors_deadletterqueue_topic_name="dlq.jobs", errors_deadletterqueue_copy_record_enable="true")
+        member = self.member()
+        self.assertEqual(member.acknowledge(member.take(2)[:1], REJECT), 0)
+        self.logged("the topic does not exist")
+        self.crash()
+        self.assertEqual(self.drain(member, 1), [1])
+        letters = Topic(self.brokers, "dlq.jobs", [[0]])
+        self.logged("errors.deadletterqueue.group.enable=true")
+        self.assertGreater(self.metric("share_dead_letter_failures_total"), 0)
+        self.has_backlog(1)
+        letters.alter(errors_deadletterqueue_group_enable="true")
+        self.has_backlog(0)
+        letter = self.letters(1)[0]
+        self.assertEqual((letter.key, letter.value, letter.headers[:2]), (b"key", b"bad", (("trace", b"7"), ("__dlq.errors.topic", b"jobs"))))
+
+    def test_committed_readers_get_only_committed_records(self):
+        self.queue(share_isolation_level="read_committed")
+        producer = self.transactional(self.topic)
+        for end in (producer.abort_transaction, producer.commit_transaction, producer.abort_transaction):
+            producer.begin_transaction()
+            self.write(self.topic, range(30), producer)
+            end()
+        self.admin.produce("jobs", [b"last"])
+        self.assertEqual(self.drain(self.member(), 31)[:-1], list(range(31, 61)))
+
+    def test_order_can_be_switched_on_while_members_run(self):
+        self.queue([Message(b"job", key) for key in (b"a", b"a", b"b", b"a")])
+        first, second = self.member(), self.member()
+        first.take(4)
+        self.configure_group(millrace_share_order="key")
+        records = second.take(2)
+        self.assertEqual((offsets(records), first.fetch()), ([0, 2], []))
+        self.assertEqual(second.acknowledge(records[:1]), 0)
+        self.assertEqual(offsets(first.take(1)), [1])
+
+    def test_a_due_time_wakes_a_waiting_fetch(self):
+        self.queue(millrace_share_delay_header="due", millrace_share_backoff_ms=300)
+        member, due = self.member(), now_ms() + 500
+        self.admin.produce("jobs", [Message(b"job", headers=(("due", b"%d" % due),))])
+        for _ in range(2):
+            records = member.fetch(MaxWaitMs=30_000)
+            self.assertEqual(offsets(records), [0])
+            self.assertGreaterEqual(now_ms(), due)
+            due = now_ms() + 300
+            self.assertEqual(member.acknowledge(records, RELEASE), 0)
+
+    def test_state_that_takes_several_writes_survives_a_crash(self):
+        group = "g" * 30_000  # Each page is stored under a key that has this name.
+        self.queue([b""] * 15_000)
+        self.assertEqual(self.admin.alter_offsets(group, "jobs", {0: 0}), 0)
+        member = self.member(group)
+        self.assertEqual(member.acknowledge(one for one in member.take(15_000) if one.offset % 1000), 0)
+        self.crash()
+        self.assertEqual(offsets(member.take(15)), list(range(0, 15_000, 1000)))
+
+    def test_bad_requests_change_nothing(self):
+        self.queue([b"job"] * 4, {"group_share_max_share_sessions": 200})
+        member, other = self.member(), self.member()
+        records = member.take(2, MaxRecords=2, ShareAcquireMode=RECORD_LIMIT)
+        other.take(2)
+        for spans in ([(0, 1), (1, 1)], [(1, 1), (0, 0)], [(1, 0)], [(0, 2**63 - 1)], [(-2**63, 0)]):
+            self.assertEqual(member.acknowledge({JOBS: [(*span, [ACCEPT]) for span in spans]}), INVALID_REQUEST, spans)
+        self.assertEqual(other.acknowledge(records), INVALID_RECORD_STATE)
+        self.assertEqual(other.acknowledge(records, ShareSessionEpoch=1), INVALID_SESSION_EPOCH)
+        self.assertEqual(other.acknowledge(records, ShareSessionEpoch=1, MemberId="unknown"), SESSION_NOT_FOUND)
+        for number in range(200):
+            other.fetch(MemberId=str(number), ShareSessionEpoch=0, MaxWaitMs=0)
+        self.assertEqual(other.errors, {JOBS: SESSION_LIMIT_REACHED})
+        self.has_backlog(4)
+        self.assertEqual(member.acknowledge(records), 0)
+        other.disconnect()
+        until(lambda: self.metric("share_sessions") == 1, "the sessions end with their connection")
+
+
+class ThreeBrokers(WithQueue, ClusterTest):
+    def test_a_paused_leader_delivers_nothing_that_its_successor_had_accepted(self):
+        self.start(3, offsets_topic_replication_factor=3)
+        topic = Topic(self.brokers, "jobs", [[0, 1, 2]])
+        self.configure_group()
+        self.admin.produce("jobs", [b"job"] * 3)
+        stale, current = self.member(), self.member()
+        stale.take(1, MaxRecords=1, ShareAcquireMode=RECORD_LIMIT)
+        paused = topic.leader()
+        others = [broker for broker in self.brokers if broker is not paused]
+        paused.process.send_signal(signal.SIGSTOP)
+        self.addCleanup(paused.process.send_signal, signal.SIGCONT)
+        until(lambda: all(topic.described(one)[0].leader in map(self.brokers.index, others) for one in others), "another broker leads")
+        current.seeds = [broker.bootstrap for broker in others]
+        until(lambda: (records := current.fetch()) and current.acknowledge(records) == 0, "the new leader's records are accepted")
+        paused.process.send_signal(signal.SIGCONT)
+        stale.exchange("ShareFetch", {}, [JOBS], {"MaxRecords": 500})
+        self.assertEqual([part for answer in stale.answers for _, part in stale.parts(answer) if part["AcquiredRecords"]], [])
+        self.has_backlog(0)
+
+
+if __name__ == "__main__":
+    unittest.main()
