@@ -1,7 +1,7 @@
 find_package(ZLIB REQUIRED)
 
 broker_library(groups COLD
-  PARTS state classic consumer share offsets coordinator
+  PARTS state classic consumer share streams offsets coordinator
   SRCS
     coordinator_config.cc
     classic/decide_join.cc classic/decide_leave.cc classic/decide_sync.cc classic/transition.cc
@@ -9,12 +9,15 @@ broker_library(groups COLD
     consumer/reconcile.cc
     coordinator/decide_admin.cc coordinator/decide_alarm.cc coordinator/group_coordinator.cc coordinator/group_shard.cc
     coordinator/group_shard_consumers.cc coordinator/group_shard_replies.cc coordinator/group_shard_transactions.cc
-    coordinator/group_shard_share.cc coordinator/group_shards.cc
+    coordinator/group_shard_share.cc coordinator/group_shard_streams.cc coordinator/group_shards.cc
     offsets/consumer_offsets.cc offsets/decide_end.cc offsets/decide_offsets.cc
     share/decide_share_admin.cc share/decide_share_alarm.cc share/decide_share_heartbeat.cc share/decide_share_state.cc
     share/share_assignor.cc share/share_topics.cc
     state/consumer_group.cc state/consumer_records.cc state/group.cc state/groups.cc state/migration.cc
     state/pending_offsets.cc state/records.cc state/share_groups.cc state/share_records.cc
+    state/streams_group.cc state/streams_records.cc
+    streams/decide_streams_group.cc streams/decide_streams_heartbeat.cc streams/endpoints.cc streams/sticky_assignor.cc
+    streams/streams_change.cc streams/streams_offsets.cc streams/topology.cc
   TESTS
     classic/group_machine_test.cc classic/group_static_test.cc
     consumer/assignors_test.cc consumer/consumer_group_test.cc consumer/consumer_random_test.cc
@@ -24,6 +27,8 @@ broker_library(groups COLD
     offsets/group_transactions_random_test.cc offsets/group_transactions_test.cc
     share/share_assignor_test.cc share/share_group_test.cc share/share_random_test.cc share/share_state_test.cc
     state/migration_test.cc state/records_test.cc
+    streams/sticky_assignor_test.cc streams/streams_group_test.cc streams/streams_random_test.cc
+    streams/topology_test.cc
   LONG Random*
   DEPS machine/shards
   TEST_DEPS io/sim

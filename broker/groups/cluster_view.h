@@ -10,6 +10,7 @@
 
 #include "broker/base/uuid.h"
 #include "broker/groups/consumer_config.h"
+#include "broker/groups/streams_settings.h"
 #include "broker/machine/decision.h"
 
 namespace millrace::coordinator {
@@ -46,6 +47,7 @@ class ClusterView {
     return config.times;
   }
   virtual ShareSettings share_settings(std::string_view /*group*/) const { return {}; }
+  virtual streams::Settings streams_settings(std::string_view /*group*/) const { return {}; }
   // Returns the new id of a topic that was undeleted, and otherwise `topic`.
   virtual Uuid current_id(const Uuid& topic) const { return topic; }
   // Returns 0 if there is no such topic.

@@ -20,6 +20,7 @@ enum class GroupErrc : int16_t {
   invalid_session_timeout = 26,
   rebalance_in_progress = 27,
   invalid_commit_offset_size = 28,
+  topic_authorization_failed = 29,
   unsupported_version = 35,
   invalid_request = 42,
   invalid_producer_epoch = 47,

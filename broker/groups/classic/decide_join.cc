@@ -31,7 +31,10 @@ class Join {
 
   GroupDecision<Unit> decide() {
     if (const GroupErrc error = check_join(groups_.config(), command_); error != GroupErrc::none) return refuse(error);
-    if (groups_.is_share_group(command_.group)) return refuse(GroupErrc::inconsistent_group_protocol);
+    const bool has_stream_threads = !streams::or_default(groups_.find_streams(command_.group)).members().empty();
+    if (has_stream_threads || groups_.is_share_group(command_.group)) {
+      return refuse(GroupErrc::inconsistent_group_protocol);
+    }
     Group& group = transition_.group();
     if (groups_.find(command_.group) == nullptr && !command_.member_id.empty()) {
       return refuse(GroupErrc::unknown_member_id);

@@ -28,7 +28,8 @@ GroupDecision<Unit> refuse(const SyncCommand& command, GroupErrc error) {
 GroupDecision<Unit> decide_sync(const Groups& groups, const SyncCommand& command, machine::Now now) {
   if (command.group.empty()) return refuse(command, GroupErrc::invalid_group_id);
   const Group* group = groups.find(command.group);
-  if (group == nullptr || groups.find_consumers(command.group) != nullptr) {
+  if (group == nullptr || groups.find_consumers(command.group) != nullptr ||
+      groups.find_streams(command.group) != nullptr) {
     return refuse(command, GroupErrc::unknown_member_id);
   }
   if (const GroupErrc error = check(*group, command); error != GroupErrc::none) return refuse(command, error);

@@ -6,6 +6,7 @@
 #include "broker/groups/state/consumer_records.h"
 #include "broker/groups/state/migration.h"
 #include "broker/groups/state/records.h"
+#include "broker/groups/state/streams_records.h"
 
 namespace millrace::coordinator {
 namespace {
@@ -27,6 +28,13 @@ std::vector<std::string> member_ids(const Group& group) {
 
 Transition::Transition(const Groups& groups, const std::string& group, machine::Now now)
     : config_(groups.config()), now_(now), group_(copy_or_new(groups, group)) {
+  if (const streams::Group* replaced = groups.find_streams(group); replaced != nullptr && replaced->members().empty()) {
+    group_.protocol_type = kConsumerProtocolType;
+    group_.generation = replaced->assigned.epoch;
+    group_.phase_since = replaced->assigned.at;
+    records_ = streams::records_between(group, *replaced, {});
+    log_group();
+  }
   const ConsumerGroup* consumers = groups.find_consumers(group);
   if (consumers == nullptr) return;
   ENSURE(consumers->members().empty());

@@ -17,7 +17,7 @@ namespace millrace::coordinator {
 //                     └──┴──── a member joins, changes, leaves or expires ◄───────────────────┘
 class Transition {
  public:
-  // An empty ConsumerGroup becomes a classic group. Groups::has_consumers() must be false.
+  // An empty ConsumerGroup or streams group becomes a classic group. Groups::has_consumers() must be false.
   Transition(const Groups& groups, const std::string& group, machine::Now now);
 
   Group& group() { return group_; }

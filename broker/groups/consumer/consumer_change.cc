@@ -8,6 +8,7 @@
 #include "broker/groups/consumer/reconcile.h"
 #include "broker/groups/state/consumer_records.h"
 #include "broker/groups/state/migration.h"
+#include "broker/groups/state/topics_hash.h"
 #include "broker/machine/shards/pattern.h"
 
 namespace millrace::coordinator {
@@ -29,20 +30,6 @@ TopicNames find_matches(const machine::Pattern& pattern, const ClusterView& clus
     if (pattern.matches(name) && (!may_describe || may_describe(name))) topics.push_back(name);
   });
   return topics;
-}
-
-// FNV-1a over the shapes of the topics that exist. Records have the result, so another function causes one rebalance.
-int64_t hash_of(const TopicNames& topics, const ClusterView& cluster) {
-  constexpr uint64_t kBasis = 0xcbf29ce484222325;
-  uint64_t hash = kBasis;
-  const auto add = [&](uint64_t value) { hash = (hash ^ value) * 0x100000001b3; };
-  for (const std::string& name : topics) {
-    const std::optional<TopicShape> shape = cluster.find_topic(name);
-    if (!shape) continue;
-    for (const std::byte byte : shape->id.bytes) add(static_cast<uint64_t>(byte));
-    add(static_cast<uint64_t>(shape->partitions));
-  }
-  return static_cast<int64_t>(hash ^ kBasis);  // 0 without topics, as in a new group
 }
 
 bool subscribe_alike(const Profile& a, const Profile& b) { return a.topics == b.topics && a.pattern == b.pattern; }

@@ -185,6 +185,9 @@ GroupDecision<ConsumerHeartbeatReply> decide_consumer_heartbeat(const Groups& gr
   if (groups.is_share_group(command.group)) {
     return just(ConsumerHeartbeatReply{GroupErrc::group_id_not_found, "The group with this id is a share group."});
   }
+  if (groups.find_streams(command.group) != nullptr) {
+    return just(ConsumerHeartbeatReply{GroupErrc::group_id_not_found, "The group with this id is a streams group."});
+  }
   return Beat(groups, command, context).decide();
 }
 

@@ -13,6 +13,7 @@ class TestCluster final : public ClusterView {
  public:
   std::optional<ConsumerTimes> group_times;  // the configuration of every group
   ShareSettings share;
+  streams::Settings of_streams;
   std::map<Uuid, Uuid> undeleted;  // former id -> new id
 
   // Creates the topic, or changes its size.
@@ -44,6 +45,7 @@ class TestCluster final : public ClusterView {
     return group_times.value_or(config.times);
   }
   ShareSettings share_settings(std::string_view) const override { return share; }
+  streams::Settings streams_settings(std::string_view) const override { return of_streams; }
   Uuid current_id(const Uuid& topic) const override { return undeleted.contains(topic) ? undeleted.at(topic) : topic; }
 
  private:

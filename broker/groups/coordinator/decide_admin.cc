@@ -6,6 +6,7 @@
 #include "broker/groups/state/consumer_decisions.h"
 #include "broker/groups/state/consumer_records.h"
 #include "broker/groups/state/share_decisions.h"
+#include "broker/groups/state/streams_records.h"
 
 namespace millrace::coordinator {
 namespace {
@@ -89,12 +90,14 @@ struct Expiry {
 
 std::optional<Expiry> expiry_of(const Groups& groups, const Group& group, Timestamp now) {
   Expiry expiry{now, groups.config().offsets_retention_ms, kNoTimestamp, std::nullopt};
-  if (const ConsumerGroup* consumers = groups.find_consumers(group.id)) {
+  const auto with_subscriptions = [&](const auto& of) -> std::optional<Expiry> {
     // A short stop of all members must not cost the offsets of quiet partitions.
-    if (consumers->members().empty() && now - consumers->assigned.at < expiry.retention_ms) return std::nullopt;
-    expiry.subscribed = consumers->subscribed_topics();
+    if (of.members().empty() && now - of.assigned.at < expiry.retention_ms) return std::nullopt;
+    expiry.subscribed = of.subscribed_topics();
     return expiry;
-  }
+  };
+  if (const ConsumerGroup* consumers = groups.find_consumers(group.id)) return with_subscriptions(*consumers);
+  if (const streams::Group* application = groups.find_streams(group.id)) return with_subscriptions(*application);
   if (group.phase == GroupPhase::empty) {
     // Older records do not say since when the group has been empty. Then retention counts from the commit.
     if (group.protocol_type) expiry.empty_since = group.phase_since;
@@ -106,14 +109,18 @@ std::optional<Expiry> expiry_of(const Groups& groups, const Group& group, Timest
 }
 
 bool is_empty(const Groups& groups, const Group& group) {
+  if (const streams::Group* application = groups.find_streams(group.id)) return application->members().empty();
   const ConsumerGroup* consumers = groups.find_consumers(group.id);
   return consumers != nullptr ? consumers->members().empty() : group.phase == GroupPhase::empty;
 }
 
-// Adds the tombstones of an empty group of either type.
+// Adds the tombstones of an empty group that is no share group.
 void bury_group(const Groups& groups, const std::string& id, Burial& burial) {
   if (const ConsumerGroup* consumers = groups.find_consumers(id)) {
     for (machine::Record& tombstone : records_between(id, *consumers, {})) burial.add(std::move(tombstone));
+  }
+  if (const streams::Group* application = groups.find_streams(id)) {
+    for (machine::Record& tombstone : streams::records_between(id, *application, {})) burial.add(std::move(tombstone));
   }
   burial.add(group_tombstone(id));
 }
@@ -128,6 +135,9 @@ GroupDecision<ListReply> decide_list(const Groups& groups, const ListCommand& co
         consumers != nullptr
             ? GroupListing{id, std::string(kConsumerProtocolType), consumers->state(), kConsumerGroupType}
             : GroupListing{id, group.protocol_type.value_or(""), to_string(group.phase), kClassicGroupType};
+    if (const streams::Group* application = groups.find_streams(id)) {
+      listing = {id, std::string(streams::kGroupType), application->state(), streams::kGroupType};
+    }
     if (!matches(command.types, listing.type) || !matches(command.states, listing.state)) continue;
     reply.groups.push_back(std::move(listing));
   }
@@ -142,7 +152,7 @@ GroupDecision<GroupDescription> decide_describe(const Groups& groups, const std:
   GroupDescription description;
   description.id = id;
   const Group* group = groups.find(id);
-  if (group == nullptr || groups.find_consumers(id) != nullptr) {
+  if (group == nullptr || groups.find_consumers(id) != nullptr || groups.find_streams(id) != nullptr) {
     description.error = GroupErrc::group_id_not_found;
     description.state = kDeadPhase;
     return just(std::move(description));
@@ -200,6 +210,7 @@ GroupDecision<DeleteOffsetsReply> decide_delete_offsets(const Groups& groups, co
   auto subscribed = has_members ? group->subscribed_topics() : std::vector<std::string>();
   if (const ConsumerGroup* consumers = groups.find_consumers(command.group))
     subscribed = consumers->subscribed_topics();
+  if (const auto* application = groups.find_streams(command.group)) subscribed = application->subscribed_topics();
   const auto is_in_use = [&](const std::string& topic) {  // during a rebalance, every topic may be
     return !subscribed || std::binary_search(subscribed->begin(), subscribed->end(), topic);
   };

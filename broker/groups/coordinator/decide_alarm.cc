@@ -4,6 +4,7 @@
 #include "broker/groups/consumer/consumer_change.h"
 #include "broker/groups/state/burial.h"
 #include "broker/groups/state/share_decisions.h"
+#include "broker/groups/streams/streams_decisions.h"
 #include "broker/machine/log_writer.h"
 
 namespace millrace::coordinator {
@@ -78,6 +79,12 @@ GroupDecision<Unit> look_at_consumers(const Groups& groups, const std::string& i
   return decision;
 }
 
+GroupDecision<Unit> look_at_group(const Groups& groups, const std::string& id, const Context& context) {
+  if (groups.find_consumers(id) != nullptr) return look_at_consumers(groups, id, context);
+  if (groups.find_streams(id) != nullptr) return streams::decide_timeouts(groups, id, context);
+  return look_at_classic(groups, id, context.now);
+}
+
 }  // namespace
 
 GroupDecision<Unit> decide_alarm(const Groups& groups, const Context& context) {
@@ -89,8 +96,7 @@ GroupDecision<Unit> decide_alarm(const Groups& groups, const Context& context) {
     return decision;
   }
   const std::string& id = alarm->second;
-  decision = groups.find_consumers(id) != nullptr ? look_at_consumers(groups, id, context)
-                                                  : look_at_classic(groups, id, context.now);
+  decision = look_at_group(groups, id, context);
   // The effects have the next alarm of this group. This adds that of the other groups.
   const auto next = groups.alarm_after(*alarm);
   decision.reply.effects.alarm =

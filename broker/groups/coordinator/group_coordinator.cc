@@ -9,6 +9,7 @@
 #include "broker/groups/coordinator/group_shards.h"
 #include "broker/groups/state/consumer_decisions.h"
 #include "broker/groups/state/share_decisions.h"
+#include "broker/groups/streams/streams_decisions.h"
 
 namespace millrace::coordinator {
 namespace {
@@ -249,6 +250,19 @@ void GroupCoordinator::read_share_offsets(std::string group, Done<ShareOffsets> 
 void GroupCoordinator::change_share_offsets(ShareOffsetsChange command, Done<ShareOffsetsChanged> done) {
   if (command.group.empty() || command.group.size() > kTextBytesMax) return done({GroupErrc::invalid_group_id});
   ask(std::move(command), std::move(done), &GroupShard::change_share_offsets, only_error);
+}
+
+void GroupCoordinator::streams_heartbeat(streams::Heartbeat command, Done<streams::HeartbeatReply> done) {
+  if (auto refusal = streams::refuse_invalid(command)) return done(std::move(*refusal));
+  ask(std::move(command), std::move(done), &GroupShard::streams_heartbeat, only_error);
+}
+
+void GroupCoordinator::describe_streams(std::string group, Done<streams::Description> done) {
+  if (group.empty()) return done({GroupErrc::invalid_group_id});
+  ask<std::string, streams::Description>(std::move(group), std::move(done), &GroupShard::describe_streams,
+                                         [](const std::string& refused, GroupErrc error) {
+                                           return streams::Description{error, refused};
+                                         });
 }
 
 void GroupCoordinator::forget(DeletedTopics topics) {

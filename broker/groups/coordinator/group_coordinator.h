@@ -89,6 +89,10 @@ class GroupCoordinator {
   void read_share_offsets(std::string group, Done<ShareOffsets> done);
   void change_share_offsets(ShareOffsetsChange command, Done<ShareOffsetsChanged> done);
 
+  // Streams groups (KIP-1071), whose commands are in streams/streams_commands.h. They have offsets like other groups.
+  void streams_heartbeat(streams::Heartbeat command, Done<streams::HeartbeatReply> done);
+  void describe_streams(std::string group, Done<streams::Description> done);
+
   // Deletes the committed offsets of deleted topics. Not needed for correctness: offsets have the id of their topic, so
   // a later topic with the same name does not use them.
   void forget(DeletedTopics topics);

@@ -41,6 +41,8 @@ class GroupShard : public std::enable_shared_from_this<GroupShard> {
   void access_share_state(ShareStateCommand command, Done<ShareStateReply> done);
   void read_share_offsets(std::string group, Done<ShareOffsets> done);
   void change_share_offsets(ShareOffsetsChange command, Done<ShareOffsetsChanged> done);
+  void streams_heartbeat(streams::Heartbeat command, Done<streams::HeartbeatReply> done);
+  void describe_streams(std::string group, Done<streams::Description> done);
   void commit_offsets(CommitCommand command, Done<CommitReply> done);
   void commit_in_transaction(TransactionalCommitCommand command, Done<CommitReply> done);
   void end_transaction(const protocol::TransactionEnd& end, Done<GroupErrc> done);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/base/strings.h"
 #include "broker/groups/coordinator_config.h"
 #include "broker/metadata/config/group_config.h"
 #include "broker/metadata/config/group_properties.h"
@@ -71,6 +72,26 @@ ShareSettings GroupView::share_settings(std::string_view group) const {
       .heartbeat_interval = interval < session ? interval : session / 3,
       .size_max = static_cast<size_t>(metadata::effective_broker_int(*image_, metadata::kShareMaxSize, *broker_)),
       .begins_at_end = metadata::group_config_text(*image_, group, "share.auto.offset.reset", *broker_) == "latest"};
+}
+
+streams::Settings GroupView::streams_settings(std::string_view group) const {
+  if (broker_ == nullptr) return {};
+  const auto number = [&](std::string_view name) { return metadata::group_config_int(*image_, group, name, *broker_); };
+  const std::chrono::milliseconds session(number("streams.session.timeout.ms"));
+  const std::chrono::milliseconds interval(number("streams.heartbeat.interval.ms"));
+  streams::Settings settings{
+      .times = {session, interval < session ? interval : session / 3,
+                std::chrono::milliseconds(number("streams.assignment.interval.ms"))},
+      .initial_delay = std::chrono::milliseconds(number("streams.initial.rebalance.delay.ms")),
+      .standby_replicas = static_cast<int32_t>(number("streams.num.standby.replicas")),
+      .size_max = static_cast<int32_t>(metadata::effective_broker_int(*image_, metadata::kStreamsMaxSize, *broker_)),
+      .task_offset_interval_ms = static_cast<int32_t>(number("streams.task.offset.interval.ms")),
+      .acceptable_recovery_lag = number("streams.acceptable.recovery.lag")};
+  const std::string tags = metadata::group_config_text(*image_, group, "streams.rack.aware.assignment.tags", *broker_);
+  for (const std::string_view tag : split(tags, ',')) {
+    if (!trim(tag).empty()) settings.required_tags.emplace_back(trim(tag));
+  }
+  return settings;
 }
 
 Uuid GroupView::current_id(const Uuid& topic) const {

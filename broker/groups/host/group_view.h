@@ -26,6 +26,7 @@ class GroupView final : public ClusterView {
   void for_each_topic(const std::function<void(const std::string&)>& visit) const override;
   ConsumerTimes times_of(std::string_view group, const ConsumerConfig& config) const override;
   ShareSettings share_settings(std::string_view group) const override;
+  streams::Settings streams_settings(std::string_view group) const override;
   Uuid current_id(const Uuid& topic) const override;
 
  private:

@@ -4,6 +4,7 @@
 #include "broker/groups/classic/transition.h"
 #include "broker/groups/state/burial.h"
 #include "broker/groups/state/consumer_decisions.h"
+#include "broker/groups/streams/streams_decisions.h"
 
 namespace millrace::coordinator {
 namespace {
@@ -100,6 +101,8 @@ GroupDecision<CommitReply> decide_commit(const Groups& groups, const CommitComma
   GroupErrc error = consumers != nullptr ? check_consumer_commit(*consumers, command)
                                          : check(groups.find(command.group), command, is_member);
   if (groups.is_share_group(command.group)) error = GroupErrc::group_id_not_found;
+  if (const auto* application = groups.find_streams(command.group))
+    error = streams::check_commit(*application, command);
   GroupDecision<CommitReply> decision;
   if (is_member) {
     decision.also = [id = command.group, member = command.member_id, at = now.monotonic](Groups& state) {
@@ -121,6 +124,9 @@ GroupDecision<TransactionalCommitStep> decide_transactional_commit(const Groups&
   GroupErrc error = consumers != nullptr ? check_consumer_transaction(*consumers, command)
                                          : check_transactional(groups.find(command.group), command);
   if (groups.is_share_group(command.group)) error = GroupErrc::group_id_not_found;
+  if (const auto* application = groups.find_streams(command.group)) {
+    error = streams::check_transaction(*application, command);
+  }
   GroupDecision<TransactionalCommitStep> decision;
   if (error == GroupErrc::none) {
     const auto& producers = groups.pending_offsets().by_producer();
@@ -165,8 +171,10 @@ GroupDecision<FetchOffsetsReply> decide_fetch_offsets(const Groups& groups, cons
   FetchOffsetsReply reply;
   if (const ConsumerGroup* consumers = groups.find_consumers(command.group)) {
     reply.error = check_consumer_fetch(*consumers, command);
-    if (reply.error != GroupErrc::none) return just(std::move(reply));
+  } else if (const auto* application = groups.find_streams(command.group)) {
+    reply.error = streams::check_fetch(*application, command);
   }
+  if (reply.error != GroupErrc::none) return just(std::move(reply));
   const PendingOffsets::OfGroup* pending =
       command.require_stable ? groups.pending_offsets().of_group(command.group) : nullptr;
   if (command.topics) {

@@ -4,6 +4,7 @@
 
 #include "broker/groups/state/consumer_records.h"
 #include "broker/groups/state/share_records.h"
+#include "broker/groups/state/streams_records.h"
 
 namespace millrace::coordinator {
 
@@ -15,7 +16,8 @@ void Groups::apply(Offset offset, const machine::Record& record) {
   Result<GroupLogRecord> read = read_record(record);
   if (!read) {
     ++unreadable_;
-  } else if (std::holds_alternative<OtherRecord>(*read)) {
+  } else if (const auto* other = std::get_if<OtherRecord>(&*read)) {
+    if (streams::is_record_type(other->type)) return apply_to_streams(record);
     apply_to_consumers(record);
   } else if (auto* group = std::get_if<GroupRecord>(&*read)) {
     apply(std::move(*group));
@@ -80,6 +82,20 @@ void Groups::apply_to_consumers(const machine::Record& record) {
   if (classic != nullptr && !classic->protocol_type) erase(change->group);
 }
 
+void Groups::apply_to_streams(const machine::Record& record) {
+  const Result<streams::Update> update = streams::read_update(record);
+  if (!update) {
+    ++unreadable_;
+    return;
+  }
+  streams::Group& group = streams_[update->group].group;
+  update->apply(group);
+  if (group.has_records()) return add_simple(update->group);
+  streams_.erase(update->group);
+  const Group* classic = find(update->group);
+  if (classic != nullptr && !classic->protocol_type) erase(update->group);
+}
+
 // Offsets without a group record make a simple group.
 void Groups::add_simple(const std::string& id) {
   const auto [at, is_new] = groups_.try_emplace(id);
@@ -87,7 +103,7 @@ void Groups::add_simple(const std::string& id) {
 }
 
 bool Groups::is_in_use(std::string_view id) const {
-  return offsets_.contains(id) || pending_.of_group(id) != nullptr || consumers_.contains(id);
+  return offsets_.contains(id) || pending_.of_group(id) != nullptr || consumers_.contains(id) || streams_.contains(id);
 }
 
 void Groups::erase(std::string_view id) {
@@ -111,6 +127,18 @@ void Groups::start(TimePoint now, const ClusterView& cluster) {
     consumers.timers.start(consumers.group, cluster.times_of(id, config_.consumer), now);
     set_alarm(id, consumers.timers.next_look);
   }
+  for (auto& [id, each] : streams_) {
+    const ConsumerTimes times = cluster.streams_settings(id).times;
+    for (const auto& [member_id, member] : each.group.members()) each.memory.hear(*member, times, now);
+    set_alarm(id, each.memory.timers.next_look);
+  }
+}
+
+void Groups::install(const std::string& id, streams::Memory memory) {
+  const auto at = streams_.find(id);
+  if (at == streams_.end()) return;
+  set_alarm(id, memory.timers.next_look);
+  at->second.memory = std::move(memory);
 }
 
 void Groups::install(const std::string& id, ConsumerTimers timers) {
@@ -142,6 +170,16 @@ void Groups::hear(std::string_view group, std::string_view member, TimePoint now
 const Group* Groups::find(std::string_view id) const {
   auto at = groups_.find(id);
   return at == groups_.end() ? nullptr : &at->second;
+}
+
+const streams::Group* Groups::find_streams(std::string_view id) const {
+  const auto at = streams_.find(id);
+  return at == streams_.end() ? nullptr : &at->second.group;
+}
+
+const streams::Memory* Groups::streams_memory(std::string_view id) const {
+  const auto at = streams_.find(id);
+  return at == streams_.end() ? nullptr : &at->second.memory;
 }
 
 const ConsumerGroup* Groups::find_consumers(std::string_view id) const {
@@ -230,8 +268,9 @@ void Groups::set_alarm(const std::string& id, std::optional<TimePoint> next) {
 }
 
 size_t Groups::live_records() const {
-  size_t records = groups_.size() - consumers_.size() + pending_.size() + shares_.live_records();
+  size_t records = groups_.size() - consumers_.size() - streams_.size() + pending_.size() + shares_.live_records();
   for (const auto& [id, consumers] : consumers_) records += records_between(id, consumers.group, {}).size();
+  for (const auto& [id, each] : streams_) records += streams::records_between(id, each.group, {}).size();
   for (const auto& [group, topics] : offsets_) {
     for (const auto& [topic, partitions] : topics) records += partitions.size();
   }
@@ -240,10 +279,11 @@ size_t Groups::live_records() const {
 
 bool same_logged_state(const Groups& a, const Groups& b) {
   if (a.offsets_ != b.offsets_ || a.pending_ != b.pending_ || !a.shares_.has_logged_state_of(b.shares_)) return false;
-  const auto same_consumers = [](const auto& x, const auto& y) {
+  const auto same_records = [](const auto& x, const auto& y) {
     return x.first == y.first && records_between(x.first, x.second.group, y.second.group).empty();
   };
-  if (!std::equal(a.consumers_.begin(), a.consumers_.end(), b.consumers_.begin(), b.consumers_.end(), same_consumers)) {
+  if (!std::equal(a.consumers_.begin(), a.consumers_.end(), b.consumers_.begin(), b.consumers_.end(), same_records) ||
+      !std::equal(a.streams_.begin(), a.streams_.end(), b.streams_.begin(), b.streams_.end(), same_records)) {
     return false;
   }
   return std::equal(a.groups_.begin(), a.groups_.end(), b.groups_.begin(), b.groups_.end(),

@@ -15,6 +15,7 @@
 #include "broker/groups/state/pending_offsets.h"
 #include "broker/groups/state/records.h"
 #include "broker/groups/state/share_groups.h"
+#include "broker/groups/state/streams_group.h"
 #include "broker/machine/record.h"
 
 namespace millrace::coordinator {
@@ -36,11 +37,15 @@ class Groups {
   // State in memory only.
   void install(Group group);
   void install(const std::string& id, ConsumerTimers timers);
+  void install(const std::string& id, streams::Memory memory);
   void hear(std::string_view group, std::string_view member, TimePoint now);  // ignores unknown groups and members
   ShareGroups& shares() { return shares_; }
 
   const GroupConfig& config() const { return config_; }
   const Group* find(std::string_view id) const;
+  // A group of KIP-1071. As with a ConsumerGroup, find() and all() have a simple group in its place.
+  const streams::Group* find_streams(std::string_view id) const;
+  const streams::Memory* streams_memory(std::string_view id) const;
   // A group of KIP-848. find() and all() have a simple group in its place, so look here first.
   const ConsumerGroup* find_consumers(std::string_view id) const;
   const ConsumerTimers* timers_of(std::string_view id) const;
@@ -70,8 +75,9 @@ class Groups {
   void apply(Offset offset, OffsetRecord change);
   void apply(Offset offset, PendingOffsetRecord change);
   void apply_to_consumers(const machine::Record& record);
+  void apply_to_streams(const machine::Record& record);
   void add_simple(const std::string& id);     // unless the group exists
-  bool is_in_use(std::string_view id) const;  // by offsets or a ConsumerGroup
+  bool is_in_use(std::string_view id) const;  // by offsets, a ConsumerGroup or a streams group
   void set_alarm(const std::string& id, std::optional<TimePoint> next);
   void erase(std::string_view id);
 
@@ -82,6 +88,11 @@ class Groups {
     ConsumerTimers timers;
   };
   std::map<std::string, Consumers, std::less<>> consumers_;
+  struct Streams {
+    streams::Group group;
+    streams::Memory memory;
+  };
+  std::map<std::string, Streams, std::less<>> streams_;
   std::map<std::string, GroupOffsets, std::less<>> offsets_;
   std::map<std::string, GroupNames, std::less<>> committed_to_;  // topic -> groups with offsets of it
   PendingOffsets pending_;
