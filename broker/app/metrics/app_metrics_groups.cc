@@ -1,4 +1,4 @@
-// Metrics of the lag of consumer groups.
+// Metrics of the lag of consumer groups and share groups.
 
 #include <map>
 #include <string_view>
@@ -31,12 +31,15 @@ void add_group_lag(Page& page, const coordinator::GroupLags& lags) {
   show(
       "millrace_group_lag_records",
       "Records that a consumer group has not consumed yet, by partition: the distance from its committed offset to the "
-      "end. The group's coordinator reports it.",
+      "end. For a share group, these are its unfinished records. The group's coordinator reports it.",
       [](const coordinator::GroupLagRow& row) { return as_double(row.lag.records); });
-  show("millrace_group_lag_bytes", "Size of the records that a consumer group has not consumed yet, in bytes.",
-       [](const coordinator::GroupLagRow& row) { return as_double(row.lag.bytes); });
+  show(
+      "millrace_group_lag_bytes",
+      "Size of the records that a consumer group has not consumed yet, in bytes. For a share group, it is an estimate.",
+      [](const coordinator::GroupLagRow& row) { return as_double(row.lag.bytes); });
   show("millrace_group_lag_seconds",
-       "Age of the oldest record that a consumer group has not consumed yet, by the record's timestamp, in seconds.",
+       "Age of the oldest record that a consumer group has not consumed or a share group has not finished, by the "
+       "record's timestamp, in seconds.",
        [](const coordinator::GroupLagRow& row) { return row.lag.seconds; });
   page.gauge(
       "millrace_group_lag_missing",
@@ -49,7 +52,7 @@ void add_exporter_groups(Page& page, const coordinator::GroupLags& lags) {
   const auto show = [&](const char* name, const char* help, auto value) {
     page.start(name, help, MetricType::Gauge);
     for (const coordinator::GroupLagRow& row : lags.rows) {
-      if (row.partition) page.row(as_double(value(row)), labels_of("consumergroup", row));
+      if (row.partition && !row.is_of_share_group) page.row(as_double(value(row)), labels_of("consumergroup", row));
     }
   };
   show("kafka_consumergroup_current_offset", "Committed offset of a consumer group.",
@@ -58,6 +61,7 @@ void add_exporter_groups(Page& page, const coordinator::GroupLags& lags) {
        [](const coordinator::GroupLagRow& row) { return row.lag.records; });
   std::map<std::pair<std::string_view, std::string_view>, int64_t> sums;
   for (const coordinator::GroupLagRow& row : lags.rows) {
+    if (row.is_of_share_group) continue;
     // A sum without one of its partitions would look like progress.
     if (!row.topic.empty() && !lags.incomplete.contains({row.group, row.topic}))
       sums[{row.group, row.topic}] += row.lag.records;

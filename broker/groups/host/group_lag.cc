@@ -1,6 +1,7 @@
 #include "broker/groups/host/group_lag.h"
 
 #include <algorithm>
+#include <cmath>
 #include <map>
 #include <memory>
 #include <set>
@@ -8,6 +9,7 @@
 #include <utility>
 
 #include "broker/groups/host/inbox.h"
+#include "broker/groups/share_lag.h"
 #include "broker/protocol/error_code.h"
 #include "broker/protocol/messages/measure_lag.h"
 
@@ -20,7 +22,10 @@ using protocol::MeasureLagResponse;
 struct Commit {
   size_t group = 0;  // in Measurement::groups_
   Offset offset;
+  Offset share_end;  // see TopicCommits
+  int64_t share_unfinished = 0;
   std::optional<Lag> lag{};
+  bool is_of_share_group() const { return share_end != kNoOffset; }
 };
 using Places = std::map<std::pair<std::string, PartitionIndex>, std::vector<Commit>>;
 
@@ -28,6 +33,16 @@ void add_to(Lag& sum, const Lag& one) {
   sum.records += one.records;
   sum.bytes += one.bytes;
   sum.seconds = std::max(sum.seconds, one.seconds);
+}
+
+// `all` is the backlog from the start offset on, of which a share group may have finished most. The size of the rest is
+// estimated from the average record.
+Lag unfinished_part(const Lag& all, const Commit& commit, Offset log_start, Offset high_watermark) {
+  const int64_t records =
+      share_lag({commit.share_end, commit.offset, commit.share_unfinished}, log_start, high_watermark);
+  if (records == 0) return {};
+  const auto offsets = static_cast<double>(offsets_from(commit.offset, log_start, high_watermark));
+  return {records, std::llround(static_cast<double>(all.bytes) * static_cast<double>(records) / offsets), all.seconds};
 }
 
 // The committed offsets in partitions of one leader, which is asked for a few at a time.
@@ -76,6 +91,9 @@ bool LeaderQuestions::take(const MeasureLagResponse& response, Timestamp now) {
       if (backlog.oldest_timestamp >= 0) {
         lag.seconds = static_cast<double>(std::max<int64_t>(now - backlog.oldest_timestamp, 0)) / 1000;
       }
+      if (commit.is_of_share_group()) {
+        lag = unfinished_part(lag, commit, Offset{result.log_start_offset}, Offset{result.end_offset});
+      }
     }
     if (!is_refused && commit_ < commits.size()) break;  // the rest of the partition comes next
     ++place_;
@@ -103,6 +121,7 @@ class Measurement {
   Places places_;
   size_t count_ = 0;      // of commits in places_
   std::set<size_t> cut_;  // groups of which places_ lacks commits, because there are too many
+  std::set<size_t> share_groups_;
   int64_t missing_ = 0;
 };
 
@@ -132,7 +151,9 @@ void Measurement::add(const AllCommits& all) {
         continue;
       }
       ++count_;
-      places_[{topic.topic, commit.partition}].push_back({.group = groups_.size() - 1, .offset = commit.offset});
+      if (commit.share_end != kNoOffset) share_groups_.insert(groups_.size() - 1);
+      places_[{topic.topic, commit.partition}].push_back(
+          {groups_.size() - 1, commit.offset, commit.share_end, commit.share_unfinished});
     }
   }
 }
@@ -195,8 +216,9 @@ GroupLags Measurement::rows() const {
         lags.rows.push_back({.group = groups_[commit.group],
                              .topic = place.first,
                              .partition = place.second,
-                             .committed = commit.offset,
-                             .lag = *commit.lag});
+                             .committed = commit.is_of_share_group() ? kNoOffset : commit.offset,
+                             .lag = *commit.lag,
+                             .is_of_share_group = commit.is_of_share_group()});
       } else {
         lags.incomplete.emplace(groups_[commit.group], place.first);
       }
@@ -208,8 +230,11 @@ GroupLags Measurement::rows() const {
       ++lags.missing;
       continue;
     }
-    lags.rows.push_back(
-        {.group = groups_[key.first], .topic = std::string(key.second), .partition = std::nullopt, .lag = *sum});
+    lags.rows.push_back({.group = groups_[key.first],
+                         .topic = std::string(key.second),
+                         .partition = std::nullopt,
+                         .lag = *sum,
+                         .is_of_share_group = share_groups_.contains(key.first)});
   }
   return lags;
 }

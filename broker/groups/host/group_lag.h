@@ -28,6 +28,7 @@ struct GroupLagRow {
   std::optional<PartitionIndex> partition;  // none: all partitions
   Offset committed = kNoOffset;             // of the partition; none in a share group
   Lag lag{};
+  bool is_of_share_group = false;
 };
 
 struct GroupLags {
@@ -44,8 +45,8 @@ struct GroupLagOptions {
   server::PeerChannel* route = nullptr;
 };
 
-// Measures the lag of the consumer groups that this broker coordinates. It asks the leaders of their partitions.
-// Used on one thread, which it blocks.
+// Measures the lag of the consumer and share groups that this broker coordinates. It asks the leaders of their
+// partitions. Used on one thread, which it blocks.
 class GroupLag {
  public:
   static constexpr std::chrono::milliseconds kReadTimeMax{1'000};    // for the committed offsets

@@ -93,6 +93,27 @@ TEST_F(GroupLagTest, each_committed_partition_has_records_bytes_and_age) {
   EXPECT_DOUBLE_EQ(row.lag.seconds, 10);
 }
 
+TEST_F(GroupLagTest, a_share_group_counts_only_unfinished_records_and_has_the_age_of_the_first) {
+  const Uuid id = make_topic("jobs", 2);
+  GroupCoordinator& groups = host->coordinator();
+  groups.share_heartbeat({"workers", "a", kJoinEpoch, TopicNames{"jobs"}}, [](const ShareHeartbeatReply&) {});
+  load();
+  ShareStateCommand command{
+      .id = {"workers", id, PartitionIndex{0}}, .sequence = 1, .head = {Offset{990}, Offset{100}, 2}};
+  for (const auto kind : {ShareStateCommand::Kind::load, ShareStateCommand::Kind::write}) {
+    command.kind = kind;
+    groups.access_share_state(command, [&](const ShareStateReply& reply) { command.owner = reply.owner; });
+    load();
+  }
+  const GroupLags lags = measure();
+  ASSERT_EQ(lags.rows.size(), 2u);
+  EXPECT_TRUE(lags.rows[0].is_of_share_group);
+  EXPECT_EQ(lags.rows[0].lag.records, 12);
+  EXPECT_EQ(lags.rows[0].lag.bytes, 120);
+  EXPECT_DOUBLE_EQ(lags.rows[0].lag.seconds, 900);
+  EXPECT_EQ(lags.rows[1].lag.records, 0);  // it will begin at the end
+}
+
 TEST_F(GroupLagTest, a_group_at_or_beyond_the_end_has_no_lag) {
   const Uuid id = make_topic("orders", 1);
   commit_all("level", "orders", id, 1, kEnd);

@@ -87,11 +87,19 @@ GroupDecision<ShareOffsetsChanged> decide_change_share_offsets(const Groups& gro
 }
 
 void add_share_commits(const ShareGroups& groups, const ClusterView& cluster, AllCommits& all) {
+  // A subscription takes one record however many partitions it has, so the size of the state is no bound.
+  constexpr size_t kPartitionsMax = 100'000;
+  size_t count = 0;
   for (const auto& [id, group] : groups.all()) {
+    if (count >= kPartitionsMax) {
+      all.error = GroupErrc::coordinator_not_available;
+      return;
+    }
     // Where a partition will begin that nobody has fetched. For by_duration the lag is an upper bound.
     const Offset initial{cluster.share_settings(id).begins_at_end ? std::numeric_limits<int64_t>::max() : 0};
     const ShareOffsets offsets = share_offsets_of(groups, id, cluster);
     for (const auto& [topic, partitions] : offsets.topics) {
+      count += partitions.size();
       TopicCommits& to = all.topics.emplace_back(TopicCommits{id, *cluster.name_of(topic), {}});
       for (const auto& [head, leader_epoch] : partitions) {
         const bool has_begun = head.end != kNoOffset;

@@ -37,7 +37,7 @@ GroupDecision<ShareOffsets> decide_read_share_offsets(const ShareGroups& groups,
 GroupDecision<ShareOffsetsChanged> decide_change_share_offsets(const Groups& groups, const ShareOffsetsChange& command,
                                                                size_t from, const ClusterView& cluster,
                                                                const NewUuid& new_uuid);
-// Adds the progress of all share groups, for the metrics of their lag.
+// Adds the progress of all share groups, for the metrics of their lag. Sets the error if it leaves groups out.
 void add_share_commits(const ShareGroups& groups, const ClusterView& cluster, AllCommits& all);
 // The first part of decide_forget(), with the same `place` as its next step. It has no records once it is complete.
 GroupDecision<ForgetStep> decide_forget_share_topics(const ShareGroups& groups, const DeletedTopics& topics,

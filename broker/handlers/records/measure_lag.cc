@@ -34,6 +34,7 @@ void measure(const Services& services, const Access& access, const MeasureLagReq
     return;
   }
   result.end_offset = ends->high_watermark.value();
+  result.log_start_offset = ends->log_start.value();
   const std::vector<int64_t>& offsets = asked.offsets;
   for (size_t i = 0; i < offsets.size(); ++i) {
     if (i > 0 && offsets[i] == offsets[i - 1]) {  // many groups are at the same place
