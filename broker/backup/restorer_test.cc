@@ -1,6 +1,7 @@
 #include "broker/backup/backup_test_support.h"
 #include "broker/backup/group_offsets.h"
 #include "broker/groups/state/records.h"
+#include "broker/groups/state/share_records.h"
 #include "broker/protocol/record_batch.h"
 
 namespace millrace::backup {
@@ -158,6 +159,35 @@ TEST_F(BackupTest, an_undeleted_topic_has_its_tiers_and_its_log_start_beside_a_n
   elect("old");
   EXPECT_EQ(all_of("old"), values(5, 30));
   EXPECT_EQ(all_of("t"), Values{"new"});
+}
+
+TEST_F(BackupTest, restored_share_groups_have_their_progress_but_no_members_and_no_owners) {
+  using namespace coordinator;
+  const PartitionIndex first{0};
+  const Uuid former = random_.uuid();
+  record(metadata::TrashRecord{former, metadata::TrashedTopic{.id = former, .name = "plain", .successor = plain_}});
+  const ShareTopic topic{random_.uuid(), 1}, deleted{random_.uuid(), 1};
+  const StoredShareHead stored{{Offset{7}, Offset{2}, 1}, random_.uuid(), {former, LeaderEpoch{9}, random_.uuid(), 4}};
+  const SharePage page{0, Bytes::copy_of("page")};
+  const ShareProfile profile;
+  protocol::RecordBatchBuilder log;
+  for (const machine::Record& one :
+       {share_epoch_record("g", Epoch{3}), share_profile_record("g", "member", &profile),
+        share_topic_record("g", former, &topic), share_topic_record("g", random_.uuid(), &deleted),
+        share_head_record(topic.heads, first, &stored), share_page_record(stored.pages, page),
+        share_page_record(random_.uuid(), page)}) {
+    log.add(0, one.key->view(), one.value->view());
+  }
+  backup::GroupOffsets offsets;
+  ASSERT_TRUE(offsets.add(log.build()));
+  const auto records = protocol::read_batches(offsets.batches({.image = builder_.image()}, 123).at(0));
+  ShareGroups restored, expected;
+  for (const protocol::Record& one : *records) ASSERT_TRUE(apply_share_record(restored, {one.key, one.value}));
+  expected.set_epoch("g", Epoch{4});
+  expected.set_topic("g", plain_, topic);
+  expected.set_head(topic.heads, first, StoredShareHead{stored.head, stored.pages});
+  expected.set_page(stored.pages, 0, page.data);
+  EXPECT_TRUE(restored.has_logged_state_of(expected));
 }
 
 TEST_F(BackupTest, restored_offsets_are_committed_ones_within_their_logs) {
