@@ -8,9 +8,12 @@ millrace_batches(units cluster_sim tests/sim
 millrace_batches(backup_units cluster_sim_backup tests/sim
   SRCS backup_scenario.cc backup/commit_history.cc backup/contents.cc backup/patient_client.cc backup/point_checks.cc
        backup/point_reader.cc backup/recovery_client.cc backup/restored_cluster.cc)
+millrace_batches(queue_units cluster_sim_queues tests/sim
+  SRCS queue_scenario.cc queues/letter_reader.cc queues/queue_checks.cc queues/queue_config.cc queues/share_member.cc
+       queues/share_session.cc queues/source_log.cc queues/state_log.cc)
 # GCC warns of local types in coroutine frames, because a batch includes the sources as if they were headers.
 set_source_files_properties(${backup_units} PROPERTIES COMPILE_OPTIONS $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
-millrace_test_program(cluster_sim ${units} ${backup_units})
+millrace_test_program(cluster_sim ${units} ${backup_units} ${queue_units})
 target_link_libraries(cluster_sim PRIVATE broker_app broker_io_sim broker_objects_sim operator_controller operator_local operator_sim GTest::gtest)
 
 add_test(NAME sim.seeds COMMAND cluster_sim --seed 4 --seeds 12)
@@ -20,8 +23,9 @@ set_tests_properties(sim.seeds sim.same_seed_same_run PROPERTIES LABELS sim TIME
 add_test(NAME sim.long COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --seed 16 --timed)
 add_test(NAME sim.balancer COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --balancer --seeds 6)
 add_test(NAME sim.tiers COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --tiers --seeds 3)
+add_test(NAME sim.queues COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --queues --seeds 4)
 add_test(NAME sim.backup COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --backup --seeds 2)
-set_tests_properties(sim.long sim.balancer sim.tiers sim.backup PROPERTIES LABELS "sim;slow" TIMEOUT 100000 COST 2 FIXTURES_REQUIRED test_programs)
+set_tests_properties(sim.long sim.balancer sim.tiers sim.queues sim.backup PROPERTIES LABELS "sim;slow" TIMEOUT 100000 COST 2 FIXTURES_REQUIRED test_programs)
 
 # Checks that the bugs of `./dev mutants` still fit the source.
 add_test(NAME sim.mutants_apply COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/mutants/prove.py --check)

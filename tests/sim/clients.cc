@@ -113,11 +113,11 @@ Bytes Producer::encode(const Batch& batch) const {
   builder.producer(ProducerId{id_}, ProducerEpoch{0}, Sequence{batch.sequence});
   for (const Value& value : batch.values) {
     const std::string key = value.key(), name = value.to_string();
-    if (value.deletes()) {
-      builder.add(now, as_bytes(key), std::nullopt, {{.name = as_bytes(name), .value = {}}});
-    } else {
-      builder.add(now, as_bytes(key), as_bytes(name));
-    }
+    const std::string due = cluster_.scope().has_queues ? value.due_header(now) : "";
+    std::vector<protocol::RecordHeader> headers;
+    if (value.deletes()) headers.push_back({.name = as_bytes(name), .value = {}});
+    if (!due.empty()) headers.push_back({.name = as_bytes(Value::kDueHeader), .value = as_bytes(due)});
+    builder.add(now, as_bytes(key), value.deletes() ? std::nullopt : std::optional(as_bytes(name)), headers);
   }
   return builder.build();
 }

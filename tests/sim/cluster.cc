@@ -9,6 +9,7 @@
 #include "tests/sim/checks.h"
 #include "tests/sim/clients.h"
 #include "tests/sim/faults.h"
+#include "tests/sim/queue_scenario.h"
 #include "tests/sim/record_ages.h"
 #include "tests/sim/sim_operator.h"
 #include "tests/sim/tier_checks.h"
@@ -81,6 +82,7 @@ Cluster::Cluster(uint64_t seed, bool print, Scope scope) : world_(seed, print), 
   }
   if (scope.is_operated) operator_ = std::make_unique<SimOperator>(*this, seed * 16 + 15);
   if (scope.has_backup) backup_ = std::make_unique<BackupScenario>(*this, clients_->ledger());
+  if (scope.has_queues) queues_ = std::make_unique<QueueScenario>(*this, *clients_);
 }
 
 Cluster::~Cluster() = default;
@@ -101,6 +103,7 @@ void Cluster::add_tiers() {
 
 void Cluster::see(BrokerId broker, const metadata::ImagePointer& image) {
   checks_->image_seen(broker, *image);
+  if (queues_) queues_->image_seen(broker, *image);
   if (image->applied > newest_->applied) newest_changes(image);
   unclean_elections_->taken_by(node(broker));
 }
@@ -134,6 +137,7 @@ void Cluster::note_moves(const metadata::ClusterImage& now) {
 void Cluster::cut_clients(BrokerId broker, bool silently) {
   clients_->lose(broker, silently);
   if (backup_) backup_->lose(broker, silently);
+  if (queues_) queues_->lose(broker, silently);
 }
 
 BrokerId Cluster::broker_for(const Place& place) {
@@ -243,12 +247,14 @@ Outcome Cluster::run() {
     record_ages_->look();
     if (tier_checks_) tier_checks_->look();
     if (backup_) backup_->look();
+    if (queues_) queues_->look();
     world_.later(within(5, 20), look);
   };
   look();
   if (!run_until([this] { return clients_->has_topics(); }, kFormingMax)) {
     trace.violation("a new cluster forms", "no topics after a minute");
   }
+  if (queues_) queues_->start();
   if (backup_) backup_->start_clients();
   world_.links.set_weather(100, 100, 50);
   world_.peers.set_break(3000);
@@ -271,6 +277,7 @@ Outcome Cluster::run() {
     trace.violation("progress after repair", describe());
   }
   if (!trace.failed_check() && backup_) backup_->see_points_resume();
+  if (!trace.failed_check() && queues_) queues_->see_stuck_record_passed();
   // These two schedules take long and leave traces only if nothing else happens, so random faults rarely complete them.
   if (!trace.failed_check() && scope_.moves_back && !operator_) {
     faults_->miss_compaction(kMissedCompaction);
@@ -304,6 +311,7 @@ Outcome Cluster::run() {
     checks_->compare_replicas();
     clients_->compare_newest();
   }
+  if (!trace.failed_check() && queues_) queues_->see_drain();
   if (!trace.failed_check() && tier_checks_) see_bucket_settle();
   trace.count("records acknowledged by all", truth_.acked());
   trace.line("the end, " + std::to_string(world_.scheduler.random().next()));

@@ -18,6 +18,7 @@ class Archive;
 class BackupScenario;
 class Clients;
 class Faults;
+class QueueScenario;
 class RecordAges;
 class Checks;
 class BitRot;
@@ -100,6 +101,7 @@ class Cluster {
   Faults& faults() { return *faults_; }
   Archive& archive() { return *archive_; }
   BitRot& bit_rot() { return *bit_rot_; }
+  QueueScenario* queues() { return queues_.get(); }  // null in a run without share groups
   // The machine of a broker works again; whoever runs the brokers starts it.
   void revive(SimNode& node);
   // An operator is about to restart this broker.
@@ -149,6 +151,7 @@ class Cluster {
   std::vector<std::unique_ptr<SimNode>> nodes_;
   std::unique_ptr<SimOperator> operator_;
   std::unique_ptr<BackupScenario> backup_;  // null in a run without a backup
+  std::unique_ptr<QueueScenario> queues_;
   bool is_healed_ = false, is_draining_ = false;
 };
 

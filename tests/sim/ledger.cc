@@ -122,8 +122,10 @@ int64_t Ledger::take(int32_t partition, int64_t from, const protocol::FetchRespo
     if (header.has(protocol::kControlBit)) {
       const auto marker = protocol::read_end_marker(batch.view().subspan(protocol::kBatchHeaderBytes));
       if (marker && !marker->commits) aborted_producers_.erase(header.producer_id.value());
-    } else if (!aborted_producers_.contains(header.producer_id.value())) {
-      take_records(partition, batch, from);
+    } else {
+      const bool is_aborted = aborted_producers_.contains(header.producer_id.value());
+      remember(partition, batch, header.base_offset.value(), is_aborted);
+      if (!is_aborted) take_records(partition, batch, from);
     }
   }
   return next;
@@ -143,6 +145,15 @@ void Ledger::take_records(int32_t partition, const Bytes& batch, int64_t from) {
     if (fates_[transaction] == Fate::aborted) {
       cluster_.world().trace.violation("readers of committed data see no aborted transaction", here);
     }
+  }
+}
+
+void Ledger::remember(int32_t partition, const Bytes& batch, int64_t offset, bool is_aborted) {
+  Log& log = logs_.at(static_cast<size_t>(partition));
+  if (log.records.contains(offset)) return;
+  for (const Stored& stored : stored_in(batch, offset).records) {
+    log.records.emplace(stored.offset, stored);
+    if (is_aborted) log.aborted.insert(stored.offset);
   }
 }
 

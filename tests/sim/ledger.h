@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "tests/sim/kafka_client.h"
+#include "tests/sim/truth.h"
 
 #include "broker/protocol/messages/fetch.h"
 
@@ -27,12 +28,18 @@ class Ledger {
   static constexpr int32_t kPartitions = 2;
   using Transaction = std::pair<int64_t, int64_t>;  // its producer, and its number there
   enum class Fate : uint8_t { unknown, committed, aborted };
+  // What the reader has seen of a partition, without the markers.
+  struct Log {
+    std::map<int64_t, Stored> records;
+    std::set<int64_t> aborted;  // offsets
+  };
 
   explicit Ledger(Cluster& cluster);
   ~Ledger();
   void start();  // creates the topic first
   void set_fate(const Transaction& transaction, Fate fate) { fates_[transaction] = fate; }
   const std::map<Transaction, Fate>& fates() const { return fates_; }
+  const Log& log(int32_t partition) const { return logs_.at(static_cast<size_t>(partition)); }
   // All transactions have ended, and a reader has found them as they must be.
   bool is_content() const { return has_looked_ && wrong_.empty(); }
   std::string wrong() const { return wrong_.empty() ? " the reader has not come to the end" : wrong_; }
@@ -45,6 +52,7 @@ class Ledger {
   void answered(int32_t partition, int64_t from, const Result<protocol::FetchResponse>& response);
   int64_t take(int32_t partition, int64_t from, const protocol::FetchResponse& response);
   void take_records(int32_t partition, const Bytes& batch, int64_t from);
+  void remember(int32_t partition, const Bytes& batch, int64_t offset, bool is_aborted);
   void compare();
   void look_at_offsets(size_t producer);
   void end_look(std::string wrong);
@@ -54,6 +62,7 @@ class Ledger {
   KafkaClient client_;
   std::vector<std::unique_ptr<TransactionalProducer>> producers_;
   std::map<Transaction, Fate> fates_;
+  std::array<Log, kPartitions> logs_;
   std::array<std::set<Transaction>, kPartitions> there_;  // by this look
   std::set<int64_t> aborted_producers_;                   // whose records are skipped now
   std::string wrong_;                                     // by the last look that has ended

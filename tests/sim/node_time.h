@@ -1,8 +1,10 @@
 #pragma once
 
+#include <algorithm>
 #include <functional>
 #include <memory>
 #include <utility>
+#include <vector>
 
 #include "broker/base/clock.h"
 #include "broker/io/sim/sim_event_loop.h"
@@ -22,8 +24,19 @@ class NodeClock final : public Clock {
 
   // Parts in a million that it is fast (or, negative, slow). Changes what now() says: only while nothing uses it.
   void set_drift(int64_t parts) { drift_ = parts; }
-  void set_wall_off(Timestamp by) { wall_off_ms_ = by; }
+  void set_wall_off(Timestamp by) { former_.push_back({world_.wall_ms(), std::exchange(wall_off_ms_, by)}); }
   Timestamp wall_off() const { return wall_off_ms_; }  // how far it runs ahead
+  // These two look back to a true time.
+  Timestamp latest_wall_since(Timestamp since) const {
+    Timestamp latest = wall_ms();
+    for (const Setting& setting : former_) {
+      if (setting.until >= since) latest = std::max(latest, setting.until + setting.off);
+    }
+    return latest;
+  }
+  bool is_true_since(Timestamp since) const {
+    return wall_off_ms_ == 0 && (former_.empty() || former_.back().until < since);
+  }
   // Not less than it takes this clock to show `own` more.
   Duration to_world(Duration own) const {
     if (own.count() <= 0) return {};
@@ -32,6 +45,10 @@ class NodeClock final : public Clock {
   }
 
  private:
+  struct Setting {
+    Timestamp until = 0, off = 0;
+  };
+
   Duration from_world(Duration world) const {
     return Duration(world.count() + world.count() / kMillion * drift_ + world.count() % kMillion * drift_ / kMillion);
   }
@@ -40,6 +57,7 @@ class NodeClock final : public Clock {
   const Duration start_;
   int64_t drift_ = 0;
   Timestamp wall_off_ms_ = 0;
+  std::vector<Setting> former_;
 };
 
 // A loop of one machine, whose timers go by the machine's clock.

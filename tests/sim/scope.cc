@@ -31,6 +31,7 @@ constexpr Part kParts[] = {
     {"--unopened-logs", &Scope::has_unopened_logs, "logs that their brokers cannot open"},
     {"--balancer", &Scope::has_balancer, "a balancer that moves leaders and replicas within seconds"},
     {"--tiers", &Scope::has_tiers, "tiered storage in a bucket that fails"},
+    {"--queues", &Scope::has_queues, "share groups with dead letters, order by key and delays"},
     {"--backup", &Scope::has_backup, "backups, restores and undeletions, tiers and transactions (only on request)"},
 };
 

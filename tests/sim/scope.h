@@ -28,6 +28,7 @@ struct Scope {
   bool has_unopened_logs = false;      // brokers run although they cannot open some logs
   bool has_balancer = false;           // that acts within seconds
   bool has_tiers = false;              // topics keep their old records in a bucket
+  bool has_queues = false;             // share groups
   bool has_backup = false;             // restores and undeletions; only on request
   bool is_operated = false;            // an operator starts, restarts and moves the brokers
 };

@@ -45,6 +45,11 @@ Value Value::parse(const std::string& text) {
   return value;
 }
 
+std::string Value::due_header(Timestamp written) const {
+  if (delay_ms() > 0) return std::to_string(written + delay_ms());
+  return number % 101 == 7 ? "tomorrow" : "";
+}
+
 bool History::lacks(int64_t offset, int32_t in_epoch) const {
   if (in_epoch > epoch) return false;  // a later leader replaced uncommitted records
   if (offset >= end) return in_epoch < epoch;
@@ -118,6 +123,11 @@ void Truth::note(const Place& place, const Stored& stored, const std::string& wh
                                                other.first.second.to_string() + " is at " +
                                                std::to_string(other.second));
   }
+}
+
+const Stored* Truth::find(const Place& place, const Value& value) const {
+  const auto found = offsets_.find({place, value});
+  return found == offsets_.end() ? nullptr : &values_.at(place).at(found->second);
 }
 
 Timestamp Truth::newest_between(const Place& place, int64_t from, int64_t below) const {

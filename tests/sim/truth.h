@@ -33,6 +33,10 @@ struct Value {
     return std::to_string(producer) + "/" + std::to_string(number / kSeries * kKeys + number % kKeys);
   }
   bool deletes() const { return number % 7 == 6 || number % kSeries >= kSeries - kKeys; }
+  // In a run with share groups, some records have a header with their due time, and some have a malformed one.
+  static constexpr std::string_view kDueHeader = "due";
+  Timestamp delay_ms() const { return number % 23 == 3 ? 100 + number % 9 * 100 : 0; }
+  std::string due_header(Timestamp written) const;  // empty: the record has none
   static Value parse(const std::string& text);
   friend auto operator<=>(const Value&, const Value&) = default;
 };
@@ -70,6 +74,8 @@ class Truth {
   void note(const Place& place, const Stored& stored, const std::string& where);
   void acknowledged(const Place& place, const Stored& stored);
   const std::map<int64_t, Stored>& records(const Place& place) { return values_[place]; }  // by offset
+  const Stored* find(const Place& place, const Value& value) const;                        // null if nobody has seen it
+  int64_t newest_offset(const Place& place, const std::string& key) const { return newest_.at({place, key}).first; }
   size_t acked() const { return acked_count_; }
   // The newest time of known records from one offset on and below another; kNoTimestamp: none is known.
   Timestamp newest_between(const Place& place, int64_t from, int64_t below) const;

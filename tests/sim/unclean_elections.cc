@@ -8,6 +8,7 @@
 #include "tests/sim/checks.h"
 #include "tests/sim/clients.h"
 #include "tests/sim/cluster.h"
+#include "tests/sim/queue_scenario.h"
 
 namespace millrace::sim {
 namespace {
@@ -98,6 +99,7 @@ void UncleanElections::begin_anew(SimNode& node, const Place& place, const repli
   }
   checks_.given_up(place);
   clients_.given_up(place, given_up.from);
+  if (QueueScenario* const queues = cluster_.queues()) queues->given_up(place, given_up.from);
 }
 
 void UncleanElections::expect_longest(SimNode& node, const Place& place, const Election& election) {

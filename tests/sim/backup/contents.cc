@@ -18,7 +18,7 @@ Status Contents::add(const Bytes& batch) {
                   .deletes = !one.value,
                   .epoch = header.leader_epoch.value(),
                   .time = one.timestamp};
-    if (!one.headers.empty()) record.value = one.headers.front().name;
+    if (!one.value && !one.headers.empty()) record.value = one.headers.front().name;
     records.emplace_hint(records.end(), one.offset.value(), std::move(record));
   }
   return ok();
