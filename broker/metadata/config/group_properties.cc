@@ -115,6 +115,12 @@ constexpr std::array kGroupProperties{
                    "Lowest value of a group's streams.task.offset.interval.ms."),
     group_property("group.streams.num.standby.replicas", "0", 0, INT32_MAX,
                    "Number of standby copies of each task of a streams group."),
+    ConfigKey{
+        .name = "group.streams.rack.aware.assignment.tags",
+        .type = ConfigType::list,
+        .fallback = "",
+        .doc =
+            "Client tags whose absence is reported to a member of a streams group. They do not affect the assignment."},
     group_property("group.streams.session.timeout.ms", "45000", 1, INT32_MAX,
                    "Time in milliseconds without a heartbeat after which a member is removed from a streams group."),
     group_property("group.streams.task.offset.interval.ms", "60000", 1, INT32_MAX,
