@@ -1,12 +1,14 @@
 #include "broker/protocol/messages/api_versions.h"
 
 #include <algorithm>
+#include <array>
 #include <string_view>
 
 #include "broker/handlers/handlers.h"
 #include "broker/metadata/config/topic_config.h"
 #include "broker/metadata/image/features.h"
 #include "broker/metadata/image/image_store.h"
+#include "broker/protocol/api_key.h"
 #include "broker/protocol/error_code.h"
 #include "broker/server/services.h"
 
@@ -22,13 +24,25 @@ using protocol::ErrorCode;
 constexpr std::string_view kKafkaVersionFeature = "metadata.version";
 constexpr int16_t kKafkaVersionLevel = 25;
 
-// From level 2 on, clients let partition leaders add partitions to a transaction (KIP-890).
-constexpr std::string_view kTransactionFeature = "transaction.version";
-constexpr int16_t kTransactionLevel = 2;
+// A feature of Kafka that has `level` from a level of millrace.version on, and 0 below it.
+struct DerivedFeature {
+  const char* name;
+  int16_t level;
+  int16_t from;
+};
+constexpr std::array kDerivedFeatures{
+    DerivedFeature{"transaction.version", 2, metadata::kTransactionsLevel},  // leaders add partitions (KIP-890)
+    DerivedFeature{"group.version", 1, metadata::kConsumerGroupsLevel},      // KIP-848
+    DerivedFeature{"share.version", 2, metadata::kShareGroupsLevel},         // with dead letters (KIP-1191)
+    DerivedFeature{"streams.version", 1, metadata::kStreamsGroupsLevel},     // KIP-1071
+};
 
-// Level 1 tells tools that the cluster has consumer groups of KIP-848.
-constexpr std::string_view kGroupFeature = "group.version";
-constexpr int16_t kGroupLevel = 1;
+constexpr size_t kSoftwareBytesMax = 256;  // that a connection keeps of the name and of the version
+
+// Clients use these APIs whenever a broker announces them, so it does that only while there is a subscription.
+bool is_of_telemetry(protocol::ApiKey api) {
+  return api == protocol::ApiKey::get_telemetry_subscriptions || api == protocol::ApiKey::push_telemetry;
+}
 
 bool is_letter_or_digit(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9'); }
 
@@ -63,8 +77,8 @@ void handle_api_versions(Services& services, RequestContext context, ApiVersions
   ApiVersionsResponse response;
   const metadata::ImagePointer image = services.images->load();
   const int16_t level = metadata::version_level(*image);
-  const bool has_transactions = metadata::has_transactions(*image);
   for (const Handler& handler : services.handlers) {
+    if (is_of_telemetry(handler.api) && !image->metric_subscriptions) continue;
     if (level >= handler.level_min && !handler.is_private) response.api_keys.push_back(range_of(handler));
   }
   for (const auto& [name, range] : metadata::own_features()) {
@@ -73,12 +87,10 @@ void handle_api_versions(Services& services, RequestContext context, ApiVersions
   const std::string kafka(kKafkaVersionFeature);
   response.supported_features.push_back({kafka, kKafkaVersionLevel, kKafkaVersionLevel});
   response.finalized_features.push_back({kafka, kKafkaVersionLevel, kKafkaVersionLevel});
-  const std::string transactions(kTransactionFeature);
-  response.supported_features.push_back({transactions, 0, kTransactionLevel});
-  if (has_transactions) response.finalized_features.push_back({transactions, kTransactionLevel, kTransactionLevel});
-  const std::string groups(kGroupFeature);
-  response.supported_features.push_back({groups, 0, kGroupLevel});
-  if (metadata::has_consumer_groups(*image)) response.finalized_features.push_back({groups, kGroupLevel, kGroupLevel});
+  for (const DerivedFeature& feature : kDerivedFeatures) {
+    response.supported_features.push_back({feature.name, 0, feature.level});
+    if (level >= feature.from) response.finalized_features.push_back({feature.name, feature.level, feature.level});
+  }
   // Java clients ignore features that come with the unknown epoch, -1.
   response.finalized_features_epoch = std::max<int64_t>(image->applied.value(), 0);
   for (const auto& [name, finalized] : image->features) {
@@ -90,6 +102,9 @@ void handle_api_versions(Services& services, RequestContext context, ApiVersions
     response.error_code = static_cast<int16_t>(ErrorCode::invalid_request);
   } else if (!is_meant_for(request, image->cluster_id, services)) {
     response.error_code = static_cast<int16_t>(ErrorCode::rebootstrap_required);
+  } else if (named && context.connection) {
+    context.connection->software_name = request.client_software_name.substr(0, kSoftwareBytesMax);
+    context.connection->software_version = request.client_software_version.substr(0, kSoftwareBytesMax);
   }
   reply.send(response);
 }

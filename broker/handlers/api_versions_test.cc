@@ -60,8 +60,9 @@ class ApiVersionsTest : public ::testing::Test {
     request.encode(writer, version);
     return writer.take_bytes();
   }
-  void set_level(int16_t level) {
+  void set_level(int16_t level, bool has_subscription = false) {
     metadata::ClusterImage image;
+    if (has_subscription) image.metric_subscriptions = std::make_shared<metadata::MetricSubscriptions>();
     image.features["millrace.version"] = level;
     images_.publish(std::make_shared<const metadata::ClusterImage>(std::move(image)));
   }
@@ -72,7 +73,7 @@ class ApiVersionsTest : public ::testing::Test {
 };
 
 TEST_F(ApiVersionsTest, every_version_lists_the_table_without_the_private_apis) {
-  set_level(4);
+  set_level(7, true);
   for (int16_t version = 0; version <= 5; ++version) {
     const ApiVersionsResponse response = *ask(version, body(version), version);
     EXPECT_EQ(response.error_code, 0);
@@ -184,11 +185,11 @@ TEST_F(ApiVersionsTest, features_of_this_build_are_named_and_the_clusters_levels
   images_.publish(std::make_shared<const metadata::ClusterImage>(std::move(image)));
   const ApiVersionsResponse response = *ask(4, body(4), 4);
   EXPECT_EQ(response.finalized_features_epoch, 30);
-  ASSERT_EQ(response.supported_features.size(), 4u);
+  ASSERT_EQ(response.supported_features.size(), 6u);
   EXPECT_EQ(response.supported_features[3].name, "group.version");
   EXPECT_EQ(response.supported_features[0].name, "millrace.version");
   EXPECT_EQ(response.supported_features[0].min_version, 1);
-  EXPECT_EQ(response.supported_features[0].max_version, 6);
+  EXPECT_EQ(response.supported_features[0].max_version, 7);
   EXPECT_EQ(response.supported_features[2].name, "transaction.version");
   EXPECT_EQ(response.supported_features[2].max_version, 2);
   ASSERT_EQ(response.finalized_features.size(), 3u);
@@ -211,6 +212,22 @@ TEST_F(ApiVersionsTest, a_cluster_at_the_first_level_announces_no_transactions) 
   const ApiVersionsResponse with = *ask(4, body(4), 4);
   EXPECT_EQ(with.api_keys.size(), 1u);
   EXPECT_EQ(with.finalized_features.size(), 3u);
+}
+
+TEST_F(ApiVersionsTest, level_7_has_kafkas_features_of_share_groups_and_streams_groups) {
+  const auto finalized = [&](std::string_view name) -> int {
+    const ApiVersionsResponse response = *ask(4, body(4), 4);
+    for (const auto& feature : response.finalized_features) {
+      if (feature.name == name) return feature.max_version_level;
+    }
+    return 0;
+  };
+  set_level(6);
+  EXPECT_EQ(finalized("share.version"), 0);
+  EXPECT_EQ(finalized("streams.version"), 0);
+  set_level(7);
+  EXPECT_EQ(finalized("share.version"), 2);
+  EXPECT_EQ(finalized("streams.version"), 1);
 }
 
 TEST_F(ApiVersionsTest, a_body_that_ends_too_early_ends_the_connection) {

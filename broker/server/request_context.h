@@ -18,8 +18,8 @@ namespace millrace::server {
 class Login;
 struct ClientBuckets;
 
-// The facts about an accepted connection. Immutable; shared by its requests, which may outlive the connection.
-// The connection gets another object once its client has logged in.
+// The facts about an accepted connection. Immutable but for the client's software; shared by its requests, which may
+// outlive the connection. The connection gets another object once its client has logged in.
 struct ConnectionInfo {
   uint64_t id = 0;       // unique in this process
   io::Endpoint peer;     // of the client
@@ -28,6 +28,9 @@ struct ConnectionInfo {
   io::EventLoop* loop = nullptr;
   Principal principal{};           // selects ACLs and quotas
   std::shared_ptr<Login> login{};  // null on a PLAINTEXT listener. Only for the connection's loop
+  // From the client's ApiVersions request (KIP-511); empty before it. Only for the connection's loop.
+  mutable std::string software_name{};
+  mutable std::string software_version{};
 
   // Requests of other brokers come through no listener (ForwardedRequests::Origin::brokers).
   bool is_of_broker() const { return listener.empty(); }

@@ -6,11 +6,13 @@
 
 #include "broker/handlers/admin_reply.h"
 #include "broker/handlers/rights.h"
+#include "broker/metadata/config/client_metrics_config.h"
 #include "broker/metadata/config/group_config.h"
 #include "broker/metadata/controller/controller.h"
 #include "broker/metadata/image/topic_owner.h"
 #include "broker/security/security_config.h"
 #include "broker/server/services.h"
+#include "broker/telemetry/subscriptions.h"
 
 namespace millrace::server::handlers {
 
@@ -20,6 +22,7 @@ inline bool is_harmless(const Services& services, const metadata::ConfigChange& 
   const ConfigKey* key = find_config_key(services.broker->keys, change.name);
   if (const metadata::TopicConfigKey* of_topic = metadata::find_topic_config(change.name)) key = &of_topic->key;
   if (const metadata::GroupConfigKey* of_group = metadata::find_group_config(change.name)) key = &of_group->key;
+  if (key == nullptr) key = find_config_key(metadata::subscription_config_table(), change.name);
   return change.value && key != nullptr && !security::is_secret(change.name) && normalize_config(*key, *change.value);
 }
 
@@ -30,6 +33,19 @@ inline std::string change_words(const Services& services, const metadata::AlterC
     words.append(words.empty() ? "" : ", ").append(change.name).append(is_told ? "=" + *change.value : "");
   }
   return words;
+}
+
+// Compiles the regular expressions of a subscription here, so that they do not delay the controller's decisions.
+inline Status check_selectors(const metadata::AlterConfigs::Item& item) {
+  if (item.resource.type != static_cast<int8_t>(metadata::ConfigResourceType::client_metrics)) return ok();
+  // The controller refuses a second change of the same key.
+  const auto match = std::find_if(item.changes.begin(), item.changes.end(),
+                                  [](const auto& change) { return change.name == metadata::kSubscriptionMatch.name; });
+  if (match != item.changes.end() && match->value &&
+      match->operation != static_cast<int8_t>(metadata::ConfigOperation::remove)) {
+    TRY(telemetry::Selectors::parse(*match->value));
+  }
+  return ok();
 }
 
 // Shared by AlterConfigs and IncrementalAlterConfigs: sends `command` to the controller and answers with the outcome of
@@ -48,6 +64,11 @@ void change_configs(Services& services, const Access& access, metadata::AlterCon
             command.validate_only ? access.deny(need) : access.deny_change(need, change_words(services, item))) {
       refused.responses.push_back({.resource_type = resource.type, .resource_name = resource.name});
       denied->set(refused.responses.back());
+      continue;
+    }
+    if (const Status valid = check_selectors(item); !valid) {
+      refused.responses.push_back({.resource_type = resource.type, .resource_name = resource.name});
+      set_outcome(refused.responses.back(), valid.error());
       continue;
     }
     asked.push_back(resource);

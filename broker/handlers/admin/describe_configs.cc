@@ -5,6 +5,7 @@
 #include "broker/handlers/admin_reply.h"
 #include "broker/handlers/handlers.h"
 #include "broker/handlers/rights.h"
+#include "broker/metadata/config/client_metrics_config.h"
 #include "broker/metadata/config/group_config.h"
 #include "broker/metadata/config/metadata_config.h"
 #include "broker/metadata/config/topic_config.h"
@@ -24,10 +25,11 @@ using metadata::EffectiveConfig;
 using protocol::DescribeConfigsRequest;
 using protocol::DescribeConfigsResponse;
 
-constexpr int8_t kTopicResource = 2, kBrokerResource = 4, kGroupResource = 32;
+constexpr int8_t kTopicResource = 2, kBrokerResource = 4, kClientMetricsResource = 16, kGroupResource = 32;
 
 // A short request can ask for a huge response. One request may read the properties of all topics, and this many more.
 constexpr size_t kExtraPropertiesMax = 300'000;
+constexpr size_t kPropertyBytes = 128;  // a longer value of a subscription counts as several properties
 
 int8_t wire_type(ConfigType type) {
   switch (type) {
@@ -86,6 +88,10 @@ Result<std::vector<EffectiveConfig>> describe(const ClusterImage& image, int8_t 
                                               const BrokerConfigView& broker) {
   if (type == kTopicResource) return describe_topic(image, name, broker);
   if (type == kBrokerResource) return describe_broker(image, name, broker);
+  if (type == kClientMetricsResource) {
+    if (name.empty()) return Error{Errc::invalid_argument, "the name of the subscription is empty"};
+    return metadata::describe_subscription_config(image.metric_subscription(name));
+  }
   if (type == kGroupResource) {
     if (name.empty()) return Error{Errc::invalid_argument, "the group id is empty"};
     return metadata::describe_group_config(image, image.group_config(name), broker);
@@ -156,6 +162,9 @@ void handle_describe_configs(Services& services, RequestContext context, Describ
     }
     set_outcome(result, Unit{});
     read += configs->size();
+    if (resource.resource_type == kClientMetricsResource) {
+      for (const EffectiveConfig& config : *configs) read += config.value->size() / kPropertyBytes;
+    }
     const auto& keys = resource.configuration_keys;
     for (const EffectiveConfig& config : *configs) {
       const bool wanted = !keys || keys->empty() || std::find(keys->begin(), keys->end(), config.name) != keys->end();

@@ -19,7 +19,7 @@ using protocol::ListConfigResourcesResponse;
 constexpr int8_t kTopic = 2, kBroker = 4, kBrokerLogger = 8, kClientMetrics = 16, kGroup = 32;
 constexpr std::array kKnown{kTopic, kBroker, kBrokerLogger, kClientMetrics, kGroup};
 
-// Version 0 lists resources of client metrics only. There are none.
+// Version 0 lists resources of client metrics only.
 void handle_list_config_resources(Services& services, RequestContext context, ListConfigResourcesRequest request,
                                   Reply<ListConfigResourcesResponse> reply) {
   if (const auto denied = Access(services, context).deny(on_cluster(Operation::describe_configs))) {
@@ -33,7 +33,8 @@ void handle_list_config_resources(Services& services, RequestContext context, Li
     return reply.send(response);
   }
   const auto is_wanted = [&](int8_t type) {
-    return context.version > 0 && (types.empty() || std::find(types.begin(), types.end(), type) != types.end());
+    if (context.version == 0) return type == kClientMetrics;
+    return types.empty() || std::find(types.begin(), types.end(), type) != types.end();
   };
   const auto add = [&](std::string name, int8_t type) {
     auto& resource = response.config_resources.emplace_back();
@@ -46,6 +47,9 @@ void handle_list_config_resources(Services& services, RequestContext context, Li
   }
   if (is_wanted(kBroker)) {
     for (const auto& [id, broker] : image->brokers) add(std::to_string(id.value()), kBroker);
+  }
+  if (is_wanted(kClientMetrics) && image->metric_subscriptions) {
+    for (const auto& [name, values] : *image->metric_subscriptions) add(name, kClientMetrics);
   }
   if (is_wanted(kGroup) && image->group_configs) {
     for (const auto& [group, values] : *image->group_configs) add(group, kGroup);

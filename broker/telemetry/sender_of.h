@@ -1,0 +1,20 @@
+#pragma once
+
+#include "broker/server/request_context.h"
+#include "broker/telemetry/subscriptions.h"
+
+namespace millrace::telemetry {
+
+// Call it on the loop of the connection.
+inline Sender sender_of(const server::RequestContext& context, const Uuid& instance) {
+  const server::ConnectionInfo& connection = *context.connection;
+  return {.instance = instance,
+          .user = connection.principal.user,
+          .client_id = *context.client_id,
+          .software_name = connection.software_name,
+          .software_version = connection.software_version,
+          .address = connection.peer.host,
+          .port = connection.peer.port};
+}
+
+}  // namespace millrace::telemetry

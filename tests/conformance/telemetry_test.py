@@ -1,0 +1,115 @@
+"""The metrics that clients push (KIP-714): Apache Kafka's producer and tools, and librdkafka."""
+
+import re
+import subprocess
+import unittest
+
+from admin_wire import BROKER, Admin
+from harness import KAFKA_TOOL, Broker, need_kafka_tools, run, until, use_newer_clients
+from messages import Connection
+
+use_newer_clients()
+from confluent_kafka import Consumer, Producer  # noqa: E402
+
+CLIENT_METRICS = 16
+TELEMETRY_APIS = {71, 72}
+CLUSTER_AUTHORIZATION_FAILED, INVALID_CONFIG, INVALID_REQUEST, INVALID_RECORD = 31, 40, 42, 87
+
+
+class Telemetry(unittest.TestCase):
+    def start(self, **properties):
+        self.broker = Broker(offsets_topic_num_partitions=1, group_initial_rebalance_delay_ms=0, **properties)
+        self.addCleanup(self.broker.remove)
+        self.broker.start()
+
+    def alter(self, values, kind=CLIENT_METRICS, name="s"):
+        with Admin(self.broker.bootstrap) as admin:
+            return admin.alter(kind, name, values).code
+
+    def tool(self, name, *arguments):
+        return run(KAFKA_TOOL, name, "--bootstrap-server", self.broker.bootstrap, *arguments).stdout.decode()
+
+    def announced(self):
+        with Connection(self.broker.bootstrap) as client:
+            return TELEMETRY_APIS & {api["ApiKey"] for api in client.ask("ApiVersions", 0)["ApiKeys"]}
+
+    def values(self, name, **labels):
+        rows = re.findall(rf"^millrace_{name}(\{{.*\}})? (\S+)$", self.broker.get("/metrics"), re.MULTILINE)
+        return [float(value) for found, value in rows if all(f'{key}="{text}"' in found for key, text in labels.items())]
+
+    def test_a_subscription_by_kafkas_tool_exports_the_latency_and_errors_of_a_java_producer(self):
+        self.start(message_max_bytes=1000)
+        self.assertEqual((self.announced(), self.values(r"(?:client|telemetry)_\w+")), (set(), []))
+        self.tool("kafka-client-metrics", "--alter", "--name", "java", "--metrics", "org.apache.kafka.producer.",
+                  "--interval", 200, "--match", "client_software_name=apache-kafka-java,client_id=console-.*")
+        self.broker.kill()
+        self.broker.start()
+        self.assertEqual(self.announced(), TELEMETRY_APIS)
+        self.assertRegex(self.tool("kafka-client-metrics", "--describe"), r"(?s)for java.*interval\.ms=200")
+
+        command = [KAFKA_TOOL, "kafka-console-producer", "--bootstrap-server", self.broker.bootstrap, "--topic", "t"]
+        with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, bufsize=0) as java:
+            try:
+                for errors in (1, 2):
+                    java.stdin.write(b"too large" * 200 + b"\n")
+                    until(lambda errors=errors: self.values("client_producer_topic_record_error_total", topic="t") == [errors], "the error is counted")
+                until(lambda: self.values("client_producer_request_latency_max", client_id="console-producer"), "the latency is exported")
+            finally:
+                java.kill()
+        self.assertEqual(self.values("telemetry_dropped_points_total"), [0, 0, 0])
+
+        self.tool("kafka-client-metrics", "--delete", "--name", "java")
+        self.assertEqual((self.announced(), self.values(r"(?:client|telemetry)_\w+")), (set(), []))
+
+    def test_librdkafka_follows_changes_of_the_subscription_and_its_series_are_limited(self):
+        self.start()
+        self.assertEqual(self.alter({"metrics": "org.apache.kafka.producer.node.", "interval.ms": 200, "match": "client_id=shop.*"}), 0)
+        common = {"bootstrap.servers": self.broker.bootstrap, "log_level": 0}
+        producers = [Producer({**common, "client.id": name}) for name in ('shop"1', "other")]
+        consumer = Consumer({**common, "client.id": "shop-2", "group.id": "g"})
+        self.addCleanup(consumer.close)
+        consumer.subscribe(["t"])
+
+        def while_working(name, **labels):
+            for producer in producers:
+                producer.produce("t", b"v")
+                producer.flush(10)
+            consumer.poll(0)
+            return self.values(name, **labels)
+
+        until(lambda: while_working("client_producer_node_request_latency_max", client_id=r"shop\"1", node_id=0), "the latency is exported")
+        self.assertEqual(self.values(r"client_consumer_\w+"), [])
+        self.assertEqual(self.alter({"metrics": "*"}), 0)
+        for kind in ("producer", "consumer"):
+            until(lambda kind=kind: any(while_working(f"client_{kind}_connection_creation_total")), f"the {kind} pushes all metrics")
+        self.assertEqual(self.values(r"client_\w+", client_id="other"), [])
+        self.assertEqual(self.values("telemetry_dropped_points_total", reason="limit"), [0])
+
+        self.assertEqual(self.alter({"millrace.telemetry.series.max": 3}, BROKER, ""), 0)
+        until(lambda: len(while_working(r"client_\w+")) == 3, "the limit applies")
+        self.assertGreater(self.values("telemetry_dropped_points_total", reason="limit")[0], 0)
+
+    def test_invalid_subscriptions_and_pushes_are_refused(self):
+        self.start()
+        for values, code in (({"match": "client_id=("}, INVALID_CONFIG), ({"match": "color=red"}, INVALID_CONFIG),
+                             ({"interval.ms": 99}, INVALID_REQUEST), ({"color": "red"}, INVALID_REQUEST), ({"metrics": "*"}, 0)):
+            self.assertEqual(self.alter(values), code, values)
+        with Connection(self.broker.bootstrap) as client:
+            self.assertEqual([one["ResourceName"] for one in client.ask("ListConfigResources", 0)["ConfigResources"]], ["s"])
+            given = client.ask("GetTelemetrySubscriptions", 0)
+            pushed = client.ask("PushTelemetry", 0, ClientInstanceId=given["ClientInstanceId"], SubscriptionId=given["SubscriptionId"], Metrics=b"\xff")
+        self.assertEqual(pushed["ErrorCode"], INVALID_RECORD)
+        self.assertEqual(self.values("telemetry_pushes_total", outcome="refused"), [1])
+
+    def test_subscriptions_need_rights_on_the_cluster_and_clients_need_none(self):
+        self.start(authorizer_class_name="org.apache.kafka.metadata.authorizer.StandardAuthorizer")
+        self.assertEqual(self.alter({"metrics": "*"}), CLUSTER_AUTHORIZATION_FAILED)
+        with Admin(self.broker.bootstrap) as admin, Connection(self.broker.bootstrap) as client:
+            self.assertEqual(admin.describe(CLIENT_METRICS, "s")[0].code, CLUSTER_AUTHORIZATION_FAILED)
+            given = client.ask("GetTelemetrySubscriptions", 0)
+        self.assertEqual((given["ErrorCode"], given["RequestedMetrics"]), (0, []))
+
+
+if __name__ == "__main__":
+    need_kafka_tools()
+    unittest.main()
