@@ -142,7 +142,8 @@ class Definitions(AdminTest):
 
 
 class Effects(AdminTest):
-    properties = {"num_io_threads": 16, "transaction_state_log_num_partitions": 1, "offsets_topic_num_partitions": 1}
+    properties = {"num_io_threads": 16, "transaction_state_log_num_partitions": 1, "offsets_topic_num_partitions": 1,
+                  "group_share_min_record_lock_duration_ms": 1000, "group_share_delivery_count_limit": 3, "group_share_max_size": "many"}
 
     def produce(self, batch, transaction=None):
         return wire.produced(self.admin.call(wire.PRODUCE, 8, text(transaction) + wire.produce(self.name(), batch, acks=-1)[2:]))[0]
@@ -197,7 +198,7 @@ class Effects(AdminTest):
 
     def test_a_property_without_effect_is_named_once_and_described_as_such(self):
         topic = self.topic(preallocate="false")
-        for kind, resource, name in ((TOPIC, topic, "message.format.version"), (GROUP, "g", "share.delivery.count.limit"),
+        for kind, resource, name in ((TOPIC, topic, "message.format.version"), (GROUP, "g", "streams.num.warmup.replicas"),
                                      (BROKER, "", "background.threads"), (BROKER, "0", "num.replica.fetchers")):
             for value in (7, 8):
                 self.set(kind, resource, {name: value})
@@ -207,6 +208,17 @@ class Effects(AdminTest):
 
     def test_a_property_without_effect_is_described_with_the_value_of_the_start(self):
         self.assertEqual(self.described(BROKER, "0")["num.io.threads"].synonyms, [("num.io.threads", "16", STATIC), ("num.io.threads", "8", DEFAULT)])
+
+    def test_properties_of_brokers_are_the_defaults_and_limits_of_share_groups(self):
+        self.assertEqual(self.admin.alter(GROUP, "queue", {"share.record.lock.duration.ms": 999}).code, INVALID_CONFIG)
+        self.set(GROUP, "queue", {"share.record.lock.duration.ms": 1000, "millrace.share.backoff.multiplier": 1.5})
+        found = {name: (one.type, one.value, one.source) for name, one in self.described(GROUP, "queue").items()}
+        self.assertEqual(found["share.delivery.count.limit"], ("INT", "3", STATIC))
+        self.assertEqual(found["millrace.share.backoff.multiplier"], ("DOUBLE", "1.5", OF_GROUP))
+
+    def test_an_invalid_value_that_earlier_releases_ignored_leaves_the_default(self):
+        self.assertEqual(self.described(BROKER, "0")["group.share.max.size"].value, "200")
+        self.assertIn("group.share.max.size", pathlib.Path(self.broker.log_path).read_text())
 
     def test_impossible_names_differ_from_unknown_ones(self):
         codes = [self.admin.alter(TOPIC, name, {"retention.ms": 1}).code for name in ("", "a b", "unknown")]

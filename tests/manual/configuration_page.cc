@@ -30,7 +30,9 @@ properties in
 - `KAFKA_*` variables, [as in Apache Kafka's image](kafka-image.md)
 - `spec.config` of a KafkaCluster, except ids, listeners and directories, which the operator sets
 
-The broker does not start with an unknown property or an invalid value, and says which one is wrong.
+The broker does not start with an unknown property or an invalid value, and says which one is wrong. The exceptions
+are `group.share.*`, `group.streams.*`, `errors.deadletterqueue.*` and `telemetry.max.bytes`: the broker ignores an
+invalid value of these and logs a warning.
 
 ## Broker properties
 
@@ -60,8 +62,9 @@ The broker accepts these with their default only.
 
 constexpr std::string_view kGroupHead = R"(## Group configurations
 
-Set these with `kafka-configs --alter --entity-type groups --entity-name GROUP`. They apply to groups with
-`group.protocol=consumer`. The group need not exist, and its configuration stays when the group is deleted.
+Set these with `kafka-configs --alter --entity-type groups --entity-name GROUP`. The group need not exist, and its
+configuration stays when the group is deleted. `consumer.*` applies to groups with `group.protocol=consumer`, `streams.*`
+to [streams groups](streams.md), and the others to [share groups](queues.md).
 
 )";
 
@@ -178,7 +181,15 @@ std::string group_configurations() {
   Rows rows;
   for (const metadata::GroupConfigKey& group : metadata::group_config_table()) {
     if (!group.idle.empty()) continue;
-    rows.push_back({code(group.key.name), code(group.synonym), code(group.min.name) + " to " + code(group.max.name),
+    std::string valid = valid_of(group.key);
+    if (!group.max.name.empty()) {
+      valid = (group.min.name.empty() ? std::to_string(group.key.min) : code(group.min.name)) + " to " +
+              code(group.max.name);
+    } else if (!group.min.name.empty()) {
+      valid = "at least " + code(group.min.name);
+    }
+    rows.push_back({code(group.key.name),
+                    properties::is_known(group.synonym) ? code(group.synonym) : default_of(group.key), valid,
                     prose(group.key.doc)});
   }
   return std::string(kGroupHead) + table({"Configuration", "Default", "Valid values", "Description"}, rows);

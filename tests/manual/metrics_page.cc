@@ -10,8 +10,11 @@
 
 #include "broker/app/metrics/app_metrics.h"
 #include "broker/io/sim/sim_clock.h"
+#include "broker/io/sim/sim_random.h"
+#include "broker/metadata/commands/commands.h"
 #include "broker/metadata/records/image_builder.h"
 #include "broker/protocol/api_key.h"
+#include "broker/telemetry/client_telemetry.h"
 #include "operator/app/api_metrics.h"
 #include "operator/app/metrics_text.h"
 #include "operator/app/status_metrics.h"
@@ -106,7 +109,13 @@ std::string broker_page(bool with_strimzi) {
   image.apply(Offset{1}, metadata::PartitionRecord{.topic = topic,
                                                    .index = PartitionIndex{0},
                                                    .state = {.leader = self, .replicas = {self}, .isr = {self}}});
+  image.apply(Offset{2}, metadata::ConfigRecord{static_cast<int8_t>(metadata::ConfigResourceType::client_metrics),
+                                                "all", "metrics", "*"});
   const io::sim::SimClock clock;
+  io::sim::SimRandom random(1);
+  const metadata::ImageStore images;
+  const metadata::BrokerConfigView config;
+  telemetry::ClientTelemetry telemetry(clock, random, images, config);
   io::sim::SimClock waiting;
   const server::Purgatory purgatory(waiting);
   const storage::StorageMetrics storage;
@@ -160,6 +169,8 @@ std::string broker_page(bool with_strimzi) {
       .object_store = &object_store,
       .tiering = &tiering,
       .backup = &backup};
+  sources.shares.rows = {{"billing", "payments", std::make_shared<queues::ShareCounters>()}};
+  sources.telemetry = &telemetry;
   if (with_strimzi) {
     sources.rows = {{.id = {"payments", PartitionIndex{0}}, .summary = {.leads = true}}};
   }
@@ -187,7 +198,9 @@ std::string broker_metrics(const std::vector<Family>& families) {
                                 {"millrace_server_", "Connections and requests"},
                                 {"millrace_coordinator_", "Consumer groups"},
                                 {"millrace_group_", "Lag of consumer groups"},
+                                {"millrace_share_", "Share groups"},
                                 {"millrace_transactions_", "Transactions"},
+                                {"millrace_telemetry_", "Client metrics"},
                                 {"millrace_raft_", "Metadata quorum"},
                                 {"millrace_control_", "Controller and heartbeats"},
                                 {"millrace_replication_", "Replication"},
