@@ -3,20 +3,15 @@
 The package's own installation downloads a binary. This test compiles the sources that the package contains instead.
 """
 
-import os
 import pathlib
 import shutil
-import subprocess
 import unittest
 
-import npm
 from harness import BrokerTest, Cluster, run, skip
+from npm_librdkafka import MODULES, SOURCES, build_library
 
-SOURCES = pathlib.Path(__file__).parent / "confluent_javascript"
-MODULES = npm.install(SOURCES) / "node_modules"
 RELEASES = [MODULES / "current", MODULES / "older"]
 NODE_HEADERS = pathlib.Path(shutil.which("node")).resolve().parents[1] / "include/node"
-BUILD_SECONDS_MAX = 1800
 
 
 def build(package):
@@ -31,13 +26,9 @@ def build(package):
     files = sorted(package.glob("src/*.cc"), key=lambda file: (file.name != "common.cc", file))  # it specializes templates that others use
     whole.write_text("".join(f'#include "{file}"\n' for file in files))
     folders = [library / "src", library / "src-cpp"]
-    for command in (["./configure", "--no-download", "--disable-optimization", "--disable-debug-symbols", "--disable-gssapi", "--disable-curl"],
-                    ["make", f"-j{os.cpu_count()}", "libs"],
-                    ["c++", "-std=c++20", "-w", "-shared", "-fPIC", "-DBUILDING_NODE_EXTENSION", whole, "-o", addon,
-                     *(f"-I{folder}" for folder in (package, MODULES / "nan", NODE_HEADERS, *folders)),
-                     *(f"{option}{folder}" for folder in folders for option in ("-L", "-Wl,-rpath,")), "-lrdkafka++", "-lrdkafka"]):
-        done = subprocess.run(command, cwd=library, capture_output=True, text=True, timeout=BUILD_SECONDS_MAX)
-        assert done.returncode == 0, done.stdout[-2000:] + done.stderr[-2000:]
+    build_library(library, ["c++", "-std=c++20", "-w", "-shared", "-fPIC", "-DBUILDING_NODE_EXTENSION", whole, "-o", addon,
+                            *(f"-I{folder}" for folder in (package, MODULES / "nan", NODE_HEADERS, *folders)),
+                            *(f"{option}{folder}" for folder in folders for option in ("-L", "-Wl,-rpath,")), "-lrdkafka++", "-lrdkafka"])
 
 
 class Scenarios:
