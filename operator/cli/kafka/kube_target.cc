@@ -16,12 +16,12 @@ namespace {
 
 using KubeObjects = std::vector<kube::Object>;
 
-Error unreadable_object(const Error& error, const std::string& right, const std::string& name_space) {
+Error unreadable_object(const Error& error, const std::string& action, const std::string& name_space) {
   // The other causes of permission_denied are credentials and certificates.
   if (error.code != Errc::permission_denied || error.context.find("forbidden") == std::string::npos) {
     return {Errc::io, error.to_string()};
   }
-  return {error.code, "you need the right to " + right + " in namespace " + name_space + " (" + error.context + ")"};
+  return {error.code, "you need permission to " + action + " in namespace " + name_space + " (" + error.context + ")"};
 }
 
 std::string names_of_objects(const KubeObjects& objects) {
@@ -167,7 +167,7 @@ class ListenerChoice {
     return found == target_.settings.end() ? "" : found->second;
   }
 
-  // `name` "": the only one. With a name and a namespace, it needs no right to list objects.
+  // `name` "": the only one. With a name and a namespace, it needs no permission to list objects.
   Result<kube::Object> find(const std::string& kind, const std::string& name) {
     const std::string& name_space = target_.name_space;
     const std::string place = name_space.empty() ? "the local directory" : "namespace " + name_space;

@@ -21,7 +21,7 @@ class RawConnection;
 // sockets, with a thread and a WebSocket of its own. Thread-safe. Every loop must be an EpollEventLoop, and may stop at
 // any time. Errors of connections:
 //   connection_refused   the pod does not run, or nothing listens on the port; the first read may report this, too
-//   permission_denied    the API server rejects the credentials, or a right is missing
+//   permission_denied    the API server rejects the credentials, or a permission is missing
 //   timed_out, io
 class PortForwarder final : public io::Network {
  public:

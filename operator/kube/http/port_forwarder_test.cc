@@ -233,7 +233,7 @@ TEST_F(PortForwarderTest, a_missing_right_is_named) {
     peer.answer("403 Forbidden", "Transfer-Encoding: chunked\r\n\r\nb\r\n{\"message\":\r\n5\r\n\"no\"}\r\n0\r\n\r\n");
   }});
   EXPECT_TRUE(exchange("x").starts_with(
-      "port forwarding to Pod prod/a, which needs the rights to get and create pods/portforward: no"));
+      "port forwarding to Pod prod/a, which needs permission to get and create pods/portforward: no"));
 }
 
 TEST_F(PortForwarderTest, the_next_pod_takes_the_place_of_one_that_has_gone) {

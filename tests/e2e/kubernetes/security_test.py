@@ -110,7 +110,7 @@ class Manual(unittest.TestCase):
         self.work_from_a_laptop()
 
     def work_from_a_laptop(self):
-        """The cluster has only an internal listener. The command reaches it only with the right to forward ports."""
+        """The cluster has only an internal listener. The command reaches it only with permission to forward ports."""
         config = json.loads(kubectl("config", "view", "--minify", "--flatten", "-o", "json"))
         config["users"][0]["user"]["as"] = "laptop"
         environment = {**os.environ, "KUBECONFIG": str(new_file(json.dumps(config))), "PATH": f"{BINARIES}:{os.environ['PATH']}"}
@@ -121,7 +121,7 @@ class Manual(unittest.TestCase):
             kubectl("create", "rolebinding", name, "--role", name, "--user", "laptop")
 
         def expect(command, *wanted, text=""):
-            """Repeats the command, because new rights, passwords and ACLs take a moment to arrive everywhere."""
+            """Repeats the command, because new permissions, passwords and ACLs take a moment to arrive everywhere."""
             said = []
 
             def attempt():
@@ -133,9 +133,9 @@ class Manual(unittest.TestCase):
         billing = f"millrace --context {config['current-context']} -n default --as-user billing"
         grant("laptop-read", "--verb=get,list", "--resource=pods,kafkaclusters.millrace.dev,kafkausers.millrace.dev")
         expect("kubectl millrace topic list -n default --cluster orders", "requires a login", "KafkaUsers: billing")
-        expect(f"{billing} topic list", "you need the right to get the Secret billing-kafka")
+        expect(f"{billing} topic list", "you need permission to get the Secret billing-kafka")
         grant("laptop-secret", "--verb=get", "--resource=secrets", "--resource-name=billing-kafka")
-        expect(f"{billing} topic list", "needs the rights to get and create pods/portforward")
+        expect(f"{billing} topic list", "needs permission to get and create pods/portforward")
         grant("laptop-forward", "--verb=get,create", "--resource=pods/portforward")
         expect(f"{billing} topic create payments --partitions 3 --if-not-exists -o json", '"result"')
         values = [str(partition) * 200_000 for partition in range(3)]
