@@ -19,7 +19,8 @@ heading stands for each item of a list.
 | Kind | API version | Short name | Fields | Guide |
 |---|---|---|---|---|"""
 
-GUIDES = {"KafkaCluster": "[Clusters](clusters.md)", "KafkaTopic": "[Topics](topics.md)", "KafkaUser": "[Security](security.md#users)"}
+GUIDES = {"KafkaCluster": "[Clusters](clusters.md)", "KafkaTopic": "[Topics](topics.md)", "KafkaUser": "[Security](security.md#users)",
+          "KafkaGroup": "[Groups](groups-as-resources.md)"}
 STANDARD_FIELDS = ("apiVersion", "kind", "metadata")
 
 

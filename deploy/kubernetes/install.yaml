@@ -364,7 +364,7 @@ spec:
                 type: array
                 maxItems: 100
                 x-kubernetes-list-type: set
-                description: "Other namespaces whose KafkaTopics may refer to this cluster. The value `*` allows all namespaces."
+                description: "Other namespaces whose KafkaTopics and KafkaGroups may refer to this cluster. The value `*` allows all namespaces."
                 items: {type: string, minLength: 1, maxLength: 63}
               userNamespaces:
                 type: array
@@ -373,7 +373,7 @@ spec:
                 description: "Other namespaces whose KafkaUsers may refer to this cluster. The value `*` allows all namespaces. Unless you set `namespacePrefixes`, a KafkaUser can grant itself any permission."
                 items: {type: string, minLength: 1, maxLength: 63}
               namespacePrefixes:
-                description: "Restricts the KafkaTopics and KafkaUsers of other namespaces to names that begin with certain prefixes. This applies to topic names, user names and the resources in ACLs. If the list is not empty, a namespace that matches no entry cannot use any name. By default, names are not restricted."
+                description: "Restricts the KafkaTopics, KafkaGroups and KafkaUsers of other namespaces to names that begin with certain prefixes. This applies to the names of topics, groups, dead-letter topics and users, and to the resources in ACLs. If the list is not empty, a namespace that matches no entry cannot use any name. By default, names are not restricted."
                 type: array
                 maxItems: 100
                 x-kubernetes-list-type: map
@@ -625,6 +625,86 @@ spec:
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
+  name: kafkagroups.millrace.dev
+  annotations:
+    helm.sh/resource-policy: keep
+spec:
+  group: millrace.dev
+  scope: Namespaced
+  names: {kind: KafkaGroup, listKind: KafkaGroupList, plural: kafkagroups, singular: kafkagroup, shortNames: [kfg], categories: [millrace]}
+  versions:
+  - name: v1alpha1
+    served: true
+    storage: true
+    subresources:
+      status: {}
+    additionalPrinterColumns:
+    - {name: Cluster, type: string, jsonPath: .spec.clusterRef.name}
+    - {name: Ready, type: string, jsonPath: '.status.conditions[?(@.type=="Ready")].status'}
+    - {name: Reason, type: string, jsonPath: '.status.conditions[?(@.type=="Ready")].reason'}
+    - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
+    schema:
+      openAPIV3Schema:
+        type: object
+        description: "A KafkaGroup describes the configuration of a consumer group, share group or streams group. Deleting it removes that configuration, but never the group or its progress."
+        required: [spec]
+        properties:
+          apiVersion: {type: string}
+          kind: {type: string}
+          metadata: {type: object}
+          spec:
+            description: "Desired state of the group."
+            type: object
+            required: [clusterRef]
+            x-kubernetes-validations:
+            - {rule: "has(self.groupName) == has(oldSelf.groupName) && (!has(self.groupName) || self.groupName == oldSelf.groupName)", message: "groupName cannot change: create a new KafkaGroup"}
+            properties:
+              clusterRef:
+                description: "KafkaCluster that the group belongs to."
+                type: object
+                required: [name]
+                x-kubernetes-validations:
+                - {rule: "self.name == oldSelf.name", message: "clusterRef.name cannot change: create a new KafkaGroup"}
+                - {rule: "has(self.__namespace__) == has(oldSelf.__namespace__) && (!has(self.__namespace__) || self.__namespace__ == oldSelf.__namespace__)", message: "clusterRef.namespace cannot change: create a new KafkaGroup"}
+                properties:
+                  name: {type: string, minLength: 1, maxLength: 253, description: "Name of the KafkaCluster."}
+                  namespace: {type: string, minLength: 1, maxLength: 63, description: "Namespace of the KafkaCluster. Defaults to the namespace of the KafkaGroup. A cluster in another namespace must allow the KafkaGroup's namespace in `spec.topicNamespaces`."}
+              groupName: {type: string, minLength: 1, maxLength: 1024, description: "ID of the group, which its clients set as `group.id`. Defaults to `metadata.name`. Set it if the ID is not a valid Kubernetes name."}
+              config:
+                type: object
+                description: "Group properties, such as `share.auto.offset.reset`. Remove a property to reset it to its default."
+                additionalProperties: {x-kubernetes-preserve-unknown-fields: true}
+          status:
+            description: "Observed state of the group."
+            type: object
+            default: {observedGeneration: -1}  # tells GitOps tools that the operator has not seen the object yet
+            properties:
+              observedGeneration: {type: integer, format: int64, description: "The `metadata.generation` that this status describes. It is -1 until the operator has seen the resource."}
+              conditions:
+                description: "Conditions of the group. Each has the following meaning when it is true.\n- `Ready`: The group's configuration matches the spec. The group does not need to exist or to have members.\n- `Reconciling`: The group does not match its spec yet. The reason says what the operator is waiting for.\n- `Stalled`: The group cannot reach its spec until you intervene."
+                type: array
+                x-kubernetes-list-type: map
+                x-kubernetes-list-map-keys: [type]
+                items:
+                  type: object
+                  required: [type, status]
+                  properties:
+                    type: {type: string, description: "Type of the condition."}
+                    status: {type: string, enum: ["True", "False", Unknown], description: "Whether the condition holds."}
+                    reason: {type: string, description: "Machine-readable reason for the condition's status, in CamelCase."}
+                    message: {type: string, description: "Human-readable explanation of the condition's status, and of what to do about it."}
+                    lastTransitionTime: {type: string, format: date-time, description: "Time when the condition's status last changed."}
+                    observedGeneration: {type: integer, format: int64, description: "The `metadata.generation` that the condition describes."}
+              groupName: {type: string, description: "ID of the group. It is present only while this resource manages the group."}
+              configKeys:
+                type: array
+                x-kubernetes-list-type: set
+                description: "Names of the properties that the operator has set from `spec.config`. It resets such a property when you remove it from the spec."
+                items: {type: string}
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
   name: kafkatopics.millrace.dev
   annotations:
     helm.sh/resource-policy: keep
@@ -862,7 +942,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
 rules:
 - apiGroups: [millrace.dev]
-  resources: [kafkaclusters, kafkaclusters/scale, kafkatopics, kafkausers]
+  resources: [kafkaclusters, kafkaclusters/scale, kafkatopics, kafkausers, kafkagroups]
   verbs: [get, list, watch, create, update, patch, delete, deletecollection]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -875,7 +955,7 @@ metadata:
     app.kubernetes.io/version: 0.1.0
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
-- {apiGroups: [millrace.dev], resources: [kafkaclusters, kafkaclusters/scale, kafkatopics, kafkausers], verbs: [get, list, watch]}
+- {apiGroups: [millrace.dev], resources: [kafkaclusters, kafkaclusters/scale, kafkatopics, kafkausers, kafkagroups], verbs: [get, list, watch]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -894,6 +974,8 @@ rules:
   - {apiGroups: [millrace.dev], resources: [kafkatopics/status], verbs: [update]}
   - {apiGroups: [millrace.dev], resources: [kafkausers], verbs: [get, list, watch, update]}
   - {apiGroups: [millrace.dev], resources: [kafkausers/status], verbs: [update]}
+  - {apiGroups: [millrace.dev], resources: [kafkagroups], verbs: [get, list, watch, update]}
+  - {apiGroups: [millrace.dev], resources: [kafkagroups/status], verbs: [update]}
   - {apiGroups: [""], resources: [secrets], verbs: [get, create, patch, delete]}
   - {apiGroups: [""], resources: [namespaces], verbs: [get]}
   - {apiGroups: [apps], resources: [statefulsets], verbs: [get, list, watch, create, patch, delete]}
@@ -927,7 +1009,7 @@ metadata:
 rules:
 - {apiGroups: [""], resources: [nodes], verbs: [get, list]}
 - {apiGroups: [""], resources: [persistentvolumes], verbs: [get]}
-- {apiGroups: [apiextensions.k8s.io], resources: [customresourcedefinitions], verbs: [get], resourceNames: [kafkatopics.millrace.dev, kafkausers.millrace.dev]}
+- {apiGroups: [apiextensions.k8s.io], resources: [customresourcedefinitions], verbs: [get], resourceNames: [kafkatopics.millrace.dev, kafkausers.millrace.dev, kafkagroups.millrace.dev]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

@@ -19,6 +19,7 @@ constexpr const char* kOwner = "millrace.owner.namespace";  // see broker/metada
 // The `config_source` of DescribeConfigs for a value that was set on this resource itself.
 int8_t own_source(const ConfigResource& resource) {
   if (resource.type == ConfigResource::Type::topic) return 1;
+  if (resource.type == ConfigResource::Type::group) return 8;
   return resource.name.empty() ? 3 : 2;
 }
 
@@ -39,6 +40,7 @@ Error no_answer(const ConfigResource& resource) {
 
 std::string ConfigResource::to_string() const {
   if (type == Type::topic) return "topic " + name;
+  if (type == Type::group) return "group " + name;
   return name.empty() ? "all brokers" : "broker " + name;
 }
 

@@ -1,8 +1,8 @@
 # The texts of crds/ become part of the program, so that the schemas users see are the ones that are checked.
 set(crd_header ${CMAKE_BINARY_DIR}/generated/operator/api/crd_texts.h)
 set(crd_texts "#pragma once\n\n#include <array>\n#include <string_view>\n\nnamespace millrace::api {\n\n")
-string(APPEND crd_texts "inline constexpr std::array<std::string_view, 3> kCrdTexts{\n")
-foreach(crd kafkaclusters kafkatopics kafkausers)
+string(APPEND crd_texts "inline constexpr std::array<std::string_view, 4> kCrdTexts{\n")
+foreach(crd kafkaclusters kafkagroups kafkatopics kafkausers)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/crds/${crd}.yaml)
   file(READ ${CMAKE_SOURCE_DIR}/crds/${crd}.yaml text)
   string(APPEND crd_texts "R\"crd(${text})crd\",\n")
@@ -12,7 +12,7 @@ file(CONFIGURE OUTPUT ${crd_header} CONTENT "@crd_texts@" @ONLY)
 
 find_package(yaml-cpp REQUIRED)
 operator_library(api
-  SRCS kafka_cluster.cc kafka_topic.cc kafka_user.cc listener.cc listener_rules.cc manifest.cc namespace_prefixes.cc quantity.cc rules.cc schema.cc schema_tree.cc typed.cc yaml_json.cc
+  SRCS kafka_cluster.cc kafka_group.cc kafka_topic.cc kafka_user.cc listener.cc listener_rules.cc manifest.cc namespace_prefixes.cc quantity.cc rules.cc schema.cc schema_tree.cc typed.cc yaml_json.cc
   TESTS listener_test.cc manifest_test.cc samples_test.cc typed_test.cc
   DEPS kube
   LIBS yaml-cpp)

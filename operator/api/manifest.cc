@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "broker/base/text_file.h"
+#include "operator/api/kafka_group.h"
 #include "operator/api/kafka_topic.h"
 #include "operator/api/rules.h"
 #include "operator/api/schema.h"
@@ -21,8 +22,9 @@ std::vector<Problem> problems_of(const kube::Object& object) {
     return {{"/apiVersion", "is that of Strimzi; `millrace convert -f FILE` writes manifests for Millrace"}};
   }
   std::vector<Problem> problems = name_problems(object);
-  if (problems.empty() && object.kind() != "KafkaCluster" && object.kind() != "KafkaTopic") {
-    problems.push_back({"/kind", "is " + object.kind() + "; it must be KafkaCluster or KafkaTopic"});
+  if (problems.empty() && object.kind() != "KafkaCluster" && object.kind() != "KafkaTopic" &&
+      object.kind() != "KafkaGroup") {
+    problems.push_back({"/kind", "is " + object.kind() + "; it must be KafkaCluster, KafkaTopic or KafkaGroup"});
   }
   for (Problem& problem : schema_problems(object)) problems.push_back(std::move(problem));
   if (problems.empty()) problems = rule_problems(object, nullptr);
@@ -98,7 +100,7 @@ Result<std::vector<Manifest>> read_manifests(std::string_view file, std::string_
 
 Status check_manifests_together(const std::vector<Manifest>& manifests) {
   std::map<kube::ObjectKey, const Manifest*> objects;
-  std::map<std::string, const Manifest*> topics;
+  std::map<std::string, const Manifest*> subjects;
   for (const Manifest& manifest : manifests) {
     const kube::Object& object = manifest.object;
     const auto [first, is_new] = objects.emplace(object.key(), &manifest);
@@ -107,16 +109,15 @@ Status check_manifests_together(const std::vector<Manifest>& manifests) {
                                                object.name() + " is a duplicate; the first one is at " +
                                                place(first->second->file, first->second->line)};
     }
-    if (object.kind() != "KafkaTopic") continue;
-    const std::string given = object.text_at({"spec", "topicName"});
-    const std::string topic = given.empty() ? object.name() : given;
-    const std::string where = cluster_of(object).to_string() + "/" + topic;
-    const auto [other, is_alone] = topics.emplace(where, &manifest);
+    if (object.kind() == "KafkaCluster") continue;
+    const char* const noun = object.kind() == "KafkaGroup" ? "group" : "topic";
+    const std::string subject = std::string(noun) + " " + name_in_kafka(object);
+    const auto [other, is_alone] = subjects.emplace(cluster_of(object).to_string() + "/" + subject, &manifest);
     if (!is_alone) {
       return Error{Errc::invalid_argument,
-                   place(manifest.file, manifest.line) + ": KafkaTopic " + object.name() + " describes topic " + topic +
-                       ", but KafkaTopic " + other->second->object.name() + " at " +
-                       place(other->second->file, other->second->line) + " already describes that topic"};
+                   place(manifest.file, manifest.line) + ": " + object.kind() + " " + object.name() + " describes " +
+                       subject + ", but " + object.kind() + " " + other->second->object.name() + " at " +
+                       place(other->second->file, other->second->line) + " already describes that " + noun};
     }
   }
   return ok();

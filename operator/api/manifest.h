@@ -23,12 +23,12 @@ struct Manifest {
 // objects that it holds. Errors: those of read_yaml.
 Result<std::vector<YamlDocument>> read_documents(std::string_view file, std::string_view text, YamlLimits limits = {});
 
-// Reads the KafkaClusters and KafkaTopics of one file. Errors: invalid_argument or malformed, with each problem on its
+// Reads the clusters, topics and groups of one file. Errors: invalid_argument or malformed, with each problem on its
 // own line as "FILE:LINE: field: problem". Objects without a namespace get `name_space`.
 Result<std::vector<Manifest>> read_manifests(std::string_view file, std::string_view text,
                                              std::string_view name_space = kDefaultNamespace);
 
-// Rejects two manifests of the same object, and two KafkaTopics for the same topic of a cluster.
+// Rejects two manifests of the same object, and two for the same topic or group of a cluster.
 Status check_manifests_together(const std::vector<Manifest>& manifests);
 
 }  // namespace millrace::api

@@ -107,17 +107,24 @@ void check_cluster(const kube::Object& after, const kube::Object* before, std::v
   if (spec.restore_from) check_restore(*spec.restore_from, spec.object_storage.has_value(), problems);
 }
 
-void check_topic(const kube::Object& after, const kube::Object* before, std::vector<Problem>& problems) {
-  const std::string topic = after.text_at({"spec", "topicName"});
-  if (topic == "." || topic == "..") problems.push_back({"/spec/topicName", "must not be . or .."});
+// A KafkaTopic or KafkaGroup describes the same topic or group for as long as it exists.
+void check_same_subject(const kube::Object& after, const kube::Object* before, const char* name_field,
+                        std::vector<Problem>& problems) {
   if (before == nullptr) return;
-  if (topic != before->text_at({"spec", "topicName"})) {
-    problems.push_back({"/spec/topicName", "cannot change: create a new KafkaTopic"});
+  const std::string message = "cannot change: create a new " + after.kind();
+  if (after.text_at({"spec", name_field}) != before->text_at({"spec", name_field})) {
+    problems.push_back({std::string("/spec/") + name_field, message});
   }
   for (const char* const field : {"name", "namespace"}) {
     if (after.text_at({"spec", "clusterRef", field}) == before->text_at({"spec", "clusterRef", field})) continue;
-    problems.push_back({std::string("/spec/clusterRef/") + field, "cannot change: create a new KafkaTopic"});
+    problems.push_back({std::string("/spec/clusterRef/") + field, message});
   }
+}
+
+void check_topic(const kube::Object& after, const kube::Object* before, std::vector<Problem>& problems) {
+  const std::string topic = after.text_at({"spec", "topicName"});
+  if (topic == "." || topic == "..") problems.push_back({"/spec/topicName", "must not be . or .."});
+  check_same_subject(after, before, "topicName", problems);
 }
 
 void check_config(const kube::Object& after, std::vector<Problem>& problems) {
@@ -136,7 +143,10 @@ std::vector<Problem> rule_problems(const kube::Object& after, const kube::Object
   std::vector<Problem> problems;
   if (after.kind() == "KafkaCluster") check_cluster(after, before, problems);
   if (after.kind() == "KafkaTopic") check_topic(after, before, problems);
-  if (after.kind() == "KafkaCluster" || after.kind() == "KafkaTopic") check_config(after, problems);
+  if (after.kind() == "KafkaGroup") check_same_subject(after, before, "groupName", problems);
+  if (after.kind() == "KafkaCluster" || after.kind() == "KafkaTopic" || after.kind() == "KafkaGroup") {
+    check_config(after, problems);
+  }
   return problems;
 }
 

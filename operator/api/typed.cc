@@ -130,9 +130,11 @@ std::optional<Part> status_part(const kube::Object& object, const char* name) {
 void read_spec(const Json& spec, KafkaClusterSpec& into) { read_members(spec, into); }
 void read_spec(const Json& spec, KafkaTopicSpec& into) { read_members(spec, into); }
 void read_spec(const Json& spec, KafkaUserSpec& into) { read_members(spec, into); }
+void read_spec(const Json& spec, KafkaGroupSpec& into) { read_members(spec, into); }
 Json to_json(const KafkaClusterStatus& status) { return written(status); }
 Json to_json(const KafkaTopicStatus& status) { return written(status); }
 Json to_json(const KafkaUserStatus& status) { return written(status); }
+Json to_json(const KafkaGroupStatus& status) { return written(status); }
 Json to_json(const LoadStatus& load) { return written(load); }
 Json to_json(const Condition& condition) { return written(condition); }
 Json to_json(const BackupStatus& backup) { return written(backup); }

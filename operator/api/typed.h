@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "operator/api/kafka_cluster.h"
+#include "operator/api/kafka_group.h"
 #include "operator/api/kafka_topic.h"
 #include "operator/api/kafka_user.h"
 #include "operator/api/schema.h"
@@ -16,6 +17,7 @@ namespace millrace::api {
 void read_spec(const kube::Json& spec, KafkaClusterSpec& into);
 void read_spec(const kube::Json& spec, KafkaTopicSpec& into);
 void read_spec(const kube::Json& spec, KafkaUserSpec& into);
+void read_spec(const kube::Json& spec, KafkaGroupSpec& into);
 
 // Converts an object to its type: adds defaults, checks the schema, and reads the fields. Errors: those of the check.
 template <class Resource>

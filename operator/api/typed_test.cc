@@ -125,7 +125,9 @@ TEST(Typed, structs_and_schemas_have_the_same_fields_of_the_same_types) {
   EXPECT_EQ(differences<KafkaTopicSpec>("KafkaTopic", "spec"), Words{});
   EXPECT_EQ(differences<KafkaTopicStatus>("KafkaTopic", "status"), Words{});
   EXPECT_EQ(differences<KafkaUserSpec>("KafkaUser", "spec"), Words{});
+  EXPECT_EQ(differences<KafkaGroupSpec>("KafkaGroup", "spec"), Words{});
   EXPECT_EQ(differences<KafkaUserStatus>("KafkaUser", "status"), Words{});
+  EXPECT_EQ(differences<KafkaGroupStatus>("KafkaGroup", "status"), Words{});
 }
 
 TEST(Typed, a_difference_in_either_direction_is_named) {

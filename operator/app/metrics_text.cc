@@ -66,6 +66,7 @@ std::string metrics_text(const controller::ControllerMetrics& metrics, Duration 
   add_passes(passes, "KafkaCluster", metrics.cluster_passes, metrics.cluster_failures, metrics.cluster_invalid);
   add_passes(passes, "KafkaTopic", metrics.topic_passes, metrics.topic_failures, metrics.topic_invalid);
   add_passes(passes, "KafkaUser", metrics.user_passes, metrics.user_failures, metrics.user_invalid);
+  add_passes(passes, "KafkaGroup", metrics.group_passes, metrics.group_failures, metrics.group_invalid);
   MetricFamily duration = family(kReconcileSeconds, MetricType::Histogram);
   duration.metric.push_back(histogram(metrics.pass_duration));
   MetricFamily dropped = family(kQueueDropped, MetricType::Counter);

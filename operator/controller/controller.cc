@@ -50,6 +50,18 @@ std::string what_matters_to_topics(const kube::Object& cluster) {
   return ready == nullptr ? result : result + ready->value("status", "");
 }
 
+struct PassCounters {
+  Counter& passes;
+  Counter& failures;
+  Counter& invalid;
+};
+PassCounters counters_of(ControllerMetrics& metrics, std::string_view kind) {
+  if (kind == "KafkaCluster") return {metrics.cluster_passes, metrics.cluster_failures, metrics.cluster_invalid};
+  if (kind == "KafkaUser") return {metrics.user_passes, metrics.user_failures, metrics.user_invalid};
+  if (kind == "KafkaGroup") return {metrics.group_passes, metrics.group_failures, metrics.group_invalid};
+  return {metrics.topic_passes, metrics.topic_failures, metrics.topic_invalid};
+}
+
 }  // namespace
 
 Controller::Controller(ControllerOptions options)
@@ -59,7 +71,7 @@ Controller::Controller(ControllerOptions options)
       checks_(*options_.clock),
       reconciler_(*options_.kube, {*options_.kafka, *options_.brokers}, *options_.clock, options_.defaults,
                   name_spaces_) {
-  reconciler_.on_new_keys([this](const kube::ObjectKey& cluster) { add_users_of(cluster); });
+  reconciler_.on_new_keys([this](const kube::ObjectKey& cluster) { add_dependents_of(cluster); });
 }
 
 Result<std::unique_ptr<Controller>> Controller::start(ControllerOptions options) {
@@ -89,14 +101,18 @@ void Controller::stop() {
 Status Controller::watch_all() {
   for (const std::string& name_space : name_spaces_) {
     for (const std::string_view kind : kWatchedKinds) watches_.push_back({std::string(kind), name_space});
-    if (options_.defaults.is_local) continue;
-    // An installation that manages its own definitions and rights may lack those for users.
-    const auto users = options_.kube->list("KafkaUser", name_space, {{"millrace.dev/none", "none"}});
-    if (!users && users.error().code != Errc::not_found && users.error().code != Errc::permission_denied) {
-      return users.error();
+    // An installation that manages its own definitions and rights may lack those for these kinds.
+    for (const std::string_view kind : {"KafkaUser", "KafkaGroup"}) {
+      if (options_.defaults.is_local && kind == "KafkaUser") continue;
+      const auto listed = options_.kube->list(kind, name_space, {{"millrace.dev/none", "none"}});
+      if (listed) {
+        watches_.push_back({std::string(kind), name_space});
+      } else if (listed.error().code == Errc::not_found || listed.error().code == Errc::permission_denied) {
+        kLog.warn("ignoring " + std::string(kind) + "s until the next start", {{"why", listed.error().to_string()}});
+      } else {
+        return listed.error();
+      }
     }
-    if (users) watches_.push_back({"KafkaUser", name_space});
-    if (!users) kLog.warn("ignoring KafkaUsers until the next start", {{"why", users.error().to_string()}});
   }
   for (Watched& watched : watches_) TRY(watch(watched));  // their callbacks refer to elements of the vector
   return ok();
@@ -133,7 +149,8 @@ void Controller::on_event(const Watched& watched, const kube::WatchEvent& event)
   }
   if (watched.kind == "KafkaTopic") return on_topic(event);
   if (watched.kind == "KafkaCluster") return on_cluster(event);
-  if (watched.kind == "KafkaUser") return on_user(event);
+  if (watched.kind == "KafkaUser") return on_dependent(event);
+  if (watched.kind == "KafkaGroup") return on_group(event);
   const std::string cluster = event.object.label(desired::kClusterLabel);
   if (cluster.empty()) return;
   const kube::ObjectKey key{"KafkaCluster", event.object.name_space(), cluster};
@@ -186,34 +203,45 @@ void Controller::on_cluster(const kube::WatchEvent& event) {
   reconciler_.clusters().forget(cluster.key());
   reconciler_.steady().forget_all_of(cluster.key());
   add_all(reconciler_.topics().topics_of(cluster.key()));
-  add_users_of(cluster.key());
+  add_dependents_of(cluster.key());
 }
 
-void Controller::on_user(const kube::WatchEvent& event) {
-  const kube::Object& user = event.object;
+void Controller::on_group(const kube::WatchEvent& event) {
+  const kube::Object& group = event.object;
+  if (event.change == kube::Change::deleted) {
+    reconciler_.groups().forget(group.name_space(), group.name(), group.uid());
+    add_all(reconciler_.groups().claims_like(group));
+  } else {
+    reconciler_.groups().put(group);
+  }
+  on_dependent(event);
+}
+
+void Controller::on_dependent(const kube::WatchEvent& event) {
+  const kube::Object& object = event.object;
   const MutexLock lock(mutex_);
   if (event.change == kube::Change::deleted) {
-    seen_users_.erase(user.key());
+    seen_dependents_.erase(object.key());
     return;
   }
-  const SeenUser now{api::cluster_of(user), all_but_status(user),
-                     kube::time_of(user.text_at({"status", "certificateExpires"}))};
-  if (std::exchange(seen_users_[user.key()], now).asked_for != now.asked_for) add(user.key());
+  const SeenDependent now{api::cluster_of(object), all_but_status(object),
+                          kube::time_of(object.text_at({"status", "certificateExpires"}))};
+  if (std::exchange(seen_dependents_[object.key()], now).asked_for != now.asked_for) add(object.key());
 }
 
 std::optional<UserCertificate> Controller::first_to_expire() const {
   std::optional<UserCertificate> first;
   const MutexLock lock(mutex_);
-  for (const auto& [user, seen] : seen_users_) {
+  for (const auto& [user, seen] : seen_dependents_) {
     if (seen.expires_ms && (!first || *seen.expires_ms < first->expires_ms)) first = {user, *seen.expires_ms};
   }
   return first;
 }
 
-void Controller::add_users_of(const kube::ObjectKey& cluster) {
+void Controller::add_dependents_of(const kube::ObjectKey& cluster) {
   const MutexLock lock(mutex_);
-  for (const auto& [user, seen] : seen_users_) {
-    if (seen.cluster == cluster) add(user);
+  for (const auto& [key, seen] : seen_dependents_) {
+    if (seen.cluster == cluster) add(key);
   }
 }
 
@@ -292,8 +320,8 @@ void Controller::work_on(const kube::ObjectKey& key) {
   const std::optional<Outcome> look = is_cluster ? reconciler_.look_at_brokers(key) : std::nullopt;
   const Result<Outcome> outcome = look ? Result<Outcome>(*look) : reconciler_.reconcile(key);
   metrics_.pass_duration.record(options_.clock->now() - begin);
-  const bool is_user = key.kind == "KafkaUser";
-  (is_cluster ? metrics_.cluster_passes : is_user ? metrics_.user_passes : metrics_.topic_passes).add();
+  const PassCounters counters = counters_of(metrics_, key.kind);
+  counters.passes.add();
   if (outcome) {
     queue_.forget_failures(key);
     if (!outcome->exists) statuses_.forget(key);
@@ -305,11 +333,11 @@ void Controller::work_on(const kube::ObjectKey& key) {
   } else if (outcome.error().code == Errc::conflict) {  // somebody else changed the object: try again
     queue_.add_after_failure(key);
   } else if (is_spec_error(outcome.error().code)) {
-    (is_cluster ? metrics_.cluster_invalid : is_user ? metrics_.user_invalid : metrics_.topic_invalid).add();
+    counters.invalid.add();
     kLog.info("specification rejected", {{"object", key.to_string()}, {"error", outcome.error().to_string()}});
     queue_.add_after_failure(key);
   } else {
-    (is_cluster ? metrics_.cluster_failures : is_user ? metrics_.user_failures : metrics_.topic_failures).add();
+    counters.failures.add();
     kLog.warn("reconciliation failed", {{"object", key.to_string()}, {"error", outcome.error().to_string()}});
     queue_.add_after_failure(key);
   }

@@ -30,7 +30,7 @@ struct ControllerOptions {
   int workers = 8;                       // parallel reconciliations; they mostly wait for responses
 };
 
-// Watches KafkaClusters, KafkaTopics, KafkaUsers and the objects that clusters own, and reconciles them on its own
+// Watches the custom resources and the objects that clusters own, and reconciles them on its own
 // threads. When a watch is lost, the controller starts a new one and reconciles every cluster and topic, because the
 // new watch does not report deletions that it missed. Both backends use this class.
 class Controller {
@@ -71,8 +71,9 @@ class Controller {
   void on_event(const Watched& watched, const kube::WatchEvent& event);
   void on_topic(const kube::WatchEvent& event);
   void on_cluster(const kube::WatchEvent& event);
-  void on_user(const kube::WatchEvent& event);
-  void add_users_of(const kube::ObjectKey& cluster);
+  void on_group(const kube::WatchEvent& event);
+  void on_dependent(const kube::WatchEvent& event);
+  void add_dependents_of(const kube::ObjectKey& cluster);
   Status watch_again(const kube::ObjectKey& key);
   Status look_at_all(const std::string& name_space);
   void add(const kube::ObjectKey& key, Duration delay = Duration::zero());
@@ -94,12 +95,13 @@ class Controller {
     std::string to_topics;  // the part that topics depend on
   };
   std::map<kube::ObjectKey, SeenCluster> seen_clusters_ GUARDED_BY(mutex_);
-  struct SeenUser {
+  // A KafkaUser or KafkaGroup.
+  struct SeenDependent {
     kube::ObjectKey cluster;
     std::string asked_for;
-    std::optional<Timestamp> expires_ms;  // its certificate
+    std::optional<Timestamp> expires_ms;  // a user's certificate
   };
-  std::map<kube::ObjectKey, SeenUser> seen_users_ GUARDED_BY(mutex_);
+  std::map<kube::ObjectKey, SeenDependent> seen_dependents_ GUARDED_BY(mutex_);
   std::vector<std::thread> workers_;
 };
 

@@ -22,6 +22,9 @@ struct ControllerMetrics {
   Counter user_passes;
   Counter user_failures;
   Counter user_invalid;
+  Counter group_passes;
+  Counter group_failures;
+  Counter group_invalid;
   DurationHistogram pass_duration;
   Gauge queue_keys;      // objects that wait for reconciliation
   Counter dropped_keys;  // objects dropped because the queue was full

@@ -32,7 +32,7 @@ struct StatusSummary {
   std::map<std::string, Counts> counts;  // by kind
 };
 
-// The statuses of KafkaClusters, KafkaTopics and KafkaUsers, as their watches last reported them. Thread-safe.
+// The statuses of the custom resources, as their watches last reported them. Thread-safe.
 class ResourceStatuses {
  public:
   static constexpr size_t kResourcesMax = 1000;  // of each kind in a summary

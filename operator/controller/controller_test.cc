@@ -99,6 +99,31 @@ TEST_F(ControllerTest, two_thousand_topics_are_listed_once) {
   EXPECT_EQ(api_->lists("KafkaTopic"), 1);
 }
 
+TEST_F(ControllerTest, a_group_follows_its_cluster_and_its_rival_at_once_and_drift_at_the_next_resync) {
+  start();
+  apply(group("one", "a: 1"));
+  run();
+  EXPECT_EQ(state("KafkaGroup", "one"), "ClusterNotFound");
+  apply(cluster());
+  run();
+  wait_and_run(plan::kCheckSoon);
+  EXPECT_EQ(state("KafkaGroup", "one"), "ready");
+  apply(group("two", "a: 2"));
+  run();
+  EXPECT_EQ(state("KafkaGroup", "two"), "GroupNameTaken");
+  ASSERT_TRUE(store_->remove({"KafkaGroup", "default", "one"}, ""));
+  run();
+  EXPECT_EQ(state("KafkaGroup", "two"), "ready");
+
+  const admin::ConfigResource workers{admin::ConfigResource::Type::group, "shop.workers"};
+  const std::unique_ptr<admin::Client> other = kafka_connector_->connect("a:1").value();
+  ASSERT_TRUE(other->alter_config(workers, {{"a", "7"}}));
+  const int64_t lists = api_->lists("KafkaGroup");
+  wait_and_run(plan::kResync);
+  EXPECT_EQ(other->describe_config(workers)->at("a"), "2");
+  EXPECT_EQ(api_->lists("KafkaGroup"), lists);
+}
+
 TEST_F(ControllerTest, news_of_a_cluster_that_topics_have_nothing_to_do_with_are_none_to_them) {
   start();
   apply(cluster() + topic("a"));

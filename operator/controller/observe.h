@@ -73,8 +73,12 @@ plan::TopicFacts topic_facts(const admin::TopicDescription& topic, admin::Config
 // others are leaving. Also updates `topic`; it has no value afterwards if the topic no longer exists.
 Result<plan::ReplicaPlaces> places_of(admin::Client& kafka, int32_t brokers,
                                       std::optional<admin::TopicDescription>& topic);
-// Reads all KafkaTopics of a namespace into the index and returns them.
+// Reads all objects of the index's kind in a namespace into the index and returns them.
 Result<std::vector<kube::Object>> list_topics(kube::Client& kube, TopicIndex& index, const std::string& name_space);
+// Does that for each namespace of the scope whose last list is older than `ago`.
+Status list_where_needed(kube::Client& kube, TopicIndex& index, const TopicScope& scope, Duration ago);
+// The event of a new object may still be on its way, so a deletion lists all objects again: once for many deletions.
+inline constexpr std::chrono::seconds kListKeptForHeirs{5};
 
 // The broker pods of a cluster, ascending by ordinal.
 Result<std::vector<plan::PodFacts>> observe_pods(kube::Client& kube, const std::string& name_space,

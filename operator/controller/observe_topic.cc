@@ -9,13 +9,6 @@ namespace millrace::controller {
 
 namespace {
 
-Status list_where_needed(kube::Client& kube, TopicIndex& index, const TopicScope& scope, Duration ago) {
-  for (const std::string& name_space : scope.name_spaces) {
-    if (!index.is_listed(name_space, ago)) TRY(list_topics(kube, index, name_space));
-  }
-  return ok();
-}
-
 std::string name_of(const kube::ObjectKey& rival, const api::KafkaTopic& topic) {
   return rival.name_space == topic.name_space ? rival.name : rival.name_space + "/" + rival.name;
 }
@@ -71,11 +64,9 @@ Result<std::string> presumed_owner(kube::Client& kube, TopicIndex& index, const 
 
 // Another object that describes the same topic and is not being deleted, even one that may not manage it: somebody may
 // be moving the KafkaTopic to that namespace. Without one the topic is deleted.
-// The event of a new object may still be on its way, so this lists all objects again: once for many deletions.
 Result<std::string> heir_of(kube::Client& kube, TopicIndex& index, const TopicScope& scope,
                             const api::KafkaTopic& topic) {
-  constexpr std::chrono::seconds kListKept{5};
-  TRY(list_where_needed(kube, index, scope, kListKept));
+  TRY(list_where_needed(kube, index, scope, kListKeptForHeirs));
   for (const kube::ObjectKey& key : index.claims_like(topic.object)) {
     if (key == topic.object.key() || !counts(key.name_space, scope, topic, "")) continue;
     const Result<kube::Object> object = kube.get(key);
@@ -124,10 +115,17 @@ plan::TopicFacts topic_facts(const admin::TopicDescription& topic, admin::Config
 
 Result<std::vector<kube::Object>> list_topics(kube::Client& kube, TopicIndex& index, const std::string& name_space) {
   const TopicIndex::List list = index.begin_list();
-  TRY_ASSIGN(std::vector<kube::Object> objects, kube.list("KafkaTopic", name_space, {}));
+  TRY_ASSIGN(std::vector<kube::Object> objects, kube.list(index.kind(), name_space, {}));
   for (const kube::Object& object : objects) index.put(object);
   index.end_list(name_space, list);
   return objects;
+}
+
+Status list_where_needed(kube::Client& kube, TopicIndex& index, const TopicScope& scope, Duration ago) {
+  for (const std::string& name_space : scope.name_spaces) {
+    if (!index.is_listed(name_space, ago)) TRY(list_topics(kube, index, name_space));
+  }
+  return ok();
 }
 
 Result<plan::TopicObserved> observe_topic(kube::Client& kube, TopicIndex& index, const TopicScope& scope,

@@ -8,6 +8,7 @@
 #include "operator/api/kafka_user.h"
 #include "operator/controller/console_pass.h"
 #include "operator/controller/events.h"
+#include "operator/controller/group_pass.h"
 #include "operator/controller/logger.h"
 #include "operator/controller/observe.h"
 #include "operator/controller/spec_errors.h"
@@ -97,8 +98,16 @@ Result<Outcome> Reconciler::reconcile(const kube::ObjectKey& key) {
       applied_.forget(key);
     }
     if (key.kind == "KafkaTopic") topics_.forget(key.name_space, key.name, "");
+    if (key.kind == "KafkaGroup") groups_.forget(key.name_space, key.name, "");
     steady_.forget(key);
     return Outcome{.exists = false};
+  }
+  if (key.kind == "KafkaGroup") {
+    const Result<api::KafkaGroup> group = api::KafkaGroup::from(*object);
+    if (!group) return refuse_spec(*object, group.error());
+    TRY_ASSIGN(const TopicScope scope, scope_of(group->cluster));
+    TRY_ASSIGN(const auto next, reconcile_group({kube_, clients_, groups_, scope, clock_.wall_ms()}, *group));
+    return Outcome{.check_again = next};
   }
   if (key.kind == "KafkaUser") {
     if (const auto user = api::KafkaUser::from(*object); !user) return refuse_spec(*object, user.error());

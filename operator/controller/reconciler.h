@@ -46,6 +46,7 @@ class Reconciler {
         clusters_(kube, clock),
         memory_(clock),
         topics_(clock),
+        groups_(clock, "KafkaGroup"),
         steady_(clock),
         health_(kube, clients_, clock),
         clock_(clock),
@@ -61,6 +62,8 @@ class Reconciler {
   std::optional<std::chrono::milliseconds> rest(const kube::ObjectKey& topic);
   // Tell it about every created, changed or deleted KafkaTopic. Thread-safe.
   TopicIndex& topics() { return topics_; }
+  // The same for KafkaGroups.
+  TopicIndex& groups() { return groups_; }
   // Tell it about every change that concerns a KafkaCluster.
   ClusterViews& clusters() { return clusters_; }
   // Tell it about every change of a KafkaCluster and of the objects that it owns.
@@ -98,6 +101,7 @@ class Reconciler {
   SecretLooks secret_looks_;
   ClusterMemory memory_;
   TopicIndex topics_;
+  TopicIndex groups_;
   SteadyTopics steady_;
   HealthChecks health_;
   SecretLooks user_looks_;     // the same for users from namespaces that are not admitted

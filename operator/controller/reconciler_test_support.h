@@ -78,6 +78,14 @@ class ReconcilerTest : public testing::Test {
            ", namespace: " + name_space + "}\nspec: {clusterRef: {name: orders, namespace: default}}\n---\n";
   }
 
+  static std::string group(const std::string& name, const std::string& config,
+                           const std::string& name_space = "default") {
+    return "apiVersion: millrace.dev/v1alpha1\nkind: KafkaGroup\nmetadata: {name: " + name +
+           ", namespace: " + name_space +
+           "}\nspec: {clusterRef: {name: orders, namespace: default}, groupName: shop.workers, config: {" + config +
+           "}}\n";
+  }
+
   // Marks the cluster's namespace as being deleted, and leaves its objects in place.
   void terminate_name_space() {
     ASSERT_TRUE(store_->create(kube::Object(Json::parse(

@@ -3,11 +3,12 @@
 #include <algorithm>
 #include <iterator>
 
+#include "operator/api/kafka_group.h"
+
 namespace millrace::controller {
 
 TopicIndex::Group TopicIndex::group_of(const kube::Object& topic) {
-  const std::string given = topic.text_at({"spec", "topicName"});
-  return {api::cluster_of(topic), given.empty() ? topic.name() : given};
+  return {api::cluster_of(topic), api::name_in_kafka(topic)};
 }
 
 void TopicIndex::put(const kube::Object& topic) {

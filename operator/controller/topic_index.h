@@ -20,7 +20,7 @@
 namespace millrace::controller {
 
 // Maps each topic of a cluster to the KafkaTopics that describe it, so that reconciling one topic does not read all
-// KafkaTopics.
+// KafkaTopics. An index of the kind KafkaGroup does the same for groups.
 //
 // The cluster and the topic name of a KafkaTopic never change, so updates may arrive in any order. The index may still
 // have KafkaTopics that were deleted: callers must check with the API server before they act on an entry, and remove
@@ -28,7 +28,8 @@ namespace millrace::controller {
 // KafkaTopic. Thread-safe.
 class TopicIndex {
  public:
-  explicit TopicIndex(const Clock& clock) : clock_(clock) {}
+  explicit TopicIndex(const Clock& clock, const char* kind = "KafkaTopic") : clock_(clock), kind_(kind) {}
+  const char* kind() const { return kind_; }
 
   static constexpr size_t kVersionsKept = 2;  // a reconciliation writes the finalizer and the status
 
@@ -92,6 +93,7 @@ class TopicIndex {
   Names::iterator erase(Names::iterator known) REQUIRES(mutex_);
 
   const Clock& clock_;
+  const char* const kind_;
   mutable Mutex mutex_;  // a leaf
   Names names_ GUARDED_BY(mutex_);
   std::map<Group, std::set<Claim>> groups_ GUARDED_BY(mutex_);

@@ -13,6 +13,7 @@ constexpr std::array kKinds{
     Kind{"KafkaCluster", "millrace.dev/v1alpha1", "kafkaclusters", "kfc"},
     Kind{"KafkaTopic", "millrace.dev/v1alpha1", "kafkatopics", "kft"},
     Kind{"KafkaUser", "millrace.dev/v1alpha1", "kafkausers", "kfu"},
+    Kind{"KafkaGroup", "millrace.dev/v1alpha1", "kafkagroups", "kfg"},
     Kind{"StatefulSet", "apps/v1", "statefulsets", "sts"},
     Kind{"Pod", "v1", "pods", "po"},
     Kind{"Service", "v1", "services", "svc"},

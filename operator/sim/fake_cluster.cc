@@ -327,6 +327,7 @@ void FakeCluster::set_partitions(TopicDescription& topic, int32_t count, int32_t
 
 Result<Config*> FakeCluster::config_of(const ConfigResource& resource) {
   if (resource.type == ConfigResource::Type::broker) return &broker_configs_[resource.name];
+  if (resource.type == ConfigResource::Type::group) return &group_configs_[resource.name];
   const auto found = topics_.find(resource.name);
   if (found == topics_.end()) return Error{Errc::unknown_topic_or_partition, resource.to_string()};
   return &found->second.config;

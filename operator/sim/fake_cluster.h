@@ -72,6 +72,7 @@ class FakeCluster {
   std::map<std::string, UserChange> users_ GUARDED_BY(mutex_);
   std::set<std::string> written_ GUARDED_BY(mutex_);
   std::map<std::string, Config> broker_configs_ GUARDED_BY(mutex_);  // by id; "": all brokers
+  std::map<std::string, Config> group_configs_ GUARDED_BY(mutex_);
   std::map<std::string, Fault> faults_ GUARDED_BY(mutex_);
   std::vector<std::string> changes_ GUARDED_BY(mutex_);
   uint64_t next_id_ GUARDED_BY(mutex_) = 1;

@@ -27,7 +27,7 @@ class Crds(unittest.TestCase):
     def setUpClass(cls):
         cls.environment = dict(os.environ, KUBECONFIG=str(cls.enterClassContext(api_server())))
         cls.kubectl("apply", "-f", TOP / "crds")
-        cls.kubectl("wait", "--for=condition=Established", "--timeout=30s", "crd/kafkaclusters.millrace.dev", "crd/kafkatopics.millrace.dev")
+        cls.kubectl("wait", "--for=condition=Established", "--timeout=30s", "-f", TOP / "crds")
 
     @classmethod
     def kubectl(cls, *words, text=None, check=True):
@@ -37,13 +37,13 @@ class Crds(unittest.TestCase):
         return done
 
     def tearDown(self):
-        self.kubectl("delete", "kafkaclusters,kafkatopics", "--all")
+        self.kubectl("delete", "kafkaclusters,kafkatopics,kafkagroups", "--all")
 
     def apply(self, document, check=True):
         return self.kubectl("apply", "--validate=strict", "-f", "-", text=document, check=check)
 
     def test_the_definitions_are_structural_and_nothing_in_them_is_unknown(self):
-        for name in ("kafkaclusters", "kafkatopics"):
+        for name in ("kafkaclusters", "kafkatopics", "kafkagroups"):
             self.kubectl("apply", "--dry-run=server", "--validate=strict", "-f", TOP / f"crds/{name}.yaml")
             conditions = self.kubectl("get", "crd", f"{name}.millrace.dev", "-o", "jsonpath={.status.conditions[*].type}").stdout
             self.assertNotIn("NonStructuralSchema", conditions)

@@ -59,7 +59,7 @@ def kstatus(thing):
 
 class GitOpsTest(unittest.TestCase):
     def test_argo_cd_shows_whether_an_object_is_as_specified(self):
-        for kind in ("KafkaCluster", "KafkaTopic"):
+        for kind in (yaml.safe_load(file.read_text())["spec"]["names"]["kind"] for file in (ROOT / "crds").glob("*.yaml")):
             for name, (thing, health, _) in OBJECTS.items():
                 with self.subTest(name, kind=kind):
                     self.assertEqual(argo_health(CHECKS[f"resource.customizations.health.millrace.dev_{kind}"], thing), health)

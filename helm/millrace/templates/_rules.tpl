@@ -8,6 +8,8 @@
 - {apiGroups: [millrace.dev], resources: [kafkatopics/status], verbs: [update]}
 - {apiGroups: [millrace.dev], resources: [kafkausers], verbs: [get, list, watch, update]}
 - {apiGroups: [millrace.dev], resources: [kafkausers/status], verbs: [update]}
+- {apiGroups: [millrace.dev], resources: [kafkagroups], verbs: [get, list, watch, update]}
+- {apiGroups: [millrace.dev], resources: [kafkagroups/status], verbs: [update]}
 - {apiGroups: [""], resources: [secrets], verbs: [get, create, patch, delete]}
 - {apiGroups: [""], resources: [namespaces], verbs: [get]}
 - {apiGroups: [apps], resources: [statefulsets], verbs: [get, list, watch, create, patch, delete]}

@@ -5,10 +5,10 @@
 #include <set>
 #include <utility>
 
-#include "broker/metadata/config/topic_config.h"
 #include "operator/desired/metadata.h"
 #include "operator/desired/names.h"
 #include "operator/plan/cluster_plan.h"
+#include "operator/plan/managed_config.h"
 
 namespace millrace::plan {
 
@@ -35,16 +35,6 @@ Plan waiting(std::string reason, std::string message, std::chrono::milliseconds 
 bool is_internal(std::string_view topic) {
   return topic == kOffsetsTopic || topic == "__transaction_state" || topic == "__cluster_metadata" ||
          topic == "__share_group_state";
-}
-
-std::set<std::string> applied_keys(const api::KafkaTopic& topic) {
-  std::set<std::string> result;
-  const Json& object = topic.object.json();
-  if (!object.contains("status") || !object["status"].contains("configKeys")) return result;
-  for (const Json& key : object["status"]["configKeys"]) {
-    if (key.is_string()) result.insert(key.get<std::string>());
-  }
-  return result;
 }
 
 std::optional<int32_t> last_known(const api::KafkaTopic& topic, std::string_view field) {
@@ -121,24 +111,10 @@ void plan_finalizer(const api::KafkaTopic& topic, Plan& plan) {
   if (!wanted && present) plan.steps.push_back(DropFinalizer{});
 }
 
-// Brokers store a canonical form: "compact, delete" becomes "compact,delete", and "True" becomes "true".
-bool is_stored_as(const std::string& stored, const std::string& key, const std::string& value) {
-  return stored == value || stored == metadata::normalize_topic_config(key, value).value_or(value);
-}
-
 void plan_config(const api::KafkaTopic& topic, const TopicFacts& facts, Plan& plan) {
-  AlterTopicConfig step{.name = topic.topic};
-  for (const auto& [key, value] : topic.config) {
-    const auto set = facts.config.find(key);
-    if (set == facts.config.end() || !is_stored_as(set->second, key, value)) step.changes[key] = value;
-  }
-  for (const std::string& key : applied_keys(topic)) {
-    if (!topic.config.contains(key) && facts.config.contains(key)) step.changes[key] = std::nullopt;
-  }
+  AlterTopicConfig step{.name = topic.topic, .changes = changes_to_config(topic.object, topic.config, facts.config)};
   if (step.changes.empty()) return;
-  std::string keys;
-  for (const auto& [key, value] : step.changes) keys += (keys.empty() ? "" : ", ") + key;
-  plan.notes.push_back({false, "ConfigChanged", "topic " + topic.topic + ": " + keys});
+  plan.notes.push_back({false, "ConfigChanged", "topic " + topic.topic + ": " + key_list(step.changes)});
   plan.steps.push_back(std::move(step));
 }
 
@@ -291,14 +267,12 @@ Json topic_status(const api::KafkaTopic& topic, const TopicObserved& observed) {
   api::KafkaTopicStatus status;
   const bool visible = observed.topic && observed.rival.empty() && !is_foreign(topic, observed);
   const bool same_shape = visible && has_shape(topic, *observed.topic);
-  std::set<std::string> keys = applied_keys(topic);
+  std::set<std::string> keys = applied_keys(topic.object);
   if (visible && (is_ours(topic, *observed.topic) || same_shape)) {
     status.topic_id = observed.topic->id;
     status.partitions = observed.topic->partitions;
     status.replicas = observed.topic->changing == 0 ? observed.topic->replicas : last_known(topic, "replicas");
-    // Forgets keys that the topic no longer has. Keeps keys that are still to be removed from it.
-    std::erase_if(keys, [&](const std::string& key) { return !observed.topic->config.contains(key); });
-    for (const auto& [key, value] : topic.config) keys.insert(key);
+    keys = managed_keys(topic.object, topic.config, observed.topic->config);
   } else if (topic.object.has({"status", "topicId"}) && observed.cluster != ClusterState::reachable) {
     // Keeps the last known values. The cluster may come back with its data, and the id then identifies its topic.
     status.topic_id = topic.object.text_at({"status", "topicId"});

@@ -34,7 +34,7 @@ def secret(name, key):
 
 
 def explain():
-    return (kubectl("-n", NAMESPACE, "describe", "kafkaclusters,kafkausers,kafkatopics,pods", check=False)
+    return (kubectl("-n", NAMESPACE, "describe", "kafkaclusters,kafkausers,kafkatopics,kafkagroups,pods", check=False)
             + kubectl("-n", NAMESPACE, "logs", "deploy/shop-console", "--tail=20", check=False)
             + kubectl("-n", "millrace", "logs", "deploy/millrace", "--tail=20", check=False))
 
@@ -109,7 +109,8 @@ class Console(unittest.TestCase):
         resource("KafkaUser", "admin", **user)
         resource("KafkaUser", "anna", **user, acls=[{"resource": {"type": "topic", "name": "orders"}, "operations": ["Read"]}])
         resource("KafkaTopic", "orders", clusterRef={"name": "shop"})
-        for kind, name in ("kafkacluster", "shop"), ("kafkauser", "admin"), ("kafkauser", "anna"), ("kafkatopic", "orders"):
+        resource("KafkaGroup", "workers", clusterRef={"name": "shop"}, config={"share.delivery.count.limit": 3})
+        for kind, name in ("kafkacluster", "shop"), ("kafkauser", "admin"), ("kafkauser", "anna"), ("kafkatopic", "orders"), ("kafkagroup", "workers"):
             settle(kind, name)
 
     def test_a_console_comes_changes_and_goes_without_a_restart_of_the_broker(self):

@@ -1,0 +1,19 @@
+#include "operator/api/kafka_group.h"
+
+#include "operator/api/typed.h"
+
+namespace millrace::api {
+
+Result<KafkaGroup> KafkaGroup::from(const kube::Object& given) {
+  TRY_ASSIGN(KafkaGroup result, read_resource<KafkaGroup>(given));
+  result.cluster = cluster_of(given);
+  result.group = name_in_kafka(given);
+  return result;
+}
+
+std::string name_in_kafka(const kube::Object& object) {
+  const std::string given = object.text_at({"spec", object.kind() == "KafkaGroup" ? "groupName" : "topicName"});
+  return given.empty() ? object.name() : given;
+}
+
+}  // namespace millrace::api
