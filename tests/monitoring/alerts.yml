@@ -336,6 +336,8 @@ tests:
   input_series:
   - {series: 'millrace_group_lag_records{namespace="shop",millrace_dev_cluster="orders",group="stuck",topic="payments",partition="0"}', values: 0+100x40}
   - {series: 'millrace_group_lag_seconds{namespace="shop",millrace_dev_cluster="orders",group="stuck",topic="payments",partition="0"}', values: 0+60x40}
+  - {series: 'millrace_group_lag_records{namespace="shop",millrace_dev_cluster="orders",group="millrace-redrive.workers",topic="dlq.jobs"}', values: 0+100x40}
+  - {series: 'millrace_group_lag_seconds{namespace="shop",millrace_dev_cluster="orders",group="millrace-redrive.workers",topic="dlq.jobs"}', values: 0+60x40}
   - {series: 'millrace_group_lag_records{namespace="shop",millrace_dev_cluster="orders",group="steady",topic="payments",partition="0"}', values: 5000x40}
   - {series: 'millrace_group_lag_seconds{namespace="shop",millrace_dev_cluster="orders",group="steady",topic="payments",partition="0"}', values: 900x40}
   - series: 'millrace_group_lag_records{namespace="shop",millrace_dev_cluster="orders",group="recovering",topic="payments",partition="0"}'
@@ -352,6 +354,73 @@ tests:
     - exp_labels: {severity: warning, namespace: shop, millrace_dev_cluster: orders, group: stuck, topic: payments}
       exp_annotations:
         summary: 'Consumer group stuck of cluster shop/orders keeps falling behind on topic payments'
+
+- name: only dead letters that keep failing raise the alert
+  interval: 1m
+  input_series:
+  - series: 'millrace_share_dead_letter_failures_total{namespace="shop",millrace_dev_cluster="orders",group="stuck",topic="jobs"}'
+    values: 0+6x20 120x20
+  - series: 'millrace_share_dead_letter_failures_total{namespace="shop",millrace_dev_cluster="orders",group="once",topic="jobs"}'
+    values: 0 3x40
+  alert_rule_test:
+  - {alertname: MillraceDeadLettersFail, eval_time: 5m}
+  - alertname: MillraceDeadLettersFail
+    eval_time: 15m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: shop, millrace_dev_cluster: orders, group: stuck, topic: jobs}
+      exp_annotations:
+        summary: 'Share group stuck of cluster shop/orders cannot write the dead letters of topic jobs'
+  - {alertname: MillraceDeadLettersFail, eval_time: 30m}
+
+- name: deleted records raise the alert even if their series begins with them or lasts for one scrape
+  interval: 1m
+  input_series:
+  - series: 'millrace_share_records_total{namespace="shop",millrace_dev_cluster="orders",group="slow",topic="jobs",outcome="deleted"}'
+    values: 0x20 5x20 9x20
+  - series: 'millrace_share_records_total{namespace="shop",millrace_dev_cluster="orders",group="returned",topic="jobs",outcome="deleted"}'
+    values: _x21 70x40
+  - series: 'millrace_share_records_total{namespace="shop",millrace_dev_cluster="orders",group="brief",topic="jobs",outcome="deleted"}'
+    values: _x21 70 stale
+  - series: 'millrace_share_records_total{namespace="shop",millrace_dev_cluster="orders",group="fine",topic="jobs",outcome="deleted"}'
+    values: 0x60
+  alert_rule_test:
+  - {alertname: MillraceQueueRecordsDeleted, eval_time: 19m}
+  - alertname: MillraceQueueRecordsDeleted
+    eval_time: 30m
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: shop, millrace_dev_cluster: orders, group: slow, topic: jobs}
+      exp_annotations:
+        summary: 'Share group slow of cluster shop/orders had not finished records that were deleted from topic jobs'
+    - exp_labels: {severity: critical, namespace: shop, millrace_dev_cluster: orders, group: returned, topic: jobs}
+      exp_annotations:
+        summary: 'Share group returned of cluster shop/orders had not finished records that were deleted from topic jobs'
+    - exp_labels: {severity: critical, namespace: shop, millrace_dev_cluster: orders, group: brief, topic: jobs}
+      exp_annotations:
+        summary: 'Share group brief of cluster shop/orders had not finished records that were deleted from topic jobs'
+  - {alertname: MillraceQueueRecordsDeleted, eval_time: 40m}
+  - alertname: MillraceQueueRecordsDeleted
+    eval_time: 45m
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: shop, millrace_dev_cluster: orders, group: slow, topic: jobs}
+      exp_annotations:
+        summary: 'Share group slow of cluster shop/orders had not finished records that were deleted from topic jobs'
+
+- name: only a queue that stays at or near the limit of waiting records raises the alert
+  interval: 1m
+  input_series:
+  - series: 'millrace_share_limited_partitions{namespace="shop",millrace_dev_cluster="orders",group="full",topic="jobs"}'
+    values: 1x8 0 1x10 stale
+  - series: 'millrace_share_limited_partitions{namespace="shop",millrace_dev_cluster="orders",group="burst",topic="jobs"}'
+    values: 1x5 0x30
+  alert_rule_test:
+  - {alertname: MillraceQueueWaitingLimit, eval_time: 5m}
+  - alertname: MillraceQueueWaitingLimit
+    eval_time: 18m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: shop, millrace_dev_cluster: orders, group: full, topic: jobs}
+      exp_annotations:
+        summary: 'Share group full of cluster shop/orders is at the limit of waiting records on topic jobs'
+  - {alertname: MillraceQueueWaitingLimit, eval_time: 30m}
 
 - name: a broker reports only the total lag of a group
   interval: 1m

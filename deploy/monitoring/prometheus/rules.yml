@@ -154,15 +154,41 @@ groups:
 - name: millrace-consumers
   rules:
   # Two brokers may report a group while its coordinator changes, so the inner max removes duplicates.
+  # The groups of `millrace group redrive` only record which dead letters were sent back.
   - alert: MillraceConsumerLagGrows
     expr: |
       deriv(sum by (namespace, millrace_dev_cluster, group, topic) (
         max by (namespace, millrace_dev_cluster, group, topic, partition) (millrace_group_lag_records))[10m:1m]) > 0
-      and max by (namespace, millrace_dev_cluster, group, topic) (max_over_time(millrace_group_lag_seconds[2m])) > 300
+      and max by (namespace, millrace_dev_cluster, group, topic) (max_over_time(millrace_group_lag_seconds{group!~"millrace-redrive[.].*"}[2m])) > 300
     for: 15m
     labels: {severity: warning}
     annotations:
       summary: 'Consumer group {{ $labels.group }} of cluster {{ $labels.namespace }}/{{ $labels.millrace_dev_cluster }} keeps falling behind{{ with $labels.topic }} on topic {{ . }}{{ end }}'
+- name: millrace-queues
+  rules:
+  - alert: MillraceDeadLettersFail
+    expr: sum by (namespace, millrace_dev_cluster, group, topic) (increase(millrace_share_dead_letter_failures_total[5m])) > 0
+    for: 10m
+    labels: {severity: warning}
+    annotations:
+      summary: 'Share group {{ $labels.group }} of cluster {{ $labels.namespace }}/{{ $labels.millrace_dev_cluster }} cannot write the dead letters of topic {{ $labels.topic }}'
+  # The series exists only while the group is consumed. If records were deleted before that, its first sample is above 0,
+  # which increase() does not count.
+  - alert: MillraceQueueRecordsDeleted
+    expr: |
+      sum by (namespace, millrace_dev_cluster, group, topic) (increase(millrace_share_records_total{outcome="deleted"}[15m]) > 0
+        or (max_over_time(millrace_share_records_total{outcome="deleted"}[15m]) > 0
+          unless millrace_share_records_total{outcome="deleted"} offset 15m > 0))
+    labels: {severity: critical}
+    annotations:
+      summary: 'Share group {{ $labels.group }} of cluster {{ $labels.namespace }}/{{ $labels.millrace_dev_cluster }} had not finished records that were deleted from topic {{ $labels.topic }}'
+  # A partition leaves the limit for a moment whenever a waiting record is delivered.
+  - alert: MillraceQueueWaitingLimit
+    expr: sum by (namespace, millrace_dev_cluster, group, topic) (max_over_time(millrace_share_limited_partitions[3m])) > 0
+    for: 15m
+    labels: {severity: warning}
+    annotations:
+      summary: 'Share group {{ $labels.group }} of cluster {{ $labels.namespace }}/{{ $labels.millrace_dev_cluster }} is at the limit of waiting records on topic {{ $labels.topic }}'
 - name: millrace-resources
   rules:
   # The label namespace is that of the resource, so that the alert can go to its owners. Topics and users that only wait for
