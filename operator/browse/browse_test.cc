@@ -14,7 +14,6 @@ using kafka_client::FakeTopic;
 using nlohmann::json;
 using Places = std::vector<std::pair<int32_t, int64_t>>;
 
-// The fast clock ends pages at arbitrary places, on which no result may depend.
 class BrowseTest : public kafka_client::ClientTest {
  protected:
   Places read_all(json query) {
@@ -61,6 +60,8 @@ class BrowseTest : public kafka_client::ClientTest {
 TEST_F(BrowseTest, both_directions_give_each_record_once_and_in_order) {
   for (uint32_t seed = 0; seed < 8; ++seed) {
     SCOPED_TRACE(seed);
+    // The clock ends pages at arbitrary places, on which no result may depend.
+    clock_.advance_with_each_reading(std::chrono::milliseconds(40) * seed);
     std::mt19937 random(seed);
     const bool is_in_time = seed % 2 == 0;
     FakeTopic topic({0, 1, 0, 1});

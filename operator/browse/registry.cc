@@ -161,8 +161,9 @@ class CachingRegistry final : public Registry {
 }  // namespace
 
 Result<std::unique_ptr<Registry>> Registry::open(io::FileSystem& files, Clock& clock, const std::string& url,
-                                                 const std::map<std::string, std::string>& settings) {
-  TRY_ASSIGN(auto client, RegistryClient::open(files, clock, url, settings));
+                                                 const std::map<std::string, std::string>& settings,
+                                                 Duration request_timeout) {
+  TRY_ASSIGN(auto client, RegistryClient::open(files, clock, url, settings, request_timeout));
   return std::unique_ptr<Registry>(std::make_unique<CachingRegistry>(std::move(client), clock));
 }
 

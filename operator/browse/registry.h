@@ -20,7 +20,8 @@ class Registry {
   // `settings` are properties of Confluent's clients, with or without the prefix "schema.registry.". Sends no request.
   // The clock must outlive the registry. Errors have complete messages.
   static Result<std::unique_ptr<Registry>> open(io::FileSystem& files, Clock& clock, const std::string& url,
-                                                const std::map<std::string, std::string>& settings);
+                                                const std::map<std::string, std::string>& settings,
+                                                Duration request_timeout = std::chrono::seconds(3));
   virtual ~Registry() = default;
 
   // May block for a few seconds. The context of an error is a complete sentence.

@@ -87,12 +87,13 @@ class RegistrySettings {
 
 Result<std::unique_ptr<RegistryClient>> RegistryClient::open(io::FileSystem& files, Clock& clock,
                                                              const std::string& url,
-                                                             const std::map<std::string, std::string>& settings) {
+                                                             const std::map<std::string, std::string>& settings,
+                                                             Duration request_timeout) {
   Result<objects::Url> parsed = objects::parse_url(url);
   if (url.find_first_of(",?") != std::string::npos)
     parsed = Error{Errc::invalid_config, "must be one address without a query"};
   if (!parsed) return Error{Errc::invalid_config, "the schema registry's URL " + parsed.error().context};
-  std::unique_ptr<RegistryClient> client(new RegistryClient(clock));
+  std::unique_ptr<RegistryClient> client(new RegistryClient(clock, request_timeout));
   client->url_ = *parsed;
   client->url_.target = trim_end(parsed->target, "/");
   const RegistrySettings reader(files, settings);

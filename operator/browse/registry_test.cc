@@ -12,10 +12,12 @@
 namespace millrace::browse {
 namespace {
 
+constexpr std::chrono::seconds kRegistryPatience{120};
+
 class RegistryTest : public testing::Test {
  protected:
   Result<std::unique_ptr<Registry>> open(const std::map<std::string, std::string>& settings = {}) {
-    return Registry::open(files_, clock_, server_.url().origin() + "/base/", settings);
+    return Registry::open(files_, clock_, server_.url().origin() + "/base/", settings, kRegistryPatience);
   }
 
   io::sim::SimFileSystem files_;
@@ -77,6 +79,8 @@ TEST_F(RegistryTest, tls_uses_the_truststore_and_the_keystore) {
   X509_STORE_up_ref(SSL_CTX_get_cert_store(keys));  // the server adopts it
   httplib::SSLServer server(SSL_CTX_get0_certificate(keys), SSL_CTX_get0_privatekey(keys),
                             SSL_CTX_get_cert_store(keys));
+  server.set_read_timeout(kRegistryPatience);
+  server.set_keep_alive_timeout(kRegistryPatience.count());
   server.Get(".*",
              [](const httplib::Request&, httplib::Response& response) { response.body = R"({"schemaType": "JSON"})"; });
   const std::string url = "https://127.0.0.1:" + std::to_string(server.bind_to_any_port("127.0.0.1"));
@@ -86,7 +90,8 @@ TEST_F(RegistryTest, tls_uses_the_truststore_and_the_keystore) {
     const auto registry = *Registry::open(files_, clock_, url,
                                           {{"ssl.truststore.certificates", trusted},
                                            {"ssl.keystore.key", own.key},
-                                           {"ssl.keystore.certificate.chain", own.chain}});
+                                           {"ssl.keystore.certificate.chain", own.chain}},
+                                          kRegistryPatience);
     return registry->find({1}).has_value();
   };
   EXPECT_TRUE(works(authority.chain, user));

@@ -10,5 +10,6 @@ operator_library(console
   SRCS arguments.cc bounded_server.cc guard.cc reply.cc web_server.cc ${embedded}
   TESTS console_test.cc
   DEPS app
-  LIBS PkgConfig::httplib)
+  LIBS PkgConfig::httplib
+  TEST_DEPS broker/io/sim)
 add_dependencies(operator_console console_files)

@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "broker/io/posix/real_clock.h"
+#include "broker/io/sim/sim_clock.h"
 #include "operator/console/bounded_server.h"
 #include "operator/console/guard.h"
 #include "operator/console/sharing.h"
@@ -44,7 +44,7 @@ TEST(Reply, KeepsLargeIntegersExact) {
 }
 
 TEST(Slots, RefuseWhileAllAreTaken) {
-  const io::posix::RealClock clock;
+  const io::sim::SimClock clock;
   Slots slots(clock, 1, Duration::zero());
   Slots::Permit first = *slots.take();
   EXPECT_FALSE(slots.take());
@@ -58,12 +58,13 @@ class Echo final : public Backend {
 };
 
 TEST(WebServer, TakesLargeBodiesOnlyWithAKnownToken) {
-  const io::posix::RealClock clock;
+  const io::sim::SimClock clock;
   Echo backend;
   const auto server = *serve({}, clock, backend);
   const std::string origin = "http://127.0.0.1:" + std::to_string(server->port());
   httplib::Client client(origin);
-  client.set_read_timeout(60);
+  client.set_read_timeout(120);
+  client.set_write_timeout(120);
   const auto post = [&](const std::string& token, size_t size) {
     const auto answer =
         client.Post("/api/echo", {{"Origin", origin}, {"Authorization", "Bearer " + token}, {"Range", "bytes=0-1"}},

@@ -29,7 +29,7 @@ Result<bool> Arrivals::wait(Duration timeout, const std::function<bool()>& is_do
 }
 
 Status Arrivals::pause() {
-  TRY(wait(std::chrono::milliseconds(100), [] { return false; }));
+  TRY(wait(kPause, [] { return false; }));
   return ok();
 }
 

@@ -3,6 +3,7 @@
 #include "broker/io/posix/real_clock.h"
 #include "broker/protocol/messages/metadata.h"
 #include "operator/admin/wire_client_test_support.h"
+#include "operator/kafka_client/client_test_support.h"
 #include "operator/kafka_client/offsets.h"
 
 namespace millrace::kafka_client {
@@ -16,7 +17,7 @@ class ClusterTest : public testing::Test {
     loop_->stop();
   }
 
-  Cluster& cluster(Duration patience = std::chrono::seconds(10)) {
+  Cluster& cluster(Duration patience = kTestPatience) {
     const auto arrivals = std::make_shared<Arrivals>(clock_, [this] { return is_interrupted_.load(); });
     cluster_ = std::make_unique<Cluster>(Wires{.network = &network_,
                                                .loop = loop_.get(),

@@ -37,15 +37,15 @@ class FetcherTest : public ClientTest {
 };
 
 TEST_F(FetcherTest, a_late_answer_of_the_former_leader_does_not_take_the_reader_back) {
+  std::promise<void> moved;
+  std::atomic<int> failures = 0;
   FakeTopic topic({0, 1});
   for (const char* const value : {"a", "b", "c"}) topic.append_value(0, value);
   topic.append_value(1, "x");
-  std::promise<void> moved;
-  std::atomic<int> failures = 0;
   topic.on_fetch([&](int32_t broker, Offset, Answer& answer) {
     if (answer.partition_index == 0 && broker == 0) {
       // It no longer leads and has lost the records.
-      moved.get_future().wait_for(std::chrono::seconds(10));
+      moved.get_future().wait_for(kTestPatience);
       answer.error_code = static_cast<int16_t>(ErrorCode::offset_out_of_range);
       answer.records = {};
     }
@@ -81,6 +81,7 @@ Bytes marker(int64_t producer, bool commits) {
 }
 
 TEST_F(FetcherTest, read_committed_leaves_out_exactly_the_aborted_transactions) {
+  std::atomic<int> isolation = -1;
   FakeTopic topic({0});
   topic.append(0, transactional(1, "aborted 1"));    // offset 0
   topic.append(0, transactional(2, "committed 2"));  // at the same time
@@ -91,7 +92,6 @@ TEST_F(FetcherTest, read_committed_leaves_out_exactly_the_aborted_transactions) 
   topic.append(0, marker(1, /*commits=*/true));
   topic.append(0, transactional(2, "aborted 2"));  // offset 7
   topic.append(0, marker(2, /*commits=*/false));
-  std::atomic<int> isolation = -1;
   topic.on_fetch([&](int32_t, Offset, Answer& answer) {
     answer.aborted_transactions.emplace();
     answer.aborted_transactions->push_back({.producer_id = 2, .first_offset = 7});
@@ -134,28 +134,28 @@ TEST_F(FetcherTest, a_batch_that_never_arrives_whole_does_not_keep_the_reader_fo
 }
 
 TEST_F(FetcherTest, a_reader_goes_on_where_one_with_an_open_request_stopped) {
-  FakeTopic topic({0});
   std::promise<void> stopped;
+  FakeTopic topic({0});
   topic.on_fetch([&, is_first = true](int32_t, Offset, Answer&) mutable {
-    if (std::exchange(is_first, false)) stopped.get_future().wait_for(std::chrono::seconds(10));
+    if (std::exchange(is_first, false)) stopped.get_future().wait_for(kTestPatience);
   });
   ASSERT_TRUE(cluster(topic.bootstrap()).view(std::nullopt).has_value());
   const std::map<TopicPartition, Fetcher::Range> ranges{
       {{"t", PartitionIndex(0)}, {.begin = Offset(0), .end = std::nullopt}}};
-  const auto read_once = [&](Fetcher& fetcher) {
-    return *fetcher.read(std::chrono::seconds(30), [](const ReadRecord&) { return true; });
+  const auto read_once = [&](Fetcher& fetcher, Duration patience) {
+    return *fetcher.read(patience, [](const ReadRecord&) { return true; });
   };
-  EXPECT_FALSE(read_once(*std::make_unique<Fetcher>(*cluster_, ranges)));
+  EXPECT_FALSE(read_once(*std::make_unique<Fetcher>(*cluster_, ranges), Duration::zero()));
   topic.append_value(0, "a");
   stopped.set_value();
   Fetcher next(*cluster_, ranges);
-  EXPECT_TRUE(read_once(next)) << "a member of a group has a new reader after each distribution";
+  EXPECT_TRUE(read_once(next, kTestPatience)) << "a member of a group has a new reader after each distribution";
 }
 
 TEST_F(FetcherTest, the_reader_leaves_a_former_leader_that_would_serve_it_as_a_follower) {
+  std::atomic<int32_t> served_by = -1;
   FakeTopic topic({0});
   topic.append_value(0, "before");
-  std::atomic<int32_t> served_by = -1;
   topic.on_fetch([&](int32_t broker, Offset offset, Answer& answer) {
     if (answer.records.size() == 0) return;
     served_by = broker;
@@ -170,10 +170,10 @@ TEST_F(FetcherTest, the_reader_leaves_a_former_leader_that_would_serve_it_as_a_f
 }
 
 TEST_F(FetcherTest, an_idle_partition_beside_a_busy_one_may_change_its_leader_again_much_later) {
-  FakeTopic topic({0, 0});
-  topic.append_value(0, "a");
   std::optional<TimePoint> first_change;
   int later_answers = 0;
+  FakeTopic topic({0, 0});
+  topic.append_value(0, "a");
   topic.on_fetch([&](int32_t, Offset, Answer& answer) {
     if (answer.partition_index == 0) return topic.append_value(0, later_answers > 5 ? "end" : "a");
     const bool is_later = first_change && clock_.now() - *first_change > 2 * kFailureMax;
@@ -185,6 +185,7 @@ TEST_F(FetcherTest, an_idle_partition_beside_a_busy_one_may_change_its_leader_ag
                   {{{"t", PartitionIndex(0)}, {.begin = Offset(0)}}, {{"t", PartitionIndex(1)}, {.begin = Offset(0)}}});
   for (bool has_ended = false; !has_ended;) {
     const Result<bool> read = fetcher.read(std::chrono::seconds(1), [&](const ReadRecord& record) {
+      clock_.advance(std::chrono::seconds(1));
       has_ended = as_text(*record.value) == "end";
       return true;
     });
@@ -193,10 +194,10 @@ TEST_F(FetcherTest, an_idle_partition_beside_a_busy_one_may_change_its_leader_ag
 }
 
 TEST_F(FetcherTest, each_partition_is_the_first_in_some_request) {
+  std::atomic<bool> is_first = true;
   FakeTopic topic({0, 0, 0});
   for (int32_t partition = 0; partition < 3; ++partition) topic.append_value(partition, std::to_string(partition));
   // A busy topic: the first partition fills the answer and always has more.
-  std::atomic<bool> is_first = true;
   topic.on_fetch([&](int32_t, Offset, Answer& answer) {
     if (!is_first.exchange(false)) answer.records = {};
   });

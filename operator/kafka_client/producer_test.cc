@@ -30,11 +30,11 @@ class ProducerTest : public ClientTest {
 };
 
 TEST_F(ProducerTest, a_batch_on_its_way_is_not_sent_to_the_next_leader_as_well) {
-  FakeTopic topic({0, 1});
   std::promise<void> moved;
   bool has_moved = false;
+  FakeTopic topic({0, 1});
   topic.on_produce([&](int32_t broker, int32_t partition, const std::string& value) -> Verdict {
-    if (value == "a1" && broker == 0) moved.get_future().wait_for(std::chrono::seconds(10));
+    if (value == "a1" && broker == 0) moved.get_future().wait_for(kTestPatience);
     if (partition == 0) return {};
     if (has_moved) {
       moved.set_value();
@@ -72,10 +72,10 @@ TEST_F(ProducerTest, a_refusal_of_one_partition_does_not_hide_what_others_have_w
 }
 
 TEST_F(ProducerTest, after_a_refusal_the_records_of_other_partitions_are_still_written) {
-  FakeTopic topic({0, 1});
   std::promise<void> refused;
+  FakeTopic topic({0, 1});
   topic.on_produce([&](int32_t, int32_t, const std::string& value) -> Verdict {
-    if (value == "b1") refused.get_future().wait_for(std::chrono::seconds(10));
+    if (value == "b1") refused.get_future().wait_for(kTestPatience);
     return value == "a1" ? Verdict{ErrorCode::invalid_record, false} : Verdict{};
   });
   open(topic);
@@ -115,8 +115,10 @@ TEST_F(ProducerTest, a_connection_that_the_broker_closed_while_it_was_idle_loses
   open(topic, {.waits_for_all_replicas = false});
   ASSERT_TRUE(add(0, "a").has_value());
   ASSERT_TRUE(producer_->flush().has_value());
+  Connection* const idle = *cluster_->at(BrokerId(0), Purpose::records);
   topic.close_connections();
-  ASSERT_TRUE(cluster_->wires().arrivals->wait(std::chrono::seconds(2), [] { return false; }).has_value());
+  clock_.advance(std::chrono::seconds(2));
+  ASSERT_TRUE(eventually([&] { return !idle->is_open(); }));
   ASSERT_TRUE(add(0, "b").has_value());
   const Status done = producer_->flush();
   ASSERT_TRUE(done.has_value()) << done.error().context;

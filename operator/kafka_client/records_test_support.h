@@ -22,6 +22,7 @@ using protocol::ErrorCode;
 
 // The topic "t" on brokers of loopback, which keep its records in memory and do not recognize repetitions. Their hooks
 // run on the thread of the broker and may wait; the bootstrap address belongs to another broker, which always answers.
+// A hook may run until the topic is destroyed, so declare its variables before the topic.
 class FakeTopic {
  public:
   struct Verdict {

@@ -12,31 +12,31 @@ namespace millrace::cli {
 namespace {
 
 using namespace std::chrono_literals;
+using kafka_client::eventually;
 using kafka_client::FakeTopic;
 
 class LoadProducerTest : public kafka_client::ClientTest {
  protected:
   // The scripted brokers need each request in one piece, so records and batches are small.
   static Workload small(int64_t rate, Duration duration) {
-    return {.topic = "t", .rate = rate, .duration = duration, .record_bytes = 10, .batch_bytes = 300};
-  }
-  kafka_client::Cluster& connect(const FakeTopic& topic) {
-    const auto arrivals = std::make_shared<kafka_client::Arrivals>(real_clock_, nullptr);
-    cluster_ = std::make_unique<kafka_client::Cluster>(
-        kafka_client::Wires{.network = &network_, .loop = loop_.get(), .arrivals = arrivals},
-        *admin::parse_bootstrap(topic.bootstrap()));
-    return *cluster_;
+    return {.topic = "t", .rate = rate, .duration = duration, .record_bytes = 10, .batch_bytes = 300, .timeout = 24h};
   }
   std::unique_ptr<LoadProducer> open(const FakeTopic& topic, const Workload& workload) {
-    return *LoadProducer::open(connect(topic), workload, random_);
+    return *LoadProducer::open(cluster(topic.bootstrap()), workload, random_);
   }
-  static LoadTally finish(LoadProducer& producer) {
-    producer.run_until(60s);
-    EXPECT_TRUE(producer.is_finished());
+  // The clock advances only between the producer's turns, so a slow machine cannot make it miss the workload.
+  void take_turn(LoadProducer& producer) {
+    clock_.advance(10ms);
+    producer.run_until(producer.elapsed());
+  }
+  LoadTally finish(LoadProducer& producer) {
+    EXPECT_TRUE(eventually([&] {
+      take_turn(producer);
+      return producer.is_finished();
+    }));
     return producer.take_tally();
   }
 
-  io::posix::RealClock real_clock_;
   io::sim::SimRandom random_{1};
 };
 
@@ -64,13 +64,15 @@ TEST_F(LoadProducerTest, a_broker_that_hangs_does_not_idle_the_others) {
   std::atomic<int> batches{0};
   FakeTopic topic({0, 1});
   topic.on_produce([&](int32_t broker, int32_t, const std::string&) -> FakeTopic::Verdict {
-    if (broker == 0) released.wait_for(10s);
+    if (broker == 0) released.wait_for(2 * kafka_client::kTestPatience);
     if (broker == 1) ++batches;
     return {.keeps = false};
   });
-  const auto producer = open(topic, small(0, 10s));
-  while (batches < 100 && producer->elapsed() < 9s) producer->run_until(producer->elapsed() + 10ms);
-  EXPECT_GE(batches.load(), 100);
+  const auto producer = open(topic, small(0, kEndless));
+  EXPECT_TRUE(eventually([&] {
+    take_turn(*producer);
+    return batches >= 100;
+  }));
   producer->stop();
   release.set_value();
   EXPECT_EQ(finish(*producer).failed, 0);
@@ -102,7 +104,7 @@ TEST_F(LoadProducerTest, a_refusal_that_retries_cannot_overcome_ends_the_workloa
   topic.on_produce([](int32_t, int32_t, const std::string&) -> FakeTopic::Verdict {
     return {protocol::ErrorCode::message_too_large, false};
   });
-  const auto producer = open(topic, small(0, 10min));
+  const auto producer = open(topic, small(0, kEndless));
   EXPECT_GT(finish(*producer).failed, 0);
   ASSERT_TRUE(producer->failure().has_value());
   EXPECT_TRUE(producer->failure()->context.ends_with("lower --batch-size or --record-size"));
@@ -111,13 +113,11 @@ TEST_F(LoadProducerTest, a_refusal_that_retries_cannot_overcome_ends_the_workloa
 TEST_F(LoadProducerTest, the_consumer_reads_only_the_new_records) {
   FakeTopic topic({0, 1});
   topic.append_value(0, "old");
-  kafka_client::Cluster& brokers = connect(topic);
+  kafka_client::Cluster& brokers = cluster(topic.bootstrap());
   const auto consumer = *LoadConsumer::open(brokers, "t");
   const auto producer = *LoadProducer::open(brokers, small(200, 100ms), random_);
   const int64_t written = finish(*producer).acknowledged.count();
-  for (int i = 0; i < 200 && consumer->records() < written; ++i) {
-    ASSERT_TRUE(brokers.wires().arrivals->pause().has_value());
-  }
+  ASSERT_TRUE(eventually([&] { return consumer->records() >= written; }));
   const Latencies latencies = consumer->take_latencies();
   EXPECT_EQ(latencies.count(), written);
   EXPECT_LT(latencies.max(), 1h) << "the old record has the timestamp 0";
