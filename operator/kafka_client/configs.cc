@@ -86,6 +86,11 @@ Result<std::vector<std::vector<ConfigEntry>>> read_configs(Cluster& cluster,
   return result;
 }
 
+std::string value_of(const std::vector<ConfigEntry>& entries, std::string_view key) {
+  const auto found = std::find_if(entries.begin(), entries.end(), [&](const auto& one) { return one.key == key; });
+  return found == entries.end() ? "" : found->value.value_or("");
+}
+
 bool is_own(const ConfigEntry& entry, const admin::ConfigResource& resource) {
   if (resource.type == admin::ConfigResource::Type::topic) return entry.source == ConfigSource::topic;
   return entry.source == (resource.name.empty() ? ConfigSource::all_brokers : ConfigSource::broker);

@@ -34,6 +34,9 @@ struct ConfigEntry {
 Result<std::vector<std::vector<ConfigEntry>>> read_configs(Cluster& cluster,
                                                            const std::vector<admin::ConfigResource>& resources);
 
+// "" if the key is missing or secret.
+std::string value_of(const std::vector<ConfigEntry>& entries, std::string_view key);
+
 // Whether the value was set on this resource itself.
 bool is_own(const ConfigEntry& entry, const admin::ConfigResource& resource);
 

@@ -26,6 +26,18 @@ std::vector<std::string> topics_of(const std::map<TopicPartition, Fetcher::Range
 
 }  // namespace
 
+ReadRecord ReadRecord::of(const TopicPartition& partition, const protocol::BatchHeader& batch,
+                          const protocol::RecordView& record) {
+  const bool appended = batch.has(protocol::kTimestampTypeBit);
+  return {.partition = partition,
+          .offset = batch.base_offset.next(record.offset_delta),
+          .timestamp = appended ? batch.max_timestamp : batch.base_timestamp + record.timestamp_delta,
+          .has_append_time = appended,
+          .key = record.key,
+          .value = record.value,
+          .headers = *protocol::read_headers(record)};
+}
+
 Fetcher::Fetcher(Cluster& cluster, const std::map<TopicPartition, Range>& ranges, Isolation isolation)
     : cluster_(cluster), isolation_(isolation), retries_(cluster, topics_of(ranges)) {
   for (const auto& [partition, range] : ranges) add(partition, range);
@@ -262,16 +274,7 @@ Result<bool> Fetcher::use_batch(Chunk& chunk, const Bytes& batch, const std::fun
       const Offset offset = header->base_offset.next(record->offset_delta);
       if (offset < state.position || (state.end && offset >= *state.end)) continue;
       state.position = offset.next();
-      const bool appended = header->has(protocol::kTimestampTypeBit);
-      if (!use({.partition = partition,
-                .offset = offset,
-                .timestamp = appended ? header->max_timestamp : header->base_timestamp + record->timestamp_delta,
-                .has_append_time = appended,
-                .key = record->key,
-                .value = record->value,
-                .headers = *protocol::read_headers(*record)})) {
-        return false;
-      }
+      if (!use(ReadRecord::of(partition, *header, *record))) return false;
     }
   }
   const Offset next = header->next_offset();

@@ -23,6 +23,9 @@ struct ReadRecord {
   std::optional<BytesView> key;
   std::optional<BytesView> value;
   std::vector<protocol::RecordHeader> headers;
+
+  static ReadRecord of(const TopicPartition& partition, const protocol::BatchHeader& batch,
+                       const protocol::RecordView& record);
 };
 
 // Reads records of partitions, from all leaders at the same time. Keeps at most two answers of each broker in memory,

@@ -5,7 +5,7 @@
 
 #include "operator/kafka_client/configs.h"
 
-// The configuration of consumer groups (KIP-848). Errors have complete messages.
+// The configuration of groups. Errors have complete messages.
 namespace millrace::kafka_client {
 
 Result<std::vector<ConfigEntry>> read_group_config(Cluster& cluster, const std::string& group);  // sorted by key

@@ -7,6 +7,8 @@
 #include "broker/protocol/messages/delete_groups.h"
 #include "broker/protocol/messages/describe_groups.h"
 #include "broker/protocol/messages/list_groups.h"
+#include "broker/protocol/messages/share_group_describe.h"
+#include "broker/protocol/messages/streams_group_describe.h"
 #include "operator/admin/error_words.h"
 #include "operator/kafka_client/assignment.h"
 #include "operator/kafka_client/coordinator.h"
@@ -37,31 +39,79 @@ std::vector<TopicPartition> partitions_in(const auto& assignment) {
   return partitions;
 }
 
-// Groups of KIP-848, whose members tell the broker their topics. Only newer brokers have them.
-Result<GroupDescription> describe_newer(Cluster& cluster, const std::string& group) {
-  protocol::ConsumerGroupDescribeRequest request;
+using StreamsAnswer = protocol::StreamsGroupDescribeResponse;
+
+std::vector<std::string> task_names(const std::vector<StreamsAnswer::TaskIds>& tasks) {
+  std::vector<std::string> names;
+  for (const auto& ids : tasks) {
+    for (const int32_t index : ids.partitions) names.push_back(ids.subtopology_id + "_" + std::to_string(index));
+  }
+  return names;
+}
+
+// A task reads the partition with its number in each source topic of its subtopology, if the topic has one.
+std::vector<TopicPartition> task_inputs(const StreamsAnswer::DescribedGroup& group,
+                                        const std::vector<StreamsAnswer::TaskIds>& tasks) {
+  std::vector<TopicPartition> inputs;
+  if (!group.topology || !group.topology->subtopologies) return inputs;
+  for (const auto& part : *group.topology->subtopologies) {
+    std::vector<std::string> topics = part.source_topics;
+    for (const auto& topic : part.repartition_source_topics) topics.push_back(topic.name);
+    for (const auto& ids : tasks) {
+      if (ids.subtopology_id != part.subtopology_id) continue;
+      for (const std::string& topic : topics) {
+        for (const int32_t index : ids.partitions) inputs.push_back({topic, PartitionIndex(index)});
+      }
+    }
+  }
+  return inputs;
+}
+
+GroupMember described_member(const auto& group, const auto& member) {
+  GroupMember result{
+      .id = member.member_id, .client = member.client_id, .host = member.client_host, .epoch = member.member_epoch};
+  if constexpr (requires { member.instance_id; }) result.instance = member.instance_id.value_or("");
+  if constexpr (requires { group.topology; }) {
+    result.partitions = task_inputs(group, member.assignment.active_tasks);
+    result.target = task_inputs(group, member.target_assignment.active_tasks);
+    result.active_tasks = task_names(member.assignment.active_tasks);
+    result.standby_tasks = task_names(member.assignment.standby_tasks);
+    result.warmup_tasks = task_names(member.assignment.warmup_tasks);
+  } else {
+    result.partitions = partitions_in(member.assignment);
+    if constexpr (requires { member.target_assignment; }) result.target = partitions_in(member.target_assignment);
+  }
+  return result;
+}
+
+// Error: not_found if the group has another type, or the broker does not support this one.
+template <class Request>
+Result<GroupDescription> describe_as(const char* type, Cluster& cluster, const std::string& group) {
+  Request request;
   request.group_ids = {group};
-  const Result<protocol::ConsumerGroupDescribeResponse> response = ask_coordinator(cluster, group, request);
+  const auto response = ask_coordinator(cluster, group, request);
   if (!response && response.error().code == Errc::unsupported_version) return no_group(group);
   TRY(response);
   if (response->groups.empty()) return no_group(group);
   const auto& answer = response->groups.front();
+  if (static_cast<ErrorCode>(answer.error_code) == ErrorCode::unsupported_version) return no_group(group);
   if (answer.error_code != 0) return group_error(group, answer.error_code, answer.error_message);
   GroupDescription result{.id = group,
                           .state = answer.group_state,
-                          .strategy = answer.assignor_name,
-                          .type = "consumer",
+                          .strategy = std::optional<std::string>(answer.assignor_name).value_or(""),
+                          .type = type,
                           .epoch = answer.group_epoch};
-  for (const auto& member : answer.members) {
-    result.members.push_back({.id = member.member_id,
-                              .instance = member.instance_id.value_or(""),
-                              .client = member.client_id,
-                              .host = member.client_host,
-                              .partitions = partitions_in(member.assignment),
-                              .epoch = member.member_epoch,
-                              .target = partitions_in(member.target_assignment)});
-  }
+  for (const auto& member : answer.members) result.members.push_back(described_member(answer, member));
   return result;
+}
+
+// Each type other than "classic" has its own request.
+Result<GroupDescription> describe_newer(Cluster& cluster, const std::string& group) {
+  Result<GroupDescription> found = describe_as<protocol::ConsumerGroupDescribeRequest>("consumer", cluster, group);
+  const auto is_missing = [&] { return !found && found.error().code == Errc::not_found; };
+  if (is_missing()) found = describe_as<protocol::ShareGroupDescribeRequest>("share", cluster, group);
+  if (is_missing()) found = describe_as<protocol::StreamsGroupDescribeRequest>("streams", cluster, group);
+  return found;
 }
 
 }  // namespace
@@ -110,6 +160,12 @@ Result<GroupDescription> describe_group(Cluster& cluster, const std::string& gro
                               .partitions = assignment_of(member.member_assignment)});
   }
   return result;
+}
+
+Status require_share_group(Cluster& cluster, const std::string& group) {
+  TRY_ASSIGN(const GroupDescription found, describe_group(cluster, group));
+  if (found.is_share()) return ok();
+  return Error{Errc::conflict, "group " + group + " is not a share group"};
 }
 
 Status delete_group(Cluster& cluster, const std::string& group) {

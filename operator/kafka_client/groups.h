@@ -9,14 +9,14 @@
 
 namespace millrace::kafka_client {
 
-// Consumer groups, as their coordinators know them. Errors have complete messages.
+// Groups of all types, as their coordinators know them. Errors have complete messages.
 
 struct GroupSummary {
   std::string id;
   std::string state;          // as the broker names it, such as "Stable"; "" if the broker is too old to tell
   std::string protocol_type;  // "consumer" for groups that read topics
   BrokerId coordinator = kNoBroker;
-  std::string type{};  // "classic", "consumer" (KIP-848), or a further type of Apache Kafka
+  std::string type{};  // "classic", "consumer" (KIP-848), "share" or "streams"
 };
 // Sorted by id. Error: that of the first broker that does not answer, because its groups would be missing.
 Result<std::vector<GroupSummary>> list_groups(Cluster& cluster);
@@ -27,9 +27,13 @@ struct GroupMember {
   std::string client;
   std::string host;
   std::vector<TopicPartition> partitions;
-  // Only in groups of KIP-848:
+  // Not in classic groups:
   std::optional<int32_t> epoch{};
   std::vector<TopicPartition> target{};  // its partitions after the current rebalance
+  // Only in streams groups. A task is named SUBTOPOLOGY_PARTITION.
+  std::vector<std::string> active_tasks{};
+  std::vector<std::string> standby_tasks{};
+  std::vector<std::string> warmup_tasks{};
 };
 struct GroupDescription {
   std::string id;
@@ -37,11 +41,14 @@ struct GroupDescription {
   std::string strategy;  // of assignment; "" if the group has no members
   BrokerId coordinator = kNoBroker;
   std::vector<GroupMember> members;
-  std::string type = "classic";    // or "consumer" (KIP-848)
-  std::optional<int32_t> epoch{};  // only in groups of KIP-848
+  std::string type = "classic";    // as in GroupSummary
+  std::optional<int32_t> epoch{};  // not in classic groups
+  bool is_share() const { return type == "share"; }
 };
 // Error: not_found if the group does not exist.
 Result<GroupDescription> describe_group(Cluster& cluster, const std::string& group);
+// Errors: not_found; conflict if the group has another type.
+Status require_share_group(Cluster& cluster, const std::string& group);
 
 using Positions = std::map<TopicPartition, Offset>;
 
