@@ -22,7 +22,7 @@ TEST_F(CliTest, lists_are_aligned_tables) {
             "NAME   READY  REASON         BROKERS  BOOTSTRAP\n"
             "local  no     NotReconciled  0/1      -\n");
   EXPECT_EQ(get(world_, {.kind = "gadgets"}, *store_, true), kUsage);
-  EXPECT_EQ(err(), "millrace: unknown kind gadgets; use clusters, topics, users or brokers\n");
+  EXPECT_EQ(err(), "millrace: unknown kind gadgets; use clusters, topics, users, groups or brokers\n");
 }
 
 TEST_F(CliTest, a_status_of_an_older_specification_does_not_count_as_ready) {
@@ -65,6 +65,15 @@ TEST_F(CliTest, clusters_of_all_namespaces_are_seen_each_with_its_own_topics) {
   EXPECT_EQ(clusters[1].title(), "local");
   ASSERT_EQ(clusters[0].topics.size(), 1u);
   EXPECT_EQ(clusters[0].topics[0].topic, "other");
+}
+
+TEST_F(CliTest, groups_are_listed_with_their_ids) {
+  file("/m/c.yaml",
+       "apiVersion: millrace.dev/v1alpha1\nkind: KafkaGroup\nmetadata: {name: workers}\n"
+       "spec: {clusterRef: {name: local}, groupName: Workers}\n");
+  ASSERT_EQ(apply_path("/m"), kDone);
+  ASSERT_EQ(get(world_, {.kind = "groups"}, *store_, true), kDone);
+  EXPECT_EQ(row(out(), "workers"), (std::vector<std::string>{"workers", "Workers", "local", "no", "NotReconciled"}));
 }
 
 TEST_F(CliTest, brokers_are_listed_with_what_the_controller_says_of_them) {

@@ -193,16 +193,16 @@ class Parser {
     CLI::App* apply = object_verb("apply", "Create or change the objects in the manifests", Verb::apply);
     apply->add_option("-f,--file", line_.path, "A manifest, or a directory of them")->required();
     output(apply, "table or json");
-    CLI::App* get = object_verb("get", "List clusters, topics, users or brokers", Verb::get);
-    get->add_option("kind", line_.kind, "clusters, topics, users or brokers")->required();
+    CLI::App* get = object_verb("get", "List clusters, topics, users, groups or brokers", Verb::get);
+    get->add_option("kind", line_.kind, "clusters, topics, users, groups or brokers")->required();
     get->add_flag("-A,--all-namespaces", line_.has_all_name_spaces, "List the objects of all namespaces");
     output(get, "table, yaml or json");
     CLI::App* describe = object_verb("describe", "Show one object in detail", Verb::describe);
-    describe->add_option("kind", line_.kind, "cluster, topic or user")->required();
+    describe->add_option("kind", line_.kind, "cluster, topic, user or group")->required();
     describe->add_option("name", line_.name)->required();
     output(describe, "table, yaml or json");
     CLI::App* remove = object_verb("delete", "Delete one object", Verb::remove);
-    remove->add_option("kind", line_.kind, "cluster, topic or user")->required();
+    remove->add_option("kind", line_.kind, "cluster, topic, user or group")->required();
     remove->add_option("name", line_.name)->required();
     output(remove, "table or json");
     CLI::App* why =

@@ -79,13 +79,30 @@ int get_topics(World& world, const CommandLine& line, const std::vector<TopicVie
   return kDone;
 }
 
+ConditionView listed_readiness(const kube::Object& object, bool is_running) {
+  if (object.is_deleting()) return {.reason = "Deleting"};
+  if (!is_running) return {.reason = "Stopped"};
+  return ready_of(object).value_or(ConditionView{.reason = "NotReconciled"});
+}
+
+int get_groups(World& world, const CommandLine& line, const std::vector<kube::Object>& groups, bool is_running) {
+  Table table(listed_row(line, "NAMESPACE", {"NAME", "GROUP", "CLUSTER", "READY", "REASON"}));
+  for (const kube::Object& group : groups) {
+    const ConditionView ready = listed_readiness(group, is_running);
+    const std::string id = group.text_at({"spec", "groupName"});
+    table.add(listed_row(line, group.name_space(),
+                         {group.name(), id.empty() ? group.name() : id, api::cluster_of(group).name,
+                          yes_no(ready.status == "True"), ready.reason}));
+  }
+  table.print(world.out);
+  return kDone;
+}
+
 int get_users(World& world, const CommandLine& line, const std::vector<kube::Object>& users, bool is_running) {
   Table table(
       listed_row(line, "NAMESPACE", {"NAME", "USER", "CLUSTER", "READY", "REASON", "AUTHENTICATION", "SECRET"}));
   for (const kube::Object& user : users) {
-    ConditionView ready = ready_of(user).value_or(ConditionView{.reason = "NotReconciled"});
-    if (!is_running) ready = {.reason = "Stopped"};
-    if (user.is_deleting()) ready = {.reason = "Deleting"};
+    const ConditionView ready = listed_readiness(user, is_running);
     const std::string logins = join(user.json().value("/spec/authentication"_json_pointer, Json::array()), ",",
                                     [](const Json& login) { return login.value("type", ""); });
     table.add(
@@ -206,14 +223,15 @@ int get(World& world, const CommandLine& line, kube::Client& kube, bool is_runni
   const bool topics = kind != nullptr && kind->name == "KafkaTopic";
   const bool clusters = kind != nullptr && kind->name == "KafkaCluster";
   const bool users = kind != nullptr && kind->name == "KafkaUser";
-  if (!brokers && !topics && !clusters && !users) {
-    return unknown_kind(world, line.kind, "clusters, topics, users or brokers");
+  const bool groups = kind != nullptr && kind->name == "KafkaGroup";
+  if (!brokers && !topics && !clusters && !users && !groups) {
+    return unknown_kind(world, line.kind, "clusters, topics, users, groups or brokers");
   }
   const std::string name_space = line.has_all_name_spaces ? "" : line.name_space;
   if (!brokers && line.output != Output::table) return print_list(world, line.output, kube, kind->name, name_space);
-  if (users) {
+  if (users || groups) {
     const Result<std::vector<kube::Object>> all = kube.list(kind->name, name_space, {});
-    return all ? get_users(world, line, *all, is_running) : fail(world, all.error().to_string());
+    return all ? (users ? get_users : get_groups)(world, line, *all, is_running) : fail(world, all.error().to_string());
   }
   if (topics) {
     const Result<std::vector<TopicView>> all = view_topics(kube, name_space, is_running);
@@ -227,7 +245,7 @@ int get(World& world, const CommandLine& line, kube::Client& kube, bool is_runni
 int describe(World& world, const CommandLine& line, kube::Client& kube, bool is_running) {
   const kube::Kind* kind = kube::find_kind(line.kind);
   if (kind == nullptr || !kind->name.starts_with("Kafka"))
-    return unknown_kind(world, line.kind, "cluster, topic or user");
+    return unknown_kind(world, line.kind, "cluster, topic, user or group");
   const kube::ObjectKey key{std::string(kind->name), line.name_space, line.name};
   const Result<kube::Object> object = kube.get(key);
   if (!object) return fail_to_get(world, line, key, object.error());

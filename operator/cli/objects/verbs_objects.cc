@@ -69,7 +69,7 @@ int fail_to_get(World& world, const CommandLine& line, const kube::ObjectKey& ke
 int remove(World& world, const CommandLine& line, kube::Client& kube, bool is_running) {
   const kube::Kind* kind = kube::find_kind(line.kind);
   if (kind == nullptr || !kind->name.starts_with("Kafka")) {
-    fail(world, "unknown kind " + line.kind + "; use cluster, topic or user");
+    fail(world, "unknown kind " + line.kind + "; use cluster, topic, user or group");
     return kUsage;
   }
   const kube::ObjectKey key{std::string(kind->name), line.name_space, line.name};
