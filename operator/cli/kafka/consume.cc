@@ -1,12 +1,10 @@
 #include "operator/cli/kafka/consume.h"
 
 #include <algorithm>
-#include <cerrno>
-#include <future>
 #include <ostream>
 #include <set>
 
-#include "operator/cli/kafka/meter.h"
+#include "operator/cli/kafka/record_output.h"
 #include "operator/cli/output/text.h"
 #include "operator/kafka_client/member.h"
 
@@ -14,26 +12,19 @@ namespace millrace::cli {
 
 namespace {
 
-constexpr size_t kOutputBytes = 256u << 10;
 constexpr Duration kPatience = std::chrono::milliseconds(500);
 constexpr Duration kCommitInterval = std::chrono::seconds(5);
 constexpr Duration kTopicsInterval = std::chrono::seconds(10);  // between looks for new partitions
 
-using Append = std::function<void(std::string& out, const kafka_client::ReadRecord& record)>;
-
 class Consumption {
  public:
-  Consumption(Session& session, const ConsumeRequest& request, const Append& append)
-      : session_(session),
-        request_(request),
-        append_(append),
-        meter_(session.world(), is_terminal(2) && !session.world().is_terminal) {}
+  Consumption(Session& session, const ConsumeRequest& request, const AppendRecord& append)
+      : session_(session), request_(request), output_(session.world(), append) {}
 
   ConsumeOutcome run() {
     Status done = request_.group.empty() ? read_directly() : read_as_member();
-    if (done && !write()) done = output_error_;
-    const bool is_quiet = done || done.error().code == Errc::shutting_down || has_reader_gone_;
-    return {.records = written_, .is_idle = is_idle_, .error = is_quiet ? std::nullopt : std::optional(done.error())};
+    if (done) done = write();
+    return output_.outcome(done, is_idle_);
   }
 
  private:
@@ -106,7 +97,7 @@ class Consumption {
     return result;
   }
 
-  bool has_enough() const { return request_.count && taken_ >= *request_.count; }
+  bool has_enough() const { return request_.count && output_.added() >= *request_.count; }
 
   // Reads once. Returns whether to go on.
   Result<bool> read_some(kafka_client::Fetcher& fetcher) {
@@ -116,12 +107,11 @@ class Consumption {
     const Duration patience = request_.idle ? std::min(kPatience, *request_.idle) : kPatience;
     if (!last_record_at_) last_record_at_ = session_.world().clock.now();
     TRY_ASSIGN(const bool had_records, fetcher.read(patience, [this](const kafka_client::ReadRecord& record) {
-      append_(output_, record);
-      ++taken_;
-      return !has_enough() && (output_.size() < kOutputBytes || write());
+      output_.add(record);
+      return !has_enough() && (!output_.is_full() || write());
     }));
     for (const std::string& gap : fetcher.take_gaps()) session_.world().err << "millrace: " << gap << std::endl;
-    if (!write()) return output_error_;
+    TRY(write());
     const TimePoint now = session_.world().clock.now();
     if (had_records) last_record_at_ = now;
     is_idle_ = request_.idle && now - *last_record_at_ >= *request_.idle;
@@ -199,49 +189,18 @@ class Consumption {
     return ok();
   }
 
-  // Returns errno of the failure, if there is one.
-  int write_output() {
-    errno = 0;
-    std::ostream& out = session_.world().out;
-    out.write(output_.data(), static_cast<std::streamsize>(output_.size()));
-    out.flush();
-    return errno;
-  }
-
   // A slow reader may block the output for longer than the member's session. The next call of stay() after the write
   // finds again what these calls have found.
-  int write_output_as_member() {
-    std::future<int> written = std::async(std::launch::async, [this] { return write_output(); });
-    while (written.wait_for(kPatience) != std::future_status::ready) static_cast<void>(member_->stay().has_value());
-    return written.get();
-  }
-
-  // Writes the collected output. Returns false if the reader has gone or the disk is full.
-  bool write() {
-    if (output_error_.code == Errc::io) return false;
-    const int failure = member_ != nullptr && !output_.empty() ? write_output_as_member() : write_output();
-    output_.clear();
-    if (session_.world().out) {
-      written_ = taken_;
-      meter_.show(written_);
-      return true;
-    }
-    has_reader_gone_ = failure == EPIPE;
-    output_error_ = {Errc::io, "standard output cannot be written; is the disk full?"};
-    return false;
+  Status write() {
+    if (member_ == nullptr) return output_.write(nullptr);
+    return output_.write([this] { static_cast<void>(member_->stay().has_value()); });
   }
 
   Session& session_;
   const ConsumeRequest& request_;
-  const Append& append_;
-  Meter meter_;
+  RecordOutput output_;
   kafka_client::Member* member_ = nullptr;  // while it reads for a group
-  std::string output_;
-  Error output_error_{Errc::would_block, ""};  // io after a failure
-  bool has_reader_gone_ = false;
   bool is_idle_ = false;
-  int64_t taken_ = 0;
-  int64_t written_ = 0;
   std::optional<TimePoint> last_record_at_;
   std::set<kafka_client::TopicPartition> known_;  // partitions of the topics
   std::set<kafka_client::TopicPartition> new_;  // those that a group had not distributed yet; read from their beginning
@@ -256,7 +215,7 @@ std::optional<kafka_client::Isolation> isolation_named(std::string_view name) {
   return std::nullopt;
 }
 
-ConsumeOutcome consume(Session& session, const ConsumeRequest& request, const Append& append) {
+ConsumeOutcome consume(Session& session, const ConsumeRequest& request, const AppendRecord& append) {
   return Consumption(session, request, append).run();
 }
 

@@ -29,12 +29,13 @@ struct ConsumeOutcome {
   std::optional<Error> error;  // nothing if it did what was requested, or was interrupted
 };
 
+using AppendRecord = std::function<void(std::string& out, const kafka_client::ReadRecord& record)>;
+
 // "read_uncommitted" or "read_committed"
 std::optional<kafka_client::Isolation> isolation_named(std::string_view name);
 
 // Reads records and writes to standard output what `append` makes of them. Ends early and quietly if Ctrl-C is pressed
 // or the reader of standard output has gone. With a group, commits what it wrote. Prints notes on standard error.
-ConsumeOutcome consume(Session& session, const ConsumeRequest& request,
-                       const std::function<void(std::string& out, const kafka_client::ReadRecord& record)>& append);
+ConsumeOutcome consume(Session& session, const ConsumeRequest& request, const AppendRecord& append);
 
 }  // namespace millrace::cli

@@ -6,6 +6,7 @@
 #include "operator/cli/output/text.h"
 #include "operator/kafka_client/backlogs.h"
 #include "operator/kafka_client/offsets.h"
+#include "operator/kafka_client/share_offsets.h"
 
 namespace millrace::cli {
 
@@ -42,9 +43,38 @@ Result<std::vector<kafka_client::TopicPartition>> chosen_partitions(Session& ses
   return partitions;
 }
 
+using GroupRows = std::map<kafka_client::TopicPartition, GroupPartition>;
+
+Result<GroupRows> consumer_group_rows(Session& session, const kafka_client::GroupDescription& group) {
+  TRY_ASSIGN(const kafka_client::Positions committed, kafka_client::committed_offsets(session.cluster(), group.id));
+  GroupRows rows;
+  for (const auto& [partition, offset] : committed) rows[partition].committed = offset;
+  for (const kafka_client::GroupMember& member : group.members) {
+    for (const kafka_client::TopicPartition& partition : member.partitions) rows[partition].member = &member;
+    for (const kafka_client::TopicPartition& partition : member.target) {
+      if (GroupPartition& row = rows[partition]; row.member != &member) row.next = &member;
+    }
+  }
+  return rows;
+}
+
+Result<GroupRows> share_group_rows(Session& session, const kafka_client::GroupDescription& group) {
+  TRY_ASSIGN(const kafka_client::ShareOffsets offsets, kafka_client::share_offsets(session.cluster(), group.id));
+  GroupRows rows;
+  for (const auto& [partition, progress] : offsets) {
+    GroupPartition& row = rows[partition];
+    row.is_shared = true;
+    if (!progress) continue;
+    row.committed = progress->start;
+    row.backlog = progress->backlog;
+  }
+  return rows;
+}
+
 }  // namespace
 
 std::optional<int64_t> GroupPartition::lag() const {
+  if (is_shared) return backlog;
   if (!committed || !end) return std::nullopt;
   return std::max<int64_t>(0, end->value() - committed->value());
 }
@@ -54,19 +84,18 @@ bool GroupPartition::is_caught_up() const { return lag() == 0 || has_only_marker
 Result<std::unique_ptr<GroupView>> view_group(Session& session, const std::string& group) {
   auto view = std::make_unique<GroupView>();
   TRY_ASSIGN(view->group, kafka_client::describe_group(session.cluster(), group));
-  TRY_ASSIGN(const kafka_client::Positions committed, kafka_client::committed_offsets(session.cluster(), group));
-  std::map<kafka_client::TopicPartition, GroupPartition> partitions;
-  for (const auto& [partition, offset] : committed) partitions[partition].committed = offset;
-  for (const kafka_client::GroupMember& member : view->group.members) {
-    for (const kafka_client::TopicPartition& partition : member.partitions) partitions[partition].member = &member;
-    for (const kafka_client::TopicPartition& partition : member.target) {
-      if (GroupPartition& row = partitions[partition]; row.member != &member) row.next = &member;
-    }
-  }
+  TRY_ASSIGN(GroupRows partitions,
+             (view->group.is_share() ? share_group_rows : consumer_group_rows)(session, view->group));
   std::vector<kafka_client::TopicPartition> all;
   for (const auto& [partition, row] : partitions) all.push_back(partition);
   if (!all.empty()) {
-    TRY(session.cluster().view(topics_in(all)));
+    TRY_ASSIGN(const kafka_client::ClusterView seen, session.cluster().view(topics_in(all)));
+    if (view->group.type == "streams") {  // A topic can have fewer partitions than its subtopology has tasks.
+      for (const admin::TopicDescription& topic : seen.topics) {
+        partitions.erase(partitions.lower_bound({topic.name, PartitionIndex(topic.partition_count())}),
+                         partitions.upper_bound({topic.name, PartitionIndex(INT32_MAX)}));
+      }
+    }
     const kafka_client::Offsets ends = kafka_client::list_offsets(session.cluster(), all, kafka_client::kLatest);
     for (auto& [partition, row] : partitions) {
       row.partition = partition;
@@ -74,6 +103,7 @@ Result<std::unique_ptr<GroupView>> view_group(Session& session, const std::strin
       view->partitions.push_back(row);
     }
   }
+  if (view->group.is_share()) view->settings = inspect_share_settings(session.cluster(), group, topics_in(all));
   return view;
 }
 
@@ -88,12 +118,12 @@ void measure_lag(Session& session, GroupView& view) {
     const auto found = backlogs.find(row.partition);
     if (found == backlogs.end()) continue;
     const kafka_client::Backlog& backlog = found->second;
-    row.end = backlog.end;  // so that records and bytes are from the same moment
-    row.lag_bytes = backlog.bytes;
+    row.end = backlog.end;                              // so that records and bytes are from the same moment
+    if (!row.is_shared) row.lag_bytes = backlog.bytes;  // It would include the finished records of a share group.
     constexpr int64_t kMarkerBytes = 78;  // The size tells markers from most records that lack a timestamp.
     row.has_only_markers =
         backlog.oldest < 0 && backlog.bytes % kMarkerBytes == 0 && row.lag() == backlog.bytes / kMarkerBytes;
-    row.lag_ms = backlog.oldest < 0 ? 0 : std::max<int64_t>(now - backlog.oldest, 0);
+    row.lag_ms = backlog.oldest < 0 || row.backlog == 0 ? 0 : std::max<int64_t>(now - backlog.oldest, 0);
   }
 }
 
@@ -114,15 +144,18 @@ Result<TopicChoice> parse_topic_choice(const std::string& text) {
   return choice;
 }
 
-Result<std::vector<ResetStep>> plan_reset(Session& session, const ResetRequest& request) {
+Result<ResetPlan> plan_reset(Session& session, const ResetRequest& request) {
   const Result<kafka_client::GroupDescription> group = kafka_client::describe_group(session.cluster(), request.group);
   if (!group && (group.error().code != Errc::not_found || request.topics.empty())) return group.error();
   if (group && !group->members.empty()) {
     return Error{Errc::conflict, "group " + request.group + " has " + std::to_string(group->members.size()) +
                                      " active members; stop them first, because they would overwrite the offsets"};
   }
+  if (group && request.is_share) TRY(kafka_client::require_share_group(session.cluster(), request.group));
+  ResetPlan plan{.is_share = group ? group->is_share() : request.is_share};
   TRY_ASSIGN(const kafka_client::Positions committed,
-             kafka_client::committed_offsets(session.cluster(), request.group));
+             plan.is_share ? kafka_client::share_start_offsets(session.cluster(), request.group)
+                           : kafka_client::committed_offsets(session.cluster(), request.group));
   std::vector<kafka_client::TopicPartition> partitions;
   if (request.topics.empty()) {
     for (const auto& [partition, offset] : committed) partitions.push_back(partition);
@@ -135,7 +168,6 @@ Result<std::vector<ResetStep>> plan_reset(Session& session, const ResetRequest& 
   if (request.to) {
     TRY_ASSIGN(after, offsets_at(session.cluster(), *request.to, bounds));
   }
-  std::vector<ResetStep> plan;
   for (const auto& [partition, within] : bounds) {
     const auto known = committed.find(partition);
     ResetStep step{.partition = partition, .before = std::nullopt, .after = Offset(0)};
@@ -147,14 +179,15 @@ Result<std::vector<ResetStep>> plan_reset(Session& session, const ResetRequest& 
       step.after = Offset(
           std::clamp(step.before->value() + request.shift.value_or(0), within.begin.value(), within.end.value()));
     }
-    plan.push_back(std::move(step));
+    plan.steps.push_back(std::move(step));
   }
   return plan;
 }
 
-Status execute_reset(Session& session, const std::string& group, const std::vector<ResetStep>& plan) {
+Status execute_reset(Session& session, const std::string& group, const ResetPlan& plan) {
   kafka_client::Positions positions;
-  for (const ResetStep& step : plan) positions[step.partition] = step.after;
+  for (const ResetStep& step : plan.steps) positions[step.partition] = step.after;
+  if (plan.is_share) return kafka_client::alter_share_offsets(session.cluster(), group, positions);
   return kafka_client::commit_offsets(session.cluster(), group, positions);
 }
 

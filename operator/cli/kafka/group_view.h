@@ -7,17 +7,20 @@
 
 #include "operator/cli/kafka/position.h"
 #include "operator/cli/kafka/session.h"
+#include "operator/cli/kafka/share_settings.h"
 
-// Consumer groups as commands show and reset them. This file prints nothing.
+// Groups as commands show and reset them. This file prints nothing.
 namespace millrace::cli {
 
 // A partition that a member of the group reads, or for which the group has committed an offset.
 struct GroupPartition {
   kafka_client::TopicPartition partition;
-  std::optional<Offset> committed;
+  std::optional<Offset> committed;                    // in a share group, the start offset
   std::optional<Offset> end;                          // nothing if no leader answers
-  const kafka_client::GroupMember* member = nullptr;  // that reads it; in GroupView::group
+  const kafka_client::GroupMember* member = nullptr;  // that reads it; in GroupView::group. Null in a share group
   const kafka_client::GroupMember* next = nullptr;    // another member, to which a rebalance of KIP-848 is moving it
+  bool is_shared = false;
+  std::optional<int64_t> backlog{};  // the lag of a share group
   // Set by measure_lag():
   std::optional<int64_t> lag_bytes{};
   std::optional<int64_t> lag_ms{};  // age of the oldest record that the group has not consumed
@@ -29,6 +32,7 @@ struct GroupPartition {
 struct GroupView {
   kafka_client::GroupDescription group;
   std::vector<GroupPartition> partitions;
+  ShareSettings settings;  // only of a share group
 };
 // Error: not_found if the group does not exist.
 Result<std::unique_ptr<GroupView>> view_group(Session& session, const std::string& group);
@@ -51,14 +55,19 @@ struct ResetRequest {
   std::vector<TopicChoice> topics;  // empty: all for which the group has committed offsets
   std::optional<Position> to;
   std::optional<int64_t> shift;  // instead of `to`: from the committed offset
+  bool is_share = false;         // The group must be a share group, or is created as one.
 };
 struct ResetStep {
   kafka_client::TopicPartition partition;
   std::optional<Offset> before;
   Offset after;
 };
+struct ResetPlan {
+  bool is_share = false;
+  std::vector<ResetStep> steps;
+};
 // Errors: conflict if the group has members; not_found if it neither exists nor `topics` say what to commit.
-Result<std::vector<ResetStep>> plan_reset(Session& session, const ResetRequest& request);
-Status execute_reset(Session& session, const std::string& group, const std::vector<ResetStep>& plan);
+Result<ResetPlan> plan_reset(Session& session, const ResetRequest& request);
+Status execute_reset(Session& session, const std::string& group, const ResetPlan& plan);
 
 }  // namespace millrace::cli

@@ -35,6 +35,18 @@ class Session {
   // Lets requests work again, so that the verb can finish what it began. The next signal interrupts them again.
   void finish() { forgiven_ = signals_seen_; }
 
+  // While it exists, it takes a second signal to interrupt requests. The first one takes effect afterwards.
+  class Shield {
+   public:
+    explicit Shield(Session& session) : session_(session) { ++session_.forgiven_; }
+    ~Shield() { --session_.forgiven_; }
+    Shield(const Shield&) = delete;
+    Shield& operator=(const Shield&) = delete;
+
+   private:
+    Session& session_;
+  };
+
  private:
   Session(World& world, const ClusterCommand& command, Target target);
 

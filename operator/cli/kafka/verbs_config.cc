@@ -8,7 +8,8 @@
 #include "operator/cli/kafka/settings.h"
 #include "operator/cli/output/outcomes.h"
 #include "operator/cli/output/table.h"
-#include "operator/kafka_client/configs.h"
+#include "operator/cli/output/text.h"
+#include "operator/kafka_client/group_configs.h"
 
 namespace millrace::cli {
 
@@ -19,6 +20,7 @@ using nlohmann::json;
 
 struct ConfigOptions {
   std::string topic;
+  std::string group;
   std::optional<int32_t> broker;
   bool all_brokers = false;
   bool with_defaults = false;
@@ -27,7 +29,8 @@ struct ConfigOptions {
 
 Result<admin::ConfigResource> resource_of(const ConfigOptions& options) {
   const int given = !options.topic.empty() + options.broker.has_value() + options.all_brokers;
-  if (given != 1) return Error{Errc::invalid_argument, "use one of --topic NAME, --broker ID and --all-brokers"};
+  if (given != 1)
+    return Error{Errc::invalid_argument, "use one of --topic NAME, --group NAME, --broker ID and --all-brokers"};
   if (!options.topic.empty()) return admin::topic_resource(options.topic);
   return admin::ConfigResource{admin::ConfigResource::Type::broker,
                                options.broker ? std::to_string(*options.broker) : ""};
@@ -41,6 +44,8 @@ const char* name_of(ConfigSource source) {
       return "broker";
     case ConfigSource::all_brokers:
       return "all-brokers";
+    case ConfigSource::group:
+      return "group";
     case ConfigSource::file:
       return "file";
     case ConfigSource::fallback:
@@ -50,15 +55,12 @@ const char* name_of(ConfigSource source) {
   }
 }
 
-int describe(Session& session, const ConfigOptions& options) {
-  const Result<admin::ConfigResource> resource = resource_of(options);
-  if (!resource) return usage_error(session, resource.error());
-  const auto configs = kafka_client::read_configs(session.cluster(), {*resource});
-  if (!configs) return fail(session, configs.error());
+int print_config(Session& session, const ConfigOptions& options,
+                 const std::vector<kafka_client::ConfigEntry>& entries) {
   std::ostream& out = session.world().out;
   json all = json::array();
   Table table({"KEY", "VALUE", "FROM"});
-  for (const kafka_client::ConfigEntry& entry : configs->front()) {
+  for (const kafka_client::ConfigEntry& entry : entries) {
     if (entry.source == ConfigSource::fallback && !options.with_defaults) continue;
     all.push_back({{"key", entry.key},
                    {"value", entry.value ? json(*entry.value) : json(nullptr)},
@@ -77,12 +79,33 @@ int describe(Session& session, const ConfigOptions& options) {
   return kDone;
 }
 
-int change(Session& session, const ConfigOptions& options, const std::vector<std::string>& set,
-           const std::vector<std::string>& unset) {
+int describe(Session& session, const ConfigOptions& options) {
+  if (!options.group.empty()) {
+    const auto entries = kafka_client::read_group_config(session.cluster(), options.group);
+    return entries ? print_config(session, options, *entries) : conclude(session, entries.error());
+  }
   const Result<admin::ConfigResource> resource = resource_of(options);
   if (!resource) return usage_error(session, resource.error());
+  const auto configs = kafka_client::read_configs(session.cluster(), {*resource});
+  return configs ? print_config(session, options, configs->front()) : fail(session, configs.error());
+}
+
+Status change_group_config(Session& session, const std::string& group,
+                           const std::vector<admin::ConfigChange>& changes) {
+  TRY(kafka_client::alter_group_config(session.cluster(), group, changes));
+  Outcomes(session.world().out, session.is_json())
+      .add("group " + printable(group) + ": configuration changed",
+           {{"type", "group"}, {"name", group}, {"result", "changed"}});
+  return ok();
+}
+
+int change(Session& session, const ConfigOptions& options, const std::vector<std::string>& set,
+           const std::vector<std::string>& unset) {
   const Result<std::vector<admin::ConfigChange>> changes = changes_of(set, unset);
   if (!changes) return usage_error(session, changes.error());
+  if (!options.group.empty()) return conclude(session, change_group_config(session, options.group, *changes));
+  const Result<admin::ConfigResource> resource = resource_of(options);
+  if (!resource) return usage_error(session, resource.error());
   const Status done = change_config(session, *resource, *changes);
   if (!done) return fail(session, done.error());
   const bool is_topic = resource->type == admin::ConfigResource::Type::topic;
@@ -100,7 +123,8 @@ int unset(Session& session, const ConfigOptions& options) { return change(sessio
 }  // namespace
 
 void add_config_verbs(CLI::App& app, ClusterCommand& command) {
-  CLI::App* const config = app.add_subcommand("config", "Show and change the configuration of topics and brokers");
+  CLI::App* const config =
+      app.add_subcommand("config", "Show and change the configuration of topics, groups and brokers");
   config->require_subcommand(1);
   const auto options = std::make_shared<ConfigOptions>();
   const auto add = [&](const std::string& name, const std::string& help, int (*run)(Session&, const ConfigOptions&)) {
@@ -109,6 +133,8 @@ void add_config_verbs(CLI::App& app, ClusterCommand& command) {
     verb->add_option("-t,--topic", options->topic, "The configuration of this topic")->type_name("TOPIC");
     verb->add_option("--broker", options->broker, "The configuration of this broker")->type_name("ID");
     verb->add_flag("--all-brokers", options->all_brokers, "The configuration that all brokers share");
+    add_text_option(verb, "-g,--group", options->group, "GROUP", "The configuration of this group")
+        ->excludes("--topic", "--broker", "--all-brokers");
     add_json_option(verb, command);
     return verb;
   };

@@ -1,13 +1,17 @@
-// The verbs `group list`, `describe`, `reset-offsets` and `delete`.
+// The verbs `group list`, `describe`, `reset-offsets`, `delete-offsets` and `delete`.
 
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 #include <ostream>
 
+#include "broker/base/strings.h"
+#include "operator/cli/kafka/admin_verb.h"
 #include "operator/cli/kafka/group_view.h"
+#include "operator/cli/kafka/verbs_redrive.h"
 #include "operator/cli/output/outcomes.h"
 #include "operator/cli/output/table.h"
 #include "operator/cli/output/text.h"
+#include "operator/kafka_client/share_offsets.h"
 
 namespace millrace::cli {
 
@@ -20,6 +24,7 @@ struct GroupOptions {
   std::vector<std::string> topics;
   std::string to;
   std::optional<int64_t> shift;
+  bool is_share = false;
   bool dry_run = false;
   bool names_only = false;
 };
@@ -50,12 +55,53 @@ int list(Session& session, const GroupOptions& options) {
   return kDone;
 }
 
+void print_group_section(std::ostream& out, const char* title, const Table& table) {
+  if (table.empty()) return;
+  out << title << ":\n";
+  table.print(out, "  ");
+}
+
+// Such as "orders:0,2 refunds:1".
+std::string assignment_cell(const std::vector<kafka_client::TopicPartition>& partitions) {
+  std::map<std::string, std::vector<std::string>> indexes;
+  for (const auto& one : partitions) indexes[one.topic].push_back(std::to_string(one.index.value()));
+  return join(indexes, " ", [](const auto& topic) { return topic.first + ":" + join(topic.second, ","); });
+}
+
+void print_share_group(std::ostream& out, const GroupView& view) {
+  Table partitions({"TOPIC", "PARTITION", "START", "END", "BACKLOG", "OLDEST-SECONDS"});
+  for (const GroupPartition& row : view.partitions) {
+    partitions.add({row.partition.topic, std::to_string(row.partition.index.value()), words_for(row.committed),
+                    words_for(row.end), row.backlog ? std::to_string(*row.backlog) : "",
+                    row.lag_ms ? std::to_string(*row.lag_ms / 1000) : ""});
+  }
+  if (!partitions.empty()) partitions.print(out, "  ");
+  Table members({"CLIENT", "HOST", "MEMBER", "PARTITIONS"});
+  for (const auto& one : view.group.members)
+    members.add({one.client, one.host, one.id, assignment_cell(one.partitions)});
+  print_group_section(out, "Assignments", members);
+  Table settings({"KEY", "VALUE"});
+  for (const auto& [key, value] : view.settings.values) settings.add({key, value});
+  print_group_section(out, "Configuration", settings);
+  for (const std::string& warning : view.settings.warnings) out << "Warning: " << printable(warning) << "\n";
+}
+
+void print_streams_tasks(std::ostream& out, const GroupView& view) {
+  Table tasks({"MEMBER", "ACTIVE", "STANDBY", "WARM-UP"});
+  for (const auto& one : view.group.members) {
+    tasks.add({one.id, join(one.active_tasks, ","), join(one.standby_tasks, ","), join(one.warmup_tasks, ",")});
+  }
+  print_group_section(out, "Tasks", tasks);
+}
+
 void print(std::ostream& out, const GroupView& view) {
   int64_t lag = 0;
   for (const GroupPartition& row : view.partitions) lag += row.lag().value_or(0);
   out << "Group:        " << printable(view.group.id) << "\nState:        " << view.group.state
       << "\nType:         " << view.group.type << "\nCoordinator:  " << name_of(view.group.coordinator)
-      << "\nMembers:      " << view.group.members.size() << "\nLag:          " << lag << "\n";
+      << "\nMembers:      " << view.group.members.size()
+      << (view.group.is_share() ? "\nBacklog:      " : "\nLag:          ") << lag << "\n";
+  if (view.group.is_share()) return print_share_group(out, view);
   Table table(
       {"TOPIC", "PARTITION", "COMMITTED", "END", "LAG", "LAG-BYTES", "LAG-SECONDS", "CLIENT", "HOST", "MEMBER"});
   for (const GroupPartition& row : view.partitions) {
@@ -72,6 +118,7 @@ void print(std::ostream& out, const GroupView& view) {
     if (member.partitions.empty()) table.add({"", "", "", "", "", "", "", member.client, member.host, member.id});
   }
   if (!table.empty()) table.print(out, "  ");
+  if (view.group.type == "streams") print_streams_tasks(out, view);
 }
 
 int describe(Session& session, const GroupOptions& options) {
@@ -94,7 +141,11 @@ int describe(Session& session, const GroupOptions& options) {
 }
 
 int reset(Session& session, const GroupOptions& options) {
-  ResetRequest request{.group = options.names.front(), .topics = {}, .to = std::nullopt, .shift = options.shift};
+  ResetRequest request{.group = options.names.front(),
+                       .topics = {},
+                       .to = std::nullopt,
+                       .shift = options.shift,
+                       .is_share = options.is_share};
   if (options.to.empty() == !options.shift) {
     return usage_error(session, {Errc::invalid_argument, "use either --to or --shift"});
   }
@@ -108,7 +159,7 @@ int reset(Session& session, const GroupOptions& options) {
     if (!choice) return usage_error(session, choice.error());
     request.topics.push_back(*choice);
   }
-  const Result<std::vector<ResetStep>> plan = plan_reset(session, request);
+  const Result<ResetPlan> plan = plan_reset(session, request);
   if (!plan) return fail(session, plan.error());
   if (!options.dry_run) {
     const Status done = execute_reset(session, request.group, *plan);
@@ -117,7 +168,7 @@ int reset(Session& session, const GroupOptions& options) {
   std::ostream& out = session.world().out;
   json all = json::array();
   Table table({"TOPIC", "PARTITION", "BEFORE", "AFTER"});
-  for (const ResetStep& step : *plan) {
+  for (const ResetStep& step : plan->steps) {
     all.push_back({{"topic", step.partition.topic},
                    {"partition", step.partition.index.value()},
                    {"before", json_for(step.before)},
@@ -136,6 +187,17 @@ int reset(Session& session, const GroupOptions& options) {
   table.print(out);
   if (options.dry_run) out << "Nothing was changed. Run the command without --dry-run to commit these offsets.\n";
   return kDone;
+}
+
+Status delete_group_offsets(Session& session, const GroupOptions& options) {
+  const std::string& group = options.names.front();
+  TRY(kafka_client::require_share_group(session.cluster(), group));
+  Outcomes outcomes(session.world().out, session.is_json());
+  for (const std::string& topic : options.topics) {
+    TRY(kafka_client::delete_share_offsets(session.cluster(), group, topic));
+    outcomes.add("offsets of topic " + topic + " deleted", {{"group", group}, {"topic", topic}, {"result", "deleted"}});
+  }
+  return ok();
 }
 
 int remove(Session& session, const GroupOptions& options) {
@@ -167,6 +229,14 @@ json group_json(const GroupView& view) {
                        {"client", member.client},
                        {"host", member.host},
                        {"epoch", member.epoch ? json(*member.epoch) : json(nullptr)}});
+    if (view.group.type == "streams") {
+      members.back()["tasks"] = {
+          {"active", member.active_tasks}, {"standby", member.standby_tasks}, {"warmup", member.warmup_tasks}};
+    } else if (view.group.is_share()) {
+      json& assigned = members.back()["partitions"] = json::array();
+      for (const auto& one : member.partitions)
+        assigned.push_back({{"topic", one.topic}, {"partition", one.index.value()}});
+    }
   }
   json partitions = json::array();
   for (const GroupPartition& row : view.partitions) {
@@ -181,14 +251,17 @@ json group_json(const GroupView& view) {
                           {"nextMember", row.next != nullptr ? json(row.next->id) : json(nullptr)},
                           {"member", row.member != nullptr ? json(row.member->id) : json(nullptr)}});
   }
-  return {{"group", view.group.id},          {"state", view.group.state},
-          {"strategy", view.group.strategy}, {"coordinator", view.group.coordinator.value()},
-          {"type", view.group.type},         {"epoch", view.group.epoch ? json(*view.group.epoch) : json(nullptr)},
-          {"members", std::move(members)},   {"partitions", std::move(partitions)}};
+  json group{{"group", view.group.id},          {"state", view.group.state},
+             {"strategy", view.group.strategy}, {"coordinator", view.group.coordinator.value()},
+             {"type", view.group.type},         {"epoch", view.group.epoch ? json(*view.group.epoch) : json(nullptr)},
+             {"members", std::move(members)},   {"partitions", std::move(partitions)}};
+  if (view.group.is_share()) group.update({{"config", view.settings.values}, {"warnings", view.settings.warnings}});
+  return group;
 }
 
 void add_group_verbs(CLI::App& app, ClusterCommand& command) {
-  CLI::App* const group = app.add_subcommand("group", "List, describe, reset and delete consumer groups");
+  CLI::App* const group =
+      app.add_subcommand("group", "List, describe, reset and delete groups, and redrive dead letters");
   group->require_subcommand(1);
   const auto options = std::make_shared<GroupOptions>();
   const auto add = [&](const std::string& name, const std::string& help, int (*run)(Session&, const GroupOptions&)) {
@@ -199,7 +272,7 @@ void add_group_verbs(CLI::App& app, ClusterCommand& command) {
   };
   CLI::App* const lists = add("list", "List groups and their states", &list);
   lists->add_flag("-q,--quiet", options->names_only, "Print names only");
-  CLI::App* const describes = add("describe", "Show members, committed offsets and lag", &describe);
+  CLI::App* const describes = add("describe", "Show members, offsets and lag", &describe);
   describes->add_option("names", options->names, "Names of groups")->required()->type_name("GROUP");
   CLI::App* const resets = add("reset-offsets", "Change where a group without active members continues", &reset);
   resets->add_option("name", options->names, "Name of the group")->required()->expected(1)->type_name("GROUP");
@@ -216,6 +289,16 @@ void add_group_verbs(CLI::App& app, ClusterCommand& command) {
       ->type_name("TOPIC[:N,…]")
       ->allow_extra_args(false);
   resets->add_flag("--dry-run", options->dry_run, "Only show the new offsets");
+  resets->add_flag("--share", options->is_share, "Create the group as a share group if it does not exist");
+  CLI::App* const forgets = add_admin_verb(*group, command, options, "delete-offsets",
+                                           "Delete the progress of a share group without active members in some topics",
+                                           &delete_group_offsets);
+  forgets->add_option("name", options->names, "Name of the share group")->required()->expected(1)->type_name("GROUP");
+  forgets->add_option("-t,--topic", options->topics, "Name of a topic. Repeat it for several topics")
+      ->required()
+      ->type_name("TOPIC")
+      ->allow_extra_args(false);
+  add_redrive_verb(*group, command);
   CLI::App* const deletes = add("delete", "Delete groups without active members, and their offsets", &remove);
   deletes->add_option("names", options->names, "Names of groups")->required()->type_name("GROUP");
 }

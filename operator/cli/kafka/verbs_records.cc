@@ -5,8 +5,9 @@
 #include <nlohmann/json.hpp>
 #include <ostream>
 
-#include "operator/cli/kafka/consume.h"
+#include "operator/cli/kafka/admin_verb.h"
 #include "operator/cli/kafka/produce.h"
+#include "operator/cli/kafka/share_consume.h"
 #include "operator/cli/output/record_text.h"
 #include "operator/kube/time.h"
 
@@ -71,6 +72,10 @@ struct ConsumeOptions {
   PrintRules rules;
   std::vector<std::string> fields;
   int64_t idle_ms = -1;
+  std::string share_group;
+  ShareOptions share;
+  bool releases = false;
+  bool rejects = false;
 };
 
 void choose_fields(const std::vector<std::string>& fields, PrintRules& rules) {
@@ -95,9 +100,16 @@ int consume(Session& session, const ConsumeOptions& options) {
   PrintRules rules = options.rules;
   choose_fields(options.fields, rules);
   rules.is_terminal = session.world().is_terminal;
-  const ConsumeOutcome outcome = consume(
-      session, request,
-      [&rules](std::string& out, const kafka_client::ReadRecord& record) { append_record(out, record, rules); });
+  const AppendRecord append = [&rules](std::string& out, const kafka_client::ReadRecord& record) {
+    append_record(out, record, rules);
+  };
+  const bool is_shared = !options.share_group.empty();
+  if (is_shared) request.group = options.share_group;
+  ShareOptions share = options.share;
+  if (options.releases) share.acknowledgement = kafka_client::Acknowledgement::release;
+  if (options.rejects) share.acknowledgement = kafka_client::Acknowledgement::reject;
+  const ConsumeOutcome outcome =
+      is_shared ? consume_shared(session, request, share, append) : consume(session, request, append);
   if (outcome.is_idle) {
     return fail(session, {Errc::timed_out, "no record arrived within " + std::to_string(options.idle_ms) + " ms"});
   }
@@ -177,6 +189,18 @@ void add_consume(CLI::App& records, ClusterCommand& command) {
   verb->add_option("--idle-timeout", options->idle_ms, "Fail if no record arrives for so many milliseconds")
       ->type_name("MS")
       ->check(CLI::Range(0, INT32_MAX).description(""));
+  CLI::Option* const shared = add_text_option(verb, "--share-group", options->share_group, "GROUP",
+                                              "Read as a member of this share group, and accept the printed records");
+  shared->excludes("--group", "--from", "--partition", "--isolation-level");
+  verb->add_option("--max-records", options->share.records_max,
+                   "Fetch at most this number of a share group's records at a time. Default: 500")
+      ->check(CLI::Range(1, 10'000).description(""))
+      ->needs(shared);
+  verb->add_flag("--reject", options->rejects, "Reject the printed records instead")->needs(shared);
+  verb->add_flag("--release", options->releases,
+                 "Release the printed records at the end instead. This counts as a delivery")
+      ->needs(shared)
+      ->excludes("--reject", "--follow");
 }
 
 }  // namespace

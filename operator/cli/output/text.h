@@ -1,5 +1,7 @@
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -9,5 +11,8 @@ namespace millrace::cli {
 
 // The number of characters of UTF-8 text, which a terminal shows in about as many columns.
 size_t width_of(std::string_view text);
+
+// Returns nothing unless the whole text is a decimal number from 0 to INT64_MAX.
+std::optional<int64_t> natural_number(std::string_view text);
 
 }  // namespace millrace::cli

@@ -41,7 +41,7 @@ constexpr std::array kConfigsOptions{
     KafkaOption{"client-metrics", Kind::refused, "--topic or --broker"}};
 
 // "a=1,b=[2,3]" as "a=1" and "b=2,3".
-std::vector<std::string> split(const std::string& text) {
+std::vector<std::string> split_config_list(const std::string& text) {
   std::vector<std::string> parts;
   std::string part;
   bool is_bracketed = false;
@@ -141,10 +141,10 @@ Result<std::vector<admin::ConfigChange>> config_changes_in(const KafkaOptions& o
   std::vector<std::string> set;
   std::vector<std::string> unset;
   for (const std::string& text : options.all("add-config")) {
-    for (std::string& one : split(text)) set.push_back(std::move(one));
+    for (std::string& one : split_config_list(text)) set.push_back(std::move(one));
   }
   for (const std::string& text : options.all("delete-config")) {
-    for (std::string& one : split(text)) unset.push_back(std::move(one));
+    for (std::string& one : split_config_list(text)) unset.push_back(std::move(one));
   }
   if (set.empty() && unset.empty())
     return Error{Errc::invalid_argument, "--alter needs --add-config or --delete-config"};

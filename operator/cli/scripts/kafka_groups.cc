@@ -148,14 +148,14 @@ int reset(Session& session, const KafkaOptions& options, const std::vector<std::
   if (!request) return usage_error(session, request.error());
   for (const std::string& group : groups) {
     request->group = group;
-    const Result<std::vector<ResetStep>> plan = plan_reset(session, *request);
+    const Result<ResetPlan> plan = plan_reset(session, *request);
     if (!plan) return fail(session, plan.error());
     if (options.has("execute") && !options.has("dry-run")) {
       const Status done = execute_reset(session, group, *plan);
       if (!done) return fail(session, done.error());
     }
     std::vector<std::vector<std::string>> rows{{"GROUP", "TOPIC", "PARTITION", "NEW-OFFSET"}};
-    for (const ResetStep& step : *plan) {
+    for (const ResetStep& step : plan->steps) {
       rows.push_back({group, step.partition.topic, std::to_string(step.partition.index.value()),
                       std::to_string(step.after.value())});
     }
@@ -193,7 +193,9 @@ int run_groups(Session& session, const KafkaOptions& options) {
     const Result<std::vector<kafka_client::GroupSummary>> known = kafka_client::list_groups(session.cluster());
     if (!known) return fail(session, known.error());
     groups.clear();
-    for (const kafka_client::GroupSummary& group : *known) groups.push_back(group.id);
+    for (const kafka_client::GroupSummary& group : *known) {
+      if (group.type != "share" && group.type != "streams") groups.push_back(group.id);
+    }
   }
   if (options.has("list")) {
     for (const std::string& group : groups) session.world().out << group << "\n";
