@@ -162,6 +162,23 @@ class Pages(SecuredBroker):
         page.shows("with-classic")
         page.lacks(SHOWN_MARKUP)
 
+    def test_share_groups(self):
+        self.write("jobs", *[{"value": "job"}] * 5)
+        self.millrace("group", "reset-offsets", "workers", "--share", "--to", "beginning", "--topic", "jobs")
+        self.millrace("config", "set", "--group", "workers", "errors.deadletterqueue.topic.name=dlq.jobs")
+        page = self.log_in()
+        page.press("Groups")
+        page.shows("workers Empty share 0 5")
+        page.press("workers")
+        page.shows("The dead-letter topic dlq.jobs does not exist", "jobs-0 0 5 5", "share.delivery.count.limit 5")
+        page.photograph("share-group")
+        self.millrace("topic", "create", "dlq.jobs", "--set", "errors.deadletterqueue.group.enable=true")
+        page.lacks("does not exist")
+        self.millrace("records", "consume", "jobs", "--share-group", "workers", "--reject", "--follow", "--count", "1")
+        page.shows("jobs-0 1 5 4")
+        page.act("Redrive", {}, "Partition Records jobs-0 1")
+        page.shows("jobs-0 1 6 5")
+
     def test_access(self):
         page = self.log_in()
         page.press("Access")

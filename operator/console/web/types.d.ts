@@ -81,7 +81,11 @@ interface GroupPartition extends Place {
 }
 interface Group extends GroupSummary {
   message?: string; strategy: string; partitions: GroupPartition[];
-  members: { id: string; instance: string; client: string; host: string }[];
+  members: GroupMember[]; config?: Values; warnings?: string[];
+}
+interface GroupMember {
+  id: string; instance: string; client: string; host: string;
+  partitions?: Place[]; tasks?: { active: string[]; standby: string[]; warmup: string[] };
 }
 interface Acl {
   principal: string; host: string; operation: string; permission: string; resourceType: string; resourceName: string; patternType: string;
@@ -112,6 +116,7 @@ interface Api {
   "actions/config-describe": Outcome<Setting[]>;
   "actions/topic-trash": Outcome<{ name: string; id: string; partitions: number; deleted: string; expires: string }[]>;
   "actions/group-reset-preview": Outcome<(Place & { before: string | null; after: string })[]>;
+  "actions/group-redrive-preview": Outcome<{ partitions: (Place & { records: number })[]; skipped: number; remaining: number }>;
   "actions/acl-list": Outcome<Acl[]>;
   "actions/acl-check": Outcome<{ allowed: boolean; reason: string; unknown?: string[]; acls: Acl[] }>;
   "actions/user-list": Outcome<{ name: string; mechanisms: { mechanism: string }[] }[]>;
