@@ -11,6 +11,7 @@
 #include "tests/sim/ledger.h"
 #include "tests/sim/offsets_watcher.h"
 #include "tests/sim/passing_client.h"
+#include "tests/sim/queue_scenario.h"
 
 #include "broker/protocol/error_code.h"
 #include "broker/protocol/hash.h"
@@ -181,7 +182,10 @@ void Producer::flight_ended() {
     id_ = -1;
     next_sequence_ = 0;
   }
-  const int64_t pause_max = cluster_.scope().has_backup ? 200 : 30;  // The checks read each restore point's records.
+  // Fewer records make up for the time that restore points and share groups take.
+  const bool is_unshared = cluster_.queues() != nullptr && !cluster_.queues()->reads(place_);
+  const bool is_behind = cluster_.world().clock.now() - served_ > milliseconds(200);
+  const int64_t pause_max = cluster_.scope().has_backup || (is_unshared && !is_behind) ? 200 : 30;
   again(failed_ ? cluster_.within(10, 100) : cluster_.within(1, pause_max));
 }
 

@@ -74,6 +74,9 @@ Cluster::Cluster(uint64_t seed, bool print, Scope scope) : world_(seed, print), 
     ConfigValues values = scope.has_own_files ? own_broker_config(world_.random) : broker_config();
     if (scope.has_balancer)
       values.insert({{"millrace.balancing.mode", "auto"}, {"millrace.balancing.after.seconds", "2"}});
+    // Compacts the state of share groups. The checks could not tell what a compacted log has lost in an election.
+    if (scope.has_queues && !scope.has_unclean_elections && !scope.has_power_cuts)
+      values["offsets.topic.segment.bytes"] = "30000";
     nodes_.push_back(std::make_unique<SimNode>(
         world_, BrokerId{id}, voters, values, seed * 16 + 5 + static_cast<uint64_t>(id),
         SimNode::Events{.on_image = [this](BrokerId broker, const auto& image) { see(broker, image); },

@@ -35,6 +35,10 @@ QueueScenario::QueueScenario(Cluster& cluster, const Clients& clients)
   }
 }
 
+bool QueueScenario::reads(const Place& place) const {
+  return std::any_of(queues_.begin(), queues_.end(), [&](const Queue& one) { return one.partitions.contains(place); });
+}
+
 void QueueScenario::look() {
   for (QueueChecks* partition : partitions_) partition->log().look();
 }

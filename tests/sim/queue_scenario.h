@@ -17,6 +17,7 @@ class QueueScenario {
  public:
   QueueScenario(Cluster& cluster, const Clients& clients);
 
+  bool reads(const Place& place) const;
   void look();
   void image_seen(BrokerId broker, const metadata::ClusterImage& image);
   void given_up(const Place& place, int64_t from);

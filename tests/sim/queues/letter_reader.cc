@@ -18,7 +18,10 @@ LetterReader::LetterReader(Cluster& cluster, std::list<Queue>& queues)
 // The topic flushes each record, so that no power cut excuses a missing letter.
 void LetterReader::start() {
   constexpr int16_t kVersion = 5;
-  if (cluster_.state(log_.place()) != nullptr) return read();
+  const auto again = [this] {
+    cluster_.world().timers->run_after(std::chrono::milliseconds(100), [this] { start(); });
+  };
+  if (cluster_.state(log_.place()) != nullptr) return cluster_.is_draining() ? read() : again();
   protocol::CreateTopicsRequest request;
   request.timeout_ms = static_cast<int32_t>(kTimeout.count());
   request.topics.push_back({.name = kLettersTopic,
@@ -27,9 +30,7 @@ void LetterReader::start() {
                             .configs = {{.name = "flush.messages", .value = "1"},
                                         {.name = "retention.ms", .value = "-1"},
                                         {.name = "errors.deadletterqueue.group.enable", .value = "true"}}});
-  client_.call(cluster_.any_node().id(), kVersion, request, kPatience, [this](const auto&) {
-    cluster_.world().timers->run_after(std::chrono::milliseconds(100), [this] { start(); });
-  });
+  client_.call(cluster_.any_node().id(), kVersion, request, kPatience, [again](const auto&) { again(); });
 }
 
 void LetterReader::read() {
@@ -39,8 +40,7 @@ void LetterReader::read() {
   request.topics.push_back(
       {.topic = kLettersTopic, .partitions = {{.fetch_offset = position_, .partition_max_bytes = 1 << 18}}});
   client_.call(cluster_.broker_for(log_.place()), kFetchVersion, request, kPatience, [this](const auto& response) {
-    cluster_.world().timers->run_after(std::chrono::milliseconds(cluster_.is_draining() ? 10 : 200),
-                                       [this] { read(); });
+    cluster_.world().timers->run_after(std::chrono::milliseconds(10), [this] { read(); });
     if (!response || response->responses.empty()) return;
     const auto& answer = response->responses[0].partitions.at(0);
     if (answer.error_code != 0 || !answer.records.is_bytes()) return;

@@ -7,7 +7,8 @@
 
 namespace millrace::sim {
 
-// Creates the dead-letter topic, and passes each letter to the checks of its share partition. On World::timers.
+// Creates the dead-letter topic. After the last fault, it passes each letter to the checks of its share partition.
+// On World::timers.
 class LetterReader {
  public:
   LetterReader(Cluster& cluster, std::list<Queue>& queues);
