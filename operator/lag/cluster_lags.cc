@@ -51,8 +51,9 @@ Result<double> ClusterLags::find(const LagQuery& query) {
   }
   if (found) return *found;
   if (!trouble.empty()) return Error{Errc::io, "the lag of group " + query.group + " is unknown: " + trouble};
-  return Error{Errc::not_found, "no broker of " + query.cluster.to_string() + " reports committed offsets of group " +
-                                    query.group + (query.topic.empty() ? "" : " in topic " + query.topic)};
+  return Error{Errc::not_found, "no broker of " + query.cluster.to_string() +
+                                    " reports a backlog or committed offsets of group " + query.group +
+                                    (query.topic.empty() ? "" : " in topic " + query.topic)};
 }
 
 Result<ClusterLags::Reading> ClusterLags::reading_of(const kube::ObjectKey& cluster) {

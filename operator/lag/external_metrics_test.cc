@@ -87,7 +87,7 @@ TEST_F(ExternalMetrics, a_silent_broker_affects_only_groups_that_no_other_broker
 TEST_F(ExternalMetrics, mistyped_names_are_errors_and_never_a_lag_of_zero) {
   EXPECT_EQ(ask("cluster=order,group=billing"), "404 KafkaCluster kafka/order does not exist, or has no brokers");
   EXPECT_EQ(ask("cluster=orders,group=bill"),
-            "404 no broker of KafkaCluster kafka/orders reports committed offsets of group bill");
+            "404 no broker of KafkaCluster kafka/orders reports a backlog or committed offsets of group bill");
   EXPECT_EQ(ask("", "kafka/lag"), "404 namespace kafka has no metric lag");
   EXPECT_TRUE(ask("cluster=orders").starts_with("400 the selector lacks group"));
   for (const std::string term : {"topics=a", "topic!=a", "topic in (a)", "topic", "group=b", "namespace=..", "\xff"}) {

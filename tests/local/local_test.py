@@ -169,6 +169,30 @@ class OneBroker(LocalCluster):
         listing = json.loads(run("kcat", "-b", self.status()["bootstrap"], "-L", "-J").stdout)
         self.assertNotIn("invoices", [t["topic"] for t in listing["topics"]])
 
+    def test_a_group_is_configured_by_its_manifest_and_keeps_its_progress_without_it(self):
+        example = (TOP / "deploy/kubernetes/queue.yaml").read_text().replace("{name: orders}", "{name: local}")
+        pathlib.Path(self.manifests, "queue.yaml").write_text(example.partition("---\napiVersion: apps/v1")[0])
+        self.up()
+        bootstrap = self.status()["bootstrap"]
+
+        def config():
+            return self.millrace("config", "describe", "--group", "workers", "-b", bootstrap).stdout.decode()
+
+        def take(*options):
+            return self.millrace("records", "consume", "jobs", "--share-group", "workers", "--follow", "--count", "1", "-b", bootstrap, *options).stdout
+
+        run("kcat", "-b", bootstrap, "-P", "-t", "jobs", input=b"bad\ngood\nlast\n")
+        self.assertEqual((take("--reject"), take()), (b"bad\n", b"good\n"))
+        self.assertEqual(run("kcat", "-b", bootstrap, "-C", "-t", "dlq.jobs", "-o", "beginning", "-c", "1", "-q").stdout, b"bad\n")
+
+        self.apply(self.edit("queue.yaml", "offset.reset", "ofset.reset"))
+        self.wait_for("the refusal", lambda: "did you mean share.auto.offset.reset?" in self.described("group", "workers"))
+        self.assertIn("earliest", config())
+        self.millrace("delete", "group", "workers", "--data-dir", self.data)
+        self.wait_for("the defaults", lambda: "earliest" not in config())
+        self.assertNotIn("dlq.jobs", config())
+        self.assertEqual(take(), b"last\n")
+
     def test_what_has_no_effect_here_is_named_and_blocks_nothing(self):
         path = pathlib.Path(self.manifests, "cluster.yaml")
         path.write_text("apiVersion: millrace.dev/v1alpha1\nkind: KafkaCluster\nmetadata: {name: local}\nspec:\n"

@@ -1,4 +1,4 @@
-"""Runs every query of the dashboards, and that of the ScaledObject, against a real Prometheus. It scrapes the brokers and
+"""Runs every query of the dashboards, and those of the ScaledObjects, against a real Prometheus. It scrapes the brokers and
 the operator of `millrace local` while clients produce and consume. The cluster has a bucket in MinIO, because some metrics
 exist only with one."""
 
@@ -28,7 +28,7 @@ except ImportError:
     skip("confluent-kafka for Python is missing: install the Debian package python3-confluent-kafka")
 
 PROMETHEUS = need_tool("prometheus")
-VARIABLES = {"$namespace": "default", "$cluster": "orders", "$__rate_interval": "20s"}
+VARIABLES = {"$namespace": "default", "$cluster": "orders", "$group": "billing|workers", "$__rate_interval": "20s"}
 DASHBOARDS = {file.name: json.loads(file.read_text()) for file in sorted((TOP / "deploy/monitoring").glob("*.json"))}
 CLUSTER = """apiVersion: millrace.dev/v1alpha1
 kind: KafkaCluster
@@ -98,6 +98,8 @@ class Dashboards(unittest.TestCase):
         clients.start()
         cls.addClassCleanup(clients.join)
         cls.addClassCleanup(ended.set)
+        cls.enterClassContext(running(cls.folder / "worker.log", str(BINARIES / "millrace"), "records", "consume", "payments",
+                                      "--share-group", "workers", "--follow", "-b", cluster["bootstrap"]))
 
         idle = f"127.0.0.1:{free_ports(1)[0]}"
         pods = [pod("default", f"orders-kafka-{one['id']}", {"millrace.dev/cluster": "orders"}, {"plain": one["kafka"], "tcp-prometheus": one["http"]})
@@ -135,7 +137,7 @@ class Dashboards(unittest.TestCase):
             for variable in dashboard["templating"]["list"]:
                 if variable["type"] == "query":
                     series, label = re.fullmatch(r"label_values\((.*), (\w+)\)", filled(variable["query"]["query"])).groups()
-                    self.assertEqual(self.prometheus.get(f"label/{label}/values", {"match[]": series}), [VARIABLES["$" + variable["name"]]])
+                    self.assertEqual(self.prometheus.get(f"label/{label}/values", {"match[]": series}), VARIABLES["$" + variable["name"]].split("|"))
 
     def test_traffic_and_size_appear_under_the_name_of_the_topic(self):
         for name in ("received_bytes_total", "received_records_total", "sent_bytes_total", "log_bytes"):
@@ -149,6 +151,12 @@ class Dashboards(unittest.TestCase):
         [trigger] = yaml.safe_load((TOP / "deploy/kubernetes/autoscaler-keda.yaml").read_text())["spec"]["triggers"]
         [utilization] = self.wait_for(trigger["metadata"]["query"])
         self.assertTrue(0 <= utilization <= 1, utilization)
+
+    def test_a_queue_has_one_backlog_for_its_scaled_object_and_the_series_of_its_alerts(self):
+        [trigger] = yaml.safe_load((TOP / "deploy/kubernetes/queue-keda.yaml").read_text())["spec"]["triggers"]
+        self.assertEqual(len(self.wait_for(trigger["metadata"]["query"])), 1)
+        self.wait_for('millrace_share_records_total{group="workers",topic="payments",outcome="deleted"} == 0')
+        self.wait_for('absent(ALERTS{alertname=~".*(Queue|DeadLetters).*"})')
 
     def test_a_healthy_cluster_starts_no_alert_about_being_down(self):
         self.wait_for("millrace_cluster_ready_brokers == 3")

@@ -1,4 +1,4 @@
-"""Checks deploy/kubernetes/autoscaler-keda.yaml against KEDA's schema. dashboards_test.py runs its query.
+"""Checks the ScaledObjects in deploy/kubernetes against KEDA's schema. dashboards_test.py runs their queries.
 
 SCHEMA restates the rules of KEDA 2.20 for the fields that the manifest uses. To check against KEDA's own definition too,
 set MILLRACE_KEDA_CRD to a copy of config/crd/bases/keda.sh_scaledobjects.yaml from its repository.
@@ -65,6 +65,15 @@ class ScaledObject(unittest.TestCase):
         self.assertEqual((SCALED_OBJECT["apiVersion"], SCALED_OBJECT["kind"]), ("keda.sh/v1alpha1", "ScaledObject"))
         for schema in schemas():
             self.assertEqual(list(faults(SCALED_OBJECT, schema)), [])
+
+    def test_that_of_the_queue_fits_the_schema_and_scales_like_its_horizontal_pod_autoscaler(self):
+        keda = yaml.safe_load((MANIFESTS / "queue-keda.yaml").read_text())
+        for schema in schemas():
+            self.assertEqual(list(faults(keda, schema)), [])
+        *_, hpa = yaml.safe_load_all((MANIFESTS / "queue.yaml").read_text())
+        [trigger] = keda["spec"]["triggers"]
+        self.assertEqual((keda["spec"]["maxReplicaCount"], {"type": trigger["metricType"], "averageValue": trigger["metadata"]["threshold"]}),
+                         (hpa["spec"]["maxReplicas"], hpa["spec"]["metrics"][0]["external"]["target"]))
 
     def test_the_check_finds_mistakes(self):
         wrong = {"spec": {"minReplicas": 3, "triggers": [{"type": "prometheus", "metadata": {"threshold": 0.6}}]}}
