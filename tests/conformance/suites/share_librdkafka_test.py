@@ -22,6 +22,7 @@ TESTS = [name for name in ALL_TESTS if name[:4] in os.environ.get("MILLRACE_TEST
 PROPERTIES = {"num_partitions": 4, "min_insync_replicas": 1, "group_share_min_record_lock_duration_ms": 1000}
 AT_ONCE = 7  # The tests wait most of the time.
 ALONE = {"0174_share_consumer_concurrency"}  # It fails if 5,000 writes in a row take more than two minutes.
+NEED_SEVERAL_BROKERS = {"0179_share_consumer_destroy"}  # It expects the records of two partitions in separate responses.
 SECONDS_MAX = 1500
 
 
@@ -48,9 +49,10 @@ def failure_of(name, brokers):
 class Librdkafka(unittest.TestCase):
     def play(self, brokers):
         self.assertTrue(TESTS)
+        names = [name for name in TESTS if brokers > 1 or name not in NEED_SEVERAL_BROKERS]
         with ThreadPoolExecutor(AT_ONCE) as pool:
-            outcomes = {name: pool.submit(failure_of, name, brokers) for name in TESTS if name not in ALONE}
-        for name in TESTS:
+            outcomes = {name: pool.submit(failure_of, name, brokers) for name in names if name not in ALONE}
+        for name in names:
             with self.subTest(name):
                 self.assertIsNone(failure_of(name, brokers) if name in ALONE else outcomes[name].result())
 
