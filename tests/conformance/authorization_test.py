@@ -18,6 +18,7 @@ Names = collections.namedtuple("Names", "topic topic_id group transaction")
 TOPIC, GROUP, TRANSACTION = "topic-here", "group-here", "txn-here"
 TRANSACTIONAL = 0x10  # an attribute of batches
 CONFIG_TYPES = {"a topic": 2, "a broker logger": 8, "a broker": 4, "a group": 32}
+SUBSCRIPTION = {"ResourceType": 16, "ResourceName": "all-clients"}  # to client metrics
 
 
 def usual_fields(api, version, names):
@@ -26,6 +27,10 @@ def usual_fields(api, version, names):
     named, with_id = {"Name": topic}, {"Name": topic, "TopicId": topic_id}
     first = [{"PartitionIndex": 0}]
     producer = {"TransactionalId": transaction, "ProducerId": 77777}
+    share_group, streams_group = "share" + group[5:], "streams" + group[5:]
+    idle_share_group = {"GroupId": "idle" + group[5:]}
+    share_member = {"GroupId": share_group, "MemberId": "member"}
+    accepted = [{"PartitionIndex": 0, "AcknowledgementBatches": [{"AcknowledgeTypes": [1]}]}]
     any_acl = {"ResourceTypeFilter": 1, "PatternTypeFilter": 1, "PrincipalFilter": "User:none", "Operation": 1, "PermissionType": 1}
     return {
         "Produce": {"TransactionalId": None, "Acks": 1, "TimeoutMs": 9000, "TopicData": [{**with_id, "PartitionData": [{"Records": batch([b"secret"])}]}]},
@@ -67,6 +72,17 @@ def usual_fields(api, version, names):
         "ConsumerGroupHeartbeat": {"GroupId": "busy" + group[5:], "MemberId": "stranger", "MemberEpoch": 5, "SubscribedTopicNames": [topic]},
         "ConsumerGroupDescribe": {"GroupIds": ["busy" + group[5:]]},
         "DescribeTopicPartitions": {"Topics": [named]},
+        "ShareGroupHeartbeat": {**share_member, "SubscribedTopicNames": [topic]},
+        "ShareGroupDescribe": {"GroupIds": [share_group]},
+        "ShareFetch": {**share_member, "MaxRecords": 1, "BatchSize": 1, "Topics": [{"TopicId": topic_id, "Partitions": first}]},
+        "ShareAcknowledge": {**share_member, "ShareSessionEpoch": 1, "Topics": [{"TopicId": topic_id, "Partitions": accepted}]},
+        "DescribeShareGroupOffsets": {"Groups": [{**idle_share_group, "Topics": [{"TopicName": topic, "Partitions": [0]}]}]},
+        "AlterShareGroupOffsets": {**idle_share_group, "Topics": [{"TopicName": topic, "Partitions": first}]},
+        "DeleteShareGroupOffsets": {**idle_share_group, "Topics": [{"TopicName": topic}]},
+        "StreamsGroupHeartbeat": {"GroupId": streams_group, "MemberId": "member", "ProcessId": "process", "RebalanceTimeoutMs": 9000,
+                                  "Topology": {"Subtopologies": [{"SubtopologyId": "0", "SourceTopics": [topic]}]},
+                                  "ActiveTasks": [], "StandbyTasks": [], "WarmupTasks": []},
+        "StreamsGroupDescribe": {"GroupIds": [streams_group]},
     }.get(api, {})
 
 
@@ -80,7 +96,7 @@ def fields_of(row, version, names):
         names = names._replace(topic_id=uuid.uuid4())
     if says("is missing") or (api, row.step) in (("Metadata", "3b"), ("DeleteTopics", "4b")):
         names = names._replace(topic="new-" + uuid.uuid4().hex)
-    if says("topic name is invalid", "__cluster_metadata"):
+    if says("topic name is invalid", "an invalid name", "__cluster_metadata"):
         names = names._replace(topic="not valid" if says("invalid") else "__cluster_metadata")
     if (api, row.step) == ("CreateTopics", "4"):
         names = names._replace(topic="made-topic")
@@ -97,7 +113,8 @@ def fields_of(row, version, names):
     if api == "Metadata":
         fields["AllowAutoTopicCreation"] = row.step in ("3a", "3b")
     if says("all topics are asked for"):
-        fields["Topics"] = [] if api == "DescribeTopicPartitions" else None
+        if "Topics" in fields:
+            fields["Topics"] = [] if api == "DescribeTopicPartitions" else None
         for group in fields.get("Groups", []):
             group["Topics"] = None
     if api == "FindCoordinator":
@@ -119,7 +136,8 @@ def fields_of(row, version, names):
                "enable_2pc": {"TransactionalId": "two-phase", "Enable2Pc": True}, "resource name empty": {"Creations": [acl("a", "READ", "TOPIC", "")]},
                "owner is given": {"OwnerPrincipalType": "User", "OwnerPrincipalName": "other"},
                "a renewer is not": {"Renewers": [{"PrincipalType": "Group", "PrincipalName": "other"}]},
-               "endpoint_type is 2": {"EndpointType": 2}, "endpoint_type is unknown": {"EndpointType": 9}}
+               "endpoint_type is 2": {"EndpointType": 2}, "endpoint_type is unknown": {"EndpointType": 9},
+               "group_id is null": {"GroupId": None}, "longer than 36": {"MemberId": "x" * 37}}
     if api == "InitProducerId" and says("is null"):
         fields["TransactionalId"] = None
     if api == "DescribeTransactions" and row.scope == "omit":
@@ -129,7 +147,7 @@ def fields_of(row, version, names):
 
 def start(**properties):
     """Users are called RESOURCE.OPERATION after their one right on that type of resource. The password is p."""
-    users = [f"{resource}.{operation}" for resource in RESOURCES for operation in ("NONE", *OPERATIONS)] + ["nothing", "everything"]
+    users = [f"{resource}.{operation}" for resource in RESOURCES for operation in ("NONE", *OPERATIONS)] + ["nothing", "everything", "streams"]
     return secure_broker({"SASL": "SASL_PLAINTEXT"}, {
         "sasl.enabled.mechanisms": "PLAIN", "millrace.sasl.plain.users.location": new_file("".join(f"{user}=p\n" for user in users)),
         "millrace.audit.log.location": new_file(), **properties}).start()
@@ -156,8 +174,10 @@ USUAL_OPERATIONS = {"TOPIC": "READ WRITE CREATE DELETE ALTER DESCRIBE DESCRIBE_C
                     "GROUP": "READ DELETE DESCRIBE DESCRIBE_CONFIGS ALTER_CONFIGS", "TRANSACTIONAL_ID": "WRITE DESCRIBE TWO_PHASE_COMMIT",
                     "CLUSTER": "CREATE ALTER DESCRIBE CLUSTER_ACTION DESCRIBE_CONFIGS ALTER_CONFIGS IDEMPOTENT_WRITE",
                     "DELEGATION_TOKEN": "DESCRIBE", "USER": "CREATE_TOKENS DESCRIBE_TOKENS"}
-NOT_SERVED = {"GetTelemetrySubscriptions", "PushTelemetry", "UnregisterController"}  # besides those of share and streams groups
+NOT_SERVED = {"UnregisterController", "InitializeShareGroupState", "ReadShareGroupState", "WriteShareGroupState", "DeleteShareGroupState",
+              "ReadShareGroupStateSummary", "StreamsGroupTopologyDescriptionUpdate"}
 NO_SUCH_CASE = ("the group protocol is switched off", "key_type 2 (share)")
+HAS_OWN_TEST = ("internal topics of the application are missing",)
 OTHER_CODES = {"__cluster_metadata": "17", "a value is invalid": "40"}  # more exact than 42
 # Apache Kafka validates these requests before it checks rights. This broker checks rights first.
 RIGHTS_FIRST = {"Produce", "CreateTopics", "DeleteTopics", "CreatePartitions", "DescribeConfigs", "AlterConfigs", "IncrementalAlterConfigs"}
@@ -173,6 +193,8 @@ class Table(unittest.TestCase):
         cls.clients = {}
         cls.admin = Client(cls.broker.bootstrap)
         cls.admin.allow(*rights())
+        cls.admin.ask("IncrementalAlterConfigs", 1, Resources=[{**SUBSCRIPTION, "Configs": [{"Name": "metrics", "Value": "*"}]}])
+        until(lambda: any(api["ApiKey"] == SCHEMAS["PushTelemetry"].key for api in cls.admin.ask("ApiVersions", 0)["ApiKeys"]), "telemetry is on")
         cls.served = {api["ApiKey"]: (api["MinVersion"], api["MaxVersion"]) for api in cls.admin.ask("ApiVersions", 0)["ApiKeys"]}
 
     def client(self, user):
@@ -197,7 +219,19 @@ class Table(unittest.TestCase):
         if api.startswith("ConsumerGroup"):
             self.join(self.admin, "busy-here", SubscribedTopicNames=[TOPIC])
             until(lambda: TOPIC in repr(self.admin.ask(api="ConsumerGroupDescribe", version=0, GroupIds=["busy-here"])["Groups"][0]["Members"][0]["TargetAssignment"]), "an assignment")
+        if "Share" in api or "Streams" in api:
+            for needed, version in (("ShareGroupHeartbeat", 1), ("AlterShareGroupOffsets", 0), ("StreamsGroupHeartbeat", 0)):
+                self.succeed(needed, version, **usual_fields(needed, version, names))
         return names
+
+    def ask(self, client, api, version, fields):
+        """Sends the request that must come before, if there is one."""
+        if api == "ShareAcknowledge":
+            client.ask("ShareFetch", version, GroupId=fields["GroupId"], MemberId=fields["MemberId"], MaxRecords=1, BatchSize=1)
+        if api == "PushTelemetry":
+            subscribed = client.accepted("GetTelemetrySubscriptions", 0)
+            fields = {name: subscribed[name] for name in ("ClientInstanceId", "SubscriptionId")}
+        return client.ask(api, version, **fields)
 
     def join(self, client, group, **subscription):
         return client.ask("ConsumerGroupHeartbeat", 1, GroupId=group, MemberId="member", RebalanceTimeoutMs=9000, TopicPartitions=[], **subscription)
@@ -206,7 +240,7 @@ class Table(unittest.TestCase):
         for row in ROWS:
             first, last = map(int, row.versions.split("-"))
             low, high = self.served.get(int(row.key), (0, -1))
-            if (row.operation != "-") == is_right and row.condition not in NO_SUCH_CASE:
+            if (row.operation != "-") == is_right and row.condition not in NO_SUCH_CASE + HAS_OWN_TEST:
                 yield from ((row, version) for version in range(max(first, low), min(last, high) + 1))
 
     def is_denied(self, row, answer, token):
@@ -223,7 +257,7 @@ class Table(unittest.TestCase):
 
     def test_the_broker_serves_all_requests_of_the_table_with_known_exceptions(self):
         missing = {row.api for row in ROWS if int(row.key) not in self.served}
-        self.assertEqual({api for api in missing if "Share" not in api and "Streams" not in api}, NOT_SERVED)
+        self.assertEqual(missing, NOT_SERVED)
         self.assertEqual({key for key in self.served if key < SCHEMAS["MeasureLag"].key}, {int(row.key) for row in ROWS if row.api not in missing})
 
     def test_exactly_the_listed_operations_allow_a_request(self):
@@ -238,7 +272,7 @@ class Table(unittest.TestCase):
                     names = self.prepare(row.api) if row.api in ("DeleteTopics", "DeleteGroups", "OffsetDelete") else names
                     user = f"{row.resource}.{operation}"
                     try:
-                        answer = self.client(user).ask(row.api, version, **fields_of(row, version, names))
+                        answer = self.ask(self.client(user), row.api, version, fields_of(row, version, names))
                     except Closed:
                         self.clients.pop(user).socket.close()
                         self.assertIn("a follower", row.condition)  # the right does not help: replicas do not use Fetch
@@ -259,9 +293,9 @@ class Table(unittest.TestCase):
                 field = {"TOPIC": "topic", "GROUP": "group", "TRANSACTIONAL_ID": "transaction"}[row.resource]
                 name = getattr(names, field)
                 fields = fields_of(row, version, names)
-                answer = repr(client.ask(row.api, version, **fields))
+                answer = repr(self.ask(client, row.api, version, fields))
                 if name in repr(as_sent(row.api, version, fields)):
-                    other = client.ask(row.api, version, **fields_of(row, version, names._replace(**{field: name.replace("here", "gone")})))
+                    other = self.ask(client, row.api, version, fields_of(row, version, names._replace(**{field: name.replace("here", "gone")})))
                     self.assertEqual(answer, repr(other).replace("-gone", "-here"))
                 else:
                     self.assertNotIn(name, answer)
@@ -281,7 +315,7 @@ class Table(unittest.TestCase):
                 else:
                     client = Client(self.broker.at["SASL"]).plain("nothing" if is_first else "everything", "p")
                 with client:
-                    codes = error_codes(client.ask(row.api, version, **fields))
+                    codes = error_codes(self.ask(client, row.api, version, fields))
                 expected = next((code for text, code in OTHER_CODES.items() if text in row.condition), row.code)
                 self.assertTrue(codes & set(map(int, expected.split(","))), codes)
 
@@ -294,6 +328,32 @@ class Table(unittest.TestCase):
         assigned = until(lambda: self.admin.ask("ConsumerGroupDescribe", 0, GroupIds=["by-pattern"])["Groups"][0]["Members"][0]["TargetAssignment"]["TopicPartitions"], "an assignment")
         self.assertEqual([topic["TopicId"] for topic in assigned], [ids["seen-a"]])
 
+    def test_internal_topics_of_a_streams_group_need_the_right_to_create_them(self):
+        names = self.prepare("")
+        self.admin.allow(*(acl("streams", operation, resource) for operation, resource in (("READ", "GROUP"), ("DESCRIBE", "TOPIC"))))
+
+        def join(group):
+            fields = {**usual_fields("StreamsGroupHeartbeat", 0, names), "GroupId": group}
+            fields["Topology"]["Subtopologies"][0]["StateChangelogTopics"] = [{"Name": f"{group}-changelog"}]
+            return repr(self.client("streams").ask("StreamsGroupHeartbeat", 0, **fields)["Status"])
+
+        def exists(group):
+            return f"{group}-changelog" in repr(self.admin.ask("Metadata", 12, Topics=None))
+
+        until(lambda: "Unauthorized to CREATE" in join("denied"), "the status names the missing right")
+        self.admin.allow(acl("streams", "CREATE", "TOPIC", "granted-changelog"))
+        until(lambda: join("granted") and exists("granted"), "the right on the topic suffices")
+        self.assertFalse(exists("denied"))
+        self.admin.allow(acl("streams", "CREATE", "CLUSTER"))
+        until(lambda: join("denied") and exists("denied"), "the right on the cluster suffices")
+
+    def test_subscriptions_to_client_metrics_need_rights_on_the_cluster(self):
+        requests = {"DescribeConfigs": {}, "AlterConfigs": {"ValidateOnly": True}, "IncrementalAlterConfigs": {"ValidateOnly": True}}
+        for (api, fields), operation in itertools.product(requests.items(), USUAL_OPERATIONS["CLUSTER"].split()):
+            is_allowed = operation == "ALTER_CONFIGS" or (api, operation) == ("DescribeConfigs", "DESCRIBE_CONFIGS")
+            codes = error_codes(self.client(f"CLUSTER.{operation}").ask(api, 1, Resources=[SUBSCRIPTION], **fields))
+            self.assertEqual(codes, {0 if is_allowed else 31}, (api, operation))
+
     def test_the_private_requests_need_rights_too(self):
         self.prepare("")
         self.assertIn(29, error_codes(self.client("nothing").ask("MeasureLag", 0, Partitions=[{"Topic": TOPIC, "Offsets": [0]}])))
@@ -301,6 +361,10 @@ class Table(unittest.TestCase):
         for action, operation in itertools.product(range(5), USUAL_OPERATIONS["CLUSTER"].split()):  # trash_test.py covers ManageTrash.
             code = self.client(f"CLUSTER.{operation}").ask("ManageBackups", 0, Action=action)["ErrorCode"]
             self.assertEqual(code == 31, operation != "ALTER", (action, operation, code))
+
+    def test_no_right_lets_a_client_reach_the_state_of_share_partitions(self):
+        with Client(self.broker.at["SASL"]).plain("everything", "p") as client, self.assertRaises(Closed):
+            client.ask("AccessShareState", 0)
 
 
 if __name__ == "__main__":

@@ -9,7 +9,8 @@ from harness import BINARIES, WAIT_SECONDS_MAX, Cluster, run, until, use_newer_c
 use_newer_clients()
 
 from admin_wire import Admin
-from confluent_kafka import Consumer, Producer, TopicPartition
+from confluent_kafka import Consumer, Producer, ShareConsumer, TopicPartition
+from share_wire import ShareAdmin
 from wire import Closed, Wire, create_topics, frame, metadata, text
 
 METADATA, CREATE_TOPICS, ALTER_CONFIGS = 3, 19, 33
@@ -89,6 +90,22 @@ class Quotas(unittest.TestCase):
         self.assertEqual(values, RECORDS)
         self.assertGreater(time.monotonic() - begun, 1.9, "only the burst and the last fetch are free")
         self.assertTrue(self.throttles)
+
+    def test_a_throttled_share_consumer_gets_every_record_once(self):
+        self.produce("shared", "writer")
+        admin = ShareAdmin(self.cluster.bootstrap)
+        self.addCleanup(admin.disconnect)
+        admin.configure("workers", {"share.auto.offset.reset": "earliest", "share.record.lock.duration.ms": 60_000})
+        self.limit({"client-id": "worker"}, "consumer_byte_rate", RATE)
+        consumer, values = ShareConsumer({**self.settings("worker"), "group.id": "workers", "max.poll.records": 2}), []
+        self.addCleanup(consumer.close)
+        begun = time.monotonic()
+        consumer.subscribe(["shared"])
+        until(lambda: values.extend(record.value() for record in consumer.poll(0.1)) or len(values) >= len(RECORDS), "all records are read")
+        self.assertEqual(values, RECORDS)
+        self.assertGreater(time.monotonic() - begun, 1.9, "only the burst and the last fetch are free")
+        self.assertTrue(self.throttles)
+        self.assertRegex(self.metrics(), r'quota_used_total\{quota="consumer_byte_rate",user="",client_id="worker"\} 4\d{5}\b')
 
     def test_the_millrace_command_reads_on_after_a_throttled_fetch(self):
         self.produce("shown", "writer")
