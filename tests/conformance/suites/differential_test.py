@@ -7,7 +7,7 @@ import os
 import unittest
 
 from apache_kafka import ApacheKafka
-from differential import administration, groups, known, records
+from differential import administration, groups, known, queues, records, streams, telemetry
 from differential.episode import NODE, prepare
 from differential.transcript import compare
 from harness import TOP, Broker, need_kafka_tools
@@ -18,9 +18,12 @@ SEEDS = range(BOUNDS[0], BOUNDS[-1] + 1)
 COMPARED_SHARE_MIN = 0.5  # a known difference can end the comparison of an episode
 SHOWN_CHARACTERS_MAX = 1000
 BOTH = {"auto_create_topics_enable": "false", "group_initial_rebalance_delay_ms": 0, "offsets_topic_num_partitions": 1,
-        "transaction_state_log_num_partitions": 1, "log_retention_ms": -1, "min_insync_replicas": 1, "group_consumer_assignment_interval_ms": 0}
+        "transaction_state_log_num_partitions": 1, "log_retention_ms": -1, "min_insync_replicas": 1, "group_consumer_assignment_interval_ms": 0,
+        "group_share_assignment_interval_ms": 0, "group_streams_assignment_interval_ms": 0, "group_streams_initial_rebalance_delay_ms": 0}
 # Apache Kafka's responses then do not depend on time.
-KAFKA = {"controller_quorum_append_linger_ms": 0, "group_coordinator_append_linger_ms": 0, "group_consumer_assignor_offload_enable": "false"}
+KAFKA = {"controller_quorum_append_linger_ms": 0, "group_coordinator_append_linger_ms": 0, "group_consumer_assignor_offload_enable": "false",
+         "group_share_assignor_offload_enable": "false", "group_streams_assignor_offload_enable": "false", "share_coordinator_append_linger_ms": 0,
+         "share_coordinator_state_topic_num_partitions": 1}
 MILLRACE = {"node_id": NODE, "millrace_group_consumer_rebalance_heartbeat_interval_ms": 5000}
 
 
@@ -91,6 +94,18 @@ class BothBrokersAnswerAlike(unittest.TestCase):
 
     def test_about_groups_of_the_consumer_protocol(self):
         self.play(groups.ConsumerGroups)
+
+    def test_about_share_groups(self):
+        self.play(queues.ShareGroups)
+
+    def test_about_records_of_share_groups(self):
+        self.play(queues.ShareRecords)
+
+    def test_about_streams_groups(self):
+        self.play(streams.StreamsGroups)
+
+    def test_about_client_telemetry(self):
+        self.play(telemetry.Telemetry)
 
 
 class TheManual(unittest.TestCase):

@@ -15,7 +15,13 @@ TOPIC_CONFIGS = {
     "retention.ms": ["-1", "3600000", " 60000 "], "segment.bytes": ["1048576", "1048575"], "segment.index.bytes": ["4", "1024"],
     "segment.jitter.ms": ["10"], "segment.ms": ["60000"], "unclean.leader.election.enable": ["true", "false"],
 }
-GROUP_CONFIGS = {"consumer.session.timeout.ms": ["45000", "50000", "1000"], "consumer.heartbeat.interval.ms": ["5000", "6000", "60000"]}
+GROUP_CONFIGS = {"consumer.session.timeout.ms": ["45000", "50000", "1000"], "consumer.heartbeat.interval.ms": ["5000", "6000", "60000"],
+                 "share.auto.offset.reset": ["earliest", "latest", "by_duration:PT1H", "by_duration:1h", "none"],
+                 "share.delivery.count.limit": ["2", "10", "11"], "share.isolation.level": ["read_committed", "read_uncommitted"],
+                 "share.partition.max.record.locks": ["100", "4000", "4001"], "share.record.lock.duration.ms": ["15000", "60000", "14999"],
+                 "share.renew.acknowledge.enable": ["true", "false"], "share.session.timeout.ms": ["45000", "60001"],
+                 "errors.deadletterqueue.topic.name": ["dlq.a", "other", "__internal"], "errors.deadletterqueue.copy.record.enable": ["true"],
+                 "streams.heartbeat.interval.ms": ["5000", "15001"], "streams.num.standby.replicas": ["1", "2", "3"]}
 BAD_VALUES = (None, "", "text", "0", "-1", "-3", "1.5", "2147483648", "9223372036854775808")
 
 

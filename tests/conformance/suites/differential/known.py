@@ -77,7 +77,7 @@ def two_faults(d):
 @known("bad input that makes Apache Kafka fail internally")
 def internal_failure(d):
     return "UNKNOWN_SERVER_ERROR" in values(d.responses[0], "ErrorCode") and d.api in (
-        "DescribeTopicPartitions", "Metadata", "Fetch", "IncrementalAlterConfigs")
+        "DescribeTopicPartitions", "Metadata", "Fetch", "IncrementalAlterConfigs", "DescribeShareGroupOffsets")
 
 
 @known("a topic id of zeros in Produce or Fetch")
@@ -236,10 +236,10 @@ def synonyms(d):
             and all(one in d.kafka or one["Name"].startswith(("log.flush.", "log.retention.", "log.roll.")) for one in d.millrace))
 
 
-@known("`consumer.assignor.offload.enable` of a group")
+@known("`*.assignor.offload.enable` of a group")
 def group_configs(d):
     return at(d, "DescribeConfigs", "Configs") and {one["Name"] for one in d.kafka} ^ {one["Name"] for one in d.millrace} == {
-        "consumer.assignor.offload.enable"}
+        f"{kind}.assignor.offload.enable" for kind in ("consumer", "share", "streams")}
 
 
 @known("a heartbeat with the member's previous epoch")
@@ -280,3 +280,82 @@ def partitions_without_subscription(d):
 @known("DescribeGroups after a rebalance has started again before SyncGroup")
 def assignment_during_rebalance(d):
     return at(d, "DescribeGroups", "MemberAssignment") and d.kafka == b"" and "Stable" not in values(d.responses[0], "GroupState")
+
+
+@known("the start offset in DescribeShareGroupOffsets")
+def share_start_offset(d):
+    return at(d, "DescribeShareGroupOffsets", "StartOffset") and 0 <= d.kafka < d.millrace and any(one.api == "ShareAcknowledge" for one in d.earlier)
+
+
+@known("DescribeShareGroupOffsets with an empty group id")
+def empty_share_group_id(d):
+    return errors(d, "DescribeShareGroupOffsets") == ("NONE", "INVALID_GROUP_ID") and values(d.request, "GroupId") == [""]
+
+
+@known("DeleteShareGroupOffsets for a topic that the group does not have")
+def no_share_offsets(d):
+    return (at(d, "DeleteShareGroupOffsets", "Responses", "TopicId") and not d.kafka
+            and values(d.responses[1]["Responses"], "ErrorCode") == ["UNKNOWN_TOPIC_OR_PARTITION"])
+
+
+@known("AlterShareGroupOffsets for a missing group, with only unknown partitions")
+def share_group_without_offsets(d):
+    refused = {one.request["GroupId"] for one in d.earlier
+               if one.api == "AlterShareGroupOffsets" and set(values(one.response["Responses"], "ErrorCode")) == {"UNKNOWN_TOPIC_OR_PARTITION"}}
+    if at(d, "ListGroups", "Groups"):
+        return set(values(d.kafka, "GroupId")) ^ set(values(d.millrace, "GroupId")) <= refused
+    return "GROUP_ID_NOT_FOUND" in (d.kafka, d.millrace) and any(repr(group) in repr(d.request) for group in refused)
+
+
+@known("a ShareFetch in the mode `batch_optimized` reaches its record limit among redeliveries")
+def rounded_redeliveries(d):
+    return (at(d, "ShareFetch", "AcquiredRecords") and not d.request.get("ShareAcquireMode") and len(d.millrace) >= d.request["MaxRecords"]
+            and sorted(d.millrace) == sorted(d.kafka)[:len(d.millrace)] and any(delivery > 1 for _, delivery, _ in d.kafka))
+
+
+@known("the temporality that GetTelemetrySubscriptions asks for")
+def temporality(d):
+    return at(d, "GetTelemetrySubscriptions", "DeltaTemporality") and not d.millrace
+
+
+@known("telemetry requests of a client that matches no subscription")
+def unsubscribed_client(d):
+    return (errors(d, "GetTelemetrySubscriptions PushTelemetry")[0] in ("THROTTLING_QUOTA_EXCEEDED", "INVALID_REQUEST", "TELEMETRY_TOO_LARGE")
+            and [one.response["RequestedMetrics"] for one in d.earlier if one.api == "GetTelemetrySubscriptions"
+                 and one.request["ClientInstanceId"] == d.request["ClientInstanceId"]][:1] == [[]])
+
+
+@known("GetTelemetrySubscriptions after several refused pushes")
+def asking_again(d):
+    codes = [one.response["ErrorCode"] for one in d.earlier if one.request.get("ClientInstanceId", "") == d.request.get("ClientInstanceId")]
+    return (errors(d, "GetTelemetrySubscriptions") == ("THROTTLING_QUOTA_EXCEEDED", "NONE")
+            and {"UNKNOWN_SUBSCRIPTION_ID", "UNSUPPORTED_COMPRESSION_TYPE"} & set(codes[:-1]))
+
+
+@known("the acceptable recovery lag in StreamsGroupHeartbeat 0")
+def recovery_lag(d):
+    return at(d, "StreamsGroupHeartbeat", "AcceptableRecoveryLagLegacy") and d.kafka == 0
+
+
+@known("partition counts of internal topics in StreamsGroupDescribe")
+def internal_partitions(d):
+    return at(d, "StreamsGroupDescribe", "Partitions") and d.kafka == 0
+
+
+@known("a member of a streams group joins again without its rack")
+def forgotten_rack(d):
+    joins = [one.request for one in d.earlier
+             if one.api == "StreamsGroupHeartbeat" and one.request.get("MemberEpoch") == 0 and one.response["ErrorCode"] == "NONE"]
+    return at(d, "StreamsGroupDescribe", "RackId") and d.millrace is None and any(join["RackId"] is None for join in joins[1:])
+
+
+@known("OffsetFetch with an empty member id for a streams group")
+def empty_member_id(d):
+    return (errors(d, "OffsetFetch") == ("UNKNOWN_MEMBER_ID", "NONE") and "" in values(d.request, "MemberId")
+            and any(one.api == "StreamsGroupHeartbeat" for one in d.earlier))
+
+
+@known("telemetry requests after a push with `Terminating`")
+def after_last_push(d):
+    return at(d, "GetTelemetrySubscriptions PushTelemetry", "ErrorCode") and any(
+        one.request.get("Terminating") and one.request["ClientInstanceId"] == d.request["ClientInstanceId"] for one in d.earlier)

@@ -12,15 +12,15 @@ Exchange = collections.namedtuple("Exchange", "api version request response")
 Difference = collections.namedtuple("Difference", "api version request path kafka millrace responses earlier")
 
 CLOSED = "the connection is closed"
-FREE = {"ErrorMessage", "BatchIndexErrorMessage", "Documentation", "ClusterId", "Port"}
+FREE = {"ErrorMessage", "AcknowledgeErrorMessage", "BatchIndexErrorMessage", "Documentation", "ClusterId", "Port"}
 TIMES = {"LogAppendTimeMs", "TransactionStartTimeMs", "LastTimestamp", "Timestamp"}
 CLOCK_MIN = 1_750_000_000_000  # episodes give their records earlier timestamps, so later ones come from the broker's clock
 UNKNOWN_PRODUCER = 1 << 40
 # Fields that tell the items of a list apart. The order of such items has no meaning.
-KEYS = ("Name", "Topic", "TopicId", "GroupId", "TransactionalId", "ResourceName", "ResourceType", "Key", "MemberId", "ProducerId", "PartitionIndex",
-        "Partition", "PartitionId", "Index", "Entity", "EntityType")
+KEYS = ("Name", "Topic", "TopicName", "TopicId", "GroupId", "TransactionalId", "ResourceName", "ResourceType", "Key", "MemberId", "ProducerId",
+        "SubtopologyId", "PartitionIndex", "Partition", "PartitionId", "Index", "Entity", "EntityType")
 PARTITION_LISTS = {"Partitions", "PartitionResponses", "PartitionResult", "ResultsByPartition"}
-READS = re.compile("Describe|List|Fetch|Metadata|FindCoordinator|OffsetForLeaderEpoch|^Heartbeat")
+READS = re.compile("Describe|List|(?<!Share)Fetch|Metadata|FindCoordinator|OffsetForLeaderEpoch|^Heartbeat")
 BATCH_HEADER = struct.Struct(">qiibIhiqqqhii")
 
 
@@ -87,6 +87,7 @@ def regrouped(items):
     topics, others = {}, []
     for item in items:
         lists = PARTITION_LISTS.intersection(item) if isinstance(item, dict) and "ErrorCode" not in item else ()
+        lists = [field for field in lists if not isinstance(item[field], int)]  # A topology has numbers of partitions.
         if not lists:
             others.append(item)
         for field in lists:
@@ -113,8 +114,9 @@ def unequal(path, kafka, millrace):
 
 
 def outcomes(response):
-    """For each error code of a response, whether it reports success. And a member's new epoch."""
-    return sorted(code == "NONE" for code in re.findall(r"ErrorCode': '(\w+)'", repr(response))), response != CLOSED and response.get("MemberEpoch")
+    """For each error code of a response, whether it reports success. And a member's new epoch and acquired records."""
+    return (sorted(code == "NONE" for code in re.findall(r"ErrorCode': '(\w+)'", repr(response))), response != CLOSED and response.get("MemberEpoch"),
+            re.findall(r"\((\d+, \d+), Message", repr(response)))
 
 
 def compare(kafka, millrace):
