@@ -13,7 +13,9 @@ add_executable(requests requests.cc)
 target_link_libraries(requests PRIVATE OpenSSL::SSL)
 add_executable(floor floor.cc)
 target_link_options(floor PRIVATE -pthread)
-set_target_properties(requests floor PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+add_executable(share_load share_load.cc)
+target_link_libraries(share_load PRIVATE broker_protocol)
+set_target_properties(requests floor share_load PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 
 # Prints what several ways of appending to a file cost: bench_appends DIRECTORY
 add_executable(bench_appends EXCLUDE_FROM_ALL appends.cc)

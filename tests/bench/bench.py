@@ -16,7 +16,8 @@ its limit fails the run. The part scaling runs only if --only names it; it takes
 --versus compares writes and reads with another broker, and writes build/versus.json. OTHER is `kafka` (the default), the
 path of another millrace-broker, or running brokers on 127.0.0.1 with their processes: HOST:PORT=PID, or with three PIDs
 and commas between them. --tuned starts Apache Kafka with settings for two cores. A run with its defaults also lists the
-ratios that disagree with those of docs/performance.md.
+ratios that disagree with those of docs/performance.md. The rows about share groups go to build/versus-queues.json, and
+`--work queue` runs only them.
 
 --curves varies the connections, groups, record bytes, brokers and partitions, and writes build/curves.json.
 
@@ -51,6 +52,7 @@ import engine  # noqa: E402
 import harness  # noqa: E402
 import image  # noqa: E402
 import partitions  # noqa: E402
+import queues  # noqa: E402
 import reactions  # noqa: E402
 import scaling  # noqa: E402
 import upkeep  # noqa: E402
@@ -199,6 +201,11 @@ def plotted(arguments: argparse.Namespace) -> None:
     if arguments.versus:
         name = "versus-tuned" if arguments.tuned else "versus"
         results = versus.measured(arguments.versus, arguments.rounds, arguments.work, arguments.tuned)
+        of_queues = queues.compared(arguments.versus, arguments.rounds, arguments.work, arguments.tuned) | queues.alone(arguments.rounds, arguments.work)
+        if of_queues:
+            write(f"{name}-queues.json", of_queues)
+        if not results:
+            return
         write(f"{name}.json", results)
         plots.draw_ratios(results, PLOTS / f"{name}.svg")
         if arguments.versus == "kafka" and not arguments.tuned:

@@ -7,7 +7,7 @@ import dataclasses
 import statistics
 import time
 import uuid
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import partial
 
 import apache_kafka
@@ -24,7 +24,7 @@ JVM_WARM_UP_SECONDS = {1: 15, 3: 60}  # by number of brokers, whose compilers sh
 TUNED = {"num_network_threads": 2, "num_io_threads": 2, "socket_send_buffer_bytes": -1, "socket_receive_buffer_bytes": -1,
          "replica_socket_receive_buffer_bytes": -1, "replica_fetch_max_bytes": 8 << 20}
 BULK_BYTES = 400_000_000
-MORE_IS_BETTER = ("requests/s", "MB/s")
+MORE_IS_BETTER = ("requests/s", "records/s", "MB/s")
 Figures = dict[str, float]
 Results = dict[str, dict[str, dict[str, list[float]]]]  # by work and figure, as compare() returns them
 
@@ -138,10 +138,13 @@ def start_other(stack: contextlib.ExitStack, nodes: int, other: str, tuned: bool
 
 
 def compare(work: Callable[[Side, int], Figures], sides: list[Side], rounds: int) -> dict[str, dict[str, list[float]]]:
-    """For each figure, the values and ratios of all rounds."""
     for side in sides:
         work(side, WARM_UP_SECONDS)
-    pairs = [[work(side, SECONDS) for side in sides] for _ in range(rounds)]
+    return ratios_of([[work(side, SECONDS) for side in sides] for _ in range(rounds)])
+
+
+def ratios_of(pairs: list[list[Figures]]) -> dict[str, dict[str, list[float]]]:
+    """For each figure, the values and ratios of all rounds."""
     compared = {}
     for figure in pairs[0][0]:
         ours, theirs = ([pair[side][figure] for pair in pairs] for side in (0, 1))
@@ -150,23 +153,36 @@ def compare(work: Callable[[Side, int], Figures], sides: list[Side], rounds: int
     return compared
 
 
+def chosen(works: Mapping[int, Iterable[str]], other: str, wanted: str) -> Iterator[tuple[int, list[str]]]:
+    """The numbers of brokers to start, each with the names of its works that contain `wanted`."""
+    for nodes, all_names in works.items():
+        names = [name for name in all_names if wanted in name]
+        if names and ("=" not in other or other.split("=")[1].count(",") + 1 == nodes):
+            yield nodes, names
+
+
+def rounded(value: float) -> str:
+    return f"{value:,.{0 if value >= 20 else 2}f}"
+
+
+def print_rows(name: str, figures: dict[str, dict[str, list[float]]]) -> None:
+    for figure, values in figures.items():
+        medians = " | ".join(rounded(statistics.median(one)) for one in values.values())
+        print(f"| {name} | {figure} | {medians} | {min(values['ratios']):.2f} to {max(values['ratios']):.2f} |", flush=True)
+
+
 def measured(other: str, rounds: int, wanted: str, tuned: bool) -> Results:
     """Prints a table in Markdown. Runs the works whose names contain `wanted`."""
     results = {}
     print("| work | figure | Millrace | other | ratio | its range |\n|---|---|---|---|---|---|")
-    for nodes, works in WORKS.items():
-        names = [name for name in works if wanted in name]
-        if not names or ("=" in other and other.split("=")[1].count(",") + 1 != nodes):
-            continue
+    for nodes, names in chosen(WORKS, other, wanted):
         with contextlib.ExitStack() as stack:
             sides = [start_ours(stack, nodes), start_other(stack, nodes, other, tuned)]
             if other == "kafka":
                 small(sides[1], JVM_WARM_UP_SECONDS[nodes], connections=8)
             for name in names:
-                results[name] = compare(works[name], sides, rounds)
-                for figure, values in results[name].items():
-                    medians = " | ".join(f"{middle:,.{0 if middle >= 20 else 2}f}" for middle in map(statistics.median, values.values()))
-                    print(f"| {name} | {figure} | {medians} | {min(values['ratios']):.2f} to {max(values['ratios']):.2f} |", flush=True)
+                results[name] = compare(WORKS[nodes][name], sides, rounds)
+                print_rows(name, results[name])
     return results
 
 
