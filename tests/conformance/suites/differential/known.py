@@ -359,3 +359,9 @@ def empty_member_id(d):
 def after_last_push(d):
     return at(d, "GetTelemetrySubscriptions PushTelemetry", "ErrorCode") and any(
         one.request.get("Terminating") and one.request["ClientInstanceId"] == d.request["ClientInstanceId"] for one in d.earlier)
+
+
+@known("a push after a refused one and a new GetTelemetrySubscriptions")
+def pushing_again(d):
+    steps = [(one.api, one.response["ErrorCode"]) for one in d.earlier if one.request.get("ClientInstanceId", "") == d.request.get("ClientInstanceId")]
+    return errors(d, "PushTelemetry")[0] == "THROTTLING_QUOTA_EXCEEDED" and ("GetTelemetrySubscriptions", "NONE") in steps[1:]

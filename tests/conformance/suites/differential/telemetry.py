@@ -1,7 +1,6 @@
 """Episodes of client telemetry. Apache Kafka serves its requests without a plug-in too, but does not announce them."""
 
 import base64
-import time
 import uuid
 
 from admin_wire import DELETE, SET
@@ -56,7 +55,6 @@ class Telemetry(Episode):
         self.get()
 
     def get(self):
-        time.sleep(0.002)  # Apache Kafka orders a client's requests by their milliseconds.
         if succeeded(response := self.ask("GetTelemetrySubscriptions", 0, ClientInstanceId=self.instance)):
             self.subscription = response["SubscriptionId"]
 
