@@ -1,20 +1,11 @@
 #pragma once
 
 #include <optional>
-#include <span>
 
-#include "broker/protocol/record_batch.h"
+#include "broker/queues/batch_cache.h"
 #include "broker/queues/record_source.h"
 
 namespace millrace::queues {
-
-// Offsets from `first` to `last` that are in the same delivery.
-struct AcquiredRange {
-  Offset first;
-  Offset last;
-  int16_t delivery_count = 0;
-  friend bool operator==(const AcquiredRange&, const AcquiredRange&) = default;
-};
 
 // Finds the batches of ascending offsets, for one fetch. Not thread-safe.
 class BatchReader {
@@ -22,32 +13,30 @@ class BatchReader {
   // The bytes that one fetch may read and decompress before it lets other requests run.
   static constexpr size_t kWorkBytesMax = 2 << 20;
 
-  BatchReader(RecordSource& log, bool committed) : log_(log), committed_(committed) {}
+  BatchReader(RecordSource& log, bool committed, BatchCache* cache = nullptr)
+      : log_(log), committed_(committed), cache_(cache) {}
 
   // Moves to the first batch that ends behind `offset`; false: there is none. If that takes a read, it covers at least
   // `ahead_bytes`. Errors: those of RecordSource::read().
   Result<bool> seek(Offset offset, size_t ahead_bytes = 0);
-  bool is_exhausted() const { return work_bytes_ >= kWorkBytesMax; }
+  bool is_exhausted() const { return work_bytes_ + last_read_.decompressed_bytes() >= kWorkBytesMax; }
 
-  // The rest is about the current batch.
-  const protocol::BatchHeader& header() const { return header_; }
-  Bytes bytes() const { return read_.slice(position_, header_.total_bytes()); }
-  bool is_for_consumers() const;  // it has records, and is neither a marker nor aborted
-  Result<BytesView> records();    // uncompressed; valid until the next batch
-  // Returns an uncompressed batch with only the records in `ranges`, like one that compaction has left. Returns the
-  // original if that is smaller.
-  Bytes reduced_to(std::span<const AcquiredRange> ranges);
+  LogBatch& batch() { return cached_ != nullptr ? *cached_ : last_read_; }
+  const protocol::BatchHeader& header() { return batch().header(); }
+  bool is_for_consumers();  // the batch has records, and is neither a marker nor aborted
+  void keep();              // adds such a batch to the cache
 
  private:
   bool advance_to(Offset offset);
 
   RecordSource& log_;
   const bool committed_;
+  BatchCache* const cache_;
   Bytes read_;
   std::optional<storage::AbortedIndex> aborted_;
-  size_t position_ = 0;
-  protocol::BatchHeader header_;
-  std::optional<Bytes> records_;
+  size_t position_ = 0;  // behind last_read_
+  LogBatch last_read_;
+  LogBatch* cached_ = nullptr;
   size_t work_bytes_ = 0;
 };
 

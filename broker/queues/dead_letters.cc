@@ -23,7 +23,7 @@ class RecordFinder {
     if (!found) return found.error();
     if (!*found) return Errc::would_block;  // A new leader's high watermark has not caught up.
     if (reader_.header().base_offset != base_) {
-      TRY_ASSIGN(const BytesView records, reader_.records());
+      TRY_ASSIGN(const BytesView records, reader_.batch().records());
       cursor_ = protocol::RecordCursor(records);
       base_ = reader_.header().base_offset;
     }

@@ -18,6 +18,11 @@ Status SharePartition::load(const StoredState& stored, Now now) {
   return ok();
 }
 
+void SharePartition::configure(std::shared_ptr<const ShareConfig> config) {
+  config_ = std::move(config);
+  cache_.clear();  // It can have aborted batches.
+}
+
 StoredState SharePartition::take_changes() {
   records_.tidy();
   taken_end_ = end_;
@@ -38,14 +43,10 @@ void SharePartition::admit(uint64_t key, Timestamp due, Timestamp now) {
   }
   record->key = key;
   if (record->deliveries == 0) record->due = due;
-  if (key != 0) {
-    const auto [last, is_first] = last_of_key_.try_emplace(key, record->offset);
-    if (!is_first) {
-      records_.find(std::exchange(last->second, record->offset))->next_of_key = record->offset;
-      return records_.set_state(*record, RecordState::behind_key);
-    }
-  }
-  schedule(*record, now);
+  const Offset earlier = key == 0 ? kNoOffset : last_of_key_.put(key, record->offset);
+  if (earlier == kNoOffset) return schedule(*record, now);
+  records_.find(earlier)->next_of_key = record->offset;
+  records_.set_state(*record, RecordState::behind_key);
 }
 
 // Finishes offsets at which the log has nothing to deliver, and returns their number. A record that is acquired or

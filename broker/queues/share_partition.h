@@ -7,12 +7,12 @@
 #include <queue>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 
 #include "broker/machine/decision.h"
 #include "broker/protocol/error_code.h"
 #include "broker/queues/batch_reader.h"
 #include "broker/queues/epoch_history.h"
+#include "broker/queues/key_table.h"
 #include "broker/queues/share_config.h"
 #include "broker/queues/share_metrics.h"
 #include "broker/queues/unfinished_records.h"
@@ -74,13 +74,16 @@ struct DeadRecord {
 // dead-letter topic learns of them, and must discard the object if that fails. See docs/internals/queues.md.
 class SharePartition {
  public:
-  // `log` and `counters` outlive the object.
-  SharePartition(RecordSource& log, std::shared_ptr<const ShareConfig> config, ShareCounters& counters, uint64_t seed)
-      : log_(log), config_(std::move(config)), counters_(counters), seed_(seed) {}
+  // The references outlive the object. For `cached_bytes`, see BatchCache.
+  SharePartition(RecordSource& log, std::shared_ptr<const ShareConfig> config, ShareCounters& counters,
+                 std::atomic<int64_t>& cached_bytes, uint64_t seed)
+      : log_(log), config_(std::move(config)), counters_(counters), seed_(seed), cache_(cached_bytes) {}
 
   // Call it once, first. The head must have an end. Errors: malformed, and those of the log.
   Status load(const StoredState& stored, Now now);
-  void configure(std::shared_ptr<const ShareConfig> config) { config_ = std::move(config); }  // with equal Scheduling
+  void configure(std::shared_ptr<const ShareConfig> config);  // with equal Scheduling
+  // Call it regularly. Until then, a fetch can return records that compaction has removed.
+  void clear_cache() { cache_.clear(); }
   bool has_changes() const { return records_.has_changes() || end_ != taken_end_; }
   StoredState take_changes();  // the head, and the pages that have changed
 
@@ -145,7 +148,8 @@ class SharePartition {
   Offset taken_end_ = kNoOffset;
   Offset log_start_{0};  // as last seen
   EpochHistory epochs_;
-  std::unordered_map<uint64_t, Offset> last_of_key_;
+  BatchCache cache_;
+  KeyTable last_of_key_;
   std::priority_queue<Due, std::vector<Due>, std::greater<>> due_;  // can have outdated entries
   std::deque<DeadRecord> dead_;
   std::map<LockId, Lock> locks_;

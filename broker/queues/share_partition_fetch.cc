@@ -16,7 +16,7 @@ class SharePartition::Fetch {
         budget_(budget),
         waiting_max_(waiting_max),
         now_(now),
-        reader_(share.log_, config_.reads_committed),
+        reader_(share.log_, config_.reads_committed, &share.cache_),
         id_(share.new_lock_id()) {}
 
   Result<Acquired> run(std::string_view member) {
@@ -27,7 +27,7 @@ class SharePartition::Fetch {
       return Acquired{.retry_at = retry_at()};
     }
     if (suspect_deliveries_ != 0) budget_.records = 0;
-    Acquired acquired{.lock = id_, .batches = joined(), .ranges = lock_.ranges};
+    Acquired acquired{.lock = id_, .batches = Bytes::adopt(std::move(batches_)), .ranges = lock_.ranges};
     lock_.member = member;
     share_.locks_.emplace(id_, std::move(lock_));
     return acquired;
@@ -37,6 +37,7 @@ class SharePartition::Fetch {
   static constexpr size_t kRangesMax = 500;              // librdkafka searches all of them for each record
   static constexpr int64_t kRoundedRecordsMax = 20'000;  // for batches that compress extremely well
   static constexpr size_t kReducedBytesMin = 1024;       // a smaller batch is sent whole
+  static constexpr size_t kReservedBytesMax = 1 << 20;
 
   Status walk() {
     TRY_ASSIGN(const LogBounds bounds, share_.log_.bounds(config_.reads_committed));
@@ -45,19 +46,25 @@ class SharePartition::Fetch {
       share_.counters_.deleted.add(static_cast<uint64_t>(share_.skip(Offset(0), bounds.start, now_.wall_ms)));
     }
     share_.is_limited_ = false;
+    share_.cache_.drop_below(share_.records_.first_or(share_.end_));
+    readable_ = bounds.readable;
     for (Offset visited(0); wants_more() && !reader_.is_exhausted(); visited = reader_.header().next_offset()) {
       const Offset next = share_.next_to_fetch();
-      if (next >= bounds.readable) break;
+      if (next >= readable_) break;
       share_.is_limited_ = next == share_.end_ && !may_admit();
       if (next < visited || share_.is_limited_) break;
-      const auto expected = static_cast<size_t>(std::min(budget_.records, config_.locks_max)) * share_.record_bytes_;
-      TRY_ASSIGN(const bool found, reader_.seek(next, next == share_.end_ ? expected : 0));
+      TRY_ASSIGN(const bool found, reader_.seek(next, next == share_.end_ ? expected_bytes() : 0));
       if (!found) break;
       TRY(visit(next));
     }
     return ok();
   }
 
+  size_t expected_bytes() const {  // of the records that the fetch can still take
+    const int64_t records =
+        std::min({budget_.records, config_.locks_max, readable_.value() - share_.next_to_fetch().value()});
+    return static_cast<size_t>(std::max<int64_t>(records, 0)) * share_.record_bytes_;
+  }
   bool wants_more() const { return budget_.records > 0 && share_.locked() < config_.locks_max; }
   bool may_admit() const { return share_.next_unread_ < share_.end_ || share_.waiting() < waiting_max_; }
 
@@ -84,13 +91,14 @@ class SharePartition::Fetch {
     } else {
       while (share_.next_unread_ < batch.next_offset() && may_admit()) share_.admit(0, due, now_.wall_ms);
     }
-    take();
+    const bool is_unfinished = take() < batch.record_count;
+    if (is_unfinished && share_.waiting() > 0) reader_.keep();
     return ok();
   }
 
   Status admit_decoded(Timestamp batch_due) {
     const protocol::BatchHeader& batch = reader_.header();
-    TRY_ASSIGN(const BytesView records, reader_.records());
+    TRY_ASSIGN(const BytesView records, reader_.batch().records());
     Offset expected = batch.base_offset;
     for (protocol::RecordCursor cursor(records); !cursor.at_end();) {
       TRY_ASSIGN(const protocol::RecordView record, cursor.next());
@@ -113,10 +121,10 @@ class SharePartition::Fetch {
     return (std::hash<std::string_view>()(as_text(*record.key)) * (share_.seed_ | 1)) | 1;
   }
 
-  // Acquires available records of the current batch.
-  void take() {
+  // Acquires available records of the current batch, and returns their number.
+  int64_t take() {
     const protocol::BatchHeader& batch = reader_.header();
-    if (!budget_.is_untouched && static_cast<int64_t>(batch.total_bytes()) > budget_.bytes) return;
+    if (!budget_.is_untouched && static_cast<int64_t>(batch.total_bytes()) > budget_.bytes) return 0;
     const bool rounds = budget_.rounds_to_batches && !config_.scheduling.orders_by_key;
     const size_t first_range = lock_.ranges.empty() ? 0 : lock_.ranges.size() - 1;
     int64_t taken = 0;
@@ -133,10 +141,19 @@ class SharePartition::Fetch {
       --budget_.records;
       ++taken;
     }
-    if (taken == 0) return;
-    const bool reduces = taken < batch.record_count / 4 && batch.total_bytes() >= kReducedBytesMin;
-    batches_.push_back(reduces ? reader_.reduced_to(std::span(lock_.ranges).subspan(first_range)) : reader_.bytes());
-    budget_.bytes -= static_cast<int64_t>(batches_.back().size());
+    if (taken != 0) add_batch(taken, std::span(lock_.ranges).subspan(first_range));
+    return taken;
+  }
+
+  void add_batch(int64_t records, std::span<const AcquiredRange> ranges) {
+    LogBatch& batch = reader_.batch();
+    const size_t before = batches_.size();
+    if (before == 0) batches_.reserve(std::min(expected_bytes() + 2 * batch.bytes().size(), kReservedBytesMax));
+    const bool is_part = records < batch.header().record_count / (batch.is_decompressed() ? 2 : 4) &&
+                         batch.bytes().size() >= kReducedBytesMin;
+    if (!is_part || !batch.append_part(ranges, batches_))
+      batches_.insert(batches_.end(), batch.bytes().begin(), batch.bytes().end());
+    budget_.bytes -= static_cast<int64_t>(batches_.size() - before);
   }
 
   // A record that crashes its consumers must not use up the deliveries of others. So from half of the limit on, each
@@ -162,15 +179,6 @@ class SharePartition::Fetch {
                     now_.monotonic + std::chrono::milliseconds(std::min(due - now_.wall_ms, kClockCheckMs)));
   }
 
-  Bytes joined() const {
-    size_t size = 0;
-    for (const Bytes& batch : batches_) size += batch.size();
-    Bytes all = Bytes::uninitialized(size);
-    std::byte* at = all.mutable_data();
-    for (const Bytes& batch : batches_) at = std::copy_n(batch.data(), batch.size(), at);
-    return all;
-  }
-
   SharePartition& share_;
   const ShareConfig& config_;
   FetchBudget& budget_;
@@ -179,7 +187,8 @@ class SharePartition::Fetch {
   BatchReader reader_;
   const LockId id_;
   Lock lock_;
-  std::vector<Bytes> batches_;
+  Offset readable_;
+  std::vector<std::byte> batches_;
   Timestamp next_due_ = INT64_MAX;  // of the batch at which a fixed delay has stopped the fetch
   int suspect_deliveries_ = 0;      // see may_join()
 };

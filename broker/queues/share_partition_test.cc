@@ -124,6 +124,8 @@ TEST_F(ShareTest, a_few_records_of_a_large_batch_come_without_the_rest) {
   fetch("a", 700);
   EXPECT_EQ(fetch("b", 2), (Offsets{700, 701}));
   EXPECT_LT(last_.batches.size(), 100U);
+  log_.unreadable = Offset(0);
+  EXPECT_EQ(fetch("c", 1), Offsets{702}) << "the cache has the batch";
 }
 
 }  // namespace

@@ -63,6 +63,8 @@ class RandomShareTest : public ShareTest, public testing::WithParamInterface<uin
     Offsets kept = offsets_from(victim - 60, victim + 60);
     std::erase(kept, victim);
     log_.compact(victim, kept);
+    share_->clear_cache();
+    EXPECT_EQ(cached_bytes_, 0);
     log_.start = std::min(log_.end, log_.start.next(below(30)));
     for (auto& [offset, record] : open_) record.is_removed |= offset == victim || offset < log_.start.value();
   }

@@ -47,7 +47,9 @@ class TestLog final : public RecordSource {
     for (const int64_t one : kept) ranges.push_back({Offset(one), Offset(one)});
     BatchReader reader(*this, false);
     ASSERT_TRUE(*reader.seek(Offset(offset)));
-    batches[reader.header().next_offset()] = reader.reduced_to(ranges);
+    std::vector<std::byte> part;
+    ASSERT_TRUE(reader.batch().append_part(ranges, part));
+    batches[reader.header().next_offset()] = Bytes::adopt(std::move(part));
   }
 
   void elect(int32_t epoch, int64_t log_end) {
@@ -105,7 +107,7 @@ class ShareTest : public testing::Test {
   void load() {
     StoredState stored{head_};
     for (const auto& [index, data] : pages_) stored.pages.push_back({index, data});
-    ASSERT_TRUE(share_.emplace(log_, config_, counters_, 7).load(stored, now_).has_value());
+    ASSERT_TRUE(share_.emplace(log_, config_, counters_, cached_bytes_, 7).load(stored, now_).has_value());
   }
   void fail_over() {
     store();
@@ -145,6 +147,7 @@ class ShareTest : public testing::Test {
   TestLog log_;
   const std::shared_ptr<ShareConfig> config_ = std::make_shared<ShareConfig>();
   ShareCounters counters_;
+  std::atomic<int64_t> cached_bytes_{0};
   Now now_{TimePoint(), 1'800'000'000'000};
   coordinator::ShareHead head_{.end = Offset(0)};
   std::map<int64_t, Bytes> pages_;

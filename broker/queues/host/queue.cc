@@ -75,7 +75,8 @@ void Queue::open(const StoredState& stored) {
   {
     const MutexLock lock(mutex_);
     if (is_closed_) return;
-    loaded = share_.emplace(source_, config_, *counters_, context_.services.random->next()).load(stored, now());
+    loaded = share_.emplace(source_, config_, *counters_, context_.cached_bytes, context_.services.random->next())
+                 .load(stored, now());
     if (!loaded) share_.reset();
     needs_wake_ = true;
   }
@@ -149,6 +150,7 @@ void Queue::tick() {
     if (!share_) return;
     const int64_t locked = share_->locked();
     share_->advance(time);
+    share_->clear_cache();
     // Other queues may have made room for more waiting records.
     needs_wake_ |= share_->locked() != locked || share_->waiting() >= kWaitingGranted;
     is_idle = time.monotonic - used_at_ > kUnloadAfter && locked == 0 && share_->dead().empty() &&

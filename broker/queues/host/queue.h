@@ -21,6 +21,7 @@ struct QueueContext {
   LetterSender letters;
   std::atomic<int64_t> waiting{0};  // records in all queues
   std::atomic<int64_t> waiting_max{0};
+  std::atomic<int64_t> cached_bytes{0};
   DurationHistogram state_writes;
   OnceEach logged;
 };

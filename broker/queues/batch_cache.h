@@ -1,0 +1,55 @@
+#pragma once
+
+#include <atomic>
+#include <map>
+
+#include "broker/queues/log_batch.h"
+
+namespace millrace::queues {
+
+// The batches of one share partition that were delivered only in part. With order by key, a fetch takes a few records
+// from each of many batches, and would otherwise read and verify all of them every time. Not thread-safe.
+class BatchCache {
+ public:
+  static constexpr int64_t kBytesMax = 32 << 20;
+  static constexpr int64_t kAllBytesMax = 64 << 20;
+
+  explicit BatchCache(std::atomic<int64_t>& all_bytes) : all_bytes_(all_bytes) {}  // of the broker's caches
+  ~BatchCache() { clear(); }
+  BatchCache(const BatchCache&) = delete;
+  BatchCache& operator=(const BatchCache&) = delete;
+
+  LogBatch* find(Offset offset) {
+    const auto found = batches_.upper_bound(offset);
+    return found == batches_.end() || found->second.header().base_offset > offset ? nullptr : &found->second;
+  }
+
+  // Does nothing if the cache is full.
+  void add(const LogBatch& batch) {
+    const auto size = static_cast<int64_t>(batch.memory_bytes());
+    if (!batch.is_decompressed() || bytes_ + size > kBytesMax || all_bytes_ + size > kAllBytesMax) return;
+    const auto [added, is_new] = batches_.try_emplace(batch.header().next_offset(), batch);
+    if (!is_new) return;
+    added->second.detach();
+    count(size);
+  }
+
+  void drop_below(Offset offset) {
+    for (; !batches_.empty() && batches_.begin()->first <= offset; batches_.erase(batches_.begin())) {
+      count(-static_cast<int64_t>(batches_.begin()->second.memory_bytes()));
+    }
+  }
+  void clear() { drop_below(Offset(INT64_MAX)); }
+
+ private:
+  void count(int64_t change) {
+    bytes_ += change;
+    all_bytes_ += change;
+  }
+
+  std::atomic<int64_t>& all_bytes_;
+  int64_t bytes_ = 0;
+  std::map<Offset, LogBatch> batches_;  // by the offset that follows
+};
+
+}  // namespace millrace::queues

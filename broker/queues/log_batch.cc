@@ -1,0 +1,73 @@
+#include "broker/queues/log_batch.h"
+
+#include <algorithm>
+
+#include "broker/base/crc32c.h"
+#include "broker/protocol/varint.h"
+
+namespace millrace::queues {
+
+Result<BytesView> LogBatch::records() {
+  if (header_.codec() == 0) return bytes().subspan(protocol::kBatchHeaderBytes);
+  if (!decompressed_) {
+    TRY_ASSIGN(decompressed_, protocol::records_of(header_, bytes_));
+  }
+  return decompressed_->view();
+}
+
+size_t LogBatch::memory_bytes() const {
+  return 2 * sizeof(LogBatch) + bytes_.size() + decompressed_bytes() +
+         static_cast<size_t>(header_.record_count) * sizeof(Position);
+}
+
+bool LogBatch::build_index(BytesView all) {
+  std::vector<Position> index;
+  index.reserve(std::min(static_cast<size_t>(header_.record_count), all.size()) + 1);
+  for (size_t next = 0; next < all.size();) {
+    Position& position = index.emplace_back(Position{.begin = static_cast<uint32_t>(next)});
+    int32_t size = 0;
+    if (!protocol::read_varint(all, next, size) || size <= 0 || static_cast<size_t>(size) > all.size() - next)
+      return false;
+    size_t at = next + 1;  // behind the attributes
+    int64_t timestamp = 0;
+    if (!protocol::read_varlong(all, at, timestamp) || !protocol::read_varint(all, at, position.offset_delta))
+      return false;
+    next += static_cast<size_t>(size);
+  }
+  index.push_back({INT32_MAX, static_cast<uint32_t>(all.size())});
+  index_ = std::move(index);
+  return true;
+}
+
+const LogBatch::Position* LogBatch::position_of(Offset offset) const {
+  const int64_t delta = std::max<int64_t>(offset.value() - header_.base_offset.value(), 0);
+  const Position* const latest = &index_[std::min(static_cast<size_t>(delta), index_.size() - 1)];
+  if (latest->offset_delta == delta) return latest;
+  return std::partition_point(index_.data(), latest, [&](const Position& one) { return one.offset_delta < delta; });
+}
+
+bool LogBatch::append_part(std::span<const AcquiredRange> ranges, std::vector<std::byte>& out) {
+  const Result<BytesView> all = records();
+  if (!all || (index_.empty() && !build_index(*all))) return false;
+  const size_t start = out.size();
+  out.insert(out.end(), bytes_.data(), bytes_.data() + protocol::kBatchHeaderBytes);
+  ptrdiff_t count = 0;
+  for (const AcquiredRange& range : ranges) {
+    const Position* const first = position_of(range.first);
+    const Position* const end = position_of(range.last.next());
+    if (out.size() - start + (end->begin - first->begin) > bytes_.size()) {
+      out.resize(start);
+      return false;
+    }
+    out.insert(out.end(), all->data() + first->begin, all->data() + end->begin);
+    count += end - first;
+  }
+  const std::span<std::byte> part = std::span(out).subspan(start);
+  store_big_endian(&part[protocol::kLengthAt], static_cast<int32_t>(part.size() - protocol::kLengthExcludes));
+  store_big_endian(&part[protocol::kAttributesAt], static_cast<int16_t>(header_.attributes & ~protocol::kCodecMask));
+  store_big_endian(&part[protocol::kRecordCountAt], static_cast<int32_t>(count));
+  store_big_endian(&part[protocol::kCrcAt], crc32c(part.subspan(protocol::kAttributesAt)));
+  return true;
+}
+
+}  // namespace millrace::queues

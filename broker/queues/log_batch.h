@@ -1,0 +1,54 @@
+#pragma once
+
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "broker/protocol/record_batch.h"
+
+namespace millrace::queues {
+
+// Offsets from `first` to `last` that are in the same delivery.
+struct AcquiredRange {
+  Offset first;
+  Offset last;
+  int16_t delivery_count = 0;
+  friend bool operator==(const AcquiredRange&, const AcquiredRange&) = default;
+};
+
+// A verified batch of the log, which is decompressed and indexed on demand. Not thread-safe.
+class LogBatch {
+ public:
+  LogBatch() = default;
+  explicit LogBatch(Bytes bytes) : header_(protocol::BatchHeader::decode(bytes.data())), bytes_(std::move(bytes)) {}
+
+  const protocol::BatchHeader& header() const { return header_; }
+  BytesView bytes() const { return bytes_.view(); }
+  Result<BytesView> records();  // uncompressed
+  size_t decompressed_bytes() const { return decompressed_ ? decompressed_->size() : 0; }
+
+  // Appends an uncompressed batch with only the records in `ranges`, like one that compaction has left. Returns false
+  // instead if that is larger than the original.
+  bool append_part(std::span<const AcquiredRange> ranges, std::vector<std::byte>& out);
+
+  // Whether memory_bytes() is final. It includes the index, but not a larger block of which the batch is a slice.
+  bool is_decompressed() const { return header_.codec() == 0 || decompressed_; }
+  size_t memory_bytes() const;
+  void detach() { bytes_ = Bytes::copy_of(bytes_.view()); }  // from such a block
+
+ private:
+  struct Position {
+    int32_t offset_delta = 0;
+    uint32_t begin = 0;
+  };
+
+  bool build_index(BytesView all);
+  const Position* position_of(Offset offset) const;
+
+  protocol::BatchHeader header_;
+  Bytes bytes_;
+  std::optional<Bytes> decompressed_;
+  std::vector<Position> index_;  // of each record, and of the end
+};
+
+}  // namespace millrace::queues
