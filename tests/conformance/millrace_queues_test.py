@@ -212,6 +212,8 @@ class ThreeBrokers(Commands, unittest.TestCase):
         self.bootstrap, self.queue = cluster.bootstrap, "jobs"
         self.text("config", "set", "--group", "jobs", "share.auto.offset.reset=earliest")
         self.text("topic", "create", "jobs", "--partitions", 3, "--replicas", 3)
+        until(lambda: all(b"jobs" in run(BINARIES / "millrace", "topic", "list", "-b", one.bootstrap).stdout for one in cluster.brokers),
+              "all brokers know the topic")
         self.write("jobs", *({"value": f"a{n}", "partition": n} for n in range(3)))
         consumer, lines = self.follow()
         until(lambda: len(set(lines())) == 3, "the consumer has the first records")

@@ -50,6 +50,7 @@ class StreamsGroups(unittest.TestCase):
 
     def test_each_version_gets_the_groups_configuration_and_the_statuses_that_it_knows(self):
         self.admin.configure("versions", {"streams.rack.aware.assignment.tags": "zone,rack", "streams.acceptable.recovery.lag": 1 << 40})
+        until(lambda: self.join("versions")["AcceptableRecoveryLag"] == 1 << 40, "the coordinator has the configuration")
         old, new = self.join("versions", 0), self.join("versions", 1, ClientTags=[{"Key": "zone", "Value": "z"}])
         self.assertEqual((old["Status"], old["AcceptableRecoveryLagLegacy"], old["TaskOffsetIntervalMs"]), ([], 2**31 - 1, 60_000))
         self.assertEqual((new["Status"], new["AcceptableRecoveryLag"]), ([{"StatusCode": 6, "StatusDetail": "Client tags are missing: rack."}], 1 << 40))

@@ -98,6 +98,8 @@ class Dashboards(unittest.TestCase):
         clients.start()
         cls.addClassCleanup(clients.join)
         cls.addClassCleanup(ended.set)
+        until(lambda: all(b"payments" in run(BINARIES / "millrace", "topic", "list", "-b", one["kafka"]).stdout for one in cluster["brokers"]),
+              "all brokers know the topic")
         cls.enterClassContext(running(cls.folder / "worker.log", str(BINARIES / "millrace"), "records", "consume", "payments",
                                       "--share-group", "workers", "--follow", "-b", cluster["bootstrap"]))
 
@@ -133,6 +135,8 @@ class Dashboards(unittest.TestCase):
         until(all_have_data, lambda: "these have no data:\n" + "\n".join(empty))
 
     def test_the_variables_offer_the_cluster(self):
+        for group in VARIABLES["$group"].split("|"):
+            self.wait_for(f'millrace_group_lag_records{{group="{group}"}}')
         for dashboard in DASHBOARDS.values():
             for variable in dashboard["templating"]["list"]:
                 if variable["type"] == "query":
