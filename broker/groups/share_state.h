@@ -26,7 +26,7 @@ struct ShareHead {
   Offset end = kNoOffset;  // the first offset that the leader has not read. kNoOffset: share.auto.offset.reset applies
   Offset start = kNoOffset;  // the first unfinished offset, or `end`
   int64_t unfinished = 0;    // offsets below `end`
-  Bytes epochs{};            // the leader epochs of the last records. Only leaders read it; empty after a reset
+  Bytes epochs{};            // the leader epochs of the last records. Only leaders read it
   friend bool operator==(const ShareHead&, const ShareHead&) = default;
 };
 

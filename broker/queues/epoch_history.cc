@@ -40,6 +40,8 @@ Result<Offset> EpochHistory::truncate_to(RecordSource& log, Offset end) {
     if (found.epoch == entries_.back().epoch) break;
     end = std::min(end, entries_.back().from);
   }
+  // A reset notes the epoch of its own time, which may be later than that of the records to be read next.
+  std::erase_if(entries_, [&](const Entry& entry) { return entry.from >= end; });
   if (end > Offset(0)) note(log.epoch_at(end.previous()), end);
   return end;
 }

@@ -82,6 +82,31 @@ TEST_F(ShareTest, records_of_a_returning_leader_are_delivered_after_two_unclean_
   EXPECT_EQ(fetch(), (Offsets{2, 3, 4}));
 }
 
+TEST_F(ShareTest, a_reset_skips_no_record_that_replaces_a_lost_one) {
+  produce(2);
+  produce(8);
+  EpochHistory at_reset;
+  at_reset.note(LeaderEpoch(0), Offset(10));
+  head_ = {.end = Offset(10), .epochs = at_reset.encode()};
+  log_.elect(1, 2);
+  produce(10);
+  load();
+  EXPECT_EQ(fetch(), offsets_from(2, 12));
+}
+
+TEST_F(ShareTest, a_reset_during_an_epoch_without_records_applies_once) {
+  produce(3);
+  log_.elect(1, 3);
+  EpochHistory at_reset;
+  at_reset.note(LeaderEpoch(1), Offset(0));
+  head_.epochs = at_reset.encode();
+  load();
+  acknowledge(fetch());
+  log_.elect(2, 3);
+  fail_over();
+  EXPECT_EQ(fetch(), Offsets());
+}
+
 TEST_F(ShareTest, pages_of_an_interrupted_write_do_not_return) {
   produce(3);
   fetch();

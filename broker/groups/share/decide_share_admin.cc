@@ -75,7 +75,8 @@ GroupDecision<ShareOffsetsChanged> decide_change_share_offsets(const Groups& gro
     if (item.start < kNoOffset) return GroupErrc::invalid_request;
     const ShareTopic& topic = topics.set_up({item.topic, count}, new_uuid, step);
     const LeaderEpoch epoch = groups.shares().head_of(topic, item.topic, item.partition).ownership.leader_epoch;
-    const StoredShareHead stored{.head = {.end = item.start, .start = item.start}, .ownership = {item.topic, epoch}};
+    const StoredShareHead stored{.head = {.end = item.start, .start = item.start, .epochs = item.epochs},
+                                 .ownership = {item.topic, epoch}};
     step.add(share_head_record(topic.heads, item.partition, &stored));
     return GroupErrc::none;
   };

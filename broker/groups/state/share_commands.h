@@ -74,6 +74,7 @@ struct ShareOffsetsChange {
     Uuid topic;
     PartitionIndex partition{0};  // only for a reset
     Offset start = kNoOffset;     // only for a reset. kNoOffset: share.auto.offset.reset applies
+    Bytes epochs{};               // only for a reset; see ShareHead
   };
   std::string group;
   Kind kind = Kind::reset;

@@ -8,6 +8,7 @@
 #include "broker/handlers/handlers.h"
 #include "broker/handlers/share/share_group_answer.h"
 #include "broker/metadata/image/image_store.h"
+#include "broker/queues/epoch_history.h"
 #include "broker/server/handler.h"
 #include "broker/server/services.h"
 
@@ -42,7 +43,11 @@ void handle_alter_share_group_offsets(Services& services, RequestContext context
       } else if (image->find_partition(asked.topic_name, index) == nullptr) {
         error = protocol::ErrorCode::unknown_topic_or_partition;
       } else {
-        command.items.push_back({to.topic_id, index, Offset{partition.start_offset}});
+        // The log may lose records before the group next fetches. The offset must not skip those that replace them.
+        const Offset start{partition.start_offset};
+        queues::EpochHistory epochs;
+        epochs.note(image->find_partition(asked.topic_name, index)->leader_epoch, start);
+        command.items.push_back({to.topic_id, index, start, epochs.encode()});
       }
       to.partitions.push_back({.partition_index = index.value(), .error_code = protocol::wire(error)});
     }
