@@ -19,7 +19,8 @@ class BatchReader {
   // Moves to the first batch that ends behind `offset`; false: there is none. If that takes a read, it covers at least
   // `ahead_bytes`. Errors: those of RecordSource::read().
   Result<bool> seek(Offset offset, size_t ahead_bytes = 0);
-  bool is_exhausted() const { return work_bytes_ + last_read_.decompressed_bytes() >= kWorkBytesMax; }
+  size_t work_bytes() const { return work_bytes_ + last_read_.decompressed_bytes(); }
+  bool is_exhausted() const { return work_bytes() >= kWorkBytesMax; }
 
   LogBatch& batch() { return cached_ != nullptr ? *cached_ : last_read_; }
   const protocol::BatchHeader& header() { return batch().header(); }

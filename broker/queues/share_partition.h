@@ -46,6 +46,7 @@ struct FetchBudget {
   int64_t bytes = 0;
   bool rounds_to_batches = true;  // the acquire mode batch_optimized
   bool is_untouched = true;       // the first batch may exceed `bytes`
+  size_t work_bytes = 0;          // used so far; see BatchReader::kWorkBytesMax
 };
 
 struct Acquired {
@@ -54,6 +55,7 @@ struct Acquired {
   std::vector<AcquiredRange> ranges{};
   // Without records: when another attempt can succeed although nothing else has changed.
   TimePoint retry_at = TimePoint::max();
+  bool needs_own_fetch = false;  // the next record has failed too often to join those of other partitions
 };
 
 struct StoredState {
@@ -151,6 +153,7 @@ class SharePartition {
   BatchCache cache_;
   KeyTable last_of_key_;
   std::priority_queue<Due, std::vector<Due>, std::greater<>> due_;  // can have outdated entries
+  Due end_due_{0, kNoOffset};                                       // when the batch at end_ is due by the fixed delay
   std::deque<DeadRecord> dead_;
   std::map<LockId, Lock> locks_;
   LockId last_lock_ = 0;

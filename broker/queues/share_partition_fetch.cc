@@ -21,10 +21,11 @@ class SharePartition::Fetch {
 
   Result<Acquired> run(std::string_view member) {
     const Status walked = walk();
+    budget_.work_bytes += reader_.work_bytes();
     if (lock_.held == 0) {
       if (!walked && walked.error().code == Errc::offset_out_of_range) return Acquired{.retry_at = now_.monotonic};
       TRY(walked);
-      return Acquired{.retry_at = retry_at()};
+      return Acquired{.retry_at = retry_at(), .needs_own_fetch = needs_own_fetch_};
     }
     if (suspect_deliveries_ != 0) budget_.records = 0;
     Acquired acquired{.lock = id_, .batches = Bytes::adopt(std::move(batches_)), .ranges = lock_.ranges};
@@ -53,6 +54,10 @@ class SharePartition::Fetch {
       if (next >= readable_) break;
       share_.is_limited_ = next == share_.end_ && !may_admit();
       if (next < visited || share_.is_limited_) break;
+      if (next == share_.end_ && next == share_.end_due_.second && share_.end_due_.first > now_.wall_ms) {
+        next_due_ = share_.end_due_.first;
+        break;
+      }
       TRY_ASSIGN(const bool found, reader_.seek(next, next == share_.end_ ? expected_bytes() : 0));
       if (!found) break;
       TRY(visit(next));
@@ -82,6 +87,7 @@ class SharePartition::Fetch {
     // Later batches are not due either, unless this one has a timestamp in the future.
     if (due > now_.wall_ms && batch.max_timestamp <= now_.wall_ms && share_.next_to_fetch() == share_.end_) {
       next_due_ = due;
+      share_.end_due_ = {due, share_.end_};
       return ok();
     }
     const bool has_holes = batch.record_count <= batch.last_offset_delta;
@@ -124,7 +130,10 @@ class SharePartition::Fetch {
   // Acquires available records of the current batch, and returns their number.
   int64_t take() {
     const protocol::BatchHeader& batch = reader_.header();
-    if (!budget_.is_untouched && static_cast<int64_t>(batch.total_bytes()) > budget_.bytes) return 0;
+    if (!budget_.is_untouched && static_cast<int64_t>(batch.total_bytes()) > budget_.bytes) {
+      budget_.bytes = 0;  // Further partitions would probably be read in vain.
+      return 0;
+    }
     const bool rounds = budget_.rounds_to_batches && !config_.scheduling.orders_by_key;
     const size_t first_range = lock_.ranges.empty() ? 0 : lock_.ranges.size() - 1;
     int64_t taken = 0;
@@ -162,10 +171,12 @@ class SharePartition::Fetch {
     if (suspect_deliveries_ != 0) return record.deliveries == suspect_deliveries_;
     const int64_t halvings = record.deliveries + 1 - std::max<int64_t>(2, (config_.deliveries_max + 1) / 2);
     if (halvings <= 0) return true;
-    if (!budget_.is_untouched) return false;
+    needs_own_fetch_ = !budget_.is_untouched;
+    if (needs_own_fetch_) return false;
     suspect_deliveries_ = record.deliveries;
     const bool is_last = record.deliveries + 1 >= config_.deliveries_max;
-    const int64_t part = is_last ? 1 : reader_.header().record_count >> std::min<int64_t>(halvings, 30);
+    const int64_t whole = reader_.header().record_count > 1 ? reader_.header().record_count : budget_.records;
+    const int64_t part = is_last ? 1 : whole >> std::min<int64_t>(halvings, 30);
     budget_.records = std::clamp<int64_t>(part, 1, budget_.records);
     return true;
   }
@@ -191,6 +202,7 @@ class SharePartition::Fetch {
   std::vector<std::byte> batches_;
   Timestamp next_due_ = INT64_MAX;  // of the batch at which a fixed delay has stopped the fetch
   int suspect_deliveries_ = 0;      // see may_join()
+  bool needs_own_fetch_ = false;
 };
 
 Result<Acquired> SharePartition::acquire(std::string_view member, FetchBudget& budget, int64_t waiting_max, Now now) {

@@ -119,6 +119,14 @@ TEST_F(ShareTest, a_record_that_crashes_consumers_takes_no_other_with_it) {
   EXPECT_EQ(counters_.exhausted.value(), 1U);
 }
 
+TEST_F(ShareTest, single_records_that_have_often_failed_share_a_fetch_of_their_own) {
+  for (int i = 0; i < 20; ++i) produce(1);
+  for (int i = 0; i < 3; ++i) acknowledge(fetch(), Type::release);
+  EXPECT_EQ(fetch("a", {.records = 20, .bytes = 1 << 20, .is_untouched = false}), Offsets());
+  EXPECT_TRUE(last_.needs_own_fetch);
+  EXPECT_EQ(fetch("a", 20), offsets_from(0, 10));
+}
+
 TEST_F(ShareTest, a_few_records_of_a_large_batch_come_without_the_rest) {
   produce(std::vector<TestRecord>(1000), protocol::RecordBatchBuilder(protocol::Codec::lz4));
   fetch("a", 700);

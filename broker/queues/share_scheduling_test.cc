@@ -53,6 +53,9 @@ TEST_F(ShareTest, a_fixed_delay_needs_no_memory_and_passes_a_timestamp_in_the_fu
   pass(499);
   EXPECT_EQ(fetch(), Offsets());
   EXPECT_EQ(share_->waiting(), 1);
+  log_.unreadable = Offset(0);
+  EXPECT_EQ(fetch(), Offsets()) << "the batch is not read again before it is due";
+  log_.unreadable = log_.end;
   pass(1);
   EXPECT_EQ(fetch(), (Offsets{1, 2}));
 }

@@ -95,8 +95,7 @@ void ShareOperation::start(queues::ShareError malformed) {
   if (step.ended != nullptr) services_.purgatory->wake(watch_key(step.ended.get()));
   if (opens) end_with_connection(services_, session_, context_.connection);
 
-  config_ = services_.queues->config_of(request_.group);
-  outcome_.lock_duration = config_->lock_duration;
+  refresh_config();
   acknowledge(access);
   if (request_.epoch == ShareSessions::kClosingEpoch) services_.queues->release(*session_, /*is_clean_close=*/true);
   open_sources(access, step.partitions);
@@ -142,6 +141,16 @@ void ShareOperation::open_sources(const Access& access, const std::vector<queues
     }
     sources_.push_back({id, std::move(queue)});
   }
+  const auto first =
+      std::find_if(sources_.begin(), sources_.end(), [](const Source& one) { return one.queue->needs_own_fetch(); });
+  std::rotate(sources_.begin(), first, sources_.end());
+}
+
+void ShareOperation::refresh_config() {
+  const queues::Queues::ConfigPointer newest = services_.queues->config_of(request_.group);
+  if (std::exchange(config_, newest) == newest) return;
+  outcome_.lock_duration = config_->lock_duration;
+  for (const Source& source : sources_) source.queue->refresh(config_);
 }
 
 void ShareOperation::fetch() {
@@ -171,8 +180,15 @@ std::optional<TimePoint> ShareOperation::acquire() {
   TimePoint retry_at = TimePoint::max();
   bool is_final = false, is_loading = false;
   std::vector<Pending> writes;
-  for (const Source& source : sources_) {
+  request_.budget.work_bytes = 0;
+  for (auto next = sources_.begin(); next != sources_.end(); ++next) {
     if (request_.budget.records <= 0 || request_.budget.bytes <= 0) break;
+    if (request_.budget.work_bytes >= queues::BatchReader::kWorkBytesMax) {
+      std::rotate(sources_.begin(), next, sources_.end());
+      retry_at = now;
+      break;
+    }
+    const Source& source = *next;
     queues::Queue::Fetched fetched = source.queue->acquire(request_.member, request_.budget);
     retry_at = std::min(retry_at, fetched.acquired.retry_at);
     is_loading |= fetched.is_loading;
@@ -208,6 +224,7 @@ void ShareOperation::await_records(TimePoint until) {
     // The caller may be in the middle of an append or of another fetch.
     self->context_.loop().post([self] {
       const TimeCharge charge(self->context_.quota.get());
+      self->refresh_config();
       self->fetch();
     });
   };

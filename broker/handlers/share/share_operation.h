@@ -76,6 +76,7 @@ class ShareOperation : public std::enable_shared_from_this<ShareOperation> {
   void acknowledge(const Access& access);
   void open_sources(const Access& access, const std::vector<queues::TopicIdPartition>& ids);
   bool is_wanted() const { return !session_->has_ended && is_connection_open(); }
+  void refresh_config();
   void fetch();
   std::optional<TimePoint> acquire();
   bool lacks_bytes() const;

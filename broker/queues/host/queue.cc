@@ -170,6 +170,8 @@ Queue::Fetched Queue::acquire(std::string_view member, FetchBudget& budget) {
   used_at_ = time.monotonic;
   const int64_t room = std::max(kWaitingGranted, counted_waiting_ + context_.waiting_max - context_.waiting);
   Result<Acquired> acquired = share_->acquire(member, budget, room, time);
+  count_waiting();
+  needs_own_fetch_ = acquired && acquired->needs_own_fetch;
   if (!acquired) {
     if (acquired.error().code == Errc::would_block)
       return {.acquired = {.retry_at = time.monotonic + kDownloadPoll}, .is_loading = true};
@@ -220,6 +222,11 @@ void Queue::release(std::string_view member, bool is_clean_close) {
   needs_wake_ = true;
 }
 
+void Queue::count_waiting() {
+  context_.waiting += share_->waiting() - counted_waiting_;
+  counted_waiting_ = share_->waiting();
+}
+
 void Queue::flush() {
   std::optional<StoredState> changes;
   size_t dead = 0;
@@ -227,8 +234,7 @@ void Queue::flush() {
   {
     const MutexLock lock(mutex_);
     if (!share_) return;
-    context_.waiting += share_->waiting() - counted_waiting_;
-    counted_waiting_ = share_->waiting();
+    count_waiting();
     wakes = std::exchange(needs_wake_, false);
     if (is_committed(started_) && (needs_write_ || share_->has_changes())) {
       needs_write_ = false;

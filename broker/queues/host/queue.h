@@ -66,6 +66,7 @@ class Queue : public std::enable_shared_from_this<Queue> {
   void release(std::string_view member, bool is_clean_close) EXCLUDES(mutex_);
   void flush() EXCLUDES(mutex_);
 
+  bool needs_own_fetch() const { return needs_own_fetch_; }  // see Acquired
   bool is_committed(WriteNumber write) const { return write <= committed_; }
   // Grows when a fetch may find more, unless the log is the cause.
   uint64_t version() const { return version_; }
@@ -83,6 +84,7 @@ class Queue : public std::enable_shared_from_this<Queue> {
   void take_loaded(coordinator::GroupErrc error, StoredState stored);
   void open(const StoredState& stored) EXCLUDES(mutex_);
   std::shared_ptr<const ShareConfig> config() const EXCLUDES(mutex_);
+  void count_waiting() REQUIRES(mutex_);
   void end_write(coordinator::GroupErrc error, size_t dead) EXCLUDES(mutex_);
   void fail(coordinator::GroupErrc error);
   void warn(std::string_view message, const std::string& reason);
@@ -96,7 +98,7 @@ class Queue : public std::enable_shared_from_this<Queue> {
   PartitionSource source_;
   StateStore store_;
   const std::shared_ptr<ShareCounters> counters_;
-  std::atomic<bool> is_closed_{false}, is_verifying_{false};
+  std::atomic<bool> is_closed_{false}, is_verifying_{false}, needs_own_fetch_{false};
   std::atomic<WriteNumber> committed_{0};
   std::atomic<uint64_t> version_{0};
 
