@@ -15,6 +15,8 @@ if(MILLRACE_FUZZ)
          properties/former_properties.cc properties/kafka_demands.cc properties/kafka_properties.cc properties/properties.cc)
   # The converter needs one function of each. Without sanitizers, the linker drops the others and all that they call.
   millrace_batches(reserved manifest_fuzz_reserved operator/desired SRCS config_map.cc security.cc)
+  millrace_batches(keys manifest_fuzz_keys broker/metadata/config SRCS client_metrics_config.cc group_properties.cc)
+  list(APPEND reserved ${keys})
   set_source_files_properties(${reserved} PROPERTIES COMPILE_OPTIONS -fno-sanitize=all)
   set(broker ${CMAKE_SOURCE_DIR}/broker)
   millrace_fuzzer(manifest_fuzz SRCS manifest_fuzz.cc ${own} ${tables} ${reserved}

@@ -7,6 +7,7 @@
 
 #include "broker/base/ensure.h"
 #include "operator/api/kafka_cluster.h"
+#include "operator/api/kafka_group.h"
 #include "operator/api/kafka_topic.h"
 #include "operator/api/kafka_user.h"
 #include "operator/api/manifest.h"
@@ -21,6 +22,7 @@ constexpr api::YamlLimits kFuzzLimits{.mebibytes = 1, .values = 5'000};
 bool is_taken_by_operator(const kube::Object& object) {
   if (object.kind() == "KafkaCluster") return api::KafkaCluster::from(object).has_value();
   if (object.kind() == "KafkaTopic") return api::KafkaTopic::from(object).has_value();
+  if (object.kind() == "KafkaGroup") return api::KafkaGroup::from(object).has_value();
   return object.kind() == "KafkaUser" && api::KafkaUser::from(object).has_value();
 }
 
