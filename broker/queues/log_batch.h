@@ -31,7 +31,7 @@ class LogBatch {
   // instead if that is larger than the original.
   bool append_part(std::span<const AcquiredRange> ranges, std::vector<std::byte>& out);
 
-  // Whether memory_bytes() is final. It includes the index, but not a larger block of which the batch is a slice.
+  // memory_bytes() is exact only once the batch is decompressed and detached from the block that it was read in.
   bool is_decompressed() const { return header_.codec() == 0 || decompressed_; }
   size_t memory_bytes() const;
   void detach() { bytes_ = Bytes::copy_of(bytes_.view()); }  // from such a block

@@ -69,7 +69,7 @@ int64_t SharePartition::skip(Offset from, Offset below, Timestamp now) {
   return skipped;
 }
 
-// The record is the first of its key, and nobody holds it.
+// Chooses the state of a record that is not locked and does not wait for an earlier record of its key.
 void SharePartition::schedule(UnfinishedRecord& record, Timestamp now) {
   if (record.failure != Failure::none) {
     records_.set_state(record, RecordState::dead);

@@ -96,7 +96,7 @@ void add_share_commits(const ShareGroups& groups, const ClusterView& cluster, Al
       all.error = GroupErrc::coordinator_not_available;
       return;
     }
-    // Where a partition will begin that nobody has fetched. For by_duration the lag is an upper bound.
+    // The start offset of a partition before its first fetch. For by_duration the lag is an upper bound.
     const Offset initial{cluster.share_settings(id).begins_at_end ? std::numeric_limits<int64_t>::max() : 0};
     const ShareOffsets offsets = share_offsets_of(groups, id, cluster);
     for (const auto& [topic, partitions] : offsets.topics) {
