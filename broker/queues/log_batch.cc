@@ -1,6 +1,7 @@
 #include "broker/queues/log_batch.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "broker/base/crc32c.h"
 #include "broker/protocol/varint.h"
@@ -30,13 +31,23 @@ bool LogBatch::build_index(BytesView all) {
       return false;
     size_t at = next + 1;  // behind the attributes
     int64_t timestamp = 0;
-    if (!protocol::read_varlong(all, at, timestamp) || !protocol::read_varint(all, at, position.offset_delta))
-      return false;
     next += static_cast<size_t>(size);
+    const BytesView so_far = all.first(next);
+    if (!protocol::read_varlong(so_far, at, timestamp) || !protocol::read_varint(so_far, at, position.offset_delta) ||
+        !protocol::read_varint(so_far, at, position.key_bytes) || std::cmp_greater(position.key_bytes, next - at)) {
+      return false;
+    }
+    position.key_begin = static_cast<uint32_t>(at);
   }
   index.push_back({INT32_MAX, static_cast<uint32_t>(all.size())});
   index_ = std::move(index);
   return true;
+}
+
+Result<std::span<const LogBatch::Position>> LogBatch::positions() {
+  TRY_ASSIGN(const BytesView all, records());
+  if (index_.empty() && !build_index(all)) return Error{Errc::corrupt, "a record batch has a malformed record"};
+  return std::span<const Position>(index_).first(index_.size() - 1);
 }
 
 const LogBatch::Position* LogBatch::position_of(Offset offset) const {
@@ -48,7 +59,7 @@ const LogBatch::Position* LogBatch::position_of(Offset offset) const {
 
 bool LogBatch::append_part(std::span<const AcquiredRange> ranges, std::vector<std::byte>& out) {
   const Result<BytesView> all = records();
-  if (!all || (index_.empty() && !build_index(*all))) return false;
+  if (!all || !positions()) return false;
   const size_t start = out.size();
   out.insert(out.end(), bytes_.data(), bytes_.data() + protocol::kBatchHeaderBytes);
   ptrdiff_t count = 0;

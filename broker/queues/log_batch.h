@@ -19,12 +19,21 @@ struct AcquiredRange {
 // A verified batch of the log, which is decompressed and indexed on demand. Not thread-safe.
 class LogBatch {
  public:
+  // Where a record is in records().
+  struct Position {
+    int32_t offset_delta = 0;
+    uint32_t begin = 0;
+    uint32_t key_begin = 0;
+    int32_t key_bytes = -1;  // negative: it has no key
+  };
+
   LogBatch() = default;
   explicit LogBatch(Bytes bytes) : header_(protocol::BatchHeader::decode(bytes.data())), bytes_(std::move(bytes)) {}
 
   const protocol::BatchHeader& header() const { return header_; }
   BytesView bytes() const { return bytes_.view(); }
   Result<BytesView> records();  // uncompressed
+  Result<std::span<const Position>> positions();
   size_t decompressed_bytes() const { return decompressed_ ? decompressed_->size() : 0; }
 
   // Appends an uncompressed batch with only the records in `ranges`, like one that compaction has left. Returns false
@@ -37,11 +46,6 @@ class LogBatch {
   void detach() { bytes_ = Bytes::copy_of(bytes_.view()); }  // from such a block
 
  private:
-  struct Position {
-    int32_t offset_delta = 0;
-    uint32_t begin = 0;
-  };
-
   bool build_index(BytesView all);
   const Position* position_of(Offset offset) const;
 

@@ -58,7 +58,7 @@ class SharePartition::Fetch {
         next_due_ = share_.end_due_.first;
         break;
       }
-      TRY_ASSIGN(const bool found, reader_.seek(next, next == share_.end_ ? expected_bytes() : 0));
+      TRY_ASSIGN(const bool found, reader_.seek(next, next == share_.end_ ? read_ahead_bytes() : 0));
       if (!found) break;
       TRY(visit(next));
     }
@@ -69,6 +69,10 @@ class SharePartition::Fetch {
     const int64_t records =
         std::min({budget_.records, config_.locks_max, readable_.value() - share_.next_to_fetch().value()});
     return static_cast<size_t>(std::max<int64_t>(records, 0)) * share_.record_bytes_;
+  }
+  // While keys are in use, only a part of the new records can be taken. One larger read costs less than several.
+  size_t read_ahead_bytes() const {
+    return expected_bytes() * (share_.records_.count(RecordState::behind_key) > 0 ? 3 : 1);
   }
   bool wants_more() const { return budget_.records > 0 && share_.locked() < config_.locks_max; }
   bool may_admit() const { return share_.next_unread_ < share_.end_ || share_.waiting() < waiting_max_; }
@@ -106,25 +110,31 @@ class SharePartition::Fetch {
     const protocol::BatchHeader& batch = reader_.header();
     TRY_ASSIGN(const BytesView records, reader_.batch().records());
     Offset expected = batch.base_offset;
-    for (protocol::RecordCursor cursor(records); !cursor.at_end();) {
-      TRY_ASSIGN(const protocol::RecordView record, cursor.next());
+    TRY_ASSIGN(const auto positions, reader_.batch().positions());
+    for (const LogBatch::Position& record : positions) {
       const Offset offset = batch.base_offset.next(record.offset_delta);
       if (offset != expected) share_.skip(expected, offset, now_.wall_ms);
       expected = offset.next();
       if (offset != share_.next_unread_) continue;
       if (!may_admit()) return ok();
-      const std::optional<Timestamp> due = due_by_header(config_.scheduling, batch, record, now_.wall_ms);
-      if (!due && offset == share_.end_) share_.counters_.malformed_delays.add();
-      share_.admit(key_of(record), std::max(batch_due, due.value_or(0)), now_.wall_ms);
+      Timestamp due = batch_due;
+      if (!config_.scheduling.delay_header.empty()) {
+        TRY_ASSIGN(const protocol::RecordView whole, protocol::RecordCursor(records.subspan(record.begin)).next());
+        const std::optional<Timestamp> own = due_by_header(config_.scheduling, batch, whole, now_.wall_ms);
+        if (!own && offset == share_.end_) share_.counters_.malformed_delays.add();
+        due = std::max(due, own.value_or(0));
+      }
+      share_.admit(key_of(record, records), due, now_.wall_ms);
     }
     share_.skip(expected, batch.next_offset(), now_.wall_ms);
     return ok();
   }
 
   // Two keys with the same hash only take turns.
-  uint64_t key_of(const protocol::RecordView& record) const {
-    if (!config_.scheduling.orders_by_key || !record.key) return 0;
-    return (std::hash<std::string_view>()(as_text(*record.key)) * (share_.seed_ | 1)) | 1;
+  uint64_t key_of(const LogBatch::Position& record, BytesView records) const {
+    if (!config_.scheduling.orders_by_key || record.key_bytes < 0) return 0;
+    const BytesView key = records.subspan(record.key_begin, static_cast<size_t>(record.key_bytes));
+    return (std::hash<std::string_view>()(as_text(key)) * (share_.seed_ | 1)) | 1;
   }
 
   // Acquires available records of the current batch, and returns their number.
