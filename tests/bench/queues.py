@@ -13,6 +13,7 @@ import uuid
 from collections.abc import Callable, Iterator
 from functools import partial
 
+import apache_kafka
 import harness
 import versus
 from messages import SCHEMAS, Connection
@@ -76,9 +77,9 @@ def drain(queue: Queue, consumers: int, configs: Configs | None = None, seconds:
     return {"records/s": done["records"] / done["seconds"], "CPU ns a record": used / done["records"] * 1e9}
 
 
-def perf_test(queue: Queue) -> Figures:
+def perf_test(queue: Queue, configs: Configs | None = None) -> Figures:
     """Another member sets the group up first. Otherwise the tool's time would include Apache Kafka's wait for a second heartbeat."""
-    with queue.new_group() as [member]:
+    with queue.new_group(1, configs) as [member]:
         member.join()
     before = queue.side.cpu()
     report = harness.run(harness.KAFKA_TOOL, "kafka-share-consumer-perf-test", "--bootstrap-server", queue.side.bootstrap, "--topic", queue.topic.name,
@@ -109,6 +110,9 @@ def ordered(side: Side, rounds: int, keys: list[int]) -> Iterator[Figures]:
         for consumers, _ in itertools.product((1, 8), range(rounds)):
             without, by_key = (drain(queue, consumers, {"millrace.share.order": order}, seconds=1)["records/s"] for order in ("none", "key"))
             yield {f"group of {consumers}, records/s": by_key, f"group of {consumers}, % of the rate without order": 100 * by_key / without}
+        for _ in range(0 if apache_kafka.missing() else rounds):
+            without, by_key = (perf_test(queue, {"millrace.share.order": order})["records/s"] for order in ("none", "key"))
+            yield {"Java client, records/s": by_key, "Java client, % of the rate without order": 100 * by_key / without}
 
 
 def delayed(side: Side, rounds: int, configs: Configs) -> Iterator[Figures]:

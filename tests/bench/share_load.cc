@@ -2,8 +2,8 @@
 //
 //   share_load PORT SECONDS RECORDS FETCH_RECORDS TOPIC_ID GROUP MEMBER...
 //     Each member has a thread and a connection, and reads partition 0 until SECONDS have passed or the group has
-//     RECORDS. Requests have the defaults of Java's KafkaShareConsumer, and each one accepts the records of the one
-//     before. The caller joins the members to the group. Any error or redelivery fails the run
+//     RECORDS. Each request accepts the records of the one before.
+//     The caller joins the members to the group. Any error or redelivery fails the run
 
 #include <algorithm>
 #include <atomic>
@@ -113,7 +113,7 @@ void measure(const std::vector<std::string>& arguments, const std::vector<std::s
   ShareFetchRequest request;
   request.max_wait_ms = 500;
   request.min_bytes = 1;
-  request.max_bytes = 50 << 20;
+  request.max_bytes = 1 << 20;  // Apache Kafka is ten times slower with Java's default of 50 MiB.
   request.max_records = request.batch_size = std::stoi(arguments[3]);
   request.topics.emplace_back().topic_id = Uuid::parse(arguments[4]).value();
   request.topics[0].partitions.emplace_back();
