@@ -3,6 +3,7 @@
 import signal
 import time
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 from cluster_test_support import ClusterTest  # This comes first, because it switches to the newer clients.
 
@@ -12,6 +13,7 @@ from share_wire import ACCEPT, RECORD_LIMIT, REJECT, RELEASE, Message
 from tiered import Topic
 
 INVALID_REQUEST, INVALID_RECORD_STATE, SESSION_NOT_FOUND, INVALID_SESSION_EPOCH, SESSION_LIMIT_REACHED = 42, 121, 122, 123, 133
+UNKNOWN_TOPIC_OR_PARTITION = 3
 JOBS = ("jobs", 0)
 
 
@@ -138,6 +140,25 @@ class OneBroker(WithQueue, ClusterTest):
         self.assertEqual(member.acknowledge(one for one in member.take(15_000) if one.offset % 1000), 0)
         self.crash()
         self.assertEqual(offsets(member.take(15)), list(range(0, 15_000, 1000)))
+
+    def test_a_fetch_that_waits_at_the_limit_of_locks_gets_the_freed_ones(self):
+        self.queue([b"job"] * 300, share_partition_max_record_locks=100)
+        holder, waiter = self.member(), self.member()
+        held = holder.take(100, ShareAcquireMode=RECORD_LIMIT)
+        with ThreadPoolExecutor() as pool:
+            waiting = pool.submit(waiter.fetch, MaxWaitMs=30_000, ShareAcquireMode=RECORD_LIMIT)
+            until(lambda: self.metric("share_sessions") == 2, "the second fetch waits")
+            self.assertEqual(holder.acknowledge(held), 0)
+            self.assertEqual(offsets(waiting.result(timeout=25)), list(range(100, 200)))
+
+    def test_a_lasting_error_does_not_cause_a_busy_loop(self):
+        self.queue()
+        member = self.member()
+        for _ in range(3):
+            begin = time.monotonic()
+            self.assertEqual(member.fetch(GroupId="unknown", ShareSessionEpoch=0, MaxWaitMs=30_000), [])
+            self.assertGreater(time.monotonic() - begin, 0.05)
+            self.assertEqual(member.errors, {JOBS: UNKNOWN_TOPIC_OR_PARTITION})
 
     def test_bad_requests_change_nothing(self):
         self.queue([b"job"] * 4, {"group_share_max_share_sessions": 200})

@@ -22,6 +22,8 @@ constexpr std::chrono::milliseconds kShareWaitMax{30'000};
 constexpr std::chrono::milliseconds kLoadWait{500};
 // Most clients cannot acknowledge while their fetch waits.
 constexpr std::chrono::milliseconds kHolderWaitMax{20};
+// Clients fetch again at once after the error of a partition, even if it persists.
+constexpr std::chrono::milliseconds kErrorWaitMax{100};
 constexpr std::chrono::seconds kCommitWaitMax{20};
 
 // Ends the session and releases its records when the connection that has opened it closes.
@@ -123,6 +125,7 @@ void ShareOperation::acknowledge(const Access& access) {
 
 void ShareOperation::open_sources(const Access& access, const std::vector<queues::TopicIdPartition>& ids) {
   const bool is_new_session = request_.epoch == ShareSessions::kOpeningEpoch;
+  has_partitions_ = !ids.empty();
   sources_.reserve(ids.size());
   for (const queues::TopicIdPartition& id : ids) {
     const PartitionLookup found = find_led(services_, access, id);
@@ -131,8 +134,9 @@ void ShareOperation::open_sources(const Access& access, const std::vector<queues
     if (queue == nullptr) {
       constexpr queues::ShareError kFull{ErrorCode::kafka_storage_error,
                                          "The broker is stopping, or has too many share partitions."};
-      outcome_.partitions[id].fetch_error = found.partition == nullptr ? queues::ShareError{found.error} : kFull;
-      deadline_ = {};
+      const queues::ShareError error = found.partition == nullptr ? queues::ShareError{found.error} : kFull;
+      outcome_.partitions[id].fetch_error = error;
+      shorten_wait_for(error);
       continue;
     }
     if (is_new_session) {
@@ -146,6 +150,11 @@ void ShareOperation::open_sources(const Access& access, const std::vector<queues
   std::rotate(sources_.begin(), first, sources_.end());
 }
 
+void ShareOperation::shorten_wait_for(queues::ShareError error) {
+  const bool has_moved = error.code == queues::kNotLeader.code;
+  deadline_ = has_moved ? TimePoint() : std::min(deadline_, context_.received_at + kErrorWaitMax);
+}
+
 void ShareOperation::refresh_config() {
   const queues::Queues::ConfigPointer newest = services_.queues->config_of(request_.group);
   if (std::exchange(config_, newest) == newest) return;
@@ -154,7 +163,7 @@ void ShareOperation::refresh_config() {
 }
 
 void ShareOperation::fetch() {
-  const std::optional<TimePoint> retry_at = !sources_.empty() && is_wanted() ? acquire() : std::nullopt;
+  const std::optional<TimePoint> retry_at = has_partitions_ && is_wanted() ? acquire() : std::nullopt;
   for (const Pending& pending : pending_) pending.queue->flush();
   for (const Source& source : sources_) source.queue->flush();
   if (retry_at) return await_records(*retry_at);
@@ -194,7 +203,11 @@ std::optional<TimePoint> ShareOperation::acquire() {
     is_loading |= fetched.is_loading;
     if (fetched.awaits_member) deadline_ = std::min(deadline_, now + kHolderWaitMax);
     const bool has_news = fetched.error || fetched.acquired.lock != 0;
-    is_final |= has_news || source.queue->is_closed();
+    if (fetched.error) {
+      shorten_wait_for(fetched.error);
+    } else {
+      is_final |= has_news || source.queue->is_closed();
+    }
     if (!has_news && source.queue->is_committed(fetched.write)) continue;
     SharePartitionOutcome& outcome = outcome_.partitions[source.id];
     outcome.fetch_error = fetched.error;

@@ -76,6 +76,7 @@ class ShareOperation : public std::enable_shared_from_this<ShareOperation> {
   void acknowledge(const Access& access);
   void open_sources(const Access& access, const std::vector<queues::TopicIdPartition>& ids);
   bool is_wanted() const { return !session_->has_ended && is_connection_open(); }
+  void shorten_wait_for(queues::ShareError error);
   void refresh_config();
   void fetch();
   std::optional<TimePoint> acquire();
@@ -87,6 +88,7 @@ class ShareOperation : public std::enable_shared_from_this<ShareOperation> {
   ShareRequest request_;
   queues::SessionPointer session_;
   queues::Queues::ConfigPointer config_;
+  bool has_partitions_ = false;  // to fetch, including those that could not be opened
   std::vector<Source> sources_;
   std::vector<Pending> pending_;
   TimePoint deadline_;

@@ -235,7 +235,8 @@ void Queue::flush() {
     const MutexLock lock(mutex_);
     if (!share_) return;
     count_waiting();
-    wakes = std::exchange(needs_wake_, false);
+    // At the limit of locks, the waiting fetches would find nothing, so a later call wakes them.
+    wakes = share_->locked() < config_->locks_max && std::exchange(needs_wake_, false);
     if (is_committed(started_) && (needs_write_ || share_->has_changes())) {
       needs_write_ = false;
       ++started_;
