@@ -1,7 +1,7 @@
 // libFuzzer program for manifests. Each input is YAML text, for the operator's types and for the converter.
 
+#include <algorithm>
 #include <cstdint>
-#include <cstring>
 #include <nlohmann/json.hpp>
 #include <random>
 
@@ -103,6 +103,6 @@ extern "C" size_t LLVMFuzzerCustomMutator(uint8_t* data, size_t size, size_t siz
   const std::string_view text(reinterpret_cast<const char*>(data), size);
   const std::string changed = seed % 2 == 0 ? millrace::convert::with_other_value(text, seed / 2) : "";
   if (changed.empty() || changed.size() > size_max) return LLVMFuzzerMutate(data, size, size_max);
-  std::memcpy(data, changed.data(), changed.size());
+  std::ranges::copy(changed, data);
   return changed.size();
 }
