@@ -24,6 +24,13 @@ std::vector<std::string> topics_of(const std::map<TopicPartition, Fetcher::Range
   return topics;
 }
 
+// Whether compaction leaves a batch at the end of the log. Older versions of Apache Kafka remove it (KAFKA-17076).
+bool keeps_last_batch(const Connection& broker) {
+  constexpr int16_t kFetchVersionAfterFix = 18;
+  const auto versions = broker.versions().find(static_cast<int16_t>(protocol::ApiKey::fetch));
+  return versions != broker.versions().end() && versions->second.max >= kFetchVersionAfterFix;
+}
+
 }  // namespace
 
 ReadRecord ReadRecord::of(const TopicPartition& partition, const protocol::BatchHeader& batch,
@@ -122,7 +129,7 @@ Status Fetcher::receive(Duration patience) {
                  connection->address().to_string() + ": " + admin::words_of(response->error_code)};
   }
   Failures failures;
-  if (response) TRY(use_answer(*response, failures));
+  if (response) TRY(use_answer(*connection, *response, failures));
   const bool is_throttled = response && response->throttle_time_ms > 0;  // such a response has no partitions
   for (const TopicPartition& one : asked) {
     if (!std::exchange(states_.at(one).is_asked, false) || is_throttled) continue;
@@ -133,7 +140,7 @@ Status Fetcher::receive(Duration patience) {
   return retry_later(failures);
 }
 
-Status Fetcher::use_answer(protocol::FetchResponse& response, Failures& failures) {
+Status Fetcher::use_answer(const Connection& leader, protocol::FetchResponse& response, Failures& failures) {
   const size_t before = chunks_.size();
   std::vector<std::pair<TopicPartition, const Answer*>> answers;
   for (auto& topic : response.responses) {
@@ -147,7 +154,7 @@ Status Fetcher::use_answer(protocol::FetchResponse& response, Failures& failures
   }
   // An answer with records of other partitions says nothing, because it may be full.
   if (chunks_.size() == before) {
-    for (const auto& [partition, answer] : answers) check_progress(partition, *answer, failures);
+    for (const auto& [partition, answer] : answers) check_progress(leader, partition, *answer, failures);
   }
   return ok();
 }
@@ -158,7 +165,8 @@ Status Fetcher::retry_later(const Failures& failures) {
 }
 
 // Looks at a partition for which the leader had no whole batch.
-void Fetcher::check_progress(const TopicPartition& partition, const Answer& answer, Failures& failures) {
+void Fetcher::check_progress(const Connection& leader, const TopicPartition& partition, const Answer& answer,
+                             Failures& failures) {
   State& state = states_.at(partition);
   if (answer.error_code != 0) return;
   const int64_t end = isolation_ == Isolation::read_committed ? answer.last_stable_offset : answer.high_watermark;
@@ -167,6 +175,9 @@ void Fetcher::check_progress(const TopicPartition& partition, const Answer& answ
     failures.emplace(partition, Error{Errc::malformed, at + "the broker does not send the whole record batch"});
   } else if (!state.end) {
     return;
+  } else if (end >= state.end->value() && keeps_last_batch(leader)) {
+    failures.emplace(
+        partition, Error{Errc::timed_out, at + "the broker does not send the records; its object storage may be slow"});
   } else if (end >= state.end->value()) {
     // Compaction may have removed the last records before the end of a range.
     state.fetched = std::max(state.fetched, *state.end);

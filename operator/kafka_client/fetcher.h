@@ -81,9 +81,10 @@ class Fetcher {
   Status send_where_idle();
   Status send(Connection& leader, std::vector<const TopicPartition*> partitions);
   Status receive(Duration patience);
-  Status use_answer(protocol::FetchResponse& response, Failures& failures);
+  Status use_answer(const Connection& leader, protocol::FetchResponse& response, Failures& failures);
   Status handle(const TopicPartition& partition, Answer& answer, Failures& failures);
-  void check_progress(const TopicPartition& partition, const Answer& answer, Failures& failures);
+  void check_progress(const Connection& leader, const TopicPartition& partition, const Answer& answer,
+                      Failures& failures);
   void skip_lost(const TopicPartition& partition, Failures& failures);
   Status retry_later(const Failures& failures);
   // Returns false if `use` did.

@@ -117,6 +117,26 @@ TEST_F(FetcherTest, a_partition_that_lost_records_after_reading_began_does_not_k
             "t, partition 0, offset 1: the partition had records up to offset 5, and has lost them");
 }
 
+TEST_F(FetcherTest, empty_responses_skip_no_record_and_end_in_an_error_if_they_last) {
+  std::atomic<int> empty_responses = 3;
+  FakeTopic topic({0});
+  topic.append_value(0, "a");
+  topic.on_fetch([&](int32_t, Offset, Answer& answer) {
+    if (empty_responses-- > 0) answer.records = {};
+  });
+  EXPECT_EQ(read(topic, {Offset(1)}).value(), std::vector<std::string>{"a"});
+  empty_responses = INT32_MAX;
+  EXPECT_FALSE(read(topic, {Offset(1)}).has_value());
+}
+
+TEST_F(FetcherTest, an_older_broker_may_have_no_batch_at_the_end_of_a_compacted_log) {
+  FakeTopic topic({0});
+  topic.limit_fetch_version(16);
+  topic.append_value(0, "a");
+  topic.on_fetch([](int32_t, Offset, Answer& answer) { answer.high_watermark = 5; });
+  EXPECT_EQ(read(topic, {Offset(5)}).value(), std::vector<std::string>{"a"});
+}
+
 TEST_F(FetcherTest, a_partition_that_stays_without_a_leader_fails_although_others_work) {
   FakeTopic topic({0, -1});
   const auto values = read(topic, {std::nullopt, std::nullopt});

@@ -48,6 +48,9 @@ class FakeTopic {
     leaders_[static_cast<size_t>(partition)] = broker;
     ++logs_[static_cast<size_t>(partition)].leader_epoch;
   }
+  void limit_fetch_version(int16_t max) {  // before the first request
+    for (admin::ScriptedBroker& broker : brokers_) broker.serve(protocol::ApiKey::fetch, 4, max);
+  }
   void on_produce(OnProduce hook) { on_produce_ = std::move(hook); }  // before the first request
   void on_fetch(OnFetch hook) { on_fetch_ = std::move(hook); }
   void on_fetch_request(std::function<void(const protocol::FetchRequest&)> hook) {
