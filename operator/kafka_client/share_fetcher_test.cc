@@ -1,11 +1,13 @@
 #include "operator/kafka_client/share_fetcher.h"
 
+#include "broker/protocol/messages/describe_share_group_offsets.h"
 #include "broker/protocol/messages/find_coordinator.h"
 #include "broker/protocol/messages/metadata.h"
 #include "broker/protocol/messages/share_acknowledge.h"
 #include "broker/protocol/messages/share_group_heartbeat.h"
 #include "operator/admin/wire_client_test_support.h"
 #include "operator/kafka_client/client_test_support.h"
+#include "operator/kafka_client/share_offsets.h"
 
 namespace millrace::kafka_client {
 namespace {
@@ -125,6 +127,27 @@ TEST_F(ShareFetcherTest, the_member_follows_the_coordinator_and_joins_again_afte
     EXPECT_TRUE(member_->stay().has_value());
   }
   EXPECT_EQ(take_requests(), "heartbeat:7 heartbeat:7 heartbeat:7 heartbeat:0 ");
+}
+
+using ShareOffsetsTest = ClientTest;
+
+TEST_F(ShareOffsetsTest, a_coordinator_that_is_down_is_looked_up_again) {
+  std::atomic<int> lookups = 0;
+  admin::ScriptedBroker broker;
+  broker.on<protocol::FindCoordinatorRequest>([&](const auto&, int16_t) {
+    const bool has_moved = ++lookups > 3;
+    return protocol::FindCoordinatorResponse{
+        .node_id = has_moved ? 1 : 0, .host = "127.0.0.1", .port = has_moved ? broker.port() : 0};
+  });
+  broker.on<protocol::DescribeShareGroupOffsetsRequest>([](const auto&, int16_t) {
+    protocol::DescribeShareGroupOffsetsResponse response;
+    response.groups.emplace_back().topics.emplace_back().partitions.emplace_back().start_offset = 7;
+    return response;
+  });
+  EXPECT_FALSE(share_offsets(cluster(broker.bootstrap()), "g", Outage::is_an_error).has_value());
+  const Result<Positions> starts = share_start_offsets(*cluster_, "g");
+  ASSERT_TRUE(starts.has_value()) << starts.error().to_string();
+  EXPECT_EQ(starts->at({"", PartitionIndex(0)}), Offset(7));
 }
 
 }  // namespace

@@ -7,11 +7,11 @@
 
 namespace millrace::kafka_client {
 
-Result<ShareOffsets> share_offsets(Cluster& cluster, const std::string& group) {
+Result<ShareOffsets> share_offsets(Cluster& cluster, const std::string& group, Outage outage) {
   protocol::DescribeShareGroupOffsetsRequest request;
   request.groups.emplace_back().group_id = group;
   request.groups.back().topics.reset();  // all
-  TRY_ASSIGN(const auto response, ask_coordinator(cluster, group, request));
+  TRY_ASSIGN(const auto response, ask_coordinator(cluster, group, request, outage));
   if (response.groups.empty()) return unanswered("group " + group);
   const auto& answer = response.groups.front();
   ShareOffsets offsets;

@@ -15,9 +15,9 @@ struct ShareProgress {
 };
 using ShareOffsets = std::map<TopicPartition, Result<ShareProgress>>;
 
-// All partitions to which the group has subscribed; empty if the group does not exist.
-Result<ShareOffsets> share_offsets(Cluster& cluster, const std::string& group);
-// Only the start offsets. Fails if that of any partition cannot be read.
+// Returns the progress in each partition to which the group has subscribed. A missing group has no partitions.
+Result<ShareOffsets> share_offsets(Cluster& cluster, const std::string& group, Outage outage = Outage::may_pass);
+// Returns only the start offsets. Fails if the broker reports an error for any partition.
 Result<Positions> share_start_offsets(Cluster& cluster, const std::string& group);
 
 // Creates the group if it is missing. It must have no members.

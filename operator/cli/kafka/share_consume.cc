@@ -31,7 +31,7 @@ class SharedConsumption {
   }
 
  private:
-  // With a backlog, the command stops after this time and these rounds without a record.
+  // A backlog may consist of locked or delayed records. The command stops once both limits pass without a record.
   static constexpr Duration kQuietTime = std::chrono::seconds(3);
   static constexpr int64_t kQuietRounds = 10;
 
@@ -65,7 +65,7 @@ class SharedConsumption {
     const auto records_max = static_cast<int32_t>(std::min(options_.records_max, wanted()));
     Status read = fetcher_.read(records_max, [this](const kafka_client::ReadRecord& record) { output_.add(record); });
     TRY(output_.write([this] {
-      // Failures show again in the acknowledgement and in the next heartbeat.
+      // The acknowledgement and the next heartbeat report any failure of these calls.
       fetcher_.renew();
       static_cast<void>(member_.stay().has_value());
     }));
@@ -76,9 +76,11 @@ class SharedConsumption {
     return read;
   }
 
-  // An empty response does not prove this, because the leader may still be loading the group's state.
+  // Asks the coordinator, because a leader also sends empty responses while it loads the group's state. Does not wait
+  // for a coordinator that is down, because locks could expire meanwhile.
   bool has_no_backlog() {
-    const auto offsets = kafka_client::share_offsets(session_.cluster(), request_.group);
+    const auto offsets =
+        kafka_client::share_offsets(session_.cluster(), request_.group, kafka_client::Outage::is_an_error);
     return offsets && std::all_of(member_.assignment().begin(), member_.assignment().end(), [&](const auto& one) {
              const auto found = offsets->find(one.first);
              return found != offsets->end() && found->second && found->second->start && found->second->backlog == 0;
