@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 #include <tuple>
 
+#include "broker/metadata/config/group_config.h"
 #include "operator/controller/events.h"
 #include "operator/controller/spec_errors.h"
 #include "operator/controller/status.h"
@@ -29,6 +30,7 @@ class GroupPass {
   Next keep() {
     if (is_cluster_gone())
       return wait("ClusterNotFound", group_.cluster.to_string() + " does not exist", plan::kResync);
+    if (is_cluster_invalid()) return wait_for_cluster(cluster_.trouble);
     if (!cluster_.admits(group_.cluster, group_.name_space)) {
       return stand_back("NamespaceNotAllowed", group_.cluster.to_string() + " accepts no groups from namespace " +
                                                    group_.name_space +
@@ -54,10 +56,12 @@ class GroupPass {
 
   Next end() {
     if (!object_.has_finalizer(kFinalizer)) return plan::kResync;
-    if (keys_.empty() || is_cluster_gone() || !may_describe(group_.name_space)) return let_go();
+    if (keys_.empty() || is_cluster_gone()) return let_go();
+    if (!is_cluster_invalid() && !may_describe(group_.name_space)) return let_go();
     TRY_ASSIGN(const bool is_going, is_cluster_going(kube_, group_.cluster));
     TRY_ASSIGN(const bool is_uninstalled, is_kind_going(kube_, "kafkagroups.millrace.dev"));
     if (is_going || is_uninstalled) return let_go();
+    if (is_cluster_invalid()) return wait_for_cluster(cluster_.trouble);
     TRY_ASSIGN(std::optional<kube::Object> heir, first_rival(kListKeptForHeirs));
     if (!heir) return configure({});
     keys_.merge(plan::applied_keys(*heir));
@@ -76,6 +80,8 @@ class GroupPass {
   bool is_cluster_gone() const {
     return cluster_.state == plan::ClusterState::absent || cluster_.state == plan::ClusterState::deleting;
   }
+  // The view of a cluster with an invalid specification is empty, so it does not tell which namespaces are admitted.
+  bool is_cluster_invalid() const { return cluster_.brokers == 0; }
   std::string why_refused(const std::string& name) const {
     return cluster_.why_refused(group_.cluster, group_.name_space, name);
   }
@@ -84,7 +90,7 @@ class GroupPass {
            cluster_.why_refused(group_.cluster, name_space, group_.group).empty();
   }
 
-  // The other KafkaGroup with the best claim to the group. The index names candidates, oldest first.
+  // Returns the other KafkaGroup that manages the group, or else the oldest other one that describes it.
   Result<std::optional<kube::Object>> first_rival(Duration list_age_max) {
     TRY(list_where_needed(kube_, context_.index, context_.scope, list_age_max));
     context_.index.put(object_);
@@ -94,8 +100,8 @@ class GroupPass {
       const Result<kube::Object> found = kube_.get(key);
       if (!found && found.error().code != Errc::not_found) return found.error();
       if (!found || found->is_deleting()) continue;
-      const Result<api::KafkaGroup> other = api::KafkaGroup::from(*found);
-      if (!other || other->cluster != group_.cluster || other->group != group_.group) continue;
+      if (api::cluster_of(*found) != group_.cluster || api::name_in_kafka(*found) != group_.group) continue;
+      if (!is_manager(*found) && !api::KafkaGroup::from(*found)) continue;  // An invalid manager keeps its group.
       if (!first || is_manager(*found)) first = *found;
       if (is_manager(*found)) break;
     }
@@ -106,8 +112,13 @@ class GroupPass {
     if (cluster_.state != plan::ClusterState::reachable) return wait_for_cluster(cluster_.trouble);
     TRY_ASSIGN(const LentKafka kafka, context_.clients.of(group_.cluster, cluster_.bootstrap));
     const admin::ConfigResource resource{admin::ConfigResource::Type::group, group_.group};
-    const Result<admin::Config> stored = kafka->describe_config(resource);
+    Result<admin::Config> stored = kafka->describe_config(resource);
     if (!stored) return fail(stored.error());
+    const bool has_config = !stored->empty();
+    // A broker whose metadata lag may omit a key that an earlier pass has set. Removing an unset key does no harm.
+    for (const std::string& key : keys_) {
+      if (!wanted.contains(key) && metadata::find_group_config(key) != nullptr) stored->try_emplace(key);
+    }
     const plan::ConfigChanges changes = plan::changes_to_config(object_, wanted, *stored);
     if (cluster_.is_paused && !changes.empty()) {
       return wait("ClusterPaused",
@@ -121,7 +132,11 @@ class GroupPass {
     if (!changes.empty()) {
       std::vector<admin::ConfigChange> request;
       for (const auto& [key, value] : changes) request.push_back({key, value});
-      if (const Status altered = kafka->alter_config(resource, request); !altered) return fail(altered.error());
+      if (const Status altered = kafka->alter_config(resource, request); !altered) {
+        // A cluster at a low feature level refuses even removals, but it has no keys to remove.
+        if (group_.is_deleting && !has_config && !admin::is_unreachable(altered.error().code)) return let_go();
+        return fail(altered.error());
+      }
       write_event(kube_, object_, {false, "ConfigChanged", resource.to_string() + ": " + plan::key_list(changes)},
                   context_.now_ms);
     }

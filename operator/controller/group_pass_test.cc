@@ -31,6 +31,13 @@ struct GroupPassTest : ReconcilerTest {
   std::string message(const std::string& name) {
     return store_->get({"KafkaGroup", "default", name})->condition("Ready")->value("message", "");
   }
+  // The API server accepts a list as a property's value, but the operator does not.
+  void make_invalid(const kube::ObjectKey& key) {
+    checks_objects_ = false;
+    Json object = store_->get(key)->json();
+    object["spec"]["config"]["list"] = Json::array({1});
+    ASSERT_TRUE(store_->update(kube::Object(object)));
+  }
   std::string stored() {
     const admin::Config config = other_->describe_config(resource_).value();
     std::string text;
@@ -92,6 +99,48 @@ TEST_F(GroupPassTest, a_second_resource_changes_nothing_even_if_it_is_from_the_s
     EXPECT_EQ(remove("two"), "gone");
     EXPECT_EQ(stored(), "a=1;");
   }
+}
+
+TEST_F(GroupPassTest, an_invalid_resource_keeps_its_group_and_can_be_deleted) {
+  put("one", "a: 1");
+  make_invalid({"KafkaGroup", "default", "one"});
+  EXPECT_EQ(pass("one"), "InvalidSpec");
+  EXPECT_EQ(put("two", "a: 2"), "GroupNameTaken");
+  EXPECT_EQ(remove("two"), "gone");
+  EXPECT_EQ(stored(), "a=1;");
+  EXPECT_EQ(remove("one"), "gone");
+  EXPECT_EQ(stored(), "");
+}
+
+TEST_F(GroupPassTest, an_invalid_cluster_does_not_end_the_admission_of_a_namespace) {
+  apply(cluster("{topicNamespaces: [shop]}"));
+  EXPECT_EQ(put("one", "a: 1", "shop"), "ready");
+  make_invalid({"KafkaCluster", "default", "orders"});
+  EXPECT_EQ(pass("one", "shop"), "WaitingForCluster");
+  EXPECT_EQ(remove("one", "shop"), "WaitingForCluster");
+  Json repaired = all("KafkaCluster").at(0).json();
+  repaired["spec"].erase("config");
+  ASSERT_TRUE(store_->update(kube::Object(repaired)));
+  EXPECT_EQ(pass("one", "shop"), "gone");
+  EXPECT_EQ(stored(), "");
+}
+
+TEST_F(GroupPassTest, a_key_is_removed_even_if_the_broker_does_not_list_it) {
+  put("one", "millrace.share.order: key");
+  ASSERT_TRUE(other_->alter_config(resource_, {{"millrace.share.order", std::nullopt}}));
+  kafka_.fail_next("alter_config", {Errc::timed_out, "no controller"});
+  EXPECT_EQ(remove("one"), "WaitingForCluster");
+  ASSERT_TRUE(other_->alter_config(resource_, {{"millrace.share.order", "key"}}));  // The broker catches up.
+  EXPECT_EQ(pass("one"), "gone");
+  EXPECT_EQ(stored(), "");
+}
+
+TEST_F(GroupPassTest, a_cluster_that_refuses_all_configurations_does_not_block_a_deletion) {
+  const Error refusal{Errc::unsupported_version, "the feature level is too low"};
+  kafka_.fail_next("alter_config", refusal);
+  EXPECT_EQ(put("one", "millrace.share.order: key"), "KafkaRefused");
+  kafka_.fail_next("alter_config", refusal);
+  EXPECT_EQ(remove("one"), "gone");
 }
 
 TEST_F(GroupPassTest, a_successor_replaces_the_configuration_in_one_step) {

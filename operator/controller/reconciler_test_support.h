@@ -44,7 +44,7 @@ class ReconcilerTest : public testing::Test {
          .random = &random_,
          .admit = [this](const kube::Object& after, const kube::Object* before) -> Result<kube::Object> {
            kube::Object filled = api::with_defaults(after);
-           TRY(api::check_object(filled, before));
+           if (checks_objects_) TRY(api::check_object(filled, before));
            return as_stored_ ? as_stored_(filled) : filled;
          },
          .watch_backlog_max = watch_backlog_max}));
@@ -207,6 +207,7 @@ class ReconcilerTest : public testing::Test {
   std::unique_ptr<admin::ClusterAdminConnector> brokers_connector_ = brokers_.connector();
   // Set by tests in which the API server stores objects in another form, or refuses them.
   std::function<Result<kube::Object>(const kube::Object&)> as_stored_;
+  bool checks_objects_ = true;  // A real API server checks less than the operator does.
   std::unique_ptr<local::Store> store_;
   std::unique_ptr<kube::FaultyClient> api_;  // for the operators; the test itself uses store_
   std::unique_ptr<Reconciler> reconciler_;
