@@ -4,6 +4,7 @@
 #include <ostream>
 #include <utility>
 
+#include "broker/base/printable.h"
 #include "operator/api/schema.h"
 
 namespace millrace::cli {
@@ -11,7 +12,7 @@ namespace millrace::cli {
 using kube::Json;
 
 int fail(World& world, const std::string& what) {
-  world.err << "millrace: " << what << std::endl;
+  world.err << "millrace: " << printable_lines(what) << std::endl;
   return kFailed;
 }
 

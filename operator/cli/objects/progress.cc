@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <ostream>
 
+#include "broker/base/printable.h"
 #include "operator/cli/objects/manifests.h"
 #include "operator/cli/output/views.h"
 
@@ -50,8 +51,8 @@ Result<Standing> standing_of(kube::Client& kube, const std::vector<api::Manifest
       standing.refusals.push_back(words_for(object) + ": " + condition->message);
     }
     if (standing.now.empty() && !refused) {
-      standing.now =
-          words_for(object) + ": " + (condition && !condition->message.empty() ? condition->message : "starting");
+      standing.now = words_for(object) + ": " +
+                     (condition && !condition->message.empty() ? printable(condition->message) : "starting");
     }
   }
   const size_t wanted = manifests.size() - gone;
