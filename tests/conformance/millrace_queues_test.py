@@ -5,10 +5,12 @@ import pathlib
 import signal
 import subprocess
 import tempfile
+import time
 import unittest
 
 from harness import BINARIES, WAIT_SECONDS_MAX, BrokerTest, Cluster, run, until
 from secure import Client
+from share_wire import ShareConsumer
 
 DONE, FAILED, USAGE = 0, 1, 2
 ENABLE = "errors.deadletterqueue.group.enable=true"
@@ -78,6 +80,14 @@ class OneBroker(Commands, BrokerTest):
         """Returns the numbers of sent, duplicate, skipped and remaining dead letters."""
         done = self.rows("group", "redrive", self.queue, *options)
         return sum(one["records"] for one in done["partitions"]), done["duplicates"], done["skipped"], done["remaining"]
+
+    def create_again(self, topic):
+        self.text("topic", "delete", topic)
+        self.text("topic", "create", topic, "--partitions", 1)
+
+    def subscribe_without_fetching(self):
+        self.text("group", "delete-offsets", self.queue, "--topic", self.queue)
+        ShareConsumer(self.bootstrap, self.queue, self.queue).join().close()
 
     def test_describe_reset_and_delete(self):
         self.write(self.queue, *"abcde")
@@ -188,6 +198,51 @@ class OneBroker(Commands, BrokerTest):
         self.text("config", "unset", "--topic", self.queue, "max.message.bytes")
         self.assertEqual(self.redrive(), (2, 0, 0, 0))
         self.assertEqual(self.values(), values)
+
+    def test_a_reset_includes_partitions_that_were_never_fetched(self):
+        self.write(self.queue, "a")
+        self.subscribe_without_fetching()
+        before = self.text("group", "describe", self.queue)
+        self.assertEqual(len(self.rows("group", "reset-offsets", self.queue, "--to", "beginning")), 2)
+        self.assertEqual(self.take(1), ["a"])
+        self.assertRegex(before, "Backlog: +at least 0")
+
+    def test_redrive_sends_no_record_that_the_group_would_skip(self):
+        self.subscribe_without_fetching()
+        self.write(self.letters, self.letter("a", 0))
+        self.assertIn("no start offset", self.text("group", "redrive", self.queue, "--skip-invalid", code=FAILED))
+        self.configure("share.auto.offset.reset=earliest")
+        self.assertEqual(self.redrive(), (1, 0, 0, 0))
+        self.assertEqual(self.take(1), ["a"])
+
+    def test_redrive_tells_the_records_of_a_new_source_topic_from_those_of_the_old_one(self):
+        now = int(time.time()) * 1000
+        for value, at in (("old", now - 2000), ("new", now)):
+            self.create_again(self.queue)
+            self.text("group", "reset-offsets", self.queue, "--topic", self.queue, "--to", "end")
+            self.write(self.queue, {"value": value, "timestamp": at})
+            self.write(self.letters, *[{**self.letter(None, 0), "timestamp": at + 1}] * 2)
+            self.assertEqual(self.redrive(), (1, 1, 0, 0))
+            self.assertEqual(self.values(), [value, value])
+
+    def test_redrive_does_not_take_a_much_newer_record_for_the_original(self):
+        self.write(self.queue, "a", "unrelated")
+        self.write(self.letters, self.letter(None, 0), {**self.letter(None, 1), "timestamp": int(time.time() - 7200) * 1000})
+        self.assertIn("has a newer record at offset 1", self.text("group", "redrive", self.queue, code=FAILED))
+        self.assertEqual(self.values(), ["a", "unrelated", "a"])
+
+    def test_redrive_saves_no_position_in_a_new_dead_letter_topic(self):
+        self.write(self.letters, *(self.letter("x", n, topic="\x01" * 249) for n in range(1000)))
+        with subprocess.Popen(self.command("group", "redrive", self.queue, "--skip-invalid"), stdout=subprocess.DEVNULL,
+                              stderr=subprocess.PIPE, pipesize=4096) as paused:
+            self.assertIn(rb"does not consume \x01", paused.stderr.readline())  # The other warnings fill the pipe.
+            self.create_again(self.letters)
+            self.write(self.letters, *(self.letter("a", n) for n in range(1000)))
+            paused.communicate(timeout=WAIT_SECONDS_MAX)
+        self.assertEqual((paused.returncode, self.redrive()), (FAILED, (1000, 0, 0, 0)))
+
+    def test_errors_do_not_pass_control_characters_to_the_terminal(self):
+        self.assertIn(r"a\x1b[2J", self.text("group", "describe", "a\x1b[2J", code=FAILED))
 
     def test_streams_group(self):
         self.write(self.queue, *"abc")

@@ -63,17 +63,20 @@ std::optional<DeadLetter> parse_dead_letter(const kafka_client::ReadRecord& reco
   return letter;
 }
 
-bool RepeatedLetters::note(const DeadLetter& letter) {
-  if (!letter.source || letter.timestamp < 0) return false;
+std::optional<Timestamp> RepeatedLetters::note(const DeadLetter& letter) {
+  if (!letter.source || letter.timestamp < 0) return std::nullopt;
   const size_t hash = letter.content ? content_hash(*letter.content) : 0;
   const auto [entry, is_new] = seen_.try_emplace({*letter.source, letter.source_offset, hash}, letter.timestamp);
-  if (!is_new) return std::abs(std::exchange(entry->second, letter.timestamp) - letter.timestamp) <= kDistanceMaxMs;
+  if (!is_new) {
+    const Timestamp earlier = std::exchange(entry->second, letter.timestamp);
+    return std::abs(earlier - letter.timestamp) <= kDistanceMaxMs ? std::optional(earlier) : std::nullopt;
+  }
   oldest_first_.push_back(entry);
   if (std::ssize(oldest_first_) > kLettersMax) {
     seen_.erase(oldest_first_.front());
     oldest_first_.pop_front();
   }
-  return false;
+  return std::nullopt;
 }
 
 }  // namespace millrace::cli

@@ -12,7 +12,7 @@
 // The records of dead-letter topics (KIP-1191). No I/O.
 namespace millrace::cli {
 
-// Anyone who may write to the dead-letter topic can choose all of this.
+// The fields are untrusted, because anyone who may write to the dead-letter topic can set them.
 struct DeadLetter {
   Offset offset;  // in the dead-letter topic
   Timestamp timestamp = kNoTimestamp;
@@ -24,19 +24,20 @@ struct DeadLetter {
 // Returns nothing if the record is not a dead letter of this group.
 std::optional<DeadLetter> parse_dead_letter(const kafka_client::ReadRecord& record, const std::string& group);
 
-// The key, value and headers, and about how much memory they take.
+// Copies the key, value and headers.
 kafka_client::NewRecord content_of(const kafka_client::ReadRecord& record);
+// Estimates the memory that the copy uses.
 size_t content_bytes(const kafka_client::NewRecord& content);
 
 // Recognizes the letters that a broker has written again after a failure. Offsets alone do not prove that, because a
 // topic can be deleted and created again. The content must also be equal, and the timestamps close.
 class RepeatedLetters {
  public:
-  static constexpr int64_t kLettersMax = 10'000;  // that it remembers
+  static constexpr int64_t kLettersMax = 10'000;  // Older letters are forgotten.
   static constexpr Timestamp kDistanceMaxMs = 600'000;
 
-  // Remembers the letter, and returns whether it repeats an earlier one.
-  bool note(const DeadLetter& letter);
+  // Remembers the letter, and returns the timestamp of the earlier letter that it repeats, if there is one.
+  std::optional<Timestamp> note(const DeadLetter& letter);
 
  private:
   using Seen = std::map<std::tuple<kafka_client::TopicPartition, Offset, size_t>, Timestamp>;

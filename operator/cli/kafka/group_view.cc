@@ -158,7 +158,12 @@ Result<ResetPlan> plan_reset(Session& session, const ResetRequest& request) {
                            : kafka_client::committed_offsets(session.cluster(), request.group));
   std::vector<kafka_client::TopicPartition> partitions;
   if (request.topics.empty()) {
-    for (const auto& [partition, offset] : committed) partitions.push_back(partition);
+    if (plan.is_share) {  // A partition has no start offset until the group first fetches from it.
+      TRY_ASSIGN(const auto subscribed, kafka_client::share_offsets(session.cluster(), request.group));
+      for (const auto& [partition, progress] : subscribed) partitions.push_back(partition);
+    } else {
+      for (const auto& [partition, offset] : committed) partitions.push_back(partition);
+    }
     TRY(session.cluster().view(topics_in(partitions)));
   } else {
     TRY_ASSIGN(partitions, chosen_partitions(session, request.topics));

@@ -38,8 +38,16 @@ class Redrive {
  private:
   using Partition = kafka_client::TopicPartition;
   using Record = kafka_client::ReadRecord;
+  static constexpr Timestamp kClockLeadMaxMs = 3'600'000;  // the default of message.timestamp.after.max.ms
+  // A letter has no topic ID. If its topic was created again, only timestamps show that the offset has a new record.
   struct Letter : DeadLetter {
-    bool is_duplicate = false;
+    std::optional<Timestamp> earlier_time;  // the timestamp of an equal, earlier letter
+    Timestamp source_time = kNoTimestamp;   // the timestamp of the record, if it was read from the source
+
+    bool is_duplicate() const { return earlier_time && source_time <= *earlier_time; }
+    bool has_record() const {
+      return content && (timestamp < 0 || source_time <= timestamp || source_time - timestamp <= kClockLeadMaxMs);
+    }
   };
   static constexpr int64_t kStepOffsets = 1000;
   static constexpr size_t kStepBytes = 16U << 20;
@@ -50,6 +58,7 @@ class Redrive {
     if (kafka_client::value_of(config, "share.isolation.level") == "read_committed") {
       isolation_ = kafka_client::Isolation::read_committed;
     }
+    starts_at_end_ = kafka_client::value_of(config, "share.auto.offset.reset") == "latest";
     std::string& topic = outcome_.dead_letter_topic;
     topic = request_.dead_letter_topic;
     if (topic.empty()) topic = kafka_client::value_of(config, kDeadLetterTopicKey);
@@ -58,11 +67,12 @@ class Redrive {
                  "group " + request_.group + " has no dead-letter topic (" + kDeadLetterTopicKey + ")"};
   }
 
-  // What earlier runs have left in each partition of the dead-letter topic.
+  // Returns the offsets of the dead-letter topic that earlier runs have not handled.
   Result<std::map<Partition, Bounds>> pending_ranges() {
     TRY_ASSIGN(const kafka_client::ClusterView seen, cluster_.view_existing({outcome_.dead_letter_topic}));
     std::vector<Partition> partitions;
     for (const auto& topic : seen.topics) {
+      dead_letter_topic_id_ = topic.id;
       for (const auto& partition : topic.partitions) partitions.push_back({topic.name, partition.index});
     }
     TRY_ASSIGN(auto saved, kafka_client::share_start_offsets(cluster_, progress_group_));
@@ -97,13 +107,18 @@ class Redrive {
 
   Status save(const Partition& partition) {
     if (request_.dry_run) return ok();
+    // Offsets are saved by topic name. In a new topic of that name, the position would skip unread letters.
+    const Result<kafka_client::ClusterView> seen = cluster_.view_existing({partition.topic});
+    if (seen && !seen->topics.empty() && seen->topics.front().id != dead_letter_topic_id_) {
+      return Error{Errc::conflict, "topic " + partition.topic + " was deleted and created again"};
+    }
     return kafka_client::alter_share_offsets(cluster_, progress_group_, {{partition, done_}},
                                              kafka_client::Outage::may_pass);
   }
 
   Status redrive_partition(const Partition& partition, Bounds range) {
     done_ = range.begin;
-    TRY(save(partition));  // A missing permission must show before anything is sent.
+    TRY(save(partition));  // This detects a missing permission before any record is sent.
     // A new letter may repeat one that an earlier run has sent.
     RepeatedLetters repeats;
     const Offset earlier = std::max(bounds_.at(partition).begin, Offset(done_.value() - RepeatedLetters::kLettersMax));
@@ -127,15 +142,15 @@ class Redrive {
     return ok();
   }
 
-  // Advances done_ as far as it succeeds.
+  // Moves done_ past the letters that it has handled, even if it then fails.
   Status step(const Partition& partition, Offset end, RepeatedLetters& repeats) {
     std::vector<Letter> letters;
     held_bytes_ = 0;
     const auto collect = [&](const Record& record) {
       if (std::optional<DeadLetter> letter = parse_dead_letter(record, request_.group)) {
-        const bool is_duplicate = repeats.note(*letter);
+        const std::optional<Timestamp> earlier_time = repeats.note(*letter);
         if (letter->content) held_bytes_ += content_bytes(*letter->content);
-        letters.push_back({*std::move(letter), is_duplicate});
+        letters.push_back({*std::move(letter), earlier_time});
       }
       return held_bytes_ < kStepBytes;
     };
@@ -153,20 +168,21 @@ class Redrive {
   // Handles the first letter, and those that can be sent with it. Returns their number.
   Result<size_t> handle_first(const Partition& partition, std::span<Letter> letters) {
     const Letter& first = letters.front();
-    if (first.is_duplicate) {
+    const bool is_consumed = first.source && consumed_.contains(*first.source);
+    if (is_consumed && !first.content) TRY(load_originals(letters));
+    if (first.is_duplicate()) {
       ++outcome_.duplicates;
       return size_t{1};
     }
     if (!first.source) return refuse(partition, "its headers do not name a topic, a partition and an offset");
-    if (!consumed_.contains(*first.source))
-      return refuse(partition, "the group does not consume " + first.source->to_string());
-    if (!first.content) TRY(load_originals(letters));
-    if (!first.content) {
+    if (!is_consumed) return refuse(partition, "the group does not consume " + first.source->to_string());
+    if (!first.has_record()) {
       return refuse(partition, "it has no copy of the record, and " + first.source->to_string() +
-                                   " no longer has offset " + std::to_string(first.source_offset.value()));
+                                   (first.content ? " has a newer record at offset " : " no longer has offset ") +
+                                   std::to_string(first.source_offset.value()));
     }
     const auto other = std::find_if(letters.begin(), letters.end(), [&](const Letter& one) {
-      return one.is_duplicate || !one.content || one.source != first.source;
+      return one.is_duplicate() || !one.has_record() || one.source != first.source;
     });
     const auto count = static_cast<size_t>(other - letters.begin());
     if (const Status sent = send(letters.first(count)); !sent) {
@@ -180,6 +196,7 @@ class Redrive {
            " cannot be sent back: ";
   }
 
+  // Skips an invalid letter or stops at it. Returns the number of letters that it has skipped.
   size_t refuse(const Partition& partition, const std::string& why) {
     const std::string what = about_current(partition) + why;
     if (request_.skips_invalid) {
@@ -206,12 +223,13 @@ class Redrive {
     std::map<Offset, Letter*> wanted;
     for (Letter& one : letters) {
       const bool is_near = one.source == source && one.source_offset >= begin && one.source_offset < end;
-      if (is_near && !one.content && !one.is_duplicate) wanted.emplace(one.source_offset, &one);
+      if (is_near && !one.content) wanted.emplace(one.source_offset, &one);
     }
     TRY(read(source, {begin, wanted.rbegin()->first.next()}, isolation_, [&](const Record& record) {
       const auto letter = wanted.find(record.offset);
       if (letter == wanted.end()) return true;
       if (record.offset != begin && held_bytes_ >= 2 * kStepBytes) return false;
+      letter->second->source_time = record.timestamp;
       held_bytes_ += content_bytes(letter->second->content.emplace(content_of(record)));
       return true;
     }));
@@ -221,6 +239,12 @@ class Redrive {
   // The letters have one source partition, so those that are written before a failure are the first ones.
   Status send(std::span<Letter> letters) {
     const Partition& source = *letters.front().source;
+    TRY_ASSIGN(const kafka_client::ShareProgress progress, consumed_.at(source));
+    if (starts_at_end_ && !progress.start) {
+      return Error{Errc::conflict,
+                   "the group has no start offset in " + source.to_string() +
+                       ", and would skip the record. Start a consumer or reset the group's offsets first"};
+    }
     int64_t written = std::ssize(letters);
     Status status = ok();
     if (!request_.dry_run) {
@@ -251,8 +275,10 @@ class Redrive {
   RedriveOutcome& outcome_;
   const std::string progress_group_;
   int64_t allowance_;  // what is left of the request's limit
-  // That of the group, so that a letter cannot bring back an aborted record that the group would never get.
+  // Originals are read with the group's isolation level, so that a letter cannot bring back a record that it hides.
   kafka_client::Isolation isolation_ = kafka_client::Isolation::read_uncommitted;
+  bool starts_at_end_ = false;
+  Uuid dead_letter_topic_id_;
   kafka_client::ShareOffsets consumed_;
   std::map<Partition, Bounds> bounds_;
   std::map<std::string, std::unique_ptr<kafka_client::Producer>> producers_;

@@ -9,8 +9,8 @@ namespace millrace::cli {
 
 struct RedriveRequest {
   std::string group;
-  std::string dead_letter_topic;  // "": the one in the group's configuration
-  int64_t limit = INT64_MAX;      // of the offsets to read in the dead-letter topic
+  std::string dead_letter_topic;  // If it is empty, the group's configuration names the topic.
+  int64_t limit = INT64_MAX;      // the maximum number of offsets to read in the dead-letter topic
   bool dry_run = false;
   bool skips_invalid = false;  // Otherwise an invalid letter stops its partition of the dead-letter topic.
 };

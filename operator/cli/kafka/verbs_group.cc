@@ -1,6 +1,7 @@
 // The verbs `group list`, `describe`, `reset-offsets`, `delete-offsets` and `delete`.
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <ostream>
 
@@ -61,7 +62,7 @@ void print_group_section(std::ostream& out, const char* title, const Table& tabl
   table.print(out, "  ");
 }
 
-// Such as "orders:0,2 refunds:1".
+// Formats partitions as in "orders:0,2 refunds:1".
 std::string assignment_cell(const std::vector<kafka_client::TopicPartition>& partitions) {
   std::map<std::string, std::vector<std::string>> indexes;
   for (const auto& one : partitions) indexes[one.topic].push_back(std::to_string(one.index.value()));
@@ -97,10 +98,13 @@ void print_streams_tasks(std::ostream& out, const GroupView& view) {
 void print(std::ostream& out, const GroupView& view) {
   int64_t lag = 0;
   for (const GroupPartition& row : view.partitions) lag += row.lag().value_or(0);
+  const bool is_partial =
+      std::ranges::any_of(view.partitions, [](const auto& row) { return row.is_shared && !row.backlog; });
   out << "Group:        " << printable(view.group.id) << "\nState:        " << view.group.state
       << "\nType:         " << view.group.type << "\nCoordinator:  " << name_of(view.group.coordinator)
       << "\nMembers:      " << view.group.members.size()
-      << (view.group.is_share() ? "\nBacklog:      " : "\nLag:          ") << lag << "\n";
+      << (view.group.is_share() ? "\nBacklog:      " : "\nLag:          ") << (is_partial ? "at least " : "") << lag
+      << "\n";
   if (view.group.is_share()) return print_share_group(out, view);
   Table table(
       {"TOPIC", "PARTITION", "COMMITTED", "END", "LAG", "LAG-BYTES", "LAG-SECONDS", "CLIENT", "HOST", "MEMBER"});
