@@ -75,9 +75,10 @@ Result<plan::ReplicaPlaces> places_of(admin::Client& kafka, int32_t brokers,
                                       std::optional<admin::TopicDescription>& topic);
 // Reads all objects of the index's kind in a namespace into the index and returns them.
 Result<std::vector<kube::Object>> list_topics(kube::Client& kube, TopicIndex& index, const std::string& name_space);
-// Does that for each namespace of the scope whose last list is older than `ago`.
+// Calls list_topics() for each namespace of the scope whose last list is older than `ago`.
 Status list_where_needed(kube::Client& kube, TopicIndex& index, const TopicScope& scope, Duration ago);
-// The event of a new object may still be on its way, so a deletion lists all objects again: once for many deletions.
+// A deletion lists all objects again, because the watch may not have reported a new one yet. Deletions within this time
+// share one list.
 inline constexpr std::chrono::seconds kListKeptForHeirs{5};
 
 // The broker pods of a cluster, ascending by ordinal.

@@ -18,10 +18,10 @@ class ShareFetcher {
   // Acquires at most `records_max` records from the next leader, and passes each to `use`. Those records can be
   // acknowledged even after an error.
   Status read(int32_t records_max, const ShareSession::Use& use);
-  // How often in a row all leaders have answered with neither a record nor an error.
+  // Returns the number of consecutive rounds in which no leader has sent a record or an error.
   int64_t empty_rounds() const { return empty_rounds_; }
 
-  // These call the functions of ShareSession at each broker.
+  // Each of these calls the ShareSession function of the same name for every broker.
   int64_t acknowledge(Acknowledgement type);
   bool renew();
   void close();

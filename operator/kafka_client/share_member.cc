@@ -46,7 +46,7 @@ Status ShareMember::send_heartbeat() {
   return ok();
 }
 
-// What the metadata do not have yet is added after a later heartbeat.
+// Resolves the assigned topic IDs to names. An ID that is not in the metadata yet is resolved after a later heartbeat.
 Status ShareMember::name_partitions() {
   const Result<ClusterView> seen = cluster_.view_existing(topics_);
   if (!seen) return admin::is_unreachable(seen.error().code) ? ok() : Status(seen.error());

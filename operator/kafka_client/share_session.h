@@ -23,15 +23,15 @@ class ShareSession {
   ShareSession(const ShareMember& member, std::unique_ptr<Connection> connection, const Clock& clock)
       : member_(member), connection_(std::move(connection)), clock_(clock) {}
 
-  // Acquires at most `records_max` records, and passes each to `use`. Returns the failures that may pass. Errors have
+  // Acquires at most `records_max` records, and passes each to `use`. Returns the failures of partitions. Errors have
   // complete messages.
   Result<Failures> fetch(const ShareAssignment& partitions, int32_t records_max, Duration wait, const Use& use);
-  // Acknowledges all acquired records. Returns for how many of them the broker has not confirmed that.
+  // Acknowledges all acquired records. Returns the number of records that the broker has not confirmed.
   int64_t acknowledge(Acknowledgement type);
   // Extends the locks if a third of their time has passed. Returns false if that has failed.
   bool renew();
   void close();  // The broker releases the records that were not acknowledged.
-  // Whether the session is of no more use. One whose login ends soon stays usable while it has records.
+  // Whether the session must be replaced. A session whose login expires soon is kept while it holds records.
   bool has_ended() { return is_broken_ || (held_.empty() && !connection_->is_open()); }
 
  private:
@@ -53,9 +53,9 @@ class ShareSession {
   const Clock& clock_;
   int32_t epoch_ = 0;
   bool is_broken_ = false;
-  std::map<Key, TopicPartition> partitions_;  // that the broker has in the session
+  std::map<Key, TopicPartition> partitions_;  // the partitions in the broker's session
   std::map<Key, Runs> held_;
-  TimePoint locked_at_;  // of the oldest lock
+  TimePoint locked_at_;  // when the oldest lock was acquired or renewed
   Duration lock_time_{};
 };
 

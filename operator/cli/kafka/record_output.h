@@ -18,7 +18,7 @@ class RecordOutput {
   int64_t added() const { return added_; }
   bool is_full() const;
   // Calls `while_blocked`, if it is set, several times a second while a slow reader blocks the output. Fails if the
-  // reader has gone or the disk is full, and always after that.
+  // reader has gone or the disk is full. After a failure, all later calls fail too.
   Status write(const std::function<void()>& while_blocked);
   // Neither an interruption nor a reader that has gone counts as an error.
   ConsumeOutcome outcome(const Status& done, bool is_idle) const;

@@ -18,7 +18,7 @@ constexpr std::array kMainShareKeys{kDeadLetterTopicKey, "share.auto.offset.rese
 
 constexpr int64_t kDefaultDelayMaxMs = 604'800'000;  // Brokers list millrace.share.* only where they are set.
 
-// "" if it cannot be read, because that needs a permission on the cluster.
+// Returns "" if the prefix cannot be read. Reading it needs a permission on the cluster.
 std::string dead_letter_prefix(kafka_client::Cluster& cluster) {
   if (cluster.brokers().empty()) return "";
   const admin::ConfigResource broker{admin::ConfigResource::Type::broker,
