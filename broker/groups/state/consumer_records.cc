@@ -1,7 +1,7 @@
 #include "broker/groups/state/consumer_records.h"
 
+#include "broker/groups/state/part_records.h"
 #include "broker/groups/state/partition_lists.h"
-#include "broker/groups/state/record_codec.h"
 #include "broker/groups/state/records.h"
 #include "broker/protocol/messages/group_coordinator_records.h"
 
@@ -128,37 +128,15 @@ machine::Record record_of(int16_t type, const Key& key, const Part* part) {
   return record;
 }
 
-// `set` gets the group, the key and the part, which is null for a tombstone.
-template <class Key, class Value, class Set>
-Result<ConsumerRecord> read_part(const machine::Record& record, Set set) {
-  using Part = decltype(part_of(Value()));
-  TRY_ASSIGN(Key key, Key::decode(record.key->slice(sizeof(int16_t), record.key->size() - sizeof(int16_t)), 0));
-  std::shared_ptr<Part> part;
-  if (record.value) {
-    TRY_ASSIGN(const Value value, read_value<Value>(*record.value, "value of a consumer group"));
-    part = std::make_shared<Part>(part_of(value));
-  }
-  return ConsumerRecord{key.group_id, [key, part, set](ConsumerGroup& group) { set(group, key, part); }};
-}
-
 }  // namespace
 
 std::vector<machine::Record> records_between(const std::string& group, const ConsumerGroup& before,
                                              const ConsumerGroup& after) {
   std::vector<machine::Record> records;
-  using MemberSlot = const std::shared_ptr<const ConsumerMember>*;
-  ConsumerGroup::Members::compare(before.members(), after.members(), [&](MemberSlot old_slot, MemberSlot new_slot) {
-    const ConsumerMember none;
-    const ConsumerMember& old = old_slot != nullptr ? **old_slot : none;
-    const ConsumerMember& now = new_slot != nullptr ? **new_slot : none;
-    const KeyOfPart key{group, new_slot != nullptr ? now.id : old.id};
-    const auto add = [&](int16_t type, const auto& was, const auto& is) {
-      if (was != is && (!was || !is || *was != *is)) records.push_back(record_of(type, key, is.get()));
-    };
-    add(kProfileKey, old.stored_profile, now.stored_profile);
-    add(kTargetKey, old.stored_target, now.stored_target);
-    add(kHoldingKey, old.stored_holding, now.stored_holding);
-  });
+  for_each_changed_part(before.members(), after.members(), {kProfileKey, kTargetKey, kHoldingKey},
+                        [&](int16_t type, const std::string& member, const auto* part) {
+                          records.push_back(record_of(type, KeyOfPart{group, member}, part));
+                        });
   using MatchesSlot = const std::shared_ptr<const PatternMatches>*;
   ConsumerGroup::Matches::compare(before.matches, after.matches, [&](MatchesSlot old, MatchesSlot now) {
     if (old != nullptr && now != nullptr && (*old)->topics == (*now)->topics) return;
@@ -181,23 +159,25 @@ Result<ConsumerRecord> read_consumer_record(const machine::Record& record) {
   if (!record.key || record.key->size() < sizeof(int16_t)) return Error{Errc::malformed, "key of a group record"};
   switch (protocol::Reader(*record.key).int16()) {
     case kVersionKey:
-      return read_part<KeyOfGroup, VersionValue>(
-          record, [](auto& group, auto&, auto& part) { group.version = part ? *part : ConsumerGroup::Version(); });
+      return read_part<ConsumerRecord, KeyOfGroup, VersionValue>(record, part_of, [](auto& group, auto&, auto& part) {
+        group.version = part ? *part : ConsumerGroup::Version();
+      });
     case kAssignedKey:
-      return read_part<KeyOfGroup, AssignedValue>(
-          record, [](auto& group, auto&, auto& part) { group.assigned = part ? *part : ConsumerGroup::Assigned(); });
+      return read_part<ConsumerRecord, KeyOfGroup, AssignedValue>(record, part_of, [](auto& group, auto&, auto& part) {
+        group.assigned = part ? *part : ConsumerGroup::Assigned();
+      });
     case kProfileKey:
-      return read_part<KeyOfPart, ProfileValue>(
-          record, [](auto& group, auto& key, auto& part) { group.set_profile(key.member_id, part); });
+      return read_part<ConsumerRecord, KeyOfPart, ProfileValue>(
+          record, part_of, [](auto& group, auto& key, auto& part) { group.set_profile(key.member_id, part); });
     case kTargetKey:
-      return read_part<KeyOfPart, TargetValue>(
-          record, [](auto& group, auto& key, auto& part) { group.set_target(key.member_id, part); });
+      return read_part<ConsumerRecord, KeyOfPart, TargetValue>(
+          record, part_of, [](auto& group, auto& key, auto& part) { group.set_target(key.member_id, part); });
     case kHoldingKey:
-      return read_part<KeyOfPart, HoldingValue>(
-          record, [](auto& group, auto& key, auto& part) { group.set_holding(key.member_id, part); });
+      return read_part<ConsumerRecord, KeyOfPart, HoldingValue>(
+          record, part_of, [](auto& group, auto& key, auto& part) { group.set_holding(key.member_id, part); });
     case kMatchesKey:
-      return read_part<protocol::ConsumerGroupRegularExpressionKey, MatchesValue>(
-          record, [](auto& group, auto& key, auto& part) {
+      return read_part<ConsumerRecord, protocol::ConsumerGroupRegularExpressionKey, MatchesValue>(
+          record, part_of, [](auto& group, auto& key, auto& part) {
             if (!part) return group.matches.erase(key.regular_expression);
             part->pattern = key.regular_expression;
             group.matches.put(key.regular_expression, part);

@@ -2,7 +2,7 @@
 
 #include <charconv>
 
-#include "broker/groups/state/record_codec.h"
+#include "broker/groups/state/part_records.h"
 #include "broker/groups/state/streams_lists.h"
 #include "broker/protocol/messages/group_coordinator_records.h"
 
@@ -135,26 +135,14 @@ Holding loaded(const StoredHolding& value) {
   return holding;
 }
 
-// `set` gets the group, the key and the part, which is null for a tombstone.
-template <class Key, class Value, class Set>
-Result<Update> update_with(const machine::Record& record, Set set) {
-  using Part = decltype(loaded(Value()));
-  TRY_ASSIGN(Key key, Key::decode(record.key->slice(sizeof(int16_t), record.key->size() - sizeof(int16_t)), 0));
-  std::shared_ptr<const Part> part;
-  if (record.value) {
-    TRY_ASSIGN(const Value value, read_value<Value>(*record.value, "value of a streams group"));
-    part = std::make_shared<const Part>(loaded(value));
-  }
-  return Update{key.group_id, [key, part, set](Group& group) { set(group, key, part); }};
-}
-
 template <class Value, class Part>
 Result<Update> update_member(const machine::Record& record, Part Member::*field) {
-  return update_with<MemberKey, Value>(record, [field](Group& group, const MemberKey& key, const Part& part) {
-    Member member = group.copy_of(key.member_id);
-    member.*field = part;
-    group.put(std::move(member));
-  });
+  return read_part<Update, MemberKey, Value>(record, loaded,
+                                             [field](Group& group, const MemberKey& key, const Part& part) {
+                                               Member member = group.copy_of(key.member_id);
+                                               member.*field = part;
+                                               group.put(std::move(member));
+                                             });
 }
 
 }  // namespace
@@ -163,38 +151,33 @@ bool is_record_type(int16_t type) { return type == kVersionType || (type >= kPro
 
 std::vector<machine::Record> records_between(const std::string& group, const Group& before, const Group& after) {
   std::vector<machine::Record> records;
-  const auto add = [&](int16_t type, const auto& key, const auto* was, const auto* is) {
-    if (was == is || (was != nullptr && is != nullptr && *was == *is)) return;
+  const auto add = [&](int16_t type, const auto& key, const auto* part) {
     records.push_back({.key = prefixed(type, key, 0)});
-    if (is != nullptr) records.back().value = prefixed(0, stored(*is), 0);
+    if (part != nullptr) records.back().value = prefixed(0, stored(*part), 0);
   };
-  using Slot = const std::shared_ptr<const Member>*;
-  Group::Members::compare(before.members(), after.members(), [&](Slot old_slot, Slot new_slot) {
-    const Member& old = or_default(or_default(old_slot).get());
-    const Member& now = or_default(or_default(new_slot).get());
-    const MemberKey key{group, new_slot != nullptr ? now.id : old.id};
-    add(kProfileType, key, old.stored_profile.get(), now.stored_profile.get());
-    add(kTargetType, key, old.stored_target.get(), now.stored_target.get());
-    add(kHoldingType, key, old.stored_holding.get(), now.stored_holding.get());
-  });
+  for_each_changed_part(before.members(), after.members(), {kProfileType, kTargetType, kHoldingType},
+                        [&](int16_t type, const std::string& member, const auto* part) {
+                          add(type, MemberKey{group, member}, part);
+                        });
   const auto if_set = [](const auto& part) { return part.epoch != Epoch{0} ? &part : nullptr; };
   const GroupKey own{group};
-  add(kTopologyType, own, before.topology.get(), after.topology.get());
-  add(kAssignedType, own, if_set(before.assigned), if_set(after.assigned));
-  add(kVersionType, own, if_set(before.version), if_set(after.version));
+  if (parts_differ(before.topology.get(), after.topology.get())) add(kTopologyType, own, after.topology.get());
+  if (before.assigned != after.assigned) add(kAssignedType, own, if_set(after.assigned));
+  if (before.version != after.version) add(kVersionType, own, if_set(after.version));
   return records;
 }
 
 Result<Update> read_update(const machine::Record& record) {
   switch (protocol::Reader(*record.key).int16()) {
     case kVersionType:
-      return update_with<GroupKey, StoredVersion>(
-          record, [](Group& group, auto&, auto& part) { group.version = or_default(part.get()); });
+      return read_part<Update, GroupKey, StoredVersion>(
+          record, loaded, [](Group& group, auto&, auto& part) { group.version = or_default(part.get()); });
     case kAssignedType:
-      return update_with<GroupKey, StoredAssigned>(
-          record, [](Group& group, auto&, auto& part) { group.assigned = or_default(part.get()); });
+      return read_part<Update, GroupKey, StoredAssigned>(
+          record, loaded, [](Group& group, auto&, auto& part) { group.assigned = or_default(part.get()); });
     case kTopologyType:
-      return update_with<GroupKey, Topology>(record, [](Group& group, auto&, auto& part) { group.topology = part; });
+      return read_part<Update, GroupKey, Topology>(record, loaded,
+                                                   [](Group& group, auto&, auto& part) { group.topology = part; });
     case kProfileType:
       return update_member<StoredProfile>(record, &Member::stored_profile);
     case kTargetType:
