@@ -4,7 +4,7 @@
 #include "broker/groups/consumer/consumer_change.h"
 #include "broker/groups/state/burial.h"
 #include "broker/groups/state/share_decisions.h"
-#include "broker/groups/streams/streams_decisions.h"
+#include "broker/groups/streams/streams_change.h"
 #include "broker/machine/log_writer.h"
 
 namespace millrace::coordinator {
@@ -52,19 +52,24 @@ GroupDecision<Unit> look_at_classic(const Groups& groups, const std::string& id,
   return transition.finish(Unit{});
 }
 
+size_t pattern_bytes(const ConsumerMember& member) { return member.profile().pattern.size(); }
+size_t pattern_bytes(const streams::Member& /*member*/) { return 0; }
+
 // Removes members whose time is up, as many as fit one step. The alarm stays due for the others.
-GroupDecision<Unit> look_at_consumers(const Groups& groups, const std::string& id, const Context& context) {
+template <class Change>
+GroupDecision<Unit> look_at_members(const Groups& groups, const std::string& id, const ConsumerTimers& timers,
+                                    const Context& context) {
   constexpr size_t kTombstonesPerMember = 4;  // its three parts and its regular expression
   const size_t bytes_max = std::min(kTombstoneBytesPerStep, context.batch_bytes_max / 2);
-  ConsumerChange change(groups, id, context);
+  Change change(groups, id, context);
   std::optional<TimePoint> next;
   uint32_t expired = 0;
   size_t bytes = 0;
-  for (const auto& [member, deadlines] : groups.timers_of(id)->members) {
+  for (const auto& [member, deadlines] : timers.members) {
     const bool is_due = deadlines.first() <= context.now.monotonic;
     if (is_due) {
       bytes += kTombstonesPerMember * (id.size() + member.size() + machine::LogWriter::kRecordOverheadMax) +
-               change.member(member).profile().pattern.size();
+               pattern_bytes(change.member(member));
     }
     if (is_due && (expired == 0 || bytes <= bytes_max)) {
       change.remove_member(member);
@@ -80,8 +85,10 @@ GroupDecision<Unit> look_at_consumers(const Groups& groups, const std::string& i
 }
 
 GroupDecision<Unit> look_at_group(const Groups& groups, const std::string& id, const Context& context) {
-  if (groups.find_consumers(id) != nullptr) return look_at_consumers(groups, id, context);
-  if (groups.find_streams(id) != nullptr) return streams::decide_timeouts(groups, id, context);
+  if (const auto* timers = groups.timers_of(id)) return look_at_members<ConsumerChange>(groups, id, *timers, context);
+  if (const auto* memory = groups.streams_memory(id)) {
+    return look_at_members<streams::Change>(groups, id, memory->timers, context);
+  }
   return look_at_classic(groups, id, context.now);
 }
 

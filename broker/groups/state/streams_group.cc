@@ -25,6 +25,11 @@ const Profile& Member::profile() const { return or_default(stored_profile.get())
 const Tasks& Member::target() const { return or_default(stored_target.get()); }
 const Holding& Member::holding() const { return or_default(stored_holding.get()); }
 
+bool Member::has_tasks_to_revoke() const {
+  const auto stays = [&](const auto& each) { return std::binary_search(target().begin(), target().end(), each.first); };
+  return !holding().revoking.empty() || !std::all_of(holding().assigned.begin(), holding().assigned.end(), stays);
+}
+
 void Group::index(const Member& member, bool owns) {
   for (const Holding::Since* held : {&member.holding().assigned, &member.holding().revoking}) {
     for (const auto& [task, since] : *held) {
@@ -106,7 +111,7 @@ std::string_view Group::state() const {
 
 void Memory::hear(const Member& member, const ConsumerTimes& times, TimePoint now) {
   std::optional<TimePoint> step;
-  if (!member.holding().revoking.empty()) {
+  if (member.holding().epoch != kAwayEpoch && member.has_tasks_to_revoke()) {
     const std::chrono::milliseconds timeout(member.profile().rebalance_timeout_ms);
     step = or_default(timers.members.find(member.id)).step.value_or(now + timeout);
   }

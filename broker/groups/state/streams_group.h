@@ -18,7 +18,7 @@ namespace millrace::coordinator::streams {
 
 inline constexpr std::string_view kGroupType = "streams";  // also the protocol type
 
-using Topology = protocol::StreamsGroupTopologyValue;  // its subtopologies are sorted by id
+using Topology = protocol::StreamsGroupTopologyValue;  // its subtopologies are in the numeric order of their IDs
 
 // Defined in broker/groups/streams/.
 struct Description;
@@ -75,9 +75,9 @@ struct Memory {
   SharedMap<std::string, Progress> progress;
   std::optional<TimePoint> delayed_until;      // the end of the initial delay
   std::optional<std::string> shutdown_by;      // the member that has asked all members to stop
-  std::shared_ptr<const Layout> layout;        // at timers.hashed_version; null: it must be computed
-  std::shared_ptr<const Endpoints> endpoints;  // null: they must be computed
-  std::shared_ptr<TopicCreation> creation;     // while internal topics are missing; decisions only pass it on
+  std::shared_ptr<const Layout> layout;        // a cache that is valid for timers.hashed_version; may be null
+  std::shared_ptr<const Endpoints> endpoints;  // a cache; may be null
+  std::shared_ptr<TopicCreation> creation;     // set while internal topics are missing; used by the handler
 
   // Starts the member's session again. Its rebalance timeout runs as long as it has tasks to revoke.
   void hear(const Member& member, const ConsumerTimes& times, TimePoint now);

@@ -69,9 +69,11 @@ struct Member {
   const Profile& profile() const;
   const Tasks& target() const;
   const Holding& holding() const;
+
+  bool has_tasks_to_revoke() const;  // includes assigned tasks that are no longer in its target
 };
 
-// How far the local state of a member's process has come. It is not logged. Null: the member has reported nothing.
+// The changelog offsets that a member has reported for its local state, or null before a report. They are not logged.
 struct Progress {
   std::shared_ptr<const TaskOffsets> offsets;
   std::shared_ptr<const TaskOffsets> end_offsets;

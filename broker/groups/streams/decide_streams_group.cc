@@ -1,11 +1,7 @@
-// The decisions about a streams group that no member asks for.
-
-#include <algorithm>
+// Describes a streams group for StreamsGroupDescribe.
 
 #include "broker/groups/classic/transition.h"
-#include "broker/groups/state/burial.h"
-#include "broker/groups/streams/streams_change.h"
-#include "broker/machine/log_writer.h"
+#include "broker/groups/streams/streams_decisions.h"
 
 namespace millrace::coordinator::streams {
 
@@ -28,29 +24,6 @@ GroupDecision<Description> decide_describe(const Groups& groups, const std::stri
     description.members.emplace_back(*member, or_default(memory.progress.find(member_id)));
   }
   return just(std::move(description));
-}
-
-GroupDecision<Unit> decide_timeouts(const Groups& groups, const std::string& id, const Context& context) {
-  constexpr size_t kPartsOfMember = 3;
-  const size_t bytes_max = std::min(kTombstoneBytesPerStep, context.batch_bytes_max / 2);
-  Change change(groups, id, context);
-  std::optional<TimePoint>& next = change.memory().timers.next_look;
-  next.reset();
-  uint32_t expired = 0;
-  size_t bytes = 0;
-  for (const auto& [member, deadlines] : groups.streams_memory(id)->timers.members) {
-    const bool is_due = deadlines.first() <= context.now.monotonic;
-    if (is_due) bytes += kPartsOfMember * (id.size() + member.size() + machine::LogWriter::kRecordOverheadMax);
-    if (is_due && (expired == 0 || bytes <= bytes_max)) {
-      change.remove_member(member);
-      ++expired;
-    } else {
-      next = std::min(next.value_or(TimePoint::max()), deadlines.first());
-    }
-  }
-  GroupDecision<Unit> decision = change.finish();
-  decision.reply.effects.members_expired = expired;
-  return decision;
 }
 
 }  // namespace millrace::coordinator::streams

@@ -1,6 +1,5 @@
 #include <algorithm>
 
-#include "broker/base/strings.h"
 #include "broker/groups/classic/transition.h"
 #include "broker/groups/state/consumer_decisions.h"
 #include "broker/groups/streams/endpoints.h"
@@ -8,6 +7,13 @@
 
 namespace millrace::coordinator::streams {
 namespace {
+
+size_t profile_bytes(const Profile& profile) {
+  size_t bytes = profile.process.size() + (profile.endpoint ? profile.endpoint->first.size() : 0);
+  for (const auto* text : {&profile.instance_id, &profile.rack}) bytes += *text ? (*text)->size() : 0;
+  for (const auto& [name, value] : profile.tags) bytes += name.size() + value.size();
+  return bytes;
+}
 
 class StreamsBeat {
  public:
@@ -114,7 +120,7 @@ class StreamsBeat {
     return change_.finish(HeartbeatReply{.member_id = id_, .epoch = command_.epoch});
   }
 
-  void update_member(Profile profile) {
+  void update_profile(Profile& profile) const {
     profile.client_id = command_.client_id;
     profile.client_host = command_.client_host;
     if (command_.rack) profile.rack = command_.rack;
@@ -122,8 +128,9 @@ class StreamsBeat {
     if (command_.process) profile.process = *command_.process;
     if (command_.endpoint) profile.endpoint = command_.endpoint;
     if (command_.tags) profile.tags = *command_.tags;
-    change_.put_member(id_, std::move(profile));
-    change_.hear(id_);
+  }
+
+  void update_progress() {
     Progress progress = command_.progress;
     if (!progress.offsets && !progress.end_offsets) return;
     const Progress& known = or_default(memory_.progress.find(id_));
@@ -134,15 +141,21 @@ class StreamsBeat {
 
   Decision serve(Profile profile) {
     const bool is_new = group_.find(id_) == nullptr;
+    update_profile(profile);
+    if (id_.size() + profile_bytes(profile) > kTextBytesMax) {
+      return refuse(GroupErrc::invalid_request, "The ids, endpoint and tags of a member exceed 32767 bytes.");
+    }
     note_shutdown();
-    update_member(std::move(profile));
+    change_.put_member(id_, std::move(profile));
+    change_.hear(id_);
+    update_progress();
     change_.update_targets();
     if (is_new && change_.has_oversized_targets())
       return refuse(GroupErrc::unknown_server_error, kOversizedGroupMessage);
-    // A request with the previous epoch only gets the missed answer. It may be a late copy, whose tasks are out of
-    // date.
+    // A request with the previous epoch only gets the response that the member missed. It may be a delayed duplicate,
+    // so its list of tasks cannot confirm a revocation.
     const bool is_behind = !joins() && command_.epoch != change_.member(id_).holding().epoch;
-    const bool has_news = is_behind || change_.reconcile(id_, command_.owned) || joins();
+    const bool has_news = is_behind || change_.reconcile(command_) || joins();
     const Member& member = change_.member(id_);
     HeartbeatReply reply{.member_id = id_,
                          .epoch = member.holding().epoch,
@@ -222,26 +235,18 @@ class StreamsBeat {
   Memory& memory_;
 };
 
-size_t profile_bytes(const Heartbeat& command) {
-  size_t bytes = command.member_id.size() + command.endpoint.value_or(Endpoint()).first.size();
-  for (const auto* text : {&command.instance_id, &command.rack, &command.process}) bytes += *text ? (*text)->size() : 0;
-  if (!command.tags) return bytes;
-  for (const auto& [name, value] : *command.tags) bytes += name.size() + value.size();
-  return bytes;
-}
-
 const char* find_request_fault(const Heartbeat& command) {
-  if (trim(command.member_id).empty()) return "MemberId must not be empty.";
-  if (trim(command.group).empty()) return "GroupId must not be empty.";
-  if (command.instance_id && trim(*command.instance_id).empty()) return "InstanceId must not be empty.";
-  if (command.rack && trim(*command.rack).empty()) return "RackId must not be empty.";
-  if (command.group.size() > kTextBytesMax) return "GroupId is too long.";
-  if (profile_bytes(command) > kTextBytesMax) return "The ids, endpoint and tags of a member exceed 32767 bytes.";
-  if (command.epoch < kAwayEpoch) return "MemberEpoch is invalid.";
-  if (command.epoch == kAwayEpoch && !command.instance_id) return "MemberEpoch -2 needs an InstanceId.";
-  if (command.rebalance_timeout_ms.value_or(0) < 0) return "RebalanceTimeoutMs is invalid.";
+  // The fields that consumer groups also have follow the same rules.
+  const char* fault = find_fault(ConsumerHeartbeat{.group = command.group,
+                                                   .member_id = command.member_id,
+                                                   .epoch = command.epoch,
+                                                   .instance_id = command.instance_id,
+                                                   .rack = command.rack,
+                                                   .rebalance_timeout_ms = command.rebalance_timeout_ms,
+                                                   .topics = TopicNames(),
+                                                   .owned = Partitions()});
+  if (fault != nullptr) return fault;
   if (command.epoch != kJoinEpoch) return command.topology ? "Only a member that joins may send a Topology." : nullptr;
-  if (!command.rebalance_timeout_ms) return "A member that joins must send RebalanceTimeoutMs.";
   if (!command.owned || !command.owned->empty()) return "A member that joins must send empty lists of tasks.";
   if (!command.topology) return "A member that joins must send its Topology.";
   for (const auto& subtopology : command.topology->subtopologies) {

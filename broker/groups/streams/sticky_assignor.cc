@@ -9,7 +9,7 @@
 namespace millrace::coordinator::streams {
 namespace {
 
-// Members and processes are known by their indexes.
+// Members and processes are identified by their indexes.
 class StickyAssignor {
  public:
   StickyAssignor(const Layout& layout, const std::vector<Assignee>& members) : targets_(members.size()) {
@@ -48,7 +48,7 @@ class StickyAssignor {
     Indexes were_active{};  // members
     Indexes were_standby{};
     Indexes have_state{};
-    Indexes processes{};  // that have got the task
+    Indexes processes{};  // the processes that have received the task
     size_t open = 0;      // copies that still need a member in the current role
   };
   struct Process {
@@ -137,7 +137,7 @@ class StickyAssignor {
   Indexes process_of_;
   std::vector<Process> processes_;
   std::set<std::pair<double, size_t>> by_load_;  // processes
-  Role role_ = Role::active;                     // that is being placed
+  Role role_ = Role::active;                     // the role that is being assigned
   size_t quota_ = 0;                             // tasks of each member
   size_t extras_ = 0;                            // how many members may still get one more than the quota
 };

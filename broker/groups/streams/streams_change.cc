@@ -11,11 +11,21 @@
 namespace millrace::coordinator::streams {
 namespace {
 
-constexpr std::chrono::seconds kPauseAfterOversized{10};  // of the assignor, after its result did not fit a batch
+// How long the assignor pauses after its result did not fit a record batch.
+constexpr std::chrono::seconds kPauseAfterOversized{10};
+
+// Kafka Streams reports the last assignment that it has finished applying. If the report lacks an assigned task, the
+// client is still applying a later assignment, and may start tasks that the report does not list.
+bool is_starting_tasks(const Holding& holding, const Heartbeat& heartbeat) {
+  if (heartbeat.epoch == kJoinEpoch || !heartbeat.owned) return false;
+  const Tasks assigned = tasks_of(holding.assigned);
+  return !std::includes(heartbeat.owned->begin(), heartbeat.owned->end(), assigned.begin(), assigned.end());
+}
 
 // Only this function gives a task to a member. While the client may have tasks outside its target, it gets nothing and
 // keeps its epoch. A task in another role counts as another task.
-Holding step_towards_target(const Group& group, const Member& member, const std::optional<Tasks>& owned) {
+Holding step_towards_target(const Group& group, const Member& member, const Heartbeat& heartbeat) {
+  const std::optional<Tasks>& owned = heartbeat.owned;
   const auto may_own_any = [&](const Holding::Since& tasks) {
     return std::any_of(tasks.begin(), tasks.end(), [&](const auto& each) {
       return !owned || std::binary_search(owned->begin(), owned->end(), each.first);
@@ -23,6 +33,9 @@ Holding step_towards_target(const Group& group, const Member& member, const std:
   };
   const Holding& before = member.holding();
   if (may_own_any(before.revoking)) return before;
+  // An outdated report neither ends nor begins a revocation. If it began one, a client that has missed its assignment
+  // would have no change to report, and would never confirm it.
+  if (member.has_tasks_to_revoke() && is_starting_tasks(before, heartbeat)) return before;
   const Tasks& target = member.target();
   Holding next{before.epoch, before.previous_epoch};
   for (const auto& each : before.assigned) {
@@ -196,9 +209,10 @@ bool Change::compute_targets() {
   return true;
 }
 
-bool Change::reconcile(const std::string& id, const std::optional<Tasks>& owned) {
+bool Change::reconcile(const Heartbeat& heartbeat) {
+  const std::string& id = heartbeat.member_id;
   const Member& known = member(id);
-  Holding next = step_towards_target(group_, known, owned);
+  Holding next = step_towards_target(group_, known, heartbeat);
   if (next == known.holding()) return false;
   const bool has_changed = next.assigned != known.holding().assigned;
   if (has_changed && known.profile().endpoint) memory_.endpoints.reset();

@@ -21,7 +21,8 @@ class Change {
   const Member& member(const std::string& id) const;  // it must exist
   const Settings& settings() const { return settings_; }
   Memory& memory() { return memory_; }
-  // These compute their result unless the memory has it. The group must have a topology.
+  ConsumerTimers& timers() { return memory_.timers; }
+  // These cache their results in memory(). The group must have a topology.
   const Layout& layout();
   const std::shared_ptr<const Endpoints>& endpoints();
 
@@ -37,10 +38,10 @@ class Change {
   // Runs the assignor if its input has changed, unless it has to wait until next_assignment().
   void update_targets();
   TimePoint next_assignment() const;
-  bool has_oversized_targets() const { return effects_.oversized_group.has_value(); }  // so the old ones stay
-  // Moves the member one step towards its target. `owned` has the tasks that the client has reported, if it did.
-  // Returns whether the assigned tasks have changed.
-  bool reconcile(const std::string& id, const std::optional<Tasks>& owned);
+  // Whether update_targets() has kept the old targets, because the new ones did not fit a record batch.
+  bool has_oversized_targets() const { return effects_.oversized_group.has_value(); }
+  // Moves the member one step towards its target. Returns whether its assigned tasks have changed.
+  bool reconcile(const Heartbeat& heartbeat);
   void hear(const std::string& id);
 
   template <class Reply>

@@ -15,8 +15,6 @@ std::optional<HeartbeatReply> refuse_invalid(const Heartbeat& command);
 // The command must be valid. A join creates the group, or replaces an empty classic group.
 GroupDecision<HeartbeatReply> decide_heartbeat(const Groups& groups, const Heartbeat& command, const Context& context);
 GroupDecision<Description> decide_describe(const Groups& groups, const std::string& id, const ClusterView& cluster);
-// Removes members whose time is up, as many as fit one step. The alarm stays due for the others.
-GroupDecision<Unit> decide_timeouts(const Groups& groups, const std::string& id, const Context& context);
 
 // Check whether the sender may commit or fetch offsets of the group.
 GroupErrc check_commit(const Group& group, const CommitCommand& command);

@@ -26,6 +26,49 @@ TEST_F(StreamsGroupTest, a_task_moves_only_after_its_owner_has_given_it_up) {
   EXPECT_EQ(log->records.size(), records);
 }
 
+TEST_F(StreamsGroupTest, a_task_does_not_move_while_its_owner_is_still_starting_it) {
+  beat(a);
+  beat(b);
+  a.owned.clear();
+  const Heartbeat outdated = full(a);
+  EXPECT_EQ(beat(a, outdated), "0_0 0_1");
+  EXPECT_EQ(beat(b), "");
+  EXPECT_EQ(beat(a, brief(a)), "0_0");
+  restart();
+  EXPECT_EQ(beat(a, outdated), "0_0");
+  EXPECT_EQ(beat(b), "");
+  beat(a);
+  EXPECT_EQ(beat(b), "0_1");
+}
+
+TEST_F(StreamsGroupTest, a_member_that_never_starts_its_tasks_holds_them_only_for_the_rebalance_timeout) {
+  beat(a);
+  a.owned.clear();
+  for (int i = 0; i < 2; ++i) {
+    EXPECT_EQ(beat(b), "");
+    EXPECT_EQ(send(full(a)).error, E::none);
+    advance(Millis(kRevocationMs / 2));
+  }
+  EXPECT_EQ(beat(b), "0_0 0_1");
+}
+
+TEST_F(StreamsGroupTest, the_current_epoch_cannot_commit_for_the_task_of_another_member) {
+  beat(a);
+  beat(b);
+  beat(a);
+  EXPECT_EQ(commit(commit_by(a, 1)).at(0), E::none);  // `a` is revoking the task
+  EXPECT_EQ(commit(commit_by(b, 1)).at(0), E::stale_member_epoch);
+  converge({&a, &b});
+  load_from(log->replay_compacted(config));
+  EXPECT_EQ(commit(commit_by(a, 1)).at(0), E::stale_member_epoch);
+  TransactionalCommitCommand command = in_transaction({{"t", 9}});
+  command.generation = a.epoch;
+  command.member_id = "b";
+  EXPECT_EQ(write(command), E::illegal_generation);
+  command.member_id = "a";
+  EXPECT_EQ(write(command), E::none);
+}
+
 TEST_F(StreamsGroupTest, a_group_has_no_tasks_while_topics_are_missing) {
   cluster->erase("t");
   cluster->erase("log");

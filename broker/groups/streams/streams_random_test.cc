@@ -14,10 +14,17 @@ struct RandomStreamsTest : StreamsTest {
   struct Runner : Thread {
     Tasks told{};                     // its last assignment
     std::optional<Tasks> reported{};  // like Kafka Streams, it reports its tasks only after a change or a failure
+    std::optional<Tasks> applying{};  // the assignment that a slow runner must finish before it looks at `told`
+    void begin_applying() {
+      if (!applying && told != owned) applying = told;
+    }
   };
   std::optional<io::sim::SimRandom> random;
   std::vector<Runner> runners;
   bool is_calm = false;
+  // A history has either slow starts of tasks or lost responses. With both, a task can have two owners, of which only
+  // one can commit (docs/internals/groups.md).
+  bool starts_slowly = false;
   int started = 0, revocations = 0;
 
   bool happens(uint64_t one_in) { return !is_calm && random->chance(one_in); }
@@ -34,13 +41,13 @@ struct RandomStreamsTest : StreamsTest {
     Heartbeat command = full(runner);
     if (std::exchange(runner.reported, runner.owned) == runner.owned) command.owned.reset();
     send(std::move(command));
-    if (happens(8) || last.error == E::unreleased_instance_id) return runner.reported.reset();
+    if (starts_slowly) runner.begin_applying();
+    if ((!starts_slowly && happens(8)) || last.error == E::unreleased_instance_id) return runner.reported.reset();
     ASSERT_EQ(last.error, E::none) << last.message;
     runner.epoch = last.epoch;
     if (!last.assignment) return;
-    // It starts new tasks at once. No coordinator can be safe if a client starts a task after it has reported not to
-    // have it (docs/internals/groups.md).
     runner.told = *last.assignment;
+    if (starts_slowly) return runner.begin_applying();
     runner.owned.insert(runner.owned.end(), runner.told.begin(), runner.told.end());
     runner.owned = sorted_set(std::move(runner.owned));
   }
@@ -52,7 +59,8 @@ struct RandomStreamsTest : StreamsTest {
     }
     if (happens(60)) runner = {{runner.id, runner.process, runner.instance}};  // it drops its tasks and joins again
     if (!happens(4)) send_from(runner);
-    if (runner.owned == runner.told || happens(2)) return;
+    if (runner.applying && !happens(2)) runner.owned = *std::exchange(runner.applying, std::nullopt);
+    if (starts_slowly || runner.owned == runner.told || happens(2)) return;
     runner.owned = runner.told;
     ++revocations;
   }
@@ -89,10 +97,11 @@ struct RandomStreamsTest : StreamsTest {
 TEST_F(RandomStreamsTest, a_task_never_has_two_active_owners_or_two_in_a_process_and_all_get_one) {
   topology.subtopologies.push_back({"1", {"stateless"}});
   cluster->set("stateless", 2);
-  for (uint64_t seed = 1; seed <= 40 && !HasFailure(); ++seed) {
+  for (uint64_t seed = 1; seed <= 60 && !HasFailure(); ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     random.emplace(seed);
     started = 0;
+    starts_slowly = seed > 40;
     settings = {.times = {Millis(15'000), Millis(1'000), Millis(seed % 2 * 2'000)}, .standby_replicas = 1};
     log = std::make_shared<MemoryLog>();
     restart();

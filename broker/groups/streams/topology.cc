@@ -19,6 +19,15 @@ std::vector<std::string> inputs_of(const Topology::Subtopology& subtopology) {
   return inputs;
 }
 
+// Returns the index of the subtopology that reads each source topic and each repartition topic.
+std::map<std::string, size_t> readers_of(const Topology& topology) {
+  std::map<std::string, size_t> readers;
+  for (size_t i = 0; i < topology.subtopologies.size(); ++i) {
+    for (std::string& input : inputs_of(topology.subtopologies[i])) readers.emplace(std::move(input), i);
+  }
+  return readers;
+}
+
 // Returns 0 if the count of no input is known.
 int32_t largest_input(const Topology::Subtopology& subtopology, const Counts& counts) {
   int32_t largest = 0;
@@ -30,7 +39,7 @@ int32_t largest_input(const Topology::Subtopology& subtopology, const Counts& co
 
 // Adds the repartition topics to the counts of the source topics. A writer does not wait for the counts of all its
 // inputs, because a foreign-key join reads a topic that depends on its own output. The result therefore depends on the
-// order of the subtopologies, which take turns as they do in Kafka.
+// order of the subtopologies, which are visited round-robin until all counts are known.
 void count_repartition_topics(const Topology& topology, Counts& counts) {
   const auto readers = readers_of(topology);
   std::set<size_t> due;
@@ -221,14 +230,6 @@ TopicNames all_topics(const Topology& topology) {
     for (const auto& changelog : subtopology.state_changelog_topics) topics.push_back(changelog.name);
   }
   return sorted_set(std::move(topics));
-}
-
-std::map<std::string, size_t> readers_of(const Topology& topology) {
-  std::map<std::string, size_t> readers;
-  for (size_t i = 0; i < topology.subtopologies.size(); ++i) {
-    for (std::string& input : inputs_of(topology.subtopologies[i])) readers.emplace(std::move(input), i);
-  }
-  return readers;
 }
 
 }  // namespace millrace::coordinator::streams

@@ -45,7 +45,7 @@ struct Layout {
   };
   std::optional<Notice> fault;                       // why the group is not ready
   std::map<std::string, Subtopology> subtopologies;  // by id; empty if there is a fault
-  std::map<std::string, int32_t> partitions;         // that topics have or need, as far as they are known
+  std::map<std::string, int32_t> partitions;         // the actual or required count of each topic, if known
   std::vector<Topology::TopicInfo> missing;          // the internal topics to create, with their partition counts
   int64_t topics_hash = 0;
 
@@ -58,7 +58,5 @@ std::optional<std::string> find_topology_fault(const Topology& topology);
 Layout lay_out(const Topology& topology, const ClusterView& cluster);  // the topology must be valid
 
 TopicNames all_topics(const Topology& topology);
-// Returns the index of the subtopology that reads each source topic and each repartition topic.
-std::map<std::string, size_t> readers_of(const Topology& topology);
 
 }  // namespace millrace::coordinator::streams
