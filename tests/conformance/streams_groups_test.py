@@ -3,9 +3,9 @@
 import unittest
 
 from harness import Cluster, until
-from share_wire import ShareAdmin
+from share_wire import COORDINATOR_ERRORS, ShareAdmin
 
-INVALID_REQUEST, GROUP_ID_NOT_FOUND, INVALID_TOPOLOGY = 42, 69, 130
+INVALID_REQUEST, GROUP_ID_NOT_FOUND, STALE_MEMBER_EPOCH, INVALID_TOPOLOGY = 42, 69, 113, 130
 TOPIC = 2
 NO_TASKS = {"ActiveTasks": [], "StandbyTasks": [], "WarmupTasks": []}
 
@@ -17,15 +17,22 @@ def topology(**changes):
 class StreamsGroups(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cluster = Cluster(group_streams_initial_rebalance_delay_ms=0, offsets_topic_num_partitions=3, auto_create_topics_enable="false")
+        cluster = Cluster(group_streams_initial_rebalance_delay_ms=0, offsets_topic_num_partitions=3, auto_create_topics_enable="false",
+                          group_streams_assignment_interval_ms=0)
         cls.addClassCleanup(cluster.remove)
         cls.admin = ShareAdmin(cluster.start().bootstrap)
         cls.addClassCleanup(cls.admin.disconnect)
+        cls.admin.create_topic("narrow", partitions=1)
         cls.admin.create_topic("source", partitions=2)
 
     def join(self, group, version=1, **changes):
         fields = {"GroupId": group, "MemberId": "m", "ProcessId": "p", "RebalanceTimeoutMs": 60_000, "Topology": topology(), **NO_TASKS}
         return self.admin.ask_coordinator(group, "StreamsGroupHeartbeat", version, **{**fields, **changes})
+
+    def beat(self, group, last, **fields):
+        """Sends the heartbeat that follows the response `last`."""
+        return self.admin.ask_coordinator(group, "StreamsGroupHeartbeat", 1, GroupId=group, MemberId=last["MemberId"], MemberEpoch=last["MemberEpoch"],
+                                          **fields)
 
     def describe(self, group):
         return self.admin.ask_coordinator(group, "StreamsGroupDescribe", 1, GroupIds=[group], IncludeTopologyDescription=True)
@@ -42,6 +49,35 @@ class StreamsGroups(unittest.TestCase):
             [topic] = self.admin.ask_any("Metadata", 12, Topics=[{"Name": name}])["Topics"]
             self.assertEqual([len(one["ReplicaNodes"]) for one in topic["Partitions"]], [replicas] * 2)
             self.assertEqual(self.describe(group)["Topology"]["Subtopologies"][0]["StateChangelogTopics"], [{**changelog, "Partitions": 2}])
+
+    def test_partition_counts_pass_from_subtopology_9_to_subtopology_10(self):
+        self.join("long", Topology={"Subtopologies": [
+            {"SubtopologyId": "10", "SourceTopics": ["narrow"], "RepartitionSourceTopics": [{"Name": "first"}], "RepartitionSinkTopics": ["second"]},
+            {"SubtopologyId": "11", "RepartitionSourceTopics": [{"Name": "second"}]},
+            {"SubtopologyId": "9", "SourceTopics": ["source"], "RepartitionSinkTopics": ["first"]}]})
+        subtopologies = self.describe("long")["Topology"]["Subtopologies"]
+        self.assertEqual({topic["Name"]: topic["Partitions"] for one in subtopologies for topic in one["RepartitionSourceTopics"]}, {"first": 2, "second": 2})
+
+    def test_a_task_stays_with_a_member_that_is_still_starting_it(self):
+        first = self.join("starting")
+        self.join("starting", MemberId="n", ProcessId="q")
+        self.assertEqual(self.beat("starting", first, **NO_TASKS)["ErrorCode"], 0)
+        self.assertEqual(self.join("starting", MemberId="n", ProcessId="q")["ActiveTasks"], [])
+
+    def test_a_member_cannot_commit_for_the_task_of_another(self):
+        def commit(member):
+            answer = self.admin.ask_any("OffsetCommit", 9, GroupId="commits", MemberId=member["MemberId"], GenerationIdOrMemberEpoch=member["MemberEpoch"],
+                                        Topics=[{"Name": "source", "Partitions": [{"PartitionIndex": 0}]}])
+            return {answer["Topics"][0]["Partitions"][0]["ErrorCode"]} - COORDINATOR_ERRORS
+
+        owner, other = self.join("commits"), self.join("commits", MemberId="n", ProcessId="q")
+        self.assertEqual(until(lambda: commit(owner), "the coordinator answers"), {0})
+        self.assertEqual(until(lambda: commit(other), "the coordinator answers"), {STALE_MEMBER_EPOCH})
+
+    def test_the_size_limit_of_a_member_covers_fields_of_earlier_heartbeats(self):
+        joined = self.join("growing", RackId="r" * 20_000)
+        self.assertEqual(joined["ErrorCode"], 0)
+        self.assertEqual(self.beat("growing", joined, UserEndpoint={"Host": "h" * 20_000})["ErrorCode"], INVALID_REQUEST)
 
     def test_the_status_says_why_a_topic_cannot_be_created(self):
         wanted = topology(StateChangelogTopics=[{"Name": "refused", "TopicConfigs": [{"Key": "no.such.key", "Value": "1"}]}])

@@ -33,8 +33,11 @@ Result<streams::Topology> read_topology(const StreamsGroupHeartbeatRequest::Topo
                  "A topology can have at most " + std::to_string(streams::kTopologyBytesMax) + " bytes."};
   }
   TRY_ASSIGN(streams::Topology topology, streams::Topology::decode(encoded, 0));
+  // Partition counts are derived in this order. Kafka Streams numbers subtopologies as the application defines them, so
+  // "10" must come after "9", whose output it may read.
+  const auto rank = [](const std::string& id) { return std::pair(id.size(), std::string_view(id)); };
   std::sort(topology.subtopologies.begin(), topology.subtopologies.end(),
-            [](const auto& a, const auto& b) { return a.subtopology_id < b.subtopology_id; });
+            [&](const auto& a, const auto& b) { return rank(a.subtopology_id) < rank(b.subtopology_id); });
   for (const std::string& topic : streams::all_topics(topology)) {
     if (const Status valid = metadata::check_topic_name(topic); !valid) {
       return Error{Errc::invalid_topic, "The topology has an invalid topic name: " + valid.error().context + "."};
