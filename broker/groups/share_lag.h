@@ -7,7 +7,7 @@
 
 namespace millrace::coordinator {
 
-// The number of offsets that the log has from `from` on.
+// Returns the number of offsets between `from` and the high watermark that are still in the log.
 inline int64_t offsets_from(Offset from, Offset log_start, Offset high_watermark) {
   return std::max<int64_t>(high_watermark.value() - std::max(from, log_start).value(), 0);
 }

@@ -25,7 +25,7 @@ struct SharePartitionId {
 struct ShareHead {
   Offset end = kNoOffset;  // the first offset that the leader has not read. kNoOffset: share.auto.offset.reset applies
   Offset start = kNoOffset;  // the first unfinished offset, or `end`
-  int64_t unfinished = 0;    // offsets below `end`
+  int64_t unfinished = 0;    // the number of unfinished offsets below `end`
   Bytes epochs{};            // the leader epochs of the last records. Only leaders read it
   friend bool operator==(const ShareHead&, const ShareHead&) = default;
 };
@@ -37,8 +37,8 @@ struct SharePage {
   friend bool operator==(const SharePage&, const SharePage&) = default;
 };
 
-// A command or a reply has no further page once its pages have this size. Each page counts with its data, the group's
-// id and kSharePageOverhead.
+// Pages are added to a command or a reply until their total size reaches kSharePagesBytes. The size of a page is that
+// of its data and the group's ID, plus kSharePageOverhead.
 inline constexpr size_t kSharePagesBytes = 256 << 10;
 inline constexpr size_t kSharePageOverhead = 96;
 
@@ -50,9 +50,9 @@ struct ShareStateCommand {
     // Commits `leader_epoch`, a new random owner and sequence 0. Returns the owner, the head and the first pages.
     load = 0,
     read = 1,  // returns the pages from index `from_page` on
-    // Commits `head` and `pages` atomically if `sequence` follows the stored one. It appends even if nothing has
-    // changed,
-    // so that success proves the ownership. With the stored sequence it is a repetition, and succeeds without a change.
+    // Commits `head` and `pages` atomically if `sequence` follows the stored one. A record is appended even if nothing
+    // has changed, so that success proves the ownership. A write that repeats the stored sequence is a retry, and
+    // succeeds without a change.
     write = 2,
     check = 3,  // only compares the owner
   };

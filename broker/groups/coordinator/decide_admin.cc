@@ -114,7 +114,7 @@ bool is_empty(const Groups& groups, const Group& group) {
   return consumers != nullptr ? consumers->members().empty() : group.phase == GroupPhase::empty;
 }
 
-// Adds the tombstones of an empty group that is no share group.
+// Adds the tombstones of an empty classic, consumer or streams group.
 void bury_group(const Groups& groups, const std::string& id, Burial& burial) {
   if (const ConsumerGroup* consumers = groups.find_consumers(id)) {
     for (machine::Record& tombstone : records_between(id, *consumers, {})) burial.add(std::move(tombstone));

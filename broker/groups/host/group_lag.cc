@@ -22,7 +22,7 @@ using protocol::MeasureLagResponse;
 struct Commit {
   size_t group = 0;  // in Measurement::groups_
   Offset offset;
-  Offset share_end;  // see TopicCommits
+  Offset share_end;  // ShareHead::end, or kNoOffset if the group is not a share group
   int64_t share_unfinished = 0;
   std::optional<Lag> lag{};
   bool is_of_share_group() const { return share_end != kNoOffset; }
@@ -35,8 +35,8 @@ void add_to(Lag& sum, const Lag& one) {
   sum.seconds = std::max(sum.seconds, one.seconds);
 }
 
-// `all` is the backlog from the start offset on, of which a share group may have finished most. The size of the rest is
-// estimated from the average record.
+// Returns the lag of a share group. `all` covers every record from the group's start offset on, including those that
+// the group has finished. The size of the unfinished records is estimated from the average record size.
 Lag unfinished_part(const Lag& all, const Commit& commit, Offset log_start, Offset high_watermark) {
   const int64_t records =
       share_lag({commit.share_end, commit.offset, commit.share_unfinished}, log_start, high_watermark);

@@ -111,7 +111,7 @@ TEST_F(GroupLagTest, a_share_group_counts_only_unfinished_records_and_has_the_ag
   EXPECT_EQ(lags.rows[0].lag.records, 12);
   EXPECT_EQ(lags.rows[0].lag.bytes, 120);
   EXPECT_DOUBLE_EQ(lags.rows[0].lag.seconds, 900);
-  EXPECT_EQ(lags.rows[1].lag.records, 0);  // it will begin at the end
+  EXPECT_EQ(lags.rows[1].lag.records, 0);  // the group will start at the end of the log
 }
 
 TEST_F(GroupLagTest, a_group_at_or_beyond_the_end_has_no_lag) {

@@ -12,7 +12,7 @@ ShareOffsets share_offsets_of(const ShareGroups& groups, const std::string& grou
   const ShareTopics topics(groups, group, cluster);
   for (const auto& [id, entry] : topics.all()) {
     const int32_t count = cluster.partitions_of(id);
-    if (count == 0) continue;  // deleted
+    if (count == 0) continue;  // the topic was deleted
     std::vector<ShareOffsets::Partition>& partitions = offsets.topics[id];
     for (int32_t index = 0; index < count; ++index) {
       StoredShareHead stored = groups.head_of(entry.topic, id, PartitionIndex{index});
@@ -88,7 +88,7 @@ GroupDecision<ShareOffsetsChanged> decide_change_share_offsets(const Groups& gro
 }
 
 void add_share_commits(const ShareGroups& groups, const ClusterView& cluster, AllCommits& all) {
-  // A subscription takes one record however many partitions it has, so the size of the state is no bound.
+  // One stored record can stand for all partitions of a topic, so even a small state can produce a large result.
   constexpr size_t kPartitionsMax = 100'000;
   size_t count = 0;
   for (const auto& [id, group] : groups.all()) {
@@ -96,7 +96,7 @@ void add_share_commits(const ShareGroups& groups, const ClusterView& cluster, Al
       all.error = GroupErrc::coordinator_not_available;
       return;
     }
-    // The start offset of a partition before its first fetch. For by_duration the lag is an upper bound.
+    // A partition has no start offset until its first fetch. by_duration counts as earliest, which overstates the lag.
     const Offset initial{cluster.share_settings(id).begins_at_end ? std::numeric_limits<int64_t>::max() : 0};
     const ShareOffsets offsets = share_offsets_of(groups, id, cluster);
     for (const auto& [topic, partitions] : offsets.topics) {

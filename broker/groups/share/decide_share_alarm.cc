@@ -18,7 +18,7 @@ uint32_t end_share_sessions(const ShareGroups& groups, TimePoint now, Burial& st
   return count;
 }
 
-// The tombstone of a head leaves its pages to a later step.
+// Deletes heads and pages that nothing refers to. Deleting a head orphans its pages, which a later step deletes.
 void sweep_share_orphans(const ShareGroups& groups, Burial& step) {
   for (const Uuid& table : groups.pages().orphans()) {
     for (const auto& [index, data] : groups.pages().rows(table)) {

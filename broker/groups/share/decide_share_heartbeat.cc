@@ -40,7 +40,7 @@ class ShareBeat {
                     "The group has reached group.share.max.size, which is " + std::to_string(settings_.size_max) + ".");
     }
     if (command_.epoch == kLeaveEpoch) return leave();
-    // A late copy must not restore an old subscription, because the client would not send the new one again.
+    // A delayed duplicate must not restore an old subscription, because the client would not resend the new one.
     const bool has_missed_answer =
         command_.epoch == told_.previous_epoch && (!command_.topics || *command_.topics == member->second.topics);
     if (joins || command_.epoch == told_.epoch || has_missed_answer) return serve(&member->second);
@@ -82,7 +82,7 @@ class ShareBeat {
     return std::move(decision_);
   }
 
-  // Like Kafka's, a group has the epoch 1 before its first member joins.
+  // As in Kafka, a group has epoch 1 before its first member joins.
   void raise_epoch() {
     epoch_ = std::max(epoch_, Epoch{1}).next();
     decision_.records.push_back(share_epoch_record(command_.group, epoch_));

@@ -35,7 +35,7 @@ class SharePool {
     const size_t quota = partitions_.size() * sharing / takers_.size();
     size_t extras = partitions_.size() * sharing % takers_.size();
     vacancies_.assign(partitions_.size(), sharing);
-    // Members that have little from other pools get the extra partitions.
+    // The members with the fewest partitions from other pools get the extra partitions.
     std::stable_sort(takers_.begin(), takers_.end(),
                      [](const Taker& a, const Taker& b) { return a.result->size() < b.result->size(); });
     for (Taker& taker : takers_) keep(taker, quota);
@@ -53,7 +53,7 @@ class SharePool {
   struct Taker {
     Partitions* result = nullptr;
     std::vector<size_t> previous{};  // indexes into partitions_
-    size_t considered = 0;           // of `previous`
+    size_t considered = 0;           // how many entries of `previous` keep() has examined
     std::vector<size_t> taken{};
   };
 
@@ -69,8 +69,10 @@ class SharePool {
     }
   }
 
-  // If partitions are shared, the quota is one. So only an extra partition could be one that the member already has,
-  // and there are always more members without an extra than a partition has members.
+  // Brings every member up to the quota, and then hands out the remaining vacancies as extra partitions. A member must
+  // not get a partition twice. That is only possible if partitions are shared, in which case the quota is one, so it is
+  // enough to compare with the member's first partition. A suitable member always exists, because the members without
+  // an extra partition outnumber the members of any one partition.
   void fill(size_t quota) {
     size_t next = 0;
     const auto find_vacancy = [&] {

@@ -77,7 +77,7 @@ struct RandomShareTest : ShareTest, testing::WithParamInterface<uint64_t> {
     groups->forget({moved});
   }
 
-  // Interrupts the removal of orphans. Then drops some of the records that have a successor.
+  // Interrupts the removal of orphans, and then compacts the log in part by dropping some superseded records.
   void crash_and_compact() {
     log->appends_until_failure = random.below(2);
     advance(Millis(0));

@@ -8,7 +8,7 @@
 
 namespace millrace::coordinator {
 
-// Members of a share group, and leaders of its partitions. Topic "t" has two partitions.
+// A fixture that sends the requests of share group members and of partition leaders. Topic "t" has two partitions.
 class ShareTest : public GroupTest {
  protected:
   using Code = GroupErrc;
@@ -33,7 +33,7 @@ class ShareTest : public GroupTest {
   ShareHeartbeatReply send(const ShareHeartbeat& command) {
     return now(ask<ShareHeartbeatReply>([&](auto done) { groups->share_heartbeat(command, done); }));
   }
-  // Like a client, names the topics only to join.
+  // Sends a heartbeat and applies the response. Like a real client, it sends the subscription only when it joins.
   Code beat(Worker& worker) {
     const auto topics = worker.epoch == kJoinEpoch ? std::optional(worker.topics) : std::nullopt;
     const ShareHeartbeatReply reply = send({kG, worker.id, worker.epoch, topics});
@@ -42,7 +42,7 @@ class ShareTest : public GroupTest {
     return reply.error;
   }
   Code quit(const std::string& member) { return send({kG, member, kLeaveEpoch}).error; }
-  // Leaves an empty group that has the topics.
+  // Lets a member join and leave, which results in an empty group with state for the topics.
   void subscribe(const TopicNames& topics = {"t"}) {
     EXPECT_EQ(send({kG, "brief", kJoinEpoch, topics}).error, Code::none);
     EXPECT_EQ(quit("brief"), Code::none);
@@ -67,7 +67,7 @@ class ShareTest : public GroupTest {
     command.kind = kind;
     return now(ask<ShareStateReply>([&](auto done) { groups->access_share_state(command, done); }));
   }
-  // Loads a partition of "t" with all its pages.
+  // Takes ownership of a share partition of "t", as a new leader does, and reads all its pages.
   Leader lead(int32_t partition = 0, int32_t epoch = 0) {
     Leader leader{.last = {.id = {kG, id_of("t"), PartitionIndex{partition}}, .leader_epoch = LeaderEpoch{epoch}}};
     ShareStateReply reply = access(leader.last, Kind::load);
@@ -88,7 +88,7 @@ class ShareTest : public GroupTest {
     return access(leader.last, Kind::write).error;
   }
 
-  // Moves "t" to the trash and back. Returns the change of its id, of which the coordinator has not been told yet.
+  // Deletes and undeletes "t", which gives it a new ID. Pass the result to forget() to tell the coordinator that ID.
   DeletedTopic trash_and_undelete() {
     const TopicShape before = *cluster->find_topic("t");
     cluster->erase("t");

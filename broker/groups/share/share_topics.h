@@ -8,7 +8,7 @@
 
 namespace millrace::coordinator {
 
-// An alarm that is always due. A decision that leaves orphans sets it.
+// A time in the past. A decision that orphans heads or pages sets the alarm to it, so that they are deleted at once.
 inline constexpr TimePoint kSweepAtOnce{};
 
 // The topics of one share group during a decision, by their current ids. An undeleted topic has a new id, which a

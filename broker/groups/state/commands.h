@@ -179,7 +179,7 @@ struct TopicCommits {
     PartitionIndex partition;
     Offset offset;
     Uuid topic_id;
-    // In a share group, these and `offset` are the end, the count and the start of a ShareHead.
+    // For a share group, these are ShareHead::end and ShareHead::unfinished, and `offset` is ShareHead::start.
     Offset share_end = kNoOffset;
     int64_t share_unfinished = 0;
   };

@@ -81,8 +81,8 @@ struct ShareOffsetsChange {
   std::vector<Item> items{};
 };
 struct ShareOffsetsChanged {
-  // Of the whole command, such as non_empty_group or group_id_not_found. Then `items` is empty, although the first
-  // steps of a command with thousands of items may have taken effect.
+  // An error of the whole command, such as non_empty_group or group_id_not_found. With an error, `items` is empty,
+  // although the first steps of a command with thousands of items may have taken effect.
   GroupErrc error = GroupErrc::none;
   std::vector<GroupErrc> items{};  // none, unknown_topic_or_partition or invalid_request, in the order of the command
 };

@@ -16,7 +16,7 @@ using NewUuid = std::function<Uuid()>;
 
 // Returns why the request is invalid in every state of the group; null if it is valid.
 const char* find_fault(const ShareHeartbeat& command);
-// The command must be valid. Without a reply, the decision has set up a part of very many topics: repeat the command.
+// The command must be valid. If the new topics do not fit one batch, there is no reply and the caller must repeat it.
 GroupDecision<std::optional<ShareHeartbeatReply>> decide_share_heartbeat(const Groups& groups,
                                                                          const ShareHeartbeat& command,
                                                                          const Context& context,

@@ -9,7 +9,8 @@
 
 namespace millrace::coordinator {
 
-// FNV-1a over the shapes of the topics that exist. Records have the result, so another function causes one rebalance.
+// Returns the FNV-1a hash of the IDs and partition counts of the topics that exist. Groups store this hash, so a change
+// to the function makes every group rebalance once.
 inline int64_t hash_of(const TopicNames& topics, const ClusterView& cluster) {
   constexpr uint64_t kBasis = 0xcbf29ce484222325;
   uint64_t hash = kBasis;
