@@ -29,8 +29,10 @@ SERDE = "org.apache.kafka.common.serialization.Serdes$StringSerde"
 SETTINGS = {"application.id": "words", "processing.guarantee": "exactly_once_v2", "commit.interval.ms": 100, "repartition.purge.interval.ms": 100,
             "default.key.serde": SERDE, "default.value.serde": SERDE, "consumer.session.timeout.ms": 6000, "producer.transaction.timeout.ms": 5000}
 STREAMS_GROUP = {**{name: value for name, value in SETTINGS.items() if name != "consumer.session.timeout.ms"},
-                 "group.protocol": "streams", "num.stream.threads": 2}
+                 "group.protocol": "streams", "num.stream.threads": 2, "producer.transaction.timeout.ms": 30_000}
+SESSION_MS = WAIT_SECONDS_MAX * 1000 * 3 // 4  # a slow member stays in its streams group, and a dead one expires within a wait
 BROKER_SETTINGS = {"group.streams.min.session.timeout.ms": 6000, "group.streams.min.heartbeat.interval.ms": 1000,
+                   "group.streams.session.timeout.ms": SESSION_MS, "group.streams.max.session.timeout.ms": SESSION_MS,
                    "group.streams.heartbeat.interval.ms": 1000, "group.streams.initial.rebalance.delay.ms": 500}
 
 
@@ -113,6 +115,10 @@ class Streams(WordsTest):
     def settings(self, brokers):
         return {"bootstrap.servers": ",".join(broker.bootstrap for broker in brokers), **SETTINGS}
 
+    def restart_application(self, application):
+        application.kill()
+        application.start()
+
     def disturb(self, brokers):
         brokers[0].kill()
         brokers[0].start()
@@ -123,8 +129,7 @@ class Streams(WordsTest):
         self.write(range(TOTAL // 2))
         application, results = self.start_application(self.settings(brokers)), Results(client["bootstrap.servers"])
         until(lambda: results.total() > 0, lambda: f"the application counts {application.log()}", WAIT_SECONDS_MAX)
-        application.kill()
-        application.start()
+        self.restart_application(application)
         self.write(range(TOTAL // 2, TOTAL * 3 // 4))
         until(lambda: results.total() > TOTAL * 5 // 8, "the application goes on after it was killed", WAIT_SECONDS_MAX)
         self.write(range(TOTAL * 3 // 4, TOTAL * 7 // 8))
@@ -157,6 +162,12 @@ class InStreamsGroup(Streams):
         self.configure_group(bootstrap, {"streams.session.timeout.ms": 6000, "streams.num.standby.replicas": 1})
         return {"bootstrap.servers": bootstrap, **STREAMS_GROUP}
 
+    def restart_application(self, application):
+        application.kill()
+        # The killed members keep the short session of their last heartbeat. Their successors get the broker's long one.
+        self.groups.configure("words", {"streams.session.timeout.ms": None})
+        application.start()
+
     def disturb(self, brokers):
         super().disturb(brokers)
         self.wait_for_group("Stable", members=2)
@@ -186,13 +197,16 @@ class LifeOfStreamsGroup(WordsTest):
         self.stop(classic)
         until(lambda: not self.groups.ask_coordinator("words", "DescribeGroups", 5, Groups=["words"])["Members"], "the group is empty")
 
-        settings = {**client, **STREAMS_GROUP, "processing.guarantee": "at_least_once"}
+        # at_least_once commits with OffsetCommit. Its counts are exact as long as every task is handed over cleanly, and
+        # the application skips the transactions that a slow classic run has aborted in the internal topics.
+        settings = {**client, **STREAMS_GROUP, "processing.guarantee": "at_least_once", "isolation.level": "read_committed"}
         first, second = (self.start_application({**settings, "application.server": f"localhost:{port}"}) for port in (1, 2))
         self.wait_for_group("Stable", members=4, standby_tasks=2 * PARTITIONS)
         self.count(range(100, 200))
         # A task reads one or two partitions. Each instance has the other's partitions as standby.
         endpoints = [f"[port 1: {n} active, {6 - n} standby, port 2: {6 - n} active, {n} standby]" for n in (2, 3, 4)]
-        until(lambda: any(text in (first.directory / "log").read_text() for text in endpoints), lambda: f"it knows both endpoints {first.log()}")
+        until(lambda: any(text in (first.directory / "log").read_text() for text in endpoints), lambda: f"it knows both endpoints {first.log()}",
+              WAIT_SECONDS_MAX)
         self.assertEqual(tool("--describe", "--group", "words", "--members").count("STANDBY:"), 4)
 
         self.stop(second)
