@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <map>
 
@@ -27,12 +28,19 @@ class BatchCache {
   // Does nothing if the cache is full.
   void add(const LogBatch& batch) {
     const auto size = static_cast<int64_t>(batch.memory_bytes());
-    if (!batch.is_decompressed() || bytes_ + size > kBytesMax || all_bytes_ + size > kAllBytesMax) return;
+    if (!batch.is_decompressed()) return;
+    if (bytes_ + size > kBytesMax || all_bytes_ + size > kAllBytesMax) {
+      refused_below_ = std::max(refused_below_, batch.header().next_offset());
+      return;
+    }
     const auto [added, is_new] = batches_.try_emplace(batch.header().next_offset(), batch);
     if (!is_new) return;
     added->second.detach();
     count(size);
   }
+
+  // Whether this batch or a later one did not fit.
+  bool has_refused(const LogBatch& batch) const { return batch.header().base_offset < refused_below_; }
 
   void drop_below(Offset offset) {
     for (; !batches_.empty() && batches_.begin()->first <= offset; batches_.erase(batches_.begin())) {
@@ -49,6 +57,7 @@ class BatchCache {
 
   std::atomic<int64_t>& all_bytes_;
   int64_t bytes_ = 0;
+  Offset refused_below_{0};
   std::map<Offset, LogBatch> batches_;  // by the offset that follows
 };
 

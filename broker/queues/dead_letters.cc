@@ -35,6 +35,7 @@ class RecordFinder {
     return none;
   }
 
+  protocol::Codec codec() { return static_cast<protocol::Codec>(reader_.header().codec()); }  // of the last result
   bool is_exhausted() const { return reader_.is_exhausted(); }
 
  private:
@@ -68,6 +69,16 @@ void add_letter(protocol::RecordBatchBuilder& batch, const DeadRecord& dead, con
   batch.add(options.now, copy.key, copy.value, headers);
 }
 
+// The record may fit with the codec that its producer has used.
+Letters build_large_letter(const DeadRecord& dead, const protocol::RecordView& copy, protocol::Codec codec,
+                           const LetterOptions& options) {
+  protocol::RecordBatchBuilder with_copy(codec), without_copy;
+  add_letter(with_copy, dead, copy, options);
+  if (Bytes batch = with_copy.build(); batch.size() <= options.batch_bytes_max) return {std::move(batch), 1};
+  add_letter(without_copy, dead, {}, options);
+  return {.batch = without_copy.build(), .count = 1, .lacks_large_copy = true};
+}
+
 }  // namespace
 
 Result<Letters> build_letters(RecordSource& log, std::span<const DeadRecord> records, const LetterOptions& options) {
@@ -84,8 +95,9 @@ Result<Letters> build_letters(RecordSource& log, std::span<const DeadRecord> rec
       const auto found = finder.find(records[count].offset);
       if (!found && count == 0) return found.error();
       if (!found) break;
-      if (*found && protocol::kBatchHeaderBytes + own_bytes + copy_bytes(**found) <= options.batch_bytes_max)
-        copy = **found;
+      copy = found->value_or(copy);
+      if (count == 0 && protocol::kBatchHeaderBytes + own_bytes + copy_bytes(copy) > options.batch_bytes_max)
+        return build_large_letter(records[0], copy, finder.codec(), options);
     }
     if (count > 0 &&
         batch.size_bytes() + own_bytes + copy_bytes(copy) > std::min(options.batch_bytes_max, kSharedBatchBytesMax))

@@ -19,6 +19,7 @@ struct LetterOptions {
 struct Letters {
   Bytes batch;
   size_t count = 0;
+  bool lacks_large_copy = false;
 };
 
 // Builds the dead letters (KIP-1191) of as many of the first `records` as fit one batch, and at least one. A letter has

@@ -45,6 +45,14 @@ TEST_F(LettersTest, a_letter_has_no_copy_of_a_record_that_is_gone_or_too_large) 
   EXPECT_EQ(copies, (std::vector{false, false, false, true}));
 }
 
+TEST_F(LettersTest, a_record_that_fits_only_when_compressed_keeps_its_copy) {
+  const std::string large(5000, 'x');
+  produce({{}, {.value = large}}, protocol::RecordBatchBuilder(protocol::Codec::gzip));
+  acknowledge(fetch(), Type::reject);
+  EXPECT_EQ(letters(600).size(), 1U);
+  EXPECT_EQ(letters(600).at(0).value.value_or(Bytes()).text(), large);
+}
+
 }  // namespace
 
 }  // namespace millrace::queues

@@ -127,6 +127,16 @@ TEST_F(ShareTest, the_stored_form_stays_readable) {
   EXPECT_FALSE(UnfinishedRecords().load({1, pages_[1].slice(0, 4)}, head_.end).has_value());
 }
 
+TEST_F(ShareTest, a_compressed_batch_that_does_not_fit_the_cache_is_decompressed_once) {
+  cached_bytes_ = BatchCache::kAllBytesMax;
+  produce(std::vector<TestRecord>(2000), protocol::RecordBatchBuilder(protocol::Codec::gzip));
+  const size_t whole = log_.batches.begin()->second.size();
+  EXPECT_EQ(fetch("a", 1), Offsets{0});
+  EXPECT_LT(last_.batches.size(), whole);
+  EXPECT_EQ(fetch("a", 1), Offsets{1});
+  EXPECT_EQ(last_.batches.size(), whole);
+}
+
 }  // namespace
 
 }  // namespace millrace::queues

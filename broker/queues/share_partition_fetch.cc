@@ -170,7 +170,8 @@ class SharePartition::Fetch {
     if (before == 0) batches_.reserve(std::min(expected_bytes() + 2 * batch.bytes().size(), kReservedBytesMax));
     const bool is_part = records < batch.header().record_count / (batch.is_decompressed() ? 2 : 4) &&
                          batch.bytes().size() >= kReducedBytesMin;
-    if (!is_part || !batch.append_part(ranges, batches_))
+    const bool would_decompress_again = !batch.is_decompressed() && share_.cache_.has_refused(batch);
+    if (!is_part || would_decompress_again || !batch.append_part(ranges, batches_))
       batches_.insert(batches_.end(), batch.bytes().begin(), batch.bytes().end());
     budget_.bytes -= static_cast<int64_t>(batches_.size() - before);
   }

@@ -1,5 +1,6 @@
 """Share groups as queues: what survives failures, dead letters, order, delays and bad input."""
 
+import random
 import signal
 import time
 import unittest
@@ -53,6 +54,15 @@ class OneBroker(WithQueue, ClusterTest):
         self.admin.produce("jobs", [b"new"])
         self.assertEqual(offsets(member.take(1)), [1])
 
+    def test_the_first_fetch_of_a_recreated_group_stores_its_position(self):
+        self.queue([b"old"], share_auto_offset_reset="latest")
+        for _ in range(2):
+            member = self.member()
+            self.assertEqual(member.fetch(MaxWaitMs=2000), [])
+            until(lambda: self.admin.offsets("workers").get(JOBS) == (1, 0), "the position is stored")
+            member.close()
+            self.assertEqual(self.admin.delete_group("workers"), 0)
+
     def test_a_group_that_starts_by_duration_waits_for_a_young_record(self):
         self.queue(share_auto_offset_reset="by_duration:PT1H")
         self.admin.produce("jobs", [b"old"], timestamp=now_ms() - 7_200_000)
@@ -100,6 +110,23 @@ class OneBroker(WithQueue, ClusterTest):
         self.has_backlog(0)
         letter = self.letters(1)[0]
         self.assertEqual((letter.key, letter.value, letter.headers[:2]), (b"key", b"bad", (("trace", b"7"), ("__dlq.errors.topic", b"jobs"))))
+
+    def test_a_letter_that_compression_enlarges_does_not_block_later_ones(self):
+        self.queue([random.Random(0).randbytes(1_000_000), b"small"],
+                   errors_deadletterqueue_topic_name="dlq.jobs", errors_deadletterqueue_copy_record_enable="true")
+        self.admin.create_topic("dlq.jobs", 1, configs={"errors.deadletterqueue.group.enable": "true", "compression.type": "gzip",
+                                                        "max.message.bytes": "1000360"})
+        member = self.member()
+        self.assertEqual(member.acknowledge(member.take(2), REJECT), 0)
+        self.assertEqual([letter.value for letter in self.letters(2)], [None, b"small"])
+        self.logged("a dead letter has no copy of its record")
+
+    def test_the_end_of_a_back_off_wakes_a_fetch_with_a_minimum_size(self):
+        self.queue([b"job"], millrace_share_backoff_ms=300)
+        member = self.member()
+        self.assertEqual(member.acknowledge(member.take(1), RELEASE), 0)
+        with ThreadPoolExecutor() as pool:
+            self.assertEqual(offsets(pool.submit(member.fetch, MinBytes=2, MaxWaitMs=30_000).result(timeout=25)), [0])
 
     def test_committed_readers_get_only_committed_records(self):
         self.queue(share_isolation_level="read_committed")

@@ -143,7 +143,7 @@ void ShareOperation::open_sources(const Access& access, const std::vector<queues
       outcome_.partitions.try_emplace(id);
       queue->verify();
     }
-    sources_.push_back({id, std::move(queue)});
+    sources_.push_back({id, std::move(queue), found.partition});
   }
   const auto first =
       std::find_if(sources_.begin(), sources_.end(), [](const Source& one) { return one.queue->needs_own_fetch(); });
@@ -168,6 +168,16 @@ void ShareOperation::fetch() {
   for (const Source& source : sources_) source.queue->flush();
   if (retry_at) return await_records(*retry_at);
   await_writes();
+}
+
+// Loads a share partition again whose group has been reset or deleted. If that were left to the next fetch,
+// share.auto.offset.reset=latest would skip the records that arrive in between.
+bool ShareOperation::reopen(Source& source) {
+  if (std::exchange(source.is_reopened, true)) return false;
+  auto queue = services_.queues->open(request_.group, config_, source.partition);
+  if (queue == nullptr) return false;
+  source.queue = std::move(queue);
+  return true;
 }
 
 bool ShareOperation::lacks_bytes() const {
@@ -197,7 +207,7 @@ std::optional<TimePoint> ShareOperation::acquire() {
       retry_at = now;
       break;
     }
-    const Source& source = *next;
+    Source& source = *next;
     queues::Queue::Fetched fetched = source.queue->acquire(request_.member, request_.budget);
     retry_at = std::min(retry_at, fetched.acquired.retry_at);
     is_loading |= fetched.is_loading;
@@ -205,6 +215,10 @@ std::optional<TimePoint> ShareOperation::acquire() {
     const bool has_news = fetched.error || fetched.acquired.lock != 0;
     if (fetched.error) {
       shorten_wait_for(fetched.error);
+    } else if (!has_news && source.queue->is_closed() && reopen(source)) {
+      is_loading = true;
+      retry_at = now;
+      continue;
     } else {
       is_final |= has_news || source.queue->is_closed();
     }

@@ -60,6 +60,8 @@ class ShareOperation : public std::enable_shared_from_this<ShareOperation> {
   struct Source {
     queues::TopicIdPartition id;
     std::shared_ptr<queues::Queue> queue;
+    std::shared_ptr<replication::Partition> partition;
+    bool is_reopened = false;
     uint64_t queue_version = 0;
     uint64_t log_version = 0;
   };
@@ -80,6 +82,7 @@ class ShareOperation : public std::enable_shared_from_this<ShareOperation> {
   void refresh_config();
   void fetch();
   std::optional<TimePoint> acquire();
+  bool reopen(Source& source);
   bool lacks_bytes() const;
   void await_records(TimePoint until);
   void await_writes();

@@ -76,8 +76,12 @@ void LetterSender::send(const LetterAddress& to, Bytes batch, std::function<void
                   return done(Errc::malformed);
                 const auto& result = answer->responses[0].partition_responses[0];
                 if (result.error_code == 0) return done(ok());
-                const std::string code(protocol::name(static_cast<protocol::ErrorCode>(result.error_code)));
-                done(Error{Errc::io, "the topic's leader answered " + code + " " + result.error_message.value_or("")});
+                const auto code = static_cast<protocol::ErrorCode>(result.error_code);
+                const bool is_too_large = code == protocol::ErrorCode::message_too_large ||
+                                          code == protocol::ErrorCode::record_list_too_large;
+                done(Error{is_too_large ? Errc::message_too_large : Errc::io,
+                           "the topic's leader answered " + std::string(protocol::name(code)) + " " +
+                               result.error_message.value_or("")});
               });
 }
 

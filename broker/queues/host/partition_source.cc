@@ -57,12 +57,12 @@ Result<storage::EpochEndOffset> PartitionSource::end_of(LeaderEpoch epoch) {
 
 LeaderEpoch PartitionSource::epoch_at(Offset offset) { return partition_->epoch_at(offset); }
 
-void PartitionSource::find_start(const ShareConfig& config, const Clock& clock,
+void PartitionSource::find_start(const ShareConfig& config, Offset latest, const Clock& clock,
                                  const std::function<void(Result<Offset>)>& done) {
   const Result<LogBounds> log = bounds(config.reads_committed);
   if (!log) return done(log.error());
   if (config.reset == ShareConfig::Reset::earliest) return done(log->start);
-  if (config.reset == ShareConfig::Reset::latest) return done(log->readable);
+  if (config.reset == ShareConfig::Reset::latest) return done(latest);
 
   const Timestamp time = std::max<Timestamp>(clock.wall_ms() - config.reset_duration_ms, 0);
   const auto local = partition_->find_by_timestamp(time, isolation_of(config.reads_committed), epoch_);

@@ -26,7 +26,8 @@ class PartitionSource final : public RecordSource {
   LeaderEpoch epoch() const { return epoch_; }
   bool is_leading() const;
   // Applies share.auto.offset.reset. Calls `done` on any thread, possibly before it returns.
-  void find_start(const ShareConfig& config, const Clock& clock, const std::function<void(Result<Offset>)>& done);
+  void find_start(const ShareConfig& config, Offset latest, const Clock& clock,
+                  const std::function<void(Result<Offset>)>& done);
 
   Result<LogBounds> bounds(bool committed) override;
   Result<LogRead> read(Offset from, size_t bytes_max, bool committed) override;

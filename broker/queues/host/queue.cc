@@ -55,19 +55,23 @@ void Queue::warn(std::string_view message, const std::string& reason) {
 
 void Queue::start() {
   // A follower knows the leader's epoch too, and would take the state away from it.
-  if (!source_.is_leading()) return close(kNotLeader);
-  store_.load(source_.epoch(), [self = shared_from_this()](GroupErrc error, StoredState stored) {
-    self->take_loaded(error, std::move(stored));
-  });
+  const Result<LogBounds> log = source_.bounds(config()->reads_committed);
+  if (!log) return close(kNotLeader);
+  // A new group must not skip the records that arrive while its coordinator is slow.
+  store_.load(source_.epoch(),
+              [self = shared_from_this(), latest = log->readable](GroupErrc error, StoredState stored) {
+                self->take_loaded(error, std::move(stored), latest);
+              });
 }
 
-void Queue::take_loaded(GroupErrc error, StoredState stored) {
+void Queue::take_loaded(GroupErrc error, StoredState stored, Offset latest) {
   if (error != GroupErrc::none) return fail(error);
   if (stored.head.end != kNoOffset) return open(stored);
-  source_.find_start(*config(), *context_.services.clock, [self = shared_from_this()](const Result<Offset>& start) {
-    if (!start) return self->close(error_for_client(start.error().code));
-    self->open({.head = {.end = *start}});
-  });
+  source_.find_start(*config(), latest, *context_.services.clock,
+                     [self = shared_from_this()](const Result<Offset>& start) {
+                       if (!start) return self->close(error_for_client(start.error().code));
+                       self->open({.head = {.end = *start}});
+                     });
 }
 
 void Queue::open(const StoredState& stored) {
@@ -271,6 +275,7 @@ void Queue::end_write(GroupErrc error, size_t dead) {
 
 uint64_t Queue::unfetched_bytes() {
   const MutexLock lock(mutex_);
+  if (share_ && share_->waiting() > 0) return INT32_MAX;  // These can become due at any time.
   const Result<storage::Backlog> backlog = share_ ? partition().backlog(share_->next_to_fetch()) : Errc::would_block;
   return backlog ? backlog->bytes : INT32_MAX;  // The fetch goes on, and finds the cause.
 }

@@ -81,7 +81,7 @@ class Queue : public std::enable_shared_from_this<Queue> {
 
  private:
   Now now() const;
-  void take_loaded(coordinator::GroupErrc error, StoredState stored);
+  void take_loaded(coordinator::GroupErrc error, StoredState stored, Offset latest);
   void open(const StoredState& stored) EXCLUDES(mutex_);
   std::shared_ptr<const ShareConfig> config() const EXCLUDES(mutex_);
   void count_waiting() REQUIRES(mutex_);
@@ -91,7 +91,7 @@ class Queue : public std::enable_shared_from_this<Queue> {
 
   // queue_letters.cc
   void start_letters() EXCLUDES(mutex_);
-  void send_letters(const std::vector<DeadRecord>& records);
+  void send_letters(const std::vector<DeadRecord>& records, bool may_copy);
   void end_letters(const Result<size_t>& count) EXCLUDES(mutex_);
 
   QueueContext& context_;

@@ -15,11 +15,11 @@ void Queue::start_letters() {
   const auto first = share_->dead().begin();
   const auto count = static_cast<ptrdiff_t>(std::min(dead_committed_ - dead_finished_, kLettersMax));
   context_.loop.post([self = shared_from_this(), records = std::vector<DeadRecord>(first, first + count)] {
-    self->send_letters(records);
+    self->send_letters(records, /*may_copy=*/true);
   });
 }
 
-void Queue::send_letters(const std::vector<DeadRecord>& records) {
+void Queue::send_letters(const std::vector<DeadRecord>& records, bool may_copy) {
   if (is_closed_) return;
   const std::shared_ptr<const ShareConfig> settings = config();
   if (settings->dead_letter_topic.empty()) return end_letters(records.size());
@@ -29,16 +29,24 @@ void Queue::send_letters(const std::vector<DeadRecord>& records) {
                                           {.group = store_.id().group,
                                            .topic = partition().id().topic,
                                            .partition = store_.id().partition,
-                                           .copies = settings->copies_dead_letters,
+                                           .copies = may_copy && settings->copies_dead_letters,
                                            .batch_bytes_max = address->batch_bytes_max,
                                            .now = now().wall_ms});
   if (!letters) return end_letters(letters.error());
-  context_.letters.send(*address, std::move(letters->batch),
-                        [self = shared_from_this(), count = letters->count](const Status& sent) {
-                          if (!sent) return self->end_letters(sent.error());
-                          self->counters_->dead_letters.add(count);
-                          self->end_letters(count);
-                        });
+  if (letters->lacks_large_copy || (!may_copy && settings->copies_dead_letters)) {
+    warn("a dead letter has no copy of its record", "the record exceeds max.message.bytes of " + address->topic);
+  }
+  auto end = [self = shared_from_this(), count = letters->count, first = records.front(),
+              may_copy](const Status& sent) {
+    if (sent) {
+      self->counters_->dead_letters.add(count);
+      return self->end_letters(count);
+    }
+    if (sent.error().code != Errc::message_too_large || !may_copy) return self->end_letters(sent.error());
+    // The topic's compression.type has enlarged the batch. The first letter is tried alone, and then without its copy.
+    self->context_.loop.post([self, first, count] { self->send_letters({first}, /*may_copy=*/count > 1); });
+  };
+  context_.letters.send(*address, std::move(letters->batch), std::move(end));
 }
 
 void Queue::end_letters(const Result<size_t>& count) {
