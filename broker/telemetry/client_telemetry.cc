@@ -13,6 +13,10 @@ using protocol::ErrorCode;
 // The timer of a client may be slightly fast.
 Duration shortest_pause(const Demand& demand) { return std::chrono::milliseconds(demand.interval_ms) * 9 / 10; }
 
+Duration lifetime(const Demand& demand) {
+  return std::max<Duration>(ClientTelemetry::kLifetimeMin, 3 * std::chrono::milliseconds(demand.interval_ms));
+}
+
 // Kafka reserves the ids 0 and 1.
 bool is_reserved(Uuid id) {
   id.bytes.back() &= ~std::byte{1};
@@ -44,18 +48,15 @@ ErrorCode ClientTelemetry::receive(const Sender& sender, const Push& push) {
   const Demand demand = demand_of(sender);
   ErrorCode error = admit(sender, push, demand);
   if (error == ErrorCode::none && !demand.prefixes.empty()) error = read(sender, push, demand);
+  if (error == ErrorCode::none && push.is_last) mark_ended(sender, demand);
   (error == ErrorCode::none ? metrics_.accepted_pushes : metrics_.refused_pushes).add();
   return error;
 }
 
-std::vector<std::shared_ptr<const ClientReport>> ClientTelemetry::reports() {
+std::vector<ReportPointer> ClientTelemetry::reports() {
   const MutexLock lock(mutex_);
   expire();
-  std::vector<std::shared_ptr<const ClientReport>> all;
-  for (const auto& [key, instance] : instances_) {
-    if (instance.report && !instance.report->values.empty()) all.push_back(instance.report);
-  }
-  return all;
+  return reports_.all(limit(metadata::kClientSeriesMax));
 }
 
 Demand ClientTelemetry::demand_of(const Sender& sender) {
@@ -81,16 +82,12 @@ ErrorCode ClientTelemetry::admit(const Sender& sender, const Push& push, const D
   if (instance.has_ended) return ErrorCode::invalid_request;
   if (now < instance.may_push_at && !push.is_last) return ErrorCode::throttling_quota_exceeded;
   instance.may_push_at = now + shortest_pause(demand);
-  instance.may_ask_at = now;  // clients ask at once after the next two errors
+  instance.may_ask_at = now;  // The next two errors make a client ask for its subscription at once.
   if (push.demand_id != demand.id) return ErrorCode::unknown_subscription_id;
   if (push.codec < 0 || push.codec > static_cast<int8_t>(protocol::Codec::zstd))
     return ErrorCode::unsupported_compression_type;
   instance.may_ask_at = instance.may_push_at;
   if (push.metrics.size() > limit(metadata::kTelemetryMaxBytes)) return ErrorCode::telemetry_too_large;
-  if (push.is_last) {
-    instance.has_ended = true;
-    instance.expires_at = now + kLifetimeMin;  // long enough for a scrape of the last values
-  }
   return ErrorCode::none;
 }
 
@@ -105,66 +102,53 @@ ErrorCode ClientTelemetry::read(const Sender& sender, const Push& push, const De
   if (!decoded) return ErrorCode::invalid_record;
   metrics_.points_over_limit.add(decoded->excess);
   metrics_.unsupported_points.add(decoded->unsupported);
-  ClientReport report{sender.instance, label_value(sender.user), label_value(sender.client_id), {}};
+  // The last values of a client stay long enough for a scrape.
+  ClientReport report{.instance = sender.instance,
+                      .user = label_value(sender.user),
+                      .client_id = label_value(sender.client_id),
+                      .demand_id = demand.id,
+                      .expires_at = clock_.now() + (push.is_last ? Duration(kLifetimeMin) : lifetime(demand))};
   for (const Point& point : decoded->points) {
     if (!demand.covers(point.metric)) {
       metrics_.unsubscribed_points.add();
-    } else if (report.values.size() == kSeriesOfInstanceMax) {
-      metrics_.points_over_limit.add();
     } else if (std::optional<Series> series = series_of(point);
                !series || !report.values.emplace(std::move(*series), point.value).second) {
       metrics_.unsupported_points.add();
     }
   }
-  keep(std::move(report));
+  reports_.put(std::move(report), limit(metadata::kClientSeriesMax));
   return ErrorCode::none;
 }
 
-// At the limit, instances keep the room that they have, so that exported series have no gaps.
-void ClientTelemetry::keep(ClientReport report) {
-  const size_t series_max = limit(metadata::kClientSeriesMax);
-  std::shared_ptr<const ClientReport> former;  // freed after the lock
+void ClientTelemetry::mark_ended(const Sender& sender, const Demand& demand) {
   const MutexLock lock(mutex_);
-  const auto found = instances_.find({report.instance, report.user});
-  if (found == instances_.end()) return metrics_.points_over_limit.add(report.values.size());
-  former = found->second.report;
-  if (former) series_ -= former->values.size();
-  while (!report.values.empty() && series_ + report.values.size() > series_max) {
-    report.values.erase(std::prev(report.values.end()));
-    metrics_.points_over_limit.add();
+  if (Instance* const instance = touch(sender, demand)) {
+    instance->has_ended = true;
+    instance->expires_at = clock_.now() + kLifetimeMin;
   }
-  series_ += report.values.size();
-  found->second.report = std::make_shared<const ClientReport>(std::move(report));
 }
 
 ClientTelemetry::Instance* ClientTelemetry::touch(const Sender& sender, const Demand& demand) {
   expire();
-  const Key key{sender.instance, label_value(sender.user)};
+  const ClientKey key{sender.instance, label_value(sender.user)};
+  reports_.remove_outdated(key, demand.id);
   if (const auto found = instances_.find(key); found != instances_.end() && found->second.demand_id != demand.id)
-    forget(found);
+    instances_.erase(found);
   if (demand.prefixes.empty() || (instances_.size() >= kInstancesMax && !instances_.contains(key))) return nullptr;
   Instance& instance = instances_[key];
   instance.demand_id = demand.id;
-  if (!instance.has_ended) {
-    instance.expires_at =
-        clock_.now() + std::max<Duration>(kLifetimeMin, 3 * std::chrono::milliseconds(demand.interval_ms));
-  }
+  if (!instance.has_ended) instance.expires_at = clock_.now() + lifetime(demand);
   return &instance;
-}
-
-ClientTelemetry::Instances::iterator ClientTelemetry::forget(Instances::iterator instance) {
-  if (instance->second.report) series_ -= instance->second.report->values.size();
-  return instances_.erase(instance);
 }
 
 void ClientTelemetry::expire() {
   const TimePoint now = clock_.now();
   if (now < next_expiry_) return;
   next_expiry_ = now + std::chrono::seconds(1);
-  const bool is_off = !images_.load()->metric_subscriptions;
-  for (auto each = instances_.begin(); each != instances_.end();) {
-    each = is_off || each->second.expires_at <= now ? forget(each) : std::next(each);
-  }
+  // Everything expires with the last subscription.
+  const TimePoint cutoff = images_.load()->metric_subscriptions ? now : TimePoint::max();
+  std::erase_if(instances_, [cutoff](const auto& each) { return each.second.expires_at <= cutoff; });
+  reports_.remove_expired(cutoff);
 }
 
 size_t ClientTelemetry::limit(const ConfigKey& key) const {

@@ -2,8 +2,6 @@
 
 #include <map>
 #include <memory>
-#include <string>
-#include <utility>
 #include <vector>
 
 #include "broker/base/bytes.h"
@@ -14,7 +12,7 @@
 #include "broker/metadata/config/topic_config.h"
 #include "broker/metadata/image/image_store.h"
 #include "broker/protocol/error_code.h"
-#include "broker/telemetry/series.h"
+#include "broker/telemetry/report_store.h"
 #include "broker/telemetry/subscriptions.h"
 
 namespace millrace::telemetry {
@@ -28,23 +26,14 @@ struct TelemetryMetrics {
   Counter unsupported_points;
 };
 
-// The latest push of one client instance. The texts are values of labels.
-struct ClientReport {
-  Uuid instance;
-  std::string user;
-  std::string client_id;
-  std::map<Series, double> values;
-};
-
 // The broker's side of KIP-714: tells clients which metrics to push, and keeps their latest values in memory. Clients
-// push cumulative sums, so a lost push or a move to another broker loses nothing. It remembers only the clients of
-// which a subscription asks metrics, and has no timer: calls remove the expired ones. Thread-safe; the arguments of the
-// constructor outlive it.
+// push cumulative sums, so a lost push or a move to another broker loses nothing. Clients that match no subscription
+// take no memory. There is no timer, because requests and scrapes remove expired state. Thread-safe. The arguments of
+// the constructor must outlive the object.
 class ClientTelemetry {
  public:
-  static constexpr size_t kInstancesMax = 16'384;  // further clients get answers, but their points are dropped
-  static constexpr size_t kSeriesOfInstanceMax = 1000;
-  // An instance expires after three intervals without a request, but not before this time.
+  static constexpr size_t kInstancesMax = 16'384;  // Further clients are served, but not throttled.
+  // A client's state expires after three intervals or this time, whichever is longer.
   static constexpr std::chrono::seconds kLifetimeMin{60};
 
   struct Instructions {
@@ -68,29 +57,26 @@ class ClientTelemetry {
   // PushTelemetry.
   protocol::ErrorCode receive(const Sender& sender, const Push& push);
 
-  std::vector<std::shared_ptr<const ClientReport>> reports();
+  std::vector<ReportPointer> reports();
   const TelemetryMetrics& metrics() const { return metrics_; }
 
  private:
-  // The user is part of the key, so that nobody can replace the metrics of another user's client.
-  using Key = std::pair<Uuid, std::string>;
+  // The state that decides whether a request of a client comes too early.
   struct Instance {
     int32_t demand_id = 0;
     TimePoint may_ask_at = TimePoint::min();
     TimePoint may_push_at = TimePoint::min();
     TimePoint expires_at{};
     bool has_ended = false;
-    std::shared_ptr<const ClientReport> report{};
   };
-  using Instances = std::map<Key, Instance>;
 
   Demand demand_of(const Sender& sender);
   protocol::ErrorCode admit(const Sender& sender, const Push& push, const Demand& demand);
   protocol::ErrorCode read(const Sender& sender, const Push& push, const Demand& demand);
-  void keep(ClientReport report);
-  // Returns the sender's instance, which starts anew if its demand has changed; null if it is not remembered.
+  void mark_ended(const Sender& sender, const Demand& demand);
+  // Returns the sender's instance, or null if it has no subscription or the table is full. If the sender's demand has
+  // changed, its earlier state and values are discarded.
   Instance* touch(const Sender& sender, const Demand& demand) REQUIRES(mutex_);
-  Instances::iterator forget(Instances::iterator instance) REQUIRES(mutex_);
   void expire() REQUIRES(mutex_);
   size_t limit(const ConfigKey& key) const;
 
@@ -99,11 +85,11 @@ class ClientTelemetry {
   const metadata::ImageStore& images_;
   const metadata::BrokerConfigView& broker_;
   TelemetryMetrics metrics_;
+  ReportStore reports_{metrics_.points_over_limit};
 
   Mutex mutex_;
   std::shared_ptr<const Subscriptions> subscriptions_ GUARDED_BY(mutex_);
-  Instances instances_ GUARDED_BY(mutex_);
-  size_t series_ GUARDED_BY(mutex_) = 0;  // in the reports of all instances
+  std::map<ClientKey, Instance> instances_ GUARDED_BY(mutex_);
   TimePoint next_expiry_ GUARDED_BY(mutex_) = TimePoint::min();
 };
 

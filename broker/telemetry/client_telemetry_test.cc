@@ -1,5 +1,7 @@
 #include "broker/telemetry/client_telemetry.h"
 
+#include <thread>
+
 #include <gtest/gtest.h>
 
 #include "broker/io/sim/sim_clock.h"
@@ -145,8 +147,8 @@ TEST_F(TelemetryTest, another_user_cannot_replace_or_end_an_instance) {
 
 TEST_F(TelemetryTest, series_are_limited_and_expired_instances_make_room) {
   properties["millrace.telemetry.series.max"] = "1010";
-  ASSERT_EQ(push(start(), otlp::gauges(ClientTelemetry::kSeriesOfInstanceMax + 5)), ErrorCode::none);
-  EXPECT_EQ(series(), ClientTelemetry::kSeriesOfInstanceMax);
+  ASSERT_EQ(push(start(), otlp::gauges(ReportStore::kSeriesOfClientMax + 5)), ErrorCode::none);
+  EXPECT_EQ(series(), ReportStore::kSeriesOfClientMax);
   clock.advance(89s);
   const Client late = start();
   ASSERT_EQ(push(late, otlp::gauges(30)), ErrorCode::none);
@@ -157,13 +159,79 @@ TEST_F(TelemetryTest, series_are_limited_and_expired_instances_make_room) {
   EXPECT_EQ(series(), 30u);
 }
 
-TEST_F(TelemetryTest, instances_beyond_the_limit_do_not_displace_others) {
+TEST_F(TelemetryTest, clients_that_never_push_neither_displace_nor_exclude_others) {
   const Client first = start();
   for (size_t i = 1; i < ClientTelemetry::kInstancesMax; ++i) start();
-  EXPECT_EQ(push(start(), otlp::gauges(2)), ErrorCode::none);
+  const Client beyond = start();
+  EXPECT_EQ(push(beyond, otlp::gauges(2)), ErrorCode::none);
   EXPECT_EQ(push(first, otlp::gauges(1)), ErrorCode::none);
-  EXPECT_EQ(series(), 1u);
-  EXPECT_EQ(telemetry.metrics().points_over_limit.value(), 2u);
+  EXPECT_EQ(series(), 3u);
+  EXPECT_EQ(push(first, ""), ErrorCode::throttling_quota_exceeded);
+  EXPECT_EQ(push(beyond, ""), ErrorCode::none) << "the table of instances has not grown";
+}
+
+TEST_F(TelemetryTest, values_expire_although_the_client_sends_refused_pushes) {
+  properties["telemetry.max.bytes"] = "100";
+  const Client client = start();
+  ASSERT_EQ(push(client, otlp::gauges(1)), ErrorCode::none);
+  for (const size_t left : {1u, 1u, 0u}) {
+    clock.advance(30s);
+    ASSERT_EQ(push(start(client.sender), otlp::gauges(50)), ErrorCode::telemetry_too_large);
+    EXPECT_EQ(series(), left);
+  }
+}
+
+TEST_F(TelemetryTest, a_malformed_last_push_does_not_end_the_client) {
+  const Client client = start();
+  ASSERT_EQ(push(client, "nonsense", Codec::none, true), ErrorCode::invalid_record);
+  EXPECT_EQ(push(client, otlp::gauges(1), Codec::none, true), ErrorCode::none);
+}
+
+TEST_F(TelemetryTest, new_series_do_not_displace_exported_ones_at_either_limit) {
+  const Client client = start();
+  const std::string exported = otlp::gauge("az", otlp::point(1));
+  ASSERT_EQ(push(client, exported), ErrorCode::none);
+  for (const char* series_max : {"3", "10000"}) {
+    properties["millrace.telemetry.series.max"] = series_max;
+    clock.advance(30s);
+    ASSERT_EQ(push(client, otlp::gauges(ReportStore::kSeriesOfClientMax) + exported), ErrorCode::none);
+    EXPECT_TRUE(telemetry.reports().at(0)->values.contains(Series{"az", {}})) << series_max;
+  }
+}
+
+TEST_F(TelemetryTest, a_lowered_limit_applies_without_a_push) {
+  for (int i = 0; i < 3; ++i) ASSERT_EQ(push(start(), otlp::gauges(10)), ErrorCode::none);
+  for (const size_t series_max : {15u, 0u}) {
+    properties["millrace.telemetry.series.max"] = std::to_string(series_max);
+    EXPECT_EQ(series(), series_max);
+  }
+  EXPECT_EQ(telemetry.metrics().points_over_limit.value(), 30u);
+}
+
+TEST_F(TelemetryTest, a_long_series_counts_as_several) {
+  properties["millrace.telemetry.series.max"] = "10";
+  const std::string quotes(kLabelValueBytesMax, '"');
+  ASSERT_EQ(push(start({.client_id = quotes}), otlp::gauges(10)), ErrorCode::none);
+  EXPECT_EQ(series(), 5u);
+}
+
+TEST_F(TelemetryTest, concurrent_pushes_and_changes_of_subscriptions_leak_no_room) {
+  properties["millrace.telemetry.series.max"] = "15";
+  const auto work = [this](const Sender& sender) {
+    for (int i = 0; i < 200; ++i) push({sender, telemetry.instruct(sender).demand}, otlp::gauges(10));
+  };
+  const Sender shared = start().sender, own = start().sender;
+  std::vector<std::thread> threads;
+  for (const Sender& sender : {shared, shared, own}) threads.emplace_back(work, sender);
+  for (int i = 0; i < 200; ++i) {
+    subscribe({{{"metrics", "a"}, {"interval.ms", std::to_string(100 + i)}}});
+    EXPECT_LE(series(), 15u);
+  }
+  for (std::thread& thread : threads) thread.join();
+  clock.advance(90s);
+  EXPECT_EQ(series(), 0u);
+  ASSERT_EQ(push(start(), otlp::gauges(20)), ErrorCode::none);
+  EXPECT_EQ(series(), 15u);
 }
 
 }  // namespace

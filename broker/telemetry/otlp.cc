@@ -47,7 +47,7 @@ bool take_field(std::string_view& rest, Field& field) {
   return true;
 }
 
-// Each function reads the message of OTLP that it is named after, and skips the fields that it does not need.
+// Each function reads the OTLP message that it is named after, and skips the fields that it does not need.
 class OtlpDecoder {
  public:
   Result<Points> metrics_data(std::string_view message) && {
@@ -57,7 +57,7 @@ class OtlpDecoder {
         each_part(scope, kMetrics, [&](std::string_view one) { metric(one); });
       });
     });
-    if (is_malformed_) return Error{Errc::invalid_record, "the metrics are no message of OTLP"};
+    if (is_malformed_) return Error{Errc::invalid_record, "the metrics are not a valid OTLP message"};
     return std::move(decoded_);
   }
 
@@ -135,7 +135,7 @@ class OtlpDecoder {
     constexpr uint64_t kString = 1, kBool = 2, kInt = 3;
     Field last;
     each_field(message, [&](const Field& field) { last = field; });
-    if (last.key == field_key(kString, kSized)) return std::string(last.bytes.substr(0, kLabelValueBytesMax));
+    if (last.key == field_key(kString, kSized)) return std::string(last.bytes);
     if (last.key == field_key(kBool, kVarint)) return last.bits != 0 ? "true" : "false";
     if (last.key == field_key(kInt, kVarint)) return std::to_string(static_cast<int64_t>(last.bits));
     return {};

@@ -9,12 +9,11 @@
 #include "broker/base/result.h"
 
 // Decodes OpenTelemetry's message MetricsData (OTLP, metrics/v1), which clients push. The time is linear in the size of
-// the input, and the limits below bound the memory.
+// the input, and so is the memory.
 namespace millrace::telemetry {
 
 inline constexpr size_t kPointsMax = 10'000;
-inline constexpr size_t kAttributesMax = 8;         // of a point
-inline constexpr size_t kLabelValueBytesMax = 256;  // longer values are cut
+inline constexpr size_t kAttributesMax = 8;  // of a point
 
 // One value of a gauge or of a cumulative sum. The views point into the input.
 struct Point {

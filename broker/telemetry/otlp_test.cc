@@ -57,6 +57,8 @@ TEST(Series, clients_cannot_choose_reserved_labels_or_long_texts) {
   EXPECT_FALSE(series_of({.metric = std::string(kNameBytesMax + 1, 'a')}));
   const std::string filler(kLabelValueBytesMax - 3, 'a');
   EXPECT_EQ(label_value("\n" + filler + "\xC3\xA4"), "\\n" + filler);
+  EXPECT_EQ(label_value(filler + "aa\xC3\xA4"), filler + "aa");
+  EXPECT_EQ(label_value(filler + "\x01"), filler);
 }
 
 TEST(Otlp, mutated_messages_are_refused_or_yield_valid_series) {

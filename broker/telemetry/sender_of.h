@@ -5,7 +5,7 @@
 
 namespace millrace::telemetry {
 
-// Call it on the loop of the connection.
+// Must be called on the connection's event loop, because logins and ApiVersions requests change these fields.
 inline Sender sender_of(const server::RequestContext& context, const Uuid& instance) {
   const server::ConnectionInfo& connection = *context.connection;
   return {.instance = instance,

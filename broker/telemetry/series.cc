@@ -1,5 +1,7 @@
 #include "broker/telemetry/series.h"
 
+#include <algorithm>
+
 #include "broker/base/printable.h"
 #include "broker/base/strings.h"
 
@@ -28,7 +30,7 @@ std::optional<Series> series_of(const Point& point) {
   for (const auto& [key, value] : point.attributes) {
     const std::optional<std::string> label = prometheus_name(key);
     if (!label) return std::nullopt;
-    // Prometheus takes an empty label for a missing one.
+    // Prometheus treats an empty label as a missing one.
     if (value.empty() || label == kClientIdLabel || label == kInstanceLabel || label == kUserLabel) continue;
     series.labels[*label] = label_value(value);
   }
@@ -36,8 +38,14 @@ std::optional<Series> series_of(const Point& point) {
 }
 
 std::string label_value(std::string_view text) {
-  std::string value = printable(text.substr(0, kLabelValueBytesMax)).substr(0, kLabelValueBytesMax);
-  while (!is_utf8(value)) value.pop_back();  // the cut may have split a character
+  std::string value;
+  while (!text.empty()) {
+    const size_t size = std::max<size_t>(character_bytes(text), 1);
+    const std::string character = printable(text.substr(0, size));
+    if (value.size() + character.size() > kLabelValueBytesMax) break;
+    value += character;
+    text.remove_prefix(size);
+  }
   return value;
 }
 

@@ -67,7 +67,7 @@ bool Demand::covers(std::string_view metric) const {
 Subscriptions::Subscriptions(Source source) : source_(std::move(source)) {
   if (!source_) return;
   for (const auto& [name, values] : *source_) {
-    // The controller has accepted the selectors, but its release of RE2 may differ. They then match no client.
+    // The controller may use another version of RE2. Selectors that this broker cannot parse match no client.
     Result<Selectors> selectors = Selectors::parse(join(config_list(values, metadata::kSubscriptionMatch), ","));
     if (!selectors) continue;
     all_.push_back({std::move(*selectors), interval_of(values), config_list(values, metadata::kSubscriptionMetrics)});

@@ -14,7 +14,7 @@
 // Finds the metrics that the subscriptions ask of a client. All objects are immutable.
 namespace millrace::telemetry {
 
-// The sender of a request. The views are valid during the call that gets it.
+// The sender of a request. The views are valid only while the request is handled.
 struct Sender {
   Uuid instance{};
   std::string_view user{};
@@ -40,16 +40,16 @@ class Selectors {
 
 // What all matching subscriptions together ask of one client.
 struct Demand {
-  int32_t id = 0;  // follows from the other members and the client instance, so all brokers compute the same
+  int32_t id = 0;  // a hash of the other members and the client instance, and thus the same on all brokers
   int32_t interval_ms = 0;
-  std::vector<std::string> prefixes;  // sorted, and none begins with another; or only "*"
+  std::vector<std::string> prefixes;  // either just "*", or sorted prefixes that do not overlap
 
   bool covers(std::string_view metric) const;
 };
 
 class Subscriptions {
  public:
-  using Source = std::shared_ptr<const metadata::MetricSubscriptions>;  // null: none
+  using Source = std::shared_ptr<const metadata::MetricSubscriptions>;  // null without subscriptions
 
   explicit Subscriptions(Source source);
   const Source& source() const { return source_; }
