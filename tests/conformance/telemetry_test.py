@@ -1,12 +1,14 @@
 """The metrics that clients push (KIP-714): Apache Kafka's producer and tools, and librdkafka."""
 
 import re
+import struct
 import subprocess
+import sys
 import unittest
 
 from admin_wire import BROKER, Admin
 from harness import KAFKA_TOOL, Broker, need_kafka_tools, run, until, use_newer_clients
-from messages import Connection
+from messages import Connection, unsigned_varint
 
 use_newer_clients()
 from confluent_kafka import Consumer, Producer  # noqa: E402
@@ -14,6 +16,19 @@ from confluent_kafka import Consumer, Producer  # noqa: E402
 CLIENT_METRICS = 16
 TELEMETRY_APIS = {71, 72}
 CLUSTER_AUTHORIZATION_FAILED, INVALID_CONFIG, INVALID_REQUEST, INVALID_RECORD = 31, 40, 42, 87
+
+CONSOLE_PAGE_BYTES_MAX = 16 << 20
+
+
+def part(number, data):
+    """A length-delimited field of Protocol Buffers."""
+    return bytes([number << 3 | 2]) + unsigned_varint(len(data)) + data
+
+
+def gauge(name, labels, value=1):
+    """An OTLP message with one value. Concatenated messages are one message."""
+    point = b"".join(part(7, part(1, key) + part(2, part(1, text))) for key, text in labels.items()) + b"\x21" + struct.pack("<d", value)
+    return part(1, part(2, part(2, part(1, name) + part(5, part(1, point)))))
 
 
 class Telemetry(unittest.TestCase):
@@ -36,6 +51,13 @@ class Telemetry(unittest.TestCase):
     def values(self, name, **labels):
         rows = re.findall(rf"^millrace_{name}(\{{.*\}})? (\S+)$", self.broker.get("/metrics"), re.MULTILINE)
         return [float(value) for found, value in rows if all(f'{key}="{text}"' in found for key, text in labels.items())]
+
+    def push(self, metrics):
+        """Pushes as a new client, and returns the error code."""
+        with Connection(self.broker.bootstrap) as client:
+            given = client.ask("GetTelemetrySubscriptions", 0)
+            return client.ask("PushTelemetry", 0, ClientInstanceId=given["ClientInstanceId"], SubscriptionId=given["SubscriptionId"],
+                              Metrics=metrics)["ErrorCode"]
 
     def test_a_subscription_by_kafkas_tool_exports_the_latency_and_errors_of_a_java_producer(self):
         self.start(message_max_bytes=1000)
@@ -96,10 +118,25 @@ class Telemetry(unittest.TestCase):
             self.assertEqual(self.alter(values), code, values)
         with Connection(self.broker.bootstrap) as client:
             self.assertEqual([one["ResourceName"] for one in client.ask("ListConfigResources", 0)["ConfigResources"]], ["s"])
-            given = client.ask("GetTelemetrySubscriptions", 0)
-            pushed = client.ask("PushTelemetry", 0, ClientInstanceId=given["ClientInstanceId"], SubscriptionId=given["SubscriptionId"], Metrics=b"\xff")
-        self.assertEqual(pushed["ErrorCode"], INVALID_RECORD)
+        self.assertEqual(self.push(b"\xff"), INVALID_RECORD)
         self.assertEqual(self.values("telemetry_pushes_total", outcome="refused"), [1])
+
+    def test_the_largest_values_do_not_overflow_when_prometheus_parses_them(self):
+        self.start()
+        self.assertEqual(self.alter({"metrics": "*"}), 0)
+        until(self.announced, "the broker has the subscription")
+        self.assertEqual(self.push(gauge(b"a", {}, -sys.float_info.max) + gauge(b"b_total", {}, sys.float_info.max)), 0)
+        self.assertEqual(self.values(r"client_\w+"), [-1e308, 1e308])
+
+    def test_long_labels_cannot_make_the_page_too_large_for_the_console(self):
+        self.start(millrace_telemetry_series_max=1000)  # a tenth of the default
+        self.assertEqual(self.alter({"metrics": "*"}), 0)
+        until(self.announced, "the broker has the subscription")
+        labels = {b"k%0159d" % i: b'"' * 256 for i in range(8)}
+        for _ in range(4):
+            self.assertEqual(self.push(b"".join(gauge(b"m%d" % i, labels) for i in range(250))), 0)
+        self.assertTrue(self.values("client_m0"))
+        self.assertLess(len(self.broker.get("/metrics")), CONSOLE_PAGE_BYTES_MAX / 10)
 
     def test_subscriptions_need_rights_on_the_cluster_and_clients_need_none(self):
         self.start(authorizer_class_name="org.apache.kafka.metadata.authorizer.StandardAuthorizer")

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <algorithm>
+#include <cmath>
 #include <limits>
 #include <string>
 #include <utility>
@@ -25,14 +27,14 @@ class Page {
   void gauge(const char* name, const char* help, double value) {
     start(name, help, prometheus::MetricType::Gauge);
     prometheus::ClientMetric metric;
-    metric.gauge.value = value;
+    metric.gauge.value = parsable(value);
     families_.back().metric.push_back(std::move(metric));
   }
   void info(Labels labels) { row(1, std::move(labels)); }
   void row(double value, Labels labels) {  // adds a row to the current gauge
     prometheus::ClientMetric metric;
     metric.label = as_text(std::move(labels));
-    metric.gauge.value = value;
+    metric.gauge.value = parsable(value);
     families_.back().metric.push_back(std::move(metric));
   }
   void start(const char* name, const char* help, prometheus::MetricType type) {
@@ -47,7 +49,7 @@ class Page {
   void amount(double value, Labels labels = {}) {
     prometheus::ClientMetric metric;
     metric.label = as_text(std::move(labels));
-    metric.counter.value = value;
+    metric.counter.value = parsable(value);
     families_.back().metric.push_back(std::move(metric));
   }
   void histogram(const DurationHistogram& durations, Labels labels = {}) {
@@ -71,6 +73,13 @@ class Page {
   std::string text() const { return prometheus::TextSerializer().Serialize(families_); }
 
  private:
+  // The serializer rounds the largest doubles up to a number that overflows, and Prometheus then refuses the whole
+  // page.
+  static double parsable(double value) {
+    constexpr double kMagnitudeMax = 1e308;
+    return std::isfinite(value) ? std::clamp(value, -kMagnitudeMax, kMagnitudeMax) : value;
+  }
+
   // Prometheus refuses a whole page for one label that is not UTF-8.
   static Labels as_text(Labels labels) {
     for (prometheus::ClientMetric::Label& label : labels) label.value = printable_lines(label.value);
