@@ -19,7 +19,7 @@ constexpr ConfigKey kSubscriptionMetrics{
     .name = "metrics",
     .type = ConfigType::list,
     .fallback = "",
-    .doc = "Prefixes of the names of the metrics that clients push, or * for all metrics."};
+    .doc = "Name prefixes of the metrics that clients push, or * for all metrics."};
 
 constexpr ConfigKey kTelemetryMaxBytes{
     .name = "telemetry.max.bytes",
@@ -37,13 +37,13 @@ constexpr ConfigKey kClientSeriesMax{
     .doc = "Maximum number of series that a broker exports for the metrics that clients push."};
 
 std::span<const ConfigKey> subscription_config_table() {
-  static constexpr std::array kOfSubscriptions{kSubscriptionInterval, kSubscriptionMatch, kSubscriptionMetrics};
-  return kOfSubscriptions;
+  static constexpr std::array kKeys{kSubscriptionInterval, kSubscriptionMatch, kSubscriptionMetrics};
+  return kKeys;
 }
 
 std::span<const ConfigKey> client_metrics_properties() {
-  static constexpr std::array kOfTelemetry{kTelemetryMaxBytes, kClientSeriesMax};
-  return kOfTelemetry;
+  static constexpr std::array kKeys{kTelemetryMaxBytes, kClientSeriesMax};
+  return kKeys;
 }
 
 Result<std::string> normalize_subscription_config(std::string_view name, std::string_view text) {
@@ -56,6 +56,7 @@ Result<std::string> normalize_subscription_config(std::string_view name, std::st
     return Error{Errc::invalid_config,
                  std::string(name) + " can have at most " + std::to_string(kSubscriptionTextBytesMax) + " bytes"};
   }
+  // Kafka reports a malformed value and a value out of range with different errors, so the first check has no range.
   TRY(normalize_config({.name = key->name, .type = key->type}, text));
   Result<std::string> in_range = normalize_config(*key, text);
   if (!in_range) return Error{Errc::invalid_argument, in_range.error().context};
