@@ -19,6 +19,7 @@ import time
 from collections.abc import Iterable, Iterator
 
 from harness import BINARIES, TOP, Broker, free_ports, run, until, use_newer_clients
+from released_queue import check_share_group
 from wire import API_VERSIONS, Wire
 
 use_newer_clients()
@@ -74,15 +75,23 @@ def matches(recorded: pathlib.Path, summary: object) -> bool:
     return not differences
 
 
+def has_recorded_state(release: pathlib.Path, name: str, bootstrap: str, sasl: str) -> bool:
+    results = [matches(release / f"{name}.json", state.describe(bootstrap))]
+    if (more := release / f"{name}.more.json").exists():
+        results.append(matches(more, state.describe_more(bootstrap, sasl)))
+    return all(results)
+
+
 def check(release: pathlib.Path, work: pathlib.Path) -> bool:
     results = []
     for name in (*SINGLE_BROKERS, "three"):
         run("tar", "-xzf", release / f"{name}.tar.gz", "--no-same-owner", "-C", work)
     for name in SINGLE_BROKERS:
         with single_broker(work / name) as (broker, sasl):
-            results.append(matches(release / f"{name}.json", state.describe(broker.bootstrap)))
-            if (more := release / f"{name}.more.json").exists():
-                results.append(matches(more, state.describe_more(broker.bootstrap, sasl)))
+            results.append(has_recorded_state(release, name, broker.bootstrap, sasl))
+            if name == "killed":
+                check_share_group(broker)
+                results.append(has_recorded_state(release, name, broker.bootstrap, sasl))
     with local_cluster(work / "three") as bootstrap:
         results.append(matches(release / "three.json", state.describe(bootstrap)))
     return all(results)
