@@ -1,6 +1,7 @@
 # A whole cluster in one thread, from a seed: cluster_sim. See docs/internals/simulation.md.
 millrace_batches(units cluster_sim tests/sim
-  SRCS bit_rot.cc broker_configs.cc broker_run.cc checks.cc clients.cc cluster.cc faults.cc faults_disks.cc faults_operators.cc group_member.cc
+  SRCS bit_rot.cc broker_configs.cc broker_run.cc checks.cc clients.cc cluster.cc cluster_health.cc cluster_phases.cc
+       faults.cc faults_disks.cc faults_operators.cc group_member.cc
        group_truth.cc kafka_client.cc ledger.cc links.cc main.cc offsets_watcher.cc passing_client.cc reader.cc record_ages.cc scope.cc sim_admin.cc sim_node.cc sim_operator.cc sim_processes.cc
        trace.cc transactional_producer.cc truth.cc unclean_elections.cc crew.cc crew_member.cc
        archive.cc faults_bucket.cc history_client.cc tier_checks.cc
