@@ -53,12 +53,12 @@ class Quotas(unittest.TestCase):
         self.throttles = []
         return {"bootstrap.servers": self.cluster.bootstrap, "client.id": client, "throttle_cb": self.throttles.append}
 
-    def produce(self, topic, client):
+    def produce(self, topic, client, records=RECORDS):
         producer, errors = Producer({**self.settings(client), "batch.num.messages": 2, "enable.idempotence": True}), []
-        for record in RECORDS:
+        for record in records:
             producer.produce(topic, record, partition=0, on_delivery=lambda error, _: errors.append(error))
         producer.flush(WAIT_SECONDS_MAX)
-        self.assertEqual(errors, [None] * len(RECORDS))
+        self.assertEqual(errors, [None] * len(records))
 
     def metrics(self):
         return "".join(broker.get("/metrics") for broker in self.cluster.brokers)
@@ -92,7 +92,8 @@ class Quotas(unittest.TestCase):
         self.assertTrue(self.throttles)
 
     def test_a_throttled_share_consumer_gets_every_record_once(self):
-        self.produce("shared", "writer")
+        records = [b"".join(RECORDS[:25]), *RECORDS[25:]]  # The first one exceeds the burst, so even a slow consumer is throttled.
+        self.produce("shared", "writer", records)
         admin = ShareAdmin(self.cluster.bootstrap)
         self.addCleanup(admin.disconnect)
         admin.configure("workers", {"share.auto.offset.reset": "earliest", "share.record.lock.duration.ms": 60_000})
@@ -101,8 +102,8 @@ class Quotas(unittest.TestCase):
         self.addCleanup(consumer.close)
         begun = time.monotonic()
         consumer.subscribe(["shared"])
-        until(lambda: values.extend(record.value() for record in consumer.poll(0.1)) or len(values) >= len(RECORDS), "all records are read")
-        self.assertEqual(values, RECORDS)
+        until(lambda: values.extend(record.value() for record in consumer.poll(0.1)) or len(values) >= len(records), "all records are read")
+        self.assertEqual(values, records)
         self.assertGreater(time.monotonic() - begun, 1.9, "only the burst and the last fetch are free")
         self.assertTrue(self.throttles)
         self.assertRegex(self.metrics(), r'quota_used_total\{quota="consumer_byte_rate",user="",client_id="worker"\} 4\d{5}\b')

@@ -1,16 +1,13 @@
 """Episodes of share groups."""
 
-import time
-
 from harness import until
-from share_wire import ACCEPT, BATCH_OPTIMIZED, GAP, RECORD_LIMIT, REJECT, RELEASE, RENEW, decode_batches
+from share_wire import ACCEPT, BATCH_OPTIMIZED, GAP, RECORD_LIMIT, REJECT, RELEASE, RENEW, ShareAdmin, ShareConsumer, decode_batches
 from wire import batch
 
 from .episode import TIMEOUT_MS, UNKNOWN_ID, Episode, error_of, succeeded
 from .settled import SettledGroup
 
 MEMBERS = ("first", "second")
-RELEASE_SECONDS = 0.3  # Apache Kafka releases the records of a closed session after its response, and no request shows when.
 
 
 class ShareGroups(SettledGroup):
@@ -135,7 +132,23 @@ class ShareRecords(Episode):
         member = self.pick(*MEMBERS)
         batches = self.acknowledgements(member, (ACCEPT, RELEASE))
         self.send("ShareAcknowledge", member, batches, ShareSessionEpoch=-1, Topics=self.place(batches) if batches else [])
-        time.sleep(RELEASE_SECONDS)
+        self.await_release()
+
+    def await_release(self):
+        """Waits until the records of a closed session are available again. The transcript omits these requests.
+
+        Apache Kafka answers the close before it has stored the release. It stores all changes in order, though, and answers an
+        acknowledgement only once that is stored. The first acknowledgement may share a write with the release, so there are two.
+        """
+        group, topic = self.prefix + "barrier", self.topics[1]
+        admin, member = ShareAdmin(self.bootstrap), ShareConsumer(self.bootstrap, group, topic)
+        first = admin.produce(topic, [b"1", b"2"])
+        if first == 0:
+            assert admin.alter_offsets(group, topic, {0: 0}) == 0
+        for record in member.take(2, partitions=[(topic, 0)]):
+            assert member.acknowledge([record]) == 0, member.answers
+        member.close()
+        admin.disconnect()
 
     def describe_lag(self):
         self.ask("DescribeShareGroupOffsets", Groups=[{"GroupId": self.name, "Topics": [{"TopicName": self.topics[0], "Partitions": [0]}]}])
