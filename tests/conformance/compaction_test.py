@@ -152,9 +152,12 @@ class Offsets(unittest.TestCase):
             consumer.close()
             log = pathlib.Path(broker.directory) / "data" / "__consumer_offsets-0"
 
-            def size():
-                return sum(file.stat().st_size for file in log.iterdir())
-            until(lambda: size() < 2.2 * SEGMENT_BYTES, f"__consumer_offsets is compacted: {os.listdir(log)}")
+            def is_small():
+                try:
+                    return sum(file.stat().st_size for file in log.iterdir()) < 2.2 * SEGMENT_BYTES
+                except FileNotFoundError:  # compaction has renamed a file since it was listed
+                    return False
+            until(is_small, f"__consumer_offsets is compacted: {os.listdir(log)}")
             broker.kill()
             broker.start()
             consumer = Consumer({"bootstrap.servers": broker.bootstrap, "group.id": "g"})
