@@ -8,6 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from cluster_test_support import ClusterTest  # This comes first, because it switches to the newer clients.
 
+from admin_wire import BROKER, Admin
 from harness import until
 from queue_test_support import WithQueue, offsets
 from share_wire import ACCEPT, RECORD_LIMIT, REJECT, RELEASE, Message
@@ -207,6 +208,38 @@ class OneBroker(WithQueue, ClusterTest):
 
 
 class ThreeBrokers(WithQueue, ClusterTest):
+    def test_a_new_group_keeps_its_position_while_its_coordinator_is_down(self):
+        self.start(3, offsets_topic_replication_factor=1, offsets_topic_num_partitions=1)
+        self.configure_group(share_auto_offset_reset="latest")
+        index = until(lambda: [one["NodeId"] for one in self.admin.ask_any("FindCoordinator", 4, CoordinatorKeys=["workers"])["Coordinators"]
+                               if one["ErrorCode"] == 0], "the group has a coordinator")[0]
+        coordinator, leader = self.brokers[index], self.brokers[(index + 1) % 3]
+        Topic(self.brokers, "jobs", [[(index + 1) % 3]])
+        self.admin.produce("jobs", [b"old"])
+        member = self.member()
+        member.leader(*JOBS)
+        coordinator.kill()
+        member.exchange("ShareFetch", {}, [JOBS], {"MaxRecords": 500})
+        self.admin.produce("jobs", [b"new"])
+        until(lambda: "cannot reach the stored state" in leader.log(), "the leader gives up")
+        coordinator.start()
+        self.assertEqual(offsets(member.take(1)), [1])
+
+    def test_a_letter_keeps_its_copy_while_brokers_disagree_about_the_size_limit(self):
+        self.start(3)
+        Topic(self.brokers, "jobs", [[0]])
+        Topic(self.brokers, "dlq.jobs", [[1]], errors_deadletterqueue_group_enable="true")
+        self.configure_group(errors_deadletterqueue_topic_name="dlq.jobs", errors_deadletterqueue_copy_record_enable="true")
+        with Admin(self.brokers[1].bootstrap) as admin:
+            admin.alter(BROKER, "1", {"message.max.bytes": 5000})
+            self.admin.produce("jobs", [bytes(10_000)])
+            member = self.member()
+            self.assertEqual(member.acknowledge(member.take(1), REJECT), 0)
+            until(lambda: "dead letter" in self.brokers[0].log(), "the letter is refused")
+            admin.alter(BROKER, "1", {"message.max.bytes": 50_000})
+        self.admin.configure("inspectors", {"share.auto.offset.reset": "earliest"})
+        self.assertEqual(len(self.member("inspectors", "dlq.jobs").take(1)[0].value or b""), 10_000)
+
     def test_a_paused_leader_delivers_nothing_that_its_successor_had_accepted(self):
         self.start(3, offsets_topic_replication_factor=3)
         topic = Topic(self.brokers, "jobs", [[0, 1, 2]])

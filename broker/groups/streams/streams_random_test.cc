@@ -22,8 +22,8 @@ struct RandomStreamsTest : StreamsTest {
   std::optional<io::sim::SimRandom> random;
   std::vector<Runner> runners;
   bool is_calm = false;
-  // A history has either slow starts of tasks or lost responses. With both, a task can have two owners, of which only
-  // one can commit (docs/internals/groups.md).
+  // Whether members take time to start their tasks. Such a run loses no responses, because the two together can give a
+  // task two owners, of which only one can commit (docs/internals/groups.md).
   bool starts_slowly = false;
   int started = 0, revocations = 0;
 

@@ -8,7 +8,9 @@
 #include "broker/protocol/messages/create_topics.h"
 #include "broker/protocol/messages/produce.h"
 #include "broker/protocol/writer.h"
+#include "broker/replication/partition_config.h"
 #include "broker/server/controller_route.h"
+#include "broker/storage/batch/batch_check.h"
 #include "broker/storage/disk/text_lines.h"
 
 namespace millrace::queues {
@@ -57,6 +59,17 @@ void LetterSender::create(const std::string& topic) {
                                          .connection = std::make_shared<server::ConnectionInfo>()};
   services_.route->forward(server::without_size(protocol::finish_frame(writer)), as_broker,
                            [creations = creations_](const Result<Bytes>&) { --*creations; });
+}
+
+bool LetterSender::exceeds_limits(const std::string& topic, BytesView batch) const {
+  const metadata::ImagePointer image = services_.images->load();
+  const metadata::TopicImage* const found = image->find_topic(topic);
+  if (found == nullptr) return false;
+  const Result<storage::CheckedBatch> checked = storage::check_client_batch(
+      Bytes::copy_of(batch), replication::partition_config(*image, *found, *services_.broker).log,
+      services_.clock->wall_ms());
+  return !checked &&
+         (checked.error().code == Errc::message_too_large || checked.error().code == Errc::batch_larger_than_segment);
 }
 
 void LetterSender::send(const LetterAddress& to, Bytes batch, std::function<void(Status)> done) {

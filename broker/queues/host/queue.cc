@@ -53,20 +53,36 @@ void Queue::warn(std::string_view message, const std::string& reason) {
             {{"group", store_.id().group}, {"topic", topic}, {"partition", store_.id().partition}, {"reason", reason}});
 }
 
-void Queue::start() {
+std::optional<Offset> Queue::unstored_latest() const {
+  const MutexLock lock(mutex_);
+  if (committed_ != 0 || now().monotonic - used_at_ > kUnloadAfter) return std::nullopt;
+  return latest_;
+}
+
+void Queue::set_latest(std::optional<Offset> latest) {
+  const MutexLock lock(mutex_);
+  latest_ = latest;
+}
+
+void Queue::start(const Queue* predecessor) {
   // A follower knows the leader's epoch too, and would take the state away from it.
   const Result<LogBounds> log = source_.bounds(config()->reads_committed);
   if (!log) return close(kNotLeader);
-  // A new group must not skip the records that arrive while its coordinator is slow.
-  store_.load(source_.epoch(),
-              [self = shared_from_this(), latest = log->readable](GroupErrc error, StoredState stored) {
-                self->take_loaded(error, std::move(stored), latest);
-              });
+  // A new group must not skip the records that arrive while its coordinator is slow or down.
+  Offset latest = log->readable;
+  if (predecessor != nullptr) latest = std::min(latest, predecessor->unstored_latest().value_or(latest));
+  set_latest(latest);
+  store_.load(source_.epoch(), [self = shared_from_this(), latest](GroupErrc error, StoredState stored) {
+    self->take_loaded(error, std::move(stored), latest);
+  });
 }
 
 void Queue::take_loaded(GroupErrc error, StoredState stored, Offset latest) {
   if (error != GroupErrc::none) return fail(error);
-  if (stored.head.end != kNoOffset) return open(stored);
+  if (stored.head.end != kNoOffset) {
+    set_latest(std::nullopt);
+    return open(stored);
+  }
   source_.find_start(*config(), latest, *context_.services.clock,
                      [self = shared_from_this()](const Result<Offset>& start) {
                        if (!start) return self->close(error_for_client(start.error().code));
@@ -93,11 +109,13 @@ void Queue::open(const StoredState& stored) {
 void Queue::fail(GroupErrc error) {
   switch (error) {
     case GroupErrc::fenced_state_epoch:  // The next fetch loads the state again, or finds the new leader.
+      set_latest(std::nullopt);
       return close({});
     case GroupErrc::fenced_leader_epoch:
       return close(kNotLeader);
     case GroupErrc::group_id_not_found:
     case GroupErrc::unknown_topic_or_partition:
+      set_latest(std::nullopt);
       return close({ErrorCode::unknown_topic_or_partition, "The share group has not subscribed to this partition."});
     default:
       warn("cannot reach the stored state of a share partition",

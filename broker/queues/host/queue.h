@@ -51,9 +51,11 @@ class Queue : public std::enable_shared_from_this<Queue> {
   Queue(QueueContext& context, coordinator::SharePartitionId id, std::shared_ptr<replication::Partition> partition,
         std::shared_ptr<const ShareConfig> config, std::shared_ptr<ShareCounters> counters);
 
-  void start();
-  void close(ShareError why) EXCLUDES(mutex_);  // `why` is for waiting fetches
+  void start(const Queue* predecessor) EXCLUDES(mutex_);  // which is closed; may be null
+  void close(ShareError why) EXCLUDES(mutex_);            // `why` is for waiting fetches
   bool is_closed() const { return is_closed_; }
+  // Where `latest` began, for a successor. Nothing once a position is stored or refused, or after a time without use.
+  std::optional<Offset> unstored_latest() const EXCLUDES(mutex_);
   // Applies the configuration. Closes if the leader epoch or the Scheduling has changed.
   void refresh(const std::shared_ptr<const ShareConfig>& config) EXCLUDES(mutex_);
   void verify() EXCLUDES(mutex_);  // closes soon if the group has been reset or deleted
@@ -81,6 +83,7 @@ class Queue : public std::enable_shared_from_this<Queue> {
 
  private:
   Now now() const;
+  void set_latest(std::optional<Offset> latest) EXCLUDES(mutex_);
   void take_loaded(coordinator::GroupErrc error, StoredState stored, Offset latest);
   void open(const StoredState& stored) EXCLUDES(mutex_);
   std::shared_ptr<const ShareConfig> config() const EXCLUDES(mutex_);
@@ -106,6 +109,7 @@ class Queue : public std::enable_shared_from_this<Queue> {
   std::shared_ptr<const ShareConfig> config_ GUARDED_BY(mutex_);
   std::optional<SharePartition> share_ GUARDED_BY(mutex_);  // unset while it loads, and once it is closed
   ShareError closed_with_ GUARDED_BY(mutex_);
+  std::optional<Offset> latest_ GUARDED_BY(mutex_);
   WriteNumber started_ GUARDED_BY(mutex_) = 0;
   bool needs_write_ GUARDED_BY(mutex_) = false;  // even without changes
   bool needs_wake_ GUARDED_BY(mutex_) = false;

@@ -36,15 +36,19 @@ void Queue::send_letters(const std::vector<DeadRecord>& records, bool may_copy) 
   if (letters->lacks_large_copy || (!may_copy && settings->copies_dead_letters)) {
     warn("a dead letter has no copy of its record", "the record exceeds max.message.bytes of " + address->topic);
   }
-  auto end = [self = shared_from_this(), count = letters->count, first = records.front(),
-              may_copy](const Status& sent) {
+  auto end = [self = shared_from_this(), count = letters->count, first = records.front(), may_copy,
+              topic = address->topic, batch = letters->batch](const Status& sent) {
     if (sent) {
       self->counters_->dead_letters.add(count);
       return self->end_letters(count);
     }
     if (sent.error().code != Errc::message_too_large || !may_copy) return self->end_letters(sent.error());
-    // The topic's compression.type has enlarged the batch. The first letter is tried alone, and then without its copy.
-    self->context_.loop.post([self, first, count] { self->send_letters({first}, /*may_copy=*/count > 1); });
+    // The topic's compression.type may have enlarged the batch. The first letter is tried alone, and then without its
+    // copy. It waits instead if the topic's leader has another limit, because that broker's metadata may lag.
+    self->context_.loop.post([self, first, count, topic, batch, refusal = sent.error()] {
+      if (count == 1 && !self->context_.letters.exceeds_limits(topic, batch.view())) return self->end_letters(refusal);
+      self->send_letters({first}, /*may_copy=*/count > 1);
+    });
   };
   context_.letters.send(*address, std::move(letters->batch), std::move(end));
 }

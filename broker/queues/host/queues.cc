@@ -61,18 +61,20 @@ Queues::QueuePointer Queues::open(const std::string& group, const ConfigPointer&
   if (queue != nullptr) queue->refresh(config);
   if (queue != nullptr && !queue->is_closed()) return queue;
   bool starts_ticks = false;
+  QueuePointer predecessor;
   {
     const MutexLock lock(mutex_);
     if (is_stopped_ || (queue == nullptr && count_ >= kQueuesMax)) return nullptr;
     QueuePointer& place = groups_[group].queues[id];
     if (place != nullptr && !place->is_closed()) return place;
     if (place == nullptr) ++count_;
+    predecessor = place;
     queue = place = std::make_shared<Queue>(*context_, coordinator::SharePartitionId{group, id.first, id.second},
                                             partition, config, counters_of(group, partition->id().topic));
     starts_ticks = !std::exchange(is_ticking_, true);
   }
   if (starts_ticks) context_->loop.post([this] { tick(); });
-  queue->start();
+  queue->start(predecessor.get());
   return queue;
 }
 
@@ -123,7 +125,8 @@ bool Queues::forget_unused() {
   const TimePoint now = context_->services.clock->now();
   const MutexLock lock(mutex_);
   for (auto& [id, group] : groups_)
-    count_ -= std::erase_if(group.queues, [](const auto& one) { return one.second->is_closed(); });
+    count_ -= std::erase_if(group.queues,
+                            [](const auto& one) { return one.second->is_closed() && !one.second->unstored_latest(); });
   std::erase_if(groups_, [](const auto& one) { return one.second.queues.empty(); });
   for (auto& [key, row] : rows_) {
     if (row.counters.use_count() > 1) row.used_at = now;
