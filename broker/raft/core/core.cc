@@ -115,6 +115,7 @@ void Core::send(const Member& to, MessageBody body) {
 }
 
 void Core::set_hard_state(HardState state) {
+  if (state.term != hard_.term) is_leader_gone_ = false;
   if (state.term != hard_.term) held_.clear();  // held messages belong to the former term
   hard_ = state;
   hard_issued_ = hard_issued_.next();
@@ -149,6 +150,7 @@ void Core::hear_leader(const Member& from) {
     become_follower(from);
   }
   leader_heard_ = now_;
+  is_leader_gone_ = false;
   restart_election_timer();
 }
 

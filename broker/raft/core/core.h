@@ -70,6 +70,7 @@ class Core {
   // core.cc: events, messages, roles.
   void on(Tick);
   void on(Received& event);
+  void on(NodeGone event);
   void on(HardStateDurable event);
   void send(const Member& to, MessageBody body);
   void set_hard_state(HardState state);
@@ -172,7 +173,8 @@ class Core {
   size_t proposal_bytes_ = 0;
 
   TimePoint now_;
-  TimePoint leader_heard_;  // when this node last heard from a leader
+  TimePoint leader_heard_;       // when this node last heard from a leader
+  bool is_leader_gone_ = false;  // reported by NodeGone, and not heard from since
   TimePoint election_due_;
   uint64_t jitter_state_;
   uint64_t follow_turn_ = 0;    // selects the next node to ask for the leader

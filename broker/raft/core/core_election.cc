@@ -14,7 +14,7 @@ uint64_t next_random(uint64_t& state) {
 
 // Returns for how long at least, when this candidate wins, no quorum has confirmed another leader. One voter for this
 // candidate was in the last quorum of that leader, and has not heard from it for one election timeout. Returns zero if
-// the leader itself asked for the election, or if a single voter led until it was restarted.
+// the leader itself asked for the election or was reported gone, or if a single voter led until it was restarted.
 Duration silence_of_leaders(const Candidate& winner, const Configuration& configuration, const Options& options) {
   return winner.transfer || configuration.voters.size() == 1 ? Duration::zero() : options.election_timeout_min;
 }
@@ -37,6 +37,19 @@ bool Core::heard_leader_lately() const {
   return std::holds_alternative<Leader>(role_) || now_ < leader_heard_ + options_.election_timeout_min;
 }
 
+// The voters campaign in turn, so that they do not split the vote. The first one leaves the others time to notice.
+void Core::on(NodeGone event) {
+  const auto* follower = std::get_if<Follower>(&role_);
+  if (follower == nullptr || !follower->leader || follower->leader->node != event.node) return;
+  is_leader_gone_ = true;
+  const auto& voters = configurations_.newest().voters;
+  const auto earlier = std::count_if(voters.begin(), voters.end(), [&](const Member& voter) {
+    return voter.node < options_.self.node && voter.node != event.node;
+  });
+  const Duration turn = options_.election_timeout_min / 10;
+  if (may_campaign()) election_due_ = std::min(election_due_, now_ + turn / 5 + turn * earlier);
+}
+
 void Core::on_election_timeout() {
   restart_election_timer();
   if (may_campaign()) {
@@ -49,9 +62,9 @@ void Core::on_election_timeout() {
 }
 
 void Core::pre_campaign() {
-  role_ = PreCandidate{{{options_.self, true}}};
+  role_ = PreCandidate{{{options_.self, true}}, is_leader_gone_};
   if (won(std::get<PreCandidate>(role_).votes)) return campaign(false);
-  ask_for_votes(hard_.term.next(), true, false);
+  ask_for_votes(hard_.term.next(), true, is_leader_gone_);
 }
 
 void Core::campaign(bool transfer) {
@@ -87,8 +100,9 @@ void Core::on_vote_request(const Member& from, Term term, const VoteRequest& req
   const auto refuse = [&] { send(from, VoteReply{request.election, request.pre, false}); };
   if (term < hard_.term || request.election < hard_.term || installing()) return refuse();
   if (request.pre) {
+    const bool has_leader = heard_leader_lately() && !(request.transfer && is_leader_gone_);
     const bool willing =
-        request.election > hard_.term && !heard_leader_lately() && at_least_as_new(request.last, durable_position());
+        request.election > hard_.term && !has_leader && at_least_as_new(request.last, durable_position());
     return send(from, VoteReply{request.election, true, willing});
   }
   const bool free = !hard_.vote || *hard_.vote == from;
@@ -104,7 +118,7 @@ void Core::on_vote_reply(const Member& from, const VoteReply& reply) {
   if (auto* role = std::get_if<PreCandidate>(&role_); role != nullptr && reply.pre) {
     if (reply.election != hard_.term.next()) return;
     role->votes.emplace(from, reply.granted);
-    if (won(role->votes)) campaign(false);
+    if (won(role->votes)) campaign(role->transfer);
   } else if (auto* standing = std::get_if<Candidate>(&role_); standing != nullptr && !reply.pre) {
     if (reply.election != hard_.term) return;
     standing->votes.emplace(from, reply.granted);

@@ -15,6 +15,12 @@ struct Received {
 };
 // Time has passed. Due at Output::next_tick; allowed at any time.
 struct Tick {};
+// The process of a node seems to have ended. If that node leads, and a quorum of voters gets this event, they elect
+// another leader without waiting for the election timeout. A wrong report costs at most an election.
+struct NodeGone {
+  NodeId node;
+};
+
 // Appends entries to the log as one batch. Answered once the last one is applied.
 struct Propose {
   RequestId request;
@@ -83,8 +89,9 @@ struct SnapshotInstalled {
 
 struct Event {
   TimePoint now;  // monotonic
-  std::variant<Tick, Received, Propose, LogDurable, HardStateDurable, Applied, EntriesRead, TransferLeadership,
-               ChangeMembers, SnapshotTaken, SnapshotChunkRead, SnapshotChunkWritten, SnapshotInstalled>
+  std::variant<Tick, Received, NodeGone, Propose, LogDurable, HardStateDurable, Applied, EntriesRead,
+               TransferLeadership, ChangeMembers, SnapshotTaken, SnapshotChunkRead, SnapshotChunkWritten,
+               SnapshotInstalled>
       what;
 };
 

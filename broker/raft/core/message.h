@@ -17,7 +17,7 @@ struct VoteRequest {
   Term election;
   Position last;  // newest durable entry of the candidate
   bool pre = false;
-  // The leader requested this election: voters accept it although they have just heard from the leader.
+  // The leader requested this election, or is gone: voters accept it although they have just heard from the leader.
   bool transfer = false;
 };
 struct VoteReply {

@@ -19,6 +19,7 @@ struct Follower {
 
 struct PreCandidate {
   std::map<Member, bool> votes;
+  bool transfer = false;
 };
 
 struct Candidate {

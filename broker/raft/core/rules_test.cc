@@ -365,5 +365,33 @@ TEST(Authority, of_a_leader_that_was_deposed_still_keeps_its_vote_from_others_fo
   EXPECT_TRUE(vote->granted);
 }
 
+TEST(GoneLeader, a_voter_campaigns_at_once_and_assumes_no_silence) {
+  Solo solo({1});
+  solo.append(2, 1, {1, 1}, {}, 1);
+  solo.feed(NodeGone{NodeId{1}}).pass(milliseconds(100));
+  EXPECT_EQ(solo->state().role, Role::follower) << "another node leads";
+  solo.feed(NodeGone{NodeId{2}}).pass(milliseconds(20));
+  ASSERT_EQ(solo->state().role, Role::pre_candidate);
+  solo.vote_reply(1, true);
+  EXPECT_FALSE(solo.sent_vote_request(1).pre);
+  EXPECT_TRUE(solo.sent_vote_request(1).transfer);
+}
+
+TEST(GoneLeader, one_voter_alone_cannot_depose_the_leader) {
+  Solo solo({1});
+  const auto grants = [&](bool transfer) {
+    return solo.receive(1, Term{1}, VoteRequest{Term{2}, {Index{1}, Term{1}}, true, transfer})
+        .last_vote_reply()
+        ->granted;
+  };
+  solo.append(2, 1, {1, 1}, {}, 1);
+  EXPECT_FALSE(grants(true));
+  solo.feed(NodeGone{NodeId{2}});
+  EXPECT_TRUE(grants(true));
+  EXPECT_FALSE(grants(false)) << "this candidate would assume that the leader has been silent";
+  solo.append(2, 1, {1, 1}, {}, 1);
+  EXPECT_FALSE(grants(true));
+}
+
 }  // namespace
 }  // namespace millrace::raft::testing

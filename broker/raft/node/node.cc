@@ -58,6 +58,15 @@ void Node::propose(Tenure tenure, std::vector<Bytes> payloads, Done done) {
       });
 }
 
+void Node::note_gone(NodeId node) {
+  NodeParts& parts = *parts_;
+  if (!parts.take_room(0)) return;
+  parts.to_driver([&parts, node] {
+    parts.give_room(0);
+    parts.driver.step(NodeGone{node});
+  });
+}
+
 void Node::transfer_leadership(std::optional<NodeId> target, ChangeDone done) {
   parts_->request(
       [target, done = std::move(done)](Driver& driver, bool) mutable { driver.transfer(target, std::move(done)); });

@@ -112,6 +112,7 @@ class Node {
 
   void deliver(Message message);
   void deliver(Introduction introduction);
+  void note_gone(NodeId node);  // see NodeGone
 
   // Appends entries as one batch. Returns the index of the last one once all are applied here. Errors without any
   // effect: not_controller (this node does not lead in that term, or is handing over), conflict (an earlier proposal of
