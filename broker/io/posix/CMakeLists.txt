@@ -1,6 +1,7 @@
 broker_library(io/posix
   SRCS
     boot_id.cc
+    core_sharing.cc
     epoll_connect.cc
     epoll_event_loop.cc
     epoll_network.cc
@@ -13,6 +14,7 @@ broker_library(io/posix
     posix_file_system.cc
     posix_loopback_ports.cc
     posix_process.cc
+    posix_volume.cc
     process_usage.cc
     run_program.cc
     real_clock.cc

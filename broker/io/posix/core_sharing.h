@@ -29,4 +29,8 @@ class CoreSharing {
   TimePoint turn_began_{}, paused_until_{};
 };
 
+// Asks for short time slices for the calling thread, which Linux grants since 6.12. The thread's share of the CPU stays
+// the same, but when it wakes up, it need not wait for the end of another thread's slice. Ignores failures.
+void ask_for_short_slices();
+
 }  // namespace millrace::io::posix

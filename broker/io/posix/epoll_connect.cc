@@ -14,12 +14,32 @@ namespace {
 
 using Connected = std::function<void(Result<std::unique_ptr<Stream>>)>;
 
+// Lets the resolver's thread post to an attempt's loop, which may be destroyed during a slow lookup.
+class LoopHandle {
+ public:
+  explicit LoopHandle(EpollEventLoop& loop) : loop_(&loop) {}
+  void post(std::function<void()> task) {
+    const MutexLock lock(mutex_);
+    if (loop_ != nullptr) loop_->post(std::move(task));
+  }
+  void close() {
+    const MutexLock lock(mutex_);
+    loop_ = nullptr;
+  }
+
+ private:
+  Mutex mutex_;  // only the loop's lock is taken under it
+  EpollEventLoop* loop_ GUARDED_BY(mutex_);
+};
+
 // One attempt to connect: tries the host's addresses one after another until the timeout. Only its timer keeps it
 // alive, so a loop that stops also closes the socket.
 class Attempt final : public std::enable_shared_from_this<Attempt> {
  public:
   Attempt(EpollEventLoop& loop, Endpoint to, Connected connected)
       : loop_(loop), to_(std::move(to)), connected_(std::move(connected)) {}
+  ~Attempt() { handle_->close(); }
+  std::shared_ptr<LoopHandle> handle() const { return handle_; }
 
   // Loop thread.
   void start(Duration timeout) {
@@ -98,6 +118,7 @@ class Attempt final : public std::enable_shared_from_this<Attempt> {
   }
 
   EpollEventLoop& loop_;
+  const std::shared_ptr<LoopHandle> handle_ = std::make_shared<LoopHandle>(loop_);
   const Endpoint to_;
   Connected connected_;
   std::vector<SocketAddress> addresses_;
@@ -135,9 +156,11 @@ void EpollNetwork::connect(EventLoop& loop, const Endpoint& to, Duration timeout
     owner.post([attempt, error = names.error()] { attempt->resolved(error); });
     return;
   }
-  (*names)->post([attempt, &owner, to] {
-    Result<std::vector<SocketAddress>> found = resolve(to, Resolve::names);
-    owner.post([attempt, found = std::move(found)]() mutable { attempt->resolved(std::move(found)); });
+  (*names)->post([weak = std::weak_ptr(attempt), handle = attempt->handle(), to] {
+    if (weak.expired()) return;  // otherwise retries would fill the queue faster than a slow name server empties it
+    handle->post([weak, found = resolve(to, Resolve::names)]() mutable {
+      if (const auto waiting = weak.lock()) waiting->resolved(std::move(found));
+    });
   });
 }
 

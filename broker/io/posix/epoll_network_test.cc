@@ -285,5 +285,18 @@ TEST(EpollEventLoop, timers_run_in_the_order_of_their_deadlines) {
   EXPECT_EQ(ran, std::vector<int>({1, 2, 3}));
 }
 
+TEST_F(EpollNetworkTest, lookups_of_host_names_keep_nothing_of_a_loop_that_has_ended) {
+  auto loop = EpollEventLoop::start("short-lived").value();
+  const auto held = std::make_shared<int>();
+  const Endpoint closed{"localhost", listener_->local().port};
+  on(*loop_, [this] { listener_.reset(); });
+  on(*loop, [&] {
+    for (int i = 0; i < 2'000; ++i) network_.connect(*loop, closed, milliseconds(5000), [held](const auto&) {});
+  });
+  loop.reset();
+  EXPECT_EQ(held.use_count(), 1);
+  EXPECT_FALSE(connect_to(closed));  // waits for the earlier lookups
+}
+
 }  // namespace
 }  // namespace millrace::io::posix
