@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <set>
 
@@ -16,12 +17,14 @@ struct GoneWatchOptions {
   io::EventLoop* loop = nullptr;
   const metadata::ImageStore* images = nullptr;
   ControllerHost* host = nullptr;
+  std::function<BrokerId()> leader{};  // of the quorum; both may be empty
+  std::function<void(BrokerId)> on_leader_gone{};
 };
 
-// Detects, on the controller's broker, that another broker's process has died while its machine runs: the connection
-// broke, and its registered address refuses connections. Reports that to the controller at once, which otherwise waits
-// for the end of the session. A silent machine or a network that loses packets proves nothing; then the session
-// decides. Lives on the loop.
+// Detects that another broker's process has died while its machine runs: the connection broke, and its registered
+// address refuses connections. The controller's broker watches all brokers, and reports to the controller, which
+// otherwise waits for the end of the session. The other brokers watch the quorum's leader, and report to the quorum. A
+// silent machine or a network that loses packets proves nothing; then the timeouts decide. Lives on the loop.
 class GoneWatch {
  public:
   static constexpr std::chrono::milliseconds kConnectTimeout{500};
@@ -36,6 +39,10 @@ class GoneWatch {
   void connection_broke(BrokerId broker);
 
  private:
+  void probe(const metadata::BrokerGone& gone, const io::Endpoint& at, int attempt);
+  void report(const metadata::BrokerGone& gone, int attempt);
+  void again(std::function<void()> task);
+
   const GoneWatchOptions options_;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   std::set<BrokerId> asked_;  // brokers with a running attempt

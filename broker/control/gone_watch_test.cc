@@ -127,5 +127,14 @@ TEST_F(GoneWatchTest, a_broker_that_is_heard_of_all_the_same_is_let_in_again_and
   EXPECT_FALSE(is_fenced());
 }
 
+TEST_F(GoneWatchTest, a_listener_that_outlives_the_connections_for_a_moment_hides_nothing) {
+  listen();
+  watch.connection_broke(kOther);
+  run_for(milliseconds(4));
+  listener.reset();
+  settle();
+  EXPECT_TRUE(is_fenced());
+}
+
 }  // namespace
 }  // namespace millrace::control

@@ -13,6 +13,7 @@ namespace millrace::replication {
 // Work that a partition's caller does after it has released the partition's mutex.
 struct Aftermath {
   bool flush_now = false;
+  bool through_journal = false;
   std::optional<TimePoint> flush_by{};
   std::vector<std::shared_ptr<WakeQueue<Feed>>> feeds{};  // to wake
   std::shared_ptr<WakeQueue<FollowerSlot>> slot{};        // to wake

@@ -7,6 +7,11 @@
 
 namespace millrace::replication {
 
+struct UnflushedClose {
+  Offset log_end;
+  std::string staged;  // see storage::Log::close_unflushed()
+};
+
 // The calls that PartitionManager's background work makes on a partition. The caller may remove the returned files
 // after file.delete.delay.ms.
 class LogUpkeep {
@@ -24,6 +29,9 @@ class LogUpkeep {
   // close_cleanly(); the next open() then scans nothing. abandon() is for deletion.
   virtual Status close_cleanly() = 0;
   virtual void abandon() = 0;
+  // Like close_cleanly(), for a caller that flushes the file system afterwards. After an error the log is still open.
+  virtual Result<UnflushedClose> close_unflushed() = 0;
+  virtual bool is_journaled() const = 0;  // then abandon() may wait for a flush
 };
 
 }  // namespace millrace::replication

@@ -5,6 +5,7 @@
 
 #include "broker/metadata/state/partition_rules.h"
 #include "broker/replication/logger.h"
+#include "broker/storage/log/journal.h"
 
 namespace millrace::replication {
 
@@ -293,7 +294,11 @@ void Partition::end_leading(Aftermath& after) {
 void Partition::finish(const Aftermath& after) {
   for (const auto& queue : after.feeds) queue->wake();
   if (after.slot != nullptr) after.slot->wake();
-  if (after.flush_now) flusher_.flush_soon(shared_from_this());
+  if (after.through_journal) {
+    flusher_.journal()->flush_soon(shared_from_this());
+  } else if (after.flush_now) {
+    flusher_.flush_soon(shared_from_this());
+  }
   if (after.flush_by) flusher_.flush_by(shared_from_this(), *after.flush_by);
   if (after.watch) isr_watch_->watch(shared_from_this());
   if (after.look_soon) isr_watch_->look_soon(shared_from_this());
@@ -359,12 +364,26 @@ Status Partition::close_cleanly() {
   return status;
 }
 
+Result<UnflushedClose> Partition::close_unflushed() {
+  UnflushedClose closed;
+  {
+    MutexLock lock(mutex_);
+    if (log_ == nullptr) return Errc::unknown_topic_or_partition;
+    TRY_ASSIGN(closed.staged, log_->close_unflushed());
+    closed.log_end = log_->log_end();
+    log_.reset();
+  }
+  abandon();
+  return closed;
+}
+
 void Partition::abandon() {
   Aftermath after;
   {
     MutexLock lock(mutex_);
     end_leading(after);
     end_following(after);
+    if (log_ != nullptr) log_->abandon();
     log_.reset();
     state_changed();
   }

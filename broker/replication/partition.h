@@ -138,6 +138,8 @@ class Partition final : public storage::Flushable,
   // storage::Flushable, called on a flusher's thread.
   storage::FlushPlan begin_flush() override;
   void end_flush(const storage::FlushPlan& plan, const Status& outcome) override;
+  std::optional<storage::JournalPlan> begin_journaling() override;
+  void end_journaling(const storage::JournalPlan& plan) override;
   // LogUpkeep
   Result<storage::Log::RetentionWork> enforce_retention() override;
   int64_t file_delete_delay_ms() const override;
@@ -146,6 +148,8 @@ class Partition final : public storage::Flushable,
                                                    const storage::CleanedSegment& cleaned) override;
   void end_cleaning(const storage::CleaningPlan& plan, Offset cleaned_to) override;
   Status close_cleanly() override;
+  Result<UnflushedClose> close_unflushed() override;
+  bool is_journaled() const override;
   void abandon() override;
 
  private:
@@ -159,6 +163,7 @@ class Partition final : public storage::Flushable,
   Offset replicated_to() const REQUIRES(mutex_);
   Status check_following(LeaderEpoch epoch) const REQUIRES(mutex_);
   bool flushes_every_record() const REQUIRES(mutex_);
+  bool wants_journal() const REQUIRES(mutex_);
   bool heed_flushes(bool leader_waits) REQUIRES(mutex_);  // returns whether to flush at once
   PartitionOffsets offsets_locked() const REQUIRES(mutex_);
   Offset read_limit(IsolationLevel isolation) const REQUIRES(mutex_);

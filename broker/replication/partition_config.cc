@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/metadata/config/tiering_config.h"
+#include "broker/metadata/image/features.h"
 #include "broker/metadata/image/recovery.h"
 #include "broker/storage/storage_config.h"
 
@@ -118,6 +119,7 @@ PartitionConfig partition_config(const metadata::ClusterImage& image, const meta
     if (config.log.compact && !config.log.is_tiered()) config.log.retention_bytes = -1;
   }
   config.first_epoch = first_epoch_of(topic);
+  config.may_use_journal = version_level(image) >= metadata::kJournalLevel;
   config.is_backed_up = has_backup(image) && topic.name != metadata::kTransactionsTopic;
   return config;
 }

@@ -2,6 +2,7 @@
 
 #include "broker/replication/logger.h"
 #include "broker/replication/partition.h"
+#include "broker/storage/log/journal.h"
 
 namespace millrace::replication {
 
@@ -17,7 +18,38 @@ bool Partition::heed_flushes(bool leader_waits) {
 storage::FlushPlan Partition::begin_flush() {
   MutexLock lock(mutex_);
   flush_asked_.reset();
-  return log_ == nullptr ? storage::FlushPlan{} : log_->begin_flush();
+  if (log_ == nullptr) return {};
+  if (wants_journal() && log_->flushed_offset() < log_->log_end()) log_->join_journal(flusher_.journal()->new_marker());
+  return log_->begin_flush();
+}
+
+bool Partition::wants_journal() const {
+  return flushes_every_record() && config_.may_use_journal && flusher_.journal() != nullptr;
+}
+
+bool Partition::is_journaled() const {
+  MutexLock lock(mutex_);
+  return log_ != nullptr && log_->is_journaled();
+}
+
+std::optional<storage::JournalPlan> Partition::begin_journaling() {
+  MutexLock lock(mutex_);
+  return log_ == nullptr ? std::nullopt : log_->begin_journaling();
+}
+
+void Partition::end_journaling(const storage::JournalPlan& plan) {
+  Aftermath after;
+  {
+    MutexLock lock(mutex_);
+    if (log_ == nullptr) return;
+    log_->end_journaling(plan);
+    advance_high_watermark(after);
+    changed();
+    push_slot(after);
+    plan_flush(after, log_->flushed_offset() < plan.up_to);  // The log may have left the journal meanwhile.
+  }
+  finish(after);
+  notify();
 }
 
 void Partition::end_flush(const storage::FlushPlan& plan, const Status& outcome) {
@@ -50,6 +82,7 @@ void Partition::end_flush(const storage::FlushPlan& plan, const Status& outcome)
 // begins.
 void Partition::plan_flush(Aftermath& after, bool now) {
   after.flush_now = now;
+  after.through_journal = now && wants_journal() && log_->is_journaled();
   if (now) return;
   const std::optional<TimePoint> due = log_->flush_due();
   if (!due || (flush_asked_ && *flush_asked_ <= *due)) return;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/metadata/image/features.h"
 #include "broker/metadata/image/recovery.h"
 #include "broker/replication/logger.h"
 #include "broker/replication/partition_config.h"
@@ -12,6 +13,7 @@ namespace millrace::replication {
 namespace {
 
 constexpr std::chrono::seconds kLogStartRetryInterval{1};
+constexpr std::chrono::milliseconds kRemovalPollInterval{5};
 
 }  // namespace
 
@@ -57,8 +59,11 @@ UnreadableReplicas PartitionManager::unreadable() const {
 void PartitionManager::note_truncation() { ++state_->truncations; }
 
 Status PartitionManager::write_checkpoints_after_truncation() {
+  const uint64_t needed = state_->truncations;
+  if (state_->truncations_written >= needed) return ok();
+  const MutexLock lock(state_->truncation_mutex);
+  if (state_->truncations_written >= needed) return ok();
   const uint64_t truncations = state_->truncations;
-  if (state_->truncations_written == truncations) return ok();
   TRY(state_->write_recovery_points());
   TRY(state_->write_cleaner_offsets());
   // An unclean election may have lowered some high watermarks and log starts.
@@ -71,12 +76,20 @@ Status PartitionManager::write_checkpoints_after_truncation() {
 void PartitionManager::keep_log_starts(std::function<void(Status)> done) {
   const uint64_t asked = ++state_->log_starts_asked;
   state_->options.background->post([state = state_.get(), asked, done = std::move(done)] {
-    if (state->log_starts_kept >= asked) return done(ok());
-    const uint64_t covered = state->log_starts_asked;
-    Status written = state->write_log_starts();
-    if (written) state->log_starts_kept = covered;
-    done(std::move(written));
+    Status written = ok();
+    if (state->log_starts_kept < asked) {
+      const uint64_t covered = state->log_starts_asked;
+      written = state->write_log_starts();
+      if (written) state->log_starts_kept = covered;
+    }
+    state->after_removals([done, written] { done(written); });
   });
+}
+
+// The checkpoint misses the latest start of a partition that is being removed. Once removed, it confirms nothing.
+void PartitionManager::State::after_removals(std::function<void()> task) {
+  if (!is_removing) return task();
+  options.background->run_after(kRemovalPollInterval, [this, task = std::move(task)] { after_removals(task); });
 }
 
 void PartitionManager::insist_on_log_starts(std::function<void()> done) {
@@ -154,6 +167,7 @@ void PartitionManager::apply(metadata::ImagePointer image) {
   State& state = *state_;
   const metadata::ImagePointer before = std::exchange(state.image, image);
   std::vector<Opening> openings;
+  std::vector<std::shared_ptr<Partition>> leaving;
   bool removed = false;
 
   for (const metadata::TopicChange& change : metadata::TopicChanges::between(*before, *image)) {
@@ -167,11 +181,15 @@ void PartitionManager::apply(metadata::ImagePointer image) {
         state.note_seeking(change.before->id, index, false);
         if (const auto unopened = state.missing.extract({change.before->name, index})) {
           const Opening& log = unopened.mapped();
-          if (log.was_left) state.keep_in_trash(log.id, {log.topic_id, index, log.log_start, log.recovery_point});
+          if (log.was_left && !state.unremoved.contains(log.id)) {
+            is_logged(state.remove_log(
+                log.id, {.topic = log.topic_id, .log_start = log.log_start, .recovery_point = log.recovery_point}));
+          }
+          state.outdated.insert(log.id);
           removed = true;
         }
         if (const auto partition = state.table.find(change.before->id, index)) {
-          state.remove_partition(partition);
+          leaving.push_back(partition);
           removed = true;
         }
       }
@@ -197,6 +215,7 @@ void PartitionManager::apply(metadata::ImagePointer image) {
     }
   }
 
+  state.remove_partitions(leaving);
   const auto give = [&](const metadata::RemoteLogPointer* /*old*/, const metadata::RemoteLogPointer* log) {
     const auto topic = log == nullptr ? state.tiered_topics.end() : state.tiered_topics.find((*log)->id.tier);
     if (topic == state.tiered_topics.end()) return;
@@ -205,14 +224,13 @@ void PartitionManager::apply(metadata::ImagePointer image) {
   };
   decltype(metadata::Tiers::logs)::compare(tiers_of(*before).logs, tiers_of(*image).logs, give);
   if (before->recovery != image->recovery) state.purge_trash();
-  // A new log must not inherit the recovery point of an earlier log of the same name.
   if (removed) {
     state.note_missing();
-    state.write_checkpoints();
+    is_logged(state.write_checkpoints());
   }
 
   if (metadata::broker_config_differs(*before, *image, state.options.config.self) ||
-      has_backup(*before) != has_backup(*image)) {
+      has_backup(*before) != has_backup(*image) || version_level(*before) != version_level(*image)) {
     state.cleaner_pace.set(*image, state.options.config);
     std::map<Uuid, PartitionConfig> configs;
     for (const auto& partition : state.table.all()) {
@@ -226,56 +244,6 @@ void PartitionManager::apply(metadata::ImagePointer image) {
 
   for (auto& [id, opening] : std::exchange(state.missing, {})) openings.push_back(std::move(opening));
   state.open_all(std::move(openings));
-}
-
-Status PartitionManager::close(int64_t broker_epoch) {
-  State& state = *state_;
-  state.stopping = true;
-  const std::vector<std::shared_ptr<Partition>> partitions = state.table.all();
-  // Checkpoints are collected before the logs are closed, and written afterwards. A log that cannot be flushed keeps
-  // its old recovery point.
-  Checkpoints at_end;
-  {
-    MutexLock lock(state.checkpoint_mutex);
-    at_end = state.unopened;
-  }
-  Mutex mutex;
-  std::atomic<size_t> failed{0};
-  for (const auto& [id, opening] : state.missing) {
-    if (!opening.was_left || opening.clean) continue;
-    failed.fetch_add(1);
-    kLog.error("partition not closed cleanly, because its log could not be opened; the next start verifies the log",
-               {{"topic", id.topic}, {"partition", id.partition}});
-  }
-  // Each log needs several flushes. The file system commits those that wait at the same time together.
-  constexpr size_t kClosingThreads = 64;
-  run_parallel(state.options.threads == 1 ? 1 : kClosingThreads, partitions.size(), [&](size_t i) {
-    Partition& partition = *partitions[i];
-    storage::FlushPlan plan = partition.begin_flush();
-    Status status = storage::run_flush(*state.options.fs, plan);
-    partition.end_flush(plan, status);
-    if (const Result<PartitionOffsets> offsets = partition.offsets_of_log(); offsets) {
-      MutexLock lock(mutex);
-      const std::pair key(partition.id().topic, partition.id().partition);
-      at_end.recovery_points[key] = offsets->flushed;
-      at_end.log_starts[key] = offsets->log_start;
-      if (partition.is_replicated()) at_end.high_watermarks[key] = offsets->kept_high_watermark;
-    }
-    if (status) status = partition.close_cleanly();
-    if (status) return;
-    failed.fetch_add(1);
-    kLog.error("partition not closed cleanly", {{"topic", partition.id().topic},
-                                                {"partition", partition.id().partition},
-                                                {"error", status.error().to_string()}});
-  });
-  TRY(state.options.dir->write_recovery_points(at_end.recovery_points));
-  TRY(state.options.dir->write_log_starts(at_end.log_starts));
-  MutexLock lock(state.checkpoint_mutex);
-  if (at_end.high_watermarks != state.written_high_watermarks) {
-    TRY(state.options.dir->write_high_watermarks(at_end.high_watermarks));
-  }
-  if (failed.load() != 0) return Error{Errc::storage_offline, std::to_string(failed.load()) + " partitions"};
-  return state.options.dir->mark_clean(broker_epoch);
 }
 
 }  // namespace millrace::replication

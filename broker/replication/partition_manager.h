@@ -11,6 +11,7 @@
 #include "broker/io/event_loop.h"
 #include "broker/io/file_system.h"
 #include "broker/io/random.h"
+#include "broker/io/volume.h"
 #include "broker/metadata/config/topic_config.h"
 #include "broker/metadata/image/cluster_image.h"
 #include "broker/metadata/image/gone_replicas.h"
@@ -38,6 +39,7 @@ struct PartitionManagerOptions {
   IsrWatch* isr_watch = nullptr;  // watches the in-sync sets of partitions led here; null: they never change
   metadata::GoneReplicas gone;    // deleted replicas: open() removes their logs
   size_t threads = 2;             // open and close logs, at start-up and at the end; 1: only the caller's thread
+  io::OpenVolume open_volume{};   // may be empty
 };
 
 // A partition that this broker leads, although it could not open the log.

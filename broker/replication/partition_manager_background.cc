@@ -15,10 +15,6 @@ std::chrono::milliseconds interval(const PartitionManagerOptions& options, const
 }
 
 constexpr std::chrono::seconds kSpaceInterval{1};  // between checks of a disk that was full
-constexpr int64_t kLeftOverDelayMs = 60'000;       // the default of file.delete.delay.ms; the topic's value is unknown
-
-// Ignores a failure that the writer has already logged.
-void is_logged(const Status&) {}
 
 }  // namespace
 
@@ -67,7 +63,7 @@ void PartitionManager::State::schedule_high_watermark_checkpoint() {
 void PartitionManager::State::watch_reserve() {
   options.background->run_after(kSpaceInterval, [this] {
     const bool has_space = options.dir->reserve().take_again();
-    if ((lacks_room.exchange(false) || has_space) && options.on_space) options.on_space();
+    if ((must_retry.exchange(false) || has_space) && options.on_space) options.on_space();
     if (has_seen_failure) count_failed();
     watch_reserve();
   });
@@ -145,11 +141,13 @@ void PartitionManager::State::measure_strays() {
   stray_bytes.store(bytes, std::memory_order_relaxed);
 }
 
-void PartitionManager::State::write_checkpoints() {
-  is_logged(write_recovery_points());
-  is_logged(write_log_starts());
-  is_logged(write_cleaner_offsets());
-  is_logged(write_high_watermarks());
+Status PartitionManager::State::write_checkpoints() {
+  for (const Status& written :
+       {write_recovery_points(), write_log_starts(), write_cleaner_offsets(), write_high_watermarks()}) {
+    if (!written) return written;
+  }
+  outdated.clear();
+  return ok();
 }
 
 Status PartitionManager::State::write_recovery_points() {
@@ -196,6 +194,7 @@ Status PartitionManager::State::write_high_watermarks() {
   if (written) {
     written_high_watermarks = std::move(offsets);
   } else {
+    written_high_watermarks.reset();  // the file may have either content
     kLog.warn("could not write the high watermarks", {{"error", written.error().to_string()}});
   }
   return written;

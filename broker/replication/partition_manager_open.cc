@@ -1,4 +1,4 @@
-// PartitionManager: opens logs, and deletes those of removed partitions.
+// PartitionManager: opens logs.
 
 #include <algorithm>
 #include <thread>
@@ -15,26 +15,6 @@ namespace {
 
 // How long a leader tries to open a log while it lacks disk space or file descriptors, before it hands over.
 constexpr Duration kShortagePatience = std::chrono::seconds(5);
-
-// Renames a directory to `stem` + `suffix`, with a number in between if that name is taken. Returns the new path.
-Result<std::string> rename_to_free_name(const PartitionManagerOptions& options, const std::string& from,
-                                        const std::string& stem, std::string_view suffix) {
-  for (int attempt = 0;; ++attempt) {
-    std::string to = io::join_path(options.dir->path(), stem);
-    to.append(attempt == 0 ? "" : "." + std::to_string(attempt)).append(suffix);
-    TRY_ASSIGN(const bool taken, options.fs->exists(to));
-    if (taken) continue;
-    TRY(options.fs->rename(from, to));
-    return to;
-  }
-}
-
-// A replica can return and leave again before its earlier files are deleted.
-Result<std::string> mark_deleted(const PartitionManagerOptions& options, const std::string& from, const Uuid& topic,
-                                 PartitionIndex partition) {
-  return rename_to_free_name(options, from, topic.to_string() + "-" + std::to_string(partition.value()),
-                             kDeletedSuffix);
-}
 
 }  // namespace
 
@@ -56,20 +36,23 @@ Result<std::unique_ptr<PartitionManager>> PartitionManager::open(PartitionManage
   state->image = image;
   state->cleaner_pace.set(*image, state->options.config);
   if (const metadata::BrokerImage* self = image->find_broker(options.config.self)) TRY(dir.mark_running(self->epoch));
-  TRY_ASSIGN(storage::OffsetCheckpoint recovery_points, dir.read_recovery_points());
-  TRY_ASSIGN(storage::OffsetCheckpoint log_starts, dir.read_log_starts());
-  TRY_ASSIGN(const storage::OffsetCheckpoint cleaner_offsets, dir.read_cleaner_offsets());
-  TRY_ASSIGN(const storage::OffsetCheckpoint high_watermarks, dir.read_high_watermarks());
+  Checkpoints last;
+  TRY_ASSIGN(last.recovery_points, dir.read_recovery_points());
+  TRY_ASSIGN(last.log_starts, dir.read_log_starts());
+  TRY_ASSIGN(last.cleaner_offsets, dir.read_cleaner_offsets());
+  TRY_ASSIGN(last.high_watermarks, dir.read_high_watermarks());
   {
     MutexLock lock(state->checkpoint_mutex);
-    state->written_high_watermarks = high_watermarks;
+    state->written_high_watermarks = last.high_watermarks;
   }
-  std::set<TopicPartition> vacated;
-  TRY(state->load_trash(log_starts, recovery_points, vacated));
-  TRY(state->set_strays_aside());
-  const auto offset_of = [&vacated](const storage::OffsetCheckpoint& offsets, const TopicPartition& id) {
+  if (options.open_volume) state->volume = options.open_volume(dir.path());
+  TRY(state->open_journal());
+  TRY(state->load_trash());
+  TRY(state->remove_unassigned_logs(last));
+  TRY(state->drop_absent_logs(last));
+  const auto offset_of = [](const storage::OffsetCheckpoint& offsets, const TopicPartition& id) {
     const auto at = offsets.find({id.topic, id.partition});
-    return at == offsets.end() || vacated.contains(id) ? Offset{0} : at->second;
+    return at == offsets.end() ? Offset{0} : at->second;
   };
 
   std::vector<Opening> openings;
@@ -88,10 +71,10 @@ Result<std::unique_ptr<PartitionManager>> PartitionManager::open(PartitionManage
                           .state = topic->partitions[i],
                           .was_left = true,
                           .clean = dir.was_clean(),
-                          .recovery_point = offset_of(recovery_points, id),
-                          .log_start = offset_of(log_starts, id),
-                          .cleaned_to = offset_of(cleaner_offsets, id),
-                          .high_watermark = offset_of(high_watermarks, id),
+                          .recovery_point = offset_of(last.recovery_points, id),
+                          .log_start = offset_of(last.log_starts, id),
+                          .cleaned_to = offset_of(last.cleaner_offsets, id),
+                          .high_watermark = offset_of(last.high_watermarks, id),
                           .lost_epoch = dir.has_everything() || topic->partitions[i].replicas.size() <= 1
                                             ? kNoLeaderEpoch
                                             : topic->partitions[i].leader_epoch});
@@ -99,75 +82,114 @@ Result<std::unique_ptr<PartitionManager>> PartitionManager::open(PartitionManage
   }
   const size_t count = openings.size();
   state->open_all(std::move(openings));
-  state->write_checkpoints();
+  is_logged(state->write_checkpoints());
   kLog.info("partitions opened",
             {{"count", count - state->missing.size()}, {"failed", state->missing.size()}, {"clean", dir.was_clean()}});
   return std::unique_ptr<PartitionManager>(new PartitionManager(std::move(state)));
 }
 
-// Directories that do not belong to the image's partitions may hold data that is needed: a user put them here, or the
-// image was lost.
-Status PartitionManager::State::set_strays_aside() {
-  TRY_ASSIGN(const std::vector<storage::PartitionDirectory> found, options.dir->list_partitions());
-  for (const storage::PartitionDirectory& directory : found) {
-    if (directory.topic == metadata::kMetadataTopic) continue;
-    const metadata::PartitionImage* placed = image->find_partition(directory.topic, directory.partition);
-    if (placed == nullptr || !is_here(*placed)) TRY(set_aside(directory));
+// A checkpoint is written together with the data directory's entries, so a log without an entry was removed afterwards.
+Status PartitionManager::State::drop_absent_logs(Checkpoints& checkpoints) {
+  TRY_ASSIGN(const std::vector<io::DirectoryEntry> entries, options.fs->list(options.dir->path()));
+  std::set<std::string_view> present;
+  for (const io::DirectoryEntry& entry : entries) present.insert(entry.name);
+  for (storage::OffsetCheckpoint* offsets : checkpoints.all()) {
+    for (auto& [key, offset] : *offsets) {
+      if (offset == Offset{0} || present.contains(storage::partition_directory_name(key.first, key.second))) continue;
+      outdated.insert({key.first, key.second});
+      offset = Offset{0};
+    }
   }
   return ok();
 }
 
-Status PartitionManager::State::set_aside(const storage::PartitionDirectory& directory) {
-  const std::string& name = directory.name;
-  const std::string from = io::join_path(options.dir->path(), name);
-  const Result<std::optional<Uuid>> read = storage::read_topic_id(*options.fs, from);
-  const std::optional<Uuid> topic = read ? *read : std::nullopt;
-  if (topic && options.gone.has(*topic, directory.partition, options.dir->last_epoch())) {
-    kLog.info("removing the log of a partition that was deleted or moved while this broker was down",
-              {{"directory", name}, {"topic_id", topic->to_string()}});
-    TRY(mark_deleted(options, from, *topic, directory.partition));
-    return ok();
+// Writes the checkpoints while `openings` are neither open nor missing.
+Status PartitionManager::State::renew_checkpoints(const std::vector<Opening>& openings) {
+  has_noted_missing = true;
+  {
+    const MutexLock lock(checkpoint_mutex);
+    for (const Opening& opening : openings) {
+      if (!unremoved.contains(opening.id)) unopened.set(opening);
+    }
   }
-  TRY_ASSIGN(const std::string to, rename_to_free_name(options, from, name, kStraySuffix));
-  TRY(options.fs->flush_directory(options.dir->path()));
-  kLog.warn("renamed a log directory that belongs to no partition of this broker",
-            {{"directory", name}, {"renamed_to", to}});
-  return ok();
+  return write_checkpoints();
 }
 
 void PartitionManager::State::open_all(std::vector<Opening> openings) {
-  std::vector<std::shared_ptr<Partition>> opened(openings.size());
+  const bool has_openings = !openings.empty();
   const size_t in_trash = trashed.size();
-  std::vector<Status> taken;
-  for (Opening& opening : openings) taken.push_back(take_from_trash(opening));
-  run_parallel(options.threads, openings.size(), [&](size_t i) {
-    Result<std::shared_ptr<Partition>> partition = taken[i] ? open_one(openings[i]) : taken[i].error();
-    if (partition) {
-      opened[i] = std::move(*partition);
-      return;
-    }
-    const bool is_transient = is_shortage(partition.error().code);
-    if (is_transient) lacks_room = true;
-    if (openings[i].give_up_at) return;
-    openings[i].give_up_at = options.clock->now() + (is_transient ? kShortagePatience : Duration());
-    kLog.error(
-        "could not open a log; retrying at the next change of metadata, and every few seconds while disk space or file "
-        "descriptors are short",
-        {{"topic", openings[i].id.topic},
-         {"partition", openings[i].id.partition},
-         {"error", partition.error().to_string()}});
-  });
+  openings = open_or_vacate(std::move(openings));
+  while (!openings.empty()) openings = open_or_vacate(std::move(openings));  // once: their directories are gone
+  if (trashed.size() != in_trash) is_logged(write_checkpoints());
+  if (has_openings && options.listener != nullptr) options.listener->on_opened();
+}
+
+// A directory may belong to an earlier topic of the same name, whose deletion this broker has missed. Removes such
+// logs, and returns their partitions unopened.
+std::vector<Opening> PartitionManager::State::open_or_vacate(std::vector<Opening> openings) {
+  const std::vector<Status> prepared = prepare(openings);
+  std::vector<Result<std::shared_ptr<Partition>>> opened(openings.size(), std::shared_ptr<Partition>());
+  run_parallel(options.threads, openings.size(),
+               [&](size_t i) { opened[i] = prepared[i] ? open_one(openings[i]) : prepared[i].error(); });
+  std::vector<Opening> vacated;
   for (size_t i = 0; i < openings.size(); ++i) {
-    if (opened[i] != nullptr) {
-      table.insert(std::move(opened[i]));
+    Opening& opening = openings[i];
+    if (!prepared[i]) must_retry = true;
+    if (opened[i]) {
+      table.insert(std::move(*opened[i]));
+    } else if (opened[i].error().code != Errc::cluster_mismatch) {
+      postpone(std::move(opening), opened[i].error());
+    } else if (const Status moved = vacate(opening); !moved) {
+      postpone(std::move(opening), moved.error());
     } else {
-      TopicPartition id = openings[i].id;
-      missing.insert_or_assign(std::move(id), std::move(openings[i]));
+      vacated.push_back(std::move(opening));
     }
   }
   if (has_noted_missing || !missing.empty()) note_missing();  // may wait for a write of checkpoints
-  if (trashed.size() != in_trash) write_checkpoints();
-  if (!openings.empty() && options.listener != nullptr) options.listener->on_opened();
+  return vacated;
+}
+
+Status PartitionManager::State::vacate(Opening& opening) {
+  const Removal log{.log_start = opening.log_start, .recovery_point = opening.recovery_point};
+  start_over(opening);
+  return remove_log(opening.id, log);
+}
+
+void PartitionManager::State::start_over(Opening& opening) {
+  opening.recovery_point = opening.log_start = opening.cleaned_to = opening.high_watermark = Offset{0};
+  outdated.insert(opening.id);
+}
+
+void PartitionManager::State::postpone(Opening opening, const Error& error) {
+  const bool is_transient = is_shortage(error.code);
+  if (is_transient) must_retry = true;
+  if (!opening.give_up_at) {
+    opening.give_up_at = options.clock->now() + (is_transient ? kShortagePatience : Duration());
+    kLog.error(
+        "could not open a log; retrying at the next change of metadata, and every few seconds while disk space or file "
+        "descriptors are short",
+        {{"topic", opening.id.topic}, {"partition", opening.id.partition}, {"error", error.to_string()}});
+  }
+  TopicPartition id = opening.id;
+  missing.insert_or_assign(std::move(id), std::move(opening));
+}
+
+void Checkpoints::erase(const TopicPartition& id) {
+  for (storage::OffsetCheckpoint* offsets : all()) offsets->erase({id.topic, id.partition});
+}
+
+void Checkpoints::set(const TopicPartition& id, const Removal& log) {
+  recovery_points[{id.topic, id.partition}] = log.recovery_point;
+  log_starts[{id.topic, id.partition}] = log.log_start;
+}
+
+void Checkpoints::set(const Opening& opening) {
+  erase(opening.id);
+  const std::pair key(opening.id.topic, opening.id.partition);
+  recovery_points[key] = opening.recovery_point;
+  log_starts[key] = opening.log_start;
+  if (opening.cleaned_to > Offset{0}) cleaner_offsets[key] = opening.cleaned_to;
+  if (opening.high_watermark > Offset{0}) high_watermarks[key] = opening.high_watermark;
 }
 
 void PartitionManager::State::note_missing() {
@@ -177,91 +199,57 @@ void PartitionManager::State::note_missing() {
       missing.begin(), missing.end(), [&](const auto& one) { return one.second.state.leader == options.config.self; }));
   MutexLock lock(checkpoint_mutex);
   unopened = {};
-  for (const auto& [id, opening] : missing) {
-    const std::pair key(id.topic, id.partition);
-    unopened.recovery_points[key] = opening.recovery_point;
-    unopened.log_starts[key] = opening.log_start;
-    if (opening.cleaned_to > Offset{0}) unopened.cleaner_offsets[key] = opening.cleaned_to;
-    if (opening.high_watermark > Offset{0}) unopened.high_watermarks[key] = opening.high_watermark;
-  }
+  for (const auto& [id, opening] : missing) unopened.set(opening);
+  for (const auto& [id, log] : unremoved) unopened.set(id, log);
 }
 
 Result<std::shared_ptr<Partition>> PartitionManager::State::open_one(const Opening& opening) {
-  const metadata::RemoteLogPointer remote = find_remote_log(*image, {opening.config.log.tier.id, opening.id.partition});
-  const auto open_log = [&](bool is_new) {
-    return storage::Log::open(
-        *options.fs,
-        {.directory = path_of(opening.id),
-         .topic = opening.id.topic,
-         .partition = opening.id.partition,
-         .topic_id = opening.topic_id,
-         .config = opening.config.log,
-         .clock = options.clock,
-         .clean_shutdown = opening.clean && !is_new,
-         .recovery_point = is_new ? Offset{0} : opening.recovery_point,
-         .log_start = is_new ? Offset{0} : opening.log_start,
-         .cleaned_to = is_new ? Offset{0} : opening.cleaned_to,
-         .files = options.files,
-         .metrics = options.metrics,
-         .reserve = &options.dir->reserve(),
-         .producers_max = static_cast<size_t>(config_int(*options.config.static_values, storage::kProducersMax)),
-         .on_offline =
-             [this] {
-               options.dir->distrust();
-               has_seen_failure = true;
-             },
-         .remote_start = remote != nullptr ? remote->start : Offset{0},
-         .remote_end = remote != nullptr ? remote->end() : Offset{0}});
-  };
-  bool fresh = false;
-  Result<std::unique_ptr<storage::Log>> log = open_log(fresh);
-  if (!log && log.error().code == Errc::cluster_mismatch) {
-    // The directory belongs to an earlier topic of the same name, whose deletion this broker has missed.
-    TRY(set_aside({storage::partition_directory_name(opening.id.topic, opening.id.partition), opening.id.topic,
-                   opening.id.partition}));
-    fresh = true;
-    log = open_log(fresh);
+  if (Status replayed = replay_journal(storage::partition_directory_name(opening.id.topic, opening.id.partition));
+      !replayed) {
+    const std::optional<Uuid> owner = storage::read_topic_id(*options.fs, path_of(opening.id)).value_or(std::nullopt);
+    if (!owner || owner == opening.topic_id) return std::move(replayed).error();  // another topic's log is set aside
   }
+  const metadata::RemoteLogPointer remote = find_remote_log(*image, {opening.config.log.tier.id, opening.id.partition});
+  Result<std::unique_ptr<storage::Log>> log = storage::Log::open(
+      *options.fs,
+      {.directory = path_of(opening.id),
+       .topic = opening.id.topic,
+       .partition = opening.id.partition,
+       .topic_id = opening.topic_id,
+       .config = opening.config.log,
+       .clock = options.clock,
+       .clean_shutdown = opening.clean,
+       .recovery_point = opening.recovery_point,
+       .log_start = opening.log_start,
+       .cleaned_to = opening.cleaned_to,
+       .files = options.files,
+       .metrics = options.metrics,
+       .reserve = &options.dir->reserve(),
+       .producers_max = static_cast<size_t>(config_int(*options.config.static_values, storage::kProducersMax)),
+       .on_offline =
+           [this] {
+             options.dir->distrust();
+             has_seen_failure = true;
+           },
+       .remote_start = remote != nullptr ? remote->start : Offset{0},
+       .remote_end = remote != nullptr ? remote->end() : Offset{0}});
   if (!log) return std::move(log).error();
-  auto partition =
-      std::make_shared<Partition>(PartitionOptions{.id = opening.id,
-                                                   .topic_id = opening.topic_id,
-                                                   .self = options.config.self,
-                                                   .config = opening.config,
-                                                   .listener = options.listener,
-                                                   .flusher = options.flusher,
-                                                   .clock = options.clock,
-                                                   .isr_watch = options.isr_watch,
-                                                   .tail_budget = &tail_budget,
-                                                   .has_seen_damage = &has_seen_failure,
-                                                   .high_watermark = fresh ? Offset{0} : opening.high_watermark,
-                                                   .lost_epoch = opening.lost_epoch},
-                                  std::move(*log));
+  auto partition = std::make_shared<Partition>(PartitionOptions{.id = opening.id,
+                                                                .topic_id = opening.topic_id,
+                                                                .self = options.config.self,
+                                                                .config = opening.config,
+                                                                .listener = options.listener,
+                                                                .flusher = options.flusher,
+                                                                .clock = options.clock,
+                                                                .isr_watch = options.isr_watch,
+                                                                .tail_budget = &tail_budget,
+                                                                .has_seen_damage = &has_seen_failure,
+                                                                .high_watermark = opening.high_watermark,
+                                                                .lost_epoch = opening.lost_epoch},
+                                               std::move(*log));
   give_remote_log(*partition, opening.config.log.tier.id);
   partition->set_state(opening.state);
   return partition;
-}
-
-// The rename makes the deletion atomic. After a crash, the next start finds the rest by its name.
-void PartitionManager::State::remove_partition(const std::shared_ptr<Partition>& partition) {
-  table.erase(*partition);
-  const int64_t delay_ms = partition->file_delete_delay_ms();
-  const PartitionOffsets offsets = partition->offsets_of_log().value_or({});
-  partition->abandon();
-  if (keep_in_trash(partition->id(),
-                    {partition->topic_id(), partition->id().partition, offsets.log_start, offsets.flushed}))
-    return;
-  const Result<std::string> renamed =
-      mark_deleted(options, path_of(partition->id()), partition->topic_id(), partition->id().partition);
-  if (!renamed) {
-    kLog.error("could not rename the log directory of a deleted partition; the next start renames it",
-               {{"topic", partition->id().topic},
-                {"partition", partition->id().partition},
-                {"error", renamed.error().to_string()}});
-    return;
-  }
-  kLog.info("partition deleted", {{"topic", partition->id().topic}, {"partition", partition->id().partition}});
-  remove_later({*renamed}, delay_ms);
 }
 
 }  // namespace millrace::replication

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <functional>
 #include <map>
@@ -13,11 +14,14 @@
 #include "broker/replication/partition_manager.h"
 #include "broker/replication/partition_table.h"
 #include "broker/storage/compaction/log_cleaner.h"
+#include "broker/storage/journal/journal_replay.h"
 
 namespace millrace::replication {
 
 inline constexpr std::string_view kDeletedSuffix = "-delete";
 inline constexpr std::string_view kStraySuffix = "-stray";
+inline constexpr int64_t kLeftOverDelayMs =
+    60'000;  // the default of file.delete.delay.ms, if the topic's value is unknown
 
 // A partition whose log must be opened.
 struct Opening {
@@ -47,9 +51,24 @@ struct TrashedLog {
   std::string directory_name() const;
 };
 
+// A log that must leave its directory's name.
+struct Removal {
+  std::optional<Uuid> topic{};  // whose partition was removed, if known
+  bool was_open = false;        // otherwise, the directory may belong to another topic
+  Offset log_start{0};
+  Offset recovery_point{0};
+  int64_t delay_ms = kLeftOverDelayMs;  // until its files are deleted
+  Status outcome = ok();                // of the last attempt
+};
+
 // The contents of the checkpoint files.
 struct Checkpoints {
   storage::OffsetCheckpoint recovery_points, log_starts, cleaner_offsets, high_watermarks;
+
+  void set(const Opening& opening);
+  void set(const TopicPartition& id, const Removal& log);
+  void erase(const TopicPartition& id);
+  auto all() { return std::array{&recovery_points, &log_starts, &cleaner_offsets, &high_watermarks}; }
 };
 
 // The compaction pass that is in progress.
@@ -77,19 +96,21 @@ struct PartitionManager::State {
   std::atomic<bool> stopping{false};
   // Truncations that need checkpoints, and those that have them.
   std::atomic<uint64_t> truncations{0}, truncations_written{0};
+  Mutex truncation_mutex;                     // lets one thread write them for all; precedes checkpoint_mutex
   std::atomic<uint64_t> log_starts_asked{0};  // calls of keep_log_starts() that reached the background loop
   uint64_t log_starts_kept = 0;               // how many of these calls are done; used only on the loop
+  std::atomic<bool> is_removing{false};       // some partitions have left `table`, but still serve requests
 
   // Held while a checkpoint file is written, so that two threads do not write the same one. Only partitions' locks are
   // taken under it.
   Mutex checkpoint_mutex;
-  storage::OffsetCheckpoint written_high_watermarks GUARDED_BY(checkpoint_mutex);
-  // Checkpoints of the partitions in `missing`, from the last stop; still valid.
+  std::optional<storage::OffsetCheckpoint> written_high_watermarks GUARDED_BY(checkpoint_mutex);
+  // Checkpoints of the partitions in `missing`, and of logs on their way to or from the trash.
   Checkpoints unopened GUARDED_BY(checkpoint_mutex);
 
   std::atomic<uint64_t> stray_bytes{0};
   TailBudget tail_budget;
-  std::atomic<bool> lacks_room{false};  // a log could not be opened for lack of disk space or descriptors: retry soon
+  std::atomic<bool> must_retry{false};  // a log could not be opened or removed, for a reason that may be transient
   CleanerPace cleaner_pace;
   std::atomic<int32_t> unopened_count{0}, unopened_led{0};  // of `missing`
   std::atomic<bool> has_seen_failure{false};                // of an open log; until then, there is nothing to count
@@ -105,32 +126,48 @@ struct PartitionManager::State {
   std::map<TopicPartition, Opening> missing;  // partitions whose logs could not be opened
   std::map<Uuid, Uuid> tiered_topics;         // topic IDs by tier ID
   bool has_noted_missing = false;             // `unopened` is not empty
+  // The checkpoint files may have the offsets of another log under these names. After a crash, these would hide
+  // records, so no log of such a name opens before the files are rewritten.
+  std::set<TopicPartition> outdated;
+  std::map<TopicPartition, Removal> unremoved;  // logs whose directories could not be renamed yet
 
   void note_seeking(const Uuid& topic, PartitionIndex index, bool seeks) EXCLUDES(seeking_mutex);
   bool is_here(const metadata::PartitionImage& partition) const;
   std::string path_of(const TopicPartition& id) const;
+  void after_removals(std::function<void()> task);  // on the background loop
 
   // partition_manager_open.cc
-  Status set_strays_aside();
+  Status drop_absent_logs(Checkpoints& checkpoints);
+  Status renew_checkpoints(const std::vector<Opening>& openings) EXCLUDES(checkpoint_mutex);
   void open_all(std::vector<Opening> openings);
+  std::vector<Opening> open_or_vacate(std::vector<Opening> openings);
+  Status vacate(Opening& opening);                     // removes the log of another topic
+  void start_over(Opening& opening);                   // forgets the offsets of an earlier log
+  void postpone(Opening opening, const Error& error);  // adds it to `missing`
   Result<std::shared_ptr<Partition>> open_one(const Opening& opening);
-  // Renames it to *-stray, or deletes it if the replica is known to be deleted.
-  Status set_aside(const storage::PartitionDirectory& directory);
-  void remove_partition(const std::shared_ptr<Partition>& partition);
   void give_remote_log(Partition& partition, const Uuid& tier);  // from `image`
   void note_missing() EXCLUDES(checkpoint_mutex);                // call after a change of `missing`
 
+  // partition_manager_removal.cc; called on apply()'s thread.
+  Status remove_unassigned_logs(Checkpoints& checkpoints);
+  void remove_partitions(const std::vector<std::shared_ptr<Partition>>& partitions);
+  // Moves the log to the trash, deletes it or renames it to *-stray. After a failure, it waits in `unremoved`.
+  Status remove_log(const TopicPartition& id, Removal log) EXCLUDES(checkpoint_mutex);
+  Status rename_removed(const TopicPartition& id, const Removal& log);
+  Status check_removed(const TopicPartition& id) const;  // fails while a log of this name waits in `unremoved`
+
   // partition_manager_trash.cc; called on apply()'s thread.
-  Status load_trash(storage::OffsetCheckpoint& log_starts, storage::OffsetCheckpoint& recovery_points,
-                    std::set<TopicPartition>& vacated);
-  bool keep_in_trash(const TopicPartition& id, const TrashedLog& log);  // false unless its topic is in the trash
-  Status take_from_trash(Opening& opening);                             // does nothing unless its topic is undeleted
+  Status load_trash();
+  Status move_to_trash(const TopicPartition& id, const TrashedLog& log);
+  // Moves the logs of undeleted topics back and renews the checkpoints. Returns for each log whether it may be opened.
+  std::vector<Status> prepare(std::vector<Opening>& openings);
+  Result<std::optional<TrashedLog>> claim_from_trash(Opening& opening);
   void purge_trash();
   std::map<std::pair<Uuid, PartitionIndex>, TrashedLog> trashed;
   std::multimap<Uuid, Uuid> predecessors;  // of undeleted topics, the newest first
 
   // partition_manager_background.cc. These functions also log their failures.
-  void write_checkpoints();  // writes all checkpoints; any thread
+  Status write_checkpoints();  // writes all checkpoints; on apply()'s thread
   Status write_recovery_points() EXCLUDES(checkpoint_mutex);
   Status write_log_starts() EXCLUDES(checkpoint_mutex);
   Status write_cleaner_offsets() EXCLUDES(checkpoint_mutex);
@@ -155,7 +192,20 @@ struct PartitionManager::State {
   void end_cleaning(const Status& outcome);
   std::optional<Cleaning> cleaning;
   std::set<std::pair<Uuid, PartitionIndex>> uncleanable;  // compaction failed; no retry before a restart
+
+  // partition_manager_journal.cc
+  std::optional<storage::JournalReplay> unreplayed;  // set at the start if a log could not get its records back
+  Status open_journal();
+  Status replay_journal(const std::string& log);
+
+  // partition_manager_close.cc
+  std::unique_ptr<io::Volume> volume;  // may be null
+  // The file system commits the flushes that wait at the same time together.
+  size_t flushing_threads() const { return options.threads == 1 ? 1 : 64; }
 };
+
+// Ignores a failure that the writer has already logged.
+inline void is_logged(const Status& /*written*/) {}
 
 // Runs `work` for each index below `count` on up to `threads` threads and returns when all are done.
 void run_parallel(size_t threads, size_t count, const std::function<void(size_t)>& work);

@@ -42,9 +42,11 @@ class PartitionManagerTest : public ::testing::Test {
                                 .files = &machine_.files,
                                 .metrics = &metrics_,
                                 .config = {.keys = {}, .static_values = &static_values_, .self = kSelf},
+                                .listener = listener_,
                                 .on_space = [this] { publish(); },
                                 .gone = gone_,
-                                .threads = 1},
+                                .threads = 1,
+                                .open_volume = open_volume_},
                                builder_.image());
     ASSERT_TRUE(opened) << opened.error().to_string();
     manager_ = std::move(*opened);
@@ -136,6 +138,8 @@ class PartitionManagerTest : public ::testing::Test {
   metadata::ImageBuilder builder_;
   int64_t next_ = 0;
   metadata::GoneReplicas gone_;
+  io::OpenVolume open_volume_;
+  PartitionListener* listener_ = nullptr;
   std::unique_ptr<storage::LogDir> dir_;
   std::unique_ptr<PartitionManager> manager_;
 };

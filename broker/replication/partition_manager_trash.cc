@@ -1,5 +1,6 @@
 // PartitionManager: the logs of deleted topics that can be undeleted.
 #include <algorithm>
+#include <utility>
 
 #include "broker/base/strings.h"
 #include "broker/metadata/image/recovery.h"
@@ -31,68 +32,87 @@ std::string TrashedLog::directory_name() const {
          std::to_string(recovery_point.value()) + std::string(kTrashSuffix);
 }
 
-// Also takes the logs of topics that were deleted while the broker was down, and adds them to `vacated`.
-Status PartitionManager::State::load_trash(storage::OffsetCheckpoint& log_starts,
-                                           storage::OffsetCheckpoint& recovery_points,
-                                           std::set<TopicPartition>& vacated) {
-  std::set<std::string_view> names;
-  for (const auto& each : recovery_of(*image).trash) names.insert(each.second->name);
+Status PartitionManager::State::load_trash() {
   TRY_ASSIGN(const std::vector<io::DirectoryEntry> entries, options.fs->list(options.dir->path()));
   for (const io::DirectoryEntry& entry : entries) {
     if (const std::optional<TrashedLog> log = parse_trashed(entry.name))
       trashed.insert({{log->topic, log->partition}, *log});
-    const std::optional<storage::PartitionDirectory> live = storage::parse_partition_directory(entry.name);
-    if (!entry.is_directory || !live || !names.contains(live->topic)) continue;
-    const TopicPartition id{live->topic, live->partition};
-    const std::pair key(id.topic, id.partition);
-    const std::optional<Uuid> topic = storage::read_topic_id(*options.fs, path_of(id)).value_or(std::nullopt);
-    if (topic && keep_in_trash(id, {*topic, id.partition, log_starts[key], recovery_points[key]})) vacated.insert(id);
   }
   purge_trash();
   return ok();
 }
 
-bool PartitionManager::State::keep_in_trash(const TopicPartition& id, const TrashedLog& log) {
-  if (find_trashed(*image, log.topic) == nullptr) return false;
-  const Status renamed =
-      options.dir->reserve().files().rename(path_of(id), io::join_path(options.dir->path(), log.directory_name()));
-  if (renamed) {
-    trashed.insert_or_assign({log.topic, log.partition}, log);
-    kLog.info("partition moved to the trash", {{"topic", id.topic}, {"partition", id.partition}});
-  } else if (renamed.error().code != Errc::not_found) {
-    kLog.error("could not move the log of a deleted partition to the trash",
-               {{"topic", id.topic}, {"partition", id.partition}, {"error", renamed.error().to_string()}});
+Status PartitionManager::State::move_to_trash(const TopicPartition& id, const TrashedLog& log) {
+  if (const Status replayed = replay_journal(storage::partition_directory_name(id.topic, id.partition)); !replayed) {
+    kLog.warn("could not replay the journal for a deleted log; it may lack its last records if it is undeleted",
+              {{"topic", id.topic}, {"partition", id.partition}, {"error", replayed.error().to_string()}});
   }
-  return renamed.has_value();
+  TRY(options.dir->reserve().files().rename(path_of(id), io::join_path(options.dir->path(), log.directory_name())));
+  trashed.insert_or_assign({log.topic, log.partition}, log);
+  kLog.info("partition moved to the trash", {{"topic", id.topic}, {"partition", id.partition}});
+  return ok();
 }
 
-Status PartitionManager::State::take_from_trash(Opening& opening) {
+std::vector<Status> PartitionManager::State::prepare(std::vector<Opening>& openings) {
+  for (Opening& opening : openings) {
+    if (unremoved.contains(opening.id)) start_over(opening);
+  }
+  for (const auto& [id, log] : std::exchange(unremoved, {})) is_logged(remove_log(id, log));
+
+  std::vector<Status> taken(openings.size(), ok());
+  std::map<size_t, TrashedLog> claimed;
+  for (size_t i = 0; i < openings.size(); ++i) {
+    Result<std::optional<TrashedLog>> log = claim_from_trash(openings[i]);
+    if (!log) taken[i] = log.error();
+    if (const std::optional<TrashedLog> found = std::move(log).value_or(std::nullopt)) claimed.emplace(i, *found);
+  }
+  const auto is_outdated = [this](const Opening& opening) {
+    return outdated.contains(opening.id) && !unremoved.contains(opening.id);
+  };
+  if (std::none_of(openings.begin(), openings.end(), is_outdated)) return taken;
+  if (const Status renewed = renew_checkpoints(openings); !renewed) {
+    for (size_t i = 0; i < openings.size(); ++i) {
+      if (is_outdated(openings[i])) taken[i] = renewed;
+    }
+  }
+  for (const auto& [i, log] : claimed) {
+    const std::string from = io::join_path(options.dir->path(), log.directory_name());
+    if (taken[i]) taken[i] = options.fs->rename(from, path_of(openings[i].id));
+    if (taken[i]) {
+      trashed.erase({log.topic, log.partition});
+    } else {
+      start_over(openings[i]);  // the log may leave the trash before the next attempt
+    }
+  }
+  return taken;
+}
+
+// Finds the partition's log in the trash, and prepares everything for its rename.
+Result<std::optional<TrashedLog>> PartitionManager::State::claim_from_trash(Opening& opening) {
+  TRY(check_removed(opening.id));
   for (auto [each, end] = predecessors.equal_range(opening.topic_id); each != end; ++each) {
+    if (const auto* deleted = find_trashed(*image, each->second))
+      TRY(check_removed({deleted->name, opening.id.partition}));
     const auto found = trashed.find({each->second, opening.id.partition});
     if (found == trashed.end()) continue;
     TRY_ASSIGN(const bool is_taken, options.fs->exists(path_of(opening.id)));
     if (is_taken) {
       TRY_ASSIGN(const std::optional<Uuid> owner, storage::read_topic_id(*options.fs, path_of(opening.id)));
-      if (owner == opening.topic_id) return ok();
-      TRY(set_aside({storage::partition_directory_name(opening.id.topic, opening.id.partition), opening.id.topic,
-                     opening.id.partition}));
+      if (owner == opening.topic_id) break;
+      TRY(vacate(opening));
     }
     const std::string from = io::join_path(options.dir->path(), found->second.directory_name());
     TRY_ASSIGN(const bool exists, options.fs->exists(from));
     if (!exists) continue;  // a user has removed it
     TRY(storage::write_topic_id(*options.fs, from, opening.topic_id));
-    TRY(options.fs->rename(from, path_of(opening.id)));
-    opening = {.id = opening.id,
-               .topic_id = opening.topic_id,
-               .config = opening.config,
-               .state = opening.state,
-               .was_left = true,
-               .recovery_point = found->second.recovery_point,
-               .log_start = found->second.log_start};
-    trashed.erase(found);
-    return ok();
+    start_over(opening);  // the rename drops the offsets from the directory's name, so the checkpoints need them first
+    opening.was_left = true;
+    opening.clean = false;
+    opening.recovery_point = found->second.recovery_point;
+    opening.log_start = found->second.log_start;
+    return std::optional(found->second);
   }
-  return ok();
+  return std::optional<TrashedLog>();
 }
 
 void PartitionManager::State::purge_trash() {

@@ -170,6 +170,7 @@ struct PartitionConfig {
   std::shared_ptr<const ThrottledReplicas> throttled_followers{};  // null: none
   LeaderEpoch first_epoch{0};                                      // see metadata::kFirstEpoch
   bool is_backed_up = false;
+  bool may_use_journal = false;
 };
 
 // Whether a replica is throttled: as leader, when it sends to followers that are behind, and as follower, while it is

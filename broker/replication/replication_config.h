@@ -51,6 +51,15 @@ inline constexpr ConfigKey kReplicaLagTimeMaxMs{
         "Time in milliseconds after which a replica that has not caught up with its leader leaves the in-sync replica "
         "set. A replica whose broker is disconnected from the leader leaves after twice broker.session.timeout.ms if "
         "that is shorter; Apache Kafka makes no such difference."};
+inline constexpr ConfigKey kReplicationThreads{
+    .name = "millrace.replication.threads",
+    .type = ConfigType::int32,
+    .fallback = "0",
+    .min = 0,
+    .max = 32,
+    .doc =
+        "Number of threads that replicate partitions, each with its own connections to other brokers. 0 means three "
+        "for every four CPUs that the broker may use, but at least 1 and at most 8."};
 inline constexpr ConfigKey kCatchUpBytesPerSecond{
     .name = "millrace.replication.catch.up.max.bytes.per.second",
     .type = ConfigType::float64,
@@ -124,6 +133,7 @@ inline constexpr std::array kReplicationConfig{kRetentionCheckIntervalMs,
                                                kLogStartCheckpointIntervalMs,
                                                kHighWatermarkCheckpointIntervalMs,
                                                kReplicaLagTimeMaxMs,
+                                               kReplicationThreads,
                                                kCatchUpBytesPerSecond,
                                                kCatchUpBytesPerSecondMin,
                                                kLeaderThrottledRate,

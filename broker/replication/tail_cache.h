@@ -9,8 +9,8 @@
 
 namespace millrace::replication {
 
-inline constexpr size_t kTailBytesMax = 64 * 1024 * 1024;          // for all partitions of a broker
-inline constexpr size_t kPartitionTailBytesMax = 2 * 1024 * 1024;  // for one partition
+inline constexpr size_t kTailBytesMax = 64 * 1024 * 1024;           // for all partitions of a broker
+inline constexpr size_t kPartitionTailBytesMax = 10 * 1024 * 1024;  // more than a connection has in progress
 // A small batch counts as this many bytes. All batches of a produce request share one block of memory, which each batch
 // keeps alive.
 inline constexpr size_t kTailBatchBytesMin = 1024;

@@ -95,10 +95,11 @@ class ClientStream final : public Pipe {
 
 Channels::Channels(ChannelsOptions options) : options_(std::move(options)) { prepare_grpc(); }
 
-std::shared_ptr<grpc::Channel> Channels::make(const io::Endpoint& at, Purpose purpose) const {
+std::shared_ptr<grpc::Channel> Channels::make(const io::Endpoint& at, Purpose purpose, size_t shard) const {
   grpc::ChannelArguments arguments;
   // Channels with different arguments do not share a connection.
   arguments.SetInt("millrace.purpose", static_cast<int>(purpose));
+  arguments.SetInt("millrace.shard", static_cast<int>(shard));
   arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, static_cast<int>(kReconnectMin.count()));
   arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, static_cast<int>(kConnectTimeout.count()));  // connect timeout
   arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, static_cast<int>(kReconnectMax.count()));
@@ -107,7 +108,9 @@ std::shared_ptr<grpc::Channel> Channels::make(const io::Endpoint& at, Purpose pu
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, static_cast<int>(kKeepaliveTimeout.count()));
   arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);  // no limit
   arguments.SetInt(GRPC_ARG_HTTP2_STREAM_LOOKAHEAD_BYTES, kWindowBytes);
-  arguments.SetInt(GRPC_ARG_HTTP2_BDP_PROBE, 0);
+  // Without the probe, the window of the whole connection stays near 64 KiB, which limits the records for each round
+  // trip.
+  arguments.SetInt(GRPC_ARG_HTTP2_BDP_PROBE, purpose == Purpose::replication ? 1 : 0);
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
   // A leader sends all batches that it accepted, even if this broker's own socket.request.max.bytes is smaller. A limit
   // here would end the stream that all partitions share, again and again.
@@ -122,26 +125,26 @@ bool Channels::is_stale(const Known& known) const {
          known.channel->GetState(/*try_to_connect=*/false) != GRPC_CHANNEL_READY;
 }
 
-Result<std::shared_ptr<grpc::Channel>> Channels::to(BrokerId broker, Purpose purpose) {
+Result<std::shared_ptr<grpc::Channel>> Channels::to(BrokerId broker, Purpose purpose, size_t shard) {
   TRY_ASSIGN(const io::Endpoint at, options_.address_of(broker));
   const int64_t life = options_.life_of ? options_.life_of(broker) : 0;
   MutexLock lock(mutex_);
-  Known& known = known_[{broker, purpose}];
+  Known& known = known_[{broker, purpose, shard}];
   const bool is_there = known.at.host == at.host && known.at.port == at.port && known.life == life;
   if (known.channel == nullptr || !is_there || is_stale(known)) {
-    known = {at, life, make(at, purpose), options_.clock == nullptr ? TimePoint{} : options_.clock->now()};
+    known = {at, life, make(at, purpose, shard), options_.clock == nullptr ? TimePoint{} : options_.clock->now()};
   }
   return known.channel;
 }
 
 std::unique_ptr<ByteStream> Channels::open_stream(BrokerId broker, Purpose purpose, const std::string& method,
-                                                  io::EventLoop& loop, ByteStreamEvents& events) {
+                                                  io::EventLoop& loop, ByteStreamEvents& events, size_t shard) {
   auto* polling = dynamic_cast<QueueEventLoop*>(&loop);
   ENSURE(polling != nullptr && polling->is_current());
   auto stream = std::make_shared<ClientStream>(*polling, options_.self, broker);
   stream->use(events);
   auto handle = std::make_unique<PipeStream>(stream);
-  if (auto channel = to(broker, purpose)) {
+  if (auto channel = to(broker, purpose, shard)) {
     stream->call(*channel, method);
   } else {
     stream->fail(channel.error());

@@ -4,6 +4,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <tuple>
 
 #include <grpcpp/channel.h>
 #include <grpcpp/security/credentials.h>
@@ -30,8 +31,8 @@ inline constexpr std::chrono::milliseconds kReconnectMax = std::chrono::millisec
 inline constexpr std::chrono::milliseconds kConnectTimeout = std::chrono::milliseconds(1000);
 inline constexpr std::chrono::milliseconds kKeepaliveAfter = std::chrono::milliseconds(1000);
 inline constexpr std::chrono::milliseconds kKeepaliveTimeout = std::chrono::milliseconds(2000);
-// Bytes on a stream that the peer may send before its user has handled them. Fixed, because gRPC's own estimate starts
-// at 64 KiB and costs a ping every few messages.
+// Bytes on a stream that the peer may send before its user has handled them. Only followers let gRPC adapt it, which
+// costs pings.
 inline constexpr int kWindowBytes = 4 * 1024 * 1024;
 // Minimum time between two lookups of a name whose address does not answer. Pods may return with other addresses.
 inline constexpr std::chrono::milliseconds kLookUpPause = std::chrono::milliseconds(1000);
@@ -52,20 +53,20 @@ struct ChannelsOptions {
   const Clock* clock = nullptr;  // null: channels without a connection are kept
 };
 
-// Connections to other brokers: one channel for each broker and purpose. A channel is created at its first use, and
-// again when the broker's address or process changes or cannot be reached. Thread-safe.
+// Connections to other brokers: one channel for each broker, purpose and shard. A channel is created at its first use,
+// and again when the broker's address or process changes or cannot be reached. Thread-safe.
 class Channels {
  public:
   explicit Channels(ChannelsOptions options);
   const Identity& self() const { return options_.self; }
 
   // The address may belong to another broker now, so callers must check the server's identity (check_server).
-  Result<std::shared_ptr<grpc::Channel>> to(BrokerId broker, Purpose purpose) EXCLUDES(mutex_);
+  Result<std::shared_ptr<grpc::Channel>> to(BrokerId broker, Purpose purpose, size_t shard = 0) EXCLUDES(mutex_);
 
   // Opens a stream of `method` ("/package.Service/Method") to `broker`. Call on `loop`, which must be a QueueEventLoop.
   // Never fails: `events`, which outlives the stream, receives errors.
   std::unique_ptr<ByteStream> open_stream(BrokerId broker, Purpose purpose, const std::string& method,
-                                          io::EventLoop& loop, ByteStreamEvents& events);
+                                          io::EventLoop& loop, ByteStreamEvents& events, size_t shard = 0);
 
  private:
   struct Known {
@@ -75,11 +76,11 @@ class Channels {
     TimePoint made_at{};
   };
   bool is_stale(const Known& known) const;
-  std::shared_ptr<grpc::Channel> make(const io::Endpoint& at, Purpose purpose) const;
+  std::shared_ptr<grpc::Channel> make(const io::Endpoint& at, Purpose purpose, size_t shard) const;
 
   const ChannelsOptions options_;
   Mutex mutex_;
-  std::map<std::pair<BrokerId, Purpose>, Known> known_ GUARDED_BY(mutex_);  // at most the brokers of the cluster
+  std::map<std::tuple<BrokerId, Purpose, size_t>, Known> known_ GUARDED_BY(mutex_);
 };
 
 }  // namespace millrace::rpc

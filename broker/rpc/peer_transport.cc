@@ -11,6 +11,8 @@ namespace {
 // stream and closes it on destruction, so that no event can arrive for a destroyed link.
 class GrpcPeerLink final : public replication::PeerLink, public ByteStreamEvents {
  public:
+  explicit GrpcPeerLink(std::function<void(Errc)> on_end = {}) : on_end_(std::move(on_end)) {}
+
   void use(std::unique_ptr<ByteStream> stream) { stream_ = std::move(stream); }
   void tell(replication::PeerLinkEvents& events) { events_ = &events; }
 
@@ -36,22 +38,49 @@ class GrpcPeerLink final : public replication::PeerLink, public ByteStreamEvents
     }
   }
   void on_closed(const Error& why) override {
+    if (on_end_) on_end_(why.code);
     auto* events = std::exchange(events_, nullptr);
     stream_.reset();
     events->on_closed(why);  // may destroy this
   }
 
+  const std::function<void(Errc)> on_end_;
   std::unique_ptr<ByteStream> stream_;
   replication::PeerLinkEvents* events_ = nullptr;
 };
 
+std::string method_of(size_t shard) { return GrpcPeerTransport::kMethod + (shard == 0 ? "" : std::to_string(shard)); }
+
 }  // namespace
 
-std::unique_ptr<replication::PeerLink> GrpcPeerTransport::connect(BrokerId leader, io::EventLoop& loop,
+GrpcPeerTransport::GrpcPeerTransport(Channels& channels, const std::vector<io::EventLoop*>& loops,
+                                     std::function<void(BrokerId)> on_broken)
+    : channels_(channels), on_broken_(std::move(on_broken)) {
+  for (io::EventLoop* loop : loops) methods_.emplace_back(*this, *loop);
+}
+
+std::map<std::string, ByteStreamAcceptor*> GrpcPeerTransport::methods() {
+  std::map<std::string, ByteStreamAcceptor*> all;
+  for (size_t shard = 0; shard < replication::kShardsMax; ++shard)
+    all[method_of(shard)] = &methods_[shard % methods_.size()];
+  return all;
+}
+
+std::unique_ptr<replication::PeerLink> GrpcPeerTransport::connect(BrokerId leader, size_t shard, io::EventLoop& loop,
                                                                   replication::PeerLinkEvents& events) {
-  auto link = std::make_unique<GrpcPeerLink>();
+  std::string method = method_of(shard);
+  {
+    MutexLock lock(mutex_);
+    if (unknown_methods_.erase({leader, shard}) != 0) method = kMethod;
+  }
+  auto link = std::make_unique<GrpcPeerLink>([this, leader, shard](Errc why) {
+    if (on_broken_ && (why == Errc::connection_closed || why == Errc::connection_refused)) on_broken_(leader);
+    if (why != Errc::unsupported_version) return;
+    MutexLock lock(mutex_);
+    unknown_methods_.emplace(leader, shard);
+  });
   link->tell(events);
-  link->use(channels_.open_stream(leader, Purpose::replication, kMethod, loop, *link));
+  link->use(channels_.open_stream(leader, Purpose::replication, method, loop, *link, shard));
   return link;
 }
 
@@ -60,12 +89,7 @@ void GrpcPeerTransport::set_acceptor(replication::PeerAcceptor* acceptor) {
   acceptor_ = acceptor;
 }
 
-io::EventLoop& GrpcPeerTransport::loop_for_stream() {
-  MutexLock lock(mutex_);
-  return acceptor_ != nullptr ? acceptor_->loop_for_link() : idle_;
-}
-
-ByteStreamEvents* GrpcPeerTransport::accept(std::unique_ptr<ByteStream> stream, const Identity&) {
+ByteStreamEvents* GrpcPeerTransport::accept(std::unique_ptr<ByteStream> stream) {
   MutexLock lock(mutex_);
   if (acceptor_ == nullptr) return nullptr;
   auto made = std::make_unique<GrpcPeerLink>();

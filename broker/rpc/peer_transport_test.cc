@@ -86,12 +86,13 @@ class PeerTransportTest : public ::testing::Test, public replication::PeerAccept
 
   void serve(const Identity& leader, bool accepting = true) {
     leader_channels_ = std::make_unique<Channels>(ChannelsOptions{.self = leader});
-    leader_transport_ = std::make_unique<GrpcPeerTransport>(*leader_channels_, *loop_);
+    leader_transport_ =
+        std::make_unique<GrpcPeerTransport>(*leader_channels_, std::vector<io::EventLoop*>{loop_.get()});
     if (accepting) leader_transport_->set_acceptor(this);
-    auto server = RpcServer::open(loops_, {.at = {"127.0.0.1", 0},
-                                           .self = leader,
-                                           .admission = admission_,
-                                           .streams = {{GrpcPeerTransport::kMethod, leader_transport_.get()}}});
+    auto methods = leader_transport_->methods();
+    std::erase_if(methods, [&](const auto& one) { return is_old_leader_ && one.first != GrpcPeerTransport::kMethod; });
+    auto server =
+        RpcServer::open(loops_, {.at = {"127.0.0.1", 0}, .self = leader, .admission = admission_, .streams = methods});
     ASSERT_TRUE(server) << server.error().to_string();
     server_ = std::move(server).value();
   }
@@ -99,14 +100,15 @@ class PeerTransportTest : public ::testing::Test, public replication::PeerAccept
     follower_channels_ = std::make_unique<Channels>(ChannelsOptions{
         .self = follower,
         .address_of = [this](BrokerId) -> Result<io::Endpoint> { return relay_ ? relay_->at() : server_->at(); }});
-    follower_transport_ = std::make_unique<GrpcPeerTransport>(*follower_channels_, *loop_);
+    follower_transport_ =
+        std::make_unique<GrpcPeerTransport>(*follower_channels_, std::vector<io::EventLoop*>{loop_.get()});
     // On a busy machine the first attempt may exceed kConnectTimeout. That would close the link, and only a broker
     // opens another one.
     const auto patience = gpr_time_from_seconds(kPatience.count(), GPR_TIMESPAN);
     if (is_served) {
-      ASSERT_TRUE(follower_channels_->to(whom, Purpose::replication).value()->WaitForConnected(patience));
+      ASSERT_TRUE(follower_channels_->to(whom, Purpose::replication, shard_).value()->WaitForConnected(patience));
     }
-    on_loop([&] { link_ = follower_transport_->connect(whom, *loop_, at_follower_); });
+    on_loop([&] { link_ = follower_transport_->connect(whom, shard_, *loop_, at_follower_); });
   }
   void on_loop(const std::function<void()>& what) {
     std::promise<void> ran;
@@ -126,7 +128,7 @@ class PeerTransportTest : public ::testing::Test, public replication::PeerAccept
     on_loop([this] { link_.reset(); });
   }
 
-  io::EventLoop& loop_for_link() override { return *loop_; }
+  io::EventLoop& loop_for_link(size_t) override { return *loop_; }
   replication::PeerLinkEvents& accept(std::unique_ptr<replication::PeerLink> link) override {
     accepted_.push_back(std::move(link));
     return at_leader_;
@@ -136,6 +138,8 @@ class PeerTransportTest : public ::testing::Test, public replication::PeerAccept
   RpcLoops loops_;
   std::unique_ptr<QueueEventLoop> loop_ = loops_.start("links", clock_).value();
   Admission admission_;
+  bool is_old_leader_ = false;
+  size_t shard_ = 0;
   Heard at_leader_, at_follower_;
   std::unique_ptr<Channels> leader_channels_, follower_channels_;
   std::unique_ptr<GrpcPeerTransport> leader_transport_, follower_transport_;
@@ -227,7 +231,7 @@ TEST_F(PeerTransportTest, a_network_that_loses_everything_ends_the_link_at_both_
   // An attempt that began during the silence fails first.
   for (bool arrived = false; !arrived;) {
     Heard again;
-    on_loop([&] { link_ = follower_transport_->connect(BrokerId{1}, *loop_, again); });
+    on_loop([&] { link_ = follower_transport_->connect(BrokerId{1}, 0, *loop_, again); });
     send(replication::Ping{});
     while (!arrived && !again.is_closed()) arrived = at_leader_.has_message();
     on_loop([&] { link_.reset(); });
@@ -312,13 +316,13 @@ TEST_F(PeerTransportTest, a_loop_that_stops_ends_its_streams_whose_users_are_tol
   Heard heard;
   std::unique_ptr<replication::PeerLink> open, opening;
   other->post([&] {
-    open = follower_transport_->connect(BrokerId{1}, *other, heard);
+    open = follower_transport_->connect(BrokerId{1}, 0, *other, heard);
     open->send(replication::Ping{});
   });
   at_leader_.next();
   std::promise<void> begun;
   other->post([&] {
-    opening = follower_transport_->connect(BrokerId{1}, *other, heard);
+    opening = follower_transport_->connect(BrokerId{1}, 0, *other, heard);
     begun.set_value();
   });
   begun.get_future().wait();
@@ -329,6 +333,14 @@ TEST_F(PeerTransportTest, a_loop_that_stops_ends_its_streams_whose_users_are_tol
   opening->close();
 }
 
+TEST_F(PeerTransportTest, a_server_for_all_ipv4_addresses_also_takes_the_ipv6_port) {
+  serve(identity(1));
+  RpcLoops first, second;
+  const auto all = RpcServer::open(first, {.at = {"0.0.0.0", 0}, .self = identity(2)});
+  ASSERT_TRUE(all);
+  EXPECT_FALSE(RpcServer::open(second, {.at = {"::1", (*all)->at().port}, .self = identity(3)}));
+}
+
 TEST_F(PeerTransportTest, a_second_server_on_the_port_is_refused) {
   serve(identity(1));
   RpcLoops loops;
@@ -336,6 +348,27 @@ TEST_F(PeerTransportTest, a_second_server_on_the_port_is_refused) {
   auto second = RpcServer::open(loops, {.at = server_->at(), .self = identity(3)});
   ASSERT_FALSE(second);
   EXPECT_EQ(second.error().code, Errc::in_use);
+}
+
+TEST_F(PeerTransportTest, a_leader_serves_more_shards_than_it_has_loops) {
+  shard_ = replication::kShardsMax - 1;
+  serve(identity(1));
+  call(identity(2));
+  send(replication::Ping{});
+  EXPECT_EQ(at_leader_.next(), PeerMessage(replication::Ping{}));
+}
+
+TEST_F(PeerTransportTest, the_second_attempt_of_a_shard_reaches_a_leader_of_an_older_release) {
+  is_old_leader_ = true;
+  shard_ = 1;
+  serve(identity(1));
+  call(identity(2));
+  EXPECT_EQ(at_follower_.closed().code, Errc::unsupported_version);
+  Heard again;
+  on_loop([&] { link_ = follower_transport_->connect(BrokerId{1}, shard_, *loop_, again); });
+  send(replication::Ping{});
+  EXPECT_EQ(at_leader_.next(), PeerMessage(replication::Ping{}));
+  on_loop([&] { link_.reset(); });
 }
 
 }  // namespace

@@ -23,9 +23,7 @@ class ServerBuilder;
 namespace millrace::rpc {
 
 // The loops of a server that is opened later. They always run their owners' calls to other brokers, too. Each loop
-// polls the connections of its calls. The first loop also polls new connections, because gRPC cannot remove a
-// connection from a loop. The first loop should be the busiest one: gRPC hands it every connection that no other loop
-// holds at the moment, and takes the connection away when another loop uses it.
+// polls the connections of its calls.
 class RpcLoops {
  public:
   RpcLoops();
@@ -39,7 +37,6 @@ class RpcLoops {
  private:
   friend class RpcServer;
   std::unique_ptr<grpc::ServerBuilder> builder_;
-  bool has_first_ = false;
 };
 
 struct RpcServerOptions {
@@ -51,7 +48,7 @@ struct RpcServerOptions {
   std::vector<UnaryService*> services;                   // outlive the server
   std::map<std::string, ByteStreamAcceptor*> streams;    // by method; outlive the server
   size_t message_bytes_max = 101 * 1024 * 1024;          // limit of received messages
-  bool takes_sockets = false;                            // the owner listens at `at` itself, and calls take()
+  bool allows_plaintext = false;                         // on the same port, although there are credentials
 };
 
 // The server on the one port that a broker offers to other brokers and operators. Checks the caller of every call
@@ -59,14 +56,12 @@ struct RpcServerOptions {
 // name.
 class RpcServer {
  public:
-  // Call once for `loops`, which must have at least one loop. Errors: in_use, permission_denied, invalid_argument, as
+  // Call once for `loops`. Errors: in_use, permission_denied, invalid_argument, as
   // for io::Network::listen.
   static Result<std::unique_ptr<RpcServer>> open(RpcLoops& loops, RpcServerOptions options);
   ~RpcServer();  // like stop() without a grace period
 
   const io::Endpoint& at() const;
-  // Serves a connection, with the credentials or in plaintext, and owns the descriptor. Any thread, before stop().
-  void take(int fd, bool has_tls);
   // Refuses new calls, lets unary calls run for up to `grace`, and then ends everything. The loops must still be
   // running.
   void stop(Duration grace);

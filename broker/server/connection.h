@@ -27,8 +27,10 @@ namespace millrace::server {
 class Connection final : public ReplySink, public std::enable_shared_from_this<Connection> {
  public:
   static constexpr size_t kInProgressMax = 256;
-  static constexpr int64_t kInProgressBytesMax = 64 << 20;  // one request may exceed it
-  static constexpr size_t kUnsentBytesMax = 1 << 20;        // the replies of requests in progress may exceed it
+  // One request may exceed it. A producer that got further ahead of the followers would make the leader read its
+  // records back from the log.
+  static constexpr int64_t kInProgressBytesMax = 8 << 20;
+  static constexpr size_t kUnsentBytesMax = 1 << 20;  // the replies of requests in progress may exceed it
   static constexpr std::chrono::seconds kReplyStallMax{10};
   // A muted connection does not notice that its client has gone, and keeps its place in max.connections.
   static constexpr std::chrono::seconds kMuteMax{30};

@@ -48,6 +48,7 @@ class TransactionCoordinator;
 namespace millrace::server {
 
 class ControllerRoute;
+class Failovers;
 class FetchSessionCache;
 class TransactionGate;
 class ProducerIds;
@@ -69,6 +70,7 @@ struct Services {
   tiering::RemoteReader* remote_reader = nullptr;  // null: the broker has no object store
   std::function<backup::Backups*()> backups{};     // returns null without an object store, and while the broker starts
   metadata::ImageStore* images = nullptr;
+  const Failovers* failovers = nullptr;  // may be null; its watch_key() is woken after each image
   FetchSessionCache* fetch_sessions = nullptr;
   FollowerReadMetrics* follower_reads = nullptr;
   ProducerIds* producer_ids = nullptr;

@@ -38,7 +38,18 @@ inline constexpr ConfigKey kDiskReserveBytes{
     .doc =
         "Disk space, in bytes, that the broker reserves for the metadata log, so that a full disk does not stop the "
         "broker. The broker reserves at most one sixteenth of the disk. 0 disables the reserve."};
+inline constexpr ConfigKey kJournalBytes{
+    .name = "millrace.journal.bytes",
+    .type = ConfigType::int64,
+    .fallback = "33554432",
+    .min = 0,
+    .max = 256 << 20,
+    .doc =
+        "Maximum size, in bytes, of the journal with which one flush makes the new records of all partitions with "
+        "flush.messages=1 durable. The journal takes at most 1/64 of the disk, and is read into memory after a crash. "
+        "0 disables it."};
 
-inline constexpr std::array kStorageConfig{kOpenFilesMax, kProducerIdExpirationMs, kProducersMax, kDiskReserveBytes};
+inline constexpr std::array kStorageConfig{kOpenFilesMax, kProducerIdExpirationMs, kProducersMax, kDiskReserveBytes,
+                                           kJournalBytes};
 
 }  // namespace millrace::storage

@@ -25,6 +25,8 @@ struct StorageMetrics {
   Counter compaction_removed_records;
   Counter flushes;
   Counter flush_failures;
+  Counter journal_flushes;
+  Counter journaled_bytes;
   DurationHistogram flush_duration;
   DurationHistogram append_duration;
 };

@@ -25,6 +25,7 @@ app::NodeConfig config_of(const World& world, const Machine& machine) {
                          .cluster_id = machine.cluster_id};
   for (const BrokerId voter : machine.voters) config.voters[voter] = {"broker", port_of(voter, kRpcPort)};
   config.values[std::string(storage::kDiskReserveBytes.name)] = "65536";
+  config.values[std::string(storage::kJournalBytes.name)] = "32768";
   config.values[std::string(properties::kStopPermitMs.name)] = "20000";
   config.values[std::string(properties::kControlledShutdownMs.name)] = "30000";
   config.values[std::string(metadata::kTrashRetentionMs.name)] = "0";  // Only --backup has a trash.
@@ -73,8 +74,10 @@ Status BrokerRun::start() {
   if (!machine_.values.contains(metadata::kRestoreFrom.name)) world_.bucket_folder = machine_.cluster_id + "/";
   reactor_->inner().pause_until(TimePoint::max());  // until the broker serves
   TRY(broker_.open_server({reactor_}));
+  std::vector<io::EventLoop*> replication(1 + world_.random.below(3));
+  for (io::EventLoop*& loop : replication) loop = new_loop();
   TRY(broker_.open_quorum({.background = new_loop(),
-                           .replication = new_loop(),
+                           .replication = replication,
                            .quorum = quorum_loop_,
                            .quorum_disk = new_loop(),
                            .apply = apply_loop_,

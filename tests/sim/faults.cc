@@ -57,8 +57,10 @@ void Faults::tell_who_is_gone() {
       const bool is_reached =
           !world.links.is_blocked(at->id(), node->id()) && !world.links.is_blocked(node->id(), at->id());
       const bool is_refused = !node->is_running() && !node->is_dark() && is_reached;
-      if (node == at || !host.is_active() || known == nullptr || known->fenced) continue;
+      if (node == at || known == nullptr || known->fenced) continue;
       if (!is_refused && node.get() != wronged) continue;
+      at->run()->quorum()->node().note_gone(node->id());
+      if (!host.is_active()) continue;
       world.trace.count(is_refused ? "processes found to be gone" : "brokers said to be gone that were not");
       host.note_gone({.id = node->id(), .epoch = known->epoch}, [] {});
     }

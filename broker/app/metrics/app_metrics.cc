@@ -51,6 +51,11 @@ void add_storage(Page& page, const storage::StorageMetrics& m) {
   page.counter("millrace_storage_compaction_removed_records_total", "Records removed by compaction.",
                m.compaction_removed_records);
   page.counter("millrace_storage_flushes_total", "Flushes of partition logs to disk.", m.flushes);
+  page.counter("millrace_storage_journal_flushes_total",
+               "Flushes of the journal to disk. Each makes the new records of one or more partitions durable.",
+               m.journal_flushes);
+  page.counter("millrace_storage_journal_bytes_total", "Bytes of records that were made durable through the journal.",
+               m.journaled_bytes);
   page.counter("millrace_storage_flush_failures_total",
                "Failed flushes of partition logs to disk. A partition whose flush failed is offline on this broker.",
                m.flush_failures);

@@ -15,6 +15,7 @@
 #include "broker/forwarding/peer_route.h"
 #include "broker/groups/host/group_host.h"
 #include "broker/groups/host/group_lag.h"
+#include "broker/handlers/admin/failovers.h"
 #include "broker/handlers/records/fetch_session.h"
 #include "broker/handlers/records/progress_waker.h"
 #include "broker/handlers/transactions/producer_ids.h"
@@ -52,6 +53,7 @@ struct StoragePart {
 struct ClientsPart {
   std::unique_ptr<server::Purgatory> purgatory;
   server::ProgressWaker progress;
+  server::Failovers failovers;
   std::unique_ptr<server::FetchSessionCache> sessions;
   std::shared_ptr<telemetry::ClientTelemetry> telemetry;
   server::FollowerReadMetrics follower_reads;

@@ -66,7 +66,8 @@ void Broker::open_partitions(const metadata::ImagePointer& image, metadata::Gone
        .on_space = [this] { loops_.apply->post([this] { on_image(images.load()); }); },
        .isr_watch = membership.isr_keeper.get(),
        .gone = std::move(gone),
-       .threads = platform_.log_opening_threads},
+       .threads = platform_.log_opening_threads,
+       .open_volume = platform_.open_volume},
       image);
   if (!opened) {
     if (events_.on_fatal) events_.on_fatal(opened.error());
@@ -77,7 +78,7 @@ void Broker::open_partitions(const metadata::ImagePointer& image, metadata::Gone
       replication::ReplicatorOptions{.partitions = replicas.partitions.get(),
                                      .isr_keeper = membership.isr_keeper.get(),
                                      .transport = transports_.replication,
-                                     .loops = {loops_.replication},
+                                     .loops = loops_.replication,
                                      .clock = platform_.clock,
                                      .random = platform_.random,
                                      .metrics = &replicas.metrics,
@@ -196,6 +197,7 @@ void Broker::apply_to_components(const metadata::ImagePointer& now) {
   coordinators.groups->apply(now);
   clients.limits.apply(*now, view_, *clients.server);
   clients.listeners.apply(*now, config_, *clients.server);
+  clients.purgatory->wake(server::watch_key(&clients.failovers));
 }
 
 // Lets clients in when the controller unfences this broker for the first time.

@@ -129,6 +129,7 @@ Status Broker::open_server(std::vector<io::EventLoop*> reactors,
   services.config = &server_config_;
   services.purgatory = clients.purgatory.get();
   services.images = &images;
+  services.failovers = &clients.failovers;
   services.fetch_sessions = clients.sessions.get();
   services.follower_reads = &clients.follower_reads;
   services.broker = &view_;
@@ -288,7 +289,7 @@ void Broker::join(uint16_t rpc_port, std::function<metadata::BrokerLoad()> measu
   membership.isr_changer = std::make_unique<control::IsrChanger>(
       client, *loops_.control, [this] { return std::pair(config_.id, membership.lifecycle->epoch()); });
   membership.isr_keeper = std::make_unique<replication::IsrKeeper>(
-      replication::IsrKeeperOptions{.loop = loops_.replication,
+      replication::IsrKeeperOptions{.loop = loops_.replication.front(),
                                     .clock = platform_.clock,
                                     .changes = membership.isr_changer.get(),
                                     .metrics = &replicas.metrics,

@@ -16,10 +16,12 @@
 #include "broker/app/node/peer_network.h"
 #include "broker/control/load_meter.h"
 #include "broker/io/posix/boot_id.h"
+#include "broker/io/posix/core_sharing.h"
 #include "broker/io/posix/epoll_event_loop.h"
 #include "broker/io/posix/epoll_network.h"
 #include "broker/io/posix/kernel_random.h"
 #include "broker/io/posix/posix_file_system.h"
+#include "broker/io/posix/posix_volume.h"
 #include "broker/io/posix/process_usage.h"
 #include "broker/io/posix/real_clock.h"
 #include "broker/metadata/state/recovery_report.h"
@@ -75,7 +77,9 @@ Platform Node::State::platform() {
           .fs = &fs,
           .network = &network,
           .boot_id = io::posix::boot_id(),
-          .open_files = share_open_files(static_cast<uint64_t>(config_int(config.values, storage::kOpenFilesMax)))};
+          .open_files = share_open_files(static_cast<uint64_t>(config_int(config.values, storage::kOpenFilesMax))),
+          .open_volume = io::posix::open_volume,
+          .log_opening_threads = std::clamp<size_t>(static_cast<size_t>(io::posix::usable_cpus()), 2, 32)};
 }
 
 NodeEvents Node::State::opening_the_gate(NodeEvents events) {
@@ -121,6 +125,7 @@ Status Node::State::open_server() {
   std::vector<io::EventLoop*> loops;
   for (size_t i = 0; i < count; ++i) {
     TRY_ASSIGN(auto loop, EpollEventLoop::start("reactor-" + std::to_string(i)));
+    loop->post(io::posix::ask_for_short_slices);
     loops.push_back(loop.get());
     reactors.push_back(std::move(loop));
   }

@@ -71,29 +71,11 @@ void NodeSecurity::protect(rpc::ChannelsOptions& channels) const {
   channels.credentials = [source = material_of(*security_->rpc_keys())] { return rpc::channel_credentials(*source()); };
 }
 
-Result<std::unique_ptr<rpc::RpcServer>> NodeSecurity::open_rpc(rpc::RpcLoops& loops, rpc::RpcServerOptions options,
-                                                               io::Network& network) {
+void NodeSecurity::protect(rpc::RpcServerOptions& server) const {
   const security::RpcTls mode = config_.security.rpc_mode;
-  if (mode != security::RpcTls::disabled)
-    options.credentials = rpc::server_credentials(material_of(*security_->rpc_keys()));
-  if (mode == security::RpcTls::disabled || mode == security::RpcTls::require) {
-    return rpc::RpcServer::open(loops, std::move(options));
-  }
-  // The port is bound first, because the server tells its number. Its first connections wait for the server.
-  auto opened = std::make_shared<std::promise<rpc::RpcServer*>>();
-  const auto take = [server = opened->get_future().share()](int fd, std::byte first) {
-    constexpr std::byte kTlsHandshake{0x16};
-    server.get() != nullptr ? server.get()->take(fd, first == kTlsHandshake) : void(::close(fd));
-  };
-  TRY_ASSIGN(rpc_loop_, io::posix::EpollEventLoop::start("rpc-listener"));
-  auto listener = io::posix::FirstByteListener::open(network, *rpc_loop_, options.at, take);
-  if (!listener) return Error{listener.error().code, "millrace.rpc.listener: " + listener.error().context};
-  rpc_listener_ = std::move(*listener);
-  options.at.port = rpc_listener_->local().port;
-  options.takes_sockets = true;
-  Result<std::unique_ptr<rpc::RpcServer>> server = rpc::RpcServer::open(loops, std::move(options));
-  opened->set_value(server ? server->get() : nullptr);
-  return server;
+  if (mode == security::RpcTls::disabled) return;
+  server.credentials = rpc::server_credentials(material_of(*security_->rpc_keys()));
+  server.allows_plaintext = mode != security::RpcTls::require;
 }
 
 std::function<std::unique_ptr<io::Stream>(std::unique_ptr<io::Stream>)> NodeSecurity::http_wrapper() const {
@@ -112,8 +94,6 @@ void NodeSecurity::write_audit_through(server::PeerChannel& channel) {
 }
 
 void NodeSecurity::stop() {
-  if (rpc_loop_) rpc_loop_->stop();
-  rpc_listener_.reset();
   if (loop_) loop_->stop();
   for (const auto& loop : issuer_loops_) loop->stop();
   if (security_) security_->finish();

@@ -6,8 +6,8 @@
 #include <string>
 
 #include "broker/app/config/node_config.h"
+#include "broker/io/network.h"
 #include "broker/io/posix/epoll_event_loop.h"
-#include "broker/io/posix/first_byte_listener.h"
 #include "broker/metadata/image/image_store.h"
 #include "broker/rpc/channels.h"
 #include "broker/rpc/rpc_server.h"
@@ -34,9 +34,7 @@ class NodeSecurity {
   Status open();
   void protect(server::ServerOptions& server) const;
   void protect(rpc::ChannelsOptions& channels) const;
-  // Like RpcServer::open().
-  Result<std::unique_ptr<rpc::RpcServer>> open_rpc(rpc::RpcLoops& loops, rpc::RpcServerOptions options,
-                                                   io::Network& network);
+  void protect(rpc::RpcServerOptions& server) const;
   // For HttpServerOptions::wrap.
   std::function<std::unique_ptr<io::Stream>(std::unique_ptr<io::Stream>)> http_wrapper() const;
   void write_audit_through(server::PeerChannel& channel);
@@ -52,11 +50,10 @@ class NodeSecurity {
   io::FileSystem& fs_;
   const Clock& clock_;
   metadata::ImageStore& images_;
-  std::unique_ptr<io::posix::EpollEventLoop> loop_, rpc_loop_;            // the first one may block
+  std::unique_ptr<io::posix::EpollEventLoop> loop_;                       // may block
   std::vector<std::unique_ptr<io::posix::EpollEventLoop>> issuer_loops_;  // one for each listener with OAUTHBEARER
   std::unique_ptr<security::Security> security_;
   std::unique_ptr<security::AuditTopic> audit_topic_;  // used on loop_
-  std::unique_ptr<io::posix::FirstByteListener> rpc_listener_;
 };
 
 }  // namespace millrace::app

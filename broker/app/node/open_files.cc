@@ -14,7 +14,8 @@ namespace {
 constexpr uint64_t kForConnections = 3'000;  // includes the process's other files
 // Files for event loops, connections to other brokers, operators and probes, the metadata log, files that are written
 // and renamed, and segments that retention closed but clients still read.
-constexpr uint64_t kForTheRest = 150;
+// Each replication thread has two connections to each other broker, so the reserve grows with the limit.
+uint64_t for_the_rest(uint64_t limit) { return std::clamp<uint64_t>(limit / 8, 150, 8'192); }
 
 }  // namespace
 
@@ -30,7 +31,7 @@ Result<OpenFilesLimit> raise_open_files_limit() {
 }
 
 OpenFilesShares share_open_files(uint64_t limit, uint64_t files_wanted) {
-  const uint64_t shared = limit - std::min(kForTheRest, limit / 2);
+  const uint64_t shared = limit - std::min(for_the_rest(limit), limit / 2);
   const uint64_t files = std::min(files_wanted, shared / 2);
   return {.files = static_cast<size_t>(files),
           .connections = static_cast<int32_t>(std::min<uint64_t>(shared - files, INT32_MAX))};

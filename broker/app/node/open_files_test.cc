@@ -23,6 +23,11 @@ TEST(OpenFiles, the_soft_limit_becomes_the_hard_one) {
   EXPECT_EQ(now.rlim_cur, before.rlim_max);
 }
 
+TEST(OpenFiles, connections_leave_enough_for_eight_replication_threads_and_twenty_other_brokers) {
+  const OpenFilesShares shares = share_open_files(4'096, 1'000);
+  EXPECT_GT(4'096 - shares.files - static_cast<size_t>(shares.connections), 150u + 2 * 8 * 20);
+}
+
 TEST(OpenFiles, connections_leave_enough_for_files) {
   for (const uint64_t limit : {64ul, 160ul, 400ul, 1'024ul, 4'096ul, 1'048'576ul}) {
     const OpenFilesShares shares = share_open_files(limit, 1'000);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/app/node/await.h"
+#include "broker/io/posix/process_usage.h"
 #include "broker/properties/process_config.h"
 #include "broker/rpc/succession.h"
 
@@ -17,6 +18,14 @@ constexpr size_t kMessageOverheadMax = size_t{1} << 20;  // of a message between
 size_t message_bytes_max(const server::ServerConfig& config) {
   const size_t content = std::max(static_cast<size_t>(config.request_bytes_max), control::kPayloadBytesMax);
   return std::min<size_t>(content + kMessageOverheadMax, INT32_MAX);
+}
+
+// Replication takes about three quarters of a broker's CPU time. More threads than needed make smaller messages, and a
+// pod without a CPU limit sees all cores of its node.
+size_t replication_threads(const ConfigValues& values) {
+  static_assert(replication::kReplicationThreads.max == replication::kShardsMax);
+  const auto wanted = static_cast<size_t>(config_int(values, replication::kReplicationThreads));
+  return wanted != 0 ? wanted : std::clamp<size_t>(static_cast<size_t>(io::posix::usable_cpus() * 3 / 4), 1, 8);
 }
 
 }  // namespace
@@ -50,11 +59,13 @@ Result<Transports> PeerNetwork::connect(Loops& loops) {
                              .clock = &clock_};
   security_.protect(calls);
   channels_ = std::make_unique<rpc::Channels>(std::move(calls));
-  // The busiest loop must start first.
-  TRY_ASSIGN(replication_loop_, loops_.start("replication", clock_));
+  for (size_t i = 0, count = replication_threads(config.values); i < count; ++i) {
+    TRY_ASSIGN(auto loop, loops_.start("replication-" + std::to_string(i), clock_));
+    loops.replication.push_back(loop.get());
+    replication_loops_.push_back(std::move(loop));
+  }
   TRY_ASSIGN(quorum_loop_, loops_.start("quorum", clock_));
   TRY_ASSIGN(control_loop_, loops_.start("control", clock_));
-  loops.replication = replication_loop_.get();
   loops.quorum = quorum_loop_.get();
   loops.control = control_loop_.get();
   apply_loop_ = loops.apply;
@@ -66,7 +77,8 @@ Result<Transports> PeerNetwork::connect(Loops& loops) {
         std::visit([node](auto& either) { node->deliver(std::move(either)); }, message);
       },
       [this](BrokerId peer, const Status& outcome) { on_reached(peer, outcome); });
-  peer_transport_ = std::make_unique<rpc::GrpcPeerTransport>(*channels_, *replication_loop_);
+  peer_transport_ = std::make_unique<rpc::GrpcPeerTransport>(*channels_, loops.replication,
+                                                             [this](BrokerId leader) { on_broken(leader); });
   controller_channel_ = std::make_unique<rpc::GrpcControllerChannel>(*channels_);
   broker_.images.subscribe([this](const auto& before, const auto& now) { stay_with_voters(*before, *now); });
   return Transports{raft_transport_.get(), peer_transport_.get(), controller_channel_.get()};
@@ -74,21 +86,26 @@ Result<Transports> PeerNetwork::connect(Loops& loops) {
 
 Status PeerNetwork::listen(rpc::AdminBackend& admin) {
   control::MetadataQuorum& quorum = *broker_.quorum.member;
-  gone_watch_ = std::make_unique<control::GoneWatch>(control::GoneWatchOptions{
-      .network = &network_, .loop = apply_loop_, .images = &broker_.images, .host = &quorum.host()});
+  gone_watch_ = std::make_unique<control::GoneWatch>(
+      control::GoneWatchOptions{.network = &network_,
+                                .loop = apply_loop_,
+                                .images = &broker_.images,
+                                .host = &quorum.host(),
+                                .leader = [&quorum] { return quorum.leader(); },
+                                .on_leader_gone = [&quorum](BrokerId gone) { quorum.node().note_gone(gone); }});
   const rpc::Admission admission = [this](const rpc::Identity& caller) { return admit(caller); };
   controller_service_ = rpc::make_controller_service(identity_, admission, quorum.host());
   admin_service_ = rpc::make_admin_service(identity_, admission, admin);
-  TRY_ASSIGN(server_, security_.open_rpc(loops_,
-                                         {.at = broker_.config().rpc,
-                                          .self = identity_,
-                                          .admission = admission,
-                                          .unary_loop = control_loop_.get(),
-                                          .services = {controller_service_.get(), admin_service_.get()},
-                                          .streams = {{rpc::GrpcRaftTransport::kMethod, raft_transport_.get()},
-                                                      {rpc::GrpcPeerTransport::kMethod, peer_transport_.get()}},
-                                          .message_bytes_max = message_bytes_max(broker_.server_config())},
-                                         network_));
+  rpc::RpcServerOptions options{.at = broker_.config().rpc,
+                                .self = identity_,
+                                .admission = admission,
+                                .unary_loop = control_loop_.get(),
+                                .services = {controller_service_.get(), admin_service_.get()},
+                                .streams = peer_transport_->methods(),
+                                .message_bytes_max = message_bytes_max(broker_.server_config())};
+  options.streams[rpc::GrpcRaftTransport::kMethod] = raft_transport_.get();
+  security_.protect(options);
+  TRY_ASSIGN(server_, rpc::RpcServer::open(loops_, std::move(options)));
   raft_node_.store(&quorum.node(), std::memory_order_release);
   return ok();
 }
@@ -100,9 +117,9 @@ void PeerNetwork::disconnect() {
 }
 
 void PeerNetwork::stop_loops() {
-  for (auto* loop : {control_loop_.get(), replication_loop_.get(), quorum_loop_.get()}) {
-    if (loop != nullptr) loop->stop();
-  }
+  if (control_loop_) control_loop_->stop();
+  for (const auto& loop : replication_loops_) loop->stop();
+  if (quorum_loop_) quorum_loop_->stop();
 }
 
 // A copied or emptied data directory makes another broker with a known id. It is admitted once the registered broker is
@@ -140,6 +157,7 @@ void PeerNetwork::on_other_log(BrokerId peer) {
 // controller.
 void PeerNetwork::on_reached(BrokerId peer, const Status& outcome) {
   if (outcome) return refusals_.admitted(peer);
+  on_broken(peer);
   const raft::Node* node = raft_node_.load(std::memory_order_acquire);
   if (node == nullptr) return;
   std::set<BrokerId> asked;
@@ -150,6 +168,10 @@ void PeerNetwork::on_reached(BrokerId peer, const Status& outcome) {
   const bool is_replaced = end && end->code == Errc::duplicate_registration;
   if (is_replaced || (end && !broker_.was_registered())) broker_.on_refused(*end);
   apply_loop_->post([this, peer] { gone_watch_->connection_broke(peer); });
+}
+
+void PeerNetwork::on_broken(BrokerId peer) {
+  broker_.clients.failovers.note_broken(*broker_.images.load(), peer, clock_.now());
 }
 
 // Keeps a connection to every voter. While it is open, the voter refuses other processes of this broker.

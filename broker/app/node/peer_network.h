@@ -39,6 +39,7 @@ class PeerNetwork {
  private:
   Status admit(const rpc::Identity& caller) const;
   void on_reached(BrokerId peer, const Status& outcome);
+  void on_broken(BrokerId peer);
   void stay_with_voters(const metadata::ClusterImage& before, const metadata::ClusterImage& now);
 
   Broker& broker_;
@@ -50,7 +51,8 @@ class PeerNetwork {
   control::Refusals refusals_;
   std::unique_ptr<rpc::Channels> channels_;
   rpc::RpcLoops loops_;
-  std::unique_ptr<rpc::QueueEventLoop> replication_loop_, quorum_loop_, control_loop_;
+  std::vector<std::unique_ptr<rpc::QueueEventLoop>> replication_loops_;
+  std::unique_ptr<rpc::QueueEventLoop> quorum_loop_, control_loop_;
   std::unique_ptr<rpc::GrpcRaftTransport> raft_transport_;
   std::unique_ptr<rpc::GrpcPeerTransport> peer_transport_;
   std::unique_ptr<rpc::GrpcControllerChannel> controller_channel_;

@@ -2,6 +2,7 @@
 
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "broker/app/node/open_files.h"
 #include "broker/base/clock.h"
@@ -10,6 +11,7 @@
 #include "broker/io/file_system.h"
 #include "broker/io/network.h"
 #include "broker/io/random.h"
+#include "broker/io/volume.h"
 #include "broker/metadata/image/cluster_image.h"
 #include "broker/objects/object_store.h"
 #include "broker/raft/node/node.h"
@@ -27,6 +29,7 @@ struct Platform {
   io::Network* network = nullptr;  // for clients
   std::string boot_id;             // changes when the machine restarts
   OpenFilesShares open_files;
+  io::OpenVolume open_volume{};  // may be empty
   size_t flusher_threads = storage::Flusher::kThreads;
   size_t log_opening_threads = 2;
   // The simulation lowers these, so that its short runs make and send snapshots of the metadata log.
@@ -41,8 +44,8 @@ struct Platform {
 // The event loops besides those of client connections. Heartbeats of the quorum and of brokers have their own, so that
 // they do not wait behind record data.
 struct Loops {
-  io::EventLoop* background = nullptr;  // retention, compaction, group loading and timers
-  io::EventLoop* replication = nullptr;
+  io::EventLoop* background = nullptr;        // retention, compaction, group loading and timers
+  std::vector<io::EventLoop*> replication{};  // at least one
   io::EventLoop* quorum = nullptr;
   io::EventLoop* quorum_disk = nullptr;
   io::EventLoop* apply = nullptr;  // applies the metadata log and publishes images

@@ -58,6 +58,7 @@ struct GroupHostTest : testing::Test, replication::PartitionListener {
         replication::PartitionManager::open({.fs = &machine.fs,
                                              .clock = &machine.clock,
                                              .background = loop.get(),
+                                             .random = &random,
                                              .dir = dir.get(),
                                              .flusher = &machine.flusher,
                                              .files = &machine.files,

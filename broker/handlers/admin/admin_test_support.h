@@ -31,6 +31,9 @@ struct AdminTest : ::testing::Test {
     }
     void refuse(uint64_t, CloseReason, std::string_view reason) override { FAIL() << reason; }
     bool is_open() const override { return true; }
+    bool hold() override { return is_held = true; }
+    void go_on(bool) override { is_held = false; }
+    bool is_held = false;
     bool try_elsewhere() override { return is_forwarded && std::exchange(is_given_back, true) == false; }
     bool is_forwarded = false, is_given_back = false;
   };

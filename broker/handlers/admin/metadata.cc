@@ -5,6 +5,7 @@
 #include <set>
 
 #include "broker/handlers/admin/cluster_answer.h"
+#include "broker/handlers/admin/failovers.h"
 #include "broker/handlers/admin/mutation_charge.h"
 #include "broker/handlers/admin_reply.h"
 #include "broker/handlers/handlers.h"
@@ -15,6 +16,7 @@
 #include "broker/metadata/image/topic_name.h"
 #include "broker/server/handler.h"
 #include "broker/server/login.h"
+#include "broker/server/purgatory.h"
 #include "broker/server/services.h"
 
 namespace millrace::server::handlers {
@@ -136,12 +138,18 @@ void add_asked_topics(MetadataResponse& response, const ClusterImage& image, con
   }
 }
 
-MetadataResponse answer(const ClusterImage& image, const Asked& asked, const CreationErrors& errors) {
+MetadataResponse answer(const Services& services, const ClusterImage& image, const Asked& asked,
+                        const CreationErrors& errors) {
   MetadataResponse response;
-  std::vector<BrokerAddress> addresses = brokers_on(image, asked.listener, false);
+  std::vector<BrokerAddress> addresses = brokers_on(image, asked.listener, true);
+  std::erase_if(addresses, [&](const BrokerAddress& one) {
+    return one.broker->fenced &&
+           (services.failovers == nullptr || !services.failovers->is_recent(*one.broker, services.clock->now()));
+  });
   // All brokers are fenced while the last one stops. librdkafka 2.10 and later forget the brokers that a response
   // leaves out. Without any broker, a consumer that waits for a commit never connects again.
-  if (addresses.empty()) addresses = brokers_on(image, asked.listener, true);
+  if (std::all_of(addresses.begin(), addresses.end(), [](const BrokerAddress& one) { return one.broker->fenced; }))
+    addresses = brokers_on(image, asked.listener, true);
   for (const BrokerAddress& address : addresses) {
     auto& out = response.brokers.emplace_back();
     out.node_id = address.broker->id.value();
@@ -266,8 +274,23 @@ struct Creation : std::enable_shared_from_this<Creation> {
       finish();
     }
   }
-  void finish() { reply.send(answer(*services.images->load(), asked, errors)); }
+  void finish() { reply.send(answer(services, *services.images->load(), asked, errors)); }
 };
+
+// Answers once the partitions of a crashed broker have new leaders.
+void answer_after_failover(Services& services, const RequestContext& context, TimePoint deadline, Asked asked,
+                           Reply<MetadataResponse> reply) {
+  const auto waiting = std::make_shared<std::pair<Asked, Reply<MetadataResponse>>>(std::move(asked), std::move(reply));
+  const auto is_over = [&services] {
+    return !services.failovers->pending_until(*services.images->load(), services.clock->now());
+  };
+  const auto send = [&services, waiting](WakeReason) {
+    waiting->second.go_on(/*in_vain=*/false);  // Failovers limits the repeats
+    waiting->second.send(answer(services, *services.images->load(), waiting->first, {}));
+  };
+  services.purgatory->park({.loop = &context.loop(), .ready = is_over, .finish = send},
+                           std::array{watch_key(services.failovers)}, deadline);
+}
 
 void handle_metadata(Services& services, RequestContext context, MetadataRequest request,
                      Reply<MetadataResponse> reply) {
@@ -281,7 +304,15 @@ void handle_metadata(Services& services, RequestContext context, MetadataRequest
   if (!is_valid(asked.request, asked.version)) return reply.send(refuse(asked, ErrorCode::invalid_request));
   const metadata::ImagePointer image = services.images->load();
   std::vector<std::string> names = to_create(*image, asked, services);
-  if (names.empty()) return reply.send(answer(*image, asked, {}));
+  if (names.empty()) {
+    const auto until =
+        services.failovers == nullptr ? std::nullopt : services.failovers->pending_until(*image, services.clock->now());
+    // Without hold(), a connection could queue many requests, whose responses would all be built at once.
+    if (until && reply.hold()) {
+      return answer_after_failover(services, context, *until, std::move(asked), std::move(reply));
+    }
+    return reply.send(answer(services, *image, asked, {}));
+  }
   std::make_shared<Creation>(services, context, std::move(asked), std::move(reply))->start(std::move(names));
 }
 

@@ -5,8 +5,10 @@
 #include "broker/control/controller_proxy.h"
 #include "broker/handlers/admin/admin_test_support.h"
 #include "broker/handlers/admin/cluster_answer.h"
+#include "broker/handlers/admin/failovers.h"
 #include "broker/protocol/messages/describe_cluster.h"
 #include "broker/protocol/messages/describe_topic_partitions.h"
+#include "broker/server/purgatory.h"
 
 namespace millrace::server::handlers {
 namespace {
@@ -40,6 +42,47 @@ struct MetadataTest : AdminTest {
     return words;
   }
 };
+
+struct FailoverMetadataTest : MetadataTest {
+  FailoverMetadataTest() {
+    services.failovers = &failovers;
+    services.purgatory = &purgatory;
+    add_broker(1);
+    create("t", 2, 2);
+    failovers.note_broken(*images.load(), BrokerId{1}, clock.now());
+    waiting = start(&run_metadata, all(), 12);
+    scheduler.run_for(Failovers::kWaitMax / 2);
+    EXPECT_TRUE(waiting->frames.empty());
+  }
+
+  Failovers failovers;
+  Purgatory purgatory{clock};
+  std::shared_ptr<Sink> waiting;
+};
+
+TEST_F(FailoverMetadataTest, the_response_has_the_new_leaders_and_still_lists_the_crashed_broker) {
+  fence(1);
+  purgatory.wake(watch_key(&failovers));
+  scheduler.run_for(std::chrono::milliseconds(1));
+  const MetadataResponse response = reply<MetadataResponse>(*waiting, 12).value();
+  for (const auto& partition : response.topics.at(0).partitions) EXPECT_EQ(partition.leader_id, 0);
+  EXPECT_EQ(response.brokers.size(), 2U);
+  scheduler.run_for(Failovers::kListedFor);
+  EXPECT_EQ(ask(all(), 12).brokers.size(), 1U);
+}
+
+TEST_F(FailoverMetadataTest, the_connection_reads_no_further_requests_meanwhile) {
+  EXPECT_TRUE(waiting->is_held);
+  scheduler.run_for(Failovers::kWaitMax);
+  EXPECT_FALSE(waiting->is_held);
+}
+
+TEST_F(FailoverMetadataTest, a_connection_that_keeps_breaking_delays_responses_only_briefly) {
+  scheduler.run_for(Failovers::kWaitMax);
+  EXPECT_FALSE(waiting->frames.empty());
+  failovers.note_broken(*images.load(), BrokerId{1}, clock.now());
+  EXPECT_FALSE(start(&run_metadata, all(), 12)->frames.empty());
+}
 
 TEST_F(MetadataTest, all_topics_are_asked_for_by_an_empty_list_in_version_0_and_by_null_later) {
   create("a");

@@ -38,4 +38,18 @@ class CatchUpBudget {
   std::atomic<int64_t> free_at_ns_{0};
 };
 
+// A link's place among those that share a rate. The link keeps it, even if a link that wakes earlier sends meanwhile.
+class RateTurn {
+ public:
+  // `due` is the pause that the rate demands now.
+  Duration pause(TimePoint now, Duration due) {
+    at_ = std::min(at_, now + due);
+    return at_ - now;
+  }
+  void use() { at_ = TimePoint::max(); }
+
+ private:
+  TimePoint at_ = TimePoint::max();
+};
+
 }  // namespace millrace::replication

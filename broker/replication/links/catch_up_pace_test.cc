@@ -4,10 +4,31 @@
 
 #include <gtest/gtest.h>
 
+#include "broker/replication/links/catch_up_budget.h"
+
 namespace millrace::replication {
 namespace {
 
 using std::chrono::milliseconds;
+
+TEST(RateTurn, a_link_that_wakes_late_gets_its_share_and_the_rate_holds) {
+  CatchUpBudget budget(1000);
+  RateTurn busy, idle;
+  int busy_sent = 0, idle_sent = 0;
+  for (int ms = 0; ms < 10'000; ++ms) {
+    const TimePoint now{milliseconds(ms)};
+    const auto send = [&](RateTurn& turn) {
+      if (turn.pause(now, budget.pause(now)) > Duration()) return 0;
+      budget.spend(now, 100);
+      turn.use();
+      return 1;
+    };
+    busy_sent += send(busy);
+    if (ms % 7 == 0) idle_sent += send(idle);
+  }
+  EXPECT_NEAR(busy_sent, 50, 2);
+  EXPECT_NEAR(idle_sent, 50, 2);
+}
 
 class CatchUpPaceTest : public ::testing::Test {
  protected:

@@ -10,16 +10,20 @@ namespace millrace::replication {
 
 namespace {
 
+constexpr size_t kSmallAppendBytes = 16 << 10;
+
 bool is_of_disk(Errc code) {
   return is_shortage(code) || code == Errc::io || code == Errc::storage_offline || code == Errc::permission_denied;
 }
 }  // namespace
 
-FollowerLink::FollowerLink(const LinkContext& context, io::EventLoop& loop, PeerTransport& transport, BrokerId leader)
+FollowerLink::FollowerLink(const LinkContext& context, io::EventLoop& loop, PeerTransport& transport, BrokerId leader,
+                           size_t shard)
     : context_(context),
       loop_(loop),
       transport_(transport),
       leader_(leader),
+      shard_(shard),
       traffic_(context.metrics.peers.of(leader)),
       queue_(std::make_shared<WakeQueue<FollowerSlot>>(loop)) {
   queue_->set_handler([this] { take_woken(); });
@@ -64,7 +68,7 @@ void FollowerLink::remove(const std::vector<Slot>& slots) {
 
 void FollowerLink::connect() {
   is_welcome_ = false;
-  link_ = transport_.connect(leader_, loop_, *this);
+  link_ = transport_.connect(leader_, shard_, loop_, *this);
   link_->send(context_.hello());
   liveness_.emplace(
       LinkLiveness::Options{loop_, context_.clock}, [this] { link_->send(Ping{}); },
@@ -259,7 +263,9 @@ void FollowerLink::receive(const Data& data) {
     traffic_.received_bytes.add(batch_bytes(entry));
     slot->retry_after = {};
     slot->answers = 0;
-    if (!hold_ack(slot, *at, entry)) add_ack(slot, *at, ack);
+    // The end of the flush is acknowledged anyway. An earlier acknowledgement only frees the leader's window.
+    const bool awaits_flush = entry.flushes && at->flushed < at->log_end && batch_bytes(entry) < kSmallAppendBytes;
+    if (!hold_ack(slot, *at, entry) && !awaits_flush) add_ack(slot, *at, ack);
   }
   reconnect_after_ = {};
   send(std::move(ack));
@@ -278,7 +284,8 @@ void FollowerLink::receive(const Watermarks& progress) {
     if (!at || slot->is_held) continue;
     // A flush that ended after the subscription began was not reported: no leader had asked for it then.
     const bool has_flushed = entry.flushes && at->flushed != slot->acked_flushed;
-    if (has_flushed || at->log_start > slot->kept_start) add_ack(slot, *at, ack);
+    const bool was_withheld = !entry.flushes && at->log_end != slot->acked_end;  // for a flush that no longer counts
+    if (has_flushed || was_withheld || at->log_start > slot->kept_start) add_ack(slot, *at, ack);
   }
   reconnect_after_ = {};
   send(std::move(ack));

@@ -27,7 +27,7 @@ inline constexpr Duration kFailedRetryMax = std::chrono::seconds(10);
 inline constexpr Duration kHoldMax = std::chrono::seconds(1);  // the rate may change during a longer wait
 inline constexpr uint32_t kAnswersMax = 1000;  // truncations in a row: more than the leader epochs that a log can have
 
-// The follower's end of the stream to one leader. It subscribes to all partitions that this broker follows there,
+// The follower's end of a stream to one leader. It subscribes to the partitions of its shard that are led there,
 // truncates their logs to a prefix of the leader's, appends and acknowledges records, and reconnects when the stream
 // breaks. A partition that fails waits alone and delays no other. Only records that arrive damaged break the stream,
 // because the rest of the stream can then not be trusted.
@@ -36,7 +36,8 @@ inline constexpr uint32_t kAnswersMax = 1000;  // truncations in a row: more tha
 // the loop, or when the loop no longer runs.
 class FollowerLink final : public PeerLinkEvents {
  public:
-  FollowerLink(const LinkContext& context, io::EventLoop& loop, PeerTransport& transport, BrokerId leader);
+  FollowerLink(const LinkContext& context, io::EventLoop& loop, PeerTransport& transport, BrokerId leader,
+               size_t shard);
   ~FollowerLink() override;
 
   const std::shared_ptr<WakeQueue<FollowerSlot>>& queue() const { return queue_; }
@@ -90,6 +91,7 @@ class FollowerLink final : public PeerLinkEvents {
   io::EventLoop& loop_;
   PeerTransport& transport_;
   const BrokerId leader_;
+  const size_t shard_;
   PeerTraffic::Peer& traffic_;
   const std::shared_ptr<WakeQueue<FollowerSlot>> queue_;
 

@@ -15,7 +15,7 @@
 
 namespace millrace::replication {
 
-// Keeps one link to each broker that leads partitions with replicas here, as the cluster image says. Only the thread
+// Keeps links to the brokers that lead partitions with replicas here, as the cluster image says. Only the thread
 // that publishes images calls it. Destroyed when the loops no longer run its tasks.
 class FollowerLinks {
  public:
@@ -27,6 +27,7 @@ class FollowerLinks {
 
  private:
   using Slots = std::vector<std::shared_ptr<FollowerSlot>>;
+  using LinkId = std::pair<BrokerId, size_t>;  // the leader and the shard
   struct Key {
     Uuid topic_id;
     PartitionIndex partition;
@@ -39,23 +40,26 @@ class FollowerLinks {
   };
   struct Followed {
     std::shared_ptr<FollowerSlot> slot;
-    BrokerId leader;
+    LinkId link;
   };
   struct Changes {
-    std::map<BrokerId, Slots> added;  // by leader
-    std::map<BrokerId, Slots> removed;
+    std::map<LinkId, Slots> added;
+    std::map<LinkId, Slots> removed;
   };
 
   // `placed` is null when the partition was removed.
   void consider(const Key& key, const metadata::PartitionImage* placed, Changes& changes);
-  const std::shared_ptr<FollowerLink>& link_to(BrokerId leader);
+  const std::shared_ptr<FollowerLink>& link_to(LinkId id);
+  void assign_shards(const metadata::TopicImage& topic);
 
   const LinkContext& context_;
   PeerTransport& transport_;
   const std::vector<io::EventLoop*> loops_;
   metadata::ImagePointer image_ = std::make_shared<const metadata::ClusterImage>();
-  std::map<BrokerId, std::shared_ptr<FollowerLink>> links_;
+  std::map<LinkId, std::shared_ptr<FollowerLink>> links_;
   std::unordered_map<Key, Followed, KeyHash> followed_;
+  // A replica keeps its shard, so that the links to its old and its new leader never work on it at the same time.
+  std::unordered_map<Key, size_t, KeyHash> shards_;
   std::set<std::pair<Uuid, PartitionIndex>> missing_;  // partitions whose logs could not be opened yet
 };
 

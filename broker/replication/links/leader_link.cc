@@ -133,6 +133,11 @@ void LeaderLink::receive(const Ack& ack) {
     if (const Status taken = feed->partition->acknowledge(*feed, entry); !taken) return fail(taken.error().context);
     if (&entry == &ack.entries.front()) time_round_trip(*feed, entry.log_end);
     acknowledged(*feed, entry.log_end);
+    if (feed->flushes && entry.flushed < entry.log_end) {
+      unflushed_.insert(entry.number);
+    } else {
+      unflushed_.erase(entry.number);
+    }
     const bool leaves_paced_line =
         feed->turn == Feed::Turn::queued && feed->is_in_sync && !was_in_sync &&
         std::erase(catch_up_.feeds, feed) + std::erase(throttled_.feeds, feed) + std::erase(held_.feeds, feed) != 0;
@@ -143,7 +148,7 @@ void LeaderLink::receive(const Ack& ack) {
   }
   pump();
   const auto is_idle = [](const Line* line) { return line->in_flight == 0; };
-  if (is_idle(&tail_) && std::all_of(behind_.begin(), behind_.end(), is_idle)) link_->rest();
+  if (unflushed_.empty() && is_idle(&tail_) && std::all_of(behind_.begin(), behind_.end(), is_idle)) link_->rest();
 }
 
 // Only replicas in sync count, because producers wait for them.
@@ -168,6 +173,7 @@ void LeaderLink::drop(const FeedPointer& feed, Leaves leaves) {
   feed->partition->end_feed(*feed, context_.clock.now(), leaves);
   acknowledged(*feed, Offset{INT64_MAX});
   feeds_.erase(feed->number);
+  unflushed_.erase(feed->number);
 }
 
 void LeaderLink::refuse(const FeedPointer& feed, Refusal::Reason reason) {

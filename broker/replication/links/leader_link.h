@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <unordered_map>
+#include <unordered_set>
 #include <vector>
 
 #include "broker/replication/feed.h"
@@ -101,6 +102,7 @@ class LeaderLink final : public PeerLinkEvents {
   PeerTraffic::Peer* traffic_ = nullptr;  // null until the peer is known
   SubscriptionNumber last_number_{0};
   std::unordered_map<SubscriptionNumber, FeedPointer> feeds_;
+  std::unordered_set<SubscriptionNumber> unflushed_;  // the follower will acknowledge them again after its flush
   Line tail_{.kind = Feed::Line::tail, .message_bytes_max = kMessageBatchBytesMax};
   Line in_sync_{.kind = Feed::Line::in_sync, .message_bytes_max = kMessageBatchBytesMax / 2};
   Line catch_up_{.kind = Feed::Line::catch_up, .message_bytes_max = kMessageBatchBytesMax / 2};
@@ -108,7 +110,7 @@ class LeaderLink final : public PeerLinkEvents {
   Line held_{.kind = Feed::Line::held, .message_bytes_max = kMessageBatchBytesMax / 2};
   // These lines share the stream, and three of them rates. The one that has sent last asks last.
   std::array<Line*, 4> behind_{&in_sync_, &catch_up_, &throttled_, &held_};
-  std::optional<TimePoint> paced_turn_;  // when the next paced message may leave
+  RateTurn paced_turn_, throttled_turn_;
   UsualRoundTrip usual_round_trip_;
   std::vector<FeedPointer> to_be_told_;
   Refusal refused_;  // sent at the end of pump()

@@ -26,11 +26,9 @@ void LeaderLink::pump() {
 void LeaderLink::send_behind(Line& line) {
   if (is_closed_ || line.feeds.empty() || !has_room() || line.in_flight >= kCatchUpWindowBytes) return;
   const TimePoint now = context_.clock.now();
-  Duration pause = line.budget != nullptr ? line.budget->pause(now) : Duration();
+  Duration pause = line.budget != nullptr ? throttled_turn_.pause(now, line.budget->pause(now)) : Duration();
   if (line.is_paced()) {
-    // The link keeps its turn, even if a link that wakes more often has sent meanwhile.
-    if (!paced_turn_) paced_turn_ = now + context_.pace.pause(now);
-    pause = std::max({pause, context_.catch_up.pause(now), *paced_turn_ - now});
+    pause = std::max(pause, paced_turn_.pause(now, std::max(context_.pace.pause(now), context_.catch_up.pause(now))));
   }
   if (pause > Duration()) return pump_later(std::min(pause, kPumpPauseMax));
   if (send_from(line)) {
@@ -160,7 +158,8 @@ void LeaderLink::pay_pace(Feed& feed, const Line& line, const FeedData& taken, s
   const size_t unpaced = std::min(bytes, feed.unpaced_bytes);
   feed.unpaced_bytes = std::min(feed.unpaced_bytes - unpaced, kUnpacedBytesMax);
   context_.pace.spend(context_.clock.now(), bytes - unpaced);
-  paced_turn_.reset();
+  paced_turn_.use();
+  if (line.budget != nullptr) throttled_turn_.use();
 }
 
 Result<FeedData> LeaderLink::take(Feed& feed, Line& line, size_t bytes_max, bool at_least_one) {

@@ -11,9 +11,7 @@ LeaderLinks::LeaderLinks(const LinkContext& context, const std::vector<io::Event
 
 LeaderLinks::~LeaderLinks() = default;
 
-io::EventLoop& LeaderLinks::loop_for_link() {
-  return *loops_[next_.fetch_add(1, std::memory_order_relaxed) % loops_.size()].loop;
-}
+io::EventLoop& LeaderLinks::loop_for_link(size_t shard) { return *loops_[shard % loops_.size()].loop; }
 
 PeerLinkEvents& LeaderLinks::accept(std::unique_ptr<PeerLink> link) {
   const auto here =

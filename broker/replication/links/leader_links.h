@@ -1,6 +1,5 @@
 #pragma once
 
-#include <atomic>
 #include <memory>
 #include <vector>
 
@@ -18,7 +17,7 @@ class LeaderLinks final : public PeerAcceptor {
   LeaderLinks(const LinkContext& context, const std::vector<io::EventLoop*>& loops);
   ~LeaderLinks() override;
 
-  io::EventLoop& loop_for_link() override;
+  io::EventLoop& loop_for_link(size_t shard) override;
   PeerLinkEvents& accept(std::unique_ptr<PeerLink> link) override;
 
  private:
@@ -31,7 +30,6 @@ class LeaderLinks final : public PeerAcceptor {
 
   const LinkContext& context_;
   std::vector<LoopLinks> loops_;
-  std::atomic<size_t> next_{0};
 };
 
 }  // namespace millrace::replication

@@ -10,6 +10,10 @@
 
 namespace millrace::replication {
 
+// A follower divides its partitions into shards, one for each of its loops, and has a link for each shard and leader.
+// Any link can carry any partition, so brokers need not agree on the number of shards.
+inline constexpr size_t kShardsMax = 32;
+
 // Receives the events of one link, on the link's loop and never from within a call of the link. A handler may destroy
 // the link.
 class PeerLinkEvents {
@@ -42,8 +46,8 @@ class PeerLink {
 class PeerAcceptor {
  public:
   virtual ~PeerAcceptor() = default;
-  // The loop for the next link. Any thread.
-  virtual io::EventLoop& loop_for_link() = 0;
+  // The loop for the links of a shard. Any thread.
+  virtual io::EventLoop& loop_for_link(size_t shard) = 0;
   // Called on that loop, before the link's first event. The returned events outlive the link.
   virtual PeerLinkEvents& accept(std::unique_ptr<PeerLink> link) = 0;
 };
@@ -54,7 +58,8 @@ class PeerTransport {
   virtual ~PeerTransport() = default;
   // Opens a stream to `leader`. Call on `loop`. Returns at once; messages wait until the peer is reached. If the peer
   // is unreachable, the link closes. `events` outlives the link.
-  virtual std::unique_ptr<PeerLink> connect(BrokerId leader, io::EventLoop& loop, PeerLinkEvents& events) = 0;
+  virtual std::unique_ptr<PeerLink> connect(BrokerId leader, size_t shard, io::EventLoop& loop,
+                                            PeerLinkEvents& events) = 0;
   // Passes links from other brokers to `acceptor` from now on. With null, refuses them, and makes no call of the old
   // acceptor after it has returned. The acceptor outlives its links.
   virtual void set_acceptor(PeerAcceptor* acceptor) = 0;

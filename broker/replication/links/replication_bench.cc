@@ -52,11 +52,12 @@ class MemoryLink final : public PeerLink {
 class MemoryTransport final : public PeerTransport {
  public:
   explicit MemoryTransport(std::vector<PeerAcceptor*>& acceptors, size_t self) : acceptors_(acceptors), self_(self) {}
-  std::unique_ptr<PeerLink> connect(BrokerId leader, io::EventLoop& loop, PeerLinkEvents& events) override {
+  std::unique_ptr<PeerLink> connect(BrokerId leader, size_t shard, io::EventLoop& loop,
+                                    PeerLinkEvents& events) override {
     auto pipe = std::make_shared<Pipe>();
     PeerAcceptor& acceptor = *acceptors_[static_cast<size_t>(leader.value())];
     pipe->ends[0] = {&loop, &events};
-    pipe->ends[1].loop = &acceptor.loop_for_link();
+    pipe->ends[1].loop = &acceptor.loop_for_link(shard);
     pipe->ends[1].loop->post(
         [pipe, &acceptor] { pipe->ends[1].events = &acceptor.accept(std::make_unique<MemoryLink>(pipe, 1)); });
     return std::make_unique<MemoryLink>(pipe, 0);

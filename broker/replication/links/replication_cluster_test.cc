@@ -348,5 +348,22 @@ TEST_F(ReplicationClusterTest, a_follower_whose_next_record_is_gone_starts_over_
   ASSERT_TRUE(run_until([&] { return state().isr.size() == 3; }));
 }
 
+TEST_F(ReplicationClusterTest, a_flush_that_ends_after_the_leader_stops_waiting_is_reported) {
+  a_.static_values()["log.flush.interval.messages"] = "1";
+  create({kA, kB});
+  run(milliseconds(500));
+  b_.fs().leave_descriptors(1);  // enough for the segment; postpones the flush
+  const Appended appended = append(a_, {"a"});
+  run(milliseconds(50));
+  ASSERT_EQ(at(b_).log_end, Offset{1});
+  ASSERT_EQ(at(b_).flushed, Offset{0});
+  a_.static_values().erase("log.flush.interval.messages");
+  configure("retention.ms", "1000000000");
+  run(milliseconds(50));
+  b_.fs().leave_descriptors(io::sim::SimFileSystem::kNever);
+  run(seconds(2));
+  EXPECT_TRUE(*a_.find("t")->is_acknowledged(appended));
+}
+
 }  // namespace
 }  // namespace millrace::replication

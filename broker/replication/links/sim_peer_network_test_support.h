@@ -164,18 +164,19 @@ class SimPeerTransport final : public PeerTransport {
  public:
   SimPeerTransport(SimPeerNetwork& network, BrokerId self) : network_(network), self_(self) {}
 
-  std::unique_ptr<PeerLink> connect(BrokerId leader, io::EventLoop& loop, PeerLinkEvents& events) override {
+  std::unique_ptr<PeerLink> connect(BrokerId leader, size_t shard, io::EventLoop& loop,
+                                    PeerLinkEvents& events) override {
     auto stream = std::make_shared<SimPeerNetwork::Stream>(++network_.last_stream_);
     stream->ends[0] = {.broker = self_, .loop = &loop, .events = &events, .to = {}};
     stream->ends[1].broker = leader;
     network_.streams_.insert(stream);
     SimPeerNetwork& net = network_;
-    net.wire_->post([&net, stream, leader, self = self_] {
-      net.wire_->run_after(net.delay(), [&net, stream, leader, self] {
+    net.wire_->post([&net, stream, leader, shard, self = self_] {
+      net.wire_->run_after(net.delay(), [&net, stream, leader, shard, self] {
         const auto acceptor = net.acceptors_.find(leader);
         if (acceptor == net.acceptors_.end() || net.blocked_.contains({self, leader})) return net.close(stream, 0);
         PeerAcceptor* door = acceptor->second;
-        stream->ends[1].loop = &door->loop_for_link();
+        stream->ends[1].loop = &door->loop_for_link(shard);
         stream->ends[1].loop->post([&net, stream, door] {
           stream->ends[1].events = &door->accept(std::make_unique<SimPeerNetwork::Link>(net, stream, 1));
           net.wire_->post([&net, stream] { net.deliver(stream); });

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "broker/storage/log/journal.h"
+
 namespace millrace::storage {
 
 Flusher::Flusher(io::FileSystem& fs, Clock& clock, size_t threads) : fs_(fs), clock_(clock) {
@@ -9,6 +11,10 @@ Flusher::Flusher(io::FileSystem& fs, Clock& clock, size_t threads) : fs_(fs), cl
 }
 
 Flusher::~Flusher() { stop(); }
+
+void Flusher::open_journal(const JournalOptions& options) {
+  journal_ = std::make_unique<Journal>(fs_, clock_, *this, options, !threads_.empty());
+}
 
 void Flusher::flush_soon(std::shared_ptr<Flushable> log) { enqueue(std::move(log), clock_.now()); }
 void Flusher::flush_by(std::shared_ptr<Flushable> log, TimePoint due) { enqueue(std::move(log), due); }
@@ -50,7 +56,7 @@ void Flusher::enqueue(std::shared_ptr<Flushable> log, TimePoint due) {
 std::shared_ptr<Flushable> Flusher::take_due(TimePoint now) {
   if (queue_.empty()) return nullptr;
   const auto first = queue_.begin();
-  if (first->first > now && !stopping_) return nullptr;
+  if (first->first > now) return nullptr;
   Waiting& waiting = waiting_.at(first->second);
   waiting.running = true;
   queue_.erase(first);
@@ -70,6 +76,11 @@ void Flusher::finish(Flushable* log) {
 }
 
 std::optional<TimePoint> Flusher::run_due() {
+  if (journal_ != nullptr && threads_.empty()) journal_->run_due();
+  return flush_due();
+}
+
+std::optional<TimePoint> Flusher::flush_due() {
   while (true) {
     std::shared_ptr<Flushable> log;
     {
@@ -86,7 +97,7 @@ std::optional<TimePoint> Flusher::run_due() {
 
 void Flusher::run() {
   while (true) {
-    run_due();
+    flush_due();
     MutexLock lock(mutex_);
     if (queue_.empty()) {
       if (stopping_) return;
@@ -94,11 +105,14 @@ void Flusher::run() {
       continue;
     }
     const Duration wait = queue_.begin()->first - clock_.now();
-    if (wait > Duration::zero() && !stopping_) changed_.wait_for(mutex_, wait);
+    if (wait <= Duration::zero()) continue;
+    if (stopping_) return;
+    changed_.wait_for(mutex_, wait);
   }
 }
 
 void Flusher::stop() {
+  if (journal_ != nullptr) journal_->stop();
   {
     MutexLock lock(mutex_);
     stopping_ = true;
@@ -107,6 +121,10 @@ void Flusher::stop() {
   if (threads_.empty()) run_due();
   for (std::thread& thread : threads_) thread.join();
   threads_.clear();
+  decltype(waiting_) dropped;  // destroyed without the mutex
+  const MutexLock lock(mutex_);
+  queue_.clear();
+  dropped.swap(waiting_);
 }
 
 }  // namespace millrace::storage

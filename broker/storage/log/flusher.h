@@ -16,12 +16,18 @@
 
 namespace millrace::storage {
 
+class Journal;
+struct JournalOptions;
+
 // A log that a Flusher can flush: a partition, which guards its Log with its own mutex.
 class Flushable {
  public:
   virtual ~Flushable() = default;
   virtual FlushPlan begin_flush() = 0;  // the plan is empty() if there is nothing to flush
   virtual void end_flush(const FlushPlan& plan, const Status& outcome) = 0;
+  // The same for the journal. Without a plan, the log's own files are flushed.
+  virtual std::optional<JournalPlan> begin_journaling() { return std::nullopt; }
+  virtual void end_journaling(const JournalPlan& /*plan*/) {}
 };
 
 // Flushes logs on threads of its own, so that no thread holds a partition's mutex during a flush. Commits in groups:
@@ -38,6 +44,10 @@ class Flusher {
   Flusher(io::FileSystem& fs, Clock& clock, size_t threads = kThreads);
   ~Flusher();  // stop()
 
+  // Call before any log uses the flusher.
+  void open_journal(const JournalOptions& options);
+  Journal* journal() const { return journal_.get(); }  // may be null
+
   // Requests a flush as soon as possible.
   void flush_soon(std::shared_ptr<Flushable> log);
   // Requests a flush no later than `due`. The earliest of several requests counts.
@@ -47,7 +57,7 @@ class Flusher {
 
   // Flushes all logs that are due. Returns when the next one is due.
   std::optional<TimePoint> run_due();
-  // Flushes all requested logs, due or not, and then joins the threads. Drops later requests.
+  // Flushes the logs that are due, and then joins the threads. Closing the other logs flushes them more cheaply.
   void stop();
 
  private:
@@ -60,6 +70,7 @@ class Flusher {
   using Queue = std::multimap<TimePoint, Flushable*>;
 
   void run();
+  std::optional<TimePoint> flush_due();
   void enqueue(std::shared_ptr<Flushable> log, TimePoint due) EXCLUDES(mutex_);
   std::shared_ptr<Flushable> take_due(TimePoint now) REQUIRES(mutex_);
   void finish(Flushable* log) REQUIRES(mutex_);
@@ -72,6 +83,7 @@ class Flusher {
   Queue queue_ GUARDED_BY(mutex_);  // the logs that are not being flushed, by due time
   bool stopping_ GUARDED_BY(mutex_) = false;
   std::vector<std::thread> threads_;
+  std::unique_ptr<Journal> journal_;
 };
 
 }  // namespace millrace::storage

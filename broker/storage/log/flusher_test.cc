@@ -90,7 +90,7 @@ TEST_F(FlusherTest, a_failure_reaches_the_log_and_is_not_tried_again) {
   EXPECT_EQ(log_->ended, 1);
 }
 
-TEST_F(FlusherTest, its_threads_flush_everything_before_they_stop) {
+TEST_F(FlusherTest, its_threads_flush_what_is_due_before_they_stop) {
   std::vector<std::shared_ptr<CountingLog>> logs;
   for (int i = 0; i < 20; ++i) logs.push_back(std::make_shared<CountingLog>(disk_));
   {
@@ -109,7 +109,7 @@ TEST_F(FlusherTest, its_threads_flush_everything_before_they_stop) {
     EXPECT_EQ(log->flushed, 50);
     EXPECT_LE(log->ended, 50);
   }
-  EXPECT_EQ(log_->ended, 1);
+  EXPECT_EQ(log_->ended, 0);
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "broker/storage/log/leader_epochs.h"
 
 #include <algorithm>
+#include <array>
 #include <limits>
 
 #include "broker/storage/disk/text_lines.h"
@@ -90,6 +91,15 @@ Status EpochsFile::write(io::FileSystem& fs, const std::string& content, uint64_
   }
   written_ = changes;
   return ok();
+}
+
+Result<std::string> EpochsFile::stage(io::FileSystem& fs, const std::string& content) {
+  MutexLock lock(mutex_);
+  if (content == durable_) return std::string();
+  TRY_ASSIGN(const bool replaces, fs.exists(path_));
+  TRY_ASSIGN(const auto file, fs.open(replaces ? path_ + ".tmp" : path_, io::OpenMode::create_new));
+  TRY(file->write_at(0, std::array{as_bytes(content)}));
+  return replaces ? path_ : std::string();
 }
 
 void EpochsFile::set_durable(std::string content) {

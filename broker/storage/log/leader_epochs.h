@@ -51,6 +51,8 @@ class EpochsFile {
   explicit EpochsFile(std::string path) : path_(std::move(path)) {}
   // `changes`: the number of changes that `content` reflects.
   Status write(io::FileSystem& fs, const std::string& content, uint64_t changes) EXCLUDES(mutex_);
+  // Writes without a flush. If the file has other content, writes PATH.tmp instead and returns PATH; otherwise "".
+  Result<std::string> stage(io::FileSystem& fs, const std::string& content) EXCLUDES(mutex_);
   // Records that the file has `content` on disk. write() then skips the same content.
   void set_durable(std::string content) EXCLUDES(mutex_);
   // Prevents further writes, because the directory may get another log.

@@ -93,8 +93,21 @@ bool Log::State::has_current_snapshot() const {
   return stored && *stored == format_snapshot(end());
 }
 
+Result<std::string> Log::close_unflushed() { return state_->close_unflushed(); }
+
+Result<std::string> Log::State::close_unflushed() {
+  if (offline) return offline_error();
+  TRY(read_ends_again());
+  TRY(active().seal());
+  for (const auto& segment : segments) TRY(segment->release_memory());
+  if (end() > Offset(0) && !has_current_snapshot()) TRY(write_snapshot(end()));
+  if (epochs_written == epochs_changes) return std::string();
+  return epochs_file->stage(fs, epochs.format(end()));
+}
+
 Status Log::State::close() {
   if (offline) return offline_error();
+  TRY(leave_journal());
   TRY(read_ends_again());
   TRY(active().seal());
   for (const auto& segment : segments) {

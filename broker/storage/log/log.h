@@ -148,8 +148,18 @@ class Log {
   FlushPlan begin_flush();
   void end_flush(const FlushPlan& plan, const Status& outcome);
   // When the next flush is due: by flush.ms; now if a segment was sealed since the last flush; or some time after a
-  // postponed flush. Nothing if all records are flushed or there is no limit.
+  // postponed flush or a copy to the journal. Otherwise nothing if all records are flushed or there is no limit.
   std::optional<TimePoint> flush_due() const;
+
+  // Flushing through the Journal. join_journal() lets the active segment use it after the next flush; `marker` must be
+  // unique. begin_journaling() returns nothing if more than the end of that segment needs a flush. Call
+  // end_journaling() once the copy is durable, or else flush the log.
+  void join_journal(uint64_t marker);
+  bool is_journaled() const;
+  std::optional<JournalPlan> begin_journaling();
+  void end_journaling(const JournalPlan& plan);
+  // The last call before the directory is renamed, after which the journal would not find it. May flush.
+  void abandon();
 
   // Rolls the active segment by age, and removes expired segments that end below `below` (the high watermark). The
   // caller deletes the returned files after file.delete.delay.ms, without the mutex.
@@ -207,6 +217,9 @@ class Log {
   // Call after a flush. Writes producer snapshot and indexes, so that the next open() with clean_shutdown scans
   // nothing.
   Status close_cleanly();
+  // Writes the same files, but needs no flush before and flushes nothing. The caller then flushes the whole file
+  // system, renames PATH.tmp to the returned PATH unless that is empty, and flushes the file system again.
+  Result<std::string> close_unflushed();
 
  private:
   struct State;

@@ -77,7 +77,8 @@ std::string Log::State::format_snapshot(Offset at) const {
 Status Log::State::write_snapshot(Offset at) {
   const std::string path = segment_path(place, at, kSnapshotSuffix);
   TRY_ASSIGN(const auto file, fs.open(path, io::OpenMode::create));
-  TRY(file->truncate(0));
+  TRY_ASSIGN(const uint64_t old_bytes, file->size());
+  if (old_bytes != 0) TRY(file->truncate(0));  // ext4 writes a truncated file to disk as soon as it is closed
   const std::string content = format_snapshot(at);
   const std::array<BytesView, 1> pieces{as_bytes(content)};
   TRY(file->write_at(0, pieces));

@@ -70,6 +70,7 @@ Status Log::commit_cleaned(const CleaningPlan& plan, const CleanedSegment& clean
   State& state = *state_;
   if (!state.find_sources(plan, cleaned)) return overtaken(state.name());
   TRY(state.cancel_swap());  // a swap that an earlier pass could not complete
+  if (state.journaled != nullptr && state.journaled->base != state.active().base()) TRY(state.leave_journal());
   const Offset base = plan.sources[cleaned.first].base;
   TRY(state.fs.rename(segment_path(state.place, base, kCleanedLogSuffix),
                       segment_path(state.place, base, kSwapLogSuffix)));

@@ -23,11 +23,14 @@ FlushPlan Log::begin_flush() {
   State& state = *state_;
   FlushPlan plan;
   plan.up_to = state.end();
+  plan.active_bytes = state.active().size();
   plan.began = state.options.clock->now();
   plan.generation = state.generation;
   plan.names = state.names;
   plan.epochs = state.epochs_changes;
   if (state.offline) return plan;
+  plan.journaled = state.journaled;
+  state.store_by.reset();
   const auto add = [&plan](Result<std::shared_ptr<io::File>> file) {
     if (file) {
       plan.files.push_back(*std::move(file));
@@ -41,7 +44,7 @@ FlushPlan Log::begin_flush() {
   };
   // Includes everything after the last durable record, because a flush in progress may still fail.
   for (const auto& segment : state.segments) {
-    if (segment->end() > state.flushed && !segment->is_empty()) add(segment->file());
+    if (segment->end() > state.stored_to() && !segment->is_empty()) add(segment->file());
   }
   for (const auto& segment : state.segments) {
     if (segment->indexes_flushed() || segment.get() == &state.active()) continue;
@@ -69,7 +72,7 @@ FlushPlan Log::begin_flush() {
 
 Status run_flush(io::FileSystem& fs, FlushPlan& plan) {
   if (plan.failure) return *plan.failure;
-  for (const auto& file : plan.files) TRY(file->flush());
+  for (const auto& file : plan.files) TRY(plan.journaled != nullptr ? plan.journaled->flush(*file) : file->flush());
   for (const std::string& directory : plan.directories) TRY(fs.flush_directory(directory));
   plan.is_data_durable = true;
   // Written after the data, in a directory whose name is durable.
@@ -84,6 +87,7 @@ void Log::end_flush(const FlushPlan& plan, const Status& outcome) {
     state.metrics.flush_failures.add();
     state.flushing = state.flushed;
     state.flush_again_at = state.options.clock->now() + kFlushAgainAfter;
+    if (state.stored_to() < state.flushed) state.store_by = state.flush_again_at;
     return;
   }
   state.flush_again_at.reset();
@@ -101,6 +105,7 @@ void Log::end_flush(const FlushPlan& plan, const Status& outcome) {
   if (!plan.directories.empty()) state.parent_flushed = true;
   if (plan.generation != state.generation) return;  // the log was truncated meanwhile
   state.flushed = std::max(state.flushed, plan.up_to);
+  state.note_stored(plan);
   for (const auto& segment : state.segments) {
     if (std::binary_search(plan.sealed.begin(), plan.sealed.end(), segment->base())) segment->set_indexes_flushed(true);
   }
@@ -108,14 +113,20 @@ void Log::end_flush(const FlushPlan& plan, const Status& outcome) {
 
 std::optional<TimePoint> Log::flush_due() const {
   const State& state = *state_;
-  if (state.offline || state.flushing == state.segments.back()->end()) return std::nullopt;
-  if (state.flush_again_at) return state.flush_again_at;
+  if (state.offline) return std::nullopt;
+  const std::optional<TimePoint> due = state.new_records_due();
+  return due && (!state.store_by || *due < *state.store_by) ? due : state.store_by;
+}
+
+std::optional<TimePoint> Log::State::new_records_due() const {
+  if (flushing == segments.back()->end()) return std::nullopt;
+  if (flush_again_at) return flush_again_at;
   // Flushes a sealed segment soon, whatever the configuration. A start after a crash then does not scan it.
-  if (state.flushing < state.segments.back()->base()) return state.options.clock->now();
+  if (flushing < segments.back()->base()) return options.clock->now();
   // Treats many years as unlimited too, because a time point counts nanoseconds.
   constexpr int64_t kMillisecondsMax = INT64_MAX / 4'000'000;
-  if (state.options.config.flush_ms > kMillisecondsMax) return std::nullopt;
-  return state.unflushed_since + std::chrono::milliseconds(state.options.config.flush_ms);
+  if (options.config.flush_ms > kMillisecondsMax) return std::nullopt;
+  return unflushed_since + std::chrono::milliseconds(options.config.flush_ms);
 }
 
 }  // namespace millrace::storage

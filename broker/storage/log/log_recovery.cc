@@ -117,6 +117,8 @@ Status Log::State::recover_segments(size_t first) {
 // Returns after the removal is durable: otherwise a segment could come back after a power loss and follow newer
 // records. Removes the last segment first, so that an error leaves a log without gaps.
 Status Log::State::drop_segments_from(size_t index) {
+  if (journaled != nullptr) cut_unflushed = true;
+  TRY(leave_journal());
   while (segments.size() > index) {
     metrics.truncated_bytes.add(segments.back()->size());
     ++names;

@@ -85,9 +85,12 @@ struct Log::State {
   bool has_lost_ends = false;   // ends of transactions were truncated: `producers` must be read from the log again
   uint64_t epochs_changes = 0;  // number of changes of `epochs`, and how many of them the checkpoint has
   uint64_t epochs_written = 0;
-  Offset flushing{0};                       // end of the records covered by running flushes
-  std::optional<TimePoint> flush_again_at;  // set after a postponed flush
-  TimePoint unflushed_since{};              // time of the oldest record beyond `flushing`
+  Offset flushing{0};                           // end of the records covered by running flushes
+  std::optional<TimePoint> flush_again_at;      // set after a postponed flush
+  TimePoint unflushed_since{};                  // time of the oldest record beyond `flushing`
+  std::shared_ptr<JournaledSegment> journaled;  // null: the journal has no record that this log needs
+  std::optional<uint64_t> flushed_bytes;        // position of `flushed` in that segment, once a flush has set it
+  std::optional<TimePoint> store_by;            // when the records that rely on the journal need a flush of their own
   Offset end_at_last_retention{0};
   Offset cleaned_to{0};            // compaction has left one record of each key below it
   std::optional<Offset> swapping;  // base offset of a complete compacted segment that is not installed yet (*.log.swap)
@@ -102,7 +105,16 @@ struct Log::State {
 
   // log.cc
   Status close();
+  Result<std::string> close_unflushed();
   bool has_current_snapshot() const;
+
+  // log_flush.cc
+  std::optional<TimePoint> new_records_due() const;
+
+  // log_journal.cc
+  Offset stored_to() const { return journaled ? Offset(journaled->stored_to) : flushed; }  // in the log's own files
+  void note_stored(const FlushPlan& plan);
+  Status leave_journal();  // Call it, and flush the directory, before that segment's records change.
 
   // log_open.cc, log_recovery.cc
   static Result<std::unique_ptr<Log>> open(io::FileSystem& fs, const LogOptions& options);

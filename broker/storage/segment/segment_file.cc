@@ -8,12 +8,12 @@ namespace {
 constexpr size_t kOffsetDigits = 20;
 }
 
-std::string segment_path(const SegmentPlace& place, Offset base, std::string_view suffix) {
+std::string segment_path(std::string_view directory, Offset base, std::string_view suffix) {
   const std::string digits = std::to_string(base.value());
   std::string name(kOffsetDigits - digits.size(), '0');
   name += digits;
   name += suffix;
-  return io::join_path(place.directory, name);
+  return io::join_path(directory, name);
 }
 
 std::optional<Offset> parse_segment_name(std::string_view name, std::string_view suffix) {

@@ -29,7 +29,10 @@ struct SegmentPlace {
 };
 
 // Returns <directory>/<20-digit base offset><suffix>.
-std::string segment_path(const SegmentPlace& place, Offset base, std::string_view suffix);
+std::string segment_path(std::string_view directory, Offset base, std::string_view suffix);
+inline std::string segment_path(const SegmentPlace& place, Offset base, std::string_view suffix) {
+  return segment_path(place.directory, base, suffix);
+}
 // Returns the offset in such a name; nothing for any other name.
 std::optional<Offset> parse_segment_name(std::string_view name, std::string_view suffix);
 

@@ -22,6 +22,7 @@ struct TransactionHostTest : PeersTest, replication::PartitionListener {
         replication::PartitionManager::open({.fs = &machine.fs,
                                              .clock = &clock,
                                              .background = loop.get(),
+                                             .random = &random,
                                              .dir = dir.get(),
                                              .flusher = &machine.flusher,
                                              .files = &machine.files,

@@ -1,0 +1,151 @@
+#include "broker/storage/log/journal.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <pthread.h>
+
+#include "broker/storage/batch/intact_batches.h"
+#include "broker/storage/logger.h"
+
+namespace millrace::storage {
+
+Journal::Journal(io::FileSystem& fs, Clock& clock, Flusher& flusher, const JournalOptions& options, bool has_thread)
+    : clock_(clock),
+      flusher_(flusher),
+      options_(options),
+      group_bytes_max_(std::min<uint64_t>(options.bytes / kJournalFiles / 4, 1 << 20)),
+      last_marker_(options.random->next()),
+      current_since_(clock.now()) {
+  ENSURE(options.bytes / kJournalFiles <= kJournalFileBytesMax);
+  for (size_t i = 0; i < kJournalFiles; ++i) {
+    halves_.push_back(
+        {{fs, journal_path(options.directory, i), options.bytes / kJournalFiles, options.random->next()}});
+  }
+  if (has_thread) thread_ = std::thread([this] { run(); });
+}
+
+Journal::~Journal() { stop(); }
+
+void Journal::flush_soon(std::shared_ptr<Flushable> log) {
+  {
+    const MutexLock lock(mutex_);
+    if (is_stopping_ || !queued_.insert(log.get()).second) return;
+    queue_.push_back(std::move(log));
+  }
+  changed_.notify_one();
+}
+
+void Journal::stop() {
+  {
+    const MutexLock lock(mutex_);
+    is_stopping_ = true;
+  }
+  changed_.notify_one();
+  if (thread_.joinable()) thread_.join();
+  run_due();
+}
+
+void Journal::run() {
+  ::pthread_setname_np(::pthread_self(), "journal");
+  while (true) {
+    run_due();
+    const MutexLock lock(mutex_);
+    while (queue_.empty() && !is_stopping_) changed_.wait(mutex_);
+    if (is_stopping_) return;
+  }
+}
+
+void Journal::run_due() {
+  std::vector<std::shared_ptr<Flushable>> logs;
+  {
+    const MutexLock lock(mutex_);
+    logs.swap(queue_);
+    for (const auto& log : logs) queued_.erase(log.get());
+  }
+  std::vector<Copy> copies;
+  uint64_t bytes = 0;
+  for (const auto& log : logs) {
+    std::optional<Copy> copy = read_unflushed(log);
+    if (!copy) flusher_.flush_soon(log);
+    if (!copy || copy->batches.empty()) continue;
+    bytes += copies.emplace_back(*std::move(copy)).batches.size();
+    if (bytes < group_bytes_max_) continue;
+    commit(std::exchange(copies, {}));
+    bytes = 0;
+  }
+  if (!copies.empty()) commit(copies);
+}
+
+std::optional<Journal::Copy> Journal::read_unflushed(const std::shared_ptr<Flushable>& log) const {
+  std::optional<JournalPlan> plan = has_failed_ ? std::nullopt : log->begin_journaling();
+  if (!plan || plan->bytes > std::min(kAppendBytesMax, group_bytes_max_)) return std::nullopt;
+  const std::shared_ptr<io::File> file = std::move(plan->file);  // A large group must not keep all its files open.
+  Bytes batches = Bytes::uninitialized(plan->bytes);
+  // The log may be truncated meanwhile, and the kernel may have dropped pages that it could not write.
+  const bool is_intact =
+      batches.empty() ||
+      (file->read_at(plan->position, {batches.mutable_data(), batches.size()}).value_or(0) == batches.size() &&
+       find_intact(batches.view(), plan->from).bytes == batches.size());
+  if (!is_intact) return std::nullopt;
+  return Copy{log, *std::move(plan), std::move(batches)};
+}
+
+void Journal::commit(const std::vector<Copy>& copies) {
+  std::vector<JournalEntry> entries;
+  entries.reserve(copies.size());
+  for (const Copy& copy : copies) {
+    const JournaledSegment& segment = *copy.plan.segment;
+    entries.push_back({segment.log, segment.base, segment.marker, copy.plan.position, copy.batches.view()});
+  }
+  if (const Status written = write(entries); !written) {
+    for (const Copy& copy : copies) flusher_.flush_soon(copy.log);
+    if (is_shortage(written.error().code)) return;
+    kLog.error("could not write the journal; flushing each log separately until the broker restarts",
+               {{"error", written.error().to_string()}});
+    has_failed_ = true;
+    for (const Half& half : halves_) flush_users(half, Duration::zero());
+    return;
+  }
+  if (options_.metrics != nullptr) options_.metrics->journal_flushes.add();
+  for (const Copy& copy : copies) {
+    halves_[current_].users[copy.plan.segment->marker] = {copy.log, copy.plan.segment, copy.plan.up_to};
+    copy.log->end_journaling(copy.plan);
+  }
+}
+
+Status Journal::write(std::span<const JournalEntry> entries) {
+  constexpr Duration kSpreadMax = std::chrono::seconds(10);
+  Status written = halves_[current_].file.append(entries);
+  const size_t next = (current_ + 1) % halves_.size();
+  if (written || written.error().code != Errc::disk_full || !is_free(halves_[next])) return written;
+  // At the current rate, these flushes end when the next file is half full.
+  const TimePoint now = clock_.now();
+  flush_users(halves_[current_], std::min((now - std::exchange(current_since_, now)) / 2, kSpreadMax));
+  current_ = next;
+  halves_[current_].file.rewind(options_.random->next());
+  return halves_[current_].file.append(entries);
+}
+
+// A log that has gone offline keeps the file until the next start, because the file has its only durable copy.
+bool Journal::is_free(Half& half) {
+  for (; !half.users.empty(); half.users.erase(half.users.begin())) {
+    const User& user = half.users.begin()->second;
+    if (user.segment->stored_to >= user.up_to.value()) continue;
+    if (auto log = user.log.lock()) flusher_.flush_soon(std::move(log));  // The first attempt may have been postponed.
+    return false;
+  }
+  return true;
+}
+
+// Spreads the flushes over time, so that those for which producers wait do not queue behind them.
+void Journal::flush_users(const Half& half, Duration within) {
+  TimePoint due = clock_.now();
+  for (const auto& [marker, user] : half.users) {
+    auto log = user.log.lock();
+    if (log != nullptr && user.segment->stored_to < user.up_to.value()) flusher_.flush_by(std::move(log), due);
+    due += within / static_cast<int64_t>(half.users.size());
+  }
+}
+
+}  // namespace millrace::storage
