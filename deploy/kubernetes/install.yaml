@@ -232,6 +232,10 @@ spec:
                 type: object
                 description: "Broker properties, with the same names as in Apache Kafka. Changing a property causes a rolling restart, except for replication throttles and most topic defaults."
                 additionalProperties: {x-kubernetes-preserve-unknown-fields: true}
+              durability:
+                type: string
+                enum: [replicated, flushed]
+                description: "When brokers acknowledge a write with `acks=all`. A change needs no restart, but if you remove the field, a broker may keep flushing until it restarts.\n- `replicated`, the default: when the in-sync replicas have the records, as in Apache Kafka.\n- `flushed`: when they have also flushed the records to disk. This sets `log.flush.interval.messages` to 1, whatever `config` says. A topic can opt out with its own `flush.messages`."
               resources:
                 description: "Compute resources of each broker's container. Brokers of new clusters request `100m` of CPU and `128Mi` of memory unless you set a request or limit for that resource."
                 type: object

@@ -190,6 +190,7 @@ struct KafkaClusterSpec {
   std::optional<RestoreFrom> restore_from;
   std::vector<ListenerSpec> listeners;
   Config config;
+  std::optional<std::string> durability;
   std::optional<Resources> resources;
   std::optional<Rack> rack;
   std::optional<Autoscaling> autoscaling;
@@ -210,8 +211,8 @@ struct KafkaClusterSpec {
 };
 template <class Visitor, SameBut<KafkaClusterSpec> S>
 void visit_fields(Visitor& visit, S& spec) {
-  auto& [replicas, version, image, storage, object_storage, restore_from, listeners, config, resources, rack,
-         autoscaling, balancing, metrics, pod_monitor, pod_disruption_budget, network_policy, maintenance_windows,
+  auto& [replicas, version, image, storage, object_storage, restore_from, listeners, config, durability, resources,
+         rack, autoscaling, balancing, metrics, pod_monitor, pod_disruption_budget, network_policy, maintenance_windows,
          topic_namespaces, user_namespaces, namespace_prefixes, authorization, certificates, broker_tls, console,
          merged_over] = spec;
   visit("replicas", replicas), visit("version", version), visit("image", image), visit("storage", storage);
@@ -222,7 +223,7 @@ void visit_fields(Visitor& visit, S& spec) {
   visit("userNamespaces", user_namespaces), visit("namespacePrefixes", namespace_prefixes);
   visit("authorization", authorization), visit("balancing", balancing), visit("objectStorage", object_storage);
   visit("certificates", certificates), visit("brokerTls", broker_tls), visit("template", merged_over);
-  visit("restoreFrom", restore_from), visit("console", console);
+  visit("restoreFrom", restore_from), visit("console", console), visit("durability", durability);
 }
 
 struct KafkaCluster : KafkaClusterSpec {

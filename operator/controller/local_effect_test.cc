@@ -11,6 +11,7 @@
 #include "broker/io/sim/sim_random.h"
 #include "operator/api/schema.h"
 #include "operator/api/schema_tree.h"
+#include "operator/desired/live_properties.h"
 #include "operator/desired/names.h"
 #include "operator/local/pod_command.h"
 #include "operator/local/stateful_sets.h"
@@ -89,12 +90,13 @@ Json footprint(const api::KafkaCluster& cluster) {
   return result;
 }
 
-// What the plan for a running cluster says about balancing and the number of brokers.
+// What the plan for a running cluster says about balancing, live properties and the number of brokers.
 Json planned(const api::KafkaCluster& cluster) {
   const plan::ClusterObserved seen{.kafka = {.is_reachable = true, .balancer = metadata::BalancerReport()}};
   plan::Plan made;
   plan::plan_balancing(cluster, seen, made);
   Json result{plan::plan_cluster(cluster, seen, {.version = "1", .is_local = true}).advice.has_value()};
+  if (const api::Config live = desired::live_config(cluster); !live.empty()) result.push_back(live);
   for (const plan::Step& step : made.steps) {
     for (const auto& [name, value] : std::get<plan::AlterBrokerConfig>(step).changes)
       result.push_back(value.value_or(""));
@@ -181,6 +183,7 @@ TEST(LocalEffect, every_field_of_the_schema_does_something_is_refused_or_is_name
       {"/authorization/enabled", true, "refused"},
       {"/authorization/superUsers/0", "a", "refused"},
       {"/authorization/allowIfNoAcl", true, "refused"},
+      {"/durability", "flushed", "effect planned"},
       {"/brokerTls", true, "refused"},
       {"/certificates/authorityDays", 100, "named"},
       {"/certificates/days", 100, "named"},

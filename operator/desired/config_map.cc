@@ -114,6 +114,8 @@ std::string broker_yaml(const api::KafkaCluster& cluster, const std::string& clu
 std::string data_yaml(const api::KafkaCluster& cluster, const Present& present) {
   Json properties{{"millrace.cluster.home", cluster.name_space + "/" + cluster.name}};
   if (!present.has_log.empty()) properties["millrace.metadata.log.create"] = "false";
+  // A new cluster takes writes before it has its live properties.
+  if (cluster.durability == "flushed") properties["log.flush.interval.messages"] = "1";
   for (const auto& [name, value] : restore_properties(cluster)) properties[name] = value;
   return api::to_yaml(properties);
 }

@@ -79,6 +79,7 @@ TEST(Desired, the_template_hash_follows_configuration_and_template_but_not_the_n
   EXPECT_EQ(base, hash("{replicas: 5}"));
   EXPECT_NE(base, hash("{replicas: 3, config: {auto.create.topics.enable: false}}"));
   EXPECT_EQ(base, hash("{replicas: 3, config: {log.retention.hours: 1}}")) << "brokers take it while they run";
+  EXPECT_EQ(base, hash("{replicas: 3, durability: flushed}"));
   EXPECT_NE(base, hash("{replicas: 3, image: 'other:1'}"));
   EXPECT_NE(base, hash("{replicas: 1}")) << "who begins the quorum differs";
 }

@@ -50,6 +50,9 @@ bool is_live_property(std::string_view name) {
 api::Config live_config(const api::KafkaCluster& cluster) {
   api::Config result = cluster.config;
   std::erase_if(result, [](const auto& one) { return !is_live_property(one.first); });
+  if (cluster.durability == "flushed") result["log.flush.interval.messages"] = "1";
+  // Overrides the value that running brokers may have read from data_yaml().
+  if (cluster.durability == "replicated") result.try_emplace("log.flush.interval.messages", std::to_string(INT64_MAX));
   return result;
 }
 

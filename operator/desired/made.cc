@@ -25,7 +25,7 @@ Json relevant(const kube::Object& cluster) {
   Json spec = api::with_defaults(cluster).json()["spec"];
   for (const char* member : {"replicas", "autoscaling", "balancing", "topicNamespaces", "podMonitor",
                              "podDisruptionBudget", "networkPolicy", "maintenanceWindows", "userNamespaces",
-                             "namespacePrefixes", "certificates", "brokerTls", "restoreFrom", "console"})
+                             "namespacePrefixes", "certificates", "brokerTls", "restoreFrom", "console", "durability"})
     spec.erase(member);
   spec["storage"] = spec["storage"]["type"];
   if (spec.contains("template")) spec["template"].erase("service");

@@ -142,6 +142,22 @@ class OneBroker(LocalCluster):
         self.wait_for("a new process", lambda: [b["pid"] for b in self.status()["brokers"] if b["pid"] not in (None, before)])
         self.wait_for("ready", lambda: self.status()["ready"])
 
+    def test_durability_changes_how_existing_topics_are_flushed_without_a_restart(self):
+        self.up()
+        before = self.status()
+
+        def is_journaled():
+            value = os.urandom(16).hex().encode()
+            run("kcat", "-b", before["bootstrap"], "-P", "-t", "payments", input=value)
+            return any(value in file.read_bytes() for file in pathlib.Path(self.data, "volumes").rglob(".millrace_journal.[01]"))
+
+        self.assertFalse(any(is_journaled() for _ in range(3)))
+        self.apply(self.edit("cluster.yaml", "  listeners:", "  durability: flushed\n  listeners:"))
+        self.wait_for("records in the journal", is_journaled)
+        self.apply(self.edit("cluster.yaml", "flushed", "replicated"))
+        self.wait_for("no new records in the journal", lambda: not any(is_journaled() for _ in range(3)))
+        self.assertEqual(self.status()["brokers"][0]["pid"], before["brokers"][0]["pid"])
+
     def test_down_and_up_again_keeps_records_and_purge_forgets_them(self):
         self.up()
         name = self.status()["topics"][0]["name"]

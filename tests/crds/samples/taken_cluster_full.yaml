@@ -2,6 +2,7 @@ apiVersion: millrace.dev/v1alpha1
 kind: KafkaCluster
 metadata: {name: orders}
 spec:
+  durability: flushed
   replicas: 3
   storage: {type: persistent-claim, size: 10Gi, class: standard, deleteClaim: false, replaceLostAfterSeconds: 600, autoGrow: {maxSize: 1.5Ti, atPercent: 75}}
   listeners:
