@@ -1,11 +1,14 @@
-# The load program of ./dev bench; bench.py runs it and prints.
+# The load programs of ./dev bench; bench.py runs them and prints.
 if(RDKAFKA_INCLUDE AND RDKAFKA_LIBRARY)
   add_executable(load load.cc)
   target_include_directories(load PRIVATE ${RDKAFKA_INCLUDE})
   target_link_libraries(load PRIVATE ${RDKAFKA_LIBRARY})
   # rd_kafka_producev()'s macros are statement expressions.
   target_compile_options(load PRIVATE $<$<CXX_COMPILER_ID:Clang>:-Wno-gnu-statement-expression>)
-  set_target_properties(load PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+  add_executable(paced paced.cc)
+  target_include_directories(paced PRIVATE ${RDKAFKA_INCLUDE})
+  target_link_libraries(paced PRIVATE ${RDKAFKA_LIBRARY})
+  set_target_properties(load paced PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 endif()
 
 find_package(OpenSSL REQUIRED)
@@ -13,9 +16,11 @@ add_executable(requests requests.cc)
 target_link_libraries(requests PRIVATE OpenSSL::SSL)
 add_executable(floor floor.cc)
 target_link_options(floor PRIVATE -pthread)
+add_executable(floor_uring floor_uring.cc)
+target_link_options(floor_uring PRIVATE -pthread)
 add_executable(share_load share_load.cc)
 target_link_libraries(share_load PRIVATE broker_protocol)
-set_target_properties(requests floor share_load PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+set_target_properties(requests floor floor_uring share_load PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 
 # Prints what several ways of appending to a file cost: bench_appends DIRECTORY
 add_executable(bench_appends EXCLUDE_FROM_ALL appends.cc)

@@ -11,6 +11,9 @@ The parts start, memory, latency, throughput, image, cluster, partitions, upkeep
 parts transactions, overhead, joining and tls also start Apache Kafka and measure both. A reaction that takes longer than
 its limit fails the run. The part scaling runs only if --only names it; it takes half an hour on Kubernetes.
 
+Three more parts run only if --only names them. failover times the steps after kill -9 of a leader. threads shows how CPU
+time is spread over a broker's threads, in a single round. uring compares epoll with io_uring in a minimal server.
+
 --bootstrap measures throughput and latency of another broker, for example Apache Kafka, with the same programs.
 
 --versus compares writes and reads with another broker, and writes build/versus.json. OTHER is `kafka` (the default), the
@@ -27,7 +30,10 @@ ratios that disagree with those of docs/performance.md. The rows about share gro
 uploads, history, restore_cluster, restore_points and many_objects. It needs cmake/install-tools, 2 GB of memory for a
 million objects, and disk space for five times the large size, or 50 GB by default.
 
---work selects the rows or curves whose names contain TEXT. Both --versus and --curves draw plots in build/plots.
+--work selects the rows or curves whose names contain TEXT. Except with --tiers and the part scaling, `|` separates several
+texts. `--only partitions --work 20,000` runs only the largest number of partitions.
+
+Both --versus and --curves draw plots in build/plots.
 """
 
 import argparse
@@ -49,13 +55,16 @@ import costs  # noqa: E402
 import curves  # noqa: E402
 import encrypted  # noqa: E402
 import engine  # noqa: E402
+import failover  # noqa: E402
 import harness  # noqa: E402
 import image  # noqa: E402
 import partitions  # noqa: E402
 import queues  # noqa: E402
 import reactions  # noqa: E402
 import scaling  # noqa: E402
+import threads  # noqa: E402
 import upkeep  # noqa: E402
+import uring  # noqa: E402
 import versus  # noqa: E402
 from programs import cpu_seconds, load, resident_mib  # noqa: E402
 from wire import API_VERSIONS, CREATE_TOPICS, METADATA, PRODUCE, Closed, Wire, batch, metadata, produce, text  # noqa: E402
@@ -208,6 +217,7 @@ def plotted(arguments: argparse.Namespace) -> None:
             return
         write(f"{name}.json", results)
         plots.draw_ratios(results, PLOTS / f"{name}.svg")
+        plots.draw_latencies(results, "Apache Kafka" if arguments.versus == "kafka" else "other", PLOTS / f"{name}-latency.svg")
         if arguments.versus == "kafka" and not arguments.tuned:
             versus.print_agreement(results, json.loads(RECORDED.read_text()))
     else:
@@ -225,6 +235,8 @@ def main():
     parser.add_argument("--brokers", type=int, choices=(1, 3), default=1, help="brokers and replicas in the parts with Apache Kafka")
     parser.add_argument("--starts", type=int, default=200, help="containers in the part image")
     parser.add_argument("--kills", type=int, default=20, help="kills of a leader in the part cluster")
+    parser.add_argument("--threads", type=int, nargs="+", default=(1, 2, 8), metavar="N",
+                        help="numbers of replication threads in the part threads; 0 leaves the property unset")
     parser.add_argument("--bootstrap")
     parser.add_argument("--versus", nargs="?", const="kafka", metavar="OTHER")
     parser.add_argument("--tuned", action="store_true")
@@ -248,22 +260,27 @@ def main():
         return costs.print_tables(arguments.rounds, arguments.work)
     if arguments.versus or arguments.curves:
         return plotted(arguments)
-    if "cluster" in arguments.only.split(",") and harness.has_newer_clients():
+    if {"cluster", "failover"} & set(arguments.only.split(",")) and harness.has_newer_clients():
         harness.use_newer_clients()
 
     compared = [] if arguments.bootstrap else beside_kafka.measured(arguments.only.split(","), arguments.rounds, arguments.brokers)
     with_tls = [] if arguments.bootstrap else encrypted.measured(arguments.only.split(","), arguments.rounds)
-    many = [] if arguments.bootstrap else partitions.measured(arguments.only.split(","), arguments.rounds)
+    many = [] if arguments.bootstrap else partitions.measured(arguments.only.split(","), arguments.rounds, arguments.work)
     disturbed = [] if arguments.bootstrap else upkeep.measured(arguments.only.split(","), arguments.rounds)
     reacted = [] if arguments.bootstrap else reactions.measured(arguments.only.split(","), arguments.rounds)
     scaled = scaling.measured(arguments.only.split(","), arguments.work)
+    failed_over = failover.measured(arguments.only.split(","), arguments.rounds)
+    spread = threads.measured(arguments.only.split(","), arguments.threads, arguments.work)
+    floors = uring.measured(arguments.only.split(","), arguments.rounds)
     figures = {}
-    for rows in itertools.chain(scaled, measured(arguments), measured_image(arguments), measured_clusters(arguments), many, disturbed, reacted, compared, with_tls):
+    for rows in itertools.chain(scaled, measured(arguments), measured_image(arguments), measured_clusters(arguments), many, disturbed, reacted, compared, with_tls,
+                                failed_over, spread, floors):
         for name, value in rows.items():
             figures.setdefault(name, []).append(value)
-    print(f"{'figure':44} {'median':>10} {'least':>10} {'most':>10}   runs")
+    width = max(map(len, figures), default=0)
+    print(f"{'figure':{width}} {'median':>10} {'least':>10} {'most':>10}   runs")
     for name, values in figures.items():
-        print(f"{name:44} {statistics.median(values):10.2f} {min(values):10.2f} {max(values):10.2f}   {len(values)}")
+        print(f"{name:{width}} {statistics.median(values):10.2f} {min(values):10.2f} {max(values):10.2f}   {len(values)}")
     write("bench.json", figures)
     if any(figures.get(image.FAULTS, [])):
         sys.exit(f"{figures[image.FAULTS][0]} {image.FAULTS}: their logs are above")

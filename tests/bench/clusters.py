@@ -52,6 +52,11 @@ def lead(cluster, name, broker):
         harness.until(leads, f"broker {broker} leads {name}", SETTLE_SECONDS_MAX)
 
 
+def controller_of(cluster: harness.Cluster) -> int:
+    lines = cluster.brokers[0].get("/metrics").splitlines()
+    return int(float(next(line for line in lines if line.startswith("millrace_raft_leader ")).split()[-1]))
+
+
 def with_cluster(work):
     cluster = harness.Cluster().start()
     try:
@@ -156,8 +161,7 @@ def gaps(cluster, rounds):
         return cluster.brokers[partitions_of(cluster, "gaps")[0].leader]
 
     def controller():
-        lines = cluster.brokers[0].get("/metrics").splitlines()
-        return cluster.brokers[int(float(next(line for line in lines if line.startswith("millrace_raft_leader ")).split()[-1]))]
+        return cluster.brokers[controller_of(cluster)]
 
     def settled():
         wait_in_sync(cluster, "gaps", 3)

@@ -15,6 +15,7 @@ from collections.abc import Callable
 
 import harness
 import versus
+from programs import is_wanted
 from versus import Figures, Side
 
 ATTACH_SECONDS = 0.5
@@ -29,6 +30,14 @@ USER = {"CRC": r"libisal",
         "gRPC": ""}
 
 
+def start_floor(stack: contextlib.ExitStack, command: list[str]) -> tuple[int, str]:
+    """Returns the process ID and the port."""
+    process = stack.enter_context(subprocess.Popen(command, stdout=subprocess.PIPE, text=True))
+    stack.callback(process.kill)
+    assert process.stdout
+    return process.pid, process.stdout.readline().strip()
+
+
 def floor(nodes: int, connections: int, partitions: int = 1, flushed: bool = False) -> Figures:
     with contextlib.ExitStack() as stack:
         directory = stack.enter_context(tempfile.TemporaryDirectory())
@@ -37,14 +46,12 @@ def floor(nodes: int, connections: int, partitions: int = 1, flushed: bool = Fal
 
         def start(*followers: str) -> str:
             command = [str(harness.BINARIES.parent / "tests/floor"), directory, str(threads), "flush" if flushed else "cache", *followers]
-            process = stack.enter_context(subprocess.Popen(command, stdout=subprocess.PIPE, text=True))
-            stack.callback(process.kill)
-            pids.append(process.pid)
-            assert process.stdout
-            return process.stdout.readline().strip()
+            pid, port = start_floor(stack, command)
+            pids.append(pid)
+            return port
 
         address = "127.0.0.1:" + start(*[start() for _ in range(nodes - 1)])
-        return versus.repeat(Side(address, pids), versus.Topic("x" * 36, address, partitions), versus.SECONDS, connections)[0]
+        return versus.repeat(Side(address, pids), versus.Topic("x" * 36, [address], partitions), versus.SECONDS, connections)[0]
 
 
 def compare_with_floor(name: str, nodes: int, work: functools.partial[Figures], side: Side, rounds: int) -> None:
@@ -77,7 +84,7 @@ def print_tables(rounds: int, wanted: str) -> None:
     """Prints two tables in Markdown. Runs the works whose names contain `wanted`."""
     if not shutil.which("perf"):
         harness.skip("perf is missing: run cmake/install-packages bench")
-    rows = [(name, nodes, work) for nodes, works in versus.WORKS.items() for name, work in works.items() if wanted in name]
+    rows = [(name, nodes, work) for nodes, works in versus.WORKS.items() for name, work in works.items() if is_wanted(name, wanted)]
     with contextlib.ExitStack() as stack:
         sides = {nodes: versus.start_ours(stack, nodes) for nodes in {row[1] for row in rows}}
         print("| Millrace; floor | requests/s | p50 µs | p99.9 µs | CPU µs a request |\n|---|---|---|---|---|")

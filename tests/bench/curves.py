@@ -11,7 +11,7 @@ import harness
 import partitions
 import versus
 from messages import Connection, Layout
-from programs import load, requests, warm_memory
+from programs import is_wanted, load, requests, warm_memory
 from versus import Figures, Side
 from wire import frame
 
@@ -86,11 +86,11 @@ def measured(rounds: int, wanted: str) -> dict[str, Curve]:
     alone = {"brokers": (BROKERS, brokers), "partitions": (PARTITIONS, partitions.one_round)}
     curves = {}
     for name, (sizes, work) in beside_kafka.items():
-        if wanted not in name:
+        if not is_wanted(name, wanted):
             continue
         with contextlib.ExitStack() as stack:
             sides = {"Millrace": versus.start_ours(stack, 1), "Apache Kafka": versus.start_other(stack, 1, "kafka")}
             for size in sizes[1:3] * 2:  # warms the JVM up
                 work(sides["Apache Kafka"], size)
             curves[name] = curve(sizes, {broker: functools.partial(work, side) for broker, side in sides.items()}, rounds)
-    return curves | {name: curve(sizes, {"Millrace": work}, rounds) for name, (sizes, work) in alone.items() if wanted in name}
+    return curves | {name: curve(sizes, {"Millrace": work}, rounds) for name, (sizes, work) in alone.items() if is_wanted(name, wanted)}

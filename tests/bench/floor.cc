@@ -6,9 +6,10 @@
 // Each thread has its own file. Followers are further processes of this program. A thread sends them all requests of
 // one turn in one frame, over plain sockets, and waits for their answers.
 
+#include "floor.h"
+
 #include <algorithm>
 #include <array>
-#include <cerrno>
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
@@ -18,32 +19,11 @@
 #include <vector>
 
 #include <arpa/inet.h>
-#include <fcntl.h>
-#include <netinet/tcp.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 namespace {
-
-constexpr size_t kSizeBytes = 4;
-constexpr std::array<char, kSizeBytes + 80> kAnswer{0, 0, 0, 80};  // about the size of a Produce response
-
-void require(bool holds, const char* what) {
-  if (holds) return;
-  std::fprintf(stderr, "floor: %s (%s)\n", what, std::strerror(errno));
-  std::exit(1);
-}
-
-sockaddr_in loopback(uint16_t port) {
-  return {.sin_family = AF_INET, .sin_port = htons(port), .sin_addr = {htonl(INADDR_LOOPBACK)}, .sin_zero = {}};
-}
-
-int without_delay(int socket) {
-  const int yes = 1;
-  require(setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes) == 0, "no socket");
-  return socket;
-}
 
 void send_all(int socket, std::span<const char> bytes) {
   require(send(socket, bytes.data(), bytes.size(), MSG_NOSIGNAL) == std::ssize(bytes), "send");
@@ -53,9 +33,7 @@ void send_all(int socket, std::span<const char> bytes) {
 std::span<char> receive(int socket, std::span<char> buffer) {
   const ssize_t got = recv(socket, buffer.data(), buffer.size(), 0);
   if (got <= 0) return {};
-  uint32_t size = 0;
-  std::memcpy(&size, buffer.data(), kSizeBytes);
-  require(ntohl(size) + kSizeBytes == static_cast<size_t>(got), "a frame has arrived in pieces");
+  require_whole_frame(buffer.data(), static_cast<size_t>(got));
   return buffer.first(static_cast<size_t>(got));
 }
 
@@ -108,21 +86,12 @@ int main(int argc, char** argv) {
   std::vector<int> epolls(std::stoul(argv[2]));
   for (int& epoll : epolls) {
     epoll = epoll_create1(0);
-    const std::string path = std::string(argv[1]) + "/" + std::to_string(getpid()) + "-" + std::to_string(epoll);
-    const int file = open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL, 0600);
-    require(file >= 0, "cannot create a file");
+    const int file = create_file(argv[1], epoll);
     std::vector<int> followers;
     for (int i = 4; i < argc; ++i) followers.push_back(connect_to(argv[i]));
     std::thread(serve, epoll, file, std::string(argv[3]) == "flush", followers).detach();
   }
-  const int listener = socket(AF_INET, SOCK_STREAM, 0);
-  sockaddr_in address = loopback(0);
-  socklen_t size = sizeof address;
-  auto* const any = reinterpret_cast<sockaddr*>(&address);
-  require(bind(listener, any, size) == 0 && listen(listener, SOMAXCONN) == 0, "cannot listen");
-  require(getsockname(listener, any, &size) == 0, "getsockname");
-  std::printf("%d\n", ntohs(address.sin_port));
-  std::fflush(stdout);
+  const int listener = listen_and_print_port();
   for (size_t next = 0;; ++next) {
     epoll_event event{.events = EPOLLIN | EPOLLET, .data = {.fd = without_delay(accept(listener, nullptr, nullptr))}};
     require(epoll_ctl(epolls[next % epolls.size()], EPOLL_CTL_ADD, event.data.fd, &event) == 0, "epoll_ctl");

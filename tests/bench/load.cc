@@ -1,7 +1,8 @@
 // Load through librdkafka, for bench.py: prints one JSON object.
 //
-//   load produce HOST:PORT TOPIC RECORD_BYTES RECORDS
-//     acks=all, one partition, linger 5 ms, everything else librdkafka's default
+//   load produce HOST:PORT TOPIC RECORD_BYTES RECORDS [PARTITIONS]
+//     acks=all, linger 5 ms, everything else librdkafka's default. Writes to one partition, or kRunRecords to each in
+//     turn
 //   load consume HOST:PORT TOPIC RECORD_BYTES RECORDS
 //     reads RECORDS from the beginning of partition 0
 //   load rate HOST:PORT TOPIC RECORD_BYTES PER_SECOND
@@ -25,16 +26,14 @@
 #include <librdkafka/rdkafka.h>
 #include <sys/resource.h>
 
+#include "rdkafka_client.h"
+
 namespace {
 
 constexpr int kWaitMsMax = 60'000;
 constexpr int64_t kWarmSeconds = 3, kCountedSeconds = 10;
 constexpr size_t kRatePartitions = 16;
-
-[[noreturn]] void fail(const std::string& why) {
-  std::fprintf(stderr, "load: %s\n", why.c_str());
-  std::exit(1);
-}
+constexpr int64_t kRunRecords = 500;
 
 double seconds_since(std::chrono::steady_clock::time_point start) {
   return std::chrono::duration<double>(std::chrono::steady_clock::now() - start).count();
@@ -49,26 +48,6 @@ double cpu_seconds() {
   return seconds(usage.ru_utime) + seconds(usage.ru_stime);
 }
 
-using Delivered = void (*)(rd_kafka_t*, const rd_kafka_message_t*, void*);
-
-void fail_unless_delivered(rd_kafka_t*, const rd_kafka_message_t* message, void*) {
-  if (message->err) fail(rd_kafka_err2str(message->err));
-}
-
-rd_kafka_t* open_client(rd_kafka_type_t type, const std::vector<std::pair<const char*, std::string>>& properties,
-                        void* opaque = nullptr, Delivered delivered = fail_unless_delivered) {
-  char error[512];
-  rd_kafka_conf_t* conf = rd_kafka_conf_new();
-  for (const auto& [name, value] : properties) {
-    if (rd_kafka_conf_set(conf, name, value.c_str(), error, sizeof error) != RD_KAFKA_CONF_OK) fail(error);
-  }
-  if (type == RD_KAFKA_PRODUCER) rd_kafka_conf_set_dr_msg_cb(conf, delivered);
-  rd_kafka_conf_set_opaque(conf, opaque);
-  rd_kafka_t* client = rd_kafka_new(type, conf, error, sizeof error);
-  if (!client) fail(error);
-  return client;
-}
-
 void report(const char* what, int64_t records, size_t bytes, double seconds) {
   std::printf(
       "{\"what\":\"%s\",\"records\":%lld,\"record_bytes\":%zu,\"seconds\":%.3f,\"records_per_s\":%.0f,\"mb_per_s\":%."
@@ -77,7 +56,7 @@ void report(const char* what, int64_t records, size_t bytes, double seconds) {
       static_cast<double>(records) * static_cast<double>(bytes) / seconds / 1e6, cpu_seconds());
 }
 
-void produce(const std::string& bootstrap, const std::string& topic, size_t bytes, int64_t records) {
+void produce(const std::string& bootstrap, const std::string& topic, size_t bytes, int64_t records, int partitions) {
   rd_kafka_t* client =
       open_client(RD_KAFKA_PRODUCER, {{"bootstrap.servers", bootstrap},
                                       {"acks", "all"},
@@ -87,11 +66,13 @@ void produce(const std::string& bootstrap, const std::string& topic, size_t byte
   // Text-like bytes that do not repeat within a record; no codec is used, so compressibility does not matter.
   std::string value(bytes, ' ');
   for (size_t i = 0; i < bytes; ++i) value[i] = static_cast<char>('a' + (i * 7 + i / 26) % 26);
+  rd_kafka_topic_t* known = open_topic(client, topic.c_str());
   const auto start = std::chrono::steady_clock::now();
   for (int64_t i = 0; i < records; ++i) {
     for (;;) {
       const rd_kafka_resp_err_t error = rd_kafka_producev(
-          client, RD_KAFKA_V_TOPIC(topic.c_str()), RD_KAFKA_V_PARTITION(0),
+          client, RD_KAFKA_V_TOPIC(topic.c_str()),
+          RD_KAFKA_V_PARTITION(static_cast<int32_t>(i / kRunRecords % partitions)),
           RD_KAFKA_V_VALUE(value.data(), value.size()), RD_KAFKA_V_MSGFLAGS(RD_KAFKA_MSG_F_COPY), RD_KAFKA_V_END);
       if (!error) break;
       if (error != RD_KAFKA_RESP_ERR__QUEUE_FULL) fail(rd_kafka_err2str(error));
@@ -102,6 +83,7 @@ void produce(const std::string& bootstrap, const std::string& topic, size_t byte
   if (rd_kafka_flush(client, kWaitMsMax) != RD_KAFKA_RESP_ERR_NO_ERROR)
     fail("not every record was acknowledged in time");
   report("produce", records, bytes, seconds_since(start));
+  rd_kafka_topic_destroy(known);
   rd_kafka_destroy(client);
 }
 
@@ -190,16 +172,17 @@ void rate(const std::string& bootstrap, const std::string& topic, size_t bytes, 
 }  // namespace
 
 int main(int argc, char** argv) {
-  if (argc != 6) {
-    std::fprintf(stderr,
-                 "usage: load produce|consume|rate|rate-at-once HOST:PORT TOPIC RECORD_BYTES RECORDS|PER_SECOND\n");
+  if (argc != 6 && argc != 7) {
+    std::fprintf(
+        stderr,
+        "usage: load produce|consume|rate|rate-at-once HOST:PORT TOPIC RECORD_BYTES RECORDS|PER_SECOND [PARTITIONS]\n");
     return 2;
   }
   const std::string mode = argv[1];
   const size_t bytes = static_cast<size_t>(std::atoll(argv[4]));
   const int64_t records = std::atoll(argv[5]);
   if (mode == "produce") {
-    produce(argv[2], argv[3], bytes, records);
+    produce(argv[2], argv[3], bytes, records, argc == 7 ? std::stoi(argv[6]) : 1);
   } else if (mode == "consume") {
     consume(argv[2], argv[3], bytes, records);
   } else if (mode == "rate" || mode == "rate-at-once") {

@@ -5,12 +5,14 @@ import time
 from collections.abc import Callable, Iterator
 
 import harness
+import plain_file
 from messages import Connection
-from programs import resident_mib
+from programs import is_wanted, resident_mib
 from wire import batch
 
 COUNTS = (100, 2000, 20_000)
 OF_A_TOPIC_MAX = 100
+FILES_AT_STOP = 3  # that the broker creates for each new partition
 WAIT_SECONDS_MAX = 300
 
 
@@ -64,6 +66,8 @@ def one_round(count: int) -> dict[str, float]:
         return figures | {"idle stop s": seconds_of(lambda: stop(broker))}
 
 
-def measured(names: list[str], rounds: int) -> Iterator[dict[str, float]]:
+def measured(names: list[str], rounds: int, wanted: str) -> Iterator[dict[str, float]]:
     for count in COUNTS * rounds if "partitions" in names else ():
-        yield {f"{count:,} partitions: {figure}": value for figure, value in one_round(count).items()}
+        if is_wanted(f"{count:,} partitions", wanted):
+            figures = one_round(count) | {"plain files of a stop s": plain_file.creation_seconds(count, FILES_AT_STOP)}
+            yield {f"{count:,} partitions: {figure}": value for figure, value in figures.items()}

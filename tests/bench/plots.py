@@ -8,10 +8,10 @@ from matplotlib.figure import Figure
 from matplotlib.ticker import EngFormatter, FormatStrFormatter, NullFormatter
 
 from curves import Curve
-from versus import Results
+from versus import OPEN_MESSAGING, SUSTAINED, Results, all_ratios, sustains
 
-COLOURS = {"Millrace": "#0b6fa4", "Apache Kafka": "#c4560c"}
-LINEAR = ("brokers", "partitions")  # their cost should be proportional to their number
+COLOURS = {"Millrace": "#0b6fa4", "Apache Kafka": "#c4560c", "other": "#666666"}
+LINEAR = ("brokers", "partitions", "records/s")  # their cost should be proportional to their number
 matplotlib.rcParams.update({"svg.fonttype": "none", "svg.hashsalt": "millrace", "font.size": 9, "axes.spines.top": False, "axes.spines.right": False})
 
 
@@ -33,9 +33,23 @@ def draw_curve(name: str, curve: Curve, path: pathlib.Path) -> None:
     save(figure, path)
 
 
+def draw_latencies(results: Results, other: str, path: pathlib.Path) -> None:
+    """The p99 latencies of the OpenMessaging works, at the rates that each broker sustains."""
+    by_rate = {rate: results[work] for work, rate in OPEN_MESSAGING.items() if work in results}
+    curve: Curve = {}
+    for rate, figures in by_rate.items():
+        for side, broker in (("Millrace", "Millrace"), ("other", other)):
+            for kind in ("publish", "end-to-end") if sustains(figures[SUSTAINED][side]) else ():
+                curve.setdefault(f"{kind} p99 ms", {}).setdefault(broker, {})[rate] = statistics.median(figures[f"{kind} p99 µs"][side]) / 1000
+    if curve:
+        draw_curve("records/s", curve, path)
+
+
 def draw_ratios(results: Results, path: pathlib.Path) -> None:
-    """The median and the range of each ratio of versus.py."""
-    rows = {f"{work}: {name}": values["ratios"] for work, figures in results.items() for name, values in figures.items()}
+    """The median and the range of each ratio of versus.py, except for the works that draw_latencies() shows."""
+    rows = all_ratios({work: figures for work, figures in results.items() if work not in OPEN_MESSAGING})
+    if not rows:
+        return
     figure = Figure(figsize=(8, 0.8 + 0.17 * len(rows)), layout="constrained")
     panel = figure.subplots()
     for label, ratios in rows.items():

@@ -31,10 +31,20 @@ def warm_memory(size: int) -> None:
             file.write(piece)
 
 
-def load(mode: str, bootstrap: str, topic: str, size: int, records: int) -> dict[str, float]:
+def load(mode: str, bootstrap: str, topic: str, size: int, records: int, partitions: int = 1) -> dict[str, float]:
     """See load.cc."""
     program = pathlib.Path(os.environ.get("MILLRACE_LOAD", harness.BINARIES.parent / "tests/load"))
-    return json.loads(harness.run(program, mode, bootstrap, topic, size, records, timeout=300).stdout)
+    return json.loads(harness.run(program, mode, bootstrap, topic, size, records, partitions, timeout=300).stdout)
+
+
+def paced(mode: str, bootstrap: str, topic: str, partitions: int, size: int, rate: int, seconds: int) -> dict[str, float]:
+    """See paced.cc."""
+    return json.loads(harness.run(harness.BINARIES.parent / "tests/paced", mode, bootstrap, topic, partitions, size, rate, seconds).stdout)
+
+
+def is_wanted(name: str, wanted: str) -> bool:
+    """Whether the name contains one of the texts that `|` separates."""
+    return any(text in name for text in wanted.split("|"))
 
 
 def requests(mode: str, address: str, seconds: int, connections: int, frames: Iterable[bytes]) -> dict[str, float]:

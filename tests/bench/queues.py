@@ -18,6 +18,7 @@ import harness
 import versus
 from messages import SCHEMAS, Connection
 from share_wire import Message, Record, ShareAdmin, ShareConsumer, encode_batch, ranges
+from programs import is_wanted
 from versus import Figures, Results, Side
 from wire import PRODUCE, Wire, produce, produced
 
@@ -181,7 +182,7 @@ def compared(other: str, rounds: int, wanted: str, tuned: bool) -> Results:
 
 def alone(rounds: int, wanted: str) -> Results:
     """Prints a table in Markdown."""
-    results: Results = {name: {} for name in ALONE if wanted in name}
+    results: Results = {name: {} for name in ALONE if is_wanted(name, wanted)}
     if results:
         print("\n| work | figure | Millrace | its range |\n|---|---|---|---|")
     for name, figures in results.items():

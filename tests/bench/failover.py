@@ -1,0 +1,123 @@
+"""Times the steps from kill -9 of a leader to a producer's next acknowledgement, for `bench.py --only failover`."""
+
+import contextlib
+import functools
+import itertools
+import math
+import subprocess
+import threading
+import time
+from collections.abc import Callable, Iterator
+
+import apache_kafka
+import clusters
+import harness
+import java
+from wire import METADATA, PRODUCE, Wire, batch, described, metadata, produce, produced
+
+TOPIC = "failover"
+PAUSE_SECONDS = 0.002  # between two records, and between two probes
+CASES = {"leader is not controller": 1, "leader is controller": 0}  # the distance between their IDs
+Told = Callable[[float, object, object], None]  # takes the time of sending, an error, and the record
+Client = Callable[[str, Told, threading.Event], None]  # produces with default settings until the event is set
+
+
+def with_librdkafka(bootstrap: str, told: Told, ended: threading.Event) -> None:
+    from confluent_kafka import Producer
+    producer = Producer({"bootstrap.servers": bootstrap, "log_level": 0})
+    while not ended.wait(PAUSE_SECONDS):
+        producer.produce(TOPIC, b"x" * 100, on_delivery=functools.partial(told, time.monotonic()))
+        producer.poll(0)
+    producer.flush(clusters.SETTLE_SECONDS_MAX)
+
+
+def with_java(libraries: str, bootstrap: str, told: Told, ended: threading.Event) -> None:
+    command = ["java", "-cp", libraries, str(harness.TOP / "tests/bench/SteadyProducer.java"), bootstrap, TOPIC]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as process:
+        assert process.stdout
+        while not ended.is_set() and (sent := process.stdout.readline()):
+            told(float(sent), None, None)
+        process.kill()
+
+
+class Writer:
+    """Runs a client, and notes the first acknowledgement of a record that is sent after watch()."""
+
+    def __init__(self, client: Client, bootstrap: str) -> None:
+        self.since, self.acknowledged = 0.0, math.inf
+        self.ended, self.lock = threading.Event(), threading.Lock()
+        self.thread = threading.Thread(target=client, args=(bootstrap, self.told, self.ended))
+        self.thread.start()
+
+    def told(self, sent: float, error: object, _: object) -> None:
+        with self.lock:
+            if not error and sent > self.since:
+                self.acknowledged = min(self.acknowledged, time.monotonic())
+
+    def watch(self) -> None:
+        with self.lock:
+            self.since, self.acknowledged = time.monotonic(), math.inf
+
+    def wait(self) -> float:
+        harness.until(lambda: self.acknowledged < math.inf, "the producer is acknowledged")
+        return self.acknowledged
+
+    def close(self) -> None:
+        self.ended.set()
+        self.thread.join()
+
+
+def moment_of(condition: Callable[[], object], what: str) -> float:
+    """Probes more often than harness.until()."""
+    deadline = time.monotonic() + clusters.SETTLE_SECONDS_MAX
+    while not condition():
+        assert time.monotonic() < deadline, f"not in time: {what}"
+        time.sleep(PAUSE_SECONDS)
+    return time.monotonic()
+
+
+def one_kill(cluster: harness.Cluster, client: Client, victim: int, delay: float) -> dict[str, float]:
+    """The producer is new, so that it has no back-off left from an earlier kill."""
+    with contextlib.ExitStack() as stack:
+        survivors = {number: stack.enter_context(Wire(one.bootstrap)) for number, one in enumerate(cluster.brokers) if number != victim}
+        writer = stack.enter_context(contextlib.closing(Writer(client, cluster.bootstrap)))
+        request = produce(TOPIC, batch([b"x" * 100], int(time.time() * 1000)), acks=-1)
+
+        def new_leaders() -> set[int]:
+            return {described(wire.call(METADATA, 4, metadata([TOPIC])))[0].leader for wire in survivors.values()} & survivors.keys()
+
+        writer.wait()
+        time.sleep(delay)
+        assert not new_leaders(), "the leader has changed before the kill"
+        killed = time.monotonic()
+        cluster.brokers[victim].kill()
+        writer.watch()
+        named = moment_of(new_leaders, "there is a new leader")
+        served = moment_of(lambda: any(produced(survivors[one].call(PRODUCE, 8, request))[0] == 0 for one in new_leaders()), "it takes a record")
+        acknowledged = writer.wait()
+    return {"kill to Metadata": named - killed, "Metadata to raw Produce": served - named, "raw Produce to producer": acknowledged - served,
+            "kill to producer": acknowledged - killed}
+
+
+def kills(cluster: harness.Cluster, rounds: int) -> Iterator[dict[str, float]]:
+    from confluent_kafka import libversion
+    clients: dict[str, Client] = {f"librdkafka {libversion()[0]}": with_librdkafka}
+    if reason := apache_kafka.missing():
+        print(f"SKIPPED: failover with Java: {reason}", flush=True)
+    else:
+        clients["Java"] = functools.partial(with_java, java.class_path(harness.TOP / "tests/conformance/streams"))
+    clusters.create(cluster.bootstrap, [TOPIC], 1, 3)
+    for name, number, (case, distance) in itertools.product(clients, range(rounds), CASES.items()):
+        clusters.wait_in_sync(cluster, TOPIC, 3)
+        harness.until(lambda: clusters.controller_of(cluster) >= 0, "there is a controller")
+        victim = (clusters.controller_of(cluster) + distance) % 3
+        clusters.lead(cluster, TOPIC, victim)
+        # librdkafka has timers of one second, so the kills are spread evenly over that period.
+        steps = one_kill(cluster, clients[name], victim, delay=1 + (number + 0.5) / rounds)
+        yield {f"{name}, {case}: {step} ms": seconds * 1000 for step, seconds in steps.items()}
+        cluster.brokers[victim].start()
+
+
+def measured(names: list[str], rounds: int) -> Iterator[dict[str, float]]:
+    if "failover" in names:
+        yield from clusters.with_cluster(functools.partial(kills, rounds=rounds))
