@@ -11,7 +11,7 @@ use_newer_clients()
 
 from admin_wire import BROKER, Admin
 from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition
-from tiered import metric
+from tiered import LATEST, metric
 
 RECORD_BYTES = 1000
 PROPERTIES = {"log_retention_check_interval_ms": 100, "log_segment_delete_delay_ms": 0, "log_cleaner_backoff_ms": 100,
@@ -139,6 +139,7 @@ class ClusterTest(unittest.TestCase):
             self.assertTrue(found == list(numbers), f"{len(found)} records arrived for {len(numbers)}; these differ: {sorted({*found} ^ {*numbers})[:20]}")
 
     def assert_reads(self, topic, numbers, offset=0, settings=None):
+        topic.reaches(LATEST, 0)  # As in Kafka, a new leader's fetches report an early end for as long as it refuses ListOffsets.
         self.assert_delivers(self.reader(topic, offset, settings), numbers)
 
     def commit(self, topic, offset):

@@ -123,7 +123,7 @@ class Retention(TieredTest):
         self.proxy.exchanges.clear()
         until(lambda: sum(line.startswith(b"PUT") and b"/brokers/" in line for line, _, _ in self.proxy.exchanges) >= 8, "the deletions are overdue")
         self.assertEqual(self.objects(), objects)
-        self.assert_reads(topic, range(500), settings={"bootstrap.servers": copy.bootstrap})
+        self.assert_reads(topic.twin([copy]), range(500))
         self.assertEqual(copy.stop(), 0)
         eventually(lambda: not self.keys() and not self.metric("tiered_other_writer"), lambda: f"deletions resume: {self.keys()}")
 
