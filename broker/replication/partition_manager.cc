@@ -240,6 +240,10 @@ void PartitionManager::apply(metadata::ImagePointer image) {
       if (added) at->second = partition_config(*image, *topic, state.options.config);
       partition->set_config(at->second);
     }
+    for (auto& [id, opening] : state.missing) {
+      if (const metadata::TopicImage* topic = image->find_topic(opening.topic_id))
+        opening.config = partition_config(*image, *topic, state.options.config);
+    }
   }
 
   for (auto& [id, opening] : std::exchange(state.missing, {})) openings.push_back(std::move(opening));

@@ -67,7 +67,11 @@ void PartitionManager::State::remove_partitions(const std::vector<std::shared_pt
     unopened.set(partition->id(), logs.back());  // for a crash before the rename
     must_flush = must_flush || partition->is_journaled();
   }
-  run_parallel(must_flush ? flushing_threads() : 1, partitions.size(), [&](size_t i) { partitions[i]->abandon(); });
+  run_parallel(must_flush ? flushing_threads() : 1, partitions.size(), [&](size_t i) {
+    // A follower may have truncated its log while the others were flushed.
+    if (const auto last = partitions[i]->offsets_of_log()) logs[i].recovery_point = last->flushed;
+    partitions[i]->abandon();
+  });
   is_removing = false;
   for (size_t i = 0; i < partitions.size(); ++i) is_logged(remove_log(partitions[i]->id(), logs[i]));
 }
@@ -94,7 +98,7 @@ Status PartitionManager::State::remove_log(const TopicPartition& id, Removal log
 // The rename makes the removal atomic. After a crash, the next start finds the rest by its name.
 Status PartitionManager::State::rename_removed(const TopicPartition& id, const Removal& log) {
   const Result<std::optional<Uuid>> read = log.was_open ? log.topic : storage::read_topic_id(*options.fs, path_of(id));
-  if (!read && !log.topic && is_in_trash(*image, id.topic)) return read.error();
+  if (!read && is_in_trash(*image, id.topic)) return read.error();
   const std::optional<Uuid> owner = read ? *read : std::nullopt;
   if (const std::optional<Uuid> topic = owner ? owner : log.topic; topic && find_trashed(*image, *topic) != nullptr) {
     return move_to_trash(id, {*topic, id.partition, log.log_start, log.recovery_point});

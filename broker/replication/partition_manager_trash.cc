@@ -25,6 +25,13 @@ std::optional<TrashedLog> parse_trashed(std::string_view name) {
   return log.directory_name() == name ? std::optional(log) : std::nullopt;
 }
 
+Result<bool> has_log_of(io::FileSystem& fs, const std::string& directory, const Uuid& topic) {
+  TRY_ASSIGN(const bool exists, fs.exists(directory));
+  if (!exists) return false;
+  TRY_ASSIGN(const std::optional<Uuid> owner, storage::read_topic_id(fs, directory));
+  return owner == topic;
+}
+
 }  // namespace
 
 std::string TrashedLog::directory_name() const {
@@ -91,16 +98,21 @@ std::vector<Status> PartitionManager::State::prepare(std::vector<Opening>& openi
 Result<std::optional<TrashedLog>> PartitionManager::State::claim_from_trash(Opening& opening) {
   TRY(check_removed(opening.id));
   for (auto [each, end] = predecessors.equal_range(opening.topic_id); each != end; ++each) {
-    if (const auto* deleted = find_trashed(*image, each->second))
-      TRY(check_removed({deleted->name, opening.id.partition}));
+    TRY_ASSIGN(const bool is_restored, has_log_of(*options.fs, path_of(opening.id), opening.topic_id));
+    if (is_restored) break;
     const auto found = trashed.find({each->second, opening.id.partition});
-    if (found == trashed.end()) continue;
-    TRY_ASSIGN(const bool is_taken, options.fs->exists(path_of(opening.id)));
-    if (is_taken) {
-      TRY_ASSIGN(const std::optional<Uuid> owner, storage::read_topic_id(*options.fs, path_of(opening.id)));
-      if (owner == opening.topic_id) break;
-      TRY(vacate(opening));
+    if (found == trashed.end()) {
+      // After a disk error, the log may still have its old name. Under the same name, opening it moves it to the trash.
+      const metadata::TrashedTopic* const deleted = find_trashed(*image, each->second);
+      if (deleted == nullptr || deleted->name == opening.id.topic) continue;
+      TRY(check_removed({deleted->name, opening.id.partition}));
+      const std::string former = path_of({deleted->name, opening.id.partition});
+      TRY_ASSIGN(const bool is_left, has_log_of(*options.fs, former, deleted->id));
+      if (is_left) return Error{Errc::io, former + " has not moved to the trash yet"};
+      continue;
     }
+    TRY_ASSIGN(const bool is_taken, options.fs->exists(path_of(opening.id)));
+    if (is_taken) TRY(vacate(opening));
     const std::string from = io::join_path(options.dir->path(), found->second.directory_name());
     TRY_ASSIGN(const bool exists, options.fs->exists(from));
     if (!exists) continue;  // a user has removed it

@@ -35,18 +35,18 @@ class TrashCrashTest : public PartitionManagerTest, public PartitionListener {
     record(metadata::RemoveTopicRecord{.id = id_});
     record(metadata::TrashRecord{id_, metadata::TrashedTopic{.id = id_, .name = "t"}});
   }
-  void record_undeletion() {
+  void record_undeletion(const std::string& name = "t") {
     const Uuid before = std::exchange(id_, random_.uuid());
     record(metadata::TrashRecord{before, metadata::TrashedTopic{.id = before, .name = "t", .successor = id_}});
-    record_creation();
+    record_creation(name);
   }
   void record_replacement(bool uses_trash) {
     uses_trash ? record_deletion() : record(metadata::RemoveTopicRecord{.id = id_});
     id_ = random_.uuid();
     record_creation();
   }
-  void record_creation() {
-    record(metadata::TopicRecord{.id = id_, .name = "t"});
+  void record_creation(const std::string& name = "t") {
+    record(metadata::TopicRecord{.id = id_, .name = name});
     for (int32_t i = 0; i < kPartitions; ++i) {
       record(metadata::PartitionRecord{.topic = id_, .index = PartitionIndex(i), .state = led_by(kSelf)});
     }
@@ -183,6 +183,43 @@ TEST_F(TrashCrashTest, an_undeleted_topic_does_not_get_the_log_of_an_earlier_one
   record_undeletion();
   publish();
   EXPECT_EQ(find("t")->offsets()->log_end, Offset(0));
+}
+
+TEST_F(TrashCrashTest, an_unreadable_log_is_not_taken_for_that_of_a_later_topic) {
+  stop_cleanly();
+  record_replacement(true);
+  machine_.fs.fail_opens("/data/t-0");
+  start();
+  record_deletion();
+  publish();
+  machine_.fs.fail_opens("");
+  record_undeletion();
+  publish();
+  EXPECT_EQ(find("t")->offsets()->log_end, Offset(0));
+}
+
+TEST_F(TrashCrashTest, an_undeletion_under_another_name_waits_for_an_unreadable_log) {
+  stop_cleanly();
+  const Uuid deleted = id_;
+  record_replacement(true);
+  id_ = deleted;
+  record_undeletion("u");
+  machine_.fs.fail_opens("/data/t-0");
+  start();
+  ASSERT_EQ(find("u"), nullptr);
+  machine_.fs.fail_opens("");
+  scheduler_.run_for(std::chrono::seconds(3));
+  ASSERT_NE(find("u"), nullptr);
+  EXPECT_EQ(find("u")->offsets()->log_start, Offset(1));
+  EXPECT_EQ(find("u")->offsets()->log_end, Offset(2));
+  EXPECT_EQ(find("t")->offsets()->log_end, Offset(0));
+}
+
+TEST_F(TrashCrashTest, a_log_that_opens_late_gets_the_current_defaults) {
+  restart_without_opening();
+  record(metadata::ConfigRecord{.resource_type = 4, .resource = "", .name = "message.max.bytes", .value = "100"});
+  publish();
+  EXPECT_FALSE(find("t")->append(make_batch({std::string(200, 'x')}), Acks::leader));
 }
 
 TEST_F(TrashCrashTest, an_unopened_replica_that_leaves_and_returns_has_no_deleted_records) {

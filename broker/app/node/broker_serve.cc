@@ -52,23 +52,30 @@ void Broker::begin_to_serve() {
 
 // Runs on the background loop, because recovering the logs can take long.
 void Broker::open_partitions(const metadata::ImagePointer& image, metadata::GoneReplicas gone) {
-  auto opened = replication::PartitionManager::open(
-      {.fs = platform_.fs,
-       .clock = platform_.clock,
-       .background = loops_.background,
-       .random = platform_.random,
-       .dir = disk.dir.get(),
-       .flusher = disk.flusher.get(),
-       .files = disk.files.get(),
-       .metrics = &disk.metrics,
-       .config = view_,
-       .listener = &clients.progress,
-       .on_space = [this] { loops_.apply->post([this] { on_image(images.load()); }); },
-       .isr_watch = membership.isr_keeper.get(),
-       .gone = std::move(gone),
-       .threads = platform_.log_opening_threads,
-       .open_volume = platform_.open_volume},
-      image);
+  // A failing disk can make a retry take longer than the interval, so only one may wait.
+  const auto retry = [this, is_waiting = std::make_shared<std::atomic<bool>>(false)] {
+    if (is_waiting->exchange(true)) return;
+    loops_.apply->post([this, is_waiting] {
+      *is_waiting = false;
+      if (!is_stopping_) on_image(images.load());
+    });
+  };
+  auto opened = replication::PartitionManager::open({.fs = platform_.fs,
+                                                     .clock = platform_.clock,
+                                                     .background = loops_.background,
+                                                     .random = platform_.random,
+                                                     .dir = disk.dir.get(),
+                                                     .flusher = disk.flusher.get(),
+                                                     .files = disk.files.get(),
+                                                     .metrics = &disk.metrics,
+                                                     .config = view_,
+                                                     .listener = &clients.progress,
+                                                     .on_space = retry,
+                                                     .isr_watch = membership.isr_keeper.get(),
+                                                     .gone = std::move(gone),
+                                                     .threads = platform_.log_opening_threads,
+                                                     .open_volume = platform_.open_volume},
+                                                    image);
   if (!opened) {
     if (events_.on_fatal) events_.on_fatal(opened.error());
     return;
