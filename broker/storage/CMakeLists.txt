@@ -23,6 +23,7 @@ broker_library(storage
     log/log_retention_test.cc log/log_shortage_test.cc log/log_time_test.cc log/log_transactions_test.cc
     log/log_tiers_test.cc log/journal_test.cc
     producers/producer_state_test.cc
+    segment/offset_index_test.cc
   LONG LogCleanerCrash.* *Fuzz.*
   DEPS io protocol
   TEST_DEPS io/sim io/posix

@@ -6,7 +6,7 @@
 namespace millrace::storage {
 
 namespace {
-constexpr size_t kBlockBytes = 4096;  // read at once near the end of a search
+constexpr size_t kBlockBytes = 4096;  // read at once by a search
 }
 
 Result<uint64_t> IndexFile::count() {
@@ -42,31 +42,38 @@ Result<uint64_t> IndexFile::partition_point(const std::function<bool(const std::
   std::array<std::byte, kBlockBytes> block;
   const uint64_t block_entries = kBlockBytes / entry_bytes_;
   const auto halve = [&](const std::byte* entry, uint64_t index) { before(entry) ? low = index + 1 : high = index; };
+  const auto search_block = [&](uint64_t first, uint64_t end) -> Status {
+    TRY_ASSIGN(const auto file, file_.open());
+    const size_t size = static_cast<size_t>(end - first) * entry_bytes_;
+    TRY_ASSIGN(const size_t got, file->read_at(first * entry_bytes_, std::span(block).first(size)));
+    if (got != size) return Error{Errc::corrupt, file_.path() + " is shorter than expected"};
+    while (std::max(low, first) < std::min(high, end)) {
+      const uint64_t middle = (std::max(low, first) + std::min(high, end)) / 2;
+      halve(block.data() + (middle - first) * entry_bytes_, middle);
+    }
+    return ok();
+  };
   if (!pending_.empty() && before(pending_.data())) {
     low = written_ + 1;
   } else {
     high = std::min(high, written_);
+    // A consumer that works through a backlog searches a little further each time.
+    const uint64_t first = found_ - std::min(found_, block_entries / 4);
+    if (high > block_entries && first < high) TRY(search_block(first, std::min(high, first + block_entries)));
   }
   while (low < high) {
     if (low >= written_) {
       const uint64_t middle = low + (high - low) / 2;
       halve(pending_.data() + (middle - written_) * entry_bytes_, middle);
     } else if (high - low <= block_entries) {
-      TRY_ASSIGN(const auto file, file_.open());
-      const size_t size = static_cast<size_t>(high - low) * entry_bytes_;
-      TRY_ASSIGN(const size_t got, file->read_at(low * entry_bytes_, std::span(block).first(size)));
-      if (got != size) return Error{Errc::corrupt, file_.path() + " is shorter than expected"};
-      const uint64_t first = low;
-      while (low < high) {
-        const uint64_t middle = low + (high - low) / 2;
-        halve(block.data() + (middle - first) * entry_bytes_, middle);
-      }
+      TRY(search_block(low, high));
     } else {
       const uint64_t middle = low + (high - low) / 2;
       TRY(read(middle, block.data()));
       halve(block.data(), middle);
     }
   }
+  found_ = low;
   return low;
 }
 

@@ -45,6 +45,7 @@ class IndexFile {
   const uint32_t entry_bytes_;
   bool counted_ = false;
   uint64_t written_ = 0;  // entries in the file
+  uint64_t found_ = 0;    // by the last search
   std::vector<std::byte> pending_;
 };
 
