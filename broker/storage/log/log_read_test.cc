@@ -167,6 +167,23 @@ TEST_F(LogRead, damaged_indexes_only_make_reads_walk_further) {
     EXPECT_EQ(values_from(offset).size(), 600u - static_cast<size_t>(offset));
 }
 
+TEST_F(LogRead, an_index_that_ends_in_zeros_is_rebuilt_before_retention_trusts_it) {
+  config_.segment_bytes_max = 100'000;
+  config_.index_interval_bytes = 1;
+  for (const std::string suffix : {".index", ".timeindex"}) {
+    fresh_disk(1);
+    fill(700);
+    close_and_reopen();
+    const auto index = disk_.open(path("00000000000000000000" + suffix), io::OpenMode::read_write).value();
+    const uint64_t padded = index->size().value() + 24'000;
+    ASSERT_TRUE(index->truncate(padded));
+    open(true);
+    EXPECT_TRUE(log().enforce_retention(log().log_end()).value().delete_paths.empty()) << suffix;
+    EXPECT_EQ(all().size(), 1400u) << suffix;
+    EXPECT_LT(index->size().value(), padded) << suffix;
+  }
+}
+
 TEST_F(LogRead, times_find_the_first_record_at_or_after_them) {
   config_.segment_bytes_max = 5000;
   config_.index_interval_bytes = 200;

@@ -87,11 +87,13 @@ Result<bool> Segment::are_indexes_good() {
   if (good && offset_entries != 0) {
     TRY_ASSIGN(const auto last, offsets_.last());
     TRY_ASSIGN(const auto first, offsets_.find_position(0));
-    good = last->position < size_ && last->last_offset >= base_ && last->last_offset < end_ && !first;
+    good = last->position != 0 && last->position < size_ && last->last_offset >= base_ && last->last_offset < end_ &&
+           !first;
   }
   if (good && time_entries != 0) {
     TRY_ASSIGN(const auto last, times_.last());
-    good = last->timestamp >= 0 && last->offset >= base_ && last->offset < end_;
+    // A tail of zeros would make retention delete the segment at once.
+    good = last->timestamp > 0 && last->offset >= base_ && last->offset < end_;
   }
   return good;
 }
