@@ -1,6 +1,7 @@
 """Flushed writes, several replication threads and failovers, on three brokers."""
 
 import pathlib
+import signal
 import unittest
 
 from cluster_test_support import ClusterTest  # This comes first, because it switches to the newer clients.
@@ -29,6 +30,8 @@ class Durability(ClusterTest):
         sizes = {path: path.stat().st_size for path in segments}
         for number in range(5, 10):
             commit(number)
+        for broker in self.brokers:  # A power loss leaves no time for a failover.
+            broker.process.send_signal(signal.SIGSTOP)
         for broker in self.brokers:
             broker.kill()
         # A power loss may remove what only the journal has flushed. A flush of the segment may have overtaken the journal.
@@ -36,9 +39,11 @@ class Durability(ClusterTest):
         removed = 0
         for path, at in sizes.items():
             content = bytearray(path.read_bytes())
+            markers = [int(file.name.split(".")[1]).to_bytes(8, "big") for file in path.parent.glob(f"{path.stem}.*.journal.tmp")]
             while at < len(content):
                 size = 12 + int.from_bytes(content[at + 8:at + 12], "big")
-                if at.to_bytes(8, "big") + path.parent.name.encode() + content[at:at + size] in journals[str(path.parents[2])]:
+                entry = at.to_bytes(8, "big") + path.parent.name.encode() + content[at:at + size]
+                if any(marker + entry in journals[str(path.parents[2])] for marker in markers):
                     content[at:at + size] = bytes(size)
                     removed += 1
                 at += size

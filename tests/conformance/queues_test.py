@@ -228,10 +228,10 @@ class ThreeBrokers(WithQueue, ClusterTest):
     def test_a_letter_keeps_its_copy_while_brokers_disagree_about_the_size_limit(self):
         self.start(3)
         Topic(self.brokers, "jobs", [[0]])
-        Topic(self.brokers, "dlq.jobs", [[1]], errors_deadletterqueue_group_enable="true")
-        self.configure_group(errors_deadletterqueue_topic_name="dlq.jobs", errors_deadletterqueue_copy_record_enable="true")
         with Admin(self.brokers[1].bootstrap) as admin:
-            admin.alter(BROKER, "1", {"message.max.bytes": 5000})
+            self.assertEqual(admin.alter(BROKER, "1", {"message.max.bytes": 5000}).code, 0)
+            Topic(self.brokers, "dlq.jobs", [[1]], errors_deadletterqueue_group_enable="true")
+            self.configure_group(errors_deadletterqueue_topic_name="dlq.jobs", errors_deadletterqueue_copy_record_enable="true")
             self.admin.produce("jobs", [bytes(10_000)])
             member = self.member()
             self.assertEqual(member.acknowledge(member.take(1), REJECT), 0)
