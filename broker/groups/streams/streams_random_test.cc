@@ -22,8 +22,8 @@ struct RandomStreamsTest : StreamsTest {
   std::optional<io::sim::SimRandom> random;
   std::vector<Runner> runners;
   bool is_calm = false;
-  // Whether members take time to start their tasks. Such a run loses no responses, because the two together can give a
-  // task two owners, of which only one can commit (docs/internals/groups.md).
+  // Whether members take time to start their tasks. If so, the test drops no responses, because a slow start after a
+  // lost response can briefly run a task on two members. docs/internals/groups.md describes this limitation.
   bool starts_slowly = false;
   int started = 0, revocations = 0;
 
