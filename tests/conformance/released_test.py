@@ -124,7 +124,7 @@ class Released(unittest.TestCase):
 
     def test_manifests_charts_and_calls_of_operators_keep_their_fields(self):
         for names in self.each_release():
-            for file in ("kafkaclusters.yaml", "kafkatopics.yaml"):
+            for file in sorted(crd.name for crd in names.glob("kafka*.yaml")):
                 fields = []
                 for text in ((TOP / "crds" / file).read_text(), (names / file).read_text()):
                     version = yaml.safe_load(text)["spec"]["versions"][0]
