@@ -1,9 +1,10 @@
 #pragma once
 
+#include <new>
 #include <optional>
 #include <string>
+#include <type_traits>
 #include <utility>
-#include <variant>
 
 #include "broker/base/ensure.h"
 #include "broker/base/errc.h"
@@ -31,29 +32,47 @@ struct [[nodiscard]] Unit {
 
 // A value or an Error, for failures that disks, peers or users can cause. Use ENSURE for bugs. Methods have the names
 // of std::expected where both have the operation. Not thread-safe.
+//
+// It holds a union, because a std::variant for each of its hundreds of types slows down every build.
 template <class T>
 class [[nodiscard]] Result {
  public:
   using value_type = T;
 
-  Result(T value) : state_(std::in_place_index<0>, std::move(value)) {}      // NOLINT(google-explicit-constructor)
-  Result(Error error) : state_(std::in_place_index<1>, std::move(error)) {}  // NOLINT(google-explicit-constructor)
-  Result(Errc code) : state_(std::in_place_index<1>, Error{code, {}}) {}     // NOLINT(google-explicit-constructor)
+  Result(T value) : value_(std::move(value)), has_value_(true) {}       // NOLINT(google-explicit-constructor)
+  Result(Error error) : error_(std::move(error)), has_value_(false) {}  // NOLINT(google-explicit-constructor)
+  Result(Errc code) : error_{code, {}}, has_value_(false) {}            // NOLINT(google-explicit-constructor)
 
-  bool has_value() const { return state_.index() == 0; }
+  Result(const Result& other) requires std::is_copy_constructible_v<T> : has_value_(other.has_value_) {
+    if (has_value_) {
+      new (&value_) T(other.value_);
+    } else {
+      new (&error_) Error(other.error_);
+    }
+  }
+  Result(Result&& other) noexcept(std::is_nothrow_move_constructible_v<T>) { take(other); }
+  // `other` is a separate object, so it may come from this result or from something that this result owns.
+  Result& operator=(Result other) noexcept {
+    destroy();
+    take(other);
+    return *this;
+  }
+  ~Result() { destroy(); }
+
+  bool has_value() const { return has_value_; }
   explicit operator bool() const { return has_value(); }
 
   T& value() & {
     ENSURE(has_value());
-    return std::get<0>(state_);
+    return value_;
   }
   const T& value() const& {
     ENSURE(has_value());
-    return std::get<0>(state_);
+    return value_;
   }
   T&& value() && {
     ENSURE(has_value());
-    return std::get<0>(std::move(state_));
+    return std::move(value_);
   }
   T& operator*() & { return value(); }
   const T& operator*() const& { return value(); }
@@ -63,21 +82,42 @@ class [[nodiscard]] Result {
 
   Error& error() & {
     ENSURE(!has_value());
-    return std::get<1>(state_);
+    return error_;
   }
   const Error& error() const& {
     ENSURE(!has_value());
-    return std::get<1>(state_);
+    return error_;
   }
   Error&& error() && {
     ENSURE(!has_value());
-    return std::get<1>(std::move(state_));
+    return std::move(error_);
   }
 
-  T value_or(T fallback) && { return has_value() ? std::get<0>(std::move(state_)) : std::move(fallback); }
+  T value_or(T fallback) && { return has_value() ? std::move(value_) : std::move(fallback); }
 
  private:
-  std::variant<T, Error> state_;
+  // Neither member of the union may be alive.
+  void take(Result& other) {
+    has_value_ = other.has_value_;
+    if (has_value_) {
+      new (&value_) T(std::move(other.value_));
+    } else {
+      new (&error_) Error(std::move(other.error_));
+    }
+  }
+  void destroy() {
+    if (has_value_) {
+      value_.~T();
+    } else {
+      error_.~Error();
+    }
+  }
+
+  union {
+    T value_;
+    Error error_;
+  };
+  bool has_value_;
 };
 
 using Status = Result<Unit>;

@@ -1,5 +1,7 @@
 #include "broker/base/result.h"
 
+#include <memory>
+
 #include <gtest/gtest.h>
 
 namespace millrace {
@@ -26,6 +28,34 @@ TEST(Result, carries_a_value_or_an_error_with_its_context) {
   ASSERT_FALSE(failed);
   EXPECT_EQ(failed.error().code, Errc::invalid_argument);
   EXPECT_EQ(failed.error().to_string(), "3 is odd: invalid argument");
+}
+
+static_assert(!std::is_copy_constructible_v<Result<std::unique_ptr<int>>>);
+static_assert(!std::is_copy_assignable_v<Result<std::unique_ptr<int>>>);
+static_assert(std::is_nothrow_move_constructible_v<Result<std::string>>);
+
+TEST(Result, owns_its_value_through_copies_moves_and_assignments) {
+  using Shared = Result<std::shared_ptr<int>>;
+  const auto value = std::make_shared<int>(7);
+  const Shared failed = Error{Errc::invalid_argument, std::string(100, 'x')};
+  {
+    Shared first = value;
+    Shared second = first;
+    EXPECT_EQ(value.use_count(), 3);
+    first = failed;
+    EXPECT_EQ(first.error().context, failed.error().context);
+    EXPECT_EQ(value.use_count(), 2);
+    first = std::move(second);
+    EXPECT_EQ(value.use_count(), 2);
+    const Shared& same = first;
+    first = same;
+    EXPECT_EQ(*first, value);
+    first = Error{Errc::invalid_argument, std::string(100, 'y')};
+    first = std::move(first).error();
+    EXPECT_EQ(first.error().context, std::string(100, 'y'));
+    second = value;
+  }
+  EXPECT_EQ(value.use_count(), 1);
 }
 
 TEST(Result, try_returns_the_error_and_passes_success) {
