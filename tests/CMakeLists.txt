@@ -11,6 +11,16 @@ function(compiling_test name label)
   set_tests_properties(${name} PROPERTIES LABELS "${label};slow" SKIP_RETURN_CODE 77 TIMEOUT 7200 RESOURCE_LOCK compiler COST 5000)
 endfunction()
 
+# Tests of the default ports, such as 9092, start with ${own_network} and have ${default_ports} as a RESOURCE_LOCK. Each
+# has its own network if the system allows that. Otherwise they run one at a time.
+set(own_network ${CMAKE_CURRENT_SOURCE_DIR}/own-network)
+set(default_ports "")
+execute_process(COMMAND ${own_network} true RESULT_VARIABLE failed ERROR_QUIET)
+if(failed)
+  set(own_network "")
+  set(default_ports port_9092)
+endif()
+
 # Tests across processes need little more than the product. The other test programs are built while those tests run.
 add_test(NAME build COMMAND nice -n 19 ${CMAKE_COMMAND} --build ${CMAKE_BINARY_DIR})
 set_tests_properties(build PROPERTIES LABELS build TIMEOUT 7200 RESOURCE_LOCK compiler COST 10000)

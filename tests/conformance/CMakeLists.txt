@@ -16,10 +16,16 @@ endif()
 millrace_test_program(other_release other_release.cc ${PROJECT_SOURCE_DIR}/broker/app/main.cc)
 target_link_libraries(other_release PRIVATE broker_app)
 
-# Further arguments are labels. Tests with a longer timeout start first.
+# Further arguments are labels, or DEFAULT_PORTS for a test that uses `millrace local`. Tests with a longer timeout start first.
 function(conformance_test name timeout)
-  add_test(NAME conformance.${name} COMMAND ${DEBIAN_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py -v)
-  set_tests_properties(conformance.${name} PROPERTIES LABELS "conformance;${ARGN}" SKIP_RETURN_CODE 77 TIMEOUT ${timeout} COST ${timeout} ENVIRONMENT
+  cmake_parse_arguments(PARSE_ARGV 2 ARG DEFAULT_PORTS "" "")
+  if(NOT ARG_DEFAULT_PORTS)
+    set(own_network "")
+    set(default_ports "")
+  endif()
+  add_test(NAME conformance.${name} COMMAND ${own_network} ${DEBIAN_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py -v)
+  set_tests_properties(conformance.${name} PROPERTIES LABELS "conformance;${ARG_UNPARSED_ARGUMENTS}" RESOURCE_LOCK "${default_ports}"
+    SKIP_RETURN_CODE 77 TIMEOUT ${timeout} COST ${timeout} ENVIRONMENT
     "MILLRACE_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};MILLRACE_ROUNDTRIP=${CMAKE_BINARY_DIR}/tests/roundtrip;MILLRACE_OTHER_RELEASE=${CMAKE_BINARY_DIR}/tests/other_release")
 endfunction()
 
@@ -50,7 +56,7 @@ conformance_test(millrace_queues 300)
 conformance_test(queues 300)
 conformance_test(quotas 300)
 conformance_test(refusal 300)
-conformance_test(released 300)
+conformance_test(released 300 DEFAULT_PORTS)
 conformance_test(revocation 300)
 conformance_test(security 600)
 conformance_test(share_groups 300)
@@ -60,7 +66,6 @@ conformance_test(telemetry 300)
 conformance_test(three_brokers 300)
 conformance_test(transactions 600)
 conformance_test(trash 300)
-set_tests_properties(conformance.released PROPERTIES RESOURCE_LOCK port_9092)  # its local clusters remember their ports
 
 # These take long, or need privileges, Chromium, Go, MinIO, Node.js or other shells.
 conformance_test(backup 600 slow)
@@ -70,8 +75,7 @@ conformance_test(full_disk 120 slow)
 conformance_test(go_clients 900 slow)
 conformance_test(ip_families 120 slow)
 conformance_test(javascript_clients 600 slow)
-conformance_test(object_store 600 slow)
-set_tests_properties(conformance.object_store PROPERTIES RESOURCE_LOCK port_9092)
+conformance_test(object_store 600 slow DEFAULT_PORTS)
 conformance_test(other_shells 120 slow)
 conformance_test(queues_tiered 300 slow)
 conformance_test(quorum 600 slow)

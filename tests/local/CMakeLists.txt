@@ -1,12 +1,12 @@
 # `millrace local`, end to end with real processes.
-add_test(NAME local COMMAND ${DEBIAN_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/local_test.py -v)
-set_tests_properties(local PROPERTIES LABELS local RESOURCE_LOCK port_9092 SKIP_RETURN_CODE 77 TIMEOUT 600 COST 700
+add_test(NAME local COMMAND ${own_network} ${DEBIAN_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/local_test.py -v)
+set_tests_properties(local PROPERTIES LABELS local RESOURCE_LOCK "${default_ports}" SKIP_RETURN_CODE 77 TIMEOUT 600 COST 700
   ENVIRONMENT "MILLRACE_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
 # This one needs MinIO.
-add_test(NAME local.recovery COMMAND ${DEBIAN_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/recovery_test.py -v)
-set_tests_properties(local.recovery PROPERTIES LABELS "local;slow" RESOURCE_LOCK port_9092 SKIP_RETURN_CODE 77 TIMEOUT 600
+add_test(NAME local.recovery COMMAND ${own_network} ${DEBIAN_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/recovery_test.py -v)
+set_tests_properties(local.recovery PROPERTIES LABELS "local;slow" RESOURCE_LOCK "${default_ports}" SKIP_RETURN_CODE 77 TIMEOUT 600
   ENVIRONMENT "MILLRACE_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
 # This one also needs Chromium.
-add_test(NAME local.console COMMAND ${DEBIAN_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/console_test.py -v)
-set_tests_properties(local.console PROPERTIES LABELS "local;slow" RESOURCE_LOCK "port_9092;browser" SKIP_RETURN_CODE 77 TIMEOUT 900
+add_test(NAME local.console COMMAND ${own_network} ${DEBIAN_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/console_test.py -v)
+set_tests_properties(local.console PROPERTIES LABELS "local;slow" RESOURCE_LOCK "${default_ports};browser" SKIP_RETURN_CODE 77 TIMEOUT 900
   ENVIRONMENT "MILLRACE_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")

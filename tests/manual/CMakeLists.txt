@@ -8,6 +8,6 @@ set_tests_properties(manual PROPERTIES LABELS unit TIMEOUT 60 FIXTURES_REQUIRED 
 set_property(GLOBAL APPEND PROPERTY millrace_unit_tests manual_pages)
 
 # The commands of the README and the quick start.
-add_test(NAME manual.commands COMMAND ${DEBIAN_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/commands_test.py -v)
-set_tests_properties(manual.commands PROPERTIES LABELS local RESOURCE_LOCK port_9092 SKIP_RETURN_CODE 77 TIMEOUT 600 COST 100
+add_test(NAME manual.commands COMMAND ${own_network} ${DEBIAN_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/commands_test.py -v)
+set_tests_properties(manual.commands PROPERTIES LABELS local RESOURCE_LOCK "${default_ports}" SKIP_RETURN_CODE 77 TIMEOUT 600 COST 100
   ENVIRONMENT "MILLRACE_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
