@@ -1,12 +1,29 @@
 # Clusters on real Kubernetes, whichever KUBECONFIG names. Its nodes need the image of `./dev image`.
-foreach(test console growth hpa install lag large lifecycle restore security soak trouble)
+# The tests of a group call share_operator() with the same values, and run side by side. Each other test has the cluster
+# to itself, because it stops nodes, the API server or the operator, or changes the installation.
+set(default_values console growth restore security)
+set(external_metrics hpa lag)
+set(all ${default_values} ${external_metrics} install large lifecycle soak trouble)
+foreach(test IN LISTS all)
+  # The groups start last. A test that needs several slots would otherwise wait until all smaller tests are done.
+  set(companions ${test})
+  set(size COST 3000 PROCESSORS 2)
+  if(test IN_LIST default_values)
+    set(companions ${default_values})
+    set(size COST 2500)
+  elseif(test IN_LIST external_metrics)
+    set(companions ${external_metrics})
+    set(size COST 2000)
+  endif()
+  set(locks "")
+  foreach(other IN LISTS all)
+    if(NOT other IN_LIST companions)
+      list(APPEND locks kubernetes_${test}_${other} kubernetes_${other}_${test})
+    endif()
+  endforeach()
   add_test(NAME kubernetes.${test} COMMAND ${DEBIAN_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/${test}_test.py -v)
-  set_tests_properties(kubernetes.${test} PROPERTIES LABELS "kubernetes;slow" SKIP_RETURN_CODE 77 TIMEOUT 900 COST 2000 PROCESSORS 3
-    RESOURCE_LOCK "kubernetes_a;kubernetes_b")
+  set_tests_properties(kubernetes.${test} PROPERTIES LABELS "kubernetes;slow" SKIP_RETURN_CODE 77 TIMEOUT 900 ${size} RESOURCE_LOCK "${locks}")
 endforeach()
-# Only these two can share the cluster. The others stop nodes, the API server or the operator, or change its installation.
-set_tests_properties(kubernetes.growth PROPERTIES RESOURCE_LOCK kubernetes_a COST 3000 PROCESSORS 2)
-set_tests_properties(kubernetes.security PROPERTIES RESOURCE_LOCK kubernetes_b COST 3000 PROCESSORS 2)
-# These limit the pause of writes during restarts, and need two cores for themselves.
-set_tests_properties(kubernetes.large kubernetes.lifecycle PROPERTIES RUN_SERIAL ON COST 1)
+# These limit the pause of writes during restarts, and need two cores for themselves. They run before all other tests.
+set_tests_properties(kubernetes.large kubernetes.lifecycle PROPERTIES RUN_SERIAL ON COST 20000)
 set_tests_properties(kubernetes.soak PROPERTIES ENVIRONMENT MILLRACE_SEED=1)

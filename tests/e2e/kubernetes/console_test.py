@@ -8,7 +8,7 @@ import ssl
 import time
 import unittest
 
-from kubectl import apply, condition, get, install_operator, kubectl, until
+from kubectl import apply, condition, get, kubectl, share_operator, until
 
 import console
 
@@ -101,7 +101,7 @@ class Browser:
 
 class Console(unittest.TestCase):
     def setUp(self):
-        install_operator()
+        share_operator()
         apply({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": NAMESPACE, "labels": {"pod-security.kubernetes.io/enforce": "restricted"}}})
         self.addCleanup(kubectl, "delete", "namespace", NAMESPACE, f"--timeout={SECONDS_MAX}s")
         cluster()

@@ -4,7 +4,7 @@ import json
 import time
 import unittest
 
-from kubectl import apply, condition, get, install_operator, kubectl, until
+from kubectl import apply, condition, get, kubectl, share_operator, until
 
 SECONDS_MAX = 120
 AWAY_SECONDS = 5  # Kubernetes would have created the next pod by then
@@ -46,7 +46,7 @@ def explain():
 class Growth(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        install_operator()
+        share_operator()
 
     def setUp(self):
         self.addCleanup(kubectl, "delete", "pvc", "-l", f"millrace.dev/cluster={NAME}", "--timeout=60s")

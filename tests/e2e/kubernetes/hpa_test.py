@@ -6,22 +6,23 @@ The test states a tiny network capacity, so that the brokers' own heartbeats sat
 import json
 import unittest
 
-from kubectl import RESOURCES, TOP, apply, condition, get, install_operator, kubectl, until
+from kubectl import RESOURCES, TOP, apply, condition, get, kubectl, share_operator, until
 
+NAMESPACE = "hpa"
 SECONDS_MAX = 240
-QUERY = "/apis/external.metrics.k8s.io/v1beta1/namespaces/default/millrace_cluster_utilization_ratio?labelSelector=cluster="
+QUERY = f"/apis/external.metrics.k8s.io/v1beta1/namespaces/{NAMESPACE}/millrace_cluster_utilization_ratio?labelSelector=cluster="
 
 
 def explain():
-    return kubectl("describe", "kafkacluster,hpa") + kubectl("-n", "millrace", "logs", "deploy/millrace", "--tail=30", check=False)
+    return kubectl("-n", NAMESPACE, "describe", "kafkacluster,hpa") + kubectl("-n", "millrace", "logs", "deploy/millrace", "--tail=30", check=False)
 
 
 def patch(kind, spec):
-    kubectl("patch", kind, "orders", "--type=merge", "-p", json.dumps({"spec": spec}))
+    kubectl("-n", NAMESPACE, "patch", kind, "orders", "--type=merge", "-p", json.dumps({"spec": spec}))
 
 
 def runs(brokers):
-    cluster = get("kafkacluster", "orders")
+    cluster = get("kafkacluster", "orders", NAMESPACE)
     counts = cluster["spec"]["replicas"], cluster.get("status", {}).get("replicas"), cluster.get("status", {}).get("readyReplicas")
     return counts == (brokers,) * 3 and condition(cluster, "Ready").get("status") == "True"
 
@@ -29,20 +30,19 @@ def runs(brokers):
 class Autoscaler(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.addClassCleanup(install_operator)
-        install_operator(**{"metrics.external.enabled": "true"})
-        cls.addClassCleanup(kubectl, "delete", "kafkacluster", "orders", "--cascade=foreground", "--timeout=120s")
-        apply({"apiVersion": "millrace.dev/v1alpha1", "kind": "KafkaCluster", "metadata": {"name": "orders"},
+        share_operator(**{"metrics.external.enabled": "true"})
+        kubectl("create", "namespace", NAMESPACE)
+        cls.addClassCleanup(kubectl, "delete", "namespace", NAMESPACE, "--timeout=120s")
+        apply({"apiVersion": "millrace.dev/v1alpha1", "kind": "KafkaCluster", "metadata": {"name": "orders", "namespace": NAMESPACE},
                "spec": {"replicas": 3, "resources": RESOURCES, "storage": {"type": "persistent-claim", "size": "1Gi", "deleteClaim": True},
                         "autoscaling": {"mode": "Advise", "networkCapacity": "10"}}})
         until(lambda: runs(3), explain, SECONDS_MAX)
         until(lambda: kubectl("get", "--raw", QUERY + "orders", check=False), explain, SECONDS_MAX)
 
     def test_a_saturated_cluster_grows_and_an_idle_one_shrinks(self):
-        self.addCleanup(kubectl, "delete", "hpa", "orders", "--ignore-not-found")
         manifest = (TOP / "deploy/kubernetes/autoscaler-hpa.yaml").read_text()
         self.assertIn("maxReplicas: 6", manifest)
-        apply(manifest.replace("maxReplicas: 6", "maxReplicas: 4"))
+        kubectl("-n", NAMESPACE, "apply", "-f", "-", text=manifest.replace("maxReplicas: 6", "maxReplicas: 4"))
         until(lambda: runs(4), explain, SECONDS_MAX)
 
         patch("kafkacluster", {"autoscaling": {"networkCapacity": "1G"}})
@@ -50,7 +50,7 @@ class Autoscaler(unittest.TestCase):
         until(lambda: runs(3), explain, SECONDS_MAX)
 
     def test_a_mistyped_cluster_is_named(self):
-        with self.assertRaisesRegex(AssertionError, "NotFound.*KafkaCluster default/order does not exist"):
+        with self.assertRaisesRegex(AssertionError, f"NotFound.*KafkaCluster {NAMESPACE}/order does not exist"):
             kubectl("get", "--raw", QUERY + "order")
 
 

@@ -1,5 +1,6 @@
 """Calls of Kubernetes through the programs that users have."""
 
+import contextlib
 import fcntl
 import json
 import os
@@ -9,6 +10,7 @@ import shutil
 import subprocess
 import sys
 import unittest
+from collections.abc import Iterator
 
 TOP = pathlib.Path(__file__).resolve().parents[3]
 sys.path[:0] = [str(TOP / "tests/conformance"), str(TOP / "tests/e2e")]
@@ -84,14 +86,36 @@ def try_to_lock(file):
     return True
 
 
+@contextlib.contextmanager
+def helm_lock() -> Iterator[None]:
+    """Helm refuses to change a release while another test changes it."""
+    with open(__file__) as lock:
+        until(lambda: try_to_lock(lock), "no other test installs the operator", INSTALL_SECONDS_MAX)
+        yield
+
+
 def install_operator(**values):
     """Installs the operator like a user."""
     repository, _, tag = IMAGE.rpartition(":")
     settings = {"image.repository": repository, "image.tag": tag, **values}
-    with open(__file__) as lock:  # Helm refuses to change a release while another test changes it.
-        until(lambda: try_to_lock(lock), "no other test installs the operator", INSTALL_SECONDS_MAX)
-        run("helm", "upgrade", "--install", "millrace", TOP / "helm/millrace", "--namespace", "millrace", "--create-namespace", "--wait", "--timeout", "2m",
-            *(word for name, value in settings.items() for word in ("--set", f"{name}={value}")))
-        # An operator of an earlier run may still use an older image with this name.
-        kubectl("-n", "millrace", "rollout", "restart", "deploy/millrace")
-        kubectl("-n", "millrace", "rollout", "status", "deploy/millrace", "--timeout=60s")
+    run("helm", "upgrade", "--install", "millrace", TOP / "helm/millrace", "--namespace", "millrace", "--create-namespace", "--wait", "--timeout", "2m",
+        *(word for name, value in settings.items() for word in ("--set", f"{name}={value}")))
+    # An operator of an earlier run may still use an older image with this name.
+    kubectl("-n", "millrace", "rollout", "restart", "deploy/millrace")
+    kubectl("-n", "millrace", "rollout", "status", "deploy/millrace", "--timeout=60s")
+
+
+def share_operator(**values: str) -> None:
+    """For tests that run side by side. The first installs the operator, and the last restores the default values."""
+    users = open(TOP / "helm/millrace/Chart.yaml")  # Each of these tests has a shared lock on it.
+
+    def leave() -> None:
+        with helm_lock(), users:
+            if values and try_to_lock(users):
+                install_operator()
+
+    unittest.addModuleCleanup(leave)
+    with helm_lock():
+        if try_to_lock(users):
+            install_operator(**values)
+        fcntl.flock(users, fcntl.LOCK_SH)

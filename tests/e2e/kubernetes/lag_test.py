@@ -6,7 +6,7 @@ import re
 import time
 import unittest
 
-from kubectl import IMAGE, TOP, apply, condition, get, install_operator, kubectl, until
+from kubectl import IMAGE, TOP, apply, condition, get, kubectl, share_operator, until
 
 from confluent_kafka import Consumer, Producer, TopicPartition
 
@@ -38,8 +38,7 @@ def jobs_by_worker():
 class Lag(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.addClassCleanup(install_operator)
-        install_operator(**{"metrics.external.enabled": "true"})
+        share_operator(**{"metrics.external.enabled": "true"})
         cls.addClassCleanup(kubectl, "delete", "kafkacluster", "orders", "--cascade=foreground", "--timeout=60s")
         apply({"apiVersion": "millrace.dev/v1alpha1", "kind": "KafkaCluster", "metadata": {"name": "orders"},
                "spec": {"replicas": 1, "storage": {"type": "ephemeral"}, "listeners": LISTENERS}})

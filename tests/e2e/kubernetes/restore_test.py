@@ -11,7 +11,7 @@ import unittest
 import uuid
 from typing import Any
 
-from kubectl import apply, condition, get, install_operator, kubectl, until
+from kubectl import apply, condition, get, kubectl, share_operator, until
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, KafkaException, Producer, TopicPartition
 from minio import BUCKET, REGION, Minio
@@ -130,7 +130,7 @@ class Pipeline(threading.Thread):
 
 class LostNamespace(unittest.TestCase):
     def setUp(self) -> None:
-        install_operator()
+        share_operator()
         self.store = Minio()
         self.store.address = self.store.address.replace("127.0.0.1", address_for_pods())
         self.store.endpoint = f"http://{self.store.address}"

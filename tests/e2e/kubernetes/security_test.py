@@ -10,7 +10,7 @@ import subprocess
 import time
 import unittest
 
-from kubectl import TOP, apply, condition, get, install_operator, kubectl, run, until
+from kubectl import TOP, apply, condition, get, kubectl, run, share_operator, until
 
 import history
 from confluent_kafka import Producer
@@ -96,7 +96,7 @@ def remove(cluster):
 
 
 def setUpModule():
-    install_operator()
+    share_operator()
 
 
 class Manual(unittest.TestCase):
