@@ -21,7 +21,10 @@ find_package(Python3 REQUIRED COMPONENTS Interpreter)
 find_package(PkgConfig REQUIRED)
 # Its classes depend on the definitions with which the distribution built it, and pkg-config knows them.
 pkg_check_modules(httplib REQUIRED IMPORTED_TARGET cpp-httplib)
-add_custom_target(generated)  # generated code and precompiled headers, which clang-tidy needs
+# All generated code, and all precompiled headers. The checks of tests/lint need them.
+add_custom_target(generated)
+add_custom_target(precompiled)
+include(MillraceChecks)
 include(MillraceCompiler)
 include(MillraceLibrary)
 include(MillraceFuzzer)
@@ -37,6 +40,3 @@ include(MillraceInstall)
 # Every header compiled alone: cmake --build --preset check --target headers.
 get_property(header_targets GLOBAL PROPERTY millrace_header_targets)
 add_custom_target(headers DEPENDS ${header_targets})
-# What the sanitizers run.
-get_property(unit_tests GLOBAL PROPERTY millrace_unit_tests)
-add_custom_target(unit_tests DEPENDS ${unit_tests})

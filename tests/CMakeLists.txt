@@ -4,13 +4,6 @@
 # The clients are packages of Debian's Python. Another Python that is first in PATH does not find them.
 find_program(DEBIAN_PYTHON python3 PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
 
-# Defines a slow test that keeps all cores busy. Such tests run one at a time. They compile at the lowest priority, so
-# they use the time for which other tests wait.
-function(compiling_test name label)
-  add_test(NAME ${name} COMMAND ${ARGN})
-  set_tests_properties(${name} PROPERTIES LABELS "${label};slow" SKIP_RETURN_CODE 77 TIMEOUT 7200 RESOURCE_LOCK compiler COST 5000)
-endfunction()
-
 # Tests of the default ports, such as 9092, start with ${own_network} and have ${default_ports} as a RESOURCE_LOCK. Each
 # has its own network if the system allows that. Otherwise they run one at a time.
 set(own_network ${CMAKE_CURRENT_SOURCE_DIR}/own-network)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs ctest, and prints the ten slowest tests and all skips before its summary.
+"""Runs ctest, and prints the ten slowest tests, the postponed checks and all skips before its summary.
 
 usage: report.py BUILD_DIRECTORY [ARGUMENT_OF_CTEST...]
 
@@ -21,6 +21,7 @@ OUTPUT_BYTES_MAX = 64 << 20  # of one test; ctest cuts longer output
 # The first form is that of our own scripts and unit tests. The second is that of `unittest -v`.
 SKIP = re.compile(r"""SKIPPED: (.*)|(?:^|\.\.\. )skipped ['"](.*)['"]$""", re.MULTILINE)
 SKIPPED_CASES = re.compile(r"^OK \(.*\bskipped=\d+", re.MULTILINE)
+POSTPONED = re.compile(r"^POSTPONED: (.*)", re.MULTILINE)  # of tests/lint/checks.py
 CUT = "since it exceeds the threshold of"
 PROGRESS = re.compile(r" *\d+/\d+ Test | +Start +\d+: ")
 SUMMARY = re.compile(r"\d+% tests passed")
@@ -31,6 +32,7 @@ class Test:
     name: str
     seconds: float
     skips: list[str]
+    postponed: list[str]
 
 
 def skips_of(case: ElementTree.Element) -> list[str]:
@@ -45,7 +47,7 @@ def skips_of(case: ElementTree.Element) -> list[str]:
 
 def read_results(file: Path) -> list[Test]:
     cases = ElementTree.fromstring(file.read_text(errors="replace")).iter("testcase")
-    return [Test(case.attrib["name"], float(case.attrib["time"]), skips_of(case)) for case in cases]
+    return [Test(case.attrib["name"], float(case.attrib["time"]), skips_of(case), POSTPONED.findall(case.findtext("system-out", ""))) for case in cases]
 
 
 def expected_skips() -> list[str]:
@@ -86,6 +88,7 @@ def main(build: str, *arguments: str) -> int:
         tests = read_results(results) if results.exists() else []  # There is none if ctest has only listed tests.
     slowest = sorted(tests, key=lambda test: -test.seconds)[:SLOWEST]
     show("The slowest tests:", [f"{test.seconds:6.0f} s  {test.name}" for test in slowest])
+    show("These checks did not fit before the deadline. `./dev check` runs them:", [check for test in tests for check in test.postponed])
     skips = [f"{test.name}: {reason}" for test in tests for reason in test.skips]
     unexpected = [skip for skip in skips if not any(re.search(pattern, skip) for pattern in expected)]
     show("Expected skips:", [skip for skip in skips if skip not in unexpected])

@@ -44,6 +44,11 @@ class Report(unittest.TestCase):
         self.assertNotEqual(status, 0)
         self.assertLess(output.index("the cause"), output.index("The slowest tests"))
 
+    def test_postponed_checks_are_listed_and_do_not_fail_the_run(self):
+        status, output = report("print('POSTPONED: thread broker/io')")
+        self.assertEqual(status, 0, output)
+        self.assertIn("`./dev check` runs them:\n  thread broker/io\n", output)
+
     def test_each_kind_of_skip_fails_the_run_in_ci(self):
         for program, reason in (("print('SKIPPED: no disk'); exit(77)", "no disk"),
                                 ("exit(77)", "it did not run completely"),

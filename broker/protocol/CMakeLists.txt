@@ -32,6 +32,7 @@ add_custom_command(OUTPUT ${values_sources}
   DEPENDS ${generator} ${CMAKE_CURRENT_SOURCE_DIR}/generator/reflection.py ${schemas}
   COMMENT "Generating values of messages for tests"
   VERBATIM)
+add_custom_target(protocol_value_sources DEPENDS ${values_sources})
 
 # Only tests compile the messages that no program uses. Remove a message from this list when you serve it.
 set(unused_sources
@@ -52,11 +53,12 @@ broker_library(protocol COLD
   LIBS ZLIB::ZLIB lz4 snappy zstd
   TEST_LIBS protocol_values nlohmann_json::nlohmann_json)
 add_dependencies(broker_protocol protocol_messages)
-add_dependencies(generated protocol_messages)
+add_dependencies(generated protocol_messages protocol_value_sources)
 
 add_library(protocol_values STATIC EXCLUDE_FROM_ALL ${values_sources} ${unused_messages})
 target_link_libraries(protocol_values PUBLIC broker_protocol)
 millrace_compile_as(test protocol_values)
+add_dependencies(protocol_values protocol_value_sources)
 
 add_test(NAME broker/protocol/generator COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/generator/generate_test.py)
 set_tests_properties(broker/protocol/generator PROPERTIES LABELS unit)

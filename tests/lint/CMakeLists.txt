@@ -1,13 +1,17 @@
-# The linters and the sanitizers, for new and changed code.
+# The linters, and the expensive checks.
 set(python ${Python3_EXECUTABLE} -B)
 add_test(NAME lint.selection COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/lint_test.py -v)
-set_tests_properties(lint.selection PROPERTIES LABELS "lint;slow" TIMEOUT 300)
+add_test(NAME lint.checks COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/checks_test.py -v)
+set_tests_properties(lint.selection lint.checks PROPERTIES LABELS "lint;slow" TIMEOUT 600)
 foreach(linter format ruff mypy shellcheck eslint tsc)
   add_test(NAME lint.${linter} COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/lint.py ${linter})
   set_tests_properties(lint.${linter} PROPERTIES LABELS "lint;slow" SKIP_RETURN_CODE 77 TIMEOUT 600)
 endforeach()
 set_tests_properties(lint.eslint lint.tsc PROPERTIES RESOURCE_LOCK web_linters)  # The first installs both.
-compiling_test(lint.clang-tidy lint nice -n 19 ${python} ${CMAKE_CURRENT_SOURCE_DIR}/lint.py clang-tidy)
-foreach(sanitizer address thread)
-  compiling_test(sanitizers.${sanitizer} sanitizers ${python} ${CMAKE_CURRENT_SOURCE_DIR}/sanitizers.py ${sanitizer})
-endforeach()
+
+# These two keep all cores busy at the lowest priority, so they use the time for which other tests wait. The second
+# runs until its deadline, so it starts after the tests that it would otherwise delay.
+add_test(NAME lint.clang-tidy COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/lint.py clang-tidy)
+add_test(NAME checks COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/checks.py --minutes 30)
+set_tests_properties(lint.clang-tidy checks PROPERTIES LABELS "lint;slow" SKIP_RETURN_CODE 77 TIMEOUT 7200 RESOURCE_LOCK compiler COST 5000)
+set_tests_properties(checks PROPERTIES LABELS "checks;slow" DEPENDS "build;build.slow;lint.clang-tidy;kubernetes.large;kubernetes.lifecycle")

@@ -1,23 +1,23 @@
-"""Says which files are new, and which have changed.
+"""Says which files are new, which have changed, and how recently.
 
 A file is new if the baseline commit did not have it under any name. The other files are exempt from later checks.
-A file has changed if it differs from a recent commit, the base. The expensive checks only look at these files.
+A file has changed if it differs from a later, fixed commit. The static analyzer only looks at new and changed files.
 """
 
 import functools
 import os
 import re
+from collections.abc import Iterable
 
 from repository import LintError, Repository
 
 BASELINE = "a1a19d0cc88ac488b3dce5db8ec597edbdf6acf8"
-# CI gets a fresh clone and no base. This period is longer than the work that one submission holds.
-RECENT_HOURS = 6
+CHANGED_SINCE = "88025c42485ae18d2540c3c02de699736950227f"
 INCLUDE = re.compile(rb"\s*#\s*include\b")
 
 
 class Changes:
-    def __init__(self, repository: Repository, baseline: str = BASELINE) -> None:
+    def __init__(self, repository: Repository, baseline: str = BASELINE, changed_since: str = CHANGED_SINCE) -> None:
         if not repository.is_ancestor(baseline, "HEAD"):
             raise LintError(
                 f"The history of {repository.top} lacks commit {baseline[:7]}, which tells new files from old ones. "
@@ -25,7 +25,7 @@ class Changes:
             )
         self.repository = repository
         self.top = repository.top
-        self.baseline = baseline
+        self.baseline, self.changed_since = baseline, changed_since
 
     @functools.cached_property
     def old(self) -> dict[str, str]:
@@ -35,32 +35,28 @@ class Changes:
     def new(self) -> list[str]:
         return [name for name in self.repository.files() if name not in self.old]
 
-    @functools.cached_property
-    def base(self) -> str:
-        """The commit that changes are measured from. The first use prints it."""
-        commit, reason = self.propose_base()
-        if not commit or not self.repository.is_ancestor(self.baseline, commit):
-            commit, reason = self.baseline, f"the baseline, which is the limit for {reason}"
-        print(f"base: {commit[:10]} ({reason})", flush=True)
-        return commit
+    def changed(self) -> list[str]:
+        """Returns the files that were added, or edited in more than their name, includes and blank lines."""
+        origins = self.repository.origins(self.changed_since)
+        before = self.repository.contents(self.changed_since, list(origins.values()))
+        return [name for name in self.repository.files() if name not in origins or differs(before[origins[name]], (self.top / name).read_bytes())]
 
-    def propose_base(self) -> tuple[str, str]:
+    @functools.cached_property
+    def ages(self) -> dict[str, int]:
+        return self.repository.ages()
+
+    def age(self, names: Iterable[str]) -> int:
+        """Returns the number of commits since one of these files was last edited, or 0 for edits that are not committed."""
+        return min((self.ages.get(name, 0) for name in names), default=0)
+
+    def base(self) -> str:
+        """Returns the commit on which the current work is based."""
         git = self.repository
         if given := os.environ.get("MILLRACE_BASE"):
             if not git.succeeds("rev-parse", "--verify", f"{given}^{{commit}}"):
                 raise LintError(f"MILLRACE_BASE is {given}, which is not a commit of this repository.")
-            return git.text("rev-parse", f"{given}^{{commit}}"), "MILLRACE_BASE"
-        if git.succeeds("merge-base", "HEAD", "@{upstream}") and not git.is_ancestor("HEAD", "@{upstream}"):
-            return git.text("merge-base", "HEAD", "@{upstream}"), "the merge base with the upstream branch"
-        limit = int(git.text("log", "-1", "--format=%ct")) - RECENT_HOURS * 3600 - 1
-        commit = git.text("rev-list", "-1", "--first-parent", f"--min-age={limit}", "HEAD", "--")
-        return commit, f"the newest ancestor that is more than {RECENT_HOURS} hours older than HEAD"
-
-    def changed(self) -> list[str]:
-        """Returns the files that the base lacks, or that differ from it in more than name, includes and blank lines."""
-        origins = self.repository.origins(self.base)
-        before = self.repository.contents(self.base, list(origins.values()))
-        return [name for name in self.repository.files() if name not in origins or differs(before[origins[name]], (self.top / name).read_bytes())]
+            return git.text("rev-parse", f"{given}^{{commit}}")
+        return git.text("merge-base", "HEAD", "@{upstream}" if git.succeeds("merge-base", "HEAD", "@{upstream}") else "HEAD")
 
 
 def differs(before: bytes, after: bytes) -> bool:

@@ -1,7 +1,8 @@
 """Runs clang-format on all C++ files.
 
 Versions of clang-format disagree about a few constructs. With a version that accepts the baseline, every finding fails.
-With any other version, a finding fails unless the file already had it at the base.
+With any other version, a finding fails unless the file already had it at the base. That is MILLRACE_BASE,
+or else the last commit that the upstream branch has.
 """
 
 import concurrent.futures
@@ -58,7 +59,7 @@ def check(changes: Changes) -> bool:
     excused: dict[str, list[Edit]] = {}
     if suspects and any(edits_at(tool, changes, changes.baseline, suspects).values()):
         print("format: This version formats old code differently, so only findings that the base does not have count.")
-        excused = edits_at(tool, changes, changes.base, suspects)
+        excused = edits_at(tool, changes, changes.base(), suspects)
     passed = True
     for name in suspects:
         wanted = edits(tool, top, name)

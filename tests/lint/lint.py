@@ -7,22 +7,30 @@
   shellcheck  shellcheck on new shell scripts
   eslint      ESLint on the console's JavaScript
   tsc         tsc --checkJs --strict on the same files
-  clang-tidy  clang-tidy and clang's thread annotations on changed C++ files
+  clang-tidy  clang-tidy and clang's thread annotations on new and changed C++ files
 
-MILLRACE_BASE names the commit that changes are measured from. tests/lint/changes.py has the default.
+tests/lint/changes.py says which files are new or changed.
 """
 
 import argparse
-import functools
 import sys
 from collections.abc import Callable
 
 import formatting
 import javascript
 import scripts
-import tidy
 from changes import Changes
+from results import Results
+from runner import Runner
+from schedule import run_all
+from tidy import Tidy
 from tools import exit_status
+
+
+def clang_tidy(changes: Changes) -> bool:
+    results = Results()
+    return run_all(Tidy(changes, results).of_recent_files(), Runner(changes.top), results)
+
 
 LINTERS: dict[str, Callable[[Changes], bool]] = {
     "format": formatting.check,
@@ -31,18 +39,15 @@ LINTERS: dict[str, Callable[[Changes], bool]] = {
     "shellcheck": scripts.shellcheck,
     "eslint": javascript.eslint,
     "tsc": javascript.tsc,
-    "clang-tidy": tidy.check,
+    "clang-tidy": clang_tidy,
 }
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("name", choices=LINTERS)
-    parser.add_argument("--all", action="store_true", help="run clang-tidy on all sources")
-    arguments = parser.parse_args()
-    if arguments.all and arguments.name != "clang-tidy":
-        parser.error("--all only applies to clang-tidy")
-    return exit_status(arguments.name, functools.partial(tidy.check, everything=True) if arguments.all else LINTERS[arguments.name])
+    name = parser.parse_args().name
+    return exit_status(name, LINTERS[name])
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""Tests the choice of files, folders and units on temporary git repositories."""
+"""Tests the choice of files and units on temporary git repositories."""
 
 import contextlib
 import io
@@ -11,7 +11,6 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
-import sanitizers
 import scripts
 import tools
 import units
@@ -32,12 +31,11 @@ class InRepository(unittest.TestCase):
         self.top = self.scratch / "top"
         self.write(".gitignore", "/build/\n")
         self.git("init", "-b", "main")
-        self.first = self.commit(-20)
+        self.commit()
         self.write("old.py", lines("old"))
         for folder in ("io", "io/posix"):
-            self.write(f"broker/{folder}/CMakeLists.txt", f"broker_library({folder}\n  SRCS a.cc  # (one)\n  TESTS a_test.cc)\n")
             self.write(f"broker/{folder}/a.cc", '#include "a.h"\n' + lines(Path(folder).name))
-        self.baseline = self.commit(0)
+        self.baseline = self.commit()
 
     def git(self, *arguments):
         command = ["git", "-c", "user.name=Test", "-c", "user.email=test@example.org", *arguments]
@@ -47,14 +45,13 @@ class InRepository(unittest.TestCase):
         (self.top / name).parent.mkdir(parents=True, exist_ok=True)
         (self.top / name).write_text(text)
 
-    def commit(self, hour=1):
+    def commit(self):
         self.git("add", "-A")
-        with mock.patch.dict(os.environ, GIT_COMMITTER_DATE=f"{1_700_000_000 + hour * 3600} +0000"):
-            self.git("commit", "--allow-empty", "-m", "Change")
+        self.git("commit", "--allow-empty", "-m", "Change")
         return self.git("rev-parse", "HEAD")
 
     def changes(self):
-        return Changes(Repository(self.top), self.baseline)
+        return Changes(Repository(self.top), self.baseline, self.baseline)
 
     def clone(self, *options):
         self.git("clone", *options, self.top.as_uri(), str(self.scratch / "clone"))
@@ -96,7 +93,7 @@ class NewFiles(InRepository):
         self.write("moved.py", "rewritten")
         self.commit()
         self.git("switch", "main")
-        self.commit(2)
+        self.commit()
         self.git("merge", "--no-edit", "side")
         self.assertEqual(self.changes().new(), [])
 
@@ -116,30 +113,19 @@ class NewFiles(InRepository):
 
 
 class Base(InRepository):
-    def test_a_fresh_clone_goes_back_more_than_six_hours(self):
-        commits = {hour: self.commit(hour) for hour in (1, 3, 4, 10)}
-        self.clone()
-        self.assertEqual(self.changes().base, commits[3])
-        self.assertIn(commits[3][:10], self.printed.getvalue())
-
     def test_a_branch_that_is_ahead_uses_the_merge_base(self):
-        pushed = self.commit(1)
+        pushed = self.commit()
+        self.assertEqual(self.changes().base(), pushed)
         self.clone()
-        self.commit(2)
-        self.assertEqual(self.changes().base, pushed)
+        self.commit()
+        self.assertEqual(self.changes().base(), pushed)
 
     def test_the_variable_wins_and_must_name_a_commit(self):
-        head = self.commit(1)
-        os.environ["MILLRACE_BASE"] = "HEAD"
-        self.assertEqual(self.changes().base, head)
+        self.commit()
+        os.environ["MILLRACE_BASE"] = "HEAD^"
+        self.assertEqual(self.changes().base(), self.baseline)
         os.environ["MILLRACE_BASE"] = "nothing"
-        self.assertRaisesRegex(LintError, "MILLRACE_BASE", self.changes().changed)
-
-    def test_the_base_is_never_older_than_the_baseline(self):
-        self.commit(1)
-        self.assertEqual(self.changes().base, self.baseline)
-        os.environ["MILLRACE_BASE"] = self.first
-        self.assertEqual(self.changes().base, self.baseline)
+        self.assertRaisesRegex(LintError, "MILLRACE_BASE", self.changes().base)
 
 
 class ChangedFiles(InRepository):
@@ -152,25 +138,15 @@ class ChangedFiles(InRepository):
         self.write("source/io/b.h", "#include <map>\n")
         self.assertEqual(self.changes().changed(), ["source/io/a.cc", "source/io/b.h"])
 
-    def test_sanitizers_take_the_nearest_folder_of_each_change(self):
-        self.write("broker/io/posix/data/b.schema", "b")
-        self.write("broker/io/CMakeLists.txt", "broker_library(io TESTS b_test.cc)")
-        self.write("broker/io/README" + ".md", "text")
-        self.write("broker/untested/CMakeLists.txt", "broker_library(untested SRCS a.cc)")
-        self.write("broker/untested/a.cc", "int a;")
-        self.assertEqual(sanitizers.select(self.changes()), ["broker/io/posix"])
-
-    def test_sanitizers_build_and_run_only_the_selection(self):
-        build = self.enterContext(mock.patch("sanitizers.build"))
-        ctest = self.enterContext(mock.patch("sanitizers.passes", return_value=False))
-        self.assertTrue(sanitizers.check(self.changes(), "asan", False))
-        build.assert_not_called()
-        self.write("broker/io/posix/a.cc", "int other;")
-        self.assertFalse(sanitizers.check(self.changes(), "asan", False))
-        build.assert_called_once_with(self.top, "asan", ["broker_io_posix_test"])
-        self.assertEqual(ctest.call_args.args[-1], "^(broker/io/posix)$")
-        self.assertFalse(sanitizers.check(self.changes(), "asan", True))
-        build.assert_called_with(self.top, "asan", ["unit_tests"])
+    def test_the_age_of_files_counts_the_commits_since_the_last_edit_of_one(self):
+        self.write("broker/io/a.cc", "int second;")
+        self.write("é b.cc", "int second;")
+        self.commit()
+        self.commit()
+        self.write("broker/io/posix/a.cc", "int uncommitted;")
+        self.write("untracked.cc", "int untracked;")
+        selections = (["old.py"], ["é b.cc"], ["old.py", "broker/io/a.cc"], ["broker/io/posix/a.cc"], ["untracked.cc"])
+        self.assertEqual([self.changes().age(names) for names in selections], [3, 2, 2, 0, 0])
 
 
 class Scripts(InRepository):

@@ -1,118 +1,120 @@
-"""Runs clang-tidy, with clang's thread annotations, on changed sources and headers.
+"""Makes the checks that run clang-tidy: the linter with clang's thread annotations, and the static analyzer.
 
-A unit without findings is remembered in the user's cache directory. The key has the contents of all files that the unit
-reads, its flags, the checks and the version of clang-tidy, but not the path of the checkout.
+Results are remembered for each source, and the sources that have none are checked together with those of their folder.
 """
 
-import concurrent.futures
+import dataclasses
 import functools
 import hashlib
-import os
 import re
-import shlex
-import subprocess
 from pathlib import Path
 
 from changes import Changes
-from tools import JOBS, build, output_of, system_tool
+from inputs import Inputs
+from repository import LintError
+from results import Results
+from runner import Failed, Runner
+from schedule import Check
+from tools import configure, output_of, system_tool, version_of
 from units import Unit, header_units, read_units, source_units
 
 PRESET = "check"
+ANALYZER = "clang-analyzer-"
+
+
+@dataclasses.dataclass(frozen=True)
+class Kind:
+    name: str
+    checks: str  # added to those of .clang-tidy
+    flags: tuple[str, ...]
+    # The beginning of the name of the file that includes the sources.
+    wrapper: str
+    sources_max: int
+
+
 # As errors, violations of thread annotations pass the header filter, so they also count in old headers.
-THREAD_SAFETY = ("-Wthread-safety", "-Werror=thread-safety")
+LINTER = Kind("clang-tidy", f"-{ANALYZER}*", ("-Wthread-safety", "-Werror=thread-safety"), "batch", 100)
+
+
+def analyzer(tool: str, top: Path) -> Kind:
+    """The analyzer follows paths only in the main file, or in the sources that a file named UnifiedSource… includes.
+
+    It is slow, so its units are small enough to fit into the time before a deadline.
+    """
+    enabled = output_of(top, tool, f"--config-file={top}/.clang-tidy", "--list-checks").split()
+    return Kind("analyzer", ",".join(["-*", *(name for name in enabled if name.startswith(ANALYZER))]), (), "UnifiedSource", 8)
 
 
 class Tidy:
-    def __init__(self, tool: str, top: Path, units: list[Unit], new_headers: set[str]) -> None:
-        self.tool, self.top, self.units, self.new_headers = tool, top, units, new_headers
-        self.build = top / "build" / PRESET
-        self.cache = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "millrace/clang-tidy"
-        # The other lines of the version describe the machine.
-        self.version = [line for line in output_of(top, tool, "--version").splitlines() if "version" in line]
-        self.inputs_of: dict[Unit, list[str]] = {}
+    def __init__(self, changes: Changes, results: Results) -> None:
+        self.changes, self.results, self.top = changes, results, changes.top
+        self.tool = system_tool("clang-tidy")
+        system_tool("clang++")
+        self.build = configure(self.top, PRESET)
+        self.inputs = Inputs(self.top, self.build)
+        known = set(changes.repository.files())
+        self.units = read_units(self.top, self.build, known)
+        self.new_headers = {self.top / name for name in changes.new() if name.endswith(".h")}
+        recent = {*changes.new(), *changes.changed()}
+        self.headers = {name for name in recent if name.endswith(".h")}
+        # The annotations and inline functions of a header mostly concern the source of the same name.
+        self.sources = {name for name in recent if name.endswith(".cc")} | ({name.removesuffix(".h") + ".cc" for name in self.headers} & known)
+        self.other_sources = {name for name in known if name.endswith(".cc")} - self.sources
+        if left_out := self.sources.difference(*(unit.files for unit in self.units)):
+            raise LintError(f"The preset {PRESET} does not compile {', '.join(sorted(left_out))}, so the flags are unknown.")
 
-    def main_file(self, unit: Unit) -> str:
-        if not unit.included:
-            return str(self.top / unit.files[0])
-        content = "".join(f'#include "{name}"\n' for name in unit.files)
-        file = self.build / "tidy" / f"{hashlib.sha256(content.encode()).hexdigest()[:16]}.cc"
-        file.parent.mkdir(exist_ok=True)
-        file.write_text(content)
-        return str(file)
+    def of_recent_files(self) -> list[Check]:
+        included = {str(file.relative_to(self.top)) for file in self.files_of(*self.sources)}
+        return self.checks(LINTER, source_units(self.units, self.sources) + header_units(self.units, self.headers - included))
 
-    def inputs(self, unit: Unit) -> list[str]:
-        """Returns the files that a unit reads, those of the checkout as paths from its top. A preprocessor error gives none."""
-        if unit not in self.inputs_of:
-            flags = shlex.split(re.sub(r"-Xclang -include-pch -Xclang ('[^']*'|\S+)", "", shlex.join(unit.flags)))
-            done = subprocess.run([unit.compiler, *flags, "-M", self.main_file(unit)], cwd=self.build, capture_output=True, text=True, check=False)
-            listed = shlex.split(done.stdout.replace("\\\n", " "))[1:] if done.returncode == 0 else []
-            self.inputs_of[unit] = [str((self.build / name).resolve()).removeprefix(f"{self.top}/") for name in listed]
-        return self.inputs_of[unit]
+    def of_other_files(self) -> list[Check]:
+        return self.checks(LINTER, source_units(self.units, self.other_sources))
 
-    def findings(self, unit: Unit) -> str:
-        """Returns what clang-tidy objects to, or an empty string."""
-        inputs = self.inputs(unit)
-        shown = "|".join([r"\.cc$", *(f"(^|/){re.escape(name)}$" for name in sorted(self.new_headers.intersection(inputs)))])
-        arguments = ["--quiet", f"--config-file={self.top}/.clang-tidy", f"--header-filter={shown}", self.main_file(unit), "--", *unit.flags, *THREAD_SAFETY]
-        state = [*self.version, *arguments, *(f"{name} {digest(self.top / name)}" for name in [".clang-tidy", *inputs])]
-        clean = self.cache / hashlib.sha256("\n".join(state).replace(str(self.top), "").encode()).hexdigest()
-        if inputs and clean.exists():
-            print(f"clang-tidy: {describe(unit)}: clean in the cache", flush=True)
-            return ""
-        done = subprocess.run([self.tool, *arguments], cwd=self.build, capture_output=True, text=True, errors="replace", check=False)
-        print(f"clang-tidy: {describe(unit)}: {'clean' if done.returncode == 0 else 'not clean'}", flush=True)
-        if done.returncode != 0:
-            return f"{done.stdout}{done.stderr}clang-tidy ended with status {done.returncode}."
-        if inputs:
-            remember(clean)
-        return ""
+    def of_analyzer(self) -> list[Check]:
+        alone = {unit.files[0] for unit in self.units if not unit.included}
+        return self.checks(analyzer(self.tool, self.top), source_units(self.units, self.sources | alone))
 
-    def passes(self, unit: Unit) -> bool:
-        found = self.findings(unit)
-        if "[clang-diagnostic-error]" in found:
-            # A source may depend on the includes of an earlier source in its batch, so the whole batch decides.
-            found = next((self.findings(batch) for batch in self.units if set(unit.files) < set(batch.files)), found)
-        if found:
-            print(found, flush=True)
-        return not found
+    def files_of(self, *names: str) -> set[Path]:
+        return self.inputs.closure(self.top / name for name in names)
 
+    def header_filter(self, *names: str) -> str:
+        shown = sorted(str(file.relative_to(self.top)) for file in self.files_of(*names) & self.new_headers)
+        return "|".join([r"\.cc$", *(f"(^|/){re.escape(name)}$" for name in shown)])
 
-@functools.cache
-def digest(file: Path) -> str:
-    return hashlib.sha256(file.read_bytes()).hexdigest()
+    def key(self, kind: Kind, unit: Unit, name: str) -> str:
+        settings = [version_of(self.tool), kind.checks, kind.wrapper, *kind.flags, *unit.flags, self.header_filter(name), name]
+        return self.inputs.key(settings, self.files_of(name, ".clang-tidy"))
 
+    def checks(self, kind: Kind, units: list[Unit]) -> list[Check]:
+        """Returns the checks of the files that have not passed with these inputs."""
+        found = []
+        for unit in units:
+            keys = {name: key for name in unit.files if not self.results.has_passed(key := self.key(kind, unit, name))}
+            newest_first = sorted(keys, key=lambda name: self.changes.age([name]))
+            for begin in range(0, len(keys), kind.sources_max):
+                names = tuple(name for name in keys if name in newest_first[begin : begin + kind.sources_max])
+                run = functools.partial(self.run, kind, dataclasses.replace(unit, files=names), [keys[name] for name in names])
+                found.append(Check(kind.name, names[0] + (f" and {len(names) - 1} more" if names[1:] else ""), self.changes.age(names), run))
+        return found
 
-def remember(marker: Path) -> None:
-    try:
-        marker.parent.mkdir(parents=True, exist_ok=True)
-        marker.touch()
-    except OSError as error:
-        print(f"clang-tidy: The result is not cached: {error}")
+    def run(self, kind: Kind, unit: Unit, keys: list[str], runner: Runner) -> list[str]:
+        runner.build(PRESET, "precompiled")
+        try:
+            runner.run(*self.command(kind, unit))
+        except Failed as failure:
+            # A source may depend on the includes of an earlier source in its batch, so the batch decides up to there.
+            batch = next((batch for batch in self.units if set(unit.files) < set(batch.files)), None)
+            if "[clang-diagnostic-error]" not in str(failure) or not batch:
+                raise
+            runner.run(*self.command(kind, dataclasses.replace(batch, files=batch.files[: batch.files.index(unit.files[-1]) + 1])))
+        return keys if self.inputs.are_current(self.files_of(*unit.files, ".clang-tidy")) else []
 
-
-def describe(unit: Unit) -> str:
-    return unit.files[0] + (f" and {len(unit.files) - 1} more" if len(unit.files) > 1 else "")
-
-
-def check(changes: Changes, everything: bool = False) -> bool:
-    tool, top = system_tool("clang-tidy"), changes.top
-    system_tool("clang++")
-    known = set(changes.repository.files())
-    chosen = known if everything else set(changes.changed())
-    new_headers = {name for name in changes.new() if name.endswith(".h")}
-    headers = new_headers if everything else {name for name in chosen if name.endswith(".h")}
-    # The annotations in a header mostly concern the source of the same name.
-    sources = {name for name in chosen if name.endswith(".cc")} | ({name.removesuffix(".h") + ".cc" for name in headers} & known)
-    if not sources and not headers:
-        print("clang-tidy: No C++ file has changed.")
-        return True
-    build(top, PRESET, ["generated"])
-    units = read_units(top, top / "build" / PRESET, known)
-    work = source_units(units, sources)
-    if left_out := sources.difference(*(unit.files for unit in work)):
-        print(f"SKIPPED: the preset {PRESET} does not compile {', '.join(sorted(left_out))}")
-    tidy = Tidy(tool, top, units, new_headers)
-    with concurrent.futures.ThreadPoolExecutor(JOBS) as pool:
-        work += header_units(units, headers.difference(*pool.map(tidy.inputs, work)))
-        results = list(pool.map(tidy.passes, sorted(work, key=lambda unit: -len(unit.files))))
-    return all(results)
+    def command(self, kind: Kind, unit: Unit) -> list[str]:
+        main_file = self.top / unit.files[0]
+        if unit.included:
+            content = "".join(f'#include "{name}"\n' for name in unit.files)
+            main_file = self.build / "tidy" / f"{kind.wrapper}-{hashlib.sha256(content.encode()).hexdigest()[:16]}.cc"
+            main_file.parent.mkdir(exist_ok=True)
+            main_file.write_text(content)
+        return [self.tool, "--quiet", f"--config-file={self.top}/.clang-tidy", f"--checks={kind.checks}",
+                f"--header-filter={self.header_filter(*unit.files)}", str(main_file), "--", *unit.flags, *kind.flags]

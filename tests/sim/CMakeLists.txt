@@ -20,13 +20,12 @@ target_link_libraries(cluster_sim PRIVATE broker_app broker_io_sim broker_object
 add_test(NAME sim.seeds COMMAND cluster_sim --seed 4 --seeds 12)
 add_test(NAME sim.same_seed_same_run COMMAND cluster_sim --seeds 3 --twice)
 set_tests_properties(sim.seeds sim.same_seed_same_run PROPERTIES LABELS sim TIMEOUT 900 COST 100 FIXTURES_REQUIRED test_programs)
-# Runs the following seeds for MILLRACE_SIM_SECONDS. It starts late, when only tests that mostly wait are left.
-add_test(NAME sim.long COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --seed 16 --timed)
+millrace_check(simulation cluster_sim cluster_sim)
 add_test(NAME sim.balancer COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --balancer --seeds 6)
 add_test(NAME sim.tiers COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --tiers --seeds 3)
 add_test(NAME sim.queues COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --queues --seeds 4)
 add_test(NAME sim.backup COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --backup --seeds 2)
-set_tests_properties(sim.long sim.balancer sim.tiers sim.queues sim.backup PROPERTIES LABELS "sim;slow" TIMEOUT 100000 COST 2 FIXTURES_REQUIRED test_programs)
+set_tests_properties(sim.balancer sim.tiers sim.queues sim.backup PROPERTIES LABELS "sim;slow" TIMEOUT 100000 COST 2 FIXTURES_REQUIRED slow_test_programs)
 
 # Checks that the bugs of `./dev mutants` still fit the source.
 add_test(NAME sim.mutants_apply COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/mutants/prove.py --check)

@@ -14,11 +14,10 @@ namespace millrace::sim {
 namespace {
 
 constexpr std::string_view kUsage =
-    "usage: cluster_sim [--seed N] [--seeds N] [--seconds REAL | --timed] [PART...] [--trace] [--twice]\n"
+    "usage: cluster_sim [--seed N] [--seeds N] [--seconds REAL] [PART...] [--trace] [--twice]\n"
     "  --seed N        the first seed (1); alone: only this one\n"
     "  --seeds N       how many; without a limit: until one fails\n"
     "  --seconds REAL  how long, in real time\n"
-    "  --timed         as long as MILLRACE_SIM_SECONDS says (600)\n"
     "  --trace         print all that happens\n"
     "  --twice         run each seed twice and compare the hashes of all that happened\n"
     "parts, which every seed then has; each is in one of six seeds anyway:\n";
@@ -55,10 +54,6 @@ Arguments parse(int argc, char** argv) {
       limited = true;
     } else if (name == "--seconds") {
       arguments.seconds = std::strtod(value(), nullptr);
-      limited = true;
-    } else if (name == "--timed") {
-      const char* given = std::getenv("MILLRACE_SIM_SECONDS");
-      arguments.seconds = given == nullptr ? 600 : std::strtod(given, nullptr);
       limited = true;
     } else if (name == "--trace") {
       arguments.trace = true;

@@ -1,0 +1,73 @@
+"""Runs the commands of checks at a low priority, and ends them at a deadline."""
+
+import collections
+import contextlib
+import math
+import os
+import signal
+import subprocess
+import tempfile
+import threading
+import time
+from pathlib import Path
+
+from tools import JOBS
+
+LOWEST_PRIORITY = 19
+LOOK_SECONDS = 0.2
+STOP_SECONDS_MAX = 5
+OUTPUT_BYTES_MAX = 1 << 20
+
+
+class Failed(Exception):
+    """A command has failed. The message is the end of its output."""
+
+
+class OutOfTime(Exception):
+    """The deadline came before the end of a command."""
+
+
+class Runner:
+    """Is thread-safe."""
+
+    def __init__(self, top: Path, deadline: float = math.inf) -> None:
+        """`deadline` is in seconds since 1970. If it is lowered later, running commands end, too."""
+        self.top, self.deadline = top, deadline
+        self.build_locks: dict[str, threading.Lock] = collections.defaultdict(threading.Lock)
+
+    def run(self, *command: str, niceness: int = LOWEST_PRIORITY) -> None:
+        self.check_time()
+        with tempfile.TemporaryFile() as output:
+            process = subprocess.Popen(["nice", "-n", str(niceness), *command], cwd=self.top, stdin=subprocess.DEVNULL, stdout=output,
+                                       stderr=output, process_group=0)
+            try:
+                while not has_ended(process, LOOK_SECONDS):
+                    self.check_time()
+            except OutOfTime:
+                stop(process)
+                raise
+            if process.returncode != 0:
+                output.seek(max(0, output.seek(0, os.SEEK_END) - OUTPUT_BYTES_MAX))
+                raise Failed(f"{output.read().decode(errors='replace')}{Path(command[0]).name} ended with status {process.returncode}.")
+
+    def build(self, preset: str, target: str) -> None:
+        with self.build_locks[preset]:  # A build directory allows one Ninja at a time.
+            self.run("ninja", "-C", f"build/{preset}", "-j", str(JOBS), "--quiet", target)
+
+    def check_time(self) -> None:
+        if time.time() >= self.deadline:
+            raise OutOfTime
+
+
+def has_ended(process: subprocess.Popen[bytes], seconds_max: float) -> bool:
+    with contextlib.suppress(subprocess.TimeoutExpired):
+        process.wait(seconds_max)
+    return process.returncode is not None
+
+
+def stop(process: subprocess.Popen[bytes]) -> None:
+    """Ninja's compilers have process groups of their own, so it first gets the chance to end them."""
+    for how in (signal.SIGTERM, signal.SIGKILL):
+        with contextlib.suppress(ProcessLookupError):
+            os.killpg(process.pid, how)
+        has_ended(process, STOP_SECONDS_MAX)
