@@ -191,9 +191,6 @@ TEST_F(EpollNetworkTest, all_addresses_are_those_of_ipv4_on_a_kernel_without_ipv
 }
 
 TEST_F(EpollNetworkTest, connections_wait_while_there_are_no_descriptors) {
-#if defined(__SANITIZE_ADDRESS__)
-  GTEST_SKIP() << "UBSan's check of object types reads memory through a pipe, which it cannot open without descriptors";
-#endif
   rlimit before{};
   ASSERT_EQ(::getrlimit(RLIMIT_NOFILE, &before), 0);
   // The client's socket takes the last allowed descriptor, so accept() finds none.
