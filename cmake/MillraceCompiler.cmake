@@ -20,23 +20,38 @@ endif()
 
 # There are three levels of optimization. Hot code, which runs for each request or record, has that of the build type.
 # Cold code and tests compile in half of that time. Tests also have no debug information, except under sanitizers.
+# A hot unit of a cold folder gets millrace_hot_unit_options after the options of its folder.
 set(millrace_hot_options "")
+set(millrace_hot_unit_options "")
 set(millrace_cold_options -O1 $<$<CXX_COMPILER_ID:GNU>:-fno-inline-functions-called-once>)
 set(millrace_test_options -Og)
+string(COMPARE EQUAL "${CMAKE_BUILD_TYPE}" Dev millrace_is_dev)
+find_program(MOLD mold)
 if(MILLRACE_SANITIZE)
   set(millrace_hot_options -Og)
   set(millrace_cold_options -Og)
+elseif(millrace_is_dev)
+  # The development build compiles as fast as its tests allow. It has no debug information, and is never shipped.
+  set(millrace_hot_options -O1)
+  set(millrace_hot_unit_options -O1)
+  set(millrace_cold_options -O0)
+  set(millrace_test_options -O0)
+  if(MOLD)
+    add_link_options(-fuse-ld=mold)
+  endif()
 elseif(NOT MILLRACE_FUZZ)
+  set(millrace_hot_unit_options -O2 $<$<CXX_COMPILER_ID:GNU>:-finline-functions-called-once>)
   list(APPEND millrace_test_options -g0)
-endif()
-
-# Hardening. The sanitizers have their own checks. Debian's compilers make position-independent programs by default.
-if(NOT MILLRACE_SANITIZE AND NOT MILLRACE_FUZZ)
+  # Hardening. The sanitizers have their own checks. Debian's compilers make position-independent programs by default.
   add_compile_options(-fstack-protector-strong -fstack-clash-protection -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)
   add_link_options(LINKER:-z,relro,-z,now,-z,noexecstack)
 endif()
+
+# Leaves out UBSan's checks at each access to a member, which take a third of the build time. ASan also finds null
+# pointers and objects that are too small.
+set(member_checks null,alignment,object-size,vptr)
 if(MILLRACE_SANITIZE)
-  add_compile_options(-fsanitize=${MILLRACE_SANITIZE} -fno-sanitize=null,alignment,object-size,vptr -fno-sanitize-recover=all)
+  add_compile_options(-fsanitize=${MILLRACE_SANITIZE} -fno-sanitize=${member_checks} -fno-sanitize-recover=all)
   add_link_options(-fsanitize=${MILLRACE_SANITIZE})
   add_compile_definitions(MILLRACE_SANITIZED=1)
   if(MILLRACE_SANITIZE MATCHES "thread")
@@ -44,19 +59,18 @@ if(MILLRACE_SANITIZE)
   endif()
 endif()
 if(MILLRACE_FUZZ)
-  # Leaves out the checks at each access to a member. They take a third of the build time, and ASan finds the same.
-  add_compile_options(-O1 -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize=null,alignment,object-size,vptr
-                      -fno-sanitize-recover=all)
+  add_compile_options(-O1 -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize=${member_checks} -fno-sanitize-recover=all)
   add_link_options(-fsanitize=address,undefined)
 endif()
 
+# With huge pages for their heap, the compilers are a tenth faster.
+set(CMAKE_CXX_COMPILER_LAUNCHER env GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864)
 find_program(CCACHE ccache)
 if(CCACHE)
-  # With this setting ccache identifies a precompiled header by its sources. Otherwise no unit is found in the cache.
-  set(launcher ${CMAKE_COMMAND} -E env CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_BASEDIR=${CMAKE_SOURCE_DIR}
-               CCACHE_NOHASHDIR=true ${CCACHE})
-  set(CMAKE_C_COMPILER_LAUNCHER ${launcher})
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${launcher})
+  # With the first setting ccache identifies a precompiled header by its sources. Otherwise no unit is found in the cache.
+  # In depend mode it does not run the preprocessor for a unit that it lacks.
+  list(APPEND CMAKE_CXX_COMPILER_LAUNCHER CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_BASEDIR=${CMAKE_SOURCE_DIR}
+       CCACHE_NOHASHDIR=true CCACHE_DEPEND=true ${CCACHE})
   if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     add_compile_options($<$<COMPILE_LANGUAGE:CXX>:-fpch-preprocess>)
   else()

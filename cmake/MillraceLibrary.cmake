@@ -23,42 +23,14 @@
 # COLD       the folder gets less optimization, because Produce, Fetch and replication do not run its code. All folders
 #            of the operator are cold
 # HOT        further sources of a cold folder, which are fully optimized
-
-# Precompiled headers. A unit needs the same options as its precompiled header, so each kind of code has its own.
-function(millrace_precompiled kind options)
-  set(name pch_${kind})
-  file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/pch/${name}.cc CONTENT "")
-  add_library(${name} OBJECT EXCLUDE_FROM_ALL ${CMAKE_BINARY_DIR}/pch/${name}.cc)
-  target_include_directories(${name} PRIVATE ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR}/generated)
-  target_precompile_headers(${name} PRIVATE <algorithm> <array> <atomic> <chrono> <cstdint> <cstring> <deque> <functional> <map> <memory>
-    <mutex> <optional> <set> <span> <string> <string_view> <thread> <unordered_map> <unordered_set> <utility> <variant> <vector> ${ARGN})
-  target_compile_options(${name} PRIVATE ${options})
-  set_target_properties(${name} PROPERTIES MILLRACE_OPTIONS "${options}")
-  add_dependencies(precompiled ${name})
-endfunction()
-millrace_precompiled(hot "${millrace_hot_options}")
-millrace_precompiled(cold "${millrace_cold_options}")
-millrace_precompiled(operator "${millrace_cold_options}" <nlohmann/json.hpp>)
-millrace_precompiled(test "${millrace_test_options}" <gtest/gtest.h> <gmock/gmock.h> <nlohmann/json.hpp>)
-target_link_libraries(pch_test PRIVATE GTest::gtest)
-
-# Gives a target the options and the precompiled header of its kind: hot, cold, operator or test.
-function(millrace_compile_as kind target)
-  get_target_property(options pch_${kind} MILLRACE_OPTIONS)
-  target_compile_options(${target} PRIVATE ${options})
-  target_precompile_headers(${target} REUSE_FROM pch_${kind})
-  if(kind STREQUAL "test")
-    target_link_libraries(${target} PRIVATE GTest::gtest)  # for its definitions
-  endif()
-endfunction()
+# KIND       node or cli, for a cold folder that has a larger precompiled header in the development build
 
 # Defines a program that only tests run, in build/PRESET/tests. mold links each in a fraction of a second.
-find_program(MOLD mold)
 function(millrace_test_program name)
   add_executable(${name} ${ARGN})
   millrace_compile_as(test ${name})
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
-  if(MOLD AND NOT CMAKE_CROSSCOMPILING)
+  if(MOLD AND NOT CMAKE_CROSSCOMPILING AND NOT millrace_is_dev)
     target_link_options(${name} PRIVATE -fuse-ld=mold)
   endif()
 endfunction()
@@ -101,7 +73,7 @@ function(millrace_batches out name folder)
 endfunction()
 
 function(millrace_library tree folder)
-  cmake_parse_arguments(PARSE_ARGV 2 ARG "COLD" "" "PARTS;SRCS;HOT;APART;TESTS;LONG;DEPS;LIBS;TEST_DEPS;TEST_LIBS")
+  cmake_parse_arguments(PARSE_ARGV 2 ARG "COLD" "KIND" "PARTS;SRCS;HOT;APART;TESTS;LONG;DEPS;LIBS;TEST_DEPS;TEST_LIBS")
   string(REPLACE "/" "_" suffix ${folder})
   set(target ${tree}_${suffix})
 
@@ -142,16 +114,17 @@ function(millrace_library tree folder)
     millrace_batches(hot_units ${target}_hot ${tree}/${folder} SRCS ${ARG_HOT} APART ${ARG_APART})
     add_library(${target} STATIC ${hot_units} ${units})
     set(scope PUBLIC)
-    if(tree STREQUAL "operator")
+    if(ARG_KIND)
+      millrace_compile_as(${ARG_KIND} ${target})
+    elseif(tree STREQUAL "operator")
       millrace_compile_as(operator ${target})
     elseif(ARG_COLD)
       millrace_compile_as(cold ${target})
     else()
       millrace_compile_as(hot ${target})
     endif()
-    if(hot_units AND NOT MILLRACE_SANITIZE AND NOT MILLRACE_FUZZ)
-      set_source_files_properties(${hot_units} PROPERTIES SKIP_PRECOMPILE_HEADERS ON
-        COMPILE_OPTIONS "-O2;$<$<CXX_COMPILER_ID:GNU>:-finline-functions-called-once>")
+    if(hot_units AND millrace_hot_unit_options)
+      set_source_files_properties(${hot_units} PROPERTIES SKIP_PRECOMPILE_HEADERS ON COMPILE_OPTIONS "${millrace_hot_unit_options}")
     endif()
   else()
     add_library(${target} INTERFACE)
@@ -176,7 +149,7 @@ function(millrace_library tree folder)
       set(timeout 2400)  # sanitizers make a test up to twenty times as slow
     endif()
     set_tests_properties(${tree}/${folder} PROPERTIES LABELS unit TIMEOUT ${timeout} FIXTURES_REQUIRED test_programs)
-    if(ARG_LONG AND MILLRACE_SANITIZE)
+    if(ARG_LONG)
       set_tests_properties(${tree}/${folder} PROPERTIES COST 100)  # starts first, so that no core waits for it at the end
     endif()
     if(MILLRACE_SANITIZE MATCHES "thread")

@@ -2,7 +2,7 @@ find_package(nlohmann_json REQUIRED)
 find_package(prometheus-cpp REQUIRED)
 find_package(yaml-cpp REQUIRED)
 
-broker_library(app COLD
+broker_library(app COLD KIND node
   PARTS config metrics node
   SRCS
     config/config_file.cc config/foreign_data.cc config/image_variables.cc config/kafka_defaults.cc
@@ -19,8 +19,7 @@ broker_library(app COLD
     metrics/app_metrics_topics_test.cc metrics/http_endpoints_test.cc metrics/plan_page_test.cc
     node/node_admin_test.cc node/node_test.cc node/open_files_test.cc
   APART
-    metrics/app_metrics_strimzi.cc metrics/plan_page.cc metrics/slow_page.cc
-    node/node.cc
+    metrics/app_metrics_strimzi.cc node/node.cc
   TEST_DEPS io/sim
   DEPS handlers forwarding rpc io/posix properties objects/s3
   LIBS nlohmann_json::nlohmann_json prometheus-cpp::core yaml-cpp
@@ -29,6 +28,6 @@ broker_library(app COLD
 
 add_executable(millrace-broker main.cc)
 target_link_libraries(millrace-broker PRIVATE broker_app)
-millrace_compile_as(cold millrace-broker)
+millrace_compile_as(node millrace-broker)
 millrace_split_symbols(millrace-broker)
 set_source_files_properties(node/node.cc PROPERTIES COMPILE_DEFINITIONS MILLRACE_VERSION="${PROJECT_VERSION}")

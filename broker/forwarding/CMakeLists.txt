@@ -1,4 +1,4 @@
-broker_library(forwarding COLD
+broker_library(forwarding COLD KIND node
   SRCS
     forwarding.cc peer_route.cc
   TESTS

@@ -1,4 +1,4 @@
-broker_library(handlers COLD
+broker_library(handlers COLD KIND node
   PARTS records groups share transactions admin security
   SRCS
     api_versions.cc

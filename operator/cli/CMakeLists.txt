@@ -1,4 +1,4 @@
-operator_library(cli
+operator_library(cli KIND cli
   PARTS output objects kafka bench scripts console
   SRCS
     cluster_command.cc command_line.cc completion.cc global_options.cc line_reader.cc local_consoles.cc mistakes.cc
@@ -39,7 +39,7 @@ operator_library(cli
   TEST_DEPS sim broker/io/sim)
 add_executable(millrace main.cc)
 target_link_libraries(millrace PRIVATE operator_cli)
-millrace_compile_as(operator millrace)
+millrace_compile_as(cli millrace)
 millrace_split_symbols(millrace)
 # The operator and the plugin of kubectl are the same file by other names (main.cc, command_line.cc).
 add_custom_command(TARGET millrace POST_BUILD VERBATIM

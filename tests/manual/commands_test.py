@@ -43,8 +43,9 @@ class Commands(unittest.TestCase):
     def setUp(self):
         """Makes a checkout that is built already. Its `./dev run` is the last line of the real one, after the build."""
         self.checkout = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="millrace-manual-")))
-        (self.checkout / "build/release").mkdir(parents=True)
-        (self.checkout / "build/release/bin").symlink_to(BINARIES.resolve())
+        for build in ("build/dev", "build/release"):
+            (self.checkout / build).mkdir(parents=True)
+            (self.checkout / build / "bin").symlink_to(BINARIES.resolve())
         (self.checkout / "deploy").symlink_to(TOP / "deploy")
         last_line = re.search(r"^run\(\) \{.*?\n( *exec [^\n]*)\n\}", (TOP / "dev").read_text(), re.DOTALL | re.MULTILINE)[1]
         (self.checkout / "dev").write_text(f'#!/bin/bash\n[[ $1 = run ]] || exit 2\nshift\n{last_line}\n')

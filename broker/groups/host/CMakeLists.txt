@@ -1,4 +1,4 @@
-broker_library(groups/host COLD
+broker_library(groups/host COLD KIND node
   SRCS
     group_host.cc group_lag.cc group_view.cc
   TESTS

@@ -1,4 +1,4 @@
-broker_library(queues/host COLD
+broker_library(queues/host COLD KIND node
   SRCS
     coordinator_route.cc group_settings.cc letter_sender.cc partition_source.cc queue.cc queue_letters.cc queues.cc
     share_sessions.cc state_messages.cc state_store.cc

@@ -1,4 +1,4 @@
-broker_library(transactions/host COLD
+broker_library(transactions/host COLD KIND node
   SRCS
     marker_queue.cc transaction_host.cc
   HOT

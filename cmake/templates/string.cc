@@ -1,0 +1,3 @@
+#include "cmake/templates/string.h"
+
+template class std::basic_string<char>;
