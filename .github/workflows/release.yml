@@ -28,7 +28,7 @@ jobs:
         with: {fetch-depth: 0}
       - run: git config --global --add safe.directory "$PWD"  # belongs to the user outside the container
       - run: deploy/release/check-version "$GITHUB_REF_NAME"
-      - run: ./dev test
+      - run: ./dev test --release
       - run: ./dev package
       - run: ./dev image
         if: matrix.debian == 13

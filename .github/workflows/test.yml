@@ -10,19 +10,20 @@ permissions:
   contents: read
 
 env:
-  # The linters and sanitizers check what has changed since this commit.
+  # Debian 13's clang-format disagrees with some existing code, so it checks what has changed since this commit.
   MILLRACE_BASE: ${{ github.event.pull_request.base.sha || github.event.before }}
 
 jobs:
   quick:
-    name: Debian ${{ matrix.debian }}, ${{ matrix.compiler.cc }}
+    name: Debian ${{ matrix.debian }}, ${{ matrix.compiler.cc }} ${{ matrix.compiler.option }}
     strategy:
       fail-fast: false
       matrix:
         debian: [12, 13]
         compiler:
-          - {cc: gcc, cxx: g++}
           - {cc: clang, cxx: clang++}
+          - {cc: clang, cxx: clang++, option: --release}
+          - {cc: gcc, cxx: g++, option: --release}
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     container:
@@ -36,8 +37,25 @@ jobs:
       - uses: actions/checkout@v4
         with: {fetch-depth: 0, persist-credentials: false}
       - run: git config --global --add safe.directory "$PWD"  # It belongs to the user outside the container.
-      - run: .github/choose-base >>"$GITHUB_ENV"
-      - run: ./dev test
+      - run: ./dev test ${{ matrix.compiler.option }}
+
+  # This job has no deadline for the checks, so it also runs those that `./dev test --all` postpones.
+  checks:
+    name: All checks
+    runs-on: ubuntu-24.04
+    timeout-minutes: 300
+    container: {image: "debian:12", options: --init --privileged}
+    steps:
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git
+      - uses: actions/checkout@v4
+        with: {fetch-depth: 0, persist-credentials: false}
+      - run: git config --global --add safe.directory "$PWD"
+      - uses: actions/cache@v4
+        with:
+          path: ~/.cache/millrace/passed
+          key: passed-${{ github.sha }}
+          restore-keys: passed-
+      - run: ./dev check
 
   # The tests run as root in a Debian container. It shares the runner's network, Docker engine and /tmp, so that the tests
   # reach the nodes of kind and the containers that they start, and can mount files into these.
