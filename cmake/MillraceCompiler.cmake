@@ -3,7 +3,7 @@ add_compile_options(-Wall -Wextra -Wpedantic -Wconversion -Wshadow -Wnon-virtual
                     -Wno-missing-field-initializers -fno-omit-frame-pointer)
 # Each new compiler has new warnings, and they must not stop a user's build.
 if("$ENV{CI}" STREQUAL "true")
-  add_compile_options(-Werror)
+  set(CMAKE_COMPILE_WARNING_AS_ERROR ON)
 endif()
 add_compile_options(-pthread)  # gRPC's targets use it, and precompiled headers need equal flags
 if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")

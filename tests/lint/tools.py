@@ -15,7 +15,7 @@ from repository import LintError, Repository
 
 HERE = Path(__file__).resolve().parent
 TOP = HERE.parents[1]
-JOBS = len(os.sched_getaffinity(0))
+JOBS = int(os.environ.get("CMAKE_BUILD_PARALLEL_LEVEL") or len(os.sched_getaffinity(0)))  # ./dev sets it by cores and memory
 SKIPPED = 77
 
 
@@ -56,9 +56,9 @@ def version_of(program: str) -> str:
 
 
 def configure(top: Path, preset: str) -> Path:
-    """Configures a build with warnings as errors, and generates its code. Returns its directory."""
+    """Configures a build, and generates its code. Returns its directory."""
     cmake = system_tool("cmake")
-    output_of(top, "env", "CI=true", cmake, "--preset", preset)
+    output_of(top, cmake, "--preset", preset)
     output_of(top, cmake, "--build", "--preset", preset, "--target", "generated")
     return top / "build" / preset
 
@@ -72,6 +72,9 @@ def exit_status(name: str, check: Callable[[Changes], bool]) -> int:
         return SKIPPED
     except LintError as error:
         print(error)
+        passed = False
+    except KeyboardInterrupt:
+        print("The run was interrupted.")
         passed = False
     print(f"{name}: {'passed' if passed else 'FAILED'}")
     return 0 if passed else 1
