@@ -178,6 +178,7 @@ class Deadlines(InProject):
 
     def test_the_deadline_ends_a_running_check_and_its_children(self):
         pid = self.scratch / "pid"
+        (self.top / "build").mkdir()
 
         def run(runner):
             runner.check_time = lambda: Runner.check_time(Runner(self.top, 0)) if pid.exists() and pid.read_text() else None

@@ -3,8 +3,10 @@
 import concurrent.futures
 import dataclasses
 import enum
+import sys
 import time
 from collections.abc import Callable
+from typing import TextIO
 
 from results import Results
 from runner import Failed, OutOfTime, Runner
@@ -41,7 +43,7 @@ def in_order(checks: list[Check]) -> list[Check]:
     return sorted(checks, key=position)
 
 
-def run_one(check: Check, runner: Runner, results: Results) -> Outcome:
+def run_one(check: Check, runner: Runner, results: Results, log: TextIO) -> Outcome:
     began, outcome, output = time.monotonic(), Outcome.PASSED, ""
     try:
         results.remember(check.run(runner))
@@ -49,16 +51,18 @@ def run_one(check: Check, runner: Runner, results: Results) -> Outcome:
         return Outcome.POSTPONED
     except Failed as failure:
         outcome, output = Outcome.FAILED, f"{failure}\n"
-    print(f"{output}{check}: {outcome.value} in {time.monotonic() - began:.0f} s\n", end="", flush=True)
+    for stream in (sys.stdout, log):
+        print(f"{output}{check}: {outcome.value} in {time.monotonic() - began:.0f} s\n", end="", file=stream, flush=True)
     return outcome
 
 
 def run_all(checks: list[Check], runner: Runner, results: Results) -> bool:
     """Returns whether no check has failed. tests/report.py repeats the lines that begin with POSTPONED."""
     checks = in_order(checks)
-    with concurrent.futures.ThreadPoolExecutor(JOBS) as pool:
+    # ctest shows the output of a test only at its end, so the results also go to a file.
+    with (runner.top / "build/checks.log").open("w") as log, concurrent.futures.ThreadPoolExecutor(JOBS) as pool:
         try:
-            outcomes = list(pool.map(lambda check: run_one(check, runner, results), checks))
+            outcomes = list(pool.map(lambda check: run_one(check, runner, results, log), checks))
         finally:
             runner.deadline = 0  # After an interrupt, this ends the commands that still run.
     results.forget_unused()

@@ -20,6 +20,9 @@ from units import Unit, header_units, read_units, source_units
 
 PRESET = "check"
 ANALYZER = "clang-analyzer-"
+# The steps that the analyzer spends on one function, at most. It prefers statements that it has not reached yet. Its
+# default of 225,000 takes six times as long.
+ANALYZER_FLAGS = ("-Xclang", "-analyzer-config", "-Xclang", "max-nodes=25000")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -42,7 +45,7 @@ def analyzer(tool: str, top: Path) -> Kind:
     It is slow, so its units are small enough to fit into the time before a deadline.
     """
     enabled = output_of(top, tool, f"--config-file={top}/.clang-tidy", "--list-checks").split()
-    return Kind("analyzer", ",".join(["-*", *(name for name in enabled if name.startswith(ANALYZER))]), (), "UnifiedSource", 8)
+    return Kind("analyzer", ",".join(["-*", *(name for name in enabled if name.startswith(ANALYZER))]), ANALYZER_FLAGS, "UnifiedSource", 8)
 
 
 class Tidy:
