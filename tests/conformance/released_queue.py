@@ -1,7 +1,7 @@
-"""Runs a share group on the data of a release that had no share groups. The records are those of released_state.py."""
+"""Runs a share group on the data of a release. The records are those of released_state.py."""
 
 from harness import BINARIES, Broker, run, until
-from share_wire import Record, ShareAdmin, ShareConsumer
+from share_wire import Fields, Record, ShareAdmin, ShareConsumer
 
 SHARE_GROUPS_LEVEL, SHARE_FETCH = 7, 78
 GROUP = "workers"
@@ -16,11 +16,16 @@ def contents(records: list[Record]) -> list[tuple[str, bytes | None]]:
     return sorted((record.topic, record.value) for record in records)
 
 
+def offers_share_groups(versions: Fields) -> bool:
+    return any(api["ApiKey"] == SHARE_FETCH for api in versions["ApiKeys"])
+
+
 def check_share_group(broker: Broker) -> None:
-    """Raises the feature level, accepts some of the old records, kills the broker, and accepts the others."""
+    """Raises the feature level if needed, accepts some of the old records, kills the broker, and accepts the others."""
     admin = ShareAdmin(broker.bootstrap)
-    run(BINARIES / "millrace", "cluster", "set-feature", "millrace.version", SHARE_GROUPS_LEVEL, "-b", broker.bootstrap)
-    admin.wait_for_all("the broker offers share groups", lambda answer: any(api["ApiKey"] == SHARE_FETCH for api in answer["ApiKeys"]), "ApiVersions", 0)
+    if not offers_share_groups(admin.ask_any("ApiVersions", 0)):
+        run(BINARIES / "millrace", "cluster", "set-feature", "millrace.version", SHARE_GROUPS_LEVEL, "-b", broker.bootstrap)
+    admin.wait_for_all("the broker offers share groups", offers_share_groups, "ApiVersions", 0)
     admin.configure(GROUP, {"share.auto.offset.reset": "earliest", "share.isolation.level": "read_committed", "share.record.lock.duration.ms": 60_000})
     topics = [topic for topic in VALUES if topic in admin.ids]
     expected = sorted((topic, value) for topic in topics for value in VALUES[topic])
