@@ -64,16 +64,21 @@ if(MILLRACE_FUZZ)
 endif()
 
 # With huge pages for their heap, the compilers are a tenth faster.
-set(CMAKE_CXX_COMPILER_LAUNCHER env GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864)
+set(millrace_launcher env GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864)
+set(CMAKE_CXX_COMPILER_LAUNCHER ${millrace_launcher})
+
+# With these settings, ccache finds units that use a precompiled header, also those of other checkouts.
 find_program(CCACHE ccache)
 if(CCACHE)
-  # With the first setting ccache identifies a precompiled header by its sources. Otherwise no unit is found in the cache.
-  # In depend mode it does not run the preprocessor for a unit that it lacks.
-  list(APPEND CMAKE_CXX_COMPILER_LAUNCHER CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_BASEDIR=${CMAKE_SOURCE_DIR}
-       CCACHE_NOHASHDIR=true CCACHE_DEPEND=true ${CCACHE})
+  list(APPEND CMAKE_CXX_COMPILER_LAUNCHER CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=true)
   if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     add_compile_options($<$<COMPILE_LANGUAGE:CXX>:-fpch-preprocess>)
   else()
-    add_compile_options("$<$<COMPILE_LANGUAGE:CXX>:SHELL:-Xclang -fno-pch-timestamp>")
+    # In depend mode, ccache takes a unit's inputs from the compiler's list, which includes those of the precompiled
+    # header. It can therefore ignore that header itself, which contains the path of the checkout.
+    list(APPEND CMAKE_CXX_COMPILER_LAUNCHER CCACHE_DEPEND=true CCACHE_PCH_EXTSUM=true)
+    set(CMAKE_CXX_COMPILE_OPTIONS_USE_PCH -include-pch <PCH_FILE>)
+    add_compile_options(-ffile-prefix-map=${CMAKE_SOURCE_DIR}/=)
   endif()
+  list(APPEND CMAKE_CXX_COMPILER_LAUNCHER ${CCACHE})
 endif()

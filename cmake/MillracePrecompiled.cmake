@@ -22,7 +22,7 @@ function(millrace_precompiled kind)
   target_precompile_headers(${name} PRIVATE <algorithm> <array> <atomic> <chrono> <cstdint> <cstring> <deque> <functional> <map> <memory>
     <mutex> <optional> <set> <span> <string> <string_view> <thread> <unordered_map> <unordered_set> <utility> <variant> <vector> ${ARG_HEADERS})
   if(millrace_is_dev)
-    # With a relative path, ccache finds the precompiled header in other checkouts, too.
+    # With relative paths, the list of headers is the same in all checkouts.
     list(TRANSFORM ARG_DEV REPLACE "^([^<].*)" "\"\\1\"")
     target_precompile_headers(${name} PRIVATE <charconv> <cmath> <condition_variable> <list> ${ARG_DEV})
     add_dependencies(${name} protocol_messages)
@@ -30,6 +30,12 @@ function(millrace_precompiled kind)
   target_compile_options(${name} PRIVATE ${ARG_OPTIONS})
   set_target_properties(${name} PROPERTIES MILLRACE_OPTIONS "${ARG_OPTIONS}" OPTIMIZE_DEPENDENCIES ON)
   add_dependencies(precompiled ${name})
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+    # It works only in this checkout, so it is not cached. For the units, ccache hashes the .sum file in its place.
+    set_target_properties(${name} PROPERTIES CXX_COMPILER_LAUNCHER "${millrace_launcher}")
+    target_compile_options(${name} PRIVATE "SHELL:-Xclang -fno-pch-timestamp")  # for system headers that are installed again
+    file(CONFIGURE OUTPUT CMakeFiles/${name}.dir/cmake_pch.hxx.pch.sum CONTENT "${name}\n")
+  endif()
 endfunction()
 
 set(common broker/base/logger.h broker/base/strings.h broker/io/network.h broker/io/random.h broker/metadata/image/image_store.h
