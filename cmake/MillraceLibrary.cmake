@@ -13,6 +13,7 @@
 #            folder's own sources, and all tests, may include every part
 # SRCS       sources; a folder with headers only has none
 # TESTS      sources of the test program
+# HOT_TESTS  further sources of the test program, in which long cases spend their time. The development build optimizes them
 # LONG       patterns of gtest for long cases that start no thread. ThreadSanitizer leaves them out: it finds no race in
 #            them, and makes them forty times as slow
 # DEPS       folders that this one may include, with their own DEPS: `io` in the same tree, `broker/io` in another
@@ -37,7 +38,7 @@ endfunction()
 
 # Sources of a folder are compiled in batches: one unit includes several of them. This saves half of the compiler's
 # time, because they share headers. The value 1 compiles each source alone, which finds missing includes.
-# The presets of `./dev check` have larger batches, and so also find local names that two sources define.
+# The preset `check` has one batch for each folder, and so also finds local names that two sources define.
 set(MILLRACE_BATCH 16 CACHE STRING "Sources compiled as one unit, at most")
 
 # Sets `out` to the units to compile for SRCS. `folder` contains them; it is a path from the top of the sources or of
@@ -72,8 +73,15 @@ function(millrace_batches out name folder)
   set(${out} ${units} PARENT_SCOPE)
 endfunction()
 
+# Optimizes single units of a cold folder or of a test program.
+function(millrace_optimize)
+  if(ARGN AND millrace_hot_unit_options)
+    set_source_files_properties(${ARGN} PROPERTIES SKIP_PRECOMPILE_HEADERS ON COMPILE_OPTIONS "${millrace_hot_unit_options}")
+  endif()
+endfunction()
+
 function(millrace_library tree folder)
-  cmake_parse_arguments(PARSE_ARGV 2 ARG "COLD" "KIND" "PARTS;SRCS;HOT;APART;TESTS;LONG;DEPS;LIBS;TEST_DEPS;TEST_LIBS")
+  cmake_parse_arguments(PARSE_ARGV 2 ARG "COLD" "KIND" "PARTS;SRCS;HOT;APART;TESTS;HOT_TESTS;LONG;DEPS;LIBS;TEST_DEPS;TEST_LIBS")
   string(REPLACE "/" "_" suffix ${folder})
   set(target ${tree}_${suffix})
 
@@ -123,9 +131,7 @@ function(millrace_library tree folder)
     else()
       millrace_compile_as(hot ${target})
     endif()
-    if(hot_units AND millrace_hot_unit_options)
-      set_source_files_properties(${hot_units} PROPERTIES SKIP_PRECOMPILE_HEADERS ON COMPILE_OPTIONS "${millrace_hot_unit_options}")
-    endif()
+    millrace_optimize(${hot_units})
   else()
     add_library(${target} INTERFACE)
     set(scope INTERFACE)
@@ -134,8 +140,15 @@ function(millrace_library tree folder)
   target_link_libraries(${target} ${scope} ${links} ${ARG_LIBS} Threads::Threads)
 
   if(ARG_TESTS)
+    set(hot_units "")
+    if(millrace_is_dev)
+      millrace_batches(hot_units ${target}_test_hot ${tree}/${folder} SRCS ${ARG_HOT_TESTS})
+      millrace_optimize(${hot_units})
+    else()
+      list(APPEND ARG_TESTS ${ARG_HOT_TESTS})
+    endif()
     millrace_batches(units ${target}_test ${tree}/${folder} SRCS ${ARG_TESTS} APART ${ARG_APART})
-    millrace_test_program(${target}_test ${units})
+    millrace_test_program(${target}_test ${hot_units} ${units})  # The linker keeps the first copy of an inline function.
     target_link_libraries(${target}_test PRIVATE ${target} ${test_links} ${ARG_TEST_LIBS} unit_main)
     millrace_check(unit ${tree}/${folder} ${target}_test)
     set(filter "")

@@ -6,3 +6,4 @@ operator_library(controller
   LONG Convergence.* ControllerTest.two_thousand_* ControllerTest.*_costs_the_api_server_* ReconcilerOfThree.a_busy_cluster_*
   DEPS plan admin
   TEST_DEPS local sim broker/io/sim)
+set_tests_properties(operator/controller PROPERTIES COST 200)  # the longest unit test

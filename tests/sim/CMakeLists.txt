@@ -15,8 +15,9 @@ millrace_batches(queue_units cluster_sim_queues tests/sim
 # GCC warns of local types in coroutine frames, because a batch includes the sources as if they were headers.
 set_source_files_properties(${backup_units} PROPERTIES COMPILE_OPTIONS $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
 millrace_test_program(cluster_sim ${units} ${backup_units} ${queue_units})
-if(millrace_is_dev)  # The simulation spends a third of its time in these units.
-  set_source_files_properties(${units} PROPERTIES SKIP_PRECOMPILE_HEADERS ON COMPILE_OPTIONS "${millrace_hot_unit_options}")
+if(millrace_is_dev)
+  list(REMOVE_ITEM units group_member.cc)
+  millrace_optimize(${units})  # The simulation spends a third of its time in these units.
 endif()
 target_link_libraries(cluster_sim PRIVATE broker_app broker_io_sim broker_objects_sim operator_controller operator_local operator_sim GTest::gtest)
 

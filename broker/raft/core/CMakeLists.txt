@@ -1,4 +1,4 @@
-broker_library(raft/core COLD
+broker_library(raft/core
   SRCS
     configuration.cc
     core.cc
@@ -17,6 +17,7 @@ broker_library(raft/core COLD
     schedules_test.cc
     simulation_test.cc
     snapshots_test.cc
+  HOT_TESTS
     world_disk_test_support.cc
     world_run_test_support.cc
     world_test_support.cc

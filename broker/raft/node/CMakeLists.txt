@@ -1,4 +1,4 @@
-broker_library(raft/node COLD
+broker_library(raft/node
   SRCS
     applier.cc
     disk.cc
@@ -20,11 +20,11 @@ broker_library(raft/node COLD
     log_birth_test.cc
     node_chaos_test.cc
     node_test.cc
-    node_test_support.cc
     store_crash_test.cc
     store_damage_test.cc
     store_recovery_test.cc
     store_test.cc
+  HOT_TESTS node_test_support.cc
   APART snapshot_file.cc
   LONG NodeChaos.* Store*Test.*
   DEPS raft/core storage
