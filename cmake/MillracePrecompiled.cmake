@@ -6,6 +6,9 @@ target_include_directories(templates PRIVATE ${CMAKE_SOURCE_DIR})
 target_compile_options(templates PRIVATE -O2)
 if(millrace_is_dev)
   link_libraries(templates)
+  # CMake would mark the project's precompiled headers as system headers. Clang would then hide their warnings, and not
+  # notice an edit during the build, so ccache would store a stale object.
+  set(CMAKE_PCH_PROLOGUE "")
 endif()
 
 #   millrace_precompiled(KIND OPTIONS options... [HEADERS headers...] [DEV headers...])
@@ -33,8 +36,7 @@ function(millrace_precompiled kind)
   if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
     # It works only in this checkout, so it is not cached. For the units, ccache hashes the .sum file in its place.
     set_target_properties(${name} PROPERTIES CXX_COMPILER_LAUNCHER "${millrace_launcher}")
-    target_compile_options(${name} PRIVATE "SHELL:-Xclang -fno-pch-timestamp")  # for system headers that are installed again
-    file(CONFIGURE OUTPUT CMakeFiles/${name}.dir/cmake_pch.hxx.pch.sum CONTENT "${name}\n")
+    file(CONFIGURE OUTPUT CMakeFiles/${name}.dir/cmake_pch.hxx.pch.sum CONTENT "${kind}\n")
   endif()
 endfunction()
 
