@@ -117,5 +117,6 @@ def share_operator(**values: str) -> None:
     unittest.addModuleCleanup(leave)
     with helm_lock():
         if try_to_lock(users):
+            fcntl.flock(users, fcntl.LOCK_UN)  # If the installation fails, the next test tries again.
             install_operator(**values)
         fcntl.flock(users, fcntl.LOCK_SH)
