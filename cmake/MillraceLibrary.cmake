@@ -166,7 +166,7 @@ function(millrace_library tree folder)
       set_tests_properties(${tree}/${folder} PROPERTIES COST 100)  # starts first, so that no core waits for it at the end
     endif()
     if(MILLRACE_SANITIZE MATCHES "thread")
-      set_tests_properties(${tree}/${folder} PROPERTIES ENVIRONMENT "TSAN_OPTIONS=history_size=7:suppressions=${CMAKE_SOURCE_DIR}/cmake/tsan.supp")
+      set_tests_properties(${tree}/${folder} PROPERTIES ENVIRONMENT "TSAN_OPTIONS=halt_on_error=1:history_size=7:suppressions=${CMAKE_SOURCE_DIR}/cmake/tsan.supp")
     endif()
   endif()
 

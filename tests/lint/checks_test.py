@@ -11,12 +11,13 @@ import checks
 import lint
 import programs
 import schedule
+import tidy
 from lint_test import InRepository
 from results import Results
-from runner import Runner
+from runner import Failed, Runner
 from tools import TOP
 
-COPIED = (".clang-tidy", "CMakePresets.json", "cmake/MillraceChecks.cmake", "cmake/MillraceCompiler.cmake", *programs.RULES)
+COPIED = (*tidy.RULES, "CMakePresets.json", "cmake/MillraceChecks.cmake", "cmake/MillraceCompiler.cmake", *programs.RULES)
 PROJECT = """cmake_minimum_required(VERSION 3.25)
 project(small CXX)
 set(CMAKE_CXX_STANDARD 20)
@@ -124,6 +125,10 @@ class PlantedFaults(InProject):
         self.append("a/CMakeLists.txt", SIMULATION)
         self.assert_finds("simulation", "world ended with status 4")
 
+    def test_no_variable_of_the_caller_weakens_a_check(self):
+        os.environ["TSAN_OPTIONS"] = "report_bugs=0"
+        self.test_the_thread_sanitizer_finds_a_race()
+
     def test_a_warning_fails(self):
         self.append("a/one.cc", "void two() { int unused; }\n")
         self.assert_finds("thread", "unused-variable")
@@ -176,12 +181,17 @@ class Deadlines(InProject):
         self.assertIn("POSTPONED: thread a\nPOSTPONED: thread b\n", self.printed.getvalue())
         self.assertEqual(self.pending("thread"), ["thread a", "thread b"])
 
+    def test_a_unit_that_has_failed_before_the_deadline_fails_the_run(self):
+        runner, started = Runner(self.top), self.scratch / "started"
+        runner.check_time = lambda: Runner(self.top, 0).check_time() if started.exists() else None
+        self.assertRaisesRegex(Failed, "FAILED: unit.o", runner.run, "sh", "-c", f"echo FAILED: unit.o; touch {started}; sleep 600")
+
     def test_the_deadline_ends_a_running_check_and_its_children(self):
         pid = self.scratch / "pid"
         (self.top / "build").mkdir()
 
         def run(runner):
-            runner.check_time = lambda: Runner.check_time(Runner(self.top, 0)) if pid.exists() and pid.read_text() else None
+            runner.check_time = lambda: Runner(self.top, 0).check_time() if pid.exists() and pid.read_text() else None
             runner.run("sh", "-c", f"trap '' TERM; sleep 600 & echo $! >{pid}; wait")
             return ["key"]
 

@@ -45,7 +45,8 @@ class Kind:
 
 def sanitizer(preset: str) -> Kind:
     report = [sys.executable, "-B", "tests/report.py", f"build/{preset}", "-R"]
-    return Kind(preset, "unit", lambda program: ["env", "CI=true", *report, f"^{program.name}$"], UNIT_TEST_NICENESS)
+    # A test stops at its first failure, which the deadline could otherwise hide.
+    return Kind(preset, "unit", lambda program: ["env", "CI=true", "GTEST_FAIL_FAST=1", *report, f"^{program.name}$"], UNIT_TEST_NICENESS)
 
 
 KINDS = {

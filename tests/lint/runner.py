@@ -4,12 +4,14 @@ import collections
 import contextlib
 import math
 import os
+import re
 import signal
 import subprocess
 import tempfile
 import threading
 import time
 from pathlib import Path
+from typing import IO
 
 from tools import JOBS
 
@@ -17,6 +19,8 @@ LOWEST_PRIORITY = 19
 LOOK_SECONDS = 0.2
 STOP_SECONDS_MAX = 5
 OUTPUT_BYTES_MAX = 1 << 20
+# These variables can weaken a check, and its result would then count for runs without them.
+SETTINGS = re.compile(r"GTEST_|MILLRACE_|[A-Z]+SAN_OPTIONS")
 
 
 class Failed(Exception):
@@ -37,18 +41,21 @@ class Runner:
 
     def run(self, *command: str, niceness: int = LOWEST_PRIORITY) -> None:
         self.check_time()
+        environment = {name: value for name, value in os.environ.items() if not SETTINGS.match(name)}
         with tempfile.TemporaryFile() as output:
-            process = subprocess.Popen(["nice", "-n", str(niceness), *command], cwd=self.top, stdin=subprocess.DEVNULL, stdout=output,
-                                       stderr=output, process_group=0)
+            process = subprocess.Popen(["nice", "-n", str(niceness), *command], cwd=self.top, env=environment, stdin=subprocess.DEVNULL,
+                                       stdout=output, stderr=output, process_group=0)
             try:
                 while not has_ended(process, LOOK_SECONDS):
                     self.check_time()
             except OutOfTime:
+                so_far = end_of(output)
                 stop(process)
+                if re.search(r"^FAILED: ", so_far, re.MULTILINE):  # Ninja waits for its other units after a failure.
+                    raise Failed(so_far) from None
                 raise
             if process.returncode != 0:
-                output.seek(max(0, output.seek(0, os.SEEK_END) - OUTPUT_BYTES_MAX))
-                raise Failed(f"{output.read().decode(errors='replace')}{Path(command[0]).name} ended with status {process.returncode}.")
+                raise Failed(f"{end_of(output)}{Path(command[0]).name} ended with status {process.returncode}.")
 
     def build(self, preset: str, target: str) -> None:
         with self.build_locks[preset]:  # A build directory allows one Ninja at a time.
@@ -57,6 +64,11 @@ class Runner:
     def check_time(self) -> None:
         if time.time() >= self.deadline:
             raise OutOfTime
+
+
+def end_of(output: IO[bytes]) -> str:
+    begin = max(0, os.fstat(output.fileno()).st_size - OUTPUT_BYTES_MAX)
+    return os.pread(output.fileno(), OUTPUT_BYTES_MAX, begin).decode(errors="replace")
 
 
 def has_ended(process: subprocess.Popen[bytes], seconds_max: float) -> bool:

@@ -19,6 +19,7 @@ from tools import configure, output_of, system_tool, version_of
 from units import Unit, header_units, read_units, source_units
 
 PRESET = "check"
+RULES = (".clang-tidy", "tests/lint/tidy.py")
 ANALYZER = "clang-analyzer-"
 # The steps that the analyzer spends on one function, at most. It prefers statements that it has not reached yet. Its
 # default of 225,000 takes six times as long.
@@ -85,8 +86,8 @@ class Tidy:
         return "|".join([r"\.cc$", *(f"(^|/){re.escape(name)}$" for name in shown)])
 
     def key(self, kind: Kind, unit: Unit, name: str) -> str:
-        settings = [version_of(self.tool), kind.checks, kind.wrapper, *kind.flags, *unit.flags, self.header_filter(name), name]
-        return self.inputs.key(settings, self.files_of(name, ".clang-tidy"))
+        settings = [version_of(self.tool), kind.name, *unit.flags, self.header_filter(name), name]
+        return self.inputs.key(settings, self.files_of(name, *RULES))
 
     def checks(self, kind: Kind, units: list[Unit]) -> list[Check]:
         """Returns the checks of the files that have not passed with these inputs."""
@@ -110,7 +111,7 @@ class Tidy:
             if "[clang-diagnostic-error]" not in str(failure) or not batch:
                 raise
             runner.run(*self.command(kind, dataclasses.replace(batch, files=batch.files[: batch.files.index(unit.files[-1]) + 1])))
-        return keys if self.inputs.are_current(self.files_of(*unit.files, ".clang-tidy")) else []
+        return keys if self.inputs.are_current(self.files_of(*unit.files, *RULES)) else []
 
     def command(self, kind: Kind, unit: Unit) -> list[str]:
         main_file = self.top / unit.files[0]

@@ -5,7 +5,7 @@ target_link_libraries(manual_pages PRIVATE broker_app broker_io_sim operator_app
 add_custom_target(manual COMMAND manual_pages ${CMAKE_SOURCE_DIR}/docs)
 add_test(NAME manual COMMAND manual_pages --check ${CMAKE_SOURCE_DIR}/docs)
 set_tests_properties(manual PROPERTIES LABELS unit TIMEOUT 60 FIXTURES_REQUIRED test_programs)
-millrace_check(unit manual manual_pages)
+millrace_check(unit manual manual_pages ${CMAKE_SOURCE_DIR}/docs/configuration.md ${CMAKE_SOURCE_DIR}/docs/metrics.md)
 
 # The commands of the README and the quick start.
 add_test(NAME manual.commands COMMAND ${own_network} ${DEBIAN_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/commands_test.py -v)
