@@ -11,8 +11,23 @@ from released_bucket import JOBS, JOBS_DONE, NAME, broker_with, lines, millrace,
 
 import released_state as state
 from harness import TOP, run, until
+from share_wire import Client
 
 RELEASES = sorted(file.parent for file in TOP.glob("tests/data/released/*/bucket.tar.gz"))
+
+
+def wait_until_served(broker, recorded):
+    """A restore creates topics after the broker is ready. librdkafka's admin client asks for a missing coordinator only
+    a few times, and then waits for its timeout."""
+    def has_topics():
+        client.refresh()
+        return set(recorded["topics"]) <= set(client.ids)
+
+    client = Client(broker.bootstrap)
+    until(has_topics, "the broker has the recorded topics")
+    for group in recorded["groups"]:
+        client.ask_coordinator(group, "OffsetFetch", 7, GroupId=group, Topics=None)
+    client.disconnect()
 
 
 class ReleasedBuckets(unittest.TestCase):
@@ -28,8 +43,7 @@ class ReleasedBuckets(unittest.TestCase):
                 store.put(f"{NAME}/{file.relative_to(objects)}", file.read_bytes())
             with broker_with(store, pathlib.Path(work, directory), **properties) as broker:
                 recorded = json.loads((release / "bucket.json").read_text())
-                with contextlib.suppress(AssertionError):  # A restore creates topics after the broker is ready.
-                    until(lambda: state.describe(broker.bootstrap) == recorded, "the broker has the recorded state")
+                wait_until_served(broker, recorded)
                 self.assertEqual(state.describe(broker.bootstrap), recorded)
                 self.assertEqual(millrace(broker, "records", "consume", "jobs", "--share-group", "workers"), lines(range(JOBS_DONE + 1, JOBS + 1)))
                 yield broker
