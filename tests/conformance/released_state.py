@@ -7,7 +7,7 @@ import hashlib
 from concurrent.futures import Future
 from typing import Any
 
-from confluent_kafka import Consumer, ConsumerGroupTopicPartitions, Producer, TopicPartition
+from confluent_kafka import Consumer, ConsumerGroupTopicPartitions, Message, Producer, TopicPartition
 from confluent_kafka.admin import (
     AclBinding,
     AclBindingFilter,
@@ -53,37 +53,47 @@ def fill(bootstrap: str, replicas: int) -> None:
         c.close()
 
 
+def read_all(consumer: Consumer, partitions: list[tuple[str, int]]) -> dict[tuple[str, int], list[Message]]:
+    """Reads the partitions together, because librdkafka takes up to a second to begin with each assignment."""
+    records: dict[tuple[str, int], list[Message]] = {partition: [] for partition in partitions}
+    left = set(partitions)
+    consumer.assign([TopicPartition(*partition, 0) for partition in partitions])
+    while left:
+        message = consumer.poll(20)
+        assert message is not None, f"nothing from {sorted(left)}"
+        if message.error():
+            assert message.error().name() == "_PARTITION_EOF", message.error()
+            left.discard((message.topic(), message.partition()))
+        else:
+            records[message.topic(), message.partition()].append(message)
+    return records
+
+
+def count_and_digest(records: list[Message], is_compacted: bool) -> tuple[int, str]:
+    if is_compacted and records:
+        latest = {m.key(): m.value() for m in records}  # Compaction preserves only the latest value of each key.
+        live = sorted((key, value) for key, value in latest.items() if value is not None)
+        count, text = len(live), repr(live)
+    else:
+        count, text = len(records), "".join(repr((m.offset(), m.timestamp(), m.key(), m.value(), m.headers())) for m in records)
+    return count, hashlib.sha256(text.encode()).hexdigest()[:16]
+
+
 def describe(bootstrap: str) -> dict[str, Any]:
     """Summarizes the committed records and configurations of all topics, and the offsets that fill() commits."""
     admin = AdminClient({"bootstrap.servers": bootstrap})
     found, out = admin.list_topics(timeout=20), {"topics": {}, "groups": {}}
     c = Consumer({"bootstrap.servers": bootstrap, "group.id": "reader", "enable.partition.eof": True, "auto.offset.reset": "earliest",
                   "check.crcs": True, "fetch.wait.max.ms": 10, "fetch.error.backoff.ms": 10, "log_level": 3})
-    for name, t in sorted(found.topics.items()):
-        if name.startswith("__"):
-            continue
+    topics = {name: sorted(t.partitions) for name, t in sorted(found.topics.items()) if not name.startswith("__")}
+    records = read_all(c, [(name, n) for name in topics for n in topics[name]])
+    for name in topics:
         config = admin.describe_configs([ConfigResource(2, name)])
         config = {k: v.value for k, v in next(iter(config.values())).result(20).items() if v.source == 1}
         partitions = []
-        for n in sorted(t.partitions):
-            c.assign([TopicPartition(name, n, 0)])
-            digest, count, latest = hashlib.sha256(), 0, {}
-            while True:
-                m = c.poll(20)
-                assert m is not None, f"nothing from {name} {n}"
-                if m.error():
-                    assert m.error().name() == "_PARTITION_EOF", m.error()
-                    break
-                if "compact" in config.get("cleanup.policy", ""):
-                    latest[m.key()] = m.value()  # Compaction preserves only the latest value of each key.
-                    continue
-                count += 1
-                digest.update(repr((m.offset(), m.timestamp(), m.key(), m.value(), m.headers())).encode())
-            if latest:
-                live = {k: v for k, v in latest.items() if v is not None}
-                count = len(live)
-                digest.update(repr(sorted(live.items())).encode())
-            partitions.append([count, c.get_watermark_offsets(TopicPartition(name, n), timeout=20)[1], digest.hexdigest()[:16]])
+        for n in topics[name]:
+            count, digest = count_and_digest(records[name, n], "compact" in config.get("cleanup.policy", ""))
+            partitions.append([count, c.get_watermark_offsets(TopicPartition(name, n), timeout=20)[1], digest])
         out["topics"][name] = {"config": dict(sorted(config.items())), "partitions": partitions}
     c.close()
     for group, wanted in sorted(GROUPS.items()):
