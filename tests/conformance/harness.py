@@ -101,7 +101,7 @@ def free_ports(count: int) -> list[int]:
         return [next(_free_ports) for _ in range(count)]
 
 
-def until(condition, what, seconds_max=WAIT_SECONDS_MAX):
+def until(condition, what, seconds_max=WAIT_SECONDS_MAX, pause_seconds=0.02):
     """Calls `condition` repeatedly until its result is true, and returns it. `what` describes it for the error message.
     It is a text, or a function that returns one."""
     deadline = time.monotonic() + seconds_max
@@ -111,7 +111,7 @@ def until(condition, what, seconds_max=WAIT_SECONDS_MAX):
             return answer
         if time.monotonic() > deadline:
             raise AssertionError(f"not within {seconds_max} s: {what() if callable(what) else what}")
-        time.sleep(0.02)
+        time.sleep(pause_seconds)
 
 
 def show(evidence):

@@ -5,7 +5,6 @@ import http.client
 import json
 import socket
 import ssl
-import time
 import unittest
 
 from kubectl import apply, condition, get, kubectl, share_operator, until
@@ -40,13 +39,13 @@ def explain():
 
 
 def eventually(look, is_right=bool):
-    """Returns the first result of `look` that is right. The pauses leave the processor to the cluster."""
+    """Returns the first result of `look` that is right."""
     seen = None
 
     def attempt():
         nonlocal seen
         seen = look()
-        return is_right(seen) or time.sleep(0.5)
+        return is_right(seen)
     until(attempt, lambda: f"{explain()}\nlast seen: {seen}", SECONDS_MAX)
     return seen
 

@@ -2,6 +2,7 @@
 
 import contextlib
 import fcntl
+import functools
 import json
 import os
 import pathlib
@@ -15,7 +16,8 @@ from collections.abc import Iterator
 TOP = pathlib.Path(__file__).resolve().parents[3]
 sys.path[:0] = [str(TOP / "tests/conformance"), str(TOP / "tests/e2e")]
 
-from harness import skip, until, use_newer_clients  # noqa: E402
+import harness  # noqa: E402
+from harness import skip, use_newer_clients  # noqa: E402
 
 if not os.environ.get("KUBECONFIG"):
     skip("KUBECONFIG names no Kubernetes cluster")
@@ -28,6 +30,8 @@ IMAGE = os.environ.get("MILLRACE_TEST_IMAGE", "millrace:dev")  # must be on the 
 # A pod without a request has the least weight. It then waits whenever the operator on its node computes.
 RESOURCES = {"requests": {"cpu": "100m"}}
 INSTALL_SECONDS_MAX = 200
+# Most conditions run kubectl. Without these pauses, each waiting test would keep a core busy.
+until = functools.partial(harness.until, pause_seconds=0.5)
 
 
 def run(*words, text=None, check=True):
