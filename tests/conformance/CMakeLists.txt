@@ -8,7 +8,7 @@ if(RDKAFKA_INCLUDE AND RDKAFKA_LIBRARY)
   target_include_directories(roundtrip PRIVATE ${RDKAFKA_INCLUDE})
   target_link_libraries(roundtrip PRIVATE ${RDKAFKA_LIBRARY})
   # rd_kafka_producev()'s macros are statement expressions.
-  target_compile_options(roundtrip PRIVATE $<$<CXX_COMPILER_ID:Clang>:-Wno-gnu-statement-expression>)
+  target_compile_options(roundtrip PRIVATE ${millrace_hot_options} $<$<CXX_COMPILER_ID:Clang>:-Wno-gnu-statement-expression>)
   set_target_properties(roundtrip PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 endif()
 
