@@ -1,5 +1,7 @@
 // Disturbs every single write of the operator, also by a crash. The final state must be the same as without a fault.
 
+#include "tests/unit/sample.h"
+
 #include "operator/controller/reconciler_test_support.h"
 #include "operator/controller/volumes_test_support.h"
 #include "operator/desired/keys.h"
@@ -193,8 +195,10 @@ void expect_the_same_end(const std::function<void(World&)>& prepare, const std::
   const Json wanted = undisturbed.state();
   const int64_t writes = undisturbed.writes() - before;
   EXPECT_GE(writes, writes_min) << "the test has lost its object";
+  int64_t kind = 0;
   for (const auto& [fault, words] : kFaults) {
-    for (int64_t n = 0; n < writes; n += kWriteStep) {
+    // In a sample, the kinds of faults take turns, so that each write still gets one.
+    for (int64_t n = kind++ % sample_step(); n < writes; n += kWriteStep * sample_step()) {
       World world;
       prepare(world);
       world.fault_at(n, fault);

@@ -21,8 +21,9 @@ if(millrace_is_dev)
 endif()
 target_link_libraries(cluster_sim PRIVATE broker_app broker_io_sim broker_objects_sim operator_controller operator_local operator_sim GTest::gtest)
 
-add_test(NAME sim.seeds COMMAND cluster_sim --seed 4 --seeds 12)
-add_test(NAME sim.same_seed_same_run COMMAND cluster_sim --seeds 3 --twice)
+string(COMPARE EQUAL "$ENV{MILLRACE_SAMPLE}" 1 is_sample)  # ./dev configures the build before each run
+add_test(NAME sim.seeds COMMAND cluster_sim --seed 4 --seeds $<IF:${is_sample},3,12>)
+add_test(NAME sim.same_seed_same_run COMMAND cluster_sim --seeds $<IF:${is_sample},1,3> --twice)
 set_tests_properties(sim.seeds sim.same_seed_same_run PROPERTIES LABELS sim TIMEOUT 900 COST 100 FIXTURES_REQUIRED test_programs)
 millrace_check(simulation cluster_sim cluster_sim)
 add_test(NAME sim.balancer COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --balancer --seeds 6)

@@ -3,6 +3,8 @@
 #include <map>
 #include <random>
 
+#include "tests/unit/sample.h"
+
 #include "broker/groups/offsets/group_transactions_test_support.h"
 
 namespace millrace::coordinator {
@@ -130,7 +132,7 @@ struct RandomTransactionsTest : TransactionsTest {
 };
 
 TEST_F(RandomTransactionsTest, all_offsets_of_a_transaction_count_after_its_commit_and_none_after_its_abort) {
-  for (uint32_t seed = 1; seed <= 60 && !HasFailure(); ++seed) {
+  for (uint32_t seed = 1; seed <= 60 && !HasFailure(); seed += sample_step()) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     begin_history(seed);
     for (int steps = 0; steps < 200 && !HasFailure(); ++steps) {

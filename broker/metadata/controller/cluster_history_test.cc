@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/unit/sample.h"
+
 #include "broker/metadata/controller/cluster_test_support.h"
 #include "broker/metadata/state/partition_rules.h"
 
@@ -305,7 +307,7 @@ class History {
 };
 
 TEST(ClusterHistory, whatever_happens_every_image_is_right_and_the_log_and_a_snapshot_give_it_again) {
-  for (uint64_t seed = 1; seed <= 150; ++seed) {
+  for (uint64_t seed = 1; seed <= 150; seed += sample_step()) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     History history(seed);
     for (int step = 0; step < 400; ++step) {

@@ -4,6 +4,8 @@
 // more seeds, MILLRACE_RAFT_NODE_FIRST=seed sets the first one.
 #include <iostream>
 
+#include "tests/unit/sample.h"
+
 #include "broker/raft/node/node_test_support.h"
 #include "broker/raft/node/store_test_support.h"
 
@@ -204,7 +206,7 @@ class Chaos {
 TEST(NodeChaos, keeps_every_promise) {
   const char* asked = std::getenv("MILLRACE_RAFT_NODE_FIRST");
   const uint64_t first = asked == nullptr ? 1 : std::strtoull(asked, nullptr, 10);
-  const uint64_t count = seeds_to_run(2000);
+  const uint64_t count = seeds_to_run(2000u / sample_step());
   Counts counts;
   for (uint64_t seed = first; seed < first + count; ++seed) {
     Chaos(seed, counts).go();

@@ -8,6 +8,8 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/unit/sample.h"
+
 #include "broker/replication/links/sim_broker_test_support.h"
 #include "broker/replication/links/step_runner_test_support.h"
 #include "broker/replication/links/truth_test_support.h"
@@ -377,7 +379,7 @@ std::pair<uint64_t, uint64_t> seeds(uint64_t from, uint64_t to) {
 }
 
 void run_seeds(uint64_t from, uint64_t to, Rules rules) {
-  const auto [first, last] = seeds(from, to);
+  const auto [first, last] = seeds(from, from + (to - from) / sample_step());
   for (uint64_t seed = first; seed <= last && !::testing::Test::HasFailure(); ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     Cluster cluster(seed, rules);

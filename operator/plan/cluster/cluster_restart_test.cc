@@ -2,6 +2,8 @@
 
 #include "operator/plan/cluster/cluster_restart.h"
 
+#include "tests/unit/sample.h"
+
 #include "operator/plan/cluster_plan_test_support.h"
 
 namespace millrace::plan {
@@ -185,7 +187,7 @@ TEST_F(ClusterRestart, never_are_two_brokers_down_by_our_hand) {
   const api::KafkaCluster wanted = cluster();
   const std::string hash = this->hash();
   constexpr int kBits = 6;
-  for (int mask = 0; mask < 1 << (3 * kBits); ++mask) {
+  for (int mask = 0; mask < 1 << (3 * kBits); mask += sample_step()) {
     Combination now{.seen = {.kafka = seen_.kafka}};
     for (int i = 0; i < 3; ++i) {
       const int bits = mask >> (kBits * i);

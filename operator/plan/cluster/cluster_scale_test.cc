@@ -2,6 +2,8 @@
 
 #include <array>
 
+#include "tests/unit/sample.h"
+
 #include "operator/desired/quorum.h"
 #include "operator/plan/cluster_plan_test_support.h"
 
@@ -338,7 +340,7 @@ TEST_F(ClusterScale, never_is_a_broker_taken_away_that_others_need) {
     return seen_;
   };
   const std::array seen = {seen_with(2), seen_with(3)};
-  for (int mask = 0; mask < 1 << 13; ++mask) {
+  for (int mask = 0; mask < 1 << 13; mask += sample_step()) {
     if (((mask >> 3) & 3) == 2 || ((mask >> 8) & 3) == 2) continue;  // a broker that stays has no progress of leaving
     spec()["replicas"] = 2 + (mask & 1);
     seen_ = seen.at(static_cast<size_t>(mask & 1));
