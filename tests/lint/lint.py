@@ -23,13 +23,13 @@ from changes import Changes
 from results import Results
 from runner import Runner
 from schedule import run_all
-from tidy import Tidy
+from tidy import Tidy, fastest
 from tools import exit_status
 
 
 def clang_tidy(changes: Changes) -> bool:
     results = Results()
-    return run_all(Tidy(changes, results).of_recent_files(), Runner(changes.top), results)
+    return run_all(Tidy(changes, results, fastest()).of_recent_files(), Runner(changes.top), results)
 
 
 LINTERS: dict[str, Callable[[Changes], bool]] = {

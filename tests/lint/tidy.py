@@ -7,6 +7,7 @@ import dataclasses
 import functools
 import hashlib
 import re
+import shutil
 from pathlib import Path
 
 from changes import Changes
@@ -18,12 +19,28 @@ from schedule import Check
 from tools import configure, output_of, system_tool, version_of
 from units import Unit, header_units, read_units, source_units
 
-PRESET = "check"
 RULES = (".clang-tidy", "tests/lint/tidy.py")
 ANALYZER = "clang-analyzer-"
 # The steps that the analyzer spends on one function, at most. It prefers statements that it has not reached yet. Its
 # default of 225,000 takes six times as long.
 ANALYZER_FLAGS = ("-Xclang", "-analyzer-config", "-Xclang", "max-nodes=25000")
+HUGE_PAGES = "GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864"  # as for the compilers
+
+
+@dataclasses.dataclass(frozen=True)
+class Toolchain:
+    """clang-tidy reads only the precompiled headers of its own version, so each version has a preset."""
+
+    preset: str
+    suffix: str  # of the programs' names
+
+
+DEFAULT = Toolchain("check", "")
+
+
+def fastest() -> Toolchain:
+    """Version 22 does not search system headers for findings. Older versions spend most of their time there."""
+    return Toolchain("lint", "-22") if shutil.which("clang-tidy-22") and shutil.which("clang++-22") else DEFAULT
 
 
 @dataclasses.dataclass(frozen=True)
@@ -50,11 +67,11 @@ def analyzer(tool: str, top: Path) -> Kind:
 
 
 class Tidy:
-    def __init__(self, changes: Changes, results: Results) -> None:
-        self.changes, self.results, self.top = changes, results, changes.top
-        self.tool = system_tool("clang-tidy")
-        system_tool("clang++")
-        self.build = configure(self.top, PRESET)
+    def __init__(self, changes: Changes, results: Results, toolchain: Toolchain = DEFAULT) -> None:
+        self.changes, self.results, self.top, self.preset = changes, results, changes.top, toolchain.preset
+        self.tool = system_tool(f"clang-tidy{toolchain.suffix}")
+        system_tool(f"clang++{toolchain.suffix}")
+        self.build = configure(self.top, self.preset)
         self.inputs = Inputs(self.top, self.build)
         known = set(changes.repository.files())
         self.units = read_units(self.top, self.build, known)
@@ -65,7 +82,7 @@ class Tidy:
         self.sources = {name for name in recent if name.endswith(".cc")} | ({name.removesuffix(".h") + ".cc" for name in self.headers} & known)
         self.other_sources = {name for name in known if name.endswith(".cc")} - self.sources
         if left_out := self.sources.difference(*(unit.files for unit in self.units)):
-            raise LintError(f"The preset {PRESET} does not compile {', '.join(sorted(left_out))}, so the flags are unknown.")
+            raise LintError(f"The preset {self.preset} does not compile {', '.join(sorted(left_out))}, so the flags are unknown.")
 
     def of_recent_files(self) -> list[Check]:
         included = {str(file.relative_to(self.top)) for file in self.files_of(*self.sources)}
@@ -102,7 +119,7 @@ class Tidy:
         return found
 
     def run(self, kind: Kind, unit: Unit, keys: list[str], runner: Runner) -> list[str]:
-        runner.build(PRESET, "precompiled")
+        runner.build(self.preset, "precompiled")
         try:
             runner.run(*self.command(kind, unit))
         except Failed as failure:
@@ -120,5 +137,5 @@ class Tidy:
             main_file = self.build / "tidy" / f"{kind.wrapper}-{hashlib.sha256(content.encode()).hexdigest()[:16]}.cc"
             main_file.parent.mkdir(exist_ok=True)
             main_file.write_text(content)
-        return [self.tool, "--quiet", f"--config-file={self.top}/.clang-tidy", f"--checks={kind.checks}",
+        return ["env", HUGE_PAGES, self.tool, "--quiet", f"--config-file={self.top}/.clang-tidy", f"--checks={kind.checks}",
                 f"--header-filter={self.header_filter(*unit.files)}", str(main_file), "--", *unit.flags, *kind.flags]
