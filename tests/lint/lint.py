@@ -13,6 +13,7 @@ tests/lint/changes.py says which files are new or changed.
 """
 
 import argparse
+import fcntl
 import sys
 from collections.abc import Callable
 
@@ -29,7 +30,10 @@ from tools import exit_status
 
 def clang_tidy(changes: Changes) -> bool:
     results = Results()
-    return run_all(Tidy(changes, results, fastest()).of_recent_files(), Runner(changes.top), results)
+    # .ci/run starts this linter early. A second run waits for that one, and then checks only what has not passed.
+    with (changes.top / ".clang-tidy").open() as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        return run_all(Tidy(changes, results, fastest()).of_recent_files(), Runner(changes.top), results)
 
 
 LINTERS: dict[str, Callable[[Changes], bool]] = {

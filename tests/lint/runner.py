@@ -42,10 +42,13 @@ class Runner:
     def run(self, *command: str, niceness: int = LOWEST_PRIORITY) -> None:
         self.check_time()
         environment = {name: value for name, value in os.environ.items() if not SETTINGS.match(name)}
+        is_idle = niceness == LOWEST_PRIORITY and os.geteuid() == 0
         with tempfile.TemporaryFile() as output:
             process = subprocess.Popen(["nice", "-n", str(niceness), *command], cwd=self.top, env=environment, stdin=subprocess.DEVNULL,
-                                       stdout=output, stderr=output, process_group=0)
+                                       stdout=output, stderr=output, start_new_session=is_idle, process_group=None if is_idle else 0)
             try:
+                if is_idle:
+                    lower_session(process.pid)
                 while not has_ended(process, LOOK_SECONDS):
                     self.check_time()
             except OutOfTime:
@@ -64,6 +67,15 @@ class Runner:
     def check_time(self) -> None:
         if time.time() >= self.deadline:
             raise OutOfTime
+
+
+def lower_session(pid: int) -> None:
+    """With Linux's autogroups, a nice value counts only within a session, and not against pods and containers.
+
+    Only root may change sessions more often than ten times a second.
+    """
+    with contextlib.suppress(OSError):
+        Path(f"/proc/{pid}/autogroup").write_text(str(LOWEST_PRIORITY))
 
 
 def end_of(output: IO[bytes]) -> str:
