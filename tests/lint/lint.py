@@ -31,7 +31,8 @@ from tools import exit_status
 def clang_tidy(changes: Changes) -> bool:
     results = Results()
     # .ci/run starts this linter early. A second run waits for that one, and then checks only what has not passed.
-    with (changes.top / ".clang-tidy").open() as lock:
+    (changes.top / "build").mkdir(exist_ok=True)
+    with (changes.top / "build/linter.lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         return run_all(Tidy(changes, results, fastest()).of_recent_files(), Runner(changes.top), results)
 
