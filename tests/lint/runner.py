@@ -58,7 +58,8 @@ class Runner:
                     raise Failed(so_far) from None
                 raise
             if process.returncode != 0:
-                raise Failed(f"{end_of(output)}{Path(command[0]).name} ended with status {process.returncode}.")
+                program = next(word for word in command if not re.match(r"env$|\w+=", word))
+                raise Failed(f"{end_of(output)}{Path(program).name} ended with status {process.returncode}.")
 
     def build(self, preset: str, target: str) -> None:
         with self.build_locks[preset]:  # A build directory allows one Ninja at a time.
