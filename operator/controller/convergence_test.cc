@@ -1,5 +1,10 @@
 // Disturbs every single write of the operator, also by a crash. The final state must be the same as without a fault.
 
+#include <cstdio>
+
+#include <sys/wait.h>
+#include <unistd.h>
+
 #include "tests/unit/sample.h"
 
 #include "operator/controller/reconciler_test_support.h"
@@ -185,7 +190,35 @@ constexpr int64_t kWriteStep = 7;
 constexpr int64_t kWriteStep = 1;
 #endif
 
-// Calls `prepare` and `act` once for each kind of fault at each write during `act`. The final state must stay the same.
+// Preparing a world takes about as long as testing it, so each test gets a copy in a child process. The sanitizers find
+// leaks and races only in the main process, so those builds prepare a new world each time.
+struct PreparedWorld {
+  std::function<void(World&)> prepare;
+  std::optional<World> world;
+
+  void with_copy(const std::function<void(World&)>& test) {
+    if (!world) prepare(world.emplace());
+#if defined(MILLRACE_SANITIZED)
+    test(*world);
+    world.reset();
+#else
+    std::fflush(stdout);
+    const pid_t child = fork();
+    ASSERT_NE(child, -1);
+    if (child == 0) {
+      EXPECT_NO_THROW(test(*world));
+      std::fflush(stdout);
+      _exit(testing::Test::HasFailure() ? 1 : 0);
+    }
+    int status = -1;
+    ASSERT_EQ(waitpid(child, &status, 0), child);
+    ASSERT_EQ(status, 0) << "the test has failed in the child process";
+#endif
+  }
+};
+
+// Calls `act` on a prepared world once for each kind of fault at each write during `act`. The final state must stay the
+// same.
 void expect_the_same_end(const std::function<void(World&)>& prepare, const std::function<void(World&)>& act,
                          int64_t writes_min) {
   World undisturbed;
@@ -195,18 +228,19 @@ void expect_the_same_end(const std::function<void(World&)>& prepare, const std::
   const Json wanted = undisturbed.state();
   const int64_t writes = undisturbed.writes() - before;
   EXPECT_GE(writes, writes_min) << "the test has lost its object";
+  PreparedWorld prepared{prepare};
   int64_t kind = 0;
   for (const auto& [fault, words] : kFaults) {
     // In a sample, the kinds of faults take turns, so that each write still gets one.
     for (int64_t n = kind++ % sample_step(); n < writes; n += kWriteStep * sample_step()) {
-      World world;
-      prepare(world);
-      world.fault_at(n, fault);
-      act(world);
-      const Json found = world.state();
-      EXPECT_EQ(found, wanted) << words << " at write " << n << " of " << writes << "\n"
-                               << Json::diff(wanted, found).dump(1);
-      EXPECT_EQ(world.changes(), undisturbed.changes()) << words << " at write " << n << ": Kafka was asked otherwise";
+      SCOPED_TRACE(testing::Message() << words << " at write " << n << " of " << writes);
+      prepared.with_copy([&, chosen = fault](World& world) {
+        world.fault_at(n, chosen);
+        act(world);
+        const Json found = world.state();
+        EXPECT_EQ(found, wanted) << Json::diff(wanted, found).dump(1);
+        EXPECT_EQ(world.changes(), undisturbed.changes()) << "Kafka was asked otherwise";
+      });
       if (testing::Test::HasFailure()) return;
     }
   }
