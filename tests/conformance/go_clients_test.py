@@ -25,7 +25,7 @@ CLIENTS = [*TRANSACTORS, "kafka-go"]
 
 def go(*arguments):
     return subprocess.run(["go", *arguments], cwd=SOURCES, capture_output=True, text=True, timeout=BUILD_SECONDS_MAX,
-                          env={**os.environ, "GOFLAGS": f"-modfile={RELEASES}.mod -tags={RELEASES} -mod=readonly -p=1 -buildvcs=false"})
+                          env={**os.environ, "GOGC": "400", "GOFLAGS": f"-modfile={RELEASES}.mod -tags={RELEASES} -mod=readonly -p=1 -buildvcs=false"})
 
 
 def build():
@@ -33,8 +33,8 @@ def build():
     fetched = go("mod", "download")
     if fetched.returncode != 0:
         skip(f"the Go modules could not be had, or this Go is too old for them: {fetched.stderr[-300:]}")
-    quickly = [] if RELEASES == "go" else ["-gcflags=all=-N -l"]  # a build that is rarely in the cache
-    built = go("build", *quickly, "-o", PROGRAM, ".")
+    # With an empty cache, an optimized build takes much longer than the scenarios.
+    built = go("build", "-gcflags=all=-N -l -dwarf=false", "-ldflags=-w", "-o", PROGRAM, ".")
     assert built.returncode == 0, built.stderr
 
 
