@@ -42,11 +42,10 @@ def explain():
 
 def settle(seconds_max):
     def is_settled():
-        time.sleep(LOOK_PAUSE_SECONDS)
         now = cluster()
         ready = condition(now, "Ready")
         return ready.get("status") == "True" and ready.get("observedGeneration") == now["metadata"]["generation"]
-    until(is_settled, explain, seconds_max)
+    until(is_settled, explain, seconds_max, pause_seconds=LOOK_PAUSE_SECONDS)
 
 
 class Large(unittest.TestCase):
