@@ -53,7 +53,7 @@ KINDS = {
     "address": sanitizer("asan"),
     "thread": sanitizer("tsan"),
     "fuzz": Kind("fuzz", "fuzz", lambda program: ["tests/fuzz/fuzz", "run", program.name]),
-    # The quick tests run the seeds before this one.
+    # The quick and slow tests run the seeds before this one.
     "simulation": Kind("release", "simulation", lambda program: [f"build/release/tests/{program.target}", "--seed", "16", "--seconds",
                                                                  os.environ.get("MILLRACE_SIM_SECONDS", "600")]),
 }

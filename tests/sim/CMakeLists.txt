@@ -21,18 +21,20 @@ if(millrace_is_dev)
 endif()
 target_link_libraries(cluster_sim PRIVATE broker_app broker_io_sim broker_objects_sim operator_controller operator_local operator_sim GTest::gtest)
 
-string(COMPARE EQUAL "$ENV{MILLRACE_SAMPLE}" 1 is_sample)  # ./dev configures the build before each run
-add_test(NAME sim.seeds COMMAND cluster_sim --seed 4 --seeds $<IF:${is_sample},3,12>)
-add_test(NAME sim.same_seed_same_run COMMAND cluster_sim --seeds $<IF:${is_sample},1,3> --twice)
+add_test(NAME sim.seeds COMMAND cluster_sim --seed 4 --seeds 3)
+add_test(NAME sim.same_seed_same_run COMMAND cluster_sim --seeds 1 --twice)
 set_tests_properties(sim.seeds sim.same_seed_same_run PROPERTIES LABELS sim TIMEOUT 900 COST 100 FIXTURES_REQUIRED test_programs)
 millrace_check(simulation cluster_sim cluster_sim)
+# The other seeds up to 15 are slow tests, because the release build simulates much faster.
+add_test(NAME sim.seeds_more COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --seed 7 --seeds 9)
+add_test(NAME sim.same_seed_same_run_more COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --seed 2 --seeds 2 --twice)
 # The balancer's seeds take as long as the three other scenarios together, so two cores share them.
 add_test(NAME sim.balancer COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --balancer --seeds 3)
 add_test(NAME sim.balancer_more COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --balancer --seed 4 --seeds 3)
 add_test(NAME sim.tiers COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --tiers --seeds 3)
 add_test(NAME sim.queues COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --queues --seeds 4)
 add_test(NAME sim.backup COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --backup --seeds 2)
-set_tests_properties(sim.balancer sim.balancer_more sim.tiers sim.queues sim.backup PROPERTIES
+set_tests_properties(sim.seeds_more sim.same_seed_same_run_more sim.balancer sim.balancer_more sim.tiers sim.queues sim.backup PROPERTIES
   LABELS "sim;slow" TIMEOUT 100000 COST 2 FIXTURES_REQUIRED slow_test_programs)
 
 # Checks that the bugs of `./dev mutants` still fit the source.
