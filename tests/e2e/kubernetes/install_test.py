@@ -10,6 +10,7 @@ from kubectl import IMAGE, TOP, apply, condition, get, kubectl, operator_metric,
 
 TOPICS = 1000
 TOPICS_SECONDS_MAX = 90  # takes 20 s on an idle machine with two cores
+LIST_PAUSE_SECONDS = 3  # Listing that many topics takes CPU time from the operator.
 
 
 def commands(section):
@@ -91,11 +92,12 @@ class Install(unittest.TestCase):
         self.assertEqual(making.returncode, 0)
         # Requests only a part of the objects. Their whole JSON would keep the machine busy that creates the topics.
         path = '{range .items[*]}{.status.conditions[?(@.type=="Ready")].status}{"\\n"}{end}'
-        until(lambda: kubectl("get", "kafkatopics", "-o", f"jsonpath={path}").count("True") > TOPICS, "all topics are ready", TOPICS_SECONDS_MAX)
+        until(lambda: kubectl("get", "kafkatopics", "-o", f"jsonpath={path}").count("True") > TOPICS, "all topics are ready", TOPICS_SECONDS_MAX,
+              LIST_PAUSE_SECONDS)
         print(f"{TOPICS} topics are ready after {time.monotonic() - begin:.1f} s", flush=True)
         print(f"the operator has {operator_metric('process_resident_memory_bytes') / 2**20:.0f} MiB", flush=True)
         kubectl("delete", "kafkatopics", "-l", "many=yes", "--wait=false")
-        until(lambda: kubectl("get", "kafkatopics", "-o", "name").count("many-") == 0, "the topics go", 2 * TOPICS_SECONDS_MAX)
+        until(lambda: kubectl("get", "kafkatopics", "-o", "name").count("many-") == 0, "the topics go", 2 * TOPICS_SECONDS_MAX, LIST_PAUSE_SECONDS)
 
 
 if __name__ == "__main__":

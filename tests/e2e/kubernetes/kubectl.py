@@ -1,8 +1,8 @@
 """Calls of Kubernetes through the programs that users have."""
 
 import contextlib
+import contextvars
 import fcntl
-import functools
 import json
 import os
 import pathlib
@@ -16,6 +16,7 @@ from collections.abc import Iterator
 TOP = pathlib.Path(__file__).resolve().parents[3]
 sys.path[:0] = [str(TOP / "tests/conformance"), str(TOP / "tests/e2e")]
 
+import api_proxy  # noqa: E402
 import harness  # noqa: E402
 from harness import skip, use_newer_clients  # noqa: E402
 
@@ -30,8 +31,16 @@ IMAGE = os.environ.get("MILLRACE_TEST_IMAGE", "millrace:dev")  # must be on the 
 # A pod without a request has the least weight. It then waits whenever the operator on its node computes.
 RESOURCES = {"requests": {"cpu": "100m"}}
 INSTALL_SECONDS_MAX = 200
-# Most conditions run kubectl. Without these pauses, each waiting test would keep a core busy.
-until = functools.partial(harness.until, pause_seconds=0.5)
+is_waiting = contextvars.ContextVar("is_waiting", default=False)
+
+
+def until(condition, what, seconds_max=harness.WAIT_SECONDS_MAX, pause_seconds=0.5):
+    """Like harness.until(), but takes little CPU time: once the condition has been false, get() uses the proxy."""
+    def attempt():
+        answer = condition()
+        is_waiting.set(True)
+        return answer
+    return contextvars.copy_context().run(harness.until, attempt, what, seconds_max, pause_seconds)
 
 
 def run(*words, text=None, check=True):
@@ -48,6 +57,9 @@ def kubectl(*words, **options):
 
 def get(kind, name="", namespace="default"):
     """One object, or a list of all. None if the object does not exist."""
+    if is_waiting.get():
+        with contextlib.suppress(api_proxy.Unanswered):
+            return api_proxy.get(kind, name, namespace)
     told = kubectl("-n", namespace, "get", kind, *([name] if name else []), "-o", "json", "--ignore-not-found")
     if name:
         return json.loads(told) if told.strip() else None

@@ -11,7 +11,6 @@ NAME = "large"
 BROKERS = 10
 READY_SECONDS_MAX = 180
 ROLL_SECONDS_MAX = 240  # on a busy machine; the test prints the time
-LOOK_PAUSE_SECONDS = 1  # kubectl in a loop takes a third of a core from the brokers
 
 
 def change(**config):
@@ -45,7 +44,7 @@ def settle(seconds_max):
         now = cluster()
         ready = condition(now, "Ready")
         return ready.get("status") == "True" and ready.get("observedGeneration") == now["metadata"]["generation"]
-    until(is_settled, explain, seconds_max, pause_seconds=LOOK_PAUSE_SECONDS)
+    until(is_settled, explain, seconds_max)
 
 
 class Large(unittest.TestCase):

@@ -48,6 +48,8 @@ def uids():
 
 def is_settled():
     """True if the cluster is ready and no change is in progress."""
+    if not all(condition(pod, "Ready").get("status") == "True" and "deletionTimestamp" not in pod["metadata"] for pod in pods().values()):
+        return False  # The status may not show this yet.
     now = cluster()
     said = now.get("status", {})
     return (said.get("observedGeneration") == now["metadata"]["generation"] and condition(now, "Ready").get("status") == "True"

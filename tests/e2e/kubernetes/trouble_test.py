@@ -158,7 +158,7 @@ class Trouble(unittest.TestCase):
         install_operator()
         self.make(topic("one", partitions=1))
         until(lambda: is_ready("kafkatopic", "one"), explain, SECONDS_MAX)
-        told = condition(get("kafkatopic", "none", namespace=PLACE), "Ready")
+        told = until(lambda: condition(get("kafkatopic", "none", namespace=PLACE), "Ready"), explain, SECONDS_MAX)
         self.assertEqual((told.get("status"), told.get("reason")), ("False", "InvalidSpec"))
         self.assertIn("partitions", told["message"])
 
