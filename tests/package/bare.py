@@ -52,7 +52,8 @@ def base_archive() -> pathlib.Path:
     with tempfile.TemporaryDirectory(dir=CACHE) as work:
         made = pathlib.Path(work, archive.name)
         run("mmdebstrap", "--variant=minbase", "--mode=root", "--include=ca-certificates", *merged_usr,
-            "--dpkgopt=path-exclude=/usr/share/man/*", "--dpkgopt=path-exclude=/usr/share/doc/*",
+            "--dpkgopt=path-exclude=/usr/share/man/*", "--dpkgopt=path-exclude=/usr/share/doc/*", "--dpkgopt=force-unsafe-io",
+            '--aptopt=Acquire::Languages "none"',
             *(f"--aptopt={setting}" for setting in download_settings()), codename, made, *sources(codename), timeout=BOOTSTRAP_SECONDS_MAX)
         made.rename(archive)
     return archive

@@ -107,7 +107,7 @@ class Packages(unittest.TestCase):
     def test_the_debian_package_runs_a_broker_and_keeps_its_data(self):
         machine = self.machine(the_file("*.deb"), pathlib.Path(__file__).with_name("systemctl"))
         machine.run("new=$(ls *.deb) old=old.deb && dpkg-deb -R $new old")
-        machine.run("sed -i 's/^Version: .*/Version: 0.0.1/' old/DEBIAN/control && dpkg-deb -b old $old")
+        machine.run("sed -i 's/^Version: .*/Version: 0.0.1/' old/DEBIAN/control && dpkg-deb -Znone -b old $old")
         machine.run("apt-get update && apt-get install -y --no-install-recommends ./$old kcat iproute2 systemd")
         self.assertEqual(machine.run("systemd-analyze verify millrace.service"), "")
         self.assertEqual(machine.run("stat -c '%U %a' /var/lib/millrace"), "millrace 750")

@@ -13,6 +13,7 @@ from containers import HERE, IMAGE, TOP, ContainerTest, docker
 MODULES = HERE / "modules"
 INSTALLED = TOP / "build/testcontainers"
 INSTALL_SECONDS_MAX = 400
+JAVA_OPTIONS = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]  # save CPU in short runs
 VERSIONED = "millrace-as-kafka:8.0.0"  # The modules for Python and Node read the tag as a version of Confluent's image.
 
 
@@ -26,7 +27,8 @@ class Testcontainers(ContainerTest):
         for file in files:
             shutil.copy(MODULES / file, folder)
         try:
-            done = subprocess.run(command, cwd=folder, capture_output=True, text=True, timeout=INSTALL_SECONDS_MAX)
+            done = subprocess.run(command, cwd=folder, capture_output=True, text=True, timeout=INSTALL_SECONDS_MAX,
+                                  env={"MAVEN_OPTS": " ".join(JAVA_OPTIONS), **os.environ})
         except subprocess.TimeoutExpired:
             self.skipTest(f"{' '.join(command)} took more than {INSTALL_SECONDS_MAX} s")
         if done.returncode != 0:
@@ -48,7 +50,7 @@ class Testcontainers(ContainerTest):
         folder = self.install("java", "mvn", "-q", "-B", "dependency:copy-dependencies", "-DoutputDirectory=lib", files=["pom.xml"])
         for kind in ("apache", "confluent"):
             with self.subTest(kind):
-                self.assert_module_serves("java", "-cp", folder / "lib/*", MODULES / "Start.java", kind, IMAGE)
+                self.assert_module_serves("java", *JAVA_OPTIONS, "-cp", folder / "lib/*", MODULES / "Start.java", kind, IMAGE)
 
     def test_python(self):
         docker("tag", IMAGE, VERSIONED)
@@ -66,7 +68,7 @@ class Testcontainers(ContainerTest):
         if not pathlib.Path(folder, "go.mod").exists():
             self.install("go", "go", "mod", "init", "millrace.dev/containers")
         self.install("go", "go", "get", "github.com/testcontainers/testcontainers-go/modules/kafka@v0.40.0", files=["start.go"])
-        self.install("go", "go", "build", "-o", "start", "start.go")
+        self.install("go", "go", "build", "-gcflags=all=-N -l -dwarf=false", "-ldflags=-s -w", "-o", "start", "start.go")
         self.assert_module_serves(folder / "start", IMAGE)
 
 
