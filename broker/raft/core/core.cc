@@ -69,7 +69,8 @@ void Core::on(Received& event) {
     return;
   }
   if (message.to != options_.self) return;  // for a data directory that this node no longer has
-  if (const auto* reply = std::get_if<FollowReply>(&message.body)) return on_follow_reply(*reply);
+  if (const auto* reply = std::get_if<FollowReply>(&message.body))
+    return on_follow_reply(message.from, message.term, *reply);
   const auto* vote = std::get_if<VoteRequest>(&message.body);
   if (vote != nullptr && vote->pre) return on_vote_request(message.from, message.term, *vote);
   // A candidate wants an election although the leader is alive. Its term is not adopted.
@@ -136,6 +137,7 @@ void Core::become_follower(std::optional<Member> leader_now) {
     // timeout after a quorum last confirmed it.
     leader_heard_ = std::max(leader_heard_, self->quorum_at.value_or(leader_heard_));
     lose_proposals();
+    dismiss_observers();
     end_transfer(leader()->transfer && leader()->transfer->told ? Outcome::done : Outcome::unknown);
     restart_election_timer();
   }

@@ -143,7 +143,8 @@ class Core {
   void on_timeout_now(const Member& from);
   void ask_to_follow();
   void on_follow_request(const Member& from);
-  void on_follow_reply(const FollowReply& reply);
+  void on_follow_reply(const Member& from, Term term, const FollowReply& reply);
+  void dismiss_observers();
   void forget_silent_observers();
   // core_commit.cc
   void on(Applied event);
@@ -178,7 +179,7 @@ class Core {
   TimePoint election_due_;
   uint64_t jitter_state_;
   uint64_t follow_turn_ = 0;    // selects the next node to ask for the leader
-  bool hint_followed_ = false;  // a node follows at most one hint about the leader in each election timeout
+  bool hint_followed_ = false;  // a node follows at most one hint about the leader each time that it asks
   Output out_;
 };
 

@@ -38,6 +38,7 @@ bool Core::heard_leader_lately() const {
 }
 
 // The voters campaign in turn, so that they do not split the vote. The first one leaves the others time to notice.
+// The other nodes begin to look for the new leader.
 void Core::on(NodeGone event) {
   const auto* follower = std::get_if<Follower>(&role_);
   if (follower == nullptr || !follower->leader || follower->leader->node != event.node) return;
@@ -47,7 +48,7 @@ void Core::on(NodeGone event) {
     return voter.node < options_.self.node && voter.node != event.node;
   });
   const Duration turn = options_.election_timeout_min / 10;
-  if (may_campaign()) election_due_ = std::min(election_due_, now_ + turn / 5 + turn * earlier);
+  if (!installing()) election_due_ = std::min(election_due_, now_ + turn / 5 + turn * earlier);
 }
 
 void Core::on_election_timeout() {
@@ -56,6 +57,9 @@ void Core::on_election_timeout() {
     pre_campaign();
   } else if (auto* follower = std::get_if<Follower>(&role_)) {
     follower->leader.reset();  // another node may lead by now: accept hints to it
+    // A new leader does not know the observers. The node that is asked may be down or know no leader yet, and a
+    // broker's session would expire after a few election timeouts.
+    if (!installing()) election_due_ = now_ + options_.heartbeat_interval;
   }
   // A removed voter that does not know of its removal gets no votes. It learns of the removal from the log.
   if (current_state().role != Role::leader && !installing()) ask_to_follow();

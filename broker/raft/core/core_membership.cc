@@ -156,10 +156,19 @@ void Core::on_follow_request(const Member& from) {
   send_empty(from, progress);
 }
 
-void Core::on_follow_reply(const FollowReply& reply) {
+void Core::on_follow_reply(const Member& from, Term term, const FollowReply& reply) {
+  const bool has_stepped_down = current_state().leader == from && term > hard_.term;
+  if (has_stepped_down && !may_campaign() && !installing()) on_election_timeout();
   if (hint_followed_ || current_state().leader || !reply.leader || is_self(*reply.leader)) return;
   hint_followed_ = true;
   send(*reply.leader, FollowRequest{});
+}
+
+// Members learn of a new leader from that leader, but observers have to look for it.
+void Core::dismiss_observers() {
+  for (const auto& [member, progress] : leader()->followers) {
+    if (progress.observer) send(member, FollowReply{});
+  }
 }
 
 void Core::forget_silent_observers() {

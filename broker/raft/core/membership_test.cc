@@ -1,4 +1,6 @@
 // Tests of membership: configuration changes, learners, observers, and leadership transfer.
+#include <set>
+
 #include <gtest/gtest.h>
 
 #include "broker/raft/core/solo_test_support.h"
@@ -199,6 +201,34 @@ TEST(Observer, whose_leader_falls_silent_follows_the_hint_to_another_one) {
   EXPECT_EQ(solo.sent<FollowRequest>(2).size(), 1u);
 }
 
+size_t nodes_asked_for_the_leader(const Solo& solo) {
+  std::set<NodeId> asked;
+  for (const Message& message : solo.messages()) {
+    if (std::holds_alternative<FollowRequest>(message.body)) asked.insert(message.to.node);
+  }
+  return asked.size();
+}
+
+TEST(Observer, asks_every_voter_soon_after_its_leader_falls_silent_and_stops_when_it_has_another) {
+  Solo solo({1}, 3, [](Options& options) { options.self = member(9); });
+  solo.receive_as(member(9), 0, 5, AppendRequest{});
+  solo.pass(milliseconds(900));
+  EXPECT_EQ(nodes_asked_for_the_leader(solo), 3u);
+  solo.receive_as(member(9), 2, 6, AppendRequest{});
+  solo.clear();
+  solo.pass(milliseconds(400));
+  EXPECT_EQ(nodes_asked_for_the_leader(solo), 0u);
+}
+
+TEST(Observer, waits_for_no_election_timeout_if_its_leader_is_gone) {
+  Solo solo({1}, 3, [](Options& options) { options.self = member(9); });
+  solo.receive_as(member(9), 0, 5, AppendRequest{});
+  solo.feed(NodeGone{NodeId{0}});
+  solo.pass(milliseconds(300));
+  EXPECT_EQ(nodes_asked_for_the_leader(solo), 3u);
+  EXPECT_TRUE(solo.sent<VoteRequest>().empty());
+}
+
 TEST(Transfer, tells_the_target_once_it_has_everything_and_takes_no_proposals_meanwhile) {
   Solo solo = settled();
   solo.propose("a");
@@ -268,6 +298,14 @@ TEST_F(Growth, observers_follow_without_being_asked) {
   EXPECT_TRUE(everyone_has("late"));
   EXPECT_EQ(world.core(3).configuration().voters, members(1));
   EXPECT_EQ(world.core(3).state().leader, member(0));
+}
+
+TEST_F(Growth, observers_follow_a_transfer_without_an_election_timeout) {
+  ASSERT_TRUE(grow(member(1)) && grow(member(2)));
+  world.run(milliseconds(1000));
+  ASSERT_EQ(world.core(3).state().leader, member(0));
+  world.transfer(0, 2);
+  EXPECT_TRUE(world.run_until([&] { return world.core(3).state().leader == member(2); }, milliseconds(250)));
 }
 
 TEST_F(Growth, from_one_to_five_and_back) {

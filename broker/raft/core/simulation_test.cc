@@ -23,7 +23,7 @@ class Chaos {
       world_.add_node(member(static_cast<int>(world_.nodes().size())), false, {});
     }
     for (auto& [at, node] : world_.nodes()) node.disk_time = milliseconds(dice_.below(8));
-    for (int round = 0; round < 120; ++round) {
+    for (int round = 0; round < 150; ++round) {
       act();
       world_.run(milliseconds(1 + dice_.below(40)));
     }
