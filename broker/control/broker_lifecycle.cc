@@ -126,7 +126,9 @@ void BrokerLifecycle::on_heartbeat(const Result<ControllerAnswer>& answer) {
       events_.on_refused(answer.error());
       return;
     }
-    next_beat(state_ == State::shutting_down ? kShutdownHeartbeat : kRetryMax);
+    // The pause counts from the start of the call, because the session is running out.
+    next_beat(state_ == State::shutting_down ? Duration(kShutdownHeartbeat)
+                                             : std::max<Duration>(sent_ + kRetryMax - now, kRetryMin));
     return;
   }
   const auto& reply = std::get<metadata::BrokerHeartbeatReply>(*answer);

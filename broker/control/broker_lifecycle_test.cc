@@ -177,6 +177,16 @@ TEST_F(BrokerLifecycleTest, a_broker_that_reaches_no_controller_for_a_session_kn
   EXPECT_EQ(events.back(), "fenced");
 }
 
+TEST_F(BrokerLifecycleTest, a_heartbeat_that_has_timed_out_is_repeated_without_a_pause) {
+  join();
+  auto call = next_call();
+  run_for(milliseconds(500));
+  const TimePoint failed = clock.now();
+  call.done(Error{Errc::timed_out, {}});
+  answer_heartbeat({.is_caught_up = true, .is_fenced = false});
+  EXPECT_LT(clock.now() - failed, milliseconds(20));
+}
+
 TEST_F(BrokerLifecycleTest, a_slow_answer_counts_from_when_the_heartbeat_was_sent) {
   join();
   auto call = next_call();
