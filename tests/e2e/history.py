@@ -115,10 +115,11 @@ class Client:
 
 
 class Writer(Client):
-    def __init__(self, history, bootstrap, name, per_second, timeout_ms=120000, unacknowledged_max=math.inf):
-        """`unacknowledged_max` is for each partition."""
+    def __init__(self, history, bootstrap, name, per_second, timeout_ms=120000, unacknowledged_max=math.inf, is_paced=True):
+        """`unacknowledged_max` is for each partition. A writer that is not paced also writes after each acknowledgement."""
         super().__init__(history, bootstrap)
         self.name, self.pause, self.unacknowledged_max = name, 1 / per_second, unacknowledged_max
+        self.is_paced = is_paced
         self.next, self.answered = [0] * history.partitions, [0] * history.partitions
         self.producer = Producer({"bootstrap.servers": bootstrap, "enable.idempotence": True, "linger.ms": 0, "message.timeout.ms": timeout_ms,
                                   "partitioner": "consistent", **RECONNECT, **history.login})
@@ -139,7 +140,10 @@ class Writer(Client):
                     self.producer.produce(self.history.topic, f"{self.name} {partition} {self.next[partition]}".encode(), partition=partition,
                                           on_delivery=self.delivered)
                     self.next[partition] += 1
+            due = time.monotonic() + self.pause
             self.producer.poll(self.pause)
+            if self.is_paced:
+                time.sleep(max(0, due - time.monotonic()))
         left = self.producer.flush(END_SECONDS_MAX)
         if left:
             self.history.add_wrong(f"writer {self.name} has {left} records that were neither acknowledged nor failed")

@@ -104,7 +104,7 @@ class Chaos(unittest.TestCase):
         admin = AdminClient({"bootstrap.servers": self.bootstrap})
         admin.create_topics([NewTopic(TOPIC, PARTITIONS, BROKERS)])[TOPIC].result(30)
         self.history = history.History(TOPIC, PARTITIONS)
-        self.clients = [history.Writer(self.history, self.bootstrap, f"w{i}", RECORDS_PER_SECOND) for i in range(WRITERS)]
+        self.clients = [history.Writer(self.history, self.bootstrap, f"w{i}", RECORDS_PER_SECOND, is_paced=False) for i in range(WRITERS)]
         self.clients.append(history.Reader(self.history, self.bootstrap, "r0"))
         self.group = history.GroupReader(self.history, self.bootstrap)
         for client in [*self.clients, self.group]:
