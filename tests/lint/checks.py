@@ -39,6 +39,10 @@ def pending(changes: Changes, results: Results, kinds: list[str]) -> list[Check]
 
 
 def run(arguments: argparse.Namespace, deadline: float, changes: Changes) -> bool:
+    if time.time() >= deadline and not arguments.list:  # Finding the single checks would take another minute.
+        for kind in arguments.kinds or NAMES:
+            print(f"POSTPONED: {kind} (all checks that have not passed before)")
+        return True
     results = Results()
     checks = [check for check in pending(changes, results, arguments.kinds or NAMES) if arguments.only.search(check.subject)]
     if arguments.list:

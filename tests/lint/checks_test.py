@@ -1,5 +1,6 @@
 """Plants faults in a small project, which has the real checks, presets and compiler options, and sees each check fail."""
 
+import argparse
 import os
 import shutil
 import time
@@ -180,6 +181,10 @@ class Deadlines(InProject):
         self.assertTrue(self.passes("thread", deadline=time.time()))
         self.assertIn("POSTPONED: thread a\nPOSTPONED: thread b\n", self.printed.getvalue())
         self.assertEqual(self.pending("thread"), ["thread a", "thread b"])
+
+    def test_a_run_that_begins_after_the_deadline_lists_the_kinds(self):
+        self.assertTrue(checks.run(argparse.Namespace(kinds=[], list=False), time.time(), self.changes()))
+        self.assertEqual([line.split()[:2] for line in self.printed.getvalue().splitlines()], [["POSTPONED:", kind] for kind in checks.NAMES])
 
     def test_a_unit_that_has_failed_before_the_deadline_fails_the_run(self):
         runner, started = Runner(self.top), self.scratch / "started"
