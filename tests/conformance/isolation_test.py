@@ -3,6 +3,7 @@ quorum is lost."""
 
 import os
 import random
+import signal
 import struct
 import threading
 import time
@@ -177,6 +178,38 @@ class Isolation(unittest.TestCase):
             return values
         finally:
             consumer.close()
+
+
+class LostController(unittest.TestCase):
+    def test_commits_succeed_while_their_coordinator_becomes_isolated(self):
+        ports = free_ports(2)
+        controller, coordinator = brokers = [
+            Broker(node_id=str(i), millrace_cluster_id=CLUSTER_ID, controller_quorum_voters=f"0@127.0.0.1:{ports[0]}",
+                   millrace_rpc_listener=f"127.0.0.1:{port}", broker_session_timeout_ms=str(SESSION_SECONDS * 1000),
+                   offsets_topic_replication_factor="1") for i, port in enumerate(ports)]
+        for broker in brokers:
+            self.addCleanup(broker.remove)
+            broker.start()
+        admin = AdminClient({"bootstrap.servers": coordinator.bootstrap})
+        admin.create_topics([NewTopic("read", 1, 1)])["read"].result(WAIT_SECONDS_MAX)
+
+        def commit(consumer):
+            self.assertIsNone(consumer.commit(offsets=[TopicPartition("read", 0, 1)], asynchronous=False)[0].error)
+
+        def consumer_of(group):
+            consumer = Consumer({"bootstrap.servers": coordinator.bootstrap, "group.id": group, "enable.auto.commit": False})
+            self.addCleanup(consumer.close)
+            commit(consumer)
+            return consumer
+
+        consumer_of("first")
+        partitions = admin.list_topics(timeout=WAIT_SECONDS_MAX).topics["__consumer_offsets"].partitions
+        # The hash of a name with one letter is that letter's code.
+        consumer = consumer_of(next(name for name in "abcdefghijklmnop" if partitions[ord(name) % len(partitions)].leader == 1))
+        controller.process.send_signal(signal.SIGSTOP)
+        self.addCleanup(controller.process.send_signal, signal.SIGCONT)
+        until(lambda: commit(consumer) or "no controller has answered" in coordinator.log(), coordinator.log)
+        commit(consumer)
 
 
 if __name__ == "__main__":

@@ -6,6 +6,7 @@
 #include "broker/handlers/groups/groups_test_support.h"
 #include "broker/protocol/messages/offset_delete.h"
 #include "broker/protocol/messages/offset_fetch.h"
+#include "broker/server/purgatory.h"
 
 namespace millrace::server::handlers {
 namespace {
@@ -36,6 +37,21 @@ TEST_F(GroupsTest, offset_commit_stores_what_exists_and_from_version_10_on_names
     EXPECT_EQ(call(&run_offset_commit, request, version).topics.at(0).partitions.at(0).error_code,
               version < 9 ? 22 : 69);
   });
+}
+
+TEST_F(GroupsTest, offset_commit_is_refused_slowly_as_long_as_clients_are_sent_to_this_broker) {
+  Purgatory purgatory{clock};
+  services.purgatory = &purgatory;
+  controller->ensure_offsets_topic([](const Result<int32_t>& made) { ASSERT_TRUE(made); });
+  move_away();
+  const auto waiting = start(&run_offset_commit, committing("g", 9), 9);
+  scheduler.run_for(std::chrono::milliseconds(450));
+  EXPECT_TRUE(waiting->frames.empty());
+  scheduler.run_for(std::chrono::milliseconds(100));
+  EXPECT_EQ(reply<protocol::OffsetCommitResponse>(*waiting, 9).value().topics.at(0).partitions.at(0).error_code, 16);
+
+  fence(0);
+  EXPECT_EQ(call(&run_offset_commit, committing("g", 9), 9).topics.at(0).partitions.at(0).error_code, 16);
 }
 
 TEST_F(GroupsTest, offset_commit_keeps_offsets_as_long_as_versions_2_to_4_ask) {
