@@ -143,7 +143,8 @@ void Core::on_follow_request(const Member& from) {
   Leader* self = leader();
   if (self == nullptr) return send(from, FollowReply{current_state().leader});
   if (const auto known = self->followers.find(from); known != self->followers.end()) {
-    known->second.heard = now_;
+    // A member that asks does not hear this leader, so it must not count towards its quorum.
+    if (known->second.observer) known->second.heard = now_;
     return;
   }
   const auto observers = std::count_if(self->followers.begin(), self->followers.end(),
@@ -157,7 +158,7 @@ void Core::on_follow_request(const Member& from) {
 }
 
 void Core::on_follow_reply(const Member& from, Term term, const FollowReply& reply) {
-  const bool has_stepped_down = current_state().leader == from && term > hard_.term;
+  const bool has_stepped_down = current_state().leader == from && term >= hard_.term;
   if (has_stepped_down && !may_campaign() && !installing()) on_election_timeout();
   if (hint_followed_ || current_state().leader || !reply.leader || is_self(*reply.leader)) return;
   hint_followed_ = true;

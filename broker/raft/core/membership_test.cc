@@ -229,6 +229,25 @@ TEST(Observer, waits_for_no_election_timeout_if_its_leader_is_gone) {
   EXPECT_TRUE(solo.sent<VoteRequest>().empty());
 }
 
+TEST(Observer, leaves_a_leader_that_steps_down_within_its_term) {
+  Solo solo({1}, 3, [](Options& options) { options.self = member(9); });
+  solo.receive_as(member(9), 0, 5, AppendRequest{});
+  solo.receive_as(member(9), 0, 4, FollowReply{});
+  solo.receive_as(member(9), 1, 5, FollowReply{});
+  EXPECT_EQ(solo->state().leader, member(0));
+  solo.receive_as(member(9), 0, 5, FollowReply{});
+  EXPECT_EQ(nodes_asked_for_the_leader(solo), 1u);
+}
+
+TEST(Change, voters_that_only_ask_for_the_leader_are_no_quorum) {
+  Solo solo = settled();
+  for (int i = 0; i < 20; ++i) {
+    solo.receive_as(member(0), 1, 0, FollowRequest{});
+    solo.pass(milliseconds(100));
+  }
+  EXPECT_NE(solo->state().role, Role::leader);
+}
+
 TEST(Transfer, tells_the_target_once_it_has_everything_and_takes_no_proposals_meanwhile) {
   Solo solo = settled();
   solo.propose("a");
