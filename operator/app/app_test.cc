@@ -2,7 +2,10 @@
 #include <httplib.h>
 
 #include "operator/app/http_endpoint.h"
+#include "operator/app/metrics_api.h"
 #include "operator/app/metrics_text.h"
+#include "operator/kube/http/certificates_test_support.h"
+#include "operator/lag/store_test_support.h"
 
 namespace millrace::app {
 namespace {
@@ -42,18 +45,45 @@ TEST(HttpEndpoint, answers_health_readiness_and_metrics_and_nothing_else) {
   EXPECT_EQ(client.Get("/else")->status, 404);
 }
 
-TEST(HttpEndpoint, silent_connections_do_not_hold_up_a_probe) {
-  const auto endpoint = *HttpEndpoint::start({});
-  const sockaddr_in address{
-      .sin_family = AF_INET, .sin_port = htons(endpoint->port()), .sin_addr = {htonl(INADDR_LOOPBACK)}};
+std::vector<int> connect_silently(uint16_t port) {
+  const sockaddr_in address{.sin_family = AF_INET, .sin_port = htons(port), .sin_addr = {htonl(INADDR_LOOPBACK)}};
   std::vector<int> silent(200);
   for (int& socket : silent) {
     socket = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     EXPECT_EQ(::connect(socket, reinterpret_cast<const sockaddr*>(&address), sizeof address), 0);
   }
+  return silent;
+}
+
+TEST(HttpEndpoint, silent_connections_do_not_hold_up_a_probe) {
+  const auto endpoint = *HttpEndpoint::start({});
+  const std::vector<int> silent = connect_silently(endpoint->port());
   httplib::Client client("127.0.0.1", endpoint->port());
   client.set_read_timeout(60);
   EXPECT_TRUE(client.Get("/healthz"));
+  for (const int socket : silent) ::close(socket);
+}
+
+using ExternalMetricsServer = lag::StoreTest;
+
+TEST_F(ExternalMetricsServer, serves_only_the_api_server_and_does_so_beside_silent_connections) {
+  const kube::http::TestCertificate authority = kube::http::issue({.name = "front-proxy-ca", .is_authority = true});
+  const kube::Json map{{"apiVersion", "v1"},
+                       {"kind", "ConfigMap"},
+                       {"metadata", {{"namespace", "kube-system"}, {"name", "extension-apiserver-authentication"}}},
+                       {"data", {{"requestheader-client-ca-file", authority.pem()}}}};
+  ASSERT_TRUE(store_->apply(kube::Object(map), "test").has_value());
+  const auto endpoint = *start_metrics_api({"127.0.0.1", 0}, *store_, clock_);
+  const auto status_for = [&](const kube::http::TestCertificate& caller) {
+    httplib::SSLClient client("127.0.0.1", endpoint->port(), caller.certificate.get(), caller.key.get());
+    client.enable_server_certificate_verification(false);
+    client.set_connection_timeout(20);
+    const httplib::Result got = client.Get("/apis/external.metrics.k8s.io/v1beta1");
+    return got ? got->status : 0;
+  };
+  const std::vector<int> silent = connect_silently(endpoint->port());
+  EXPECT_EQ(status_for(kube::http::issue({.name = "proxy"}, &authority)), 200);
+  EXPECT_EQ(status_for(kube::http::issue({.name = "proxy"})), 0);
   for (const int socket : silent) ::close(socket);
 }
 

@@ -25,6 +25,7 @@ class BoundedServer final : public httplib::Server {
 
   // Error: invalid_config.
   Status use_tls(const tls::KeyPair& keys);
+  void use_tls(tls::Owned<SSL_CTX, SSL_CTX_free> context) { tls_ = std::move(context); }
   // Call it after binding. A browser opens more connections at once than the library's backlog of five.
   void extend_backlog();
 

@@ -5,7 +5,6 @@
 #include <nlohmann/json.hpp>
 
 #include <openssl/x509v3.h>
-#include <sys/socket.h>
 
 #include "broker/base/logger.h"
 #include "operator/kube/http/certificates.h"
@@ -15,7 +14,6 @@ namespace millrace::lag {
 namespace {
 
 const Logger kLog("lag");
-constexpr std::chrono::seconds kHandshakeTimeMax{5};
 constexpr long kValidSeconds = 10L * 365 * 24 * 3600;
 
 bool use_new_certificate(SSL_CTX& context) {
@@ -71,16 +69,6 @@ bool AggregatorTls::secure(SSL_CTX& context) {
     if (!is_trusted) X509_STORE_CTX_set_error(presented, X509_V_ERR_CERT_REJECTED);
     return is_trusted ? 1 : 0;
   };
-  // httplib limits only the wait for each byte. It runs a whole handshake on one thread.
-  const auto limit_time = [](const SSL* ssl, int where, int /*value*/) {
-    thread_local TimePoint until;
-    const TimePoint now = static_cast<AggregatorTls*>(SSL_CTX_get_app_data(SSL_get_SSL_CTX(ssl)))->clock_.now();
-    if (where == SSL_CB_HANDSHAKE_START) until = now + kHandshakeTimeMax;
-    if (where == SSL_CB_ACCEPT_EXIT && now > until) ::shutdown(SSL_get_fd(ssl), SHUT_RDWR);
-  };
-  SSL_CTX_set_app_data(&context, this);
-  SSL_CTX_set_info_callback(&context, limit_time);
-  SSL_CTX_set_quiet_shutdown(&context, 1);  // httplib 0.18 would wait up to a second for the client's close
   SSL_CTX_set_min_proto_version(&context, TLS1_2_VERSION);
   SSL_CTX_set_verify(&context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
   SSL_CTX_set_cert_verify_callback(&context, verify, this);
