@@ -1,7 +1,7 @@
 # A whole cluster in one thread, from a seed: cluster_sim. See docs/internals/simulation.md.
 millrace_batches(units cluster_sim tests/sim
   SRCS bit_rot.cc broker_configs.cc broker_run.cc checks.cc clients.cc cluster.cc cluster_health.cc cluster_phases.cc
-       faults.cc faults_disks.cc faults_operators.cc group_member.cc
+       faults.cc faults_disks.cc faults_operators.cc faults_settings.cc group_member.cc
        group_truth.cc kafka_client.cc ledger.cc links.cc main.cc offsets_watcher.cc passing_client.cc reader.cc record_ages.cc scope.cc sim_admin.cc sim_node.cc sim_operator.cc sim_processes.cc
        trace.cc transactional_producer.cc truth.cc unclean_elections.cc crew.cc crew_member.cc
        archive.cc emptied_bucket.cc faults_bucket.cc history_client.cc tier_checks.cc
@@ -31,7 +31,7 @@ add_test(NAME sim.same_seed_same_run_more COMMAND nice -n 19 $<TARGET_FILE:clust
 # The balancer's seeds take as long as the three other scenarios together, so two cores share them.
 add_test(NAME sim.balancer COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --balancer --seeds 3)
 add_test(NAME sim.balancer_more COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --balancer --seed 4 --seeds 3)
-add_test(NAME sim.tiers COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --tiers --seeds 4)
+add_test(NAME sim.tiers COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --tiers --settings --seeds 4)
 add_test(NAME sim.queues COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --queues --seeds 4)
 add_test(NAME sim.backup COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --backup --seeds 2)
 set_tests_properties(sim.seeds_more sim.same_seed_same_run_more sim.balancer sim.balancer_more sim.tiers sim.queues sim.backup PROPERTIES

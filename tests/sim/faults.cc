@@ -30,6 +30,7 @@ void Faults::begin() {
   next();
   knock();
   if (cluster_.scope().has_tiers) next_of_bucket();
+  if (cluster_.scope().changes_settings) next_setting();
   for (const SimTopic& topic : cluster_.topics()) {
     if (topic.is_tiered_later) enable_tiering(topic.name, cluster_.within(2000, 10'000));
   }
@@ -365,6 +366,7 @@ void Faults::end() {
   keep_running();
   if (cluster_.scope().has_tiers) repair_bucket();
   if (cluster_.scope().changes_minimum) restore_minimum();
+  remove_settings();
 }
 
 }  // namespace millrace::sim

@@ -79,6 +79,8 @@ class Faults {
   void cut_off_bucket(SimNode& node);
   void repair_bucket();
   void enable_tiering(const std::string& topic, Duration after);
+  void next_setting();
+  void remove_settings();
 
   Cluster& cluster_;
   // Much goes wrong by chance; nothing does, and who has ended is started again; one machine has failed.
@@ -86,6 +88,7 @@ class Faults {
   Phase phase_ = Phase::chaos;
   bool has_begun_ = false;
   std::set<Place> moving_alone_;
+  std::set<std::pair<size_t, std::string>> changed_settings_;  // with their topic, or ""
   bool has_refused_topic_ = false;
   BrokerId stranded_ = kNoBroker;  // a leader that is left alone until it has a successor: no other fault hits it
 };

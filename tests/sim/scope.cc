@@ -32,6 +32,7 @@ constexpr Part kParts[] = {
     {"--balancer", &Scope::has_balancer, "a balancer that moves leaders and replicas within seconds"},
     {"--tiers", &Scope::has_tiers, "tiered storage in a bucket that fails"},
     {"--queues", &Scope::has_queues, "share groups with dead letters, order by key and delays"},
+    {"--settings", &Scope::changes_settings, "quotas, limits and other settings that are set and removed again"},
     {"--backup", &Scope::has_backup, "backups, restores and undeletions, tiers and transactions (only on request)"},
 };
 

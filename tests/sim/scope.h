@@ -29,6 +29,7 @@ struct Scope {
   bool has_balancer = false;           // that acts within seconds
   bool has_tiers = false;              // topics keep their old records in a bucket
   bool has_queues = false;             // share groups
+  bool changes_settings = false;       // of quotas, size limits, compaction, tiers and the backup
   bool has_backup = false;             // restores and undeletions; only on request
   bool is_operated = false;            // an operator starts, restarts and moves the brokers
 };
