@@ -70,11 +70,11 @@ Task<Done> Collector::delete_pending() {
   }
 }
 
-Task<Status> Collector::sweep(RemoteLog log, Offset& lost_to) {
+Task<Status> Collector::compare(RemoteLog log, Offset& lost_to, bool is_sweep) {
   if (!origins_of(*context_.images->load(), log.id.tier).empty()) co_return Errc::overloaded;
   lost_to = log.end();
-  sweeping_ = log.id;
-  const bool discards = metadata::damaged_to(log) == Offset{0};
+  if (is_sweep) sweeping_ = log.id;
+  const bool discards = is_sweep && metadata::damaged_to(log) == Offset{0};
   ManifestPointer manifest;  // A long sweep outlasts the object, because uploads go on.
   if (!log.empty()) {
     CO_TRY_ASSIGN(manifest, co_await manifests_.load(log.id, log.manifest));
@@ -92,7 +92,8 @@ Task<Status> Collector::sweep(RemoteLog log, Offset& lost_to) {
       if (!is_needed) orphans.push_back(entry.key);
       if (is_needed && name->has_records && std::exchange(seen_to, name->end) != name->base) gap_end = name->base;
     }
-    if (!sweeping_ || (discards && (!ownership_.may_delete() || !discard(orphans)))) co_return Errc::overloaded;
+    if (is_sweep && !sweeping_) co_return Errc::overloaded;
+    if (discards && (!ownership_.may_delete() || !discard(orphans))) co_return Errc::overloaded;
     page = listing.next_page;
   } while (!page.empty());
   if (seen_to == log.end()) lost_to = gap_end;

@@ -30,7 +30,9 @@ class Collector {
   // earlier one. Call it for one log at a time. Errors: overloaded if it has ended early; not_found if a listed object
   // is missing. It discards nothing of a log with a damage mark, because an orphan may have the lost records.
   // After damage, `lost_to` is the end of the last records that may be affected.
-  Task<Status> sweep(RemoteLog log, Offset& lost_to);
+  Task<Status> sweep(const RemoteLog& log, Offset& lost_to) { return compare(log, lost_to, true); }
+  // Looks for missing objects like sweep(), but discards nothing, and may run for several logs at a time.
+  Task<Status> find_missing(const RemoteLog& log, Offset& lost_to) { return compare(log, lost_to, false); }
 
   bool can_sweep() const { return ownership_.may_delete() && pending_.size() < kPendingMax / 2; }
   bool may_delete() const { return ownership_.may_delete(); }
@@ -42,6 +44,7 @@ class Collector {
     std::string key;
     TimePoint due;
   };
+  Task<Status> compare(RemoteLog log, Offset& lost_to, bool is_sweep);
   Task<std::vector<std::string>> remove_all(const std::vector<std::string>& keys);  // returns those that are left
   Task<Done> delete_pending();
   Task<Done> delete_retired();

@@ -1,5 +1,6 @@
 #include <gmock/gmock.h>
 
+#include "broker/metadata/image/tier_damage.h"
 #include "broker/tiering/tiering_test_support.h"
 
 namespace millrace::tiering {
@@ -52,6 +53,17 @@ class DamagedBucket : public TieringTest {
     restart();
     pass(minutes(1));
   }
+  // The new replica is in sync, and this broker's replica is to be removed.
+  void move_away() {
+    metadata::PartitionImage state = builder_.current().find_topic("t")->partitions[0];
+    ++state.partition_epoch;
+    state.replicas = state.isr = {kOther, kSelf};
+    state.adding = std::vector{kOther};
+    state.removing = std::vector{kSelf};
+    record(metadata::PartitionChangeRecord{topic_, PartitionIndex{0}, state});
+    publish_all();
+    pass(seconds(3));
+  }
   void evict() {
     configure("t", "local.retention.bytes", "0");
     pass(seconds(5));
@@ -63,6 +75,36 @@ TEST_F(DamagedBucket, a_new_replica_copies_the_records_of_an_emptied_bucket) {
   bucket_.objects.clear();
   pass(seconds(10));
   EXPECT_EQ(start_of_new_replica(), Offset{0});
+}
+
+TEST_F(DamagedBucket, a_move_finds_a_loss_that_nobody_has_noticed_and_waits_for_the_repair) {
+  bucket_.objects.erase(keys(".records").at(2));
+  bucket_.faults.full = true;
+  move_away();
+  EXPECT_EQ(metadata::damaged_to(remote()), Offset{12});
+  pass(minutes(1));
+  EXPECT_EQ(confirmed_moves_, 0);
+  bucket_.faults.full = false;
+  pass(minutes(1));
+  EXPECT_EQ(history(), values(0, 20));
+  EXPECT_GT(confirmed_moves_, 0);
+}
+
+TEST_F(DamagedBucket, a_move_is_not_confirmed_while_the_damage_cannot_be_committed) {
+  has_controller_ = false;
+  bucket_.objects.erase(keys(".records").at(2));
+  move_away();
+  bucket_.faults.outage = true;
+  has_controller_ = true;
+  pass(minutes(1));
+  EXPECT_EQ(confirmed_moves_, 0);
+}
+
+TEST_F(DamagedBucket, a_move_is_confirmed_during_an_outage_and_the_requests_are_bounded) {
+  bucket_.faults.outage = true;
+  move_away();
+  pass(minutes(2));
+  EXPECT_THAT(confirmed_moves_, testing::AllOf(testing::Gt(0), testing::Lt(15)));
 }
 
 TEST_F(DamagedBucket, an_emptied_bucket_is_filled_again_before_anything_is_evicted) {

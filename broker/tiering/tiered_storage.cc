@@ -116,6 +116,7 @@ void TieredStorage::check_partitions() {
   report();
   while (!due_.empty() && workers_.running() < kWorkersMax) workers_.add(work(due_));
   while (!offline_.empty() && offline_workers_.running() < kWorkersMax) offline_workers_.add(work(offline_));
+  while (!moved_.empty() && move_checkers_.running() < kWorkersMax) move_checkers_.add(check_moves());
   context_.uploads->run_after(interval_, [this] { check_partitions(); });
 }
 
@@ -181,8 +182,9 @@ void TieredStorage::plan(const std::shared_ptr<replication::Partition>& partitio
   led.seen_in = checks_;
   led.is_dirty = state.role == TierState::Role::leads && may_need_compaction(state, context_.clock->wall_ms());
   led.waits_for_stable = state.uploadable_to < state.sizes.due_to;
+  if (!led.is_busy) led.partition = partition;
+  plan_move_check(led, state);
   if (led.is_busy) return;
-  led.partition = partition;
   const Step step = step_for(led, state);
   if (step == Step::none) led.checks_retention = false;
   const bool marks = step == Step::mark_damage;

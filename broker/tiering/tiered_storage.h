@@ -45,6 +45,8 @@ class TieredStorage {
     LeaderEpoch epoch = kNoLeaderEpoch;
     Offset damaged_to{0};         // the damage mark that the remote log should have in that epoch
     bool has_new_damage = false;  // since the last sweep began
+    int move_checks = 0;          // since a move has begun to wait for one
+    TimePoint move_check_at{};    // max() while a check is queued or running
     TimePoint retry_at{};
     TimePoint compact_at{};
     Step last_step = Step::none;
@@ -66,6 +68,9 @@ class TieredStorage {
   Task<Status> check_doubt(Led& led, const replication::TierState& state);
   void note_damage(Led& led, const Damage& damage);
   void note_failure(Led& led, Step step, const Error& why);
+  void plan_move_check(Led& led, const replication::TierState& state);
+  Task<Done> check_moves();
+  Task<Done> check_move(RemoteLogId id);
   Task<Done> sweep_partitions();
   void note_sweep(Led& led, const replication::TierState& swept, const Result<Damage>& outcome);
 
@@ -84,6 +89,7 @@ class TieredStorage {
   Uploader uploader_;
   std::map<RemoteLogId, Led> led_;
   std::deque<Led*> due_, offline_;          // The second has workers of its own, because clients wait for it.
+  std::deque<RemoteLogId> moved_;           // Their moves wait for a check.
   std::shared_ptr<Compaction> compaction_;  // one at a time, because of the size of its map
   TimePoint retention_at_;
   uint64_t checks_ = 0;
@@ -91,7 +97,7 @@ class TieredStorage {
   TimePoint backlog_at_;
   uint64_t backlog_bytes_ = 0;  // that were due then
   bool is_falling_behind_ = false;
-  TaskSet workers_, offline_workers_, sweeper_;
+  TaskSet workers_, offline_workers_, move_checkers_, sweeper_;
 };
 
 }  // namespace millrace::tiering

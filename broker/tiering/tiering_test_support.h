@@ -82,6 +82,7 @@ class TieringTest : public replication::testing::PartitionManagerTest {
   Result<control::ControllerAnswer> serve(const control::ControllerCall& call) {
     if (!has_controller_) return Errc::timed_out;
     const auto* commit = std::get_if<metadata::CommitRemoteLog>(&call);
+    if (commit != nullptr && commit->replaces == commit->log.sequence) ++confirmed_moves_;
     const auto decision = commit != nullptr ? decide(builder_.current(), *commit)
                                             : decide(builder_.current(), std::get<metadata::ForgetTier>(call));
     for (const machine::Record& one : decision.records) builder_.apply(Offset{next_++}, one);
@@ -160,6 +161,7 @@ class TieringTest : public replication::testing::PartitionManagerTest {
   const Uuid tier_ = Uuid::from_random(5, 6);
   Uuid topic_;
   bool has_controller_ = true, loses_answers_ = false;
+  int confirmed_moves_ = 0;
   objects::SimBucket bucket_{scheduler_};
   metadata::ImageStore images_;
   TieringMetrics counted_;

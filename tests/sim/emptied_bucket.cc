@@ -48,10 +48,6 @@ void see_moves_with_emptied_bucket(Cluster& cluster) {
   constexpr Duration kNoticingMax = std::chrono::seconds(30), kMoving = std::chrono::seconds(3);
   constexpr Duration kResumingMax = std::chrono::seconds(60);
   Trace& trace = cluster.world().trace;
-  const std::map<std::string, Bytes> objects = cluster.archive().lose_all();
-  if (!cluster.run_until([&] { return is_loss_recorded(cluster); }, kNoticingMax))
-    return trace.violation("leaders record that the bucket is damaged", "");
-
   std::map<Place, Offset> kept;
   metadata::AlterReassignments command;
   for (const SimTopic& topic : cluster.topics()) {
@@ -59,14 +55,22 @@ void see_moves_with_emptied_bucket(Cluster& cluster) {
       const Place place{topic.name, p};
       const Offset first = first_on_any_disk(cluster, place);
       if (first >= cluster.archive().remote_log(place).end()) continue;
+      const std::vector<BrokerId> target{broker_with_least(cluster, place)};
+      if (target == cluster.state(place)->replicas) continue;
       kept[place] = first;
-      command.partitions.push_back({.partition = {topic.name, PartitionIndex{p}},
-                                    .replicas = std::vector<BrokerId>{broker_with_least(cluster, place)}});
+      command.partitions.push_back({.partition = {topic.name, PartitionIndex{p}}, .replicas = target});
     }
   }
+  const std::map<std::string, Bytes> objects = cluster.archive().lose_all();
   trace.count("tiers: moves after the bucket was emptied", kept.size());
   if (SimNode* const controller = cluster.controller())
     controller->run()->quorum()->host().controller()->alter_reassignments(std::move(command), [](const auto&) {});
+  if (!cluster.run_until([&] { return is_loss_recorded(cluster); }, kNoticingMax))
+    return trace.violation("leaders record that the bucket is damaged", "");
+  // Until now, local retention may have evicted more, but no move may have removed a replica.
+  for (auto& [place, first] : kept) {
+    if (cluster.state(place)->reassigning()) first = first_on_any_disk(cluster, place);
+  }
   cluster.run_until([] { return false; }, kMoving);
   for (const auto& [place, first] : kept) {
     if (first_on_any_disk(cluster, place) > first) return trace.violation("the last copy stays", to_string(place));

@@ -11,6 +11,7 @@
 #include "broker/metadata/config/metadata_config.h"
 #include "broker/metadata/config/tiering_config.h"
 #include "broker/metadata/image/features.h"
+#include "broker/metadata/image/move_check.h"
 #include "broker/metadata/image/recent_deletions.h"
 #include "broker/properties/process_config.h"
 #include "broker/properties/properties.h"
@@ -235,6 +236,7 @@ metadata::RegisterBroker Broker::registration(uint16_t rpc_port) const {
                                .empty_directory = !disk.dir->has_served(),
                                .clean_start = disk.dir->has_everything(),
                                .previous_epoch = disk.dir->last_epoch()};
+  own.features.emplace(metadata::kConfirmsMoves, metadata::FeatureRange{.min = 0, .max = 0});
   const std::vector<server::ListenerOptions> bound = clients.server->listeners();
   for (size_t i = 0; i < own.listeners.size(); ++i) {
     if (own.listeners[i].port == 0) own.listeners[i].port = bound[i].at.port;

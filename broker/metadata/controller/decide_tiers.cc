@@ -5,6 +5,7 @@
 #include "broker/metadata/image/features.h"
 #include "broker/metadata/image/level_in_use.h"
 #include "broker/metadata/image/live_store.h"
+#include "broker/metadata/state/partition_changes.h"
 
 namespace millrace::metadata {
 namespace {
@@ -48,7 +49,7 @@ Status check_local_retention(const ConfigValues& own, const ConfigValues& effect
   return ok();
 }
 
-Status check_commit(const ClusterImage& image, const CommitRemoteLog& command, const RemoteLog& current) {
+Status check_uploader(const ClusterImage& image, const CommitRemoteLog& command) {
   const RemoteLog& next = command.log;
   const TopicImage* const topic = image.find_topic(command.topic);
   if (topic == nullptr || next.id.tier.is_zero() || tier_id_of(topic->config) != next.id.tier) {
@@ -63,6 +64,12 @@ Status check_commit(const ClusterImage& image, const CommitRemoteLog& command, c
   if (partition == nullptr || partition->leader != command.leader || partition->leader_epoch != command.leader_epoch) {
     return Error{Errc::conflict, "the partition has another leader epoch"};
   }
+  return ok();
+}
+
+Status check_commit(const ClusterImage& image, const CommitRemoteLog& command, const RemoteLog& current) {
+  TRY(check_uploader(image, command));
+  const RemoteLog& next = command.log;
   const Uuid store = current.store.is_zero() ? live_store_of(image) : current.store;
   if (!store.is_zero() && next.store != store) return Error{Errc::conflict, "the cluster uses another bucket"};
   if (command.replaces != current.sequence) return Error{Errc::conflict, "the remote log has another sequence"};
@@ -118,6 +125,15 @@ void add_tiering_change(std::vector<machine::Record>& records, const ClusterImag
   } else if (topic != nullptr && topic->config.contains(kTierId)) {
     add(records, RetiredTierRecord{tier_id_of(topic->config), static_cast<int32_t>(topic->partitions.size())});
   }
+}
+
+// Uploads go on during a check, so the confirmed log may be an earlier one.
+Decision<Status> decide(const ControllerState& state, const CommitRemoteLog& command, const DecisionContext& context) {
+  if (command.replaces != command.log.sequence) return decide(state.image(), command);
+  const Status leads = check_uploader(state.image(), command);
+  PartitionChanges changes(state, context);
+  if (leads) changes.confirm_move(*state.image().find_topic(command.topic), command.log.id.partition);
+  return {.records = changes.take_records(), .reply = leads, .also = {}};
 }
 
 Decision<Status> decide(const ClusterImage& image, const CommitRemoteLog& command) {

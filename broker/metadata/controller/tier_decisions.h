@@ -15,6 +15,8 @@ Status plan_tiering(const ClusterImage& image, const TopicImage* topic, ConfigVa
 void add_tiering_change(std::vector<machine::Record>& records, const ClusterImage& image, const TopicImage* topic,
                         const ConfigValues& config);
 
+// Also takes the confirmation of a move.
+Decision<Status> decide(const ControllerState& state, const CommitRemoteLog& command, const DecisionContext& context);
 Decision<Status> decide(const ClusterImage& image, const CommitRemoteLog& command);
 Decision<Status> decide(const ClusterImage& image, const ForgetTier& command);
 

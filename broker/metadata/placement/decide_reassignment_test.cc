@@ -1,6 +1,8 @@
 #include <gtest/gtest.h>
 
 #include "broker/metadata/controller/cluster_test_support.h"
+#include "broker/metadata/controller/tier_decisions.h"
+#include "broker/metadata/image/move_check.h"
 
 namespace millrace::metadata {
 namespace {
@@ -47,6 +49,38 @@ TEST_F(ReassignmentTest, no_replica_is_removed_while_the_bucket_lacks_records) {
   put(RemoteLogRecord{log});
   cluster(Tick{});
   EXPECT_EQ(partition().replicas, brokers({3, 1, 2}));
+}
+
+TEST(TieredReassignment, no_replica_is_removed_until_the_leader_has_checked_the_bucket) {
+  TestCluster cluster{0};
+  for (int id = 0; id < 4; ++id) {
+    RegisterBroker broker = cluster.registration(id);
+    if (id != 3) broker.features.emplace(kConfirmsMoves, FeatureRange{});
+    ASSERT_TRUE(cluster(broker));
+    cluster.beat(id);
+  }
+  cluster.place("t", {{0, 1, 2}});
+  const RemoteLog log{.id = {cluster.uuid(), PartitionIndex{0}}, .sequence = 1, .all = {.end = Offset{20}}};
+  const auto put = [&](const MetadataRecord& record) { cluster.state.apply(cluster.image().applied.next(), record); };
+  put(ConfigRecord{2, "t", std::string(kTierId), log.id.tier.to_string()});
+  put(RemoteLogRecord{log});
+  const auto assign = [&](const std::vector<int>& replicas) {
+    cluster(AlterReassignments{.partitions = {{.partition = {"t", PartitionIndex{0}}, .replicas = brokers(replicas)}}});
+    cluster(Tick{});
+  };
+  const auto confirm_as = [&](BrokerId id) {
+    return cluster(CommitRemoteLog{id, cluster.image().find_broker(id)->epoch, cluster.image().find_topic("t")->id,
+                                   cluster.partition("t").leader_epoch, log.sequence, log});
+  };
+  assign({0, 1});
+  EXPECT_FALSE(confirm_as(BrokerId{1}));
+  EXPECT_EQ(cluster.partition("t").replicas, brokers({0, 1, 2}));
+  EXPECT_TRUE(confirm_as(BrokerId{0}));
+  EXPECT_EQ(cluster.partition("t").replicas, brokers({0, 1}));
+
+  assign({0, 3});
+  ASSERT_TRUE(cluster.set_isr("t", {0, 1, 3}));
+  EXPECT_EQ(cluster.partition("t").replicas, brokers({0, 3})) << "broker 3 runs an earlier release";
 }
 
 TEST_F(ReassignmentTest, replicas_are_added_copied_and_only_then_are_others_removed) {

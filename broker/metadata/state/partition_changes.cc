@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/metadata/config/topic_config.h"
+#include "broker/metadata/image/move_check.h"
 #include "broker/metadata/image/recovery.h"
 #include "broker/metadata/image/tier_damage.h"
 #include "broker/metadata/state/accepted_loss.h"
@@ -26,8 +27,16 @@ PartitionRules PartitionChanges::rules(const TopicImage& topic) {
 
 PartitionRules PartitionChanges::rules(const TopicImage& topic, PartitionIndex index) {
   PartitionRules own = rules(topic);
-  own.keeps_replicas = is_damaged(find_remote_log(state_.image(), {tier_id_of(topic.config), index}).get());
+  const RemoteLogPointer log = find_remote_log(state_.image(), {tier_id_of(topic.config), index});
+  const PartitionImage& partition = topic.partitions[static_cast<size_t>(index.value())];
+  own.keeps_replicas = is_damaged(log.get()) || (confirmed_ != ReplicaIndex::Partition(topic.id, index) &&
+                                                 needs_confirmation(state_.image(), partition, log.get()));
   return own;
+}
+
+void PartitionChanges::confirm_move(const TopicImage& topic, PartitionIndex index) {
+  confirmed_.emplace(topic.id, index);
+  settle(topic, index, topic.partitions[static_cast<size_t>(index.value())]);
 }
 
 std::optional<PartitionImage> PartitionChanges::settle(const TopicImage& topic, PartitionIndex index,

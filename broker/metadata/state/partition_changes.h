@@ -32,6 +32,8 @@ class PartitionChanges {
   // partition stays as it is. The partition must not have been changed before, and full() must be false.
   std::optional<PartitionImage> settle(const TopicImage& topic, PartitionIndex index, PartitionImage wanted,
                                        SettleOptions options = {});
+  // Completes a reassignment that has waited for the leader's check of the bucket. The conditions of settle() apply.
+  void confirm_move(const TopicImage& topic, PartitionIndex index);
   // Records the state without applying the rules.
   void put(const TopicImage& topic, PartitionIndex index, PartitionImage state);
 
@@ -53,6 +55,7 @@ class PartitionChanges {
   Standing standing_;
   std::map<Uuid, PartitionRules> rules_;
   std::set<ReplicaIndex::Partition> changed_;
+  std::optional<ReplicaIndex::Partition> confirmed_;
   std::vector<machine::Record> records_;
 };
 
