@@ -38,6 +38,7 @@ broker_library(handlers COLD KIND node
     records/delete_records_test.cc records/describe_producers_test.cc records/fetch_session_test.cc
     records/fetch_test.cc records/follower_fetch_test.cc records/offsets_test.cc records/produce_test.cc
     records/produce_transaction_test.cc
+    share/share_operation_test.cc
     transactions/transactions_test.cc transactions/txn_offset_commit_test.cc transactions/write_txn_markers_test.cc
   APART
     throttled_requests_test.cc

@@ -24,6 +24,18 @@ void SharePartition::configure(std::shared_ptr<const ShareConfig> config) {
   has_new_config_ = true;
 }
 
+bool SharePartition::continue_in(RecordSource& log) {
+  const Result<LogBounds> bounds = log.bounds(config_->reads_committed);
+  if (!bounds || bounds->end < end_) return false;
+  EpochHistory epochs = epochs_;
+  if (epochs.truncate_to(log, end_).value_or(kNoOffset) != end_) return false;
+  // The batch at end_ may be another one now.
+  epochs_ = std::move(epochs);
+  cache_.clear();
+  end_due_ = {0, kNoOffset};
+  return true;
+}
+
 StoredState SharePartition::take_changes() {
   records_.tidy();
   taken_end_ = end_;

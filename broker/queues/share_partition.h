@@ -84,6 +84,9 @@ class SharePartition {
   // Call it once, first. The head must have an end. Errors: malformed, and those of the log.
   Status load(const StoredState& stored, Now now);
   void configure(std::shared_ptr<const ShareConfig> config);  // with equal Scheduling
+  // Whether `log`, which is that of a later leader epoch, still has all records that were read. If so, the object may
+  // go on in that epoch.
+  bool continue_in(RecordSource& log);
   // Call it regularly. Until then, a fetch can return records that compaction has removed.
   void clear_cache() { cache_.clear(); }
   bool has_changes() const { return records_.has_changes() || end_ != taken_end_; }
@@ -103,12 +106,16 @@ class SharePartition {
   // The time from `from` until resume_locks() does not count for any lock. `from` may be in the future.
   void pause_locks(TimePoint from) { locks_paused_at_ = from; }
   void resume_locks(Now now);
+  // The same for the locks of one member. Its pauses may overlap, and each needs its own resume_member().
+  void pause_member(std::string_view member, Now now) { paused_members_.emplace(member, now.monotonic); }
+  void resume_member(std::string_view member, Now now);
 
   // The records that wait for their dead letters, in the order in which they failed.
   const std::deque<DeadRecord>& dead() const { return dead_; }
   void finish_dead(size_t count, Now now);  // the first ones
 
   bool is_held_by(std::string_view member) const;
+  bool has_holders() const;  // of records that have been delivered
   // Whether an acknowledgement can let a fetch take more.
   bool is_contended() const { return waiting() > 0 || locked() >= config_->locks_max; }
   int64_t locked() const { return records_.count(RecordState::acquired); }
@@ -165,6 +172,7 @@ class SharePartition {
   LockId last_lock_ = 0;
   TimePoint check_locks_at_ = TimePoint::max();   // no lock ends earlier
   TimePoint locks_paused_at_ = TimePoint::max();  // the part of the pause before it has been added to the deadlines
+  std::multimap<std::string, TimePoint, std::less<>> paused_members_;  // with times like locks_paused_at_
   Timestamp last_wall_ms_ = 0;
   size_t record_bytes_ = 128;  // in the last batch; sizes the next read
   bool is_limited_ = false;

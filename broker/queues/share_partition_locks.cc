@@ -60,11 +60,20 @@ void SharePartition::start_lock(Lock& lock, Now now) {
 }
 
 void SharePartition::credit_pause(Now now) {
-  if (now.monotonic <= locks_paused_at_) return;
-  const Duration paused = now.monotonic - std::exchange(locks_paused_at_, now.monotonic);
+  if (now.monotonic <= locks_paused_at_ && paused_members_.empty()) return;
   for (auto& [id, lock] : locks_) {
-    if (lock.deadline) *lock.deadline += paused;
+    TimePoint from = std::min(locks_paused_at_, now.monotonic);
+    for (auto [pause, end] = paused_members_.equal_range(lock.member); pause != end; ++pause)
+      from = std::min(from, pause->second);
+    if (lock.deadline) *lock.deadline += now.monotonic - from;
   }
+  locks_paused_at_ = std::max(locks_paused_at_, now.monotonic);
+  for (auto& [member, from] : paused_members_) from = std::max(from, now.monotonic);
+}
+
+void SharePartition::resume_member(std::string_view member, Now now) {
+  credit_pause(now);
+  if (const auto pause = paused_members_.find(member); pause != paused_members_.end()) paused_members_.erase(pause);
 }
 
 void SharePartition::resume_locks(Now now) {
@@ -112,6 +121,10 @@ void SharePartition::release(std::string_view member, bool is_clean_close, Now n
 
 bool SharePartition::is_held_by(std::string_view member) const {
   return std::any_of(locks_.begin(), locks_.end(), [&](const auto& one) { return one.second.member == member; });
+}
+
+bool SharePartition::has_holders() const {
+  return std::any_of(locks_.begin(), locks_.end(), [](const auto& one) { return one.second.deadline.has_value(); });
 }
 
 // Unlike in Kafka, a finished offset never passes. Another member may have finished it, and with another result.

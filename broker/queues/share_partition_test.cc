@@ -78,6 +78,34 @@ TEST_F(ShareTest, the_time_of_a_pause_does_not_count_for_a_lock) {
   EXPECT_EQ(fetch("b"), Offsets{0});
 }
 
+TEST_F(ShareTest, overlapping_pauses_count_once) {
+  produce(1);
+  fetch();
+  share_->pause_member("a", now_);
+  share_->pause_locks(now_.monotonic + std::chrono::seconds(5));
+  pass(10'000);
+  share_->pause_member("a", now_);
+  share_->resume_member("a", now_);
+  share_->resume_locks(now_);
+  pass(10'000);
+  share_->resume_member("a", now_);
+  pass(29'999);
+  EXPECT_EQ(fetch("b"), Offsets());
+  pass(1);
+  EXPECT_EQ(fetch("b"), Offsets{0});
+}
+
+TEST_F(ShareTest, it_continues_in_a_later_epoch_only_if_the_log_has_what_was_read) {
+  produce(3);
+  fetch();
+  log_.elect(2, 3);
+  EXPECT_TRUE(share_->continue_in(log_));
+  log_.elect(4, 0);
+  EXPECT_FALSE(share_->continue_in(log_));
+  produce(5);
+  EXPECT_FALSE(share_->continue_in(log_));
+}
+
 TEST_F(ShareTest, a_lock_and_its_renewal_last_longer_by_the_grace) {
   produce(1);
   FetchBudget budget{1, 1};

@@ -180,7 +180,7 @@ void ShareOperation::fetch() {
   for (const Pending& pending : pending_) pending.queue->flush();
   for (const Source& source : sources_) source.queue->flush();
   if (retry_at) return await_records(*retry_at);
-  await_writes();
+  await_writes(/*is_slow=*/false);
 }
 
 // Loads a share partition again whose group has been reset or deleted. If that were left to the next fetch,
@@ -283,7 +283,7 @@ void ShareOperation::await_records(TimePoint until) {
                             keys, until);
 }
 
-void ShareOperation::await_writes() {
+void ShareOperation::await_writes(bool is_slow) {
   const auto is_settled = [](const Pending& one) {
     return one.queue->is_committed(one.write) || one.queue->is_closed();
   };
@@ -296,12 +296,25 @@ void ShareOperation::await_writes() {
     while (settled < pending_.size() && is_settled(pending_[settled])) ++settled;
     return settled == pending_.size();
   };
-  services_.purgatory->park({&context_.loop(), are_settled, [self = shared_from_this()](WakeReason) { self->answer(); },
-                             watch_key(context_.connection.get())},
-                            keys, services_.clock->now() + kCommitWaitMax);
+  auto go_on = [self = shared_from_this(), is_slow](WakeReason reason) {
+    if (is_slow || reason != WakeReason::deadline) return self->answer();
+    self->pause_locks();
+    self->await_writes(/*is_slow=*/true);
+  };
+  const Duration wait = is_slow ? kCommitWaitMax - queues::kSlowWriteAfter : queues::kSlowWriteAfter;
+  services_.purgatory->park({&context_.loop(), are_settled, std::move(go_on), watch_key(context_.connection.get())},
+                            keys, services_.clock->now() + wait);
+}
+
+// Until it has the answer, the member can acknowledge nothing on this broker, whichever partition makes it wait.
+void ShareOperation::pause_locks() {
+  for (const auto& queue : services_.queues->queues_of(request_.group)) {
+    if (queue->pause_member(request_.member)) paused_.push_back(queue);
+  }
 }
 
 void ShareOperation::answer() {
+  for (const auto& queue : paused_) queue->resume_member(request_.member);
   // The quota request_percentage can keep the broker from reading the acknowledgement for this long.
   const bool may_be_paused = context_.quota != nullptr && context_.quota->request_time != nullptr;
   const std::chrono::seconds grace(may_be_paused ? services_.config->quota_window.sample_seconds : 0);

@@ -85,7 +85,8 @@ class ShareOperation : public std::enable_shared_from_this<ShareOperation> {
   bool reopen(Source& source);
   bool lacks_bytes() const;
   void await_records(TimePoint until);
-  void await_writes();
+  void await_writes(bool is_slow);
+  void pause_locks();
   void answer();
 
   ShareRequest request_;
@@ -94,6 +95,7 @@ class ShareOperation : public std::enable_shared_from_this<ShareOperation> {
   bool has_partitions_ = false;  // to fetch, including those that could not be opened
   std::vector<Source> sources_;
   std::vector<Pending> pending_;
+  std::vector<std::shared_ptr<queues::Queue>> paused_;  // where the member's locks stand still until the answer
   TimePoint deadline_;
   ShareOutcome outcome_;
 };

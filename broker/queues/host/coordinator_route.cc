@@ -36,9 +36,9 @@ size_t stored_bytes(const coordinator::SharePartitionId& id, const coordinator::
   return page.data.size() + id.group.size() + coordinator::kSharePageOverhead;
 }
 
-void CoordinatorRoute::send(ShareStateCommand command, Done done) {
-  attempt(std::make_shared<Call>(
-      Call{std::move(command), std::move(done), services_.clock->now() + kRetryTimeMax, kFirstPause}));
+void CoordinatorRoute::send(ShareStateCommand command, Done done, Persists persists) {
+  attempt(std::make_shared<Call>(Call{std::move(command), std::move(done), std::move(persists),
+                                      services_.clock->now() + kRetryTimeMax, kFirstPause}));
 }
 
 void CoordinatorRoute::attempt(const CallPointer& call) {
@@ -66,7 +66,9 @@ void CoordinatorRoute::settle(const CallPointer& call, ShareStateReply reply) {
   const bool is_transient = reply.error == GroupErrc::not_coordinator ||
                             reply.error == GroupErrc::coordinator_not_available ||
                             reply.error == GroupErrc::coordinator_load_in_progress;
-  if (!is_transient || services_.clock->now() >= call->deadline) return call->done(std::move(reply));
+  const bool retries =
+      is_transient && (services_.clock->now() < call->deadline || (call->persists && call->persists()));
+  if (!retries) return call->done(std::move(reply));
   call->pause = std::min<Duration>(2 * call->pause, kPauseMax);
   loop_.post([this, call] { loop_.run_after(call->pause, [this, call] { attempt(call); }); });
 }

@@ -23,6 +23,7 @@ size_t stored_bytes(const coordinator::SharePartitionId& id,
 class CoordinatorRoute {
  public:
   using Done = std::function<void(coordinator::ShareStateReply)>;
+  using Persists = std::function<bool()>;
 
   // Long enough for a failover, and shorter than the request timeout of clients.
   static constexpr std::chrono::seconds kRetryTimeMax{15};
@@ -30,14 +31,16 @@ class CoordinatorRoute {
   CoordinatorRoute(const server::Services& services, io::EventLoop& loop, server::PeerChannel& channel)
       : services_(services), loop_(loop), peers_(channel) {}
 
-  // Calls `done` at most once, on any thread, possibly before it returns. It always does before stop().
-  void send(coordinator::ShareStateCommand command, Done done);
+  // Calls `done` at most once, on any thread, possibly before it returns. It always does before stop(). After
+  // kRetryTimeMax, it repeats the command only while `persists` returns true.
+  void send(coordinator::ShareStateCommand command, Done done, Persists persists = {});
   void stop() { is_stopped_ = true; }
 
  private:
   struct Call {
     coordinator::ShareStateCommand command;
     Done done;
+    Persists persists;
     TimePoint deadline;
     Duration pause;
   };

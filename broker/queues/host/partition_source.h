@@ -26,6 +26,8 @@ class PartitionSource final : public RecordSource {
   replication::Partition& partition() const { return *partition_; }
   LeaderEpoch epoch() const { return epoch_; }
   bool is_leading();
+  PartitionSource in_current_epoch() const { return {partition_, remote_}; }
+  void adopt(LeaderEpoch later) { epoch_ = later; }  // the caller has checked that the log is unchanged
   // Applies share.auto.offset.reset. Calls `done` on any thread, possibly before it returns.
   void find_start(const ShareConfig& config, Offset latest, const Clock& clock,
                   const std::function<void(Result<Offset>)>& done);

@@ -18,8 +18,6 @@ const Logger kLog("queues");
 
 constexpr std::chrono::seconds kUnloadAfter{120}, kVerifyAfter{5};
 constexpr std::chrono::milliseconds kDownloadPoll{10};
-// Members can neither acknowledge nor renew while they wait for a write, so locks stand still after this time.
-constexpr std::chrono::milliseconds kSlowWriteAfter{500};
 constexpr int64_t kWaitingGranted = 1'000;  // to each queue, whatever the others use
 
 // Share consumers treat most error codes as fatal, so every failure of the log becomes one of these two.
@@ -35,7 +33,7 @@ Queue::Queue(QueueContext& context, coordinator::SharePartitionId id, std::share
              std::shared_ptr<const ShareConfig> config, std::shared_ptr<ShareCounters> counters)
     : context_(context),
       source_(std::move(partition), context.services.remote_reader),
-      store_(context.route, std::move(id)),
+      store_(context.route, std::move(id), [this] { return waits_for_coordinator(); }),
       counters_(std::move(counters)),
       newest_config_(config),
       config_(std::move(config)),
@@ -127,6 +125,17 @@ void Queue::fail(GroupErrc error) {
   }
 }
 
+// Giving up a write ends all locks. That is harmless without locks, or once their members have long been silent.
+bool Queue::waits_for_coordinator() {
+  {
+    const MutexLock lock(mutex_);
+    if (!share_ || !share_->has_holders() || now().monotonic - used_at_ > config_->lock_duration + kUnloadAfter)
+      return false;
+  }
+  warn("cannot reach the stored state of a share partition", "its locks stand still until the coordinator is back");
+  return true;
+}
+
 void Queue::close(ShareError why) {
   {
     const MutexLock lock(mutex_);
@@ -140,25 +149,38 @@ void Queue::close(ShareError why) {
   context_.services.purgatory->wake(server::watch_key(commit_key()));
 }
 
+// Another broker may have led in an epoch that this one has missed. If it has loaded the state, the next write fails.
+// Otherwise a load would change nothing but the locks, unless the log has lost records.
+bool Queue::adopt_epoch() {
+  PartitionSource current = source_.in_current_epoch();
+  if (!share_ || !share_->continue_in(current)) return false;
+  source_.adopt(current.epoch());
+  return true;
+}
+
 void Queue::refresh(const std::shared_ptr<const ShareConfig>& config) {
-  if (!source_.is_leading()) return close(kNotLeader);
+  const bool is_same_term = source_.is_leading();
+  ShareError why = kNotLeader;
   {
     const MutexLock lock(mutex_);
-    if (config != newest_config_) configure(config);
-    if (!reload_by_) return;
-    const bool is_in_use = share_ && (share_->locked() > 0 || share_->has_changes() || !is_committed(started_));
-    if (is_in_use && now().monotonic < *reload_by_) return;
+    if (is_same_term || adopt_epoch()) {
+      if (config != newest_config_) configure(config);
+      if (!needs_reload_) return;
+      if (share_ && (share_->locked() > 0 || share_->has_changes() || !is_committed(started_))) return;
+      why = {};
+    }
   }
-  close({});
+  close(why);
 }
 
 void Queue::configure(const std::shared_ptr<const ShareConfig>& config) {
   newest_config_ = config;
-  if (config->scheduling == config_->scheduling) {
+  needs_reload_ = config->scheduling != config_->scheduling;
+  if (!needs_reload_) {
     config_ = config;
-    reload_by_.reset();
   } else {
-    if (!reload_by_) reload_by_ = now().monotonic + config_->lock_duration;
+    if (share_ && share_->has_holders())
+      warn("a share partition delivers nothing until its locks have ended", "its order or delay has changed");
     const auto mixed = std::make_shared<ShareConfig>(*config);
     mixed->scheduling = config_->scheduling;
     config_ = mixed;
@@ -203,7 +225,7 @@ void Queue::tick() {
 Queue::Fetched Queue::acquire(std::string_view member, FetchBudget& budget) {
   const MutexLock lock(mutex_);
   if (!share_) return {.error = closed_with_, .is_loading = !is_closed_};
-  if (reload_by_) return {.awaits_member = share_->is_held_by(member)};
+  if (needs_reload_) return {.awaits_member = share_->is_held_by(member)};
   const Now time = now();
   used_at_ = time.monotonic;
   const int64_t room = std::max(kWaitingGranted, counted_waiting_ + context_.waiting_max - context_.waiting);
@@ -213,6 +235,8 @@ Queue::Fetched Queue::acquire(std::string_view member, FetchBudget& budget) {
   if (!acquired) {
     if (acquired.error().code == Errc::would_block)
       return {.acquired = {.retry_at = time.monotonic + kDownloadPoll}, .is_loading = true};
+    if (acquired.error().code == Errc::fenced_leader_epoch && adopt_epoch())
+      return {.acquired = {.retry_at = time.monotonic}};
     const ShareError error = error_for_client(acquired.error().code);
     if (error.code != kNotLeader.code)
       warn("cannot read the records of a share partition", acquired.error().to_string());
@@ -258,6 +282,18 @@ void Queue::release(std::string_view member, bool is_clean_close) {
   if (!share_ || !share_->is_held_by(member)) return;
   share_->release(member, is_clean_close, now());
   needs_wake_ = true;
+}
+
+bool Queue::pause_member(std::string_view member) {
+  const MutexLock lock(mutex_);
+  if (!share_ || !share_->is_held_by(member)) return false;
+  share_->pause_member(member, now());
+  return true;
+}
+
+void Queue::resume_member(std::string_view member) {
+  const MutexLock lock(mutex_);
+  if (share_) share_->resume_member(member, now());
 }
 
 void Queue::count_waiting() {

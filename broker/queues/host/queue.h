@@ -29,6 +29,9 @@ struct QueueContext {
 // Counts the writes of a queue. A result may be sent once its write is committed; 0: it needs none.
 using WriteNumber = uint64_t;
 
+// Members can neither acknowledge nor renew while they wait for a write, so locks stand still after this time.
+inline constexpr std::chrono::milliseconds kSlowWriteAfter{500};
+
 // Runs a SharePartition during one term of its leader: loads it, stores its changes and sends its dead letters. After
 // any failure it closes, and the next fetch makes a new one. Thread-safe.
 //
@@ -57,7 +60,7 @@ class Queue : public std::enable_shared_from_this<Queue> {
   // Where `latest` began, for a successor. Nothing once a position is stored or refused, or after a time without use.
   std::optional<Offset> unstored_latest() const EXCLUDES(mutex_);
   // Applies the configuration. Closes if the leader has changed. After a change of the Scheduling, it delivers nothing
-  // more, and closes once its locks have ended or have had their time.
+  // more, and closes once its locks have ended.
   void refresh(const std::shared_ptr<const ShareConfig>& config) EXCLUDES(mutex_);
   void verify() EXCLUDES(mutex_);  // closes soon if the group has been reset or deleted
   void tick() EXCLUDES(mutex_);    // about every second
@@ -67,6 +70,9 @@ class Queue : public std::enable_shared_from_this<Queue> {
   void cancel(LockId id) EXCLUDES(mutex_);
   Acknowledged acknowledge(std::string_view member, std::span<const Acknowledgement> all) EXCLUDES(mutex_);
   void release(std::string_view member, bool is_clean_close) EXCLUDES(mutex_);
+  // Stops the time of the member's locks. False: it has none. Otherwise, call resume_member() later.
+  bool pause_member(std::string_view member) EXCLUDES(mutex_);
+  void resume_member(std::string_view member) EXCLUDES(mutex_);
   void flush() EXCLUDES(mutex_);
 
   bool needs_own_fetch() const { return needs_own_fetch_; }  // see Acquired
@@ -92,6 +98,8 @@ class Queue : public std::enable_shared_from_this<Queue> {
   void count_waiting() REQUIRES(mutex_);
   void end_write(coordinator::GroupErrc error, size_t dead) EXCLUDES(mutex_);
   void fail(coordinator::GroupErrc error);
+  bool waits_for_coordinator() EXCLUDES(mutex_);
+  bool adopt_epoch() REQUIRES(mutex_);
   void warn(std::string_view message, const std::string& reason);
 
   // queue_letters.cc
@@ -110,7 +118,7 @@ class Queue : public std::enable_shared_from_this<Queue> {
   mutable Mutex mutex_;  // the locks of the partition and of the bucket's cache are taken under it
   std::shared_ptr<const ShareConfig> newest_config_ GUARDED_BY(mutex_);
   std::shared_ptr<const ShareConfig> config_ GUARDED_BY(mutex_);  // the same, but with the Scheduling of the start
-  std::optional<TimePoint> reload_by_ GUARDED_BY(mutex_);         // set while the two differ
+  bool needs_reload_ GUARDED_BY(mutex_) = false;                  // set while the two differ
   std::optional<SharePartition> share_ GUARDED_BY(mutex_);        // unset while it loads, and once it is closed
   ShareError closed_with_ GUARDED_BY(mutex_);
   std::optional<Offset> latest_ GUARDED_BY(mutex_);

@@ -38,6 +38,7 @@ class Queues {
 
   ConfigPointer config_of(const std::string& group) EXCLUDES(mutex_);
   QueuePointer find(const std::string& group, const TopicIdPartition& id) EXCLUDES(mutex_);  // may be null
+  std::vector<QueuePointer> queues_of(const std::string& group) EXCLUDES(mutex_);
   // Returns the queue, which may have to load first. Returns null beyond kQueuesMax and after stop().
   QueuePointer open(const std::string& group, const ConfigPointer& config,
                     const std::shared_ptr<replication::Partition>& partition) EXCLUDES(mutex_);
@@ -58,7 +59,6 @@ class Queues {
   };
 
   std::vector<std::string> group_ids() EXCLUDES(mutex_);
-  std::vector<QueuePointer> queues_of(const std::string& group) EXCLUDES(mutex_);
   std::shared_ptr<ShareCounters> counters_of(const std::string& group, const std::string& topic) REQUIRES(mutex_);
   void read_limits();
   void tick();

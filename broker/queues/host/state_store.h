@@ -12,7 +12,9 @@ class StateStore {
   using Loaded = std::function<void(coordinator::GroupErrc, StoredState)>;
   using Done = std::function<void(coordinator::GroupErrc)>;
 
-  StateStore(CoordinatorRoute& route, coordinator::SharePartitionId id) : route_(route), id_(std::move(id)) {}
+  // `persists` applies to writes; see CoordinatorRoute::send().
+  StateStore(CoordinatorRoute& route, coordinator::SharePartitionId id, CoordinatorRoute::Persists persists)
+      : route_(route), id_(std::move(id)), persists_(std::move(persists)) {}
 
   const coordinator::SharePartitionId& id() const { return id_; }
   void load(LeaderEpoch epoch, Loaded done);  // makes this object the owner
@@ -25,6 +27,7 @@ class StateStore {
 
   CoordinatorRoute& route_;
   const coordinator::SharePartitionId id_;
+  const CoordinatorRoute::Persists persists_;
   Uuid owner_;
   int64_t sequence_ = 0;
   coordinator::ShareHead head_;  // as stored
