@@ -4,11 +4,18 @@
 #include <array>
 #include <string>
 
+#include "broker/base/strings.h"
+
 namespace millrace::queues {
 
 namespace {
 
 constexpr std::string_view kLetterHeaderPrefix = "__dlq.errors.";
+// Introduces a list at the end of the header "message". The redrive of earlier releases would take a further header
+// for a copy of the record.
+constexpr std::string_view kEarlierTopics = " Earlier topics: ";
+constexpr ptrdiff_t kEarlierTopicsMax = 32;
+constexpr size_t kEarlierTopicBytesMax = 249;  // the longest name of a topic
 
 // Finds the records of ascending offsets.
 class RecordFinder {
@@ -48,8 +55,52 @@ size_t copy_bytes(const protocol::RecordView& record) {
   return record.key.value_or(BytesView()).size() + record.value.value_or(BytesView()).size() + record.headers.size();
 }
 
-void add_letter(protocol::RecordBatchBuilder& batch, const DeadRecord& dead, const protocol::RecordView& copy,
+// If `record` of `topic` is a dead letter, returns the topics in which its predecessors have failed, oldest first.
+std::vector<std::string_view> earlier_topics(const protocol::RecordView& record, std::string_view topic) {
+  std::string_view source, message;
+  const std::vector<protocol::RecordHeader> headers = *protocol::read_headers(record);
+  for (const protocol::RecordHeader& header : headers) {
+    if (as_text(header.name) == "__dlq.errors.topic") source = as_text(header.value.value_or(BytesView()));
+    if (as_text(header.name) == "__dlq.errors.message") message = as_text(header.value.value_or(BytesView()));
+  }
+  std::vector<std::string_view> topics;
+  constexpr size_t kListBytesMax = kEarlierTopicsMax * (kEarlierTopicBytesMax + 1);
+  if (const size_t at = message.find(kEarlierTopics); at != std::string_view::npos)
+    topics = split(message.substr(at + kEarlierTopics.size(), kListBytesMax), ',');
+  topics.push_back(source);
+  std::erase_if(topics, [](std::string_view name) { return name.empty() || name.size() > kEarlierTopicBytesMax; });
+  // An application may have sent the letter back to an earlier topic, from where it takes the same way again.
+  topics.erase(std::find(topics.begin(), topics.end(), topic), topics.end());
+  if (std::ssize(topics) > kEarlierTopicsMax) topics.erase(topics.begin(), topics.end() - kEarlierTopicsMax);
+  return topics;
+}
+
+// What a letter takes from its record.
+struct LetterContent {
+  protocol::RecordView copy{};
+  std::string earlier{};  // the end of the header "message"
+};
+
+Result<LetterContent> find_content(RecordFinder& finder, Offset offset, const LetterOptions& options) {
+  TRY_ASSIGN(const std::optional<protocol::RecordView> record, finder.find(offset));
+  LetterContent content;
+  if (record && options.copies) content.copy = *record;
+  if (!record || options.destination.empty()) return content;
+  const std::vector<std::string_view> topics = earlier_topics(*record, options.topic);
+  if (std::find(topics.begin(), topics.end(), options.destination) != topics.end()) {
+    return Error{Errc::invalid_config,
+                 "a record has already failed in that topic, so share groups consume each other's dead letters in a "
+                 "loop; give this group another dead-letter topic"};
+  }
+  if (!topics.empty()) content.earlier = std::string(kEarlierTopics) + join(topics, ",");
+  return content;
+}
+
+void add_letter(protocol::RecordBatchBuilder& batch, const DeadRecord& dead, const LetterContent& content,
                 const LetterOptions& options) {
+  const protocol::RecordView& copy = content.copy;
+  const char* const cause = dead.failure == Failure::rejected ? "Offset rejected by client."
+                                                              : "Offset delivery count exceeded the threshold.";
   std::vector<protocol::RecordHeader> headers = *protocol::read_headers(copy);
   // A producer must not be able to pass its own headers off as the broker's.
   std::erase_if(headers, [](const auto& header) { return as_text(header.name).starts_with(kLetterHeaderPrefix); });
@@ -59,8 +110,7 @@ void add_letter(protocol::RecordBatchBuilder& batch, const DeadRecord& dead, con
       {"offset", std::to_string(dead.offset.value())},
       {"group", std::string(options.group)},
       {"delivery.count", std::to_string(dead.deliveries)},
-      {"message", dead.failure == Failure::rejected ? "Offset rejected by client."
-                                                    : "Offset delivery count exceeded the threshold."},
+      {"message", cause + content.earlier},
   }};
   for (auto& [name, value] : own) {
     name.insert(0, kLetterHeaderPrefix);
@@ -70,12 +120,12 @@ void add_letter(protocol::RecordBatchBuilder& batch, const DeadRecord& dead, con
 }
 
 // The record may fit with the codec that its producer has used.
-Letters build_large_letter(const DeadRecord& dead, const protocol::RecordView& copy, protocol::Codec codec,
+Letters build_large_letter(const DeadRecord& dead, const LetterContent& content, protocol::Codec codec,
                            const LetterOptions& options) {
   protocol::RecordBatchBuilder with_copy(codec), without_copy;
-  add_letter(with_copy, dead, copy, options);
+  add_letter(with_copy, dead, content, options);
   if (Bytes batch = with_copy.build(); batch.size() <= options.batch_bytes_max) return {std::move(batch), 1};
-  add_letter(without_copy, dead, {}, options);
+  add_letter(without_copy, dead, {.earlier = content.earlier}, options);
   return {.batch = without_copy.build(), .count = 1, .lacks_large_copy = true};
 }
 
@@ -89,20 +139,19 @@ Result<Letters> build_letters(RecordSource& log, std::span<const DeadRecord> rec
   RecordFinder finder(log);
   size_t count = 0;
   for (; count < records.size() && !finder.is_exhausted(); ++count) {
-    protocol::RecordView copy;
-    if (options.copies) {
+    LetterContent content;
+    if (options.copies || !options.destination.empty()) {
       if (count > 0 && records[count].offset < records[count - 1].offset) break;
-      const auto found = finder.find(records[count].offset);
+      Result<LetterContent> found = find_content(finder, records[count].offset, options);
       if (!found && count == 0) return found.error();
       if (!found) break;
-      copy = found->value_or(copy);
-      if (count == 0 && protocol::kBatchHeaderBytes + own_bytes + copy_bytes(copy) > options.batch_bytes_max)
-        return build_large_letter(records[0], copy, finder.codec(), options);
+      content = std::move(*found);
     }
-    if (count > 0 &&
-        batch.size_bytes() + own_bytes + copy_bytes(copy) > std::min(options.batch_bytes_max, kSharedBatchBytesMax))
-      break;
-    add_letter(batch, records[count], copy, options);
+    const size_t bytes = own_bytes + content.earlier.size() + copy_bytes(content.copy);
+    if (count == 0 && options.copies && protocol::kBatchHeaderBytes + bytes > options.batch_bytes_max)
+      return build_large_letter(records[0], content, finder.codec(), options);
+    if (count > 0 && batch.size_bytes() + bytes > std::min(options.batch_bytes_max, kSharedBatchBytesMax)) break;
+    add_letter(batch, records[count], content, options);
   }
   return Letters{batch.build(), count};
 }

@@ -33,6 +33,24 @@ TEST_F(LettersTest, a_rejected_record_holds_back_its_key_until_it_has_a_letter) 
   EXPECT_EQ(fetch(), Offsets{1});
 }
 
+TEST_F(LettersTest, the_letter_of_a_letter_names_the_earlier_topics_and_never_returns_to_one) {
+  protocol::RecordBatchBuilder letter;
+  letter.add(now_.wall_ms, std::nullopt, std::nullopt,
+             {{as_bytes("__dlq.errors.topic"), as_bytes("c")},
+              {as_bytes("__dlq.errors.message"), as_bytes("Failed. Earlier topics: a,,b")}});
+  log_.batches[log_.end = Offset(1)] = letter.build();
+  const std::vector<DeadRecord> dead{{Offset(0), 1, Failure::rejected}};
+  const auto message = [&](std::string_view from, std::string_view to) {
+    const Result<Letters> built = build_letters(log_, dead, {"g", from, PartitionIndex(0), false, 1 << 20, 0, to});
+    if (!built) return std::string("refused");
+    return std::string(protocol::read_batch(built->batch)->at(0).headers.back().value->text());
+  };
+  EXPECT_EQ(message("d", "e"), "Offset rejected by client. Earlier topics: a,b,c");
+  EXPECT_EQ(message("d", "a"), "refused");
+  EXPECT_EQ(message("d", "c"), "refused");
+  EXPECT_EQ(message("b", "c"), "Offset rejected by client. Earlier topics: a") << "an application has sent it back";
+}
+
 TEST_F(LettersTest, a_letter_has_no_copy_of_a_record_that_is_gone_or_too_large) {
   produce({{}, {}, {.value = std::string(5000, 'x')}, {}});
   acknowledge(fetch(), Type::reject);

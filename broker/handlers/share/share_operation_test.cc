@@ -197,5 +197,25 @@ TEST_F(ShareOperationTest, a_lock_stands_still_while_its_member_waits_for_the_wr
   EXPECT_EQ(acknowledge(holder_, jobs_, 0), Code::invalid_record_state) << "the lock runs again";
 }
 
+TEST_F(ShareOperationTest, dead_letters_follow_a_chain_of_groups_but_wait_where_it_would_become_a_loop) {
+  const std::vector<Uuid> topics{create_for_letters("dlq.1"), create_for_letters("dlq.2"), create_for_letters("dlq.3")};
+  create_for_letters("dlq.4");
+  configure("a", "errors.deadletterqueue.topic.name", "dlq.2");
+  configure("b", "errors.deadletterqueue.topic.name", "dlq.3");
+  configure("b", "errors.deadletterqueue.copy.record.enable", "true");
+  configure("c", "errors.deadletterqueue.topic.name", "dlq.1");
+  append("dlq.1", {"job"});
+  reject_all("a", topics[0]);
+  reject_all("b", topics[1]);
+  reject_all("c", topics[2]);
+  EXPECT_EQ(records_in("dlq.3"), 1);
+  EXPECT_EQ(records_in("dlq.1"), 1);
+  EXPECT_EQ(waiting_letters(), 1);
+  configure("c", "errors.deadletterqueue.topic.name", "dlq.4");
+  pass(Seconds(3));
+  EXPECT_EQ(records_in("dlq.4"), 1);
+  EXPECT_EQ(waiting_letters(), 0);
+}
+
 }  // namespace
 }  // namespace millrace::server::testing

@@ -42,6 +42,13 @@ Result<LetterAddress> LetterSender::find(const std::string& topic, PartitionInde
       std::min(size_of(metadata::topic_config::kMaxMessageBytes), size_of(metadata::topic_config::kSegmentBytes))};
 }
 
+bool LetterSender::accepts_letters(const std::string& topic) const {
+  const metadata::ImagePointer image = services_.images->load();
+  const metadata::TopicImage* const found = image->find_topic(topic);
+  return found != nullptr &&
+         metadata::effective_topic_bool(*image, found->config, *services_.broker, kDeadLetterGroupEnable);
+}
+
 void LetterSender::create(const std::string& topic) {
   constexpr int kCreationsMax = 16;
   if (*creations_ >= kCreationsMax) return;

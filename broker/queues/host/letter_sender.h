@@ -24,6 +24,7 @@ class LetterSender {
 
   // An error tells an administrator what is wrong. Starts to create a missing topic if the broker is configured so.
   Result<LetterAddress> find(const std::string& topic, PartitionIndex source);
+  bool accepts_letters(const std::string& topic) const;
   void send(const LetterAddress& to, Bytes batch, std::function<void(Status)> done);  // with acks=all
   // Whether the batch is too large after the topic's compression, according to this broker's metadata.
   bool exceeds_limits(const std::string& topic, BytesView batch) const;

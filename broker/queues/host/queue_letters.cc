@@ -25,13 +25,16 @@ void Queue::send_letters(const std::vector<DeadRecord>& records, bool may_copy) 
   if (settings->dead_letter_topic.empty()) return end_letters(records.size());
   const Result<LetterAddress> address = context_.letters.find(settings->dead_letter_topic, store_.id().partition);
   if (!address) return end_letters(address.error());
+  // Every topic of a loop receives dead letters, so the records of other topics need not be read.
+  const bool may_loop = context_.letters.accepts_letters(partition().id().topic);
   Result<Letters> letters = build_letters(source_, records,
                                           {.group = store_.id().group,
                                            .topic = partition().id().topic,
                                            .partition = store_.id().partition,
                                            .copies = may_copy && settings->copies_dead_letters,
                                            .batch_bytes_max = address->batch_bytes_max,
-                                           .now = now().wall_ms});
+                                           .now = now().wall_ms,
+                                           .destination = may_loop ? address->topic : std::string_view()});
   if (!letters) return end_letters(letters.error());
   if (letters->lacks_large_copy || (!may_copy && settings->copies_dead_letters)) {
     warn("a dead letter has no copy of its record", "the record exceeds max.message.bytes of " + address->topic);
