@@ -5,6 +5,8 @@
 
 #include "broker/base/strings.h"
 #include "broker/metadata/config/group_config.h"
+#include "broker/metadata/config/refused_letters.h"
+#include "broker/metadata/image/topic_name.h"
 #include "operator/controller/events.h"
 #include "operator/controller/spec_errors.h"
 #include "operator/controller/status.h"
@@ -46,14 +48,16 @@ class GroupPass {
                                               ". Delete one of the two KafkaGroups; the group keeps its progress");
     }
     // No ACL applies when brokers write dead letters, so a group could otherwise fill the topic of another team.
-    const auto letters = group_.config.find("errors.deadletterqueue.topic.name");
+    const auto letters = group_.config.find(kLettersKey);
     if (letters != group_.config.end() && !letters->second.empty()) {
       const Result<std::string> why = why_no_letters(std::string(trim(letters->second)));
       if (!why) return wait_for_cluster(why.error().to_string());
-      if (!why->empty())
-        return stall("NameNotAllowed", "the dead-letter topic cannot be " + letters->second + ": " + *why);
+      if (!why->empty()) return refuse_letters("the dead-letter topic cannot be " + letters->second + ": " + *why);
     }
-    return configure(group_.config);
+    Next next = configure(group_.config);
+    // The previous configuration stays in effect. If this fails too, the next pass tries again.
+    if (!next) static_cast<void>(hold_letters());
+    return next;
   }
 
   Next end() {
@@ -73,6 +77,7 @@ class GroupPass {
 
  private:
   static constexpr std::string_view kFinalizer = "millrace.dev/group";
+  static constexpr const char* kLettersKey = "errors.deadletterqueue.topic.name";
   static constexpr std::chrono::milliseconds kRetry{2'000};  // for a cluster that does not answer
 
   static bool is_manager(const kube::Object& object) { return object.has({"status", "groupName"}); }
@@ -105,6 +110,34 @@ class GroupPass {
     const std::string owner = recorded->value_or("");
     const bool is_open = owner.empty() || owner == group_.name_space || owner == group_.cluster.name_space;
     return is_open ? std::string() : "it belongs to namespace " + owner;
+  }
+
+  // Makes the brokers hold back the dead letters if they use a topic that has been refused since this resource set it.
+  // Without the key, they would drop the failed records. Returns whether the letters are held back.
+  Result<bool> hold_letters() {
+    if (!keys_.contains(kLettersKey) || cluster_.is_paused) return false;
+    if (cluster_.state != plan::ClusterState::reachable) return Error{Errc::connection_refused, cluster_.trouble};
+    TRY_ASSIGN(const LentKafka kafka, context_.clients.of(group_.cluster, cluster_.bootstrap));
+    const admin::ConfigResource resource{admin::ConfigResource::Type::group, group_.group};
+    TRY_ASSIGN(admin::Config stored, kafka->describe_config(resource));
+    const std::string topic = stored[kLettersKey];
+    constexpr std::string_view kSuffix = metadata::kRefusedLettersSuffix;
+    if (topic.empty() || topic.ends_with(kSuffix)) return !topic.empty();
+    TRY_ASSIGN(const std::string why, why_no_letters(topic));
+    if (why.empty()) return false;
+    const std::string held = topic.substr(0, metadata::kTopicNameBytesMax - kSuffix.size()).append(kSuffix);
+    TRY(kafka->alter_config(resource, {{kLettersKey, held}}));
+    write_event(kube_, object_, {true, "DeadLettersHeld", "dead letters no longer go to " + topic + ": " + why},
+                context_.now_ms);
+    return true;
+  }
+
+  Next refuse_letters(const std::string& message) {
+    const Result<bool> is_held = hold_letters();
+    if (!is_held) return fail(is_held.error());
+    return stall(
+        "NameNotAllowed",
+        *is_held ? message + ". Failed records wait until spec.config names another dead-letter topic" : message);
   }
 
   // Returns the other KafkaGroup that manages the group, or else the oldest other one that describes it.

@@ -20,6 +20,7 @@ struct GroupPassContext {
 //
 // - Of several KafkaGroups for one group, the one that manages it keeps it. If none does yet, the oldest takes it.
 // - The finalizer and status.configKeys are written before the brokers get a key, so a pass can end at any point.
+// - If the dead-letter topic in use is no longer allowed, the group gets a name that makes its failed records wait.
 // - A deleted KafkaGroup removes its keys. If another one describes the group, that one inherits them instead, and so
 //   replaces the configuration in a single step.
 //

@@ -28,8 +28,8 @@ struct GroupPassTest : ReconcilerTest {
     reconcile(name, name_space);
     return state("KafkaGroup", name, name_space);
   }
-  std::string message(const std::string& name) {
-    return store_->get({"KafkaGroup", "default", name})->condition("Ready")->value("message", "");
+  std::string message(const std::string& name, const std::string& name_space = "default") {
+    return store_->get({"KafkaGroup", name_space, name})->condition("Ready")->value("message", "");
   }
   std::string stored() {
     const admin::Config config = other_->describe_config(resource_).value();
@@ -184,6 +184,28 @@ TEST_F(GroupPassTest, without_prefixes_the_dead_letter_topic_must_not_belong_to_
   EXPECT_EQ(stored(), "");
   for (const std::string name : {"dlq.shop", "dlq.all", "dlq.later"})
     EXPECT_EQ(put("one", "errors.deadletterqueue.topic.name: " + name, "shop"), "ready") << name;
+}
+
+TEST_F(GroupPassTest, dead_letters_are_held_back_once_another_team_owns_their_topic) {
+  const std::string key = "errors.deadletterqueue.topic.name";
+  apply(cluster("{topicNamespaces: ['*']}"));
+  EXPECT_EQ(put("one", key + ": dlq.jobs", "shop"), "ready");
+  apply(topic_from("bank", "dlq.jobs"));
+  settle();
+  for (int passes = 0; passes < 2; ++passes) {
+    EXPECT_EQ(pass("one", "shop"), "NameNotAllowed");
+    EXPECT_EQ(stored(), key + "=dlq.jobs.millrace-refused;");
+    EXPECT_NE(message("one", "shop").find("Failed records wait until spec.config names another"), std::string::npos);
+  }
+  EXPECT_EQ(put("one", key + ": dlq.shop", "shop"), "ready");
+  EXPECT_EQ(put("one", key + ": dlq.jobs", "shop"), "NameNotAllowed");
+  EXPECT_EQ(stored(), key + "=dlq.shop;") << "the previous topic is still allowed";
+
+  apply(topic_from("bank", "dlq.shop"));
+  settle();
+  kafka_.fail_next("alter_config", {Errc::invalid_config, "b must be at most 10"});
+  EXPECT_EQ(put("one", key + ": dlq.other, b: 11", "shop"), "InvalidSpec");
+  EXPECT_EQ(stored(), key + "=dlq.shop.millrace-refused;") << "an invalid specification does not keep the topic in use";
 }
 
 TEST_F(GroupPassTest, a_deletion_waits_for_a_cluster_that_is_down_or_paused_but_not_for_one_that_goes) {

@@ -217,5 +217,16 @@ TEST_F(ShareOperationTest, dead_letters_follow_a_chain_of_groups_but_wait_where_
   EXPECT_EQ(waiting_letters(), 0);
 }
 
+TEST_F(ShareOperationTest, dead_letters_wait_while_the_operator_holds_them_back) {
+  create_for_letters("dlq.theirs.millrace-refused");
+  create_for_letters("dlq.ours");
+  configure("g", "errors.deadletterqueue.topic.name", "dlq.theirs.millrace-refused");
+  reject_all("g", jobs_);
+  EXPECT_EQ(records_in("dlq.theirs.millrace-refused"), 0);
+  configure("g", "errors.deadletterqueue.topic.name", "dlq.ours");
+  pass(Seconds(3));
+  EXPECT_EQ(records_in("dlq.ours"), 1);
+}
+
 }  // namespace
 }  // namespace millrace::server::testing

@@ -1,6 +1,7 @@
 #include "broker/queues/host/letter_sender.h"
 
 #include "broker/metadata/config/group_properties.h"
+#include "broker/metadata/config/refused_letters.h"
 #include "broker/metadata/config/topic_config.h"
 #include "broker/metadata/image/image_store.h"
 #include "broker/protocol/error_code.h"
@@ -18,6 +19,8 @@ namespace millrace::queues {
 using metadata::topic_config::kDeadLetterGroupEnable;
 
 Result<LetterAddress> LetterSender::find(const std::string& topic, PartitionIndex source) {
+  if (topic.ends_with(metadata::kRefusedLettersSuffix))
+    return Error{Errc::invalid_config, "the operator has refused the topic; name another one in the KafkaGroup"};
   const metadata::ImagePointer image = services_.images->load();
   const metadata::BrokerConfigView& broker = *services_.broker;
   const std::string prefix = metadata::effective_broker_config(*image, metadata::kDeadLetterPrefix, broker);
