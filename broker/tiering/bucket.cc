@@ -3,13 +3,17 @@
 #include <algorithm>
 
 #include "broker/base/crc32c.h"
+#include "broker/metadata/image/bucket_folder.h"
 #include "broker/metadata/image/recovery.h"
 
 namespace millrace::tiering {
 
 Bucket::Bucket(const Context& context, io::EventLoop& loop)
-    : Bucket(*context.store, loop, context.cluster_id + "/",
-             [images = context.images](const Uuid& tier) { return origins_of(*images->load(), tier); }) {}
+    : store_(*context.store),
+      loop_(loop),
+      folder_(
+          [images = context.images, id = context.cluster_id] { return bucket_folder_of(*images->load(), id) + "/"; }),
+      origins_([images = context.images](const Uuid& tier) { return origins_of(*images->load(), tier); }) {}
 
 std::vector<std::string> Bucket::origin_keys(const std::string& key) const {
   const std::optional<RemoteLogId> log = log_of(key);
@@ -21,7 +25,7 @@ std::vector<std::string> Bucket::origin_keys(const std::string& key) const {
 
 Task<Result<Bytes>> Bucket::get(const std::string& key, objects::ByteRange range) {
   std::vector<std::string> places = origin_keys(key);
-  places.insert(places.begin(), folder_ + key);
+  places.insert(places.begin(), folder() + key);
   for (const std::string& place : places) {
     Completion<Result<Bytes>> got;
     store_.get(place, range, got.callback(loop_));
@@ -35,41 +39,41 @@ Task<Status> Bucket::copy_from_origin(std::string key) {
   const std::vector<std::string> places = origin_keys(key);
   for (const std::string& place : places) {
     Completion<Status> copy;
-    store_.copy(place, folder_ + key, copy.callback(loop_));
+    store_.copy(place, folder() + key, copy.callback(loop_));
     Status copied = co_await copy;
     if (copied || copied.error().code != Errc::not_found) co_return copied;
   }
-  co_return Error{Errc::not_found, "the original of object " + folder_ + key + " is missing"};
+  co_return Error{Errc::not_found, "the original of object " + folder() + key + " is missing"};
 }
 
 Completion<Status> Bucket::put(const std::string& key, objects::Content content) {
   Completion<Status> stored;
-  store_.put(folder_ + key, std::move(content), stored.callback(loop_));
+  store_.put(folder() + key, std::move(content), stored.callback(loop_));
   return stored;
 }
 
 Completion<Status> Bucket::remove(const std::string& key) {
   Completion<Status> removed;
-  store_.remove(folder_ + key, removed.callback(loop_));
+  store_.remove(folder() + key, removed.callback(loop_));
   return removed;
 }
 
 Completion<Result<objects::Listing>> Bucket::list(const std::string& prefix, const std::string& page) {
   Completion<Result<objects::Listing>> listed;
-  store_.list(folder_ + prefix, page,
-              [done = listed.callback(loop_), size = folder_.size()](Result<objects::Listing> listing) {
-                if (listing) {
-                  for (objects::Listing::Entry& entry : listing->entries) entry.key.erase(0, size);
-                }
-                done(std::move(listing));
-              });
+  const std::string own = folder();
+  store_.list(own + prefix, page, [done = listed.callback(loop_), size = own.size()](Result<objects::Listing> listing) {
+    if (listing) {
+      for (objects::Listing::Entry& entry : listing->entries) entry.key.erase(0, size);
+    }
+    done(std::move(listing));
+  });
   return listed;
 }
 
 template <class T>
 Task<Result<T>> Bucket::read(std::string key, objects::ByteRange range, std::function<Result<T>(const Bytes&)> verify) {
   if (range.size == 0 || range.size > objects::kObjectBytesMax)
-    co_return Error{Errc::corrupt, "object " + folder_ + key + " lacks a section"};
+    co_return Error{Errc::corrupt, "object " + folder() + key + " lacks a section"};
   for (bool is_retry = false;; is_retry = true) {
     const Result<Bytes> bytes = co_await get(key, range);
     if (!bytes) co_return bytes.error();
@@ -77,7 +81,7 @@ Task<Result<T>> Bucket::read(std::string key, objects::ByteRange range, std::fun
     if (verified) co_return verified;
     if (is_retry)
       co_return Error{verified.error().code,
-                      "object " + folder_ + key + " is unreadable, because " + verified.error().context};
+                      "object " + folder() + key + " is unreadable, because " + verified.error().context};
   }
 }
 

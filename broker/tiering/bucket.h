@@ -21,8 +21,12 @@ class Bucket {
 
   Bucket(const Context& context, io::EventLoop& loop);
   Bucket(objects::ObjectStore& store, io::EventLoop& loop, std::string folder, Origins origins = {})
-      : store_(store), loop_(loop), folder_(std::move(folder)), origins_(std::move(origins)) {}
+      : store_(store),
+        loop_(loop),
+        folder_([name = std::move(folder)] { return name; }),
+        origins_(std::move(origins)) {}
 
+  std::string folder() const { return folder_(); }  // with its slash
   io::EventLoop& loop() const { return loop_; }
   Completion<Status> put(const std::string& key, objects::Content content);
   Completion<Status> put(const std::string& key, Bytes bytes) {
@@ -53,7 +57,7 @@ class Bucket {
 
   objects::ObjectStore& store_;
   io::EventLoop& loop_;
-  const std::string folder_;
+  const std::function<std::string()> folder_;  // a broker starts before it has the metadata that names its folder
   const Origins origins_;
 };
 

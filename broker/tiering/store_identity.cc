@@ -37,7 +37,7 @@ Result<Uuid> StoreIdentity::verified() const {
   if (found_->contains(wanted)) return wanted;
   if (wanted != sought_) return Errc::would_block;
   return Error{Errc::cluster_mismatch,
-               "object " + context_.cluster_id + "/" + store_key(wanted) +
+               "object " + bucket_.folder() + store_key(wanted) +
                    " is missing, so the bucket or the prefix is not the one with the cluster's records"};
 }
 

@@ -1,5 +1,6 @@
 #include <set>
 
+#include "broker/metadata/image/bucket_folder.h"
 #include "broker/metadata/image/features.h"
 #include "broker/metadata/image/level_in_use.h"
 #include "broker/metadata/state/decisions.h"
@@ -17,6 +18,8 @@ std::string why_no_downgrade(const ClusterImage& image, const UpdateFeatures::It
     return "clients have used transactions, whose records need level " + std::to_string(kTransactionsLevel);
   }
   if (const int64_t used = level_in_use(image); item.level < used) {
+    if (used == kBucketFolderLevel)
+      return "the cluster was restored into a folder of its own, which needs level " + std::to_string(used);
     if (used == kShareGroupsLevel) {
       return "clients have set millrace.share.* on a group or subscribed to client metrics, which needs level " +
              std::to_string(used);

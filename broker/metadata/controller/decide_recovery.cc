@@ -5,6 +5,7 @@
 #include "broker/metadata/config/tiering_config.h"
 #include "broker/metadata/controller/config_level.h"
 #include "broker/metadata/controller/recovery_decisions.h"
+#include "broker/metadata/image/bucket_folder.h"
 #include "broker/metadata/image/features.h"
 #include "broker/metadata/image/level_in_use.h"
 #include "broker/metadata/image/live_store.h"
@@ -103,6 +104,7 @@ Status add_change(std::vector<machine::Record>& records, const ClusterImage& ima
     add(records, record);
     if (const auto* config = std::get_if<ConfigRecord>(&record)) {
       level = std::max(level, config_level(static_cast<ConfigResourceType>(config->resource_type), config->name));
+      if (config->name == kBucketFolder) level = std::max(level, kBucketFolderLevel);
     }
   }
   TRY(require_level(image, level, "the configurations of the restore point"));
