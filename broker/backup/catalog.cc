@@ -176,13 +176,25 @@ Task<Result<PointPointer>> newest_with_only_topic(Repository& repository, std::v
                       "; specify the time of the last restore point of one: " + join(candidates, ", ")};
 }
 
+struct LabelExtension {
+  Timestamp restored_ms = 0;
+  std::string folder;
+
+  static auto fields(auto& s) { return std::tie(s.restored_ms, s.folder); }
+};
+
 // `bytes` begin with an intact section.
 BackupLabel decode_label(const Bytes& bytes, const Uuid& id) {
   const std::string body = *tiering::decode_section<std::string>(bytes.view(), {});
   BackupLabel label = decode_value<BackupLabel>(as_bytes(body)).value_or({.id = id});
   const BytesView rest = bytes.view().subspan(tiering::encode_section(body, {}).size());
-  if (const Result<std::string> time = tiering::decode_section<std::string>(rest, {}))
-    label.restored_ms = decode_value<Timestamp>(as_bytes(*time)).value_or(0);
+  if (rest.empty()) {
+    label.folder = label.cluster_id;
+  } else if (const Result<std::string> second = tiering::decode_section<std::string>(rest, {})) {
+    const LabelExtension extension = decode_value<LabelExtension>(as_bytes(*second)).value_or({});
+    label.restored_ms = extension.restored_ms;
+    label.folder = extension.folder;
+  }
   return label;
 }
 
@@ -195,8 +207,10 @@ Completion<Status> Catalog::add(const BackupLabel& label) {
   const auto section = [](const Bytes& body) {
     return std::string(tiering::encode_section(std::string(body.text()), {}).text());
   };
-  const std::string time = label.restored_ms == 0 ? "" : section(encode_value(label.restored_ms));
-  return bucket.put(key_of(label.id), Bytes::copy_of(section(encode_value(label)) + time));
+  std::string sections = section(encode_value(label));
+  if (label.restored_ms != 0 || label.folder != label.cluster_id)
+    sections += section(encode_value(LabelExtension{label.restored_ms, label.folder}));
+  return bucket.put(key_of(label.id), Bytes::copy_of(sections));
 }
 
 Task<Result<std::vector<BackupLabel>>> Catalog::list() {

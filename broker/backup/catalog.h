@@ -9,7 +9,9 @@ struct BackupLabel {
   std::string name;
   std::string cluster_id;
   bool is_of_restored = false;
-  Timestamp restored_ms = 0;  // when that restore began, or 0; it is in a second section, which earlier releases ignore
+  // These two are in a second section, which earlier releases ignore.
+  Timestamp restored_ms = 0;  // when that restore began, or 0
+  std::string folder{};       // of the cluster's tiered objects; "" if the label is damaged
 
   static auto fields(auto& s) { return std::tie(s.id, s.name, s.cluster_id, s.is_of_restored); }
 };

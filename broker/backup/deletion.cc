@@ -103,7 +103,7 @@ Task<Result<std::set<Uuid>>> Deletion::tiers_to_delete(Bucket& folder, const Poi
     CO_TRY_ASSIGN(const std::vector<PointName> names, co_await other.list_points());
     if (names.empty()) continue;
     CO_TRY_ASSIGN(const PointPointer point, co_await other.read_point(names.back().time));
-    if (point->image->cluster_id == last.image->cluster_id) kept.merge(tiers_known_to(*point->image));
+    if (point->folder() == last.folder()) kept.merge(tiers_known_to(*point->image));
     if (label.id == context_.backup().id) continue;  // this cluster's image is newer than its last point
     for (const std::string& prefix : origins_in(*point->image)) readers[prefix] = label.id;
   }
@@ -111,7 +111,7 @@ Task<Result<std::set<Uuid>>> Deletion::tiers_to_delete(Bucket& folder, const Poi
   const std::string first_page;
   for (const Uuid& tier : named) {
     if (kept.contains(tier)) continue;
-    const auto reader = readers.find(last.image->cluster_id + "/" + tiering::tier_prefix(tier));
+    const auto reader = readers.find(folder.folder() + tiering::tier_prefix(tier));
     if (reader != readers.end()) {
       co_return Error{Errc::policy_violation,
                       "backup " + reader->second.to_string() +
@@ -146,21 +146,22 @@ Task<Status> Deletion::run() {
   const auto own =
       std::find_if(others.begin(), others.end(), [this](const BackupLabel& one) { return one.id == repository_.id; });
   if (own == others.end()) co_return Error{Errc::invalid_argument, "this bucket and prefix have no such backup"};
-  std::string cluster_id = own->cluster_id;
+  std::string folder_name = own->folder;
   others.erase(own);
   CO_TRY_ASSIGN(const PointPointer last, co_await last_point());
-  if (last != nullptr) cluster_id = last->image->cluster_id;
-  Bucket folder(*context_.store, *context_.uploads, cluster_id + "/");
+  if (last != nullptr) folder_name = last->folder();
+  Bucket folder(*context_.store, *context_.uploads, folder_name + "/");
   std::set<Uuid> tiers;
   if (last != nullptr) {
     CO_TRY_ASSIGN(tiers, co_await tiers_to_delete(folder, *last, others));
   }
   if (!tiers.empty() && !is_cluster_gone_) {
-    co_return Error{Errc::policy_violation,
-                    "that would also delete the tiered records of cluster " + cluster_id +
-                        ", which it needs if it is only stopped; use --cluster-is-gone if it will never start again"};
+    co_return Error{
+        Errc::policy_violation,
+        "that would also delete the tiered records in the folder " + folder_name +
+            ", which its cluster needs if it is only stopped; use --cluster-is-gone if it will never start again"};
   }
-  if (!cluster_id.empty()) {
+  if (!folder_name.empty()) {
     CO_TRY(co_await check_not_running(folder, last));
   }
   CO_TRY(co_await check_unused());

@@ -5,8 +5,8 @@
 namespace millrace::backup {
 
 // Deletes a backup that is not this cluster's own, and the tiered objects that only it names. It deletes nothing while
-// a restore has a pin in it, while another backup reads its tiers, or while another cluster with its cluster ID runs.
-// It keeps every tier that this cluster or another backup knows, because clusters with one ID share a folder. A
+// a restore has a pin in it, while another backup reads its tiers, or while another cluster runs in its folder.
+// It keeps every tier that this cluster or another backup knows, because clusters with one ID can share a folder. A
 // repetition continues after a failure.
 class Deletion {
  public:

@@ -5,6 +5,7 @@
 #include <ctime>
 
 #include "broker/metadata/commands/commands.h"
+#include "broker/metadata/image/bucket_folder.h"
 #include "broker/metadata/records/image_builder.h"
 #include "broker/objects/object_store.h"
 #include "broker/protocol/compression.h"
@@ -57,7 +58,9 @@ bool is_backed_up(const metadata::TopicImage& topic) {
 
 std::vector<std::string> metadata_for_point(const metadata::ClusterImage& image) {
   std::vector<std::string> records;
-  for (const metadata::MetadataRecord& record : snapshot_of(image)) {
+  for (metadata::MetadataRecord& record : snapshot_of(image)) {
+    if (auto* cluster = std::get_if<metadata::ClusterRecord>(&record))
+      cluster->cluster_id = bucket_folder_of(image, image.cluster_id);
     if (belongs_in_point(record)) records.emplace_back(metadata::encode(record).text());
   }
   return records;

@@ -59,7 +59,7 @@ std::optional<ObjectId> parse_pack_key(std::string_view key) {
 }
 
 Bucket tiers_of_point(const Context& context, const Point& point) {
-  return {*context.store, *context.uploads, point.image->cluster_id + "/",
+  return {*context.store, *context.uploads, point.folder() + "/",
           [image = point.image](const Uuid& tier) { return origins_of(*image, tier); }};
 }
 

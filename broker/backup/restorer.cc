@@ -6,6 +6,8 @@
 #include "broker/backup/hold.h"
 #include "broker/base/printable.h"
 #include "broker/metadata/commands/commands.h"
+#include "broker/metadata/image/bucket_folder.h"
+#include "broker/metadata/image/features.h"
 #include "broker/metadata/records/image_builder.h"
 #include "broker/replication/replication_config.h"
 
@@ -101,6 +103,32 @@ Task<Status> Restorer::report() {
   co_return co_await context_.set_restore(restore_);
 }
 
+// A cluster with the ID of its source, or of any other cluster, must not write into that one's folder. It has no object
+// yet, because it has neither topics nor a backup.
+Task<Status> Restorer::choose_folder(const Point& point) {
+  const auto has_chosen = [](const ClusterImage& image) {
+    return image.cluster_config.contains(metadata::kBucketFolder);
+  };
+  const metadata::ImagePointer image = context_.images->load();
+  // An earlier release may have created the cluster, and its brokers would not find the objects.
+  if (has_chosen(*image) || version_level(*image) < metadata::kBucketFolderLevel) co_return ok();
+  if (point.folder() != context_.cluster_id) {
+    Bucket usual(context_, *context_.uploads);
+    const std::string all;
+    CO_TRY_ASSIGN(const objects::Listing listing, co_await usual.list(all, all));
+    if (listing.entries.empty() && listing.next_page.empty()) co_return ok();
+  }
+  const std::string folder = context_.cluster_id + "." + tiering::hex_of(restore_.id);
+  metadata::RestoreSettings settings;
+  settings.records.push_back(metadata::encode(metadata::ConfigRecord{
+      static_cast<int8_t>(metadata::ConfigResourceType::broker), "", std::string(metadata::kBucketFolder), folder}));
+  Task<Status> changing = context_.change({std::move(settings)}, has_chosen);
+  CO_TRY(co_await changing);
+  kLog.info("the cluster gets a new folder in the bucket, because its cluster ID has one already",
+            {{"folder", folder}});
+  co_return ok();
+}
+
 Task<Status> Restorer::select() {
   Selection selection{.backup = restore_.backup};
   if (restore_.is_of_cluster()) {
@@ -114,6 +142,7 @@ Task<Status> Restorer::select() {
     }
     Catalog catalog(context_);
     CO_TRY_ASSIGN(selection, co_await catalog.select(selector));
+    CO_TRY(co_await choose_folder(*selection.point));
   }
   Repository repository(context_, selection.backup);
   if (selection.point == nullptr) {
@@ -131,7 +160,7 @@ Task<Status> Restorer::select() {
     if (!each.second.remote) continue;
     const Uuid& tier = each.second.remote->id.tier;
     std::vector<std::string>& origins = restore_.origins[own_tier(tier)] = origins_of(*point.image, tier);
-    origins.insert(origins.begin(), point.image->cluster_id + "/" + tiering::tier_prefix(tier));
+    origins.insert(origins.begin(), point.folder() + "/" + tiering::tier_prefix(tier));
   }
   CO_TRY(co_await pin_origins(point));
   kLog.info("restoring", {{"restore", restore_.id.to_string()},

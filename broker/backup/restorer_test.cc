@@ -1,7 +1,9 @@
 #include "broker/backup/backup_test_support.h"
+#include "broker/backup/catalog.h"
 #include "broker/backup/group_offsets.h"
 #include "broker/groups/state/records.h"
 #include "broker/groups/state/share_records.h"
+#include "broker/metadata/image/bucket_folder.h"
 #include "broker/protocol/record_batch.h"
 
 namespace millrace::backup {
@@ -104,6 +106,88 @@ TEST_F(BackupsOfOneName, a_rehearsal_is_recognized_after_its_first_points_have_e
   begin_backup(true);
   trickle(2);
   EXPECT_FALSE(select());
+}
+
+// The broker loses everything, and is restored with its cluster ID.
+class SameClusterId : public BackupTest {
+ protected:
+  void restore_cluster(int16_t level) {
+    upload(10);
+    source_ = state().id;
+    stop_backups();
+    for (const Uuid& topic : {topic_, plain_}) record(metadata::RemoveTopicRecord{topic});
+    record(metadata::RetiredTierRecord{tier_, 20});
+    record(metadata::RetiredTierRecord{.tier = tier_, .has_objects = false});
+    record(metadata::BackupRecord{});
+    publish_all();
+    pass(seconds(1));
+    of_source_ = objects_in("c/");
+
+    static_values_["millrace.restore.from"] = "c";
+    const metadata::Restore begun{.id = random_.uuid(), .started_ms = machine_.clock.wall_ms()};
+    record(metadata::FeatureRecord{std::string(metadata::kVersionFeature), level});
+    record(metadata::RestoreRecord{begun.id, begun});
+    restart_broker();
+    pass(seconds(30));
+    ASSERT_NE(find("t"), nullptr);
+    for (int64_t i = 10; i < 20; ++i) append("t", {value_at(i)});
+    pass(seconds(10));
+  }
+  std::vector<std::string> objects_in(const std::string& folder) const {
+    std::vector<std::string> found = keys_with(folder);
+    std::erase_if(found, [&](const std::string& key) { return !key.starts_with(folder); });
+    return found;
+  }
+  std::string delete_backup(const Uuid& id) {
+    Request request{.source = id.to_string()};
+    request.cluster_is_gone = true;
+    return run(Action::remove, request);
+  }
+
+  Uuid source_;
+  std::vector<std::string> of_source_;
+};
+
+TEST_F(SameClusterId, a_restored_cluster_neither_changes_nor_needs_the_folder_of_its_source) {
+  restore_cluster(metadata::kBucketFolderLevel);
+  EXPECT_EQ(objects_in("c/"), of_source_);
+  ASSERT_EQ(delete_backup(source_), "");
+  EXPECT_THAT(objects_in("c/tiers/"), ::testing::IsEmpty());
+  for (const std::string& key : objects_in("c/")) bucket_.objects.erase(key);
+  restart_broker();
+  pass(seconds(5));
+  EXPECT_EQ(all_of("t"), values(0, 20));
+  EXPECT_EQ(verify() + restore("t", "copy") + storage_->problem(), "");
+  EXPECT_EQ(all_of("copy"), values(0, 20));
+
+  const metadata::UpdateFeatures lower{.features = {{.name = std::string(metadata::kVersionFeature),
+                                                     .level = metadata::kBucketFolderLevel - 1,
+                                                     .kind = metadata::UpdateFeatures::Kind::unsafe_downgrade}}};
+  EXPECT_THAT(decide(builder_.current(), lower).reply.features.at(0).second.error().context, HasSubstr("folder"));
+}
+
+// They decode only the first section of a label, and take the cluster ID of a point for its folder.
+TEST_F(SameClusterId, earlier_releases_can_read_the_backup_of_a_cluster_with_a_new_folder) {
+  restore_cluster(metadata::kBucketFolderLevel);
+  const Bytes& stored = bucket_.objects.at(kBackupsFolder + Catalog::key_of(state().id));
+  const std::string first = *tiering::decode_section<std::string>(stored.view(), {});
+  EXPECT_EQ(decode_value<BackupLabel>(as_bytes(first))->cluster_id, "c");
+
+  const std::string key = kBackupsFolder + tiering::hex_of(state().id) + "/" + PointName{state().last}.key();
+  const metadata::ImagePointer image = (*decode_point(bucket_.objects.at(key), state().last))->image;
+  EXPECT_NE(image->cluster_id, "c");
+  EXPECT_TRUE(
+      bucket_.objects.contains(image->cluster_id + "/" + tiering::manifest_key(remote().id, remote().manifest)));
+  EXPECT_FALSE(image->cluster_config.contains(metadata::kBucketFolder));
+}
+
+TEST_F(SameClusterId, a_cluster_that_an_earlier_release_has_created_keeps_the_shared_folder) {
+  restore_cluster(metadata::kBucketFolderLevel - 1);
+  record(metadata::FeatureRecord{std::string(metadata::kVersionFeature), metadata::kBucketFolderLevel});
+  restart_broker();
+  ASSERT_EQ(delete_backup(source_), "");
+  EXPECT_THAT(objects_in("c/" + tiering::log_prefix(remote().id)), ::testing::Not(::testing::IsEmpty()));
+  EXPECT_EQ(all_of("t"), values(0, 20));
 }
 
 TEST_F(BackupTest, a_restored_tier_is_readable_before_its_objects_are_copied_and_without_the_original_afterwards) {

@@ -4,6 +4,7 @@
 #include "broker/backup/pruner.h"
 #include "broker/backup/round.h"
 #include "broker/base/printable.h"
+#include "broker/metadata/image/bucket_folder.h"
 #include "broker/metadata/image/features.h"
 #include "broker/metadata/state/recovery_report.h"
 
@@ -78,6 +79,7 @@ Task<Status> Scheduler::check_bucket(const BackupState& state) {
   }
   if (state.last != 0 && last_->time == state.last && context_.clock->now() < check_at_) co_return ok();
   BackupLabel label{state.id, state.name, context_.cluster_id, state.is_of_restored};
+  label.folder = bucket_folder_of(*context_.images->load(), context_.cluster_id);
   if (const metadata::ImagePointer image = context_.images->load();
       const metadata::Restore* restore = find_cluster_restore(*image))
     label.restored_ms = restore->started_ms;
