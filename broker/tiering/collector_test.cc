@@ -64,5 +64,31 @@ TEST_F(CollectorTest, nothing_is_deleted_while_a_copy_of_the_cluster_runs) {
   EXPECT_EQ(storage_->problem(), "");
 }
 
+TEST_F(CollectorTest, a_cluster_that_is_alone_replaces_its_heartbeat_only_if_it_is_lost) {
+  upload(5);
+  pass(seconds(10));
+  const auto changes = [this] { return bucket_.requests(Operation::put) + bucket_.requests(Operation::remove); };
+  const uint64_t before = changes();
+  pass(minutes(1));
+  EXPECT_EQ(changes(), before);
+  ASSERT_EQ(std::erase_if(bucket_.objects, [](const auto& each) { return each.first.starts_with("c/brokers/"); }), 1U);
+  pass(minutes(1));
+  EXPECT_EQ(changes(), before + 1);
+}
+
+TEST_F(CollectorTest, a_copy_with_slow_heartbeats_is_noticed_at_once_and_does_not_pass_as_stopped) {
+  const ConfigValues slow{{"millrace.tiering.delete.delay.ms", "60000"}};
+  Context copy = context_;
+  copy.incarnation = Uuid::from_random(3, 4);
+  copy.config.static_values = &slow;
+  Bucket bucket(copy, *tier_loop_);
+  Ownership other(copy, bucket);
+  const Task<Done> running = other.run();
+  upload(21);
+  ASSERT_TRUE(find("t")->delete_records(Offset{20}));
+  pass(minutes(3));
+  EXPECT_EQ(keys(".records").size(), 5U);
+}
+
 }  // namespace
 }  // namespace millrace::tiering

@@ -3,22 +3,31 @@
 #include <algorithm>
 #include <set>
 
+#include "broker/base/strings.h"
 #include "broker/metadata/image/recovery.h"
+#include "broker/storage/disk/text_lines.h"
 #include "broker/tiering/logger.h"
 
 namespace millrace::tiering {
 namespace {
 
-constexpr const char* kHeartbeats = "brokers/";
 constexpr size_t kHeartbeatsMax = 10'000;
-
-std::string heartbeat_prefix(const Uuid& incarnation) { return kHeartbeats + hex_of(incarnation) + "_"; }
+constexpr Duration kFirstCheckWithin = std::chrono::seconds(5);
 
 bool has_objects(const metadata::ClusterImage& image) {
   return !tiers_of(image).logs.empty() || !tiers_of(image).retired.empty() || has_backup(image);
 }
 
 }  // namespace
+
+std::string heartbeat_prefix(const Uuid& incarnation) { return kHeartbeats + hex_of(incarnation) + "_"; }
+
+std::optional<Duration> interval_of_heartbeat(std::string_view key) {
+  const std::vector<std::string_view> fields = split(key, '_');
+  const int64_t ms = fields.size() == 3 ? storage::parse_number<int64_t>(fields.back()).value_or(0) : 0;
+  if (ms <= 0 || ms > metadata::kTieringDeleteDelayMs.max) return std::nullopt;
+  return std::chrono::milliseconds(ms);
+}
 
 Task<Done> Ownership::run() {
   while (true) {
@@ -27,21 +36,46 @@ Task<Done> Ownership::run() {
       const Status checked = co_await check();
       if (!checked) kLog.debug("could not check for other users of the bucket", {{"why", checked.error().context}});
     }
-    co_await after(bucket_.loop(), interval_);
+    // However long the interval is, a cluster with objects must soon have a heartbeat.
+    co_await after(bucket_.loop(), has_judged_ ? interval_ : std::min(interval_, kFirstCheckWithin));
   }
 }
 
-Task<Status> Ownership::check() {
-  const std::string own_key = heartbeat_prefix(context_.incarnation) + std::to_string(++beat_);
-  const Status written = co_await bucket_.put(own_key, Bytes::copy_of(name_of(context_.config.self)));
-  if (!written && written.error().code != Errc::disk_full) co_return written;  // only deletions empty a full bucket
+Task<Result<objects::Listing>> Ownership::list() {
   objects::Listing listing;
   do {
     CO_TRY_ASSIGN(const objects::Listing page, co_await bucket_.list(kHeartbeats, listing.next_page));
     listing.entries.insert(listing.entries.end(), page.entries.begin(), page.entries.end());
     listing.next_page = page.next_page;
   } while (!listing.next_page.empty() && listing.entries.size() < kHeartbeatsMax);
-  const std::vector<std::string> stale = judge(listing, written ? own_key : "");
+  co_return listing;
+}
+
+bool Ownership::must_write(const objects::Listing& listing) const {
+  std::set<std::string> known{heartbeat_prefix(context_.incarnation)};
+  const metadata::ImagePointer image = context_.images->load();
+  for (const auto& each : image->brokers) known.insert(heartbeat_prefix(each.second.incarnation));
+  bool has_own = false;
+  for (const objects::Listing::Entry& entry : listing.entries) {
+    if (!known.contains(entry.key.substr(0, known.begin()->size()))) return true;
+    has_own = has_own || entry.key == own_key_;
+  }
+  return !has_own;
+}
+
+// The listing that counts follows the write, so at least one of two processes sees the other.
+Task<Status> Ownership::check() {
+  CO_TRY_ASSIGN(objects::Listing listing, co_await list());
+  if (must_write(listing)) {
+    const std::string key = heartbeat_prefix(context_.incarnation) + std::to_string(++beat_) + "_" +
+                            std::to_string(interval_ / std::chrono::milliseconds(1));
+    const Status written = co_await bucket_.put(key, Bytes::copy_of(name_of(context_.config.self)));
+    if (!written && written.error().code != Errc::disk_full) co_return written;  // only deletions empty a full bucket
+    if (written) own_key_ = key;
+    CO_TRY_ASSIGN(listing, co_await list());
+  }
+  const std::vector<std::string> stale = judge(listing);
+  has_judged_ = true;
   const bool is_alone = strangers_.empty() && listing.next_page.empty();
   exclusive_until_ = is_alone ? context_.clock->now() + 3 * interval_ : TimePoint::min();
   for (const std::string& key : stale) {
@@ -50,13 +84,13 @@ Task<Status> Ownership::check() {
   co_return ok();
 }
 
-std::vector<std::string> Ownership::judge(const objects::Listing& listing, const std::string& own_key) {
+std::vector<std::string> Ownership::judge(const objects::Listing& listing) {
   const std::string own = heartbeat_prefix(context_.incarnation);
   std::map<std::string, std::vector<std::string>> keys;
   for (const objects::Listing::Entry& entry : listing.entries)
     keys[entry.key.substr(0, own.size())].push_back(entry.key);
   std::vector<std::string> stale = std::move(keys[own]);
-  std::erase_if(stale, [&](const std::string& key) { return key >= own_key; });
+  std::erase_if(stale, [&](const std::string& key) { return key >= own_key_; });
   keys.erase(own);
   const metadata::ImagePointer image = context_.images->load();
   for (const auto& each : image->brokers) keys.erase(heartbeat_prefix(each.second.incarnation));
@@ -65,9 +99,10 @@ std::vector<std::string> Ownership::judge(const objects::Listing& listing, const
   has_other_writer_ = false;
   for (const auto& [process, of_process] : keys) {
     Stranger& stranger = strangers_[process];
+    const Duration slower = std::max(interval_, interval_of_heartbeat(of_process.back()).value_or(interval_));
     if (of_process.back() > stranger.newest_key) {
       stranger = {.newest_key = of_process.back(), .changes = stranger.changes + 1};
-    } else if (++stranger.unchanged_checks >= kStaleChecks) {
+    } else if (++stranger.unchanged_checks * interval_ >= kStaleChecks * slower) {
       stale.insert(stale.end(), of_process.begin(), of_process.end());
     }
     has_other_writer_ = has_other_writer_ || stranger.changes > 2;  // the last put of a process may arrive late

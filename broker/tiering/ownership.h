@@ -8,10 +8,17 @@
 
 namespace millrace::tiering {
 
+inline constexpr const char* kHeartbeats = "brokers/";
+
+std::string heartbeat_prefix(const Uuid& incarnation);
+// The interval at which the process looks for other heartbeats. Earlier releases do not state it.
+std::optional<Duration> interval_of_heartbeat(std::string_view key);
+
 // Detects a copy of this cluster that uses the same objects, such as one that was started from volume snapshots. Each
-// would delete what the other needs. Every broker process therefore keeps replacing a heartbeat object, and deletes
-// nothing while it sees the heartbeat of a process that is not registered. A heartbeat that has not been replaced for
-// kStaleChecks intervals belongs to a process that has ended.
+// would delete what the other needs. Every broker process therefore has a heartbeat object, and lists all of them once
+// in each interval. While it sees one of a process that is not registered, it deletes nothing and keeps replacing its
+// own. A heartbeat that has not been replaced for kStaleChecks intervals of both processes belongs to one that has
+// ended. A cluster that is alone writes nothing, because each replacement leaves a delete marker in a versioned bucket.
 class Ownership {
  public:
   static constexpr int kStaleChecks = 5;
@@ -29,15 +36,19 @@ class Ownership {
     int changes = 0;
   };
   Task<Status> check();
-  std::vector<std::string> judge(const objects::Listing& listing, const std::string& own_key);  // returns stale keys
+  Task<Result<objects::Listing>> list();
+  bool must_write(const objects::Listing& listing) const;
+  std::vector<std::string> judge(const objects::Listing& listing);  // returns stale keys
 
   const Context& context_;
   Bucket& bucket_;
   const Duration interval_ = context_.duration(metadata::kTieringDeleteDelayMs);
   uint64_t beat_ = 1'000'000'000'000;          // has a constant number of digits, so that keys sort by it
+  std::string own_key_;                        // the last one that was written
   std::map<std::string, Stranger> strangers_;  // by the prefix of their keys
   TimePoint exclusive_until_ = TimePoint::min();
   bool has_other_writer_ = false;
+  bool has_judged_ = false;
 };
 
 }  // namespace millrace::tiering
