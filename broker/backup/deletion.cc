@@ -57,29 +57,72 @@ Task<Status> Deletion::check_unused() {
   co_return ok();
 }
 
-// Each broker of a cluster with objects writes a new heartbeat once in the delay; see tiering::Ownership. The
-// other cluster may have a longer delay, so a new point counts, too.
+Status Deletion::ask_for_confirmation(const std::string& doubt) const {
+  if (is_cluster_gone_) return ok();
+  return Error{Errc::policy_violation, "its cluster may be running, because " + doubt +
+                                           "; use --cluster-is-gone if you know that it will never run again"};
+}
+
+// Leaves out those of this cluster's brokers, and the one that check_not_running() writes.
+Task<Result<Keys>> Deletion::foreign_heartbeats(Bucket& folder) {
+  CO_TRY_ASSIGN(Keys found, co_await list_all(folder, tiering::kHeartbeats));
+  const metadata::ImagePointer image = context_.images->load();
+  std::erase_if(found, [&](const objects::Listing::Entry& entry) {
+    const auto is_of = [&](const auto& broker) {
+      return entry.key.starts_with(tiering::heartbeat_prefix(broker.second.incarnation));
+    };
+    return entry.key.starts_with(tiering::heartbeat_prefix(repository_.id)) ||
+           std::any_of(image->brokers.begin(), image->brokers.end(), is_of);
+  });
+  co_return found;
+}
+
+Task<Status> Deletion::watch(Bucket& folder, const Keys& before, Duration time) {
+  constexpr int kLooks = 6;
+  for (int look = 0; look < kLooks; ++look) {
+    co_await context_.sleep(time / kLooks);
+    CO_TRY_ASSIGN(const Keys now, co_await foreign_heartbeats(folder));
+    for (const objects::Listing::Entry& entry : now) {
+      if (std::find(before.begin(), before.end(), entry) == before.end())
+        co_return Error{Errc::policy_violation, "another cluster that uses its folder is running"};
+    }
+  }
+  co_return ok();
+}
+
+// Each broker of a cluster with a backup has a heartbeat, and replaces it within its interval when it sees an unknown
+// one; see tiering::Ownership. Earlier releases do not state their interval, so a new point counts, too.
 Task<Status> Deletion::check_not_running(Bucket& folder, PointPointer last) {
-  const std::string heartbeats = "brokers/";
-  CO_TRY_ASSIGN(const Keys before, co_await list_all(folder, heartbeats));
+  CO_TRY_ASSIGN(const Keys before, co_await foreign_heartbeats(folder));
   CO_TRY_ASSIGN(const std::vector<PointName> earlier, co_await repository_.list_points());
   Duration wait = context_.duration(metadata::kTieringDeleteDelayMs) * 3 / 2;
   if (last != nullptr) wait = std::max(wait, time_until_overdue(context_, *last, earlier));
-  co_await context_.sleep(wait);
+  for (const objects::Listing::Entry& entry : before) {
+    const std::optional<Duration> interval = tiering::interval_of_heartbeat(entry.key);
+    if (!interval) {
+      CO_TRY(ask_for_confirmation("the heartbeats of an earlier release do not say how far apart they are"));
+    }
+    wait = std::max(wait, interval.value_or(Duration::zero()) * 3 / 2);
+  }
+  const std::string challenge = tiering::heartbeat_prefix(repository_.id) + "0";
+  if (!before.empty()) {
+    const Status written = co_await folder.put(challenge, Bytes::copy_of(repository_.id.to_string()));
+    if (!written && written.error().code != Errc::disk_full) co_return written;
+    if (!written) {
+      CO_TRY(ask_for_confirmation("it cannot write heartbeats into a full bucket"));
+    }
+  }
+  kLog.info("watching whether the cluster of a backup is running",
+            {{"id", repository_.id.to_string()}, {"seconds", wait / std::chrono::seconds(1)}});
+  const Status watched = co_await watch(folder, before, wait);
+  if (!before.empty()) {
+    const Status removed = co_await folder.remove(challenge);
+    if (watched && !removed) co_return removed;
+  }
+  CO_TRY(watched);
   CO_TRY_ASSIGN(const std::vector<PointName> later, co_await repository_.list_points());
-  if (!later.empty() && (last == nullptr || later.back().time > last->time))
-    co_return Error{Errc::policy_violation, "its cluster is running, and has just written a restore point"};
-  CO_TRY_ASSIGN(Keys added, co_await list_all(folder, heartbeats));
-  const metadata::ImagePointer image = context_.images->load();
-  std::erase_if(added, [&](const objects::Listing::Entry& entry) {
-    const auto is_of = [&](const auto& broker) {
-      return entry.key.starts_with(heartbeats + tiering::hex_of(broker.second.incarnation));
-    };
-    return std::find(before.begin(), before.end(), entry) != before.end() ||
-           std::any_of(image->brokers.begin(), image->brokers.end(), is_of);
-  });
-  if (added.empty()) co_return ok();
-  co_return Error{Errc::policy_violation, "another cluster with its cluster ID is running"};
+  if (later.empty() || (last != nullptr && later.back().time <= last->time)) co_return ok();
+  co_return Error{Errc::policy_violation, "its cluster is running, and has just written a restore point"};
 }
 
 // Returns null if the backup has no point.
@@ -161,7 +204,9 @@ Task<Status> Deletion::run() {
         "that would also delete the tiered records in the folder " + folder_name +
             ", which its cluster needs if it is only stopped; use --cluster-is-gone if it will never start again"};
   }
-  if (!folder_name.empty()) {
+  if (folder_name.empty()) {
+    CO_TRY(ask_for_confirmation("neither its label nor a restore point names that cluster"));
+  } else {
     CO_TRY(co_await check_not_running(folder, last));
   }
   CO_TRY(co_await check_unused());

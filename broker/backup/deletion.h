@@ -7,7 +7,8 @@ namespace millrace::backup {
 // Deletes a backup that is not this cluster's own, and the tiered objects that only it names. It deletes nothing while
 // a restore has a pin in it, while another backup reads its tiers, or while another cluster runs in its folder.
 // It keeps every tier that this cluster or another backup knows, because clusters with one ID can share a folder. A
-// repetition continues after a failure.
+// repetition continues after a failure. If it cannot find out whether the backup's cluster runs, it needs
+// `is_cluster_gone`.
 class Deletion {
  public:
   // A stopped cluster looks like a lost one, so only the user can tell that no cluster needs the tiered objects.
@@ -23,6 +24,9 @@ class Deletion {
  private:
   Task<Status> check_unused();
   Task<Status> check_not_running(Bucket& folder, PointPointer last);
+  Task<Status> watch(Bucket& folder, const Keys& before, Duration time);
+  Task<Result<Keys>> foreign_heartbeats(Bucket& folder);
+  Status ask_for_confirmation(const std::string& doubt) const;
   Task<Result<PointPointer>> last_point();
   Task<Result<std::set<Uuid>>> tiers_to_delete(Bucket& folder, const Point& last, std::vector<BackupLabel> others);
   Task<Status> empty(Bucket& bucket, std::string prefix);

@@ -110,6 +110,52 @@ TEST_F(OldBackup, stays_if_its_cluster_writes_another_point) {
   EXPECT_EQ(objects_of_old(), before + 1);
 }
 
+// The other cluster has a folder of its own, and has not written a point yet.
+class BackupWithoutPoints : public OldBackup {
+ protected:
+  void SetUp() override {
+    OldBackup::SetUp();
+    new_ = random_.uuid();
+    label_ = kBackupsFolder + Catalog::key_of(new_);
+    bucket_.objects[label_] =
+        tiering::encode_section(std::string(encode_value(BackupLabel{new_, "new", "other"}).text()), {});
+  }
+
+  Uuid new_;
+  std::string label_;
+};
+
+TEST_F(BackupWithoutPoints, stays_while_a_cluster_with_slow_heartbeats_runs) {
+  const ConfigValues slow{{"millrace.tiering.delete.delay.ms", "16000"}};
+  tiering::Context other = context_;
+  other.cluster_id = "other";
+  other.incarnation = Uuid::from_random(3, 4);
+  other.config.static_values = &slow;
+  {
+    Bucket bucket(other, *tier_loop_);
+    tiering::Ownership heartbeats(other, bucket);
+    const Task<Done> running = heartbeats.run();
+    pass(seconds(1));
+    EXPECT_THAT(delete_backup(new_), HasSubstr("is running"));
+    EXPECT_TRUE(bucket_.objects.contains(label_));
+  }
+  EXPECT_EQ(delete_backup(new_, false), "");
+  EXPECT_EQ(keys_with("other/").size(), 1U);
+}
+
+TEST_F(BackupWithoutPoints, needs_a_confirmation_if_its_cluster_cannot_be_asked) {
+  const std::string heartbeat = "other/" + tiering::heartbeat_prefix(Uuid::from_random(3, 4)) + "1000000000001";
+  bucket_.objects[heartbeat];
+  EXPECT_THAT(delete_backup(new_, false), HasSubstr("earlier release"));
+  bucket_.objects.erase(heartbeat);
+  bucket_.objects[heartbeat + "_2000"];
+  bucket_.faults.full = true;
+  EXPECT_THAT(delete_backup(new_, false), HasSubstr("full bucket"));
+  bucket_.objects[label_] = Bytes::copy_of("damaged");
+  EXPECT_THAT(delete_backup(new_, false), HasSubstr("its label"));
+  EXPECT_EQ(delete_backup(new_), "");
+}
+
 TEST_F(OldBackup, is_deleted_from_a_full_bucket) {
   bucket_.faults.full = true;
   ASSERT_EQ(delete_backup(old_), "");
