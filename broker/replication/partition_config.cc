@@ -131,6 +131,9 @@ PartitionConfig partition_config(const metadata::ClusterImage& image, const meta
   config.first_epoch = first_epoch_of(topic);
   config.may_use_journal = version_level(image) >= metadata::kJournalLevel;
   config.is_backed_up = has_backup(image) && topic.name != metadata::kTransactionsTopic;
+  // The backup needs the other half of the lag to drop the removed records; see backup/erasure.h.
+  if (int64_t& lag = config.log.compaction_lag_ms_max; config.is_backed_up && lag != INT64_MAX)
+    lag = std::clamp(config.log.compaction_lag_ms_min, lag - lag / 2, lag);
   return config;
 }
 
