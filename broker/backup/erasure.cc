@@ -5,6 +5,8 @@
 namespace millrace::backup {
 namespace {
 
+constexpr int64_t kPeriodsPerLag = 8;
+
 // Compaction can also enlarge a batch, so any difference in size counts. Fails if records were committed meanwhile.
 Result<bool> differs_from_log(const PartitionPlan& plan) {
   const PartitionBackup& backup = plan.next;
@@ -17,8 +19,20 @@ Result<bool> differs_from_log(const PartitionPlan& plan) {
 
 }  // namespace
 
+int64_t anchor_distance_ms(const Context& context) {
+  using metadata::topic_config::kMaxCompactionLagMs;
+  const metadata::ImagePointer image = context.images->load();
+  int64_t lag_ms = metadata::topic_config_int(effective_topic_config(*image, {}, context.config), kMaxCompactionLagMs);
+  for (const auto& each : image->topics()) {
+    if (each.second->config.contains(kMaxCompactionLagMs))
+      lag_ms = std::min(lag_ms, metadata::topic_config_int(each.second->config, kMaxCompactionLagMs));
+  }
+  const int64_t retention_ms = context.setting(metadata::kBackupRetentionMs);
+  return std::clamp(lag_ms / kPeriodsPerLag, retention_ms / kAnchorsPerRetentionMax,
+                    retention_ms / kAnchorsPerRetentionMin);
+}
+
 int64_t Erasure::period_ms(const Uuid& topic) const {
-  constexpr int64_t kPeriodsPerLag = 8;
   const metadata::ImagePointer image = context_.images->load();
   const metadata::TopicImage* const known = image->find_topic(topic);
   if (known == nullptr) return context_.setting(metadata::kBackupRetentionMs);

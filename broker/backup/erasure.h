@@ -4,6 +4,15 @@
 
 namespace millrace::backup {
 
+// A deleted key must leave the backup within max.compaction.lag.ms plus the backup's retention. Compaction takes half
+// of that lag, the search for stale archives an eighth, and the distance of the anchors another eighth. The last
+// quarter is left for the cleaner, uploads and deletions.
+
+inline constexpr int64_t kAnchorsPerRetentionMin = 8, kAnchorsPerRetentionMax = 64;
+
+// The time between two anchors, by which the deletion of objects can follow their expiry.
+int64_t anchor_distance_ms(const Context& context);
+
 // Finds the archives that have records which compaction has removed from their logs, so that a deleted key also leaves
 // the backup. Each partition is due once in a period. The periods follow the clock, so that a new leader continues
 // them.

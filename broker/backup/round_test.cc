@@ -115,10 +115,11 @@ TEST_F(BackupTest, compaction_waits_for_the_archive) {
   EXPECT_EQ(find("plain")->offsets_of_log()->replicated_to, Offset{9});
 }
 
-TEST_F(BackupTest, a_deleted_key_leaves_the_backup_of_a_small_compacted_topic) {
-  static_values_["millrace.backup.retention.ms"] = "16000";
+TEST_F(BackupTest, a_deleted_key_leaves_the_backup_of_a_small_compacted_topic_in_time) {
+  constexpr seconds kLag{160}, kRetention{1280};
+  static_values_["millrace.backup.retention.ms"] = "1280000";
   configure("plain", "cleanup.policy", "compact");
-  configure("plain", "max.compaction.lag.ms", "8000");
+  configure("plain", "max.compaction.lag.ms", "160000");
   publish_all();
   const auto put = [&](const std::string& key, std::optional<BytesView> value) {
     protocol::RecordBatchBuilder batch;
@@ -135,8 +136,9 @@ TEST_F(BackupTest, a_deleted_key_leaves_the_backup_of_a_small_compacted_topic) {
   pass(seconds(3));
   ASSERT_EQ(copies(), 1);
   put("customer", std::nullopt);
-  pass(minutes(2));
+  pass(kLag + kRetention);
   EXPECT_EQ(copies(), 0);
+  EXPECT_EQ(verify(machine_.clock.wall_ms() - kRetention / std::chrono::milliseconds(1)), "");
   EXPECT_EQ(verify(), "");
 
   const uint64_t uploaded = backup_metrics_.uploaded_bytes.value();

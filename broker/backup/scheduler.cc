@@ -1,5 +1,6 @@
 #include "broker/backup/scheduler.h"
 
+#include "broker/backup/erasure.h"
 #include "broker/backup/partition_plan.h"
 #include "broker/backup/pruner.h"
 #include "broker/backup/round.h"
@@ -16,7 +17,6 @@ using metadata::BackupState;
 using std::chrono::milliseconds;
 
 constexpr int kQuickRetries = 3;  // A problem is reported only after these.
-constexpr int64_t kAnchorsPerRetention = 8;
 constexpr int64_t kClockSkewMaxMs = 60'000;
 constexpr Duration kLookEvery = std::chrono::milliseconds(500);  // for a new controller or a new interval
 
@@ -148,17 +148,18 @@ BackupState Scheduler::with_point(BackupState state, const Point& point) {
   state.last = point.time;
   if (point.inconsistency.empty()) {
     state.last_consistent = point.time;
-    if (anchors.empty() || point.time - anchors.back() >= retention_ms / kAnchorsPerRetention)
-      anchors.push_back(point.time);
+    if (anchors.empty() || point.time - anchors.back() >= anchor_distance_ms(context_)) anchors.push_back(point.time);
   }
   // Anchors expire at most twice as fast as they are added, so that neither a wrong clock nor a long stop costs the
   // whole history.
   const TimePoint now = context_.clock->now();
-  const milliseconds step(retention_ms / kAnchorsPerRetention / 2),
+  const milliseconds step_max(retention_ms / kAnchorsPerRetentionMin / 2),
       idle(context_.intervals_ms(metadata::kIdleBackupIntervals));
-  expired_at_ = std::max(expired_at_, now - std::max(step, idle));
-  for (; expired_at_ + step <= now && anchors.size() > 1 && anchors[1] <= point.time - retention_ms;
-       expired_at_ += step) {
+  expired_at_ = std::max(expired_at_, now - std::max(step_max, idle));
+  while (anchors.size() > 1 && anchors[1] <= point.time - retention_ms) {
+    const milliseconds step = std::min(step_max, milliseconds((anchors[1] - anchors[0]) / 2));
+    if (expired_at_ + step > now) break;
+    expired_at_ += step;
     anchors.erase(anchors.begin());
   }
   return state;
