@@ -130,6 +130,17 @@ TEST_F(DamagedBucket, a_restarted_leader_still_knows_of_the_loss) {
   EXPECT_EQ(offsets().local_start, Offset{20});
 }
 
+TEST_F(DamagedBucket, a_rebuild_that_waits_for_room_seldom_repeats_its_downloads) {
+  upload(200);
+  lose_object(54);
+  const uint64_t before = bucket_.requests(Operation::get);
+  pass(minutes(10));
+  EXPECT_LT(bucket_.requests(Operation::get) - before, 1200U);
+  bucket_.faults.full = false;
+  pass(minutes(6));
+  EXPECT_EQ(history(), values(0, 220));
+}
+
 TEST_F(DamagedBucket, a_follower_neither_evicts_nor_skips_what_the_bucket_lacks) {
   lose_object(2);
   const storage::LogHistory before = bare_history(remote());

@@ -71,7 +71,36 @@ Task<Result<std::vector<ObjectName>>> list_chain(Bucket& bucket, const RebuildRa
   co_return chains.best();
 }
 
+void count_downloads(const RebuildRange& range, size_t requests) {
+  if (range.downloads != nullptr) *range.downloads += static_cast<int64_t>(requests);
+}
+
+// Whether the disk's records can be uploaded up to the remote end.
+bool is_stable(const replication::TierState& state) { return state.stable_to >= state.remote.end(); }
+
 }  // namespace
+
+Status RebuildPace::check(const replication::TierState& state) const {
+  const auto found = failures_.find(state.remote.id);
+  if (found == failures_.end()) return ok();
+  const Failure& last = found->second;
+  const bool is_same =
+      last.epoch == state.leader_epoch && last.log_start == state.log_start && last.was_stable == is_stable(state);
+  return is_same && context_.clock->now() < last.retry_at ? Status(last.error) : ok();
+}
+
+void RebuildPace::note(const replication::TierState& state, const Status& outcome, int64_t downloads) {
+  constexpr Duration kPauseMax = std::chrono::minutes(10);
+  const TimePoint now = context_.clock->now();
+  const auto known = failures_.extract(state.remote.id);
+  std::erase_if(failures_, [&](const auto& each) { return now - each.second.retry_at > kPauseMax; });
+  if (outcome || outcome.error().code == Errc::not_leader) return;
+  const TimePoint first_at = known.empty() ? now : known.mapped().first_at;
+  const Duration cost = downloads * context_.duration(metadata::kTieringIntervalMs);
+  const Duration pause = std::min<Duration>({cost, now - first_at, kPauseMax});
+  failures_.emplace(state.remote.id, Failure{outcome.error(), state.leader_epoch, state.log_start, is_stable(state),
+                                             first_at, now + pause});
+}
 
 // The last object comes first, because a damage mark is the end of a damaged one.
 Task<Status> verify_range(Bucket& bucket, const RebuildRange& range) {
@@ -81,6 +110,7 @@ Task<Status> verify_range(Bucket& bucket, const RebuildRange& range) {
     co_return Error{Errc::not_found, "the bucket lacks the record at offset " + std::to_string(end.value())};
   for (size_t left = chain.size(); left > 0; --left) {
     CO_TRY_ASSIGN(const ObjectEntry object, co_await bucket.read_entry(range.log.id, chain[left - 1]));
+    count_downloads(range, 1 + object.blocks.size());
     CO_TRY(co_await bucket.verify_records(range.log.id, object));
   }
   co_return ok();
@@ -95,8 +125,10 @@ Task<Result<Offset>> rebuild_manifest(Bucket& bucket, const RebuildRange& range,
       reads.push_back(bucket.read_entry(range.log.id, chain[next++]));
     Task<Result<ObjectEntry>>& first = reads.front();
     Result<ObjectEntry> object = co_await first;
+    count_downloads(range, 1);
     const Offset base = std::max(chain[next - reads.size()].base, range.from);
     if (object && base >= range.local_start && base < metadata::damaged_to(range.log)) {
+      count_downloads(range, object->blocks.size());
       const Status verified = co_await bucket.verify_records(range.log.id, *object);
       if (!verified) object = verified.error();
     }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 
 #include "broker/tiering/revision.h"
 
@@ -13,6 +14,31 @@ struct RebuildRange {
   Offset to;
   Offset local_start;                                     // the caller can upload the records from here on again
   std::function<bool(const ObjectName&)> is_of_this_log;  // excludes the uploads of another history
+  int64_t* downloads = nullptr;                           // counts the requests for objects, unless it is null
+};
+
+// Keeps a rebuild or a verification that waits for something else, such as room in the bucket, from downloading the
+// same objects all the time. After a failure, it pauses for one interval of tiered storage for each download, but not
+// longer than the failures have lasted, and at most for ten minutes.
+class RebuildPace {
+ public:
+  explicit RebuildPace(const Context& context) : context_(context) {}
+
+  Status check(const replication::TierState& state) const;  // returns the last failure during the pause
+  void note(const replication::TierState& state, const Status& outcome, int64_t downloads);
+
+ private:
+  struct Failure {
+    Error error;
+    LeaderEpoch epoch;
+    Offset log_start;
+    bool was_stable = false;
+    TimePoint first_at;
+    TimePoint retry_at;
+  };
+
+  const Context& context_;
+  std::map<RemoteLogId, Failure> failures_;
 };
 
 // Fills an empty revision with the objects that the bucket has, if the manifest is damaged or the metadata log has lost

@@ -9,7 +9,6 @@
 #include "broker/tiering/compaction.h"
 #include "broker/tiering/logger.h"
 #include "broker/tiering/packing.h"
-#include "broker/tiering/rebuild.h"
 
 namespace millrace::tiering {
 namespace {
@@ -45,13 +44,14 @@ bool is_unchanged(const Uploader::Job& job) {
 }
 
 // Fails with conflict if the disk has records below the damage mark that cannot be read from the bucket.
-Task<Status> check_not_last_copy(Bucket& bucket, const TierState& state, Offset log_end) {
+Task<Status> check_not_last_copy(Bucket& bucket, const TierState& state, Offset log_end, int64_t& downloads) {
   const Offset from = std::max(state.local_start, state.remote.start);
   const RebuildRange own{.log = state.remote,
                          .from = from,
                          .to = std::min(metadata::damaged_to(state.remote), log_end),
                          .local_start = from,
-                         .is_of_this_log = [](const ObjectName& /*any history*/) { return true; }};
+                         .is_of_this_log = [](const ObjectName& /*any history*/) { return true; },
+                         .downloads = &downloads};
   if (own.from >= own.to) co_return ok();
   const Status verified = co_await verify_range(bucket, own);
   if (verified || !is_damage(verified.error())) co_return verified;
@@ -78,6 +78,16 @@ Step next_step(const TierState& state, Timestamp now_ms, bool checks_retention) 
 }
 
 Task<Status> Uploader::run(Step step, Job& job) {
+  const bool is_paced = step == Step::rebuild || step == Step::continue_from_bucket;
+  if (is_paced) {
+    CO_TRY(pace_.check(job.state));
+  }
+  const Status outcome = co_await attempt(step, job);
+  if (is_paced) pace_.note(job.state, outcome, job.downloads);
+  co_return outcome;
+}
+
+Task<Status> Uploader::attempt(Step step, Job& job) {
   if (step == Step::mark_damage) co_return co_await mark_damage(job);
   if (step == Step::continue_from_bucket) co_return co_await continue_from_bucket(job);
   CO_TRY(identity_.verified());
@@ -198,7 +208,8 @@ Task<Status> Uploader::rebuild(Job& job, Revision& revision) {
   RebuildRange range{.log = state.remote,
                      .from = std::max(state.log_start, state.remote.start),
                      .to = std::max(state.remote.end(), state.local_start),
-                     .local_start = state.local_start};
+                     .local_start = state.local_start,
+                     .downloads = &job.downloads};
   revision.set_cleaned(Offset{0}, UINT64_MAX, kNoTimestamp);
   if (range.from >= range.to) co_return ok();
   CO_TRY_ASSIGN(const replication::PartitionOffsets offsets, job.partition.offsets(state.leader_epoch));
@@ -271,7 +282,7 @@ Task<Status> Uploader::continue_from_bucket(Job& job) {
   if (!read && own.local_start < own.log_end) {
     CO_TRY(identity_.verified());
   }
-  CO_TRY(co_await check_not_last_copy(bucket_, job.state, own.log_end));
+  CO_TRY(co_await check_not_last_copy(bucket_, job.state, own.log_end, job.downloads));
   if (!read) {
     kLog.error("a leader continues without the state of its producers, which may repeat their last batches",
                {{"topic", job.partition.id().topic},

@@ -2,6 +2,7 @@
 
 #include "broker/replication/partition.h"
 #include "broker/tiering/collector.h"
+#include "broker/tiering/rebuild.h"
 #include "broker/tiering/revision.h"
 #include "broker/tiering/store_identity.h"
 
@@ -28,6 +29,7 @@ class Uploader {
     bool needs_sweep = false;          // set if the step leaves objects that the collector does not know
     Compaction* compaction = nullptr;  // for Step::compact
     Offset damaged_to{0};              // for Step::mark_damage
+    int64_t downloads = 0;             // set by a step that verifies objects
   };
 
   Uploader(const Context& context, Bucket& bucket, Manifests& manifests, Collector& collector,
@@ -45,6 +47,7 @@ class Uploader {
     bool has_failed = false;
   };
 
+  Task<Status> attempt(Step step, Job& job);
   Task<Status> prepare(Step step, Job& job, Revision& revision);
   Task<Status> expire(Job& job, Revision& revision);
   Task<Status> upload(Job& job, Revision& revision);
@@ -64,6 +67,7 @@ class Uploader {
   const StoreIdentity& identity_;
   Semaphore uploads_{bucket_.loop(), kParallelUploads};
   RateLimit rate_{context_, bucket_.loop(), metadata::kRemoteCopyRate};
+  RebuildPace pace_{context_};
 };
 
 }  // namespace millrace::tiering
