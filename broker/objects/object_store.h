@@ -74,6 +74,9 @@ class ObjectStore {
   virtual void list(std::string prefix, std::string page, Done<Listing> done) = 0;
   virtual void copy(std::string from, std::string to, Done<Unit> done) = 0;  // within the store
   virtual void remove(std::string key, Done<Unit> done) = 0;                 // succeeds if the object does not exist
+
+  // Whether a removal has shown that the store keeps earlier versions, so that each one leaves a delete marker.
+  virtual bool keeps_versions() const { return false; }
 };
 
 }  // namespace millrace::objects

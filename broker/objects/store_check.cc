@@ -25,46 +25,65 @@ std::optional<std::string> StoreCheck::problem() const {
 }
 
 template <class T>
-ObjectStore::Done<T> StoreCheck::then(const char* verb, std::function<void(const T&)> next) {
-  return [this, &loop = loop_, verb, next = std::move(next)](Result<T> result) {
-    loop.post([this, verb, next, result = std::move(result)] {
+ObjectStore::Done<T> StoreCheck::then(const char* verb, Step again, std::function<void(const T&)> next) {
+  return [this, &loop = loop_, verb, again, next = std::move(next)](Result<T> result) {
+    loop.post([this, verb, again, next, result = std::move(result)] {
       if (result) return next(*result);
       if (result.error().code == Errc::shutting_down) return;
-      end(std::string("cannot ") + verb + " objects: " + printable(result.error().context));
+      const bool resumes = looks_left_ > 0 || result.error().code == Errc::permission_denied;
+      end(std::string("cannot ") + verb + " objects: " + printable(result.error().context),
+          resumes ? again : &StoreCheck::write);
     });
   };
 }
 
 void StoreCheck::write() {
   if (key_.empty()) key_ = "checks/" + name_ + "-" + std::to_string(random_.next());
-  store_.put(key_, content_of(Bytes::copy_of(key_)), then<Unit>("write", [this](const Unit&) { read(); }));
+  store_.put(key_, content_of(Bytes::copy_of(key_)),
+             then<Unit>("write", &StoreCheck::write, [this](const Unit&) { read(); }));
 }
 
 void StoreCheck::read() {
   const ByteRange range = inner_range(key_);
-  store_.get(key_, range, then<Bytes>("read", [this, range](const Bytes& bytes) {
+  store_.get(key_, range, then<Bytes>("read", &StoreCheck::read, [this, range](const Bytes& bytes) {
                if (bytes.text() == key_.substr(range.position, range.size)) return list();
-               end("cannot read objects: the store returns other bytes than those that were written");
+               end("cannot read objects: the store returns other bytes than those that were written",
+                   &StoreCheck::write);
              }));
 }
 
 void StoreCheck::list() {
-  store_.list(key_, "", then<Listing>("list", [this](const Listing& listing) {
+  store_.list(key_, "", then<Listing>("list", &StoreCheck::list, [this](const Listing& listing) {
                 const std::vector<Listing::Entry>& all = listing.entries;
                 if (std::count(all.begin(), all.end(), Listing::Entry{key_, key_.size()}) == 1) return remove();
-                end("cannot list objects: the listing lacks an object that has just been written");
+                end("cannot list objects: the listing lacks an object that has just been written", &StoreCheck::write);
               }));
 }
 
 void StoreCheck::remove() {
-  store_.remove(key_, then<Unit>("delete", [this](const Unit&) {
+  store_.remove(key_, then<Unit>("delete", &StoreCheck::remove, [this](const Unit&) {
                   key_.clear();
-                  end("");
+                  looks_left_ = store_.keeps_versions() ? kVersionedInterval / interval_ - 1 : 0;
+                  end("", looks_left_ > 0 ? &StoreCheck::look : &StoreCheck::write);
                 }));
 }
 
-void StoreCheck::end(const std::string& problem) {
-  loop_.run_after(problem.empty() ? interval_ : std::min<Duration>(interval_, kRetryInterval), [this] { write(); });
+// The store checks the permission to read before it looks for the object.
+void StoreCheck::look() {
+  const std::string key = "checks/" + name_ + "-absent";
+  const auto on_read = then<Unit>("read", &StoreCheck::look, [this, key](const Unit&) {
+    store_.list(key, "", then<Listing>("list", &StoreCheck::look, [this](const Listing&) {
+                  end("", --looks_left_ > 0 ? &StoreCheck::look : &StoreCheck::write);
+                }));
+  });
+  store_.get(key, inner_range(key), [on_read](const Result<Bytes>& bytes) {
+    on_read(bytes || bytes.error().code == Errc::not_found ? Result<Unit>(Unit()) : bytes.error());
+  });
+}
+
+void StoreCheck::end(const std::string& problem, Step next) {
+  loop_.run_after(problem.empty() ? interval_ : std::min<Duration>(interval_, kRetryInterval),
+                  [this, next] { (this->*next)(); });
   {
     const MutexLock lock(mutex_);
     if (std::exchange(problem_, problem) == problem) return;

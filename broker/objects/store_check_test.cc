@@ -19,18 +19,20 @@ struct FaultyStore final : ObjectStore {
     done(unless("put", Unit()));
   }
   void get(std::string key, ByteRange range, Done<Bytes> done) override {
+    if (!objects.contains(key)) return done(fault == "get" ? unless("get", Bytes()) : Errc::not_found);
     done(unless("get", objects.at(key).slice(fault == "range" ? 0 : range.position, range.size)));
   }
   void list(std::string prefix, std::string /*page*/, Done<Listing> done) override {
     Listing listing;
-    if (fault != "stale") listing.entries.push_back({prefix, objects.at(prefix).size()});
+    if (fault != "stale" && objects.contains(prefix)) listing.entries.push_back({prefix, objects.at(prefix).size()});
     done(unless("list", listing));
   }
   void copy(std::string /*from*/, std::string /*to*/, Done<Unit> done) override { done(Errc::io); }
   void remove(std::string key, Done<Unit> done) override {
-    if (fault != "remove") objects.erase(key);
+    if (fault != "remove") removals += static_cast<int>(objects.erase(key));
     done(unless("remove", Unit()));
   }
+  bool keeps_versions() const override { return is_versioned; }
   template <class T>
   Result<T> unless(const char* operation, T value) const {
     if (fault == operation) return Error{Errc::permission_denied, fault == "get" ? "\xfc" : "denied"};
@@ -38,7 +40,8 @@ struct FaultyStore final : ObjectStore {
   }
 
   std::string fault;
-  int puts = 0;
+  bool is_versioned = false;
+  int puts = 0, removals = 0;
   std::map<std::string, Bytes> objects;
 };
 
@@ -55,6 +58,28 @@ TEST_F(StoreCheckTest, a_working_store_is_checked_once_in_each_interval_and_keep
   scheduler_.run_for(seconds(150));
   EXPECT_EQ(check_.problem(), "");
   EXPECT_EQ(store_.puts, 3);
+  EXPECT_TRUE(store_.objects.empty());
+}
+
+TEST_F(StoreCheckTest, a_store_with_versions_is_changed_once_a_day_and_its_faults_are_still_found) {
+  store_.is_versioned = true;
+  scheduler_.run_for(std::chrono::hours(23));
+  EXPECT_EQ(check_.problem(), "");
+  for (const auto& [fault, verb] : {std::pair("get", "cannot read"), std::pair("list", "cannot list")}) {
+    store_.fault = fault;
+    scheduler_.run_for(seconds(61));
+    EXPECT_TRUE(check_.problem()->starts_with(verb));
+  }
+  EXPECT_EQ(store_.puts, 1);
+  EXPECT_EQ(store_.removals, 1);
+
+  store_.fault = "remove";
+  scheduler_.run_for(std::chrono::hours(2));
+  EXPECT_EQ(check_.problem(), "cannot delete objects: denied");
+  EXPECT_EQ(store_.puts, 2);
+  store_.fault.clear();
+  scheduler_.run_for(StoreCheck::kRetryInterval);
+  EXPECT_EQ(check_.problem(), "");
   EXPECT_TRUE(store_.objects.empty());
 }
 

@@ -125,7 +125,7 @@ CrcSupport S3Client::probe_crc() {
         failure_of(*response, context_.settings, *credentials).error.code == Errc::invalid_config;
     return is_unsupported ? CrcSupport::absent : CrcSupport::unknown;
   }
-  (void)send(Operation::remove, request_for("DELETE", key), *credentials);
+  if (!context_.keeps_versions) (void)send(Operation::remove, request_for("DELETE", key), *credentials);
   return refuses_wrong && confirms(*response, content.crc32c) ? CrcSupport::verified : CrcSupport::absent;
 }
 
@@ -174,7 +174,8 @@ Status S3Client::copy(const std::string& from, const std::string& to) {
 
 // Google Cloud Storage answers 404 for a missing object.
 Status S3Client::remove(const std::string& key) {
-  return call(Operation::remove, request_for("DELETE", key), [](const HttpResponse& response) {
+  return call(Operation::remove, request_for("DELETE", key), [this](const HttpResponse& response) {
+    if (response.header("x-amz-delete-marker") == "true") context_.keeps_versions = true;
     return is_success(response) || (response.status == 404 && has_error_code(response, "NoSuchKey"));
   });
 }

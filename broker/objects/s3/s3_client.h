@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <string>
 
@@ -30,6 +31,7 @@ struct S3Context {
   ObjectMetrics& metrics;
   const StopSignal& stop;
   ChecksumChoice& checksum;
+  std::atomic<bool>& keeps_versions;  // a bucket never returns to having no versions
 };
 
 // The operations of ObjectStore as blocking calls on one connection. For one thread.

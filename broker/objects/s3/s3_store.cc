@@ -40,6 +40,7 @@ class S3Store final : public ObjectStore {
     ENSURE(!key.empty());
     run(others_, std::move(done), &S3Client::remove, std::move(key));
   }
+  bool keeps_versions() const override { return keeps_versions_; }
 
  private:
   template <class T, class Method, class... Arguments>
@@ -56,9 +57,10 @@ class S3Store final : public ObjectStore {
   CredentialCache credentials_{[this] { return source_.fetch(); }, *options_.clock, options_.credentials_pause,
                                options_.metrics->credential_failures};
   ChecksumChoice checksum_{*options_.clock};
-  const S3Context context_{options_.settings, options_.http, options_.retries,  *options_.clock,
-                           *options_.random,  credentials_,  *options_.metrics, stop_,
-                           checksum_};
+  std::atomic<bool> keeps_versions_ = false;
+  const S3Context context_{options_.settings, options_.http,  options_.retries,  *options_.clock,
+                           *options_.random,  credentials_,   *options_.metrics, stop_,
+                           checksum_,         keeps_versions_};
   ClientPool reads_{context_, options_.read_threads_max, options_.waiting_max};
   ClientPool others_{context_, options_.other_threads_max, options_.waiting_max};
 };

@@ -147,6 +147,21 @@ TEST_F(S3StoreTest, a_tail_is_streamed_with_its_crc_if_the_store_verifies_that) 
   EXPECT_EQ(metrics_.of(Operation::put).failed_requests.value(), 1U);
 }
 
+TEST_F(S3StoreTest, a_delete_marker_shows_that_the_bucket_has_versions_and_the_probe_then_adds_none) {
+  serve([](size_t count, const Request& request, Response& response) {
+    if (request.method != "DELETE") return verify_crc(count, request, response);
+    response.status = 204;
+    if (request.target == "/kafka/p/versioned") response.set_header("x-amz-delete-marker", "true");
+  });
+  ASSERT_TRUE(remove().has_value());
+  EXPECT_FALSE(store_->keeps_versions());
+  ASSERT_TRUE(remove("versioned").has_value());
+  EXPECT_TRUE(store_->keeps_versions());
+  EXPECT_TRUE(put(streamed_).has_value());
+  EXPECT_EQ(checksums(), "crc ");
+  EXPECT_EQ(server_->requests().size(), 5U);
+}
+
 TEST_F(S3StoreTest, md5_stays_unless_the_probe_succeeds) {
   const auto refusing = [](size_t requests, const char* code) -> ScriptedServer::Script {
     return [=](size_t count, const Request& request, Response& response) {
