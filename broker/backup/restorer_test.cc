@@ -163,7 +163,9 @@ TEST_F(SameClusterId, a_restored_cluster_neither_changes_nor_needs_the_folder_of
   const metadata::UpdateFeatures lower{.features = {{.name = std::string(metadata::kVersionFeature),
                                                      .level = metadata::kBucketFolderLevel - 1,
                                                      .kind = metadata::UpdateFeatures::Kind::unsafe_downgrade}}};
-  EXPECT_THAT(decide(builder_.current(), lower).reply.features.at(0).second.error().context, HasSubstr("folder"));
+  const Status lowered = decide(builder_.current(), lower).reply.features.at(0).second;
+  ASSERT_FALSE(lowered);
+  EXPECT_THAT(lowered.error().context, HasSubstr("folder"));
 }
 
 // They decode only the first section of a label, and take the cluster ID of a point for its folder.

@@ -135,7 +135,7 @@ TEST_F(DamagedBucket, a_rebuild_that_waits_for_room_seldom_repeats_its_downloads
   lose_object(54);
   const uint64_t before = bucket_.requests(Operation::get);
   pass(minutes(10));
-  EXPECT_LT(bucket_.requests(Operation::get) - before, 1200U);
+  EXPECT_LT(bucket_.requests(Operation::get) - before, 800U);
   bucket_.faults.full = false;
   pass(minutes(6));
   EXPECT_EQ(history(), values(0, 220));

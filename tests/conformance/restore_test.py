@@ -93,6 +93,7 @@ class Clusters(BackupTest):
             if not one["own"]:
                 self.millrace("backup", "delete", one["id"], "--cluster-is-gone")
         self.assertTrue(set(older).isdisjoint(self.store.keys(self.prefix)))
+        self.assertFalse([key for key in self.keys() if f"/{CLUSTER_ID}/" in key], "the live records are in the folder of the first generation")
         self.restart()
         for topic in topics:
             self.assert_reads(topic, range(400))
