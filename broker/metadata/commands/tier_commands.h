@@ -9,6 +9,7 @@ namespace millrace::metadata {
 // A partition's leader replaces the state of its remote log. The result is Unit, also for a repetition. The error
 // conflict means that this commit is not the current one and cannot take effect any more: the broker's registration,
 // the leader epoch, the topic's tier ID or the log's sequence has changed.
+// If `replaces` is the sequence of `log`, the call only confirms a move; see image/move_check.h.
 struct CommitRemoteLog {
   BrokerId leader;
   int64_t broker_epoch = -1;

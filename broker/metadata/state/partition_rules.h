@@ -50,7 +50,7 @@ struct PartitionRules {
   bool unclean_election = false;  // effective unclean.leader.election.enable, or requested
   Timestamp now_ms = kNoTimestamp;
   LeaderEpoch first_epoch{0};   // see kFirstEpoch
-  bool keeps_replicas = false;  // the partition has a damage mark; see tier_damage.h
+  bool keeps_replicas = false;  // the bucket is damaged or unchecked; see tier_damage.h and move_check.h
 };
 
 struct SettleOptions {
