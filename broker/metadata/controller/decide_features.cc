@@ -1,6 +1,5 @@
 #include <set>
 
-#include "broker/metadata/image/bucket_folder.h"
 #include "broker/metadata/image/features.h"
 #include "broker/metadata/image/level_in_use.h"
 #include "broker/metadata/state/decisions.h"

@@ -11,9 +11,6 @@ namespace millrace::metadata {
 // committed before the cluster has any object, and never changes.
 inline constexpr std::string_view kBucketFolder = "millrace.controller.bucket.folder";
 
-// From this level on, a restored cluster can have a folder in the bucket that is not named by its cluster ID.
-inline constexpr int16_t kBucketFolderLevel = 9;
-
 // The name of the folder with the cluster's tiered objects, without a slash.
 inline std::string bucket_folder_of(const ClusterImage& image, const std::string& cluster_id) {
   const auto found = image.cluster_config.find(kBucketFolder);
