@@ -105,21 +105,18 @@ Task<Status> Deletion::check_not_running(Bucket& folder, PointPointer last) {
     wait = std::max(wait, interval.value_or(Duration::zero()) * 3 / 2);
   }
   const std::string challenge = tiering::heartbeat_prefix(repository_.id) + "0";
-  if (!before.empty()) {
-    const Status written = co_await folder.put(challenge, Bytes::copy_of(repository_.id.to_string()));
-    if (!written && written.error().code != Errc::disk_full) co_return written;
-    if (!written) {
-      CO_TRY(ask_for_confirmation("it cannot write heartbeats into a full bucket"));
-    }
+  // This also finds a full bucket, in which a running cluster may have no heartbeat at all.
+  const Status written = co_await folder.put(challenge, Bytes::copy_of(repository_.id.to_string()));
+  if (!written && written.error().code != Errc::disk_full) co_return written;
+  if (!written) {
+    CO_TRY(ask_for_confirmation("it cannot write heartbeats into a full bucket"));
   }
   kLog.info("watching whether the cluster of a backup is running",
             {{"id", repository_.id.to_string()}, {"seconds", wait / std::chrono::seconds(1)}});
   const Status watched = co_await watch(folder, before, wait);
-  if (!before.empty()) {
-    const Status removed = co_await folder.remove(challenge);
-    if (watched && !removed) co_return removed;
-  }
+  const Status removed = co_await folder.remove(challenge);
   CO_TRY(watched);
+  CO_TRY(removed);
   CO_TRY_ASSIGN(const std::vector<PointName> later, co_await repository_.list_points());
   if (later.empty() || (last != nullptr && later.back().time <= last->time)) co_return ok();
   co_return Error{Errc::policy_violation, "its cluster is running, and has just written a restore point"};

@@ -148,8 +148,9 @@ TEST_F(BackupWithoutPoints, needs_a_confirmation_if_its_cluster_cannot_be_asked)
   bucket_.objects[heartbeat];
   EXPECT_THAT(delete_backup(new_, false), HasSubstr("earlier release"));
   bucket_.objects.erase(heartbeat);
-  bucket_.objects[heartbeat + "_2000"];
   bucket_.faults.full = true;
+  EXPECT_THAT(delete_backup(new_, false), HasSubstr("full bucket"));
+  bucket_.objects[heartbeat + "_2000"];
   EXPECT_THAT(delete_backup(new_, false), HasSubstr("full bucket"));
   bucket_.objects[label_] = Bytes::copy_of("damaged");
   EXPECT_THAT(delete_backup(new_, false), HasSubstr("its label"));
