@@ -68,6 +68,7 @@ GroupDecision<ShareStateReply> decide_share_access(const ShareGroups& groups, co
     if (!is_unchanged) decision.records.push_back(share_page_record(stored.pages, page));
   }
   stored.head = command.head;
+  stored.ownership.leader_epoch = std::max(stored.ownership.leader_epoch, command.leader_epoch);
   decision.records.push_back(share_head_record(topic->heads, id.partition, &stored));
   return decision;
 }

@@ -31,6 +31,15 @@ TEST_F(ShareTest, only_the_last_owner_writes_and_only_in_sequence) {
   EXPECT_EQ(access(next.last, Kind::check).error, Code::not_coordinator);
 }
 
+TEST_F(ShareTest, a_write_in_a_later_epoch_fences_the_late_load_of_a_leader_in_between) {
+  subscribe();
+  Leader owner = lead(0, 5);
+  owner.last.leader_epoch = LeaderEpoch{7};
+  ASSERT_EQ(write(owner, 10), Code::none);
+  EXPECT_EQ(lead(0, 6).error, Code::fenced_leader_epoch);
+  EXPECT_EQ(write(owner, 20), Code::none);
+}
+
 TEST_F(ShareTest, a_repeated_write_waits_for_the_commit_of_the_original) {
   subscribe();
   ShareStateCommand command = lead().last;

@@ -326,10 +326,11 @@ void Queue::flush() {
   }
   if (!changes) return;
   const Clock& clock = *context_.services.clock;
-  store_.write(std::move(*changes), [self = shared_from_this(), dead, &clock, begun = clock.now()](GroupErrc error) {
-    self->context_.state_writes.record(clock.now() - begun);
-    self->end_write(error, dead);
-  });
+  store_.write(source_.epoch(), std::move(*changes),
+               [self = shared_from_this(), dead, &clock, begun = clock.now()](GroupErrc error) {
+                 self->context_.state_writes.record(clock.now() - begun);
+                 self->end_write(error, dead);
+               });
 }
 
 void Queue::end_write(GroupErrc error, size_t dead) {

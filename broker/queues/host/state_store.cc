@@ -27,7 +27,8 @@ void StateStore::take_pages(ShareStateReply reply, const Loaded& done) {
       [this, done](ShareStateReply next) { take_pages(std::move(next), done); });
 }
 
-void StateStore::write(StoredState changes, Done done) {
+void StateStore::write(LeaderEpoch epoch, StoredState changes, Done done) {
+  epoch_ = epoch;
   transfer_ = std::move(changes);
   write_from(0, std::move(done));
 }
@@ -35,6 +36,7 @@ void StateStore::write(StoredState changes, Done done) {
 void StateStore::write_from(size_t page, Done done) {
   ShareStateCommand command{
       .kind = ShareStateCommand::Kind::write, .id = id_, .owner = owner_, .sequence = ++sequence_};
+  command.leader_epoch = epoch_;
   for (size_t bytes = 0; page < transfer_.pages.size() && bytes < coordinator::kSharePagesBytes; ++page) {
     bytes += stored_bytes(id_, command.pages.emplace_back(std::move(transfer_.pages[page])));
   }

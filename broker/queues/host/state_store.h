@@ -17,8 +17,8 @@ class StateStore {
       : route_(route), id_(std::move(id)), persists_(std::move(persists)) {}
 
   const coordinator::SharePartitionId& id() const { return id_; }
-  void load(LeaderEpoch epoch, Loaded done);  // makes this object the owner
-  void write(StoredState changes, Done done);
+  void load(LeaderEpoch epoch, Loaded done);                      // makes this object the owner
+  void write(LeaderEpoch epoch, StoredState changes, Done done);  // also fences the loads of earlier epochs
   void check(Done done);  // whether it still is the owner; at any time after the load
 
  private:
@@ -29,6 +29,7 @@ class StateStore {
   const coordinator::SharePartitionId id_;
   const CoordinatorRoute::Persists persists_;
   Uuid owner_;
+  LeaderEpoch epoch_ = kNoLeaderEpoch;
   int64_t sequence_ = 0;
   coordinator::ShareHead head_;  // as stored
   StoredState transfer_;         // what is being read or written
