@@ -100,6 +100,18 @@ TEST_F(DamagedBucket, a_move_is_not_confirmed_while_the_damage_cannot_be_committ
   EXPECT_EQ(confirmed_moves_, 0);
 }
 
+TEST_F(DamagedBucket, a_move_waits_until_a_restore_has_copied_the_objects) {
+  metadata::Restore restore{.id = Uuid::from_random(8, 9)};
+  restore.origins[tier_] = {"source/"};
+  record(metadata::RestoreRecord{restore.id, restore});
+  move_away();
+  EXPECT_EQ(confirmed_moves_, 0);
+  record(metadata::RestoreRecord{restore.id, std::nullopt});
+  publish_all();
+  pass(seconds(20));
+  EXPECT_GT(confirmed_moves_, 0);
+}
+
 TEST_F(DamagedBucket, a_move_is_confirmed_during_an_outage_and_the_requests_are_bounded) {
   bucket_.faults.outage = true;
   move_away();

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "broker/metadata/image/move_check.h"
+#include "broker/metadata/image/recovery.h"
 #include "broker/tiering/tiered_storage.h"
 
 namespace millrace::tiering {
@@ -40,6 +41,8 @@ Task<Done> TieredStorage::check_moves() {
 Task<Done> TieredStorage::check_move(RemoteLogId id) {
   const Result<replication::TierState> state = led_.contains(id) ? led_[id].partition->tier_state() : Errc::not_leader;
   if (!state || state->remote.id != id) co_return {};
+  if (!origins_of(*context_.images->load(), id.tier).empty())
+    co_return {};  // a listing would lack the uncopied objects
   Offset lost_to;
   const Status listed = co_await collector_.find_missing(state->remote, lost_to);
   if (!led_.contains(id)) co_return {};

@@ -3,6 +3,7 @@
 #include "broker/metadata/controller/cluster_test_support.h"
 #include "broker/metadata/controller/tier_decisions.h"
 #include "broker/metadata/image/move_check.h"
+#include "broker/metadata/image/recovery.h"
 
 namespace millrace::metadata {
 namespace {
@@ -81,6 +82,12 @@ TEST(TieredReassignment, no_replica_is_removed_until_the_leader_has_checked_the_
   assign({0, 3});
   ASSERT_TRUE(cluster.set_isr("t", {0, 1, 3}));
   EXPECT_EQ(cluster.partition("t").replicas, brokers({0, 3})) << "broker 3 runs an earlier release";
+
+  assign({0, 1});
+  ASSERT_TRUE(cluster.set_isr("t", {0, 1, 3}));
+  put(ConfigRecord{2, "t", std::string(kFirstEpoch), "100"});
+  assign({1});
+  EXPECT_EQ(cluster.partition("t").replicas, brokers({1})) << "a leader confirms nothing while it is being restored";
 }
 
 TEST_F(ReassignmentTest, replicas_are_added_copied_and_only_then_are_others_removed) {

@@ -29,8 +29,10 @@ PartitionRules PartitionChanges::rules(const TopicImage& topic, PartitionIndex i
   PartitionRules own = rules(topic);
   const RemoteLogPointer log = find_remote_log(state_.image(), {tier_id_of(topic.config), index});
   const PartitionImage& partition = topic.partitions[static_cast<size_t>(index.value())];
-  own.keeps_replicas = is_damaged(log.get()) || (confirmed_ != ReplicaIndex::Partition(topic.id, index) &&
-                                                 needs_confirmation(state_.image(), partition, log.get()));
+  const bool is_being_restored = partition.leader_epoch < own.first_epoch;  // all its records are in the backup
+  const bool may_skip_check = is_being_restored || confirmed_ == ReplicaIndex::Partition(topic.id, index);
+  own.keeps_replicas =
+      is_damaged(log.get()) || (!may_skip_check && needs_confirmation(state_.image(), partition, log.get()));
   return own;
 }
 
