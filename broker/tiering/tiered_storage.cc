@@ -299,7 +299,7 @@ Task<bool> TieredStorage::take_step(Led& led) {
     co_return false;
   }
   if (pass != nullptr && pass == compaction_) end_compaction_step(led, step, outcome);
-  if (step == Step::rebuild && (outcome || is_damage(outcome.error()))) led.needs_rebuild = false;
+  if (step == Step::rebuild && !job.is_paused && (outcome || is_damage(outcome.error()))) led.needs_rebuild = false;
   if (job.needs_sweep || (step == Step::rebuild && outcome)) led.sweep_at = context_.clock->now();
   if (!outcome) {
     note_failure(led, step, outcome.error());

@@ -79,9 +79,9 @@ Step next_step(const TierState& state, Timestamp now_ms, bool checks_retention) 
 
 Task<Status> Uploader::run(Step step, Job& job) {
   const bool is_paced = step == Step::rebuild || step == Step::continue_from_bucket;
-  if (is_paced) {
-    CO_TRY(pace_.check(job.state));
-  }
+  const Status allowed = is_paced ? pace_.check(job.state) : ok();
+  job.is_paused = !allowed;
+  CO_TRY(allowed);
   const Status outcome = co_await attempt(step, job);
   if (is_paced) pace_.note(job.state, outcome, job.downloads);
   co_return outcome;

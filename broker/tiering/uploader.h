@@ -30,6 +30,7 @@ class Uploader {
     Compaction* compaction = nullptr;  // for Step::compact
     Offset damaged_to{0};              // for Step::mark_damage
     int64_t downloads = 0;             // set by a step that verifies objects
+    bool is_paused = false;            // set if the step has only repeated its last failure
   };
 
   Uploader(const Context& context, Bucket& bucket, Manifests& manifests, Collector& collector,
