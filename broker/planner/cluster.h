@@ -23,6 +23,7 @@ struct Broker {
   BrokerState state = BrokerState::active;
   uint32_t rack = 0;
   double capacity_bytes = 0;  // the disk space that its logs have or could get; 0: unknown
+  bool is_down = false;       // an unavailable broker that is down is expected to return
 };
 
 enum class Mobility : uint8_t {

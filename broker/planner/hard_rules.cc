@@ -7,19 +7,20 @@
 namespace millrace::planner {
 namespace {
 
-// Returns the accepted broker that suits the goals best, in their order. A rack that the partition lacks comes first.
+// Returns the accepted broker that suits the goals best, in their order. The rack with the fewest replicas of the
+// partition comes first.
 template <class Accept>
 std::optional<Slot> destination(const Layout& layout, const Tolerances& tolerances, Index at, Slot from,
                                 Accept accept) {
   const Partition& partition = layout.partition(at);
   const double load = layout.load_on(at, from);
   std::optional<Slot> best;
-  std::tuple<bool, double, int32_t, double, int32_t> best_key;
+  std::tuple<int32_t, double, int32_t, double, int32_t> best_key;
   for (const Slot to : layout.active()) {
     if (layout.holds(at, to) || !accept(to)) continue;
     const double fill = tolerances.fill(to, partition.bytes);
     const std::tuple key(
-        layout.uses_rack(at, layout.rack(to), from), tolerances.allows_load(to, load) ? 0 : layout[to].load,
+        layout.in_rack(at, layout.rack(to), from), tolerances.allows_load(to, load) ? 0 : layout[to].load,
         layout.count(partition.topic, to, Role::replica), fill > tolerances.fill_aim() ? fill : 0, layout[to].replicas);
     if (best && key >= best_key) continue;
     best = to;
@@ -31,6 +32,17 @@ std::optional<Slot> destination(const Layout& layout, const Tolerances& toleranc
 void sort_by_bytes(const Layout& layout, std::vector<Index>& partitions) {
   std::stable_sort(partitions.begin(), partitions.end(),
                    [&](Index a, Index b) { return layout.partition(a).bytes > layout.partition(b).bytes; });
+}
+
+// Whether some broker could take the replica without harm to its spread over racks, whatever its disk holds. A broker
+// that is down is worth waiting for only as long as the replica itself is available.
+bool can_keep_racks(const Layout& layout, Index at, Slot from) {
+  const std::vector<Broker>& brokers = layout.cluster().brokers;
+  for (Slot to = 0; to < brokers.size(); ++to) {
+    const bool returns = brokers[to].state == BrokerState::unavailable && brokers[to].is_down && !brokers[from].is_down;
+    if ((layout.is_active(to) || returns) && !layout.holds(at, to) && layout.keeps_racks(at, from, to)) return true;
+  }
+  return false;
 }
 
 }  // namespace
@@ -49,11 +61,9 @@ void evacuate(Layout& layout, const Tolerances& tolerances) {
   for (const Index at : partitions) {
     for (const Slot from : cluster.replicas_of(at)) {
       if (!is_leaving(from) || !layout.holds(at, from)) continue;
-      const auto keeps_racks = [&](Slot to) { return layout.keeps_racks(at, from, to); };
-      // A rack is given up only if no broker is left in it, and not because their disks are full.
-      const bool must_keep_racks = destination(layout, tolerances, at, from, keeps_racks).has_value();
+      const bool must_keep_racks = can_keep_racks(layout, at, from);
       const std::optional<Slot> to = destination(layout, tolerances, at, from, [&](Slot broker) {
-        return layout.has_room(at, broker, kFull) && (!must_keep_racks || keeps_racks(broker));
+        return layout.has_room(at, broker, kFull) && (!must_keep_racks || layout.keeps_racks(at, from, broker));
       });
       if (to) layout.move(at, from, *to);
     }
@@ -70,11 +80,11 @@ void repair_racks(Layout& layout, const Tolerances& tolerances) {
     if (layout.partition(at).mobility != Mobility::movable) continue;
     for (size_t position = layout.replicas(at).size(); position-- > 1;) {  // the leader stays
       const Slot from = layout.replicas(at)[position];
-      if (!layout.is_active(from) || !layout.uses_rack(at, layout.rack(from), from)) continue;
-      const auto is_used = [&](uint32_t rack) { return layout.uses_rack(at, rack, from); };
-      if (std::all_of(racks.begin(), racks.end(), is_used)) break;
+      const int32_t beside = layout.in_rack(at, layout.rack(from), from);
+      const auto has_fewer = [&](uint32_t rack) { return layout.in_rack(at, rack, from) < beside; };
+      if (!layout.is_active(from) || beside == 0 || std::none_of(racks.begin(), racks.end(), has_fewer)) continue;
       const std::optional<Slot> to = destination(layout, tolerances, at, from, [&](Slot broker) {
-        return !is_used(layout.rack(broker)) && layout.has_room(at, broker, kFillMax);
+        return has_fewer(layout.rack(broker)) && layout.has_room(at, broker, kFillMax);
       });
       if (to) layout.move(at, from, *to);
     }

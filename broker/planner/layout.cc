@@ -55,9 +55,10 @@ std::vector<std::vector<Index>> Layout::movable_by_broker() const {
   return lists;
 }
 
-bool Layout::uses_rack(Index at, uint32_t in, Slot except) const {
-  const std::span<const Slot> all = replicas(at);
-  return std::any_of(all.begin(), all.end(), [&](Slot broker) { return broker != except && rack(broker) == in; });
+int32_t Layout::in_rack(Index at, uint32_t in, Slot except) const {
+  int32_t found = 0;
+  for (const Slot broker : replicas(at)) found += broker != except && rack(broker) == in ? 1 : 0;
+  return found;
 }
 
 bool Layout::has_room(Index at, Slot to, double fill_max) const {

@@ -44,10 +44,12 @@ class Layout {
   // The movable partitions that have a replica on each broker.
   std::vector<std::vector<Index>> movable_by_broker() const;
 
-  // Whether a replica other than the one on `except` is in that rack.
-  bool uses_rack(Index at, uint32_t rack, Slot except) const;
+  // The number of replicas in that rack, apart from the one on `except`.
+  int32_t in_rack(Index at, uint32_t rack, Slot except) const;
+  // Whether the partition loses no more replicas with a rack after the move than before it. Two replicas in each of two
+  // racks may not become three and one, but two and one may become one and two.
   bool keeps_racks(Index at, Slot from, Slot to) const {
-    return rack(from) == rack(to) || !uses_rack(at, rack(to), from) || uses_rack(at, rack(from), from);
+    return rack(from) == rack(to) || in_rack(at, rack(to), from) <= in_rack(at, rack(from), from);
   }
   // Replicas that leave the broker do not count as free space, because they may leave last.
   bool has_room(Index at, Slot to, double fill_max) const;

@@ -8,9 +8,9 @@
 
 // Decides where replicas and leaders should be. The functions are pure and deterministic.
 //
-// Hard rules: leaving brokers are emptied, no disk is filled, and no partition ends up in fewer racks. The goals, in
-// the order of their priority: even load, even numbers of replicas and leaders for each topic and in total, and even
-// disk usage. A move for one goal never takes a broker out of the tolerance of an earlier goal.
+// Hard rules: leaving brokers are emptied, no disk is filled, and no partition's replicas are spread less evenly over
+// the racks. The goals, in the order of their priority: even load, even numbers of replicas and leaders for each topic
+// and in total, and even disk usage. A move for one goal never takes a broker out of the tolerance of an earlier goal.
 namespace millrace::planner {
 
 struct Goals {

@@ -1,5 +1,6 @@
 #include "broker/planner/planner.h"
 
+#include <map>
 #include <set>
 
 #include <gtest/gtest.h>
@@ -28,6 +29,14 @@ size_t racks_of(const Cluster& cluster, std::span<const Slot> replicas) {
   std::set<uint32_t> racks;
   for (const Slot broker : replicas) racks.insert(cluster.brokers[broker].rack);
   return racks.size();
+}
+
+// The most replicas that the loss of one rack takes.
+int32_t most_in_a_rack(const Cluster& cluster, std::span<const Slot> replicas) {
+  std::map<uint32_t, int32_t> counts;
+  int32_t most = 0;
+  for (const Slot broker : replicas) most = std::max(most, ++counts[cluster.brokers[broker].rack]);
+  return most;
 }
 
 Cluster zipf(uint32_t brokers) {
@@ -150,6 +159,46 @@ TEST(Planner, a_partition_gets_the_rack_that_it_lacks) {
   EXPECT_EQ(racks_of(cluster, cluster.replicas_of(1)), 2U);
 }
 
+TEST(Planner, two_replicas_in_each_of_two_racks_stay_so_while_new_brokers_fill) {
+  for (const Goals& goals : {Goals(), Goals{.threshold = 0, .weighs_load = false}}) {
+    Cluster cluster;
+    add_brokers(cluster, 4, 2);
+    add_topic(cluster, 12, 4, kIdle);
+    add_brokers(cluster, 2, 2);
+    carry_out(plan_balance(cluster, goals), cluster);
+    for (const Totals& totals : totals_of(cluster)) EXPECT_EQ(totals.replicas, 8);
+    for (Index at = 0; at < 12; ++at) EXPECT_EQ(most_in_a_rack(cluster, cluster.replicas_of(at)), 2) << at;
+  }
+}
+
+TEST(Planner, three_replicas_and_one_become_two_and_two) {
+  Cluster cluster;
+  add_brokers(cluster, 6, 2);
+  add(cluster, {}, {0, 2, 4, 1});
+  ASSERT_TRUE(needs_moves(cluster, Goals()));
+  carry_out(plan_balance(cluster, Goals()), cluster);
+  EXPECT_EQ(most_in_a_rack(cluster, cluster.replicas_of(0)), 2);
+}
+
+TEST(Planner, a_replica_leaves_its_rack_only_if_it_is_down_itself_or_the_rack_has_no_other_broker) {
+  Cluster cluster;
+  add_brokers(cluster, 6, 2);
+  add(cluster, {}, {0, 1, 2, 3});
+  add(cluster, {}, {5});
+  cluster.brokers[3].state = BrokerState::leaving;
+  const auto target = [&] {
+    const Plan plan = plan_evacuation(cluster);
+    return plan.moves.empty() ? std::nullopt : std::optional(plan.moves.front().replicas.back());
+  };
+  EXPECT_EQ(target(), 5U) << "although broker 4 has fewer replicas";
+  cluster.brokers[5] = {.state = BrokerState::unavailable, .rack = 1, .is_down = true};
+  EXPECT_EQ(target(), std::nullopt);
+  cluster.brokers[3].is_down = true;
+  EXPECT_EQ(target(), 4U);
+  cluster.brokers[3].is_down = cluster.brokers[5].is_down = false;
+  EXPECT_EQ(target(), 4U);
+}
+
 TEST(Planner, pinned_partitions_move_only_away_from_a_leaving_broker) {
   Cluster cluster;
   add_brokers(cluster, 1);
@@ -210,7 +259,7 @@ Cluster any_cluster(std::mt19937& dice) {
   std::lognormal_distribution<double> skewed(0, 1.5);
   for (uint32_t topics = below(8); topics > 0; --topics) {
     cluster.add_topic();
-    const uint32_t replicas = 1 + below(std::min<size_t>(3, brokers.size()));
+    const uint32_t replicas = 1 + below(std::min<size_t>(5, brokers.size()));
     for (uint32_t left = 1 + below(30); left > 0; --left) {
       std::shuffle(brokers.begin(), brokers.end(), dice);
       Partition partition = written_at(below(3) * kMB * skewed(dice), replicas, kGB * skewed(dice));
@@ -231,6 +280,7 @@ void check_rules(const Cluster& cluster, const Plan& plan) {
     if (std::none_of(before.begin(), before.end(), leaves)) {
       ASSERT_EQ(partition.mobility, Mobility::movable);
       ASSERT_GE(racks_of(cluster, move.replicas), racks_of(cluster, before));
+      ASSERT_LE(most_in_a_rack(cluster, move.replicas), most_in_a_rack(cluster, before));
     }
     ASSERT_NE(partition.mobility, Mobility::frozen);
     for (const Slot broker : move.replicas) {

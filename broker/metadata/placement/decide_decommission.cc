@@ -26,7 +26,9 @@ Evacuation evacuation_of(const ControllerState& state, BrokerId node, TimePoint 
   const std::optional<planner::Slot> slot = result.survey.slot_of(node);
   if (!slot) return result;
   for (planner::Broker& broker : cluster.brokers) {
-    if (broker.state == planner::BrokerState::leaving) broker.state = planner::BrokerState::unavailable;
+    if (broker.state != planner::BrokerState::leaving || &broker == &cluster.brokers[*slot]) continue;
+    broker.state = planner::BrokerState::unavailable;
+    broker.is_down = false;  // no replica waits for its return
   }
   cluster.brokers[*slot].state = planner::BrokerState::leaving;
   planner::Plan plan = planner::plan_evacuation(cluster);

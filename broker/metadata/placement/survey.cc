@@ -68,7 +68,8 @@ Survey survey_of(const ControllerState& state, TimePoint now) {
   for (const auto& [id, broker] : image.brokers) {
     survey.brokers.push_back(id);
     const uint32_t rack = racks.try_emplace(broker.rack, static_cast<uint32_t>(racks.size())).first->second;
-    survey.cluster.brokers.push_back({state_of(broker), rack, capacity_of(state.liveness.find(id))});
+    survey.cluster.brokers.push_back(
+        {state_of(broker), rack, capacity_of(state.liveness.find(id)), !broker.takes_leadership()});
   }
   survey.cluster.partitions.reserve(static_cast<size_t>(state.index.partitions()));
   std::map<BrokerId, int32_t> unknown;
