@@ -15,7 +15,7 @@ broker_library(metadata COLD
     placement/survey.cc
     records/access_records.cc records/image_builder.cc records/image_builder_access.cc records/records.cc
     records/image_builder_tiers.cc records/tier_records.cc records/image_builder_recovery.cc records/recovery_records.cc
-    state/accepted_loss.cc state/balancer_state.cc state/cluster_report.cc state/controller_state.cc state/load_table.cc
+    state/accepted_loss.cc state/automatic_moves.cc state/balancer_state.cc state/cluster_report.cc state/controller_state.cc state/load_table.cc
     state/log_search.cc state/recovery_report.cc
     state/partition_changes.cc state/partition_rules.cc state/replica_index.cc
   HOT

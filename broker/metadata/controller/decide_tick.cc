@@ -74,6 +74,7 @@ Decision<TickReply> decide(const ControllerState& state, const Tick&, const Deci
   } else {
     if (state.causes_seen != causes) tried = complete = changes.settle_waiting();
     if (changes.size() == 0) complete = elect_longest_logs(changes, state, context) && complete;
+    if (changes.size() == 0) follow_automatic_moves(changes, state, context.now.wall_ms);
     if (changes.size() == 0) drain_decommissioned(changes, state, now);
     if (changes.size() == 0 && state.balancer.is_moving()) step = advance_balancer(changes, state, context);
     if (changes.size() == 0) balanced = balance_leaders(changes, state, context);

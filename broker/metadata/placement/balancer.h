@@ -56,6 +56,6 @@ BalancerStep advance_balancer(PartitionChanges& changes, const ControllerState& 
 void note_step(BalancerState& balancer, const BalancerStep& step, TimePoint now);
 
 // Starts the move unless its partition has changed since it was planned. Returns whether it did.
-bool start_move(PartitionChanges& changes, const ClusterImage& image, const PartitionMove& move);
+bool start_move(PartitionChanges& changes, const ClusterImage& image, const PartitionMove& move, Mover mover);
 
 }  // namespace millrace::metadata

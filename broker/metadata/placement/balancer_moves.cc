@@ -5,6 +5,7 @@
 #include "broker/metadata/placement/awaits_repair.h"
 #include "broker/metadata/placement/balancer.h"
 #include "broker/metadata/placement/reassignment.h"
+#include "broker/metadata/state/upkeep.h"
 
 namespace millrace::metadata {
 namespace {
@@ -17,11 +18,6 @@ const PartitionImage* find_partition(const ClusterImage& image, const ReplicaInd
   return topic == nullptr ? nullptr : &topic->partitions[static_cast<size_t>(partition.second.value())];
 }
 
-bool is_heading_for(const PartitionImage& partition, const std::vector<BrokerId>& target) {
-  return partition.replicas.size() == target.size() + partition.removing.get().size() &&
-         std::equal(target.begin(), target.end(), partition.replicas.begin());
-}
-
 bool is_disk_full(const Liveness::Contact* contact) {
   constexpr double kFreeBytesMin = 1 << 20;
   if (contact == nullptr || !contact->load.log_bytes || contact->load.disk_used_bytes == 0) return false;
@@ -30,12 +26,13 @@ bool is_disk_full(const Liveness::Contact* contact) {
   return free < kFreeBytesMin || own > planner::kFull * (own + free);
 }
 
-bool cannot_complete(const PartitionImage& partition, const ControllerState& state, Timestamp now_ms) {
+// A decommission may fill disks further than the balancer, and has no better place for a replica whose disk is full.
+bool cannot_complete(const PartitionImage& partition, Mover mover, const ControllerState& state, Timestamp now_ms) {
   const std::vector<BrokerId>& adding = partition.adding.get();
   return std::any_of(adding.begin(), adding.end(), [&](BrokerId id) {
     const BrokerImage& broker = *state.image().find_broker(id);
     return broker.fenced ? std::chrono::milliseconds(now_ms - broker.state_since_ms) > kAbsenceMax
-                         : is_disk_full(state.liveness.find(id));
+                         : mover == Mover::balancer && is_disk_full(state.liveness.find(id));
   });
 }
 
@@ -44,19 +41,16 @@ void follow_started(PartitionChanges& changes, const ControllerState& state, con
   const ClusterImage& image = state.image();
   for (const auto& [partition, started] : state.balancer.started) {
     if (changes.size() >= kChangesPerTickMax) return;
-    const PartitionImage* const now = find_partition(image, partition);
-    if (now == nullptr || !is_heading_for(*now, started.move.after)) {
+    const PartitionImage* const now = find_on_course(image, started.move);
+    if (now == nullptr) {
       step.dropped.push_back(partition);
       continue;
     }
     const TopicImage& topic = *image.find_topic(partition.first);
     if (now->reassigning()) {
-      const bool is_hopeless = cannot_complete(*now, state, context.now.wall_ms);
-      if (is_hopeless) {
-        if (Result<PartitionImage> before = cancelled(*now))
-          changes.settle(topic, partition.second, *std::move(before));
-      }
-      if (is_hopeless || awaits_repair(image, partition)) step.dropped.push_back(partition);
+      // The next plan need not wait for a move that can neither complete nor be cancelled yet.
+      if (cannot_complete(*now, Mover::balancer, state, context.now.wall_ms) || awaits_repair(image, partition))
+        step.dropped.push_back(partition);
       continue;
     }
     const BrokerId preferred = now->replicas.front();
@@ -88,7 +82,7 @@ void start_queued(PartitionChanges& changes, const ControllerState& state, const
     if (moved != balancer.moved.end() && moved->second.by_user) continue;
     const TopicImage* const topic = image.find_topic(move.partition.first);
     if (topic == nullptr || opts_out_of_balancing(*topic) || awaits_repair(image, move.partition)) continue;
-    if (!start_move(changes, image, move)) continue;
+    if (!start_move(changes, image, move, Mover::balancer)) continue;
     step.started.push_back(move);
     if (move.copies) ++moving;
   }
@@ -96,14 +90,32 @@ void start_queued(PartitionChanges& changes, const ControllerState& state, const
 
 }  // namespace
 
-bool start_move(PartitionChanges& changes, const ClusterImage& image, const PartitionMove& move) {
+bool start_move(PartitionChanges& changes, const ClusterImage& image, const PartitionMove& move, Mover mover) {
   const PartitionImage* const now = find_partition(image, move.partition);
   if (now == nullptr || now->replicas != move.before || now->reassigning() || now->leader == kNoBroker) return false;
   const TopicImage& topic = *image.find_topic(move.partition.first);
   if (changes.changed(topic, move.partition.second)) return false;
   Result<PartitionImage> wanted = retargeted(*now, move.after);
   const bool moves_leader = !move.copies && changes.standing().remains(move.after.front());
-  return wanted && changes.settle(topic, move.partition.second, *std::move(wanted), {.prefer_first = moves_leader});
+  if (!wanted) return false;
+  const std::optional<PartitionImage> after =
+      changes.settle(topic, move.partition.second, *std::move(wanted), {.prefer_first = moves_leader});
+  if (after && after->reassigning()) add_automatic_move(changes.records(), mover, move);
+  return after.has_value();
+}
+
+void follow_automatic_moves(PartitionChanges& changes, const ControllerState& state, Timestamp now_ms) {
+  const ClusterImage& image = state.image();
+  for (const auto& [mover, move] : automatic_moves(image)) {
+    if (changes.size() >= kChangesPerTickMax) return;
+    const PartitionImage* const now = find_on_course(image, move);
+    if (now == nullptr || !now->reassigning()) {
+      remove_automatic_move(changes.records(), image, move.partition);
+    } else if (cannot_complete(*now, mover, state, now_ms)) {
+      if (Result<PartitionImage> before = cancelled(*now))
+        changes.settle(*image.find_topic(move.partition.first), move.partition.second, *std::move(before));
+    }
+  }
 }
 
 BalancerStep advance_balancer(PartitionChanges& changes, const ControllerState& state, const DecisionContext& context) {
@@ -121,9 +133,9 @@ void note_step(BalancerState& balancer, const BalancerStep& step, TimePoint now)
     balancer.moved[partition].at = now;
   };
   for (const ReplicaIndex::Partition& partition : step.completed) {
-    const PartitionMove& move = balancer.started.at(partition).move;
-    ++(move.copies ? balancer.replica_moves : balancer.leader_moves);
-    balancer.plan_bytes_done += move.bytes;
+    const BalancerState::Started& started = balancer.started.at(partition);
+    ++(started.move.copies ? balancer.replica_moves : balancer.leader_moves);
+    if (!started.is_inherited) balancer.plan_bytes_done += started.move.bytes;  // its duration is unknown
     end(partition);
   }
   std::for_each(step.dropped.begin(), step.dropped.end(), end);

@@ -72,6 +72,16 @@ class BalancerTest : public testing::Test {
     }
     return all;
   }
+  void change_controller() {
+    cluster_.state = ControllerState(ImageBuilder(cluster_.restored()), cluster_.now.monotonic);
+  }
+  void begin_to_fill_broker_3() {
+    create("t", 12);
+    cluster_.add_broker(3);
+    replicas_catch_up_ = false;
+    run(seconds(10));
+    ENSURE(cluster_.state.index.moving().size() > 1);
+  }
   BalancerSurvey survey(SurveyFor purpose) { return survey_balance(cluster_.state, purpose, cluster_.context()); }
   BalancerReport status() {
     return report_of(cluster_.state.balancer, cluster_.image(),
@@ -257,6 +267,51 @@ TEST_F(BalancerTest, moves_to_a_broker_that_stays_away_are_cancelled) {
   run(seconds(70));
   EXPECT_TRUE(cluster_.state.index.moving().empty());
   EXPECT_EQ(cluster_.state.index.counts(BrokerId{3}).replicas, 0);
+}
+
+TEST_F(BalancerTest, a_new_controller_reports_the_moves_in_progress_and_leaves_no_note_behind) {
+  begin_to_fill_broker_3();
+  const BalancerReport before = status();
+  change_controller();
+  for (const seconds time : {seconds(0), seconds(10)}) {
+    run(time);
+    EXPECT_EQ(status().phase, BalancerPhase::moving);
+    EXPECT_EQ(status().moves_left, static_cast<int32_t>(cluster_.state.index.moving().size()));
+    EXPECT_EQ(status().bytes_left, before.bytes_left);
+  }
+  replicas_catch_up_ = true;
+  run(seconds(3));
+  EXPECT_FALSE(cluster_.state.balancer.is_moving());
+  EXPECT_GT(status().replica_moves, 0U);
+  EXPECT_TRUE(cluster_.image().broker_config.empty());
+}
+
+TEST_F(BalancerTest, a_new_controller_cancels_moves_to_a_dead_broker_except_those_of_a_user) {
+  begin_to_fill_broker_3();
+  const ReplicaIndex::Partition taken_over = *cluster_.state.index.moving().begin();
+  const std::vector<BrokerId> same_target = cluster_.state.balancer.started.at(taken_over).move.after;
+  cluster_(AlterReassignments{.partitions = {{{"t", taken_over.second}, same_target}}});
+  change_controller();
+  cluster_.fence(3);
+  run(seconds(55));
+  EXPECT_GT(cluster_.state.index.moving().size(), 1U);
+  run(seconds(10));
+  EXPECT_EQ(cluster_.state.index.moving(), std::set{taken_over});
+  EXPECT_TRUE(cluster_.state.balancer.moved.at(taken_over).by_user);
+}
+
+TEST_F(BalancerTest, a_decommission_replaces_a_dead_target_also_under_a_new_controller) {
+  cluster_.add_broker(3);
+  cluster_.place("t", {{0, 1}});
+  replicas_catch_up_ = false;
+  ASSERT_TRUE(cluster_(Decommission{BrokerId{1}, 10}));
+  run(seconds(2));
+  ASSERT_EQ(cluster_.partition("t").adding.get(), brokers({2}));
+  change_controller();
+  cluster_.fence(2);
+  run(seconds(65));
+  EXPECT_EQ(cluster_.partition("t").adding.get(), brokers({3}));
+  EXPECT_NE(status().phase, BalancerPhase::moving);
 }
 
 TEST_F(BalancerTest, moves_to_a_broker_whose_disk_fills_up_are_cancelled) {

@@ -86,7 +86,7 @@ void drain(PartitionChanges& changes, const ControllerState& state, const Broker
   const Evacuation evacuation = evacuation_of(state, broker.id, now);
   for (const planner::Move& move : evacuation.moves) {
     if (under_way >= broker.decommission_moves_max || changes.full()) return;
-    if (start_move(changes, state.image(), evacuation.survey.move_of(move))) ++under_way;
+    if (start_move(changes, state.image(), evacuation.survey.move_of(move), Mover::decommission)) ++under_way;
   }
 }
 

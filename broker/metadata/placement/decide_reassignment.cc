@@ -136,10 +136,14 @@ Decision<AlterReassignmentsReply> decide(const ControllerState& state, const Alt
         item.partition, reassign(changes, state.image(), item, command.allow_replication_factor_change));
     if (!decision.reply.partitions.back().second) continue;
     reassigned.emplace_back(state.image().find_topic(item.partition.topic)->id, item.partition.partition);
+    remove_automatic_move(changes.records(), state.image(), reassigned.back());
   }
   decision.records = changes.take_records();
   decision.also = [reassigned = std::move(reassigned), now = context.now.monotonic](ControllerState& after) {
-    for (const ReplicaIndex::Partition& partition : reassigned) after.balancer.moved[partition] = {now, true};
+    for (const ReplicaIndex::Partition& partition : reassigned) {
+      after.balancer.moved[partition] = {now, true};
+      after.balancer.started.erase(partition);
+    }
   };
   return decision;
 }

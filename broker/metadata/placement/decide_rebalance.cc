@@ -100,7 +100,7 @@ Decision<Result<MovePlan>> decide(const ControllerState& state, const Rebalance&
   for (const planner::Move& planned : even.moves) {
     if (plan.total() == kPlannedMovesMax || (planned.copies > 0 ? moving >= command.moves_max : moving > 0)) break;
     PartitionMove move = even.survey.move_of(planned);
-    if (!start_move(changes, state.image(), move)) continue;
+    if (!start_move(changes, state.image(), move, Mover::balancer)) continue;
     if (move.copies) ++moving;
     step.started.push_back(std::move(move));
     plan.moves.push_back(even.survey.named(planned));
@@ -109,7 +109,7 @@ Decision<Result<MovePlan>> decide(const ControllerState& state, const Rebalance&
   decision.records = changes.take_records();
   // Ticks elect the preferred leaders once the replicas have moved.
   decision.also = [step = std::move(step), now](ControllerState& after) {
-    if (!after.balancer.is_moving()) {
+    if (!after.balancer.is_moving() || after.balancer.plan_began == TimePoint()) {
       after.balancer.plan_began = now;
       after.balancer.plan_bytes_done = 0;
     }

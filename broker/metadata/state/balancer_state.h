@@ -21,12 +21,13 @@ struct PartitionMove {
   uint64_t bytes = 0;   // to copy
 };
 
-// What the balancer knows and does. It is in memory only: a new controller lets the reassignments in progress complete,
-// and plans again from new reports.
+// What the balancer knows and does. It is in memory only: a new controller follows the moves in progress
+// (automatic_moves.h), and plans again from new reports.
 struct BalancerState {
   struct Started {
     PartitionMove move;
     TimePoint at;
+    bool is_inherited = false;  // from a former controller; `move.before` then has only the leader
   };
   struct Moved {
     TimePoint at;

@@ -9,6 +9,7 @@
 #include "broker/metadata/image/broker_load.h"
 #include "broker/metadata/image/recent_deletions.h"
 #include "broker/metadata/records/image_builder.h"
+#include "broker/metadata/state/automatic_moves.h"
 #include "broker/metadata/state/balancer_state.h"
 #include "broker/metadata/state/decisions.h"
 #include "broker/metadata/state/load_table.h"
@@ -82,7 +83,8 @@ struct ControllerState {
         index(builder.current()),
         liveness(began, former),
         deletions({builder.current().applied, began}),
-        balanced_at(began) {}
+        balanced_at(began),
+        balancer(inherited_balancer(builder.current(), index, began)) {}
 
   const ClusterImage& image() const { return builder.current(); }
   void apply(Offset offset, const machine::Record& record);
