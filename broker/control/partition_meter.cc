@@ -19,12 +19,19 @@ double share_of_request(uint64_t requests, uint64_t accesses) {
 
 // The counters begin again if the replica was removed and created again.
 const PartitionMeter::History* PartitionMeter::history_of(const Replica& replica) const {
-  const auto found = led_.find({replica.topic, replica.partition});
-  if (!replica.leads || found == led_.end()) return nullptr;
+  const auto found = histories_.find({replica.topic, replica.partition});
+  if (found == histories_.end() || found->second.leads != replica.leads) return nullptr;
   const replication::ClientTraffic &now = replica.traffic, &before = found->second.counters;
   const bool continues = now.written_bytes >= before.written_bytes && now.read_bytes >= before.read_bytes &&
                          now.writes >= before.writes && now.reads >= before.reads;
   return continues ? &found->second : nullptr;
+}
+
+// The broker counts a coordinator's requests only in total. Its partitions share them by their recent writes, such as
+// commits. A group that writes nothing still sends heartbeats, so every partition with records gets a little.
+double PartitionMeter::coordinator_weight(const Replica& replica, const History& history) {
+  if (replica.coordinator == Coordinator::none || !replica.leads || replica.size_bytes == 0) return 0;
+  return 1 + history.writes + static_cast<double>(replica.traffic.writes - history.counters.writes);
 }
 
 void PartitionMeter::measure(TimePoint now, std::span<const Replica> replicas, Requests requests) {
@@ -32,23 +39,28 @@ void PartitionMeter::measure(TimePoint now, std::span<const Replica> replicas, R
   const Seconds passed = now - std::exchange(measured_, now);
   const double kept = std::exp2(-(passed / kHalfLife));
   uint64_t bytes = 0, uploaded = 0, writes = 0, reads = 0;
+  double group_weights = 0, transaction_weights = 0;
   for (const Replica& replica : replicas) {
     bytes += replica.size_bytes;
     uploaded += replica.uploaded_bytes;
     if (const History* const old = history_of(replica)) {
       writes += replica.traffic.writes - old->counters.writes;
-      reads += replica.traffic.reads - old->counters.reads;
+      reads += replica.traffic.reads - old->counters.reads + replica.bucket_reads;
+      (replica.coordinator == Coordinator::groups ? group_weights : transaction_weights) +=
+          coordinator_weight(replica, *old);
     }
   }
   const double write_share = share_of_request(requests.produces - requests_.produces, writes);
   const double read_share = share_of_request(requests.fetches - requests_.fetches, reads);
+  const double of_groups = static_cast<double>(requests.of_groups - requests_.of_groups) / std::max(1.0, group_weights);
+  const double of_transactions =
+      static_cast<double>(requests.of_transactions - requests_.of_transactions) / std::max(1.0, transaction_weights);
   requests_ = requests;
 
-  decltype(led_) led;
+  decltype(histories_) histories;
   std::vector<metadata::PartitionLoad> loads;
   for (const Replica& replica : replicas) {
-    if (!replica.leads) continue;
-    History history{.began = now, .counters = replica.traffic};
+    History history{.began = now, .leads = replica.leads, .counters = replica.traffic};
     if (const History* const old = history_of(replica)) {
       using Traffic = replication::ClientTraffic;
       const auto added = [&](uint64_t Traffic::*counter) {
@@ -57,11 +69,17 @@ void PartitionMeter::measure(TimePoint now, std::span<const Replica> replicas, R
       history.began = old->began;
       history.seconds = kept * old->seconds + passed.count();
       history.written_bytes = kept * old->written_bytes + added(&Traffic::written_bytes);
-      history.read_bytes = kept * old->read_bytes + added(&Traffic::read_bytes);
+      history.read_bytes =
+          kept * old->read_bytes + added(&Traffic::read_bytes) + static_cast<double>(replica.bucket_read_bytes);
       history.writes = kept * old->writes + write_share * added(&Traffic::writes);
-      history.reads = kept * old->reads + read_share * added(&Traffic::reads);
+      history.reads = kept * old->reads +
+                      read_share * (added(&Traffic::reads) + static_cast<double>(replica.bucket_reads)) +
+                      coordinator_weight(replica, *old) *
+                          (replica.coordinator == Coordinator::groups ? of_groups : of_transactions);
     }
+    histories.emplace(std::pair(replica.topic, replica.partition), history);
     const auto rate = [&](double sum) { return history.seconds > 0 ? sum / history.seconds : 0; };
+    if (!replica.leads && rate(history.read_bytes) < 1) continue;
     const auto per_minute = [&](double sum) {
       return static_cast<uint32_t>(std::min<double>(std::round(60 * rate(sum)), UINT32_MAX));
     };
@@ -73,10 +91,9 @@ void PartitionMeter::measure(TimePoint now, std::span<const Replica> replicas, R
                      .read_bytes = static_cast<uint64_t>(std::round(rate(history.read_bytes))),
                      .writes = per_minute(history.writes),
                      .reads = per_minute(history.reads),
-                     .measured_seconds = static_cast<uint32_t>(seconds)});
-    led.emplace(std::pair(replica.topic, replica.partition), history);
+                     .measured_seconds = replica.leads ? static_cast<uint32_t>(seconds) : 0});
   }
-  led_ = std::move(led);
+  histories_ = std::move(histories);
   const MutexLock lock(mutex_);
   log_bytes_ = bytes;
   uploaded_bytes_ = uploaded;

@@ -14,13 +14,15 @@
 
 namespace millrace::control {
 
-// Measures the partitions that this broker leads, and hands the results to heartbeats in portions. Rates are
-// exponentially weighted averages since the broker became the leader.
+// Measures this broker's replicas, and hands the results to heartbeats in portions. Rates are exponentially weighted
+// averages since the replica last became a leader or a follower. A follower is reported only while consumers read from
+// it, and with a `measured_seconds` of 0, which controllers of older releases ignore.
 class PartitionMeter {
  public:
   static constexpr std::chrono::seconds kMeasureEvery{5};
   static constexpr std::chrono::seconds kHalfLife{60};
 
+  enum class Coordinator : uint8_t { none, groups, transactions };
   struct Replica {
     Uuid topic;
     PartitionIndex partition;
@@ -28,10 +30,16 @@ class PartitionMeter {
     uint64_t size_bytes = 0;
     replication::ClientTraffic traffic;
     uint64_t uploaded_bytes = 0;  // the part of size_bytes that is in the bucket, too
+    // What consumers have read from the bucket since the last measurement. `traffic` lacks that.
+    uint64_t bucket_read_bytes = 0;
+    uint64_t bucket_reads = 0;
+    Coordinator coordinator = Coordinator::none;  // whose state the partition holds
   };
   struct Requests {  // that the broker has served since its start
     uint64_t produces = 0;
     uint64_t fetches = 0;
+    uint64_t of_groups = 0;  // to the coordinators
+    uint64_t of_transactions = 0;
   };
   // `replicas` are all of this broker's. Call it on one thread.
   void measure(TimePoint now, std::span<const Replica> replicas, Requests requests) EXCLUDES(mutex_);
@@ -45,13 +53,15 @@ class PartitionMeter {
  private:
   struct History {
     TimePoint began;
+    bool leads = false;
     replication::ClientTraffic counters;
     double seconds = 0, written_bytes = 0, read_bytes = 0, writes = 0, reads = 0;  // weighted sums
   };
 
   const History* history_of(const Replica& replica) const;
+  static double coordinator_weight(const Replica& replica, const History& history);
 
-  std::map<std::pair<Uuid, PartitionIndex>, History> led_;
+  std::map<std::pair<Uuid, PartitionIndex>, History> histories_;
   TimePoint measured_{};
   Requests requests_;
   mutable Mutex mutex_;  // a leaf lock

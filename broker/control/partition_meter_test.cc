@@ -55,6 +55,35 @@ TEST_F(PartitionMeterTest, partitions_share_the_requests_that_carry_several_of_t
   EXPECT_EQ(load.reads, 640U);
 }
 
+TEST_F(PartitionMeterTest, reads_count_also_from_a_follower_and_from_the_bucket) {
+  for (const bool leads : {true, false}) {
+    replica_.leads = leads;
+    replica_.bucket_read_bytes = replica_.bucket_reads = 0;
+    after(5, 0);
+    replica_.traffic.read_bytes += 500;
+    replica_.bucket_read_bytes = 1'000;
+    replica_.bucket_reads = 1;
+    const metadata::PartitionLoad load = after(5, 0);
+    EXPECT_EQ(load.read_bytes, 300U);
+    EXPECT_GT(load.reads, 0U);
+    EXPECT_EQ(load.measured_seconds, leads ? 5U : 0U);
+  }
+}
+
+TEST_F(PartitionMeterTest, the_requests_of_a_coordinator_count_for_its_partitions_that_are_in_use) {
+  std::vector<PartitionMeter::Replica> all(5, replica_);
+  for (size_t i = 0; i < all.size(); ++i) all[i].partition = PartitionIndex{static_cast<int32_t>(i)};
+  all[0].coordinator = all[1].coordinator = all[2].coordinator = PartitionMeter::Coordinator::groups;
+  all[2].size_bytes = 0;
+  all[3].coordinator = PartitionMeter::Coordinator::transactions;
+  meter_.measure(now_, all, {});
+  all[0].traffic.writes = 8;
+  meter_.measure(now_ + std::chrono::minutes(1), all, {.of_groups = 1'000, .of_transactions = 70});
+  std::vector<uint32_t> requests;
+  for (const metadata::PartitionLoad& load : meter_.take()) requests.push_back(load.reads);
+  EXPECT_EQ(requests, (std::vector<uint32_t>{900, 100, 0, 70, 0}));
+}
+
 TEST_F(PartitionMeterTest, every_partition_gets_its_turn_in_small_portions_however_rare_heartbeats_are) {
   std::vector<PartitionMeter::Replica> all(20'000, replica_);
   for (size_t i = 0; i < all.size(); ++i) all[i].partition = PartitionIndex{static_cast<int32_t>(i)};

@@ -13,6 +13,15 @@ namespace millrace::planner {
 using Slot = uint32_t;   // the position of a broker in Cluster::brokers
 using Index = uint32_t;  // the position of a partition in Cluster::partitions
 
+// A load at present, and at the busiest time of the last days.
+struct Load {
+  double now = 0;
+  double peak = 0;  // at least `now`, except in a difference
+
+  friend Load operator+(Load a, Load b) { return {a.now + b.now, a.peak + b.peak}; }
+  friend Load operator-(Load a, Load b) { return {a.now - b.now, a.peak - b.peak}; }
+};
+
 enum class BrokerState : uint8_t {
   active,
   leaving,      // its replicas must move to active brokers
@@ -37,6 +46,9 @@ struct Partition {
   double follower_load = 0;  // of each follower; at most leader_load
   double bytes = 0;          // of each replica
   Mobility mobility = Mobility::movable;
+  // The highest loads of the last days. They count only where they exceed the present ones.
+  double past_leader_load = 0;
+  double past_follower_load = 0;
   // Cluster::add_partition() sets these.
   uint32_t topic = 0;
   uint32_t first_replica = 0;
@@ -55,6 +67,8 @@ struct Cluster {
   std::vector<Range> topics;
   std::vector<Partition> partitions;
   std::vector<Slot> replicas;  // of all partitions, one after the other
+  // The reads that each of `replicas` serves whether it leads or not. It may be shorter; the others serve none.
+  std::vector<Load> replica_reads;
 
   void add_topic() { topics.push_back({static_cast<Index>(partitions.size()), static_cast<Index>(partitions.size())}); }
   // Adds a partition to the last topic. `on` has at least one broker, none twice, and the preferred leader first.

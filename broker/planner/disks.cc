@@ -69,8 +69,8 @@ class DiskMoves {
       if (2 * bytes(small) > bytes(large)) return false;
       if (!layout_.holds(small, to) || (layout_.leader(small) == to) != (layout_.leader(large) == from)) continue;
       if (!fits(to, bytes(large) - bytes(small)) || !layout_.may_move(small, to, from)) continue;
-      const double load = layout_.load_on(large, from) - layout_.load_on(small, to);
-      if (!tolerances_.allows_load(to, load) || !tolerances_.allows_load(from, -load)) continue;
+      const Load load = layout_.load_on(large, from) - layout_.load_on(small, to);
+      if (!tolerances_.allows_load(to, load) || !tolerances_.allows_load(from, Load() - load)) continue;
       const bool is_one_topic = layout_.partition(small).topic == layout_.partition(large).topic;
       if (!is_one_topic && (!keeps_topic(large, from, to) || !keeps_topic(small, to, from))) continue;
       layout_.move(large, from, to);

@@ -13,7 +13,7 @@ template <class Accept>
 std::optional<Slot> destination(const Layout& layout, const Tolerances& tolerances, Index at, Slot from,
                                 Accept accept) {
   const Partition& partition = layout.partition(at);
-  const double load = layout.load_on(at, from);
+  const Load load = layout.load_on(at, from);
   std::optional<Slot> best;
   std::tuple<int32_t, double, int32_t, double, int32_t> best_key;
   for (const Slot to : layout.active()) {

@@ -13,8 +13,10 @@ constexpr uint32_t kScannedPartitionsMax = 8;
 Layout::Layout(const Cluster& cluster)
     : cluster_(cluster),
       replicas_(cluster.replicas),
+      reads_(cluster.replica_reads),
       totals_(cluster.brokers.size()),
       topic_replicas_(cluster.topics.size()) {
+  if (!reads_.empty()) reads_.resize(replicas_.size());
   for (Slot broker = 0; broker < cluster.brokers.size(); ++broker) {
     if (is_active(broker)) active_.push_back(broker);
   }
@@ -31,6 +33,23 @@ Layout::Layout(const Cluster& cluster)
 
 size_t Layout::cell(uint32_t topic, Slot broker, Role role) const {
   return 2 * (rows_[topic] * totals_.size() + broker) + (role == Role::leader ? 1 : 0);
+}
+
+size_t Layout::position(Index at, Slot broker) const {
+  size_t found = partition(at).first_replica;
+  while (replicas_[found] != broker) ++found;
+  return found;
+}
+
+Load Layout::load_as(Index at, Role role) const {
+  const Partition& facts = partition(at);
+  if (role == Role::leader) return {facts.leader_load, std::max(facts.leader_load, facts.past_leader_load)};
+  return {facts.follower_load, std::max(facts.follower_load, facts.past_follower_load)};
+}
+
+Load Layout::load_on(Index at, Slot broker) const {
+  const Load load = load_as(at, leader(at) == broker ? Role::leader : Role::replica);
+  return reads_.empty() ? load : load + reads_[position(at, broker)];
 }
 
 int32_t Layout::count(uint32_t topic, Slot broker, Role role) const {
@@ -71,7 +90,9 @@ void Layout::account(Index at, Slot broker, int32_t sign) {
   const Partition& facts = partition(at);
   const int32_t leads = leader(at) == broker ? sign : 0;
   Totals& totals = totals_[broker];
-  totals.load += sign * load_on(at, broker);
+  const Load load = load_on(at, broker);
+  totals.load += sign * load.now;
+  totals.peak_load += sign * load.peak;
   totals.bytes += sign * facts.bytes;
   totals.replicas += sign;
   totals.leaders += leads;
@@ -86,6 +107,7 @@ void Layout::apply(const Step& step) {
   account(at, from, -1);
   if (role == Role::leader) {
     account(at, to, -1);
+    if (!reads_.empty()) std::swap(reads_[position(at, from)], reads_[position(at, to)]);
     std::iter_swap(all.begin(), std::find(all.begin(), all.end(), to));
     account(at, from, 1);
   } else {

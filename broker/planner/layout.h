@@ -32,10 +32,8 @@ class Layout {
   Slot leader(Index at) const { return replicas_[partition(at).first_replica]; }
   bool holds(Index at, Slot broker) const { return contains(replicas(at), broker); }
   bool held(Index at, Slot broker) const { return contains(cluster_.replicas_of(at), broker); }  // before the plan
-  double load_on(Index at, Slot broker) const {
-    return leader(at) == broker ? partition(at).leader_load : partition(at).follower_load;
-  }
-  double load_of_leading(Index at) const { return partition(at).leader_load - partition(at).follower_load; }
+  Load load_on(Index at, Slot broker) const;  // the broker must hold a replica
+  Load load_of_leading(Index at) const { return load_as(at, Role::leader) - load_as(at, Role::replica); }
   int32_t count(Slot broker, Role role) const {
     return role == Role::leader ? totals_[broker].leaders : totals_[broker].replicas;
   }
@@ -75,6 +73,8 @@ class Layout {
   static bool contains(std::span<const Slot> slots, Slot broker) {
     return std::find(slots.begin(), slots.end(), broker) != slots.end();
   }
+  Load load_as(Index at, Role role) const;  // without the replica's own reads
+  size_t position(Index at, Slot broker) const;
   void apply(const Step& step);
   void account(Index at, Slot broker, int32_t sign);
   size_t cell(uint32_t topic, Slot broker, Role role) const;
@@ -82,6 +82,7 @@ class Layout {
   const Cluster& cluster_;
   std::vector<Slot> active_;
   std::vector<Slot> replicas_;
+  std::vector<Load> reads_;  // of each of replicas_; empty if none has any
   std::vector<Totals> totals_;
   std::vector<double> peak_bytes_;  // by broker: its bytes before the plan, and all that it receives
   std::vector<int64_t> topic_replicas_;

@@ -31,9 +31,9 @@ class LeaderMoves {
       : layout_(layout), tolerances_(tolerances), led_(layout.movable_by_broker()) {
     for (Slot broker = 0; broker < led_.size(); ++broker) {
       std::vector<Index>& led = led_[broker];
-      std::erase_if(led, [&](Index at) { return layout.leader(at) != broker || layout.load_of_leading(at) < 1; });
+      std::erase_if(led, [&](Index at) { return layout.leader(at) != broker || layout.load_of_leading(at).now < 1; });
       std::stable_sort(led.begin(), led.end(),
-                       [&](Index a, Index b) { return layout.load_of_leading(a) > layout.load_of_leading(b); });
+                       [&](Index a, Index b) { return layout.load_of_leading(a).now > layout.load_of_leading(b).now; });
     }
   }
 
@@ -65,7 +65,7 @@ class LeaderMoves {
       if (layout_[from].load <= until) return;
       if (layout_.leader(at) != from) continue;
       const std::optional<Slot> to = idlest_follower(at);
-      if (to && layout_[*to].load + layout_.load_of_leading(at) <= ceiling()) layout_.lead(at, *to);
+      if (to && layout_[*to].load + layout_.load_of_leading(at).now <= ceiling()) layout_.lead(at, *to);
     }
   }
 
@@ -89,14 +89,15 @@ class LeaderMoves {
 };
 
 // Returns the idlest broker that can take the replica, preferably one that has fewer replicas of its topic.
-std::optional<Slot> taker(const Layout& layout, Index at, Slot from, double ceiling) {
-  const double load = layout.load_on(at, from);
+std::optional<Slot> taker(const Layout& layout, const Tolerances& tolerances, Index at, Slot from, double ceiling) {
+  const Load load = layout.load_on(at, from);
   const uint32_t topic = layout.partition(at).topic;
   const int32_t at_source = layout.count(topic, from, Role::replica);
   std::optional<Slot> best;
   std::pair<bool, double> best_key;
   for (const Slot to : layout.active()) {
-    if (layout[to].load + load > ceiling || !layout.may_move(at, from, to)) continue;
+    if (layout[to].load + load.now > ceiling || !tolerances.allows_copy(from, to, load)) continue;
+    if (!layout.may_move(at, from, to)) continue;
     const std::pair key(layout.count(topic, to, Role::replica) >= at_source, layout[to].load);
     if (best && key >= best_key) continue;
     best = to;
@@ -109,7 +110,7 @@ void relieve_by_replicas(Layout& layout, const Tolerances& tolerances, Slot from
   const double aim = tolerances.load_aim();
   std::vector<std::pair<double, Index>> by_cost;  // bytes for each unit of relief
   for (const Index at : movable) {
-    const double relief = std::min(layout.load_on(at, from), layout[from].load - aim);
+    const double relief = std::min(layout.load_on(at, from).now, layout[from].load - aim);
     const double bytes = layout.held(at, from) ? layout.partition(at).bytes : 0;
     if (relief >= 1) by_cost.emplace_back((bytes + kMoveBytes) / relief, at);
   }
@@ -119,7 +120,7 @@ void relieve_by_replicas(Layout& layout, const Tolerances& tolerances, Slot from
       if (layout[from].load <= aim) return;
       if (!layout.holds(at, from)) continue;
       const double ceiling = may_exceed_aim ? ceiling_for(tolerances, layout[from].load) : aim;
-      if (const std::optional<Slot> to = taker(layout, at, from, ceiling)) layout.move(at, from, *to);
+      if (const std::optional<Slot> to = taker(layout, tolerances, at, from, ceiling)) layout.move(at, from, *to);
     }
   }
 }
@@ -152,7 +153,7 @@ std::optional<Obstacle> find_obstacle(const Layout& layout, const Tolerances& to
   double largest = 0, pinned = 0;
   for (Index at = 0; at < layout.cluster().partitions.size(); ++at) {
     if (!layout.holds(at, obstacle.broker)) continue;
-    const double load = layout.load_on(at, obstacle.broker);
+    const double load = layout.load_on(at, obstacle.broker).now;
     if (layout.partition(at).mobility != Mobility::movable) pinned += load;
     if (load <= largest) continue;
     largest = load;
@@ -170,6 +171,8 @@ std::optional<Obstacle> find_obstacle(const Layout& layout, const Tolerances& to
     obstacle.kind = Obstacle::Kind::pinned_partitions;
   } else if (rack_load > threshold * rack_brokers && largest < layout[obstacle.broker].load / 4) {
     obstacle.kind = Obstacle::Kind::racks;
+  } else if (tolerances.is_quiet(obstacle.broker)) {
+    obstacle.kind = Obstacle::Kind::quiet_time;
   }
   return obstacle;
 }

@@ -33,6 +33,7 @@ struct Totals {
   double bytes = 0;
   int32_t replicas = 0;
   int32_t leaders = 0;
+  double peak_load = 0;  // the sum of its replicas' peaks
 };
 
 struct Move {
@@ -47,6 +48,7 @@ struct Obstacle {
     hot_partition,       // one partition alone is more than a broker's share
     pinned_partitions,   // most of the broker's load may not move
     racks,               // the brokers of its rack are too few
+    quiet_time,          // it is much busier at other times, and replicas stay where they are needed then
     too_few_partitions,  // its partitions are too large to even out the difference
   };
   Kind kind = Kind::too_few_partitions;

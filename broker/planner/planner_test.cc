@@ -126,6 +126,30 @@ TEST(Planner, equal_partitions_that_cannot_be_shared_evenly_stay_where_they_are)
   EXPECT_EQ(plan.obstacle->kind, Obstacle::Kind::too_few_partitions);
 }
 
+TEST(Planner, an_imbalance_at_a_quiet_time_copies_nothing_that_would_have_to_return_at_the_busy_time) {
+  Cluster cluster;
+  add_brokers(cluster, 2);
+  add(cluster, {.past_leader_load = 60 * kMB}, {0});
+  for (int i = 0; i < 6; ++i) add(cluster, {.leader_load = kMB, .past_leader_load = 10 * kMB}, {1});
+  EXPECT_FALSE(needs_moves(cluster, Goals()));
+  EXPECT_EQ(plan_balance(cluster, Goals()).obstacle.value_or(Obstacle()).kind, Obstacle::Kind::quiet_time);
+  for (Index at = 1; at <= 6; ++at) cluster.partitions[at].leader_load = 10 * kMB;
+  EXPECT_EQ(plan_balance(cluster, Goals()).moves.size(), 3U) << "a broker at its own peak is relieved";
+}
+
+TEST(Planner, the_reads_of_a_replica_move_with_it_and_not_with_the_leadership) {
+  Cluster cluster;
+  add_brokers(cluster, 2);
+  add_topic(cluster, 8, 2, [](uint32_t) { return Partition{.leader_load = kMB}; });
+  for (const Slot broker : cluster.replicas) cluster.replica_reads.push_back(broker == 0 ? Load{kMB, kMB} : Load());
+  const Plan by_leaders = plan_balance(cluster, Goals());
+  EXPECT_EQ(by_leaders.before[0].load, 12 * kMB);
+  EXPECT_EQ(by_leaders.after[0].load, 8 * kMB);
+  EXPECT_EQ(by_leaders.after[0].leaders, 0);
+  add_brokers(cluster, 2);
+  EXPECT_LE(peak_ratio(cluster, plan_balance(cluster, Goals()).after, &Totals::load), 1.05);
+}
+
 TEST(Planner, a_hot_partition_is_named) {
   Cluster cluster;
   add_brokers(cluster, 6);

@@ -146,12 +146,12 @@ class Spread {
     search(from, [&](Index at) {
       if (!layout_.keeps_racks(at, from, to)) return true;
       is_rack_open = true;
-      const double load = layout_.load_on(at, from);
+      const Load load = layout_.load_on(at, from);
       if (!tolerances_.allows_load(to, load) || !layout_.may_move(at, from, to)) return true;
       if (!topic_ && !tolerances_.allows_in_topic(at, from, to, role_)) return true;
       const double cost = layout_.cost(at, from, to);
       const std::tuple key(cost >= 0, (layout_.leader(at) == from) != wants_leader,
-                           lacks_load ? -load / (cost + 1) : (lacks_bytes ? -cost : cost));
+                           lacks_load ? -load.now / (cost + 1) : (lacks_bytes ? -cost : cost));
       if (!best || key < best_key) {
         best = at;
         best_key = key;
@@ -197,8 +197,7 @@ class Spread {
   bool follow_chain(Slot from, Slot end) {
     for (Slot to = end; hops_[to]->from != from; to = hops_[to]->from) {
       const Slot via = hops_[to]->from;
-      const double added =
-          layout_.load_of_leading(hops_[via]->partition) - layout_.load_of_leading(hops_[to]->partition);
+      const Load added = layout_.load_of_leading(hops_[via]->partition) - layout_.load_of_leading(hops_[to]->partition);
       if (!tolerances_.allows_load(via, added)) return false;
     }
     for (Slot to = end; to != from; to = hops_[to]->from) {

@@ -11,15 +11,23 @@ Tolerances::Tolerances(const Layout& layout, const Goals& goals, For purpose)
       disk_weights_(layout.totals().size(), 1) {
   const std::vector<Broker>& brokers = layout.cluster().brokers;
   const auto count = static_cast<double>(std::max<size_t>(1, layout.active().size()));
+  double peak_mean = 0;
   for (Slot broker = 0; broker < brokers.size(); ++broker) {
     if (brokers[broker].state == BrokerState::unavailable) continue;
     load_mean_ += layout[broker].load / count;
+    peak_mean += layout[broker].peak_load / count;
     fill_mean_ += layout[broker].bytes / count;
   }
   load_unit_ = goals.threshold / 2 * std::max(load_mean_, kLoadFloor);
+  peak_unit_ = goals.threshold / 2 * std::max(peak_mean, kLoadFloor);
+  peak_aim_ = peak_mean + peak_unit_;
   fill_unit_ = goals.threshold * std::max(fill_mean_, kBytesFloor);
-  const double slack_of_floor = load_unit_ - goals.threshold / 2 * load_mean_;
-  load_ceiling_ = purpose == For::plan ? load_aim() : load_mean_ + slack_of_floor / 2;
+  const auto ceiling = [&](double mean, double unit) {
+    const double slack_of_floor = unit - goals.threshold / 2 * mean;
+    return mean + (purpose == For::plan ? unit : slack_of_floor / 2);
+  };
+  load_ceiling_ = ceiling(load_mean_, load_unit_);
+  peak_ceiling_ = ceiling(peak_mean, peak_unit_);
 
   double capacity_mean = 0;
   for (const Slot broker : layout.active()) {

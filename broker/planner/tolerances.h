@@ -30,9 +30,20 @@ class Tolerances {
   double load_aim() const { return load_mean_ + load_unit_; }
   double load_threshold() const { return load_mean_ + 2 * load_unit_; }
   double load_mean() const { return load_mean_; }
-  // Whether a lesser goal than load may add that much load to the broker.
-  bool allows_load(Slot broker, double added) const {
-    return !weighs_load_ || added < 1 || layout_[broker].load + added <= load_ceiling_;
+  // Whether a lesser goal than load may add that much load to the broker. It must fit at the busiest time as well, or
+  // each night would undo the moves of the day.
+  bool allows_load(Slot broker, Load added) const {
+    if (!weighs_load_) return true;
+    return (added.now < 1 || layout_[broker].load + added.now <= load_ceiling_) &&
+           (added.peak < 1 || layout_[broker].peak_load + added.peak <= peak_ceiling_);
+  }
+  // Whether the broker has much less load than at its busiest time.
+  bool is_quiet(Slot broker) const { return layout_[broker].load < kQuietShare * layout_[broker].peak_load; }
+  // Whether a replica may be copied for the sake of the present load. At a quiet time, that must do no harm at the
+  // busiest time.
+  bool allows_copy(Slot from, Slot to, Load load) const {
+    return !is_quiet(from) ||
+           layout_[to].peak_load + load.peak <= std::max(peak_aim_, layout_[from].peak_load - peak_unit_);
   }
   bool has_load() const { return weighs_load_ && load_mean_ > load_unit_; }
 
@@ -52,12 +63,15 @@ class Tolerances {
   }
 
  private:
+  static constexpr double kQuietShare = 0.7;
+
   Band band_for(int64_t total) const;
 
   const Layout& layout_;
   bool weighs_load_;
   double count_share_;
   double load_mean_ = 0, load_unit_ = 0, load_ceiling_ = 0;
+  double peak_unit_ = 0, peak_aim_ = 0, peak_ceiling_ = 0;
   double fill_mean_ = 0, fill_unit_ = 0;
   std::vector<double> disk_weights_;
 };

@@ -4,6 +4,7 @@
 
 #include "broker/app/logger.h"
 #include "broker/app/node/broker.h"
+#include "broker/app/node/metered_work.h"
 #include "broker/backup/backups.h"
 #include "broker/handlers/handlers.h"
 #include "broker/queues/host/queues.h"
@@ -171,18 +172,11 @@ void Broker::start_serving() {
 
 void Broker::measure_partitions() {
   if (is_stopping_) return;
-  std::vector<control::PartitionMeter::Replica> all;
-  for (const auto& partition : replicas.partitions->all()) {
-    const replication::PartitionSummary now = partition->summary();
-    all.push_back(
-        {partition->topic_id(), partition->id().partition, now.leads, now.bytes, now.traffic, now.uploaded_bytes});
-  }
+  const std::vector<control::PartitionMeter::Replica> all =
+      metered_replicas(*replicas.partitions, clients.services.remote_reader);
   control::PartitionMeter::Requests requests;
   for (size_t row = 0; row < clients.services.handlers.size(); ++row) {
-    const protocol::ApiKey api = clients.services.handlers[row].api;
-    const uint64_t count = clients.server->metrics().apis[row].requests.value();
-    if (api == protocol::ApiKey::produce) requests.produces += count;
-    if (api == protocol::ApiKey::fetch || api == protocol::ApiKey::share_fetch) requests.fetches += count;
+    add_requests(requests, clients.services.handlers[row].api, clients.server->metrics().apis[row].requests.value());
   }
   membership.partition_meter.measure(clock().now(), all, requests);
   loops_.load->run_after(control::PartitionMeter::kMeasureEvery, [this] { measure_partitions(); });

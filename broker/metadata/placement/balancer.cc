@@ -36,11 +36,7 @@ bool fills_broker(const planner::Plan& plan) {
 
 Duration patience(const ControllerState& state, const Assessment& assessment, const BalancingSettings& settings) {
   if (assessment.fills_broker) return kNewBrokersWait;
-  const bool is_saturated = std::any_of(assessment.active.begin(), assessment.active.end(), [&](BrokerId id) {
-    const Liveness::Contact* const contact = state.liveness.find(id);
-    return contact != nullptr && contact->load.recent && contact->load.recent->cpu_permille >= kSaturatedPermille;
-  });
-  return is_saturated ? std::min(settings.after, kSaturatedWait) : settings.after;
+  return is_any_saturated(state) ? std::min(settings.after, kSaturatedWait) : settings.after;
 }
 
 uint64_t bytes_of(const std::vector<PartitionMove>& moves) {

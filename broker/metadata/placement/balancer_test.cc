@@ -141,6 +141,42 @@ TEST_F(BalancerTest, a_saturated_broker_waits_half_a_minute) {
   EXPECT_GT(run(seconds(5)), 0);
 }
 
+TEST_F(BalancerTest, consumers_that_stay_with_one_broker_count_there_and_move_no_leader) {
+  set(kBalancingAfterSeconds, "3");
+  set(kBalancingCooldownSeconds, "5");
+  create("t", 24);
+  falsify_ = [&](BrokerHeartbeat& beat) {
+    if (beat.id != BrokerId{0}) return;
+    beat.partition_loads.clear();
+    for (int i = 0; i < 24; ++i) {
+      const bool leads = cluster_.partition("t", i).leader == beat.id;
+      beat.partition_loads.push_back({.topic = cluster_.image().find_topic("t")->id,
+                                      .partition = PartitionIndex{i},
+                                      .read_bytes = 1'000'000,
+                                      .measured_seconds = leads ? kMeasuredFullySeconds : 0});
+    }
+  };
+  EXPECT_EQ(run(seconds(30)), 0);
+  EXPECT_EQ(cluster_.state.balancer.loads.at(BrokerId{0}), 24'000'000U);
+}
+
+TEST_F(BalancerTest, replicas_that_have_made_room_by_day_return_only_when_that_load_is_long_past) {
+  set(kBalancingAfterSeconds, "2");
+  set(kBalancingCooldownSeconds, "5");
+  cluster_.place("busy", {{0}});
+  cluster_.place("wide", {{0}, {1}, {2}, {0}, {1}, {2}});
+  rates_[{"busy", 0}] = 10'000'000;
+  for (int i = 0; i < 6; ++i) rates_[{"wide", i}] = 1'000'000;
+  run(seconds(10));
+  ASSERT_EQ(cluster_.state.index.counts(BrokerId{0}).replicas, 1);
+  rates_.clear();
+  cluster_.pass(std::chrono::hours(60));
+  EXPECT_EQ(run(seconds(20)), 0);
+  cluster_.pass(std::chrono::days(30));
+  run(seconds(10));
+  EXPECT_GT(cluster_.state.index.counts(BrokerId{0}).replicas, 1);
+}
+
 TEST_F(BalancerTest, advice_moves_nothing) {
   set(kBalancingMode, "advise");
   create("t", 30);

@@ -21,15 +21,42 @@ double capacity_of(const Liveness::Contact* contact) {
   return std::max(1.0, static_cast<double>(*load.log_bytes) + static_cast<double>(load.disk_free_bytes));
 }
 
-// The leader receives each write and sends it to every follower. Replication batches writes, so its requests count
-// half.
-void add_load(planner::Partition& partition, const LoadTable::Entry& entry, size_t replicas) {
-  const LoadTable::Traffic& traffic = entry.traffic;
+// Replication batches writes, so its requests count half.
+double load_of_follower(const LoadTable::Traffic& traffic) {
+  return traffic.written_bytes + traffic.writes * kRequestBytes / 2;
+}
+
+double load_of_reads(const LoadTable::Traffic& traffic) { return traffic.read_bytes + traffic.reads * kRequestBytes; }
+
+// The leader receives each write and sends it to every follower.
+double load_of_leader(const LoadTable::Traffic& traffic, size_t replicas) {
+  return traffic.written_bytes + traffic.writes * kRequestBytes + load_of_reads(traffic) +
+         static_cast<double>(replicas - 1) * load_of_follower(traffic);
+}
+
+void add_load(planner::Partition& partition, const LoadTable::Entry& entry, size_t replicas, bool with_peaks) {
   partition.bytes = entry.size_bytes;
-  partition.follower_load = traffic.written_bytes + traffic.writes * kRequestBytes / 2;
-  partition.leader_load = traffic.written_bytes + traffic.read_bytes +
-                          (traffic.writes + traffic.reads) * kRequestBytes +
-                          static_cast<double>(replicas - 1) * partition.follower_load;
+  partition.follower_load = load_of_follower(entry.traffic);
+  partition.leader_load = load_of_leader(entry.traffic, replicas);
+  if (!with_peaks) return;
+  partition.past_follower_load = load_of_follower(entry.peak);
+  partition.past_leader_load = load_of_leader(entry.peak, replicas);
+}
+
+// For the last topic of the survey.
+void add_replica_reads(Survey& survey, const LoadTable::ReplicaReads& all, bool with_peaks, TimePoint now) {
+  planner::Cluster& cluster = survey.cluster;
+  if (!all.empty()) cluster.replica_reads.resize(cluster.replicas.size());
+  for (const auto& [replica, reads] : all) {
+    const planner::Index at = cluster.topics.back().begin + static_cast<uint32_t>(replica.first.value());
+    const double present = reads.is_fresh(now) ? load_of_reads(reads.traffic) : 0;
+    const double peak = with_peaks ? load_of_reads(reads.peak_at(now)) : 0;
+    size_t position = cluster.partitions[at].first_replica;
+    for (const planner::Slot slot : cluster.replicas_of(at)) {
+      if (survey.brokers[slot] == replica.second) cluster.replica_reads[position] = {present, std::max(present, peak)};
+      ++position;
+    }
+  }
 }
 
 // `unknown` has the number of partitions that each broker leads without a fresh report. A few are tolerated, because
@@ -61,6 +88,14 @@ std::string why_racks_are_unusable(const ClusterImage& image) {
 
 }  // namespace
 
+bool is_any_saturated(const ControllerState& state) {
+  const std::vector<BrokerId> active = active_brokers(state.image());
+  return std::any_of(active.begin(), active.end(), [&](BrokerId id) {
+    const Liveness::Contact* const contact = state.liveness.find(id);
+    return contact != nullptr && contact->load.recent && contact->load.recent->cpu_permille >= kSaturatedPermille;
+  });
+}
+
 Survey survey_of(const ControllerState& state, TimePoint now) {
   const ClusterImage& image = state.image();
   Survey survey;
@@ -74,6 +109,7 @@ Survey survey_of(const ControllerState& state, TimePoint now) {
   survey.cluster.partitions.reserve(static_cast<size_t>(state.index.partitions()));
   std::map<BrokerId, int32_t> unknown;
   std::vector<planner::Slot> on;
+  const bool with_peaks = !is_any_saturated(state);  // the past must not keep a saturated broker from its relief
   for (const auto& [name, topic] : image.topics()) {
     survey.topics.push_back({topic->id, name});
     survey.cluster.add_topic();
@@ -89,7 +125,7 @@ Survey survey_of(const ControllerState& state, TimePoint now) {
         if (!holds(partition.removing, id)) on.push_back(*slot);
       }
       planner::Partition model;
-      if (i < entries.size()) add_load(model, entries[i], on.size());
+      if (i < entries.size()) add_load(model, entries[i], on.size(), with_peaks);
       if (i >= entries.size() || !entries[i].is_fresh(now)) {
         ++unknown[partition.leader];
         survey.unmeasured.push_back(static_cast<planner::Index>(survey.cluster.partitions.size()));
@@ -103,6 +139,7 @@ Survey survey_of(const ControllerState& state, TimePoint now) {
       }
       survey.cluster.add_partition(model, on);
     }
+    add_replica_reads(survey, state.loads.replica_reads(topic->id), with_peaks, now);
   }
   survey.doubt = why_racks_are_unusable(image);
   if (survey.doubt.empty()) survey.doubt = doubt_about(state, unknown, now);
@@ -161,6 +198,9 @@ std::string Survey::words_of(const planner::Obstacle& obstacle) const {
     case planner::Obstacle::Kind::racks:
       return "the rack of " + millrace::name_of(brokers[obstacle.broker]) +
              " has too few brokers for the replicas that it must hold; give all racks the same number of brokers";
+    case planner::Obstacle::Kind::quiet_time:
+      return millrace::name_of(brokers[obstacle.broker]) +
+             " has much less load than in the last days, and replicas stay where they are needed at the busiest time";
     case planner::Obstacle::Kind::too_few_partitions:
       break;
   }

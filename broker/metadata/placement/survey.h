@@ -36,6 +36,9 @@ struct Survey {
 // Its cost grows with the number of replicas.
 Survey survey_of(const ControllerState& state, TimePoint now);
 
+// Whether the CPU of an active broker is saturated.
+bool is_any_saturated(const ControllerState& state);
+
 // Why no partition should move for the sake of balance now, whatever the load is; "": they may.
 std::string why_unsettled(const ControllerState& state, Timestamp now_ms);
 
