@@ -11,12 +11,13 @@ broker_library(metadata COLD
     controller/decide_users.cc controller/decide_tiers.cc controller/decide_recovery.cc controller/decide_trash.cc
     image/image_store.cc image/listener.cc image/topic_name.cc image/tiers.cc image/recovery.cc
     placement/balancer.cc placement/balancer_moves.cc placement/decide_decommission.cc placement/decide_growth.cc placement/decide_reassignment.cc
-    placement/decide_rebalance.cc placement/leader_balance.cc placement/placement.cc placement/preview.cc
+    placement/decide_rebalance.cc placement/leader_balance.cc placement/placement.cc placement/present_leaders.cc
+    placement/preview.cc
     placement/survey.cc
     records/access_records.cc records/image_builder.cc records/image_builder_access.cc records/records.cc
     records/image_builder_tiers.cc records/tier_records.cc records/image_builder_recovery.cc records/recovery_records.cc
     state/accepted_loss.cc state/automatic_moves.cc state/balancer_state.cc state/cluster_report.cc state/controller_state.cc state/load_table.cc
-    state/log_search.cc state/recovery_report.cc
+    state/log_search.cc state/recovery_report.cc state/throttled_moves.cc
     state/partition_changes.cc state/partition_rules.cc state/replica_index.cc
   HOT
     image/acl.cc image/client_quotas.cc image/cluster_image.cc

@@ -5,6 +5,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/metadata/config/metadata_config.h"
+#include "broker/metadata/placement/present_leaders.h"
+
 namespace millrace::metadata {
 namespace {
 
@@ -13,6 +16,7 @@ constexpr std::chrono::seconds kSaturatedWait{30};
 
 void note_loads(const BalancerSurvey& input, const std::vector<planner::Totals>& totals, Assessment& assessment) {
   const Survey& survey = input.survey;
+  const std::vector<planner::Totals> present = with_present_leaders(survey, totals);
   double mean = 0;
   for (const planner::Totals& each : totals)
     mean += each.load / static_cast<double>(std::max<size_t>(1, input.active.size()));
@@ -21,7 +25,7 @@ void note_loads(const BalancerSurvey& input, const std::vector<planner::Totals>&
     const double capacity = survey.cluster.brokers[slot].capacity_bytes;
     const planner::Pressure pressure{.excess = std::max(0.0, totals[slot].load / tolerated - 1),
                                      .is_full = capacity > 0 && totals[slot].bytes > planner::kFull * capacity};
-    assessment.loads[survey.brokers[slot]] = static_cast<uint64_t>(totals[slot].load);
+    assessment.loads[survey.brokers[slot]] = static_cast<uint64_t>(present[slot].load);
     if (pressure.excess > 0 || pressure.is_full) assessment.pressures[survey.brokers[slot]] = pressure;
   }
 }
@@ -78,6 +82,10 @@ BalancerSurvey survey_balance(const ControllerState& state, SurveyFor purpose, c
                         .unsettled = why_unsettled(state, context.now.wall_ms),
                         .is_moving = state.balancer.is_moving(),
                         .bytes_per_second = state.balancer.bytes_per_second};
+  if (purpose == SurveyFor::preview) {
+    result.throttles = ThrottledMoves(image, context.config);
+    result.elects_preferred_leaders = effective_broker_config(image, kLeaderRebalanceEnable, context.config) == "true";
+  }
   const bool own_moves_count = purpose == SurveyFor::balancer && state.balancer.brokers == result.active;
   for (const auto& [partition, moved] : state.balancer.moved) {
     if (now - moved.at >= result.settings.cooldown || !(moved.by_user || own_moves_count)) continue;

@@ -7,6 +7,7 @@
 
 #include "broker/metadata/placement/survey.h"
 #include "broker/metadata/state/partition_changes.h"
+#include "broker/metadata/state/throttled_moves.h"
 
 // The balancer works in three steps. The controller surveys the cluster. Another thread assesses the survey, because a
 // plan for a large cluster takes longer than heartbeats may wait. The controller then takes the assessment, and its
@@ -20,6 +21,9 @@ struct BalancerSurvey {
   std::string unsettled;  // see why_unsettled()
   bool is_moving = false;
   std::optional<double> bytes_per_second;  // the pace of earlier moves
+  // Only for a preview:
+  ThrottledMoves throttles{};
+  bool elects_preferred_leaders = false;
 };
 // A preview ignores the cooldown of the balancer's own moves, as the balancer does after the brokers have changed.
 enum class SurveyFor : uint8_t { balancer, preview };

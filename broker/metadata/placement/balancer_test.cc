@@ -7,6 +7,7 @@
 
 #include "broker/metadata/controller/cluster_test_support.h"
 #include "broker/metadata/image/tier_damage.h"
+#include "broker/metadata/state/cluster_report.h"
 
 namespace millrace::metadata {
 namespace {
@@ -424,6 +425,48 @@ TEST_F(BalancerTest, a_preview_shows_more_and_fewer_brokers_and_names_a_hot_part
   rates_[{"t", 5}] = 100'000'000;
   run(seconds(1));
   EXPECT_TRUE(preview(survey(SurveyFor::preview), {8})->obstacle.starts_with("partition 5 of topic t alone"));
+}
+
+TEST_F(BalancerTest, a_preview_begins_with_the_actual_leaders) {
+  create("t", 12);
+  for (int i = 0; i < 12; ++i) rates_[{"t", i}] = 1'000'000;
+  cluster_.fence(2);
+  cluster_.fence(2, false);
+  run(seconds(1));
+  const BalancePreview elected = *preview(survey(SurveyFor::preview), {});
+  EXPECT_EQ(elected.brokers[2].before, (BrokerShare{12'000'000, 12'000'000, 12, 0}));
+  EXPECT_EQ(cluster_.state.balancer.loads.at(BrokerId{2}), 12'000'000U);
+  EXPECT_EQ(elected.brokers[2].after->leaders, 4);
+  ASSERT_EQ(elected.leader_moves, 4);
+  EXPECT_NE(elected.moves[0].before.front(), BrokerId{2});
+  EXPECT_EQ(elected.moves[0].after.front(), BrokerId{2});
+  set(kLeaderRebalanceEnable, "false");
+  const BalancePreview kept = *preview(survey(SurveyFor::preview), {});
+  EXPECT_EQ(kept.brokers[2].after, kept.brokers[2].before);
+  EXPECT_EQ(kept.leader_moves, 0);
+}
+
+TEST_F(BalancerTest, the_time_of_a_plan_and_the_time_that_is_left_follow_the_slowest_throttle) {
+  cluster_.static_config["follower.replication.throttled.rate"] = "1000";
+  cluster_.static_config["leader.replication.throttled.rate"] = "1";
+  ASSERT_TRUE(cluster_.create({.name = "t",
+                               .partitions = 12,
+                               .replication_factor = 3,
+                               .config = {{std::string(topic_config::kFollowerThrottledReplicas), "*"}}}));
+  run(seconds(1));
+  EXPECT_EQ(preview(survey(SurveyFor::preview), {4})->duration, seconds(9'000)) << "nine replicas of 1 MB";
+  cluster_.add_broker(3);
+  replicas_catch_up_ = false;
+  const auto remaining_after = [&](seconds time) {
+    run(time);
+    return report_of(cluster_.state, cluster_.now, cluster_.quorum, cluster_.context().config).balancer->remaining;
+  };
+  EXPECT_EQ(remaining_after(seconds(4)), seconds(9'000));
+  EXPECT_EQ(remaining_after(seconds(10)), seconds(8'990));
+  change_controller();
+  cluster_.state.apply(cluster_.image().applied.next(),
+                       ConfigRecord{4, "3", "follower.replication.throttled.rate", "9000"});
+  EXPECT_EQ(remaining_after(seconds(0)), seconds(1'000));
 }
 
 TEST_F(BalancerTest, new_topics_avoid_an_overloaded_broker) {

@@ -5,6 +5,7 @@
 
 #include "broker/metadata/placement/balancer.h"
 #include "broker/metadata/placement/moves.h"
+#include "broker/metadata/placement/present_leaders.h"
 
 namespace millrace::metadata {
 namespace {
@@ -50,7 +51,9 @@ std::chrono::milliseconds duration_of(const BalancerSurvey& input, const planner
       std::max(gain_max, plan.copied_bytes / static_cast<double>(std::max<size_t>(1, plan.after.size())));
   const double seconds =
       input.bytes_per_second ? plan.copied_bytes / *input.bytes_per_second : busiest / kAssumedBytesPerSecond;
-  return std::chrono::milliseconds(static_cast<int64_t>(1000 * seconds));
+  ThrottledMoves throttled = input.throttles;
+  for (const planner::Move& move : plan.moves) throttled.add(input.survey.move_of(move));
+  return std::max(std::chrono::milliseconds(static_cast<int64_t>(1000 * seconds)), throttled.remaining());
 }
 
 }  // namespace
@@ -70,6 +73,7 @@ Result<BalancePreview> preview(BalancerSurvey input, const PreviewBalance& reque
     plan.copied_bytes = 0;
     plan.after = plan.before;
   }
+  begin_with_present_leaders(plan, survey, input.elects_preferred_leaders);
   BalancePreview result{.bytes = static_cast<uint64_t>(plan.copied_bytes),
                         .duration = duration_of(input, plan),
                         .stuck = static_cast<int32_t>(plan.stuck.size()),
@@ -83,7 +87,7 @@ Result<BalancePreview> preview(BalancerSurvey input, const PreviewBalance& reque
   }
   for (const planner::Move& move : plan.moves) {
     ++(move.copies > 0 ? result.replica_moves : result.leader_moves);
-    if (result.moves.size() < kPlannedMovesMax) result.moves.push_back(survey.named(move));
+    if (result.moves.size() < kPlannedMovesMax) result.moves.push_back(named_from_present(survey, move));
   }
   return result;
 }

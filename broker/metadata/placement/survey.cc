@@ -137,6 +137,10 @@ Survey survey_of(const ControllerState& state, TimePoint now) {
       } else if (opts_out || (!tier.is_zero() && is_damaged(find_remote_log(image, log).get()))) {
         model.mobility = planner::Mobility::pinned;
       }
+      if (partition.leader != survey.brokers[on.front()]) {
+        survey.led_elsewhere.emplace(static_cast<planner::Index>(survey.cluster.partitions.size()),
+                                     survey.slot_of(partition.leader));
+      }
       survey.cluster.add_partition(model, on);
     }
     add_replica_reads(survey, state.loads.replica_reads(topic->id), with_peaks, now);

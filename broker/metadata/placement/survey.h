@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -23,7 +24,9 @@ struct Survey {
   std::vector<BrokerId> brokers;  // by slot, ascending
   std::vector<Topic> topics;
   std::vector<planner::Index> unmeasured;  // partitions without a fresh report
-  std::string doubt;                       // why the load is not to be trusted; "": it is
+  // The partitions that their preferred leader does not lead now, each with its leader if it has one.
+  std::map<planner::Index, std::optional<planner::Slot>> led_elsewhere;
+  std::string doubt;  // why the load is not to be trusted; "": it is
 
   std::optional<planner::Slot> slot_of(BrokerId id) const;
   PartitionName name_of(planner::Index partition) const;

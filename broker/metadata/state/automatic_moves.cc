@@ -92,7 +92,10 @@ BalancerState inherited_balancer(const ClusterImage& image, const ReplicaIndex& 
     if (partition == nullptr) continue;
     by_users.erase(noted.move.partition);
     if (noted.mover != Mover::balancer) continue;
-    noted.move.before = {partition->leader};
+    const std::vector<BrokerId>& adding = partition->adding.get();
+    std::vector<BrokerId>& before = noted.move.before = partition->replicas;
+    std::erase_if(before, [&](BrokerId id) { return std::count(adding.begin(), adding.end(), id) > 0; });
+    std::stable_partition(before.begin(), before.end(), [&](BrokerId id) { return id == partition->leader; });
     balancer.started[noted.move.partition] = {.move = noted.move, .at = now, .is_inherited = true};
   }
   for (const ReplicaIndex::Partition& partition : by_users) balancer.moved[partition] = {now, true};

@@ -27,7 +27,7 @@ struct BalancerState {
   struct Started {
     PartitionMove move;
     TimePoint at;
-    bool is_inherited = false;  // from a former controller; `move.before` then has only the leader
+    bool is_inherited = false;  // from a former controller
   };
   struct Moved {
     TimePoint at;

@@ -5,6 +5,7 @@
 #include "broker/metadata/config/topic_config.h"
 #include "broker/metadata/state/controller_state.h"
 #include "broker/metadata/state/recovery_report.h"
+#include "broker/metadata/state/throttled_moves.h"
 
 namespace millrace::metadata {
 namespace {
@@ -42,6 +43,17 @@ int32_t replicas_being_added(const ControllerState& state) {
   return count;
 }
 
+BalancerReport balancer_report(const ControllerState& state, const BrokerConfigView& config, TimePoint now) {
+  BalancerReport report = report_of(state.balancer, state.image(), balancing_settings(state.image(), config));
+  if (!state.balancer.is_moving()) return report;
+  ThrottledMoves throttled(state.image(), config);
+  for (const PartitionMove& move : state.balancer.queue) throttled.add(move);
+  for (const auto& [partition, started] : state.balancer.started) throttled.add(started.move, now - started.at);
+  const std::chrono::milliseconds least = throttled.remaining();
+  if (least > report.remaining.value_or(std::chrono::milliseconds(0))) report.remaining = least;
+  return report;
+}
+
 }  // namespace
 
 ClusterReport report_of(const ControllerState& state, machine::Now now, const QuorumView& quorum,
@@ -58,7 +70,7 @@ ClusterReport report_of(const ControllerState& state, machine::Now now, const Qu
                        .replicas_being_added = replicas_being_added(state),
                        .brokers = {},
                        .voters = quorum.voters,
-                       .balancer = report_of(state.balancer, image, balancing_settings(image, config)),
+                       .balancer = balancer_report(state, config, now.monotonic),
                        .recovery = recovery_report(image, config)};
   for (const auto& [id, broker] : image.brokers) {
     const Liveness::Contact* const contact = state.liveness.find(id);
