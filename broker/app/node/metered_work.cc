@@ -2,7 +2,7 @@
 
 #include <map>
 
-#include "broker/metadata/image/topic_name.h"
+#include "broker/metadata/image/cluster_image.h"
 #include "broker/replication/partition.h"
 
 namespace millrace::app {
