@@ -186,9 +186,9 @@ TEST(Planner, a_partition_gets_the_rack_that_it_lacks) {
 TEST(Planner, two_replicas_in_each_of_two_racks_stay_so_while_new_brokers_fill) {
   for (const Goals& goals : {Goals(), Goals{.threshold = 0, .weighs_load = false}}) {
     Cluster cluster;
-    add_brokers(cluster, 4, 2);
-    add_topic(cluster, 12, 4, kIdle);
-    add_brokers(cluster, 2, 2);
+    for (const uint32_t rack : {0U, 0U, 1U, 1U, 0U, 1U}) cluster.brokers.push_back({.rack = rack});
+    cluster.add_topic();
+    for (Slot i = 0; i < 12; ++i) cluster.add_partition({}, std::vector{i % 4, (i + 1) % 4, (i + 2) % 4, (i + 3) % 4});
     carry_out(plan_balance(cluster, goals), cluster);
     for (const Totals& totals : totals_of(cluster)) EXPECT_EQ(totals.replicas, 8);
     for (Index at = 0; at < 12; ++at) EXPECT_EQ(most_in_a_rack(cluster, cluster.replicas_of(at)), 2) << at;

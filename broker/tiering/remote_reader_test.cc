@@ -32,7 +32,7 @@ TEST_F(RemoteReaderTest, the_first_record_takes_three_round_trips_and_the_others
 }
 
 TEST_F(RemoteReaderTest, what_it_has_served_is_counted_once_for_each_log) {
-  upload(2);
+  upload(13);
   const Result<RemoteRead> found = read_remote(remote(), Offset{0});
   ASSERT_TRUE(found);
   const RemoteReader::Served served = storage_->reader().take_served().at(remote().id);
