@@ -119,7 +119,8 @@ void ControllerHost::note_gone(metadata::BrokerGone gone, std::function<void()> 
   active->note_gone(gone, [active, gone, done = std::move(done)](const Result<Unit>& outcome) {
     done();
     if (outcome) {
-      kLog.info("fenced a broker whose process has ended: its address refuses connections", {{"broker", gone.id}});
+      kLog.info("fenced a broker whose process has ended: its address refuses the connections of two brokers",
+                {{"broker", gone.id}});
     } else {
       kLog.info("did not fence a broker whose process seems to have ended",
                 {{"broker", gone.id}, {"why", outcome.error().to_string()}});

@@ -14,12 +14,13 @@ using std::chrono::milliseconds;
 constexpr BrokerId kOther{2};
 constexpr uint16_t kPort = 9091;
 
-// The controller, and another broker's address, on which the test listens or not.
-class GoneWatchTest : public ::testing::Test, public ControlFixture {
+// The controller, and another broker's address, on which the test listens or not. Broker 3 is the third voter.
+class GoneWatchTest : public ::testing::Test, public ControlFixture, public WitnessChannel {
  protected:
   void SetUp() override {
     host.lead(quorum.machine.image(), {.term = raft::Term{4}, .attempt = 0});
     settle();
+    set_voters(3);
     ask(metadata::RegisterBroker{.id = kOther,
                                  .incarnation = Uuid::from_random(7, 2),
                                  .directory_id = Uuid::from_random(8, 2),
@@ -27,6 +28,15 @@ class GoneWatchTest : public ::testing::Test, public ControlFixture {
                                  .rpc = {"other", kPort}});
     beat();
     ASSERT_FALSE(is_fenced());
+  }
+  void set_voters(int count) {
+    metadata::SetVoters command;
+    for (int id = 1; id <= count; ++id) command.voters.emplace_back().id = BrokerId{id};
+    host.controller()->set_voters(std::move(command), [](const Result<Unit>& done) { ASSERT_TRUE(done); });
+    settle();
+  }
+  void ask(BrokerId witness, metadata::BrokerGone, Duration, TestimonyDone done) override {
+    loop->run_after(witness_delay, [done, said = testimonies.at(witness.value())] { done(said); });
   }
   void settle() {
     for (int i = 0; i < 5; ++i) {
@@ -71,7 +81,15 @@ class GoneWatchTest : public ::testing::Test, public ControlFixture {
                        .config = {.keys = metadata::metadata_config(), .static_values = &values, .self = BrokerId{1}},
                        .new_uuid = [this] { return Uuid::from_random(9, ++uuids); },
                        .cluster_id = "c"}};
-  GoneWatch watch{{.network = &network, .loop = loop.get(), .images = &quorum.images, .host = &host}};
+  std::map<int, Testimony> testimonies{{3, Testimony::refused}};
+  Duration witness_delay{};
+  GoneWatch watch{{.self = BrokerId{1},
+                   .clock = &clock,
+                   .network = &network,
+                   .loop = loop.get(),
+                   .images = &quorum.images,
+                   .host = &host,
+                   .witnesses = this}};
 };
 
 TEST_F(GoneWatchTest, a_broker_whose_connection_broke_and_at_whose_address_nobody_listens_is_fenced_at_once) {
@@ -134,6 +152,53 @@ TEST_F(GoneWatchTest, a_listener_that_outlives_the_connections_for_a_moment_hide
   listener.reset();
   settle();
   EXPECT_TRUE(is_fenced());
+}
+
+TEST_F(GoneWatchTest, a_refusal_that_no_witness_confirms_fences_nobody) {
+  for (const Testimony said : {Testimony::accepted, Testimony::unknown, Testimony::no_answer, Testimony::refused}) {
+    testimonies[3] = said;
+    broke();
+    EXPECT_EQ(is_fenced(), said == Testimony::refused);
+    run_for(GoneWatch::kPauseAfterDoubt);
+  }
+}
+
+TEST_F(GoneWatchTest, two_brokers_rely_on_the_session) {
+  set_voters(1);
+  broke();
+  EXPECT_FALSE(is_fenced());
+}
+
+TEST_F(GoneWatchTest, a_late_confirmation_does_not_count) {
+  witness_delay = GoneWatch::kEvidenceAgeMax;
+  broke();
+  run_for(witness_delay);
+  settle();
+  EXPECT_FALSE(is_fenced());
+}
+
+TEST_F(GoneWatchTest, nothing_is_proposed_unless_a_majority_of_the_voters_answers) {
+  set_voters(5);
+  testimonies[4] = testimonies[5] = Testimony::no_answer;
+  broke();
+  EXPECT_FALSE(is_fenced());
+  run_for(GoneWatch::kPauseAfterDoubt);
+  testimonies[5] = Testimony::unknown;
+  broke();
+  EXPECT_TRUE(is_fenced());
+}
+
+TEST_F(GoneWatchTest, a_witness_tries_the_address_of_the_process_that_is_meant) {
+  const auto testimony = [this](int64_t epoch) {
+    Testimony said = Testimony::no_answer;
+    watch.testify({.id = kOther, .epoch = epoch}, [&said](Testimony found) { said = found; });
+    settle();
+    return said;
+  };
+  EXPECT_EQ(testimony(other().epoch), Testimony::refused);
+  EXPECT_EQ(testimony(other().epoch + 1), Testimony::unknown);
+  listen();
+  EXPECT_EQ(testimony(other().epoch), Testimony::accepted);
 }
 
 }  // namespace

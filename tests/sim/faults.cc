@@ -37,7 +37,7 @@ void Faults::begin() {
 }
 
 // Simulates the product's GoneWatch. A machine refuses connections if it runs and its broker's process has died.
-// Sometimes a firewall refuses them although the broker is well.
+// The controller needs a witness that is refused too. Sometimes a firewall refuses all although the broker is well.
 void Faults::knock() {
   cluster_.world().later(cluster_.within(20, 80), [this] {
     if (phase_ == Phase::repaired) return;
@@ -49,19 +49,26 @@ void Faults::knock() {
 void Faults::tell_who_is_gone() {
   World& world = cluster_.world();
   const SimNode* wronged = phase_ == Phase::chaos && world.random.chance(1000) ? &cluster_.any_node() : nullptr;
+  const auto reaches = [&world](const SimNode& from, const SimNode& to) {
+    return !world.links.is_blocked(from.id(), to.id()) && !world.links.is_blocked(to.id(), from.id());
+  };
+  const auto has_witness = [&](const SimNode& controller, const SimNode& suspect) {
+    return std::any_of(cluster_.nodes().begin(), cluster_.nodes().end(), [&](const auto& one) {
+      return one.get() != &controller && one.get() != &suspect && one->is_running() && reaches(controller, *one) &&
+             reaches(*one, suspect);
+    });
+  };
   for (const auto& at : cluster_.nodes()) {
     if (!at->is_running() || at->run()->quorum() == nullptr) continue;
     control::ControllerHost& host = at->run()->quorum()->host();
     const metadata::ImagePointer image = at->run()->image();
     for (const auto& node : cluster_.nodes()) {
       const metadata::BrokerImage* known = image->find_broker(node->id());
-      const bool is_reached =
-          !world.links.is_blocked(at->id(), node->id()) && !world.links.is_blocked(node->id(), at->id());
-      const bool is_refused = !node->is_running() && !node->is_dark() && is_reached;
+      const bool is_refused = !node->is_running() && !node->is_dark() && reaches(*at, *node);
       if (node == at || known == nullptr || known->fenced) continue;
       if (!is_refused && node.get() != wronged) continue;
       at->run()->quorum()->node().note_gone(node->id());
-      if (!host.is_active()) continue;
+      if (!host.is_active() || !has_witness(*at, *node)) continue;
       world.trace.count(is_refused ? "processes found to be gone" : "brokers said to be gone that were not");
       host.note_gone({.id = node->id(), .epoch = known->epoch}, [] {});
     }

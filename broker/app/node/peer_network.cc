@@ -77,6 +77,10 @@ Result<Transports> PeerNetwork::connect(Loops& loops) {
         std::visit([node](auto& either) { node->deliver(std::move(either)); }, message);
       },
       [this](BrokerId peer, const Status& outcome) { on_reached(peer, outcome); });
+  witness_transport_ = std::make_unique<rpc::GrpcWitnessTransport>(
+      *channels_, *quorum_loop_, [this](metadata::BrokerGone suspect, control::TestimonyDone done) {
+        apply_loop_->post([this, suspect, done = std::move(done)] { gone_watch_->testify(suspect, done); });
+      });
   peer_transport_ = std::make_unique<rpc::GrpcPeerTransport>(*channels_, loops.replication,
                                                              [this](BrokerId leader) { on_broken(leader); });
   controller_channel_ = std::make_unique<rpc::GrpcControllerChannel>(*channels_);
@@ -87,10 +91,13 @@ Result<Transports> PeerNetwork::connect(Loops& loops) {
 Status PeerNetwork::listen(rpc::AdminBackend& admin) {
   control::MetadataQuorum& quorum = *broker_.quorum.member;
   gone_watch_ = std::make_unique<control::GoneWatch>(
-      control::GoneWatchOptions{.network = &network_,
+      control::GoneWatchOptions{.self = broker_.config().id,
+                                .clock = &clock_,
+                                .network = &network_,
                                 .loop = apply_loop_,
                                 .images = &broker_.images,
                                 .host = &quorum.host(),
+                                .witnesses = witness_transport_.get(),
                                 .leader = [&quorum] { return quorum.leader(); },
                                 .on_leader_gone = [&quorum](BrokerId gone) { quorum.node().note_gone(gone); }});
   const rpc::Admission admission = [this](const rpc::Identity& caller) { return admit(caller); };
@@ -104,6 +111,7 @@ Status PeerNetwork::listen(rpc::AdminBackend& admin) {
                                 .streams = peer_transport_->methods(),
                                 .message_bytes_max = message_bytes_max(broker_.server_config())};
   options.streams[rpc::GrpcRaftTransport::kMethod] = raft_transport_.get();
+  options.streams[rpc::GrpcWitnessTransport::kMethod] = witness_transport_.get();
   security_.protect(options);
   TRY_ASSIGN(server_, rpc::RpcServer::open(loops_, std::move(options)));
   raft_node_.store(&quorum.node(), std::memory_order_release);
@@ -112,6 +120,7 @@ Status PeerNetwork::listen(rpc::AdminBackend& admin) {
 
 void PeerNetwork::disconnect() {
   if (raft_transport_) run_on(*quorum_loop_, [this] { raft_transport_->stop(); });
+  if (witness_transport_) run_on(*quorum_loop_, [this] { witness_transport_->stop(); });
   if (server_) server_->stop(Duration::zero());
   if (controller_channel_) controller_channel_->close();
 }

@@ -13,6 +13,7 @@
 #include "broker/rpc/peer_transport.h"
 #include "broker/rpc/raft_transport.h"
 #include "broker/rpc/rpc_server.h"
+#include "broker/rpc/witness_transport.h"
 
 namespace millrace::app {
 
@@ -54,6 +55,7 @@ class PeerNetwork {
   std::vector<std::unique_ptr<rpc::QueueEventLoop>> replication_loops_;
   std::unique_ptr<rpc::QueueEventLoop> quorum_loop_, control_loop_;
   std::unique_ptr<rpc::GrpcRaftTransport> raft_transport_;
+  std::unique_ptr<rpc::GrpcWitnessTransport> witness_transport_;
   std::unique_ptr<rpc::GrpcPeerTransport> peer_transport_;
   std::unique_ptr<rpc::GrpcControllerChannel> controller_channel_;
   std::unique_ptr<rpc::UnaryService> controller_service_, admin_service_;
