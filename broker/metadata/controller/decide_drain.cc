@@ -27,6 +27,9 @@ Decision<Result<DrainLeadershipReply>> decide(const ControllerState& state, cons
       });
   decision.records = changes.take_records();
   decision.reply = std::move(reply);
+  decision.also = [node](ControllerState& after) {
+    if (after.liveness.find(node) != nullptr) after.liveness.of(node).led.clear();
+  };
   return decision;
 }
 

@@ -185,7 +185,15 @@ Decision<Status> decide(const ControllerState& state, const BrokerGone& command,
   PartitionChanges changes(state, context);
   fence(changes, command.id, context.now.wall_ms);
   decision.records = changes.take_records();
-  decision.also = [id = command.id](ControllerState& after) { after.liveness.of(id).is_gone = true; };
+  std::vector<ReplicaIndex::Partition> led;
+  for_each_of(state, {command.id}, [&](const TopicImage& topic, PartitionIndex index, const PartitionImage& partition) {
+    if (partition.leader == command.id) led.emplace_back(topic.id, index);
+    return true;
+  });
+  decision.also = [id = command.id, led = std::move(led)](ControllerState& after) {
+    Liveness::Contact& gone = after.liveness.of(id);
+    if (!std::exchange(gone.is_gone, true)) gone.led = led;  // a repeated report sees only what is left
+  };
   return decision;
 }
 

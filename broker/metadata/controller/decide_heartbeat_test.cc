@@ -131,6 +131,34 @@ TEST_F(HeartbeatTest, a_broker_that_was_said_to_be_gone_and_was_not_is_fenced_fo
   EXPECT_TRUE(cluster(BrokerGone{.id = BrokerId{1}, .epoch = cluster.epoch(1)}));
 }
 
+TEST_F(HeartbeatTest, a_broker_that_was_not_gone_gets_back_what_it_led_once_it_is_in_sync) {
+  cluster.place("t", {{0, 1, 2}, {1, 0, 2}, {2, 1, 0}});
+  ASSERT_TRUE(cluster(DrainLeadership{BrokerId{0}}));  // so broker 1 is not the preferred leader of all that it leads
+  ASSERT_TRUE(cluster(BrokerGone{.id = BrokerId{1}, .epoch = cluster.epoch(1)}));
+  cluster.beat(1);
+  cluster(Tick{});
+  EXPECT_EQ(cluster.state.index.counts(BrokerId{1}).leaders, 0);
+  for (const int index : {0, 1, 2}) ASSERT_TRUE(cluster.set_isr("t", {0, 1, 2}, index));
+  const LeaderEpoch epoch = cluster.partition("t", 0).leader_epoch;
+  cluster(Tick{});
+  EXPECT_EQ(cluster.partition("t", 0).leader, BrokerId{1});
+  EXPECT_EQ(cluster.partition("t", 0).leader_epoch, epoch.next());
+  EXPECT_EQ(cluster.partition("t", 1).leader, BrokerId{1});
+  EXPECT_EQ(cluster.partition("t", 2).leader, BrokerId{2});
+}
+
+TEST_F(HeartbeatTest, a_broker_that_was_not_gone_gets_nothing_back_after_a_drain_or_a_restart) {
+  cluster.place("t", {{1, 0}, {2, 0}});
+  for (const int id : {1, 2}) {
+    ASSERT_TRUE(cluster(BrokerGone{.id = BrokerId{id}, .epoch = cluster.epoch(id)}));
+    if (id == 2) cluster.start(id);
+    cluster.beat(id);
+    ASSERT_TRUE(cluster.set_isr("t", {0, id}, id - 1));
+  }
+  ASSERT_TRUE(cluster(DrainLeadership{BrokerId{1}}));
+  EXPECT_EQ(cluster(Tick{}).partitions_changed, 0);
+}
+
 TEST_F(HeartbeatTest, the_next_tick_comes_when_a_session_ends) {
   for (const int id : {0, 1, 2}) cluster.beat(id);
   EXPECT_EQ(cluster(Tick{}).pause, kTickInterval);

@@ -43,6 +43,44 @@ bool fence_silent(PartitionChanges& changes, const std::set<BrokerId>& silent, T
   return true;
 }
 
+// Returns the contact of a broker that was wrongly reported as gone, if it still lacks leaderships because of that.
+const Liveness::Contact* wronged(const ControllerState& state, BrokerId id) {
+  const Liveness::Contact* contact = state.liveness.find(id);
+  return contact != nullptr && !contact->is_gone && contact->was_not_gone && !contact->led.empty() ? contact : nullptr;
+}
+
+// Gives such brokers each of their partitions back as soon as they are in sync again.
+void return_leaderships(PartitionChanges& changes, const ControllerState& state) {
+  for (const auto& [id, broker] : state.image().brokers) {
+    const Liveness::Contact* contact = wronged(state, id);
+    if (contact == nullptr || !changes.standing().remains(id)) continue;
+    for (const auto& [topic_id, index] : contact->led) {
+      if (changes.size() >= kElectionsPerTickMax) return;
+      const TopicImage* topic = state.image().find_topic(topic_id);
+      if (topic == nullptr || changes.changed(*topic, index)) continue;
+      const PartitionImage& now = topic->partitions[static_cast<size_t>(index.value())];
+      if (now.leader == id || now.leader == kNoBroker || !holds(now.isr, id)) continue;
+      PartitionImage wanted = now;
+      wanted.leader = id;
+      changes.settle(*topic, index, std::move(wanted));
+    }
+  }
+}
+
+// After kGoneDoubted, the rest is left to the election of preferred leaders.
+void forget_returned_leaderships(ControllerState& state, TimePoint now) {
+  for (const auto& broker : state.image().brokers) {
+    const BrokerId id = broker.first;
+    if (wronged(state, id) == nullptr) continue;
+    Liveness::Contact& contact = state.liveness.of(id);
+    if (now - contact.was_not_gone.value_or(now) >= kGoneDoubted) contact.led.clear();
+    std::erase_if(contact.led, [&](const ReplicaIndex::Partition& one) {
+      const TopicImage* topic = state.image().find_topic(one.first);
+      return topic == nullptr || topic->partitions[static_cast<size_t>(one.second.value())].leader == id;
+    });
+  }
+}
+
 void expire_permits(PartitionChanges& changes, const ClusterImage& image, Timestamp now_ms) {
   for (const auto& [id, permit] : image.permits) {
     if (permit.expires_ms <= now_ms) add(changes.records(), StopPermitEndRecord{id});
@@ -74,6 +112,7 @@ Decision<TickReply> decide(const ControllerState& state, const Tick&, const Deci
   } else {
     if (state.causes_seen != causes) tried = complete = changes.settle_waiting();
     if (changes.size() == 0) complete = elect_longest_logs(changes, state, context) && complete;
+    if (changes.size() == 0) return_leaderships(changes, state);
     if (changes.size() == 0) follow_automatic_moves(changes, state, context.now.wall_ms);
     if (changes.size() == 0) drain_decommissioned(changes, state, now);
     if (changes.size() == 0 && state.balancer.is_moving()) step = advance_balancer(changes, state, context);
@@ -99,6 +138,7 @@ Decision<TickReply> decide(const ControllerState& state, const Tick&, const Deci
     if (balanced) after.balanced_at = now;
     after.searches.follow(after.index.seeking(), now);
     note_step(after.balancer, step, now);
+    forget_returned_leaderships(after, now);
     note_pace(after, now);
     note_moves(after, now);
   };

@@ -32,6 +32,8 @@ class Liveness {
     std::optional<TimePoint> was_not_gone{};  // when a heartbeat last disproved such a report
     TimePoint let_in{};                       // when this controller unfenced it
     bool tells_log_ends = false;              // BrokerHeartbeat::tells_log_ends
+    // The partitions that it led when BrokerGone came. It gets them back if a heartbeat disproves the report.
+    std::vector<ReplicaIndex::Partition> led{};
   };
 
   explicit Liveness(TimePoint began = {}, FormerController former = {}) : began_(began), former_(former) {}
