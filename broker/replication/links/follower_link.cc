@@ -39,6 +39,7 @@ FollowerLink::~FollowerLink() {
   loop_.cancel(reconnect_timer_);
   loop_.cancel(retry_timer_);
   loop_.cancel(held_timer_);
+  loop_.cancel(correction_timer_);
 }
 
 void FollowerLink::add(std::vector<Slot> slots) {
@@ -79,6 +80,8 @@ void FollowerLink::disconnect() {
   liveness_.reset();
   link_.reset();
   is_welcome_ = false;
+  corrections_.clear();  // the next subscriptions get new ones
+  corrected_.clear();
   loop_.cancel(std::exchange(reconnect_timer_, 0));
 }
 
@@ -289,33 +292,6 @@ void FollowerLink::receive(const Watermarks& progress) {
   }
   reconnect_after_ = {};
   send(std::move(ack));
-}
-
-void FollowerLink::receive(const Correction& answer) {
-  std::vector<Slot> followed;
-  for (const Correction::Entry& entry : answer.entries) {
-    const Slot slot = find(entry.number);
-    if (slot == nullptr) continue;
-    forget(slot);
-    const Result<bool> outcome = slot->partition->correct(slot->epoch, entry);
-    if (!outcome) {
-      // The truncation may have happened in part.
-      if (is_shortage(outcome.error().code)) context_.partitions.note_truncation();
-      if (!failed(slot, outcome.error())) return;
-      continue;
-    }
-    (entry.action == Correction::Action::mend ? context_.metrics.refetches : context_.metrics.truncations).add();
-    if (*outcome) context_.partitions.note_truncation();
-    followed.push_back(slot);
-  }
-  for (const Slot& slot : followed) {
-    if (++slot->answers > kAnswersMax) {
-      retry_later(slot, kFailedRetryMax);
-    } else {
-      wanting_.push_back(slot);
-    }
-  }
-  if (is_open()) subscribe_wanting();
 }
 
 void FollowerLink::receive(const Refusal& refusal) {

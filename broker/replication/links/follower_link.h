@@ -1,5 +1,6 @@
 #pragma once
 
+#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
@@ -70,6 +71,10 @@ class FollowerLink final : public PeerLinkEvents {
   void disconnect();
   bool is_open() const { return link_ != nullptr && is_welcome_; }
 
+  void correct_some();
+  void correct(const Slot& slot, const Correction::Entry& entry);
+  void end_round();
+
   void take_woken();
   void subscribe_wanting();
   bool prepare(const Slot& slot, Subscribe& subscribe);
@@ -107,6 +112,10 @@ class FollowerLink final : public PeerLinkEvents {
   SubscriptionNumber last_number_{0};
   std::multimap<TimePoint, Slot> retries_;
   io::TimerId retry_timer_ = 0;
+  std::deque<std::pair<Slot, Correction::Entry>> corrections_;  // at most one for each slot, which is not subscribed
+  std::vector<Slot> corrected_;                                 // will subscribe at the end of the round
+  TimePoint round_began_{};
+  io::TimerId correction_timer_ = 0;
   std::vector<Slot> held_;  // their acknowledgements are delayed
   io::TimerId held_timer_ = 0;
   // Log starts that are reported to the leader once a checkpoint has them.

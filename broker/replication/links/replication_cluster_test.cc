@@ -150,6 +150,33 @@ TEST_F(ReplicationClusterTest, a_deposed_leader_drops_what_was_not_committed_and
   EXPECT_GE(a_.metrics().truncations.value(), 1u);
 }
 
+TEST_F(ReplicationClusterTest, many_truncations_on_a_slow_disk_take_turns_with_other_work) {
+  constexpr int kLogs = 20;
+  controller_.create("t", std::vector<std::vector<BrokerId>>(kLogs, {kA, kB, kC}));
+  run(milliseconds(200));
+  const auto append_to_all = [this] {
+    for (int i = 0; i < kLogs; ++i) ASSERT_TRUE(a_.find("t", i)->append(make_batch({"x"}), Acks::leader));
+    run(milliseconds(200));
+  };
+  append_to_all();
+  network_.block(kA, kB);
+  append_to_all();
+  a_.crash();
+  c_.fs().slow_down(clock_, {}, milliseconds(10));
+  controller_.fence(kA);
+  uint64_t truncated = 0, at_once = 0;
+  ASSERT_TRUE(run_until([&] {
+    const uint64_t before = std::exchange(truncated, c_.metrics().truncations.value());
+    at_once = std::max(at_once, truncated - before);
+    return truncated == kLogs;
+  }));
+  EXPECT_LE(at_once, 2U);
+  for (int i = 0; i < kLogs; ++i) ASSERT_TRUE(b_.find("t", i)->append(make_batch({"y", "z"}), Acks::leader));
+  for (int i = 0; i < kLogs; ++i) {
+    EXPECT_TRUE(run_until([&] { return c_.find("t", i)->offsets_of_log()->high_watermark == Offset{3}; }));
+  }
+}
+
 TEST_F(ReplicationClusterTest, committed_records_that_a_leader_lacks_are_kept_and_said_to_be_missing) {
   create({kA, kB});
   append(a_, {"a"});
