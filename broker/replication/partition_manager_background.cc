@@ -1,5 +1,6 @@
 // PartitionManager: work on the background loop.
 
+#include <algorithm>
 #include <utility>
 
 #include "broker/replication/logger.h"
@@ -63,10 +64,26 @@ void PartitionManager::State::schedule_high_watermark_checkpoint() {
 void PartitionManager::State::watch_reserve() {
   options.background->run_after(kSpaceInterval, [this] {
     const bool has_space = options.dir->reserve().take_again();
-    if ((must_retry.exchange(false) || has_space) && options.on_space) options.on_space();
+    const bool is_due = is_opening_due();
+    if ((must_retry.exchange(false) || has_space || is_due) && options.on_space) options.on_space();
     if (has_seen_failure) count_failed();
     watch_reserve();
   });
+}
+
+// The pauses grow, because an attempt may read much of a log and delays changes of metadata.
+bool PartitionManager::State::is_opening_due() {
+  constexpr Duration kPauseMax = std::chrono::seconds(30);
+  if (unopened_count == 0) {
+    opening_pause = {};
+    opening_due = {};
+    return false;
+  }
+  const TimePoint now = options.clock->now();
+  if (now < opening_due) return false;
+  opening_pause = std::clamp<Duration>(2 * opening_pause, kSpaceInterval, kPauseMax);
+  opening_due = now + opening_pause;
+  return true;
 }
 
 void PartitionManager::State::count_failed() {

@@ -165,10 +165,8 @@ void PartitionManager::State::postpone(Opening opening, const Error& error) {
   if (is_transient) must_retry = true;
   if (!opening.give_up_at) {
     opening.give_up_at = options.clock->now() + (is_transient ? kShortagePatience : Duration());
-    kLog.error(
-        "could not open a log; retrying at the next change of metadata, and every few seconds while disk space or file "
-        "descriptors are short",
-        {{"topic", opening.id.topic}, {"partition", opening.id.partition}, {"error", error.to_string()}});
+    kLog.error("could not open a log; retrying at least every 30 seconds",
+               {{"topic", opening.id.topic}, {"partition", opening.id.partition}, {"error", error.to_string()}});
   }
   TopicPartition id = opening.id;
   missing.insert_or_assign(std::move(id), std::move(opening));

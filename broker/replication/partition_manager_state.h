@@ -176,6 +176,9 @@ struct PartitionManager::State {
   // On the background loop.
   void schedule_retention();
   void watch_reserve();
+  bool is_opening_due();
+  Duration opening_pause{};  // between two attempts to open the logs in `missing`
+  TimePoint opening_due{};
   void count_failed();
   void schedule_recovery_checkpoint();
   void schedule_log_start_checkpoint();

@@ -303,6 +303,20 @@ TEST_F(PartitionManagerTest, a_log_that_could_not_be_opened_is_tried_again_at_th
   append("orders", {"a"});
 }
 
+TEST_F(PartitionManagerTest, a_log_that_could_not_be_opened_is_tried_again_without_a_new_image) {
+  create("orders", 1);
+  append("orders", {"a"});
+  stop_cleanly();
+  keep_from_opening("orders");
+  start();
+  scheduler_.run_for(std::chrono::minutes(5));
+  ASSERT_EQ(find("orders"), nullptr);
+  let_open("orders");
+  scheduler_.run_for(std::chrono::seconds(31));
+  ASSERT_NE(find("orders"), nullptr);
+  EXPECT_EQ(read("orders"), Values({"a"}));
+}
+
 TEST_F(PartitionManagerTest, retention_removes_old_segments_in_the_background) {
   create("orders", 1);
   configure("orders", "retention.ms", "1000");
