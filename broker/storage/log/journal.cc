@@ -100,17 +100,37 @@ void Journal::commit(const std::vector<Copy>& copies) {
   }
   if (const Status written = write(entries); !written) {
     for (const Copy& copy : copies) flusher_.flush_soon(copy.log);
-    if (is_shortage(written.error().code)) return;
+    if (is_shortage(written.error().code)) return note_no_room(written.error());
     kLog.error("could not write the journal; flushing each log separately until the broker restarts",
                {{"error", written.error().to_string()}});
     has_failed_ = true;
     for (const Half& half : halves_) flush_users(half, Duration::zero());
     return;
   }
+  full_since_.reset();
+  if (std::exchange(has_warned_, false)) kLog.info("the journal is in use again");
   if (options_.metrics != nullptr) options_.metrics->journal_flushes.add();
   for (const Copy& copy : copies) {
     halves_[current_].users[copy.plan.segment->marker] = {copy.log, copy.plan.segment, copy.plan.up_to};
     copy.log->end_journaling(copy.plan);
+  }
+}
+
+// A short wait for the flushes that free the other file is normal.
+void Journal::note_no_room(const Error& why) {
+  constexpr Duration kPatience = std::chrono::seconds(15);
+  const TimePoint now = clock_.now();
+  if (!full_since_) full_since_ = now;
+  if (now - *full_since_ < kPatience || std::exchange(has_warned_, true)) return;
+  const auto& users = halves_[(current_ + 1) % halves_.size()].users;
+  if (users.empty()) {
+    kLog.warn("the journal has stopped for lack of disk space or file descriptors; flushing each log separately",
+              {{"error", why.to_string()}});
+  } else {
+    kLog.warn(
+        "the journal has stopped because it holds the records of a log that cannot be flushed; flushing each log "
+        "separately. If that log is offline, check the disk, then restart the broker",
+        {{"log", users.begin()->second.segment->log}});
   }
 }
 

@@ -58,6 +58,7 @@ class Journal {
   std::optional<Copy> read_unflushed(const std::shared_ptr<Flushable>& log) const;
   void commit(const std::vector<Copy>& copies);
   Status write(std::span<const JournalEntry> entries);
+  void note_no_room(const Error& why);
   bool is_free(Half& half);
   void flush_users(const Half& half, Duration within);
 
@@ -72,6 +73,8 @@ class Journal {
   size_t current_ = 0;
   TimePoint current_since_;
   bool has_failed_ = false;
+  std::optional<TimePoint> full_since_;  // no write has succeeded since
+  bool has_warned_ = false;
 
   Mutex mutex_;  // a leaf lock
   Condition changed_;

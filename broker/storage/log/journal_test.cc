@@ -1,5 +1,6 @@
 #include "broker/storage/log/journal.h"
 
+#include "broker/base/logger.h"
 #include "broker/io/sim/sim_random.h"
 #include "broker/storage/compaction/log_cleaner_test_support.h"
 #include "broker/storage/journal/journal_replay.h"
@@ -156,6 +157,28 @@ TEST_F(JournalTest, leaving_while_a_flush_fails_keeps_acknowledged_records) {
   plan = {};
   restart();
   EXPECT_GE(log().log_end(), Offset(3));
+}
+
+TEST_F(JournalTest, a_journal_that_stays_full_says_so_once_and_names_the_log) {
+  start();
+  commit_values({"a"});
+  std::string lines;
+  Logger::redirect([&lines](std::string_view line) { lines += line; });
+  for (int i = 0; i < 60; ++i) {  // The flusher does not run, so no file of the journal becomes free.
+    put({{"key", "b"}});
+    flusher_->journal()->flush_soon(user_);
+    flusher_->journal()->run_due();
+    log().end_journaling(log().begin_journaling().value());  // keeps the next append small
+    clock_.advance(std::chrono::seconds(1));
+  }
+  flusher_->run_due();
+  commit_values({"c", "d"});
+  Logger::redirect({});
+  const size_t stopped = lines.find("the journal has stopped");
+  ASSERT_NE(stopped, std::string::npos) << lines;
+  EXPECT_EQ(lines.rfind("the journal has stopped"), stopped);
+  EXPECT_NE(lines.find("t-0", stopped), std::string::npos);
+  EXPECT_NE(lines.find("the journal is in use again", stopped), std::string::npos) << lines;
 }
 
 using JournalFuzz = JournalTest;
