@@ -86,6 +86,7 @@ struct AdminTest : ::testing::Test {
     return images.load()->find_topic(name)->id;
   }
 
+  std::string software;  // of the client that sends the next requests
   template <class Request>
   std::shared_ptr<Sink> start(void (*run)(RawRequest), const Request& request, int16_t version,
                               bool is_forwarded = false, Uuid repeat_id = {}) {
@@ -95,6 +96,7 @@ struct AdminTest : ::testing::Test {
     request.encode(writer, version);
     auto connection = std::make_shared<ConnectionInfo>();
     connection->listener = listener;
+    connection->software_name = software;
     connection->loop = loop.get();
     RequestContext context{.api = Request::kApiKey, .version = version, .correlation_id = 7, .repeat_id = repeat_id};
     context.client_id = std::make_shared<const std::string>("test");

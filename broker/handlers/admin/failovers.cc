@@ -1,6 +1,17 @@
 #include "broker/handlers/admin/failovers.h"
 
+#include <utility>
+
 namespace millrace::server {
+
+bool Failovers::is_librdkafka(std::string_view software) {
+  return software.find("rdkafka") != std::string_view::npos || software.starts_with("confluent-kafka");
+}
+
+bool Failovers::grants_grace(uint64_t connection, TimePoint now) const {
+  const MutexLock lock(mutex_);
+  return std::exchange(next_grace_[connection % next_grace_.size()], now + kGraceAfterSilence) <= now;
+}
 
 void Failovers::note_broken(const metadata::ClusterImage& image, BrokerId broker, TimePoint now) {
   const metadata::BrokerImage* const known = image.find_broker(broker);

@@ -38,6 +38,7 @@ struct Asked {
   MetadataRequest request;
   Access access;
   std::set<std::string, std::less<>> uncreatable{};  // missing topics that the client may not create
+  bool is_of_librdkafka = false;
 };
 
 bool asks_for_all(const MetadataRequest& request, int16_t version) {
@@ -138,13 +139,38 @@ void add_asked_topics(MetadataResponse& response, const ClusterImage& image, con
   }
 }
 
+// Whether the response should list a fenced broker, from which the client may still have to move a partition. Requests
+// that only look for brokers must not get it, because their clients go on to call each one.
+bool stays_listed(const Services& services, const metadata::BrokerImage& broker, const Asked& asked,
+                  const MetadataResponse& response) {
+  if (services.failovers == nullptr) return false;
+  const std::chrono::milliseconds fenced_for{services.clock->wall_ms() - broker.state_since_ms};
+  const bool may_be_in_use = asked.is_of_librdkafka && !asks_for_all(asked.request, asked.version) &&
+                             std::chrono::abs(fenced_for) < Failovers::kListedForLibrdkafka;
+  if (!may_be_in_use && !services.failovers->is_recent(broker, services.clock->now())) return false;
+  for (const auto& topic : response.topics) {
+    for (const auto& partition : topic.partitions) {
+      const auto& offline = partition.offline_replicas;
+      if (std::find(offline.begin(), offline.end(), broker.id.value()) != offline.end()) return true;
+    }
+  }
+  return false;
+}
+
 MetadataResponse answer(const Services& services, const ClusterImage& image, const Asked& asked,
                         const CreationErrors& errors) {
   MetadataResponse response;
+  if (asks_for_all(asked.request, asked.version)) {
+    response.topics.reserve(image.topics().size());
+    for (const auto& [name, topic] : image.topics()) {
+      if (asked.access.has(on_topic(Operation::describe, name))) add_topic(response, image, *topic, asked);
+    }
+  } else {
+    add_asked_topics(response, image, asked, errors);
+  }
   std::vector<BrokerAddress> addresses = brokers_on(image, asked.listener, true);
   std::erase_if(addresses, [&](const BrokerAddress& one) {
-    return one.broker->fenced &&
-           (services.failovers == nullptr || !services.failovers->is_recent(*one.broker, services.clock->now()));
+    return one.broker->fenced && !stays_listed(services, *one.broker, asked, response);
   });
   // All brokers are fenced while the last one stops. librdkafka 2.10 and later forget the brokers that a response
   // leaves out. Without any broker, a consumer that waits for a commit never connects again.
@@ -161,14 +187,6 @@ MetadataResponse answer(const Services& services, const ClusterImage& image, con
   response.controller_id = controller_of(image);
   if (asked.request.include_cluster_authorized_operations)
     response.cluster_authorized_operations = cluster_operations(asked.access);
-  if (asks_for_all(asked.request, asked.version)) {
-    response.topics.reserve(image.topics().size());
-    for (const auto& [name, topic] : image.topics()) {
-      if (asked.access.has(on_topic(Operation::describe, name))) add_topic(response, image, *topic, asked);
-    }
-  } else {
-    add_asked_topics(response, image, asked, errors);
-  }
   return response;
 }
 
@@ -277,19 +295,41 @@ struct Creation : std::enable_shared_from_this<Creation> {
   void finish() { reply.send(answer(services, *services.images->load(), asked, errors)); }
 };
 
-// Answers once the partitions of a crashed broker have new leaders.
-void answer_after_failover(Services& services, const RequestContext& context, TimePoint deadline, Asked asked,
-                           Reply<MetadataResponse> reply) {
-  const auto waiting = std::make_shared<std::pair<Asked, Reply<MetadataResponse>>>(std::move(asked), std::move(reply));
-  const auto is_over = [&services] {
-    return !services.failovers->pending_until(*services.images->load(), services.clock->now());
+using HeldMetadata = std::shared_ptr<std::pair<Asked, Reply<MetadataResponse>>>;
+
+// Answers once the partitions of a crashed broker have new leaders, or at once if no broker has crashed.
+void answer_after_failover(Services& services, io::EventLoop& loop, const HeldMetadata& held) {
+  const auto pending_until = [&services] {
+    return services.failovers->pending_until(*services.images->load(), services.clock->now());
   };
-  const auto send = [&services, waiting](WakeReason) {
-    waiting->second.go_on(/*in_vain=*/false);  // Failovers limits the repeats
-    waiting->second.send(answer(services, *services.images->load(), waiting->first, {}));
+  const auto send = [&services, held] {
+    held->second.go_on(/*in_vain=*/false);  // Failovers limits the repeats
+    held->second.send(answer(services, *services.images->load(), held->first, {}));
   };
-  services.purgatory->park({.loop = &context.loop(), .ready = is_over, .finish = send},
-                           std::array{watch_key(services.failovers)}, deadline);
+  const std::optional<TimePoint> deadline = pending_until();
+  if (!deadline) return send();
+  services.purgatory->park(
+      {.loop = &loop, .ready = [pending_until] { return !pending_until(); }, .finish = [send](WakeReason) { send(); }},
+      std::array{watch_key(services.failovers)}, *deadline);
+}
+
+// Whether the client may be asking because it has just lost a leader, and would not ask again soon. Older versions of
+// librdkafka send no name.
+bool needs_grace(const Services& services, const ClusterImage& image, const RequestContext& context,
+                 const Asked& asked) {
+  if (!asked.request.topics || !(asked.is_of_librdkafka || context.connection->software_name.empty())) return false;
+  const auto can_fail_over = [&](const metadata::PartitionImage& partition) {
+    return partition.leader != services.broker->self && partition.isr.size() > 1;
+  };
+  const auto is_concerned = [&](const auto& named) {
+    const metadata::TopicImage* topic = named.name ? image.find_topic(*named.name) : image.find_topic(named.topic_id);
+    for (size_t i = 0; topic != nullptr && i < topic->partitions.size(); ++i) {
+      if (can_fail_over(topic->partitions[i])) return true;
+    }
+    return false;
+  };
+  return services.failovers->grants_grace(context.connection->id, services.clock->now()) &&
+         std::any_of(asked.request.topics->begin(), asked.request.topics->end(), is_concerned);
 }
 
 void handle_metadata(Services& services, RequestContext context, MetadataRequest request,
@@ -297,23 +337,30 @@ void handle_metadata(Services& services, RequestContext context, MetadataRequest
   Asked asked{.version = context.version,
               .listener = context.connection->listener,
               .request = std::move(request),
-              .access = Access(services, context)};
+              .access = Access(services, context),
+              .is_of_librdkafka = Failovers::is_librdkafka(context.connection->software_name)};
   if (const auto& login = context.connection->login; login && login->has_failed()) {
     return reply.send_last(refuse(asked, ErrorCode::illegal_sasl_state));
   }
   if (!is_valid(asked.request, asked.version)) return reply.send(refuse(asked, ErrorCode::invalid_request));
   const metadata::ImagePointer image = services.images->load();
   std::vector<std::string> names = to_create(*image, asked, services);
-  if (names.empty()) {
-    const auto until =
-        services.failovers == nullptr ? std::nullopt : services.failovers->pending_until(*image, services.clock->now());
-    // Without hold(), a connection could queue many requests, whose responses would all be built at once.
-    if (until && reply.hold()) {
-      return answer_after_failover(services, context, *until, std::move(asked), std::move(reply));
-    }
-    return reply.send(answer(services, *image, asked, {}));
+  if (!names.empty()) {
+    return std::make_shared<Creation>(services, context, std::move(asked), std::move(reply))->start(std::move(names));
   }
-  std::make_shared<Creation>(services, context, std::move(asked), std::move(reply))->start(std::move(names));
+  const TimePoint now = services.clock->now();
+  const bool is_pending = services.failovers != nullptr && services.failovers->pending_until(*image, now);
+  const bool waits = is_pending || (services.failovers != nullptr && needs_grace(services, *image, context, asked));
+  // Without hold(), a connection could queue many requests, whose responses would all be built at once.
+  if (!waits || !reply.hold()) return reply.send(answer(services, *image, asked, {}));
+  const auto held = std::make_shared<HeldMetadata::element_type>(std::move(asked), std::move(reply));
+  io::EventLoop& loop = context.loop();
+  if (is_pending) return answer_after_failover(services, loop, held);
+  services.purgatory->park(
+      {.loop = &loop,
+       .ready = [] { return false; },
+       .finish = [&services, &loop, held](WakeReason) { answer_after_failover(services, loop, held); }},
+      std::array{watch_key(services.failovers)}, now + Failovers::kGrace);
 }
 
 }  // namespace

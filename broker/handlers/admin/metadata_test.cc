@@ -71,6 +71,48 @@ TEST_F(FailoverMetadataTest, the_response_has_the_new_leaders_and_still_lists_th
   EXPECT_EQ(ask(all(), 12).brokers.size(), 1U);
 }
 
+TEST_F(FailoverMetadataTest, a_request_for_the_brokers_alone_does_not_get_the_crashed_one) {
+  fence(1);
+  scheduler.run_for(Failovers::kWaitMax);
+  EXPECT_EQ(ask(named({}), 12).brokers.size(), 1U);
+}
+
+TEST_F(FailoverMetadataTest, librdkafka_gets_the_fenced_broker_until_it_has_given_up_its_requests) {
+  fence(1);
+  scheduler.run_for(std::chrono::seconds(70));
+  EXPECT_EQ(ask(named({"t"}), 12).brokers.size(), 1U);
+  software = "confluent-kafka-python";
+  EXPECT_EQ(ask(named({"t"}), 12).brokers.size(), 2U);
+  EXPECT_EQ(ask(all(), 12).brokers.size(), 1U);
+  scheduler.run_for(Failovers::kListedForLibrdkafka);
+  EXPECT_EQ(ask(named({"t"}), 12).brokers.size(), 1U);
+}
+
+TEST_F(FailoverMetadataTest, a_client_that_notices_the_crash_before_this_broker_gets_the_new_leaders) {
+  scheduler.run_for(Failovers::kRepeatAfter);
+  const auto early = start(&run_metadata, named({"t"}), 12);
+  scheduler.run_for(Failovers::kGrace / 2);
+  failovers.note_broken(*images.load(), BrokerId{1}, clock.now());
+  scheduler.run_for(Failovers::kGrace);
+  ASSERT_TRUE(early->frames.empty());
+  fence(1);
+  purgatory.wake(watch_key(&failovers));
+  scheduler.run_for(std::chrono::milliseconds(1));
+  const MetadataResponse response = reply<MetadataResponse>(*early, 12).value();
+  for (const auto& partition : response.topics.at(0).partitions) EXPECT_EQ(partition.leader_id, 0);
+}
+
+TEST_F(FailoverMetadataTest, without_a_crash_only_an_occasional_request_of_some_clients_waits_briefly) {
+  scheduler.run_for(Failovers::kRepeatAfter);
+  software = "apache-kafka-java";
+  EXPECT_FALSE(start(&run_metadata, named({"t"}), 12)->frames.empty());
+  software = "librdkafka";
+  const auto first = start(&run_metadata, named({"t"}), 12);
+  scheduler.run_for(2 * Failovers::kGrace);
+  EXPECT_FALSE(first->frames.empty());
+  EXPECT_FALSE(start(&run_metadata, named({"t"}), 12)->frames.empty());
+}
+
 TEST_F(FailoverMetadataTest, the_connection_reads_no_further_requests_meanwhile) {
   EXPECT_TRUE(waiting->is_held);
   scheduler.run_for(Failovers::kWaitMax);
