@@ -1,6 +1,7 @@
 #include "operator/kafka_client/cluster.h"
 
 #include <algorithm>
+#include <set>
 
 #include "broker/protocol/error_code.h"
 #include "broker/protocol/messages/find_coordinator.h"
@@ -21,6 +22,17 @@ bool is_coming(int16_t code) { return static_cast<ErrorCode>(code) == ErrorCode:
 bool is_coordinator_coming(int16_t code) {
   const auto error = static_cast<ErrorCode>(code);
   return error == ErrorCode::coordinator_not_available || error == ErrorCode::coordinator_load_in_progress;
+}
+
+// Asks whether a broker is down by now. Leaves the cluster's list of brokers as it is, because callers iterate over it.
+bool has_left(Cluster& cluster, BrokerId broker) {
+  protocol::MetadataRequest request;
+  request.topics.emplace();
+  const Result<Connection*> connection = cluster.any();
+  if (!connection) return false;
+  const Result<protocol::MetadataResponse> response = (*connection)->call(request);
+  return response && std::none_of(response->brokers.begin(), response->brokers.end(),
+                                  [&](const auto& one) { return one.node_id == broker.value(); });
 }
 
 }  // namespace
@@ -80,6 +92,7 @@ Result<Connection*> Cluster::at(BrokerId broker, Purpose purpose) {
   if (opened || opened.error().code == Errc::shutting_down) return opened;
   const bool is_given = std::find(bootstrap_.begin(), bootstrap_.end(), address) != bootstrap_.end();
   if (is_given) return opened;
+  if (has_left(*this, broker)) return Error{Errc::not_found, name_of(broker) + " is not up"};
   return Error{opened.error().code, opened.error().context + ". This is the address that " + name_of(broker) +
                                         " gives to clients; check its advertised.listeners"};
 }
@@ -105,6 +118,14 @@ Result<ClusterView> Cluster::view(const std::optional<std::vector<std::string>>&
     if (!waits || attempt == kRetries) break;
     TRY(wires_.arrivals->pause());
   }
+  // For a moment after a crash, the broker is still listed beside its offline replicas.
+  std::set<int32_t> offline;
+  for (const auto& topic : response.topics) {
+    for (const auto& one : topic.partitions) offline.insert(one.offline_replicas.begin(), one.offline_replicas.end());
+  }
+  std::erase_if(response.brokers, [&](const auto& one) {
+    return offline.contains(one.node_id) && has_left(*this, BrokerId(one.node_id));
+  });
   ClusterView result{.cluster_id = response.cluster_id.value_or(""), .brokers = admin::brokers_of(response)};
   for (const auto& topic : response.topics) {
     if (topic.error_code != 0 && !is_coming(topic.error_code)) {

@@ -43,6 +43,22 @@ class ClusterTest : public testing::Test {
     });
   }
 
+  // Broker 4 has crashed. Only responses with topics still list it.
+  void have_crashed_broker(bool is_offline) {
+    broker_.on<protocol::MetadataRequest>([is_offline](const protocol::MetadataRequest& request, int16_t) {
+      protocol::MetadataResponse response;
+      if (request.topics && request.topics->empty()) return response;
+      auto& crashed = response.brokers.emplace_back();
+      crashed.node_id = 4;
+      crashed.host = "127.0.0.1";
+      crashed.port = 1;
+      auto& topic = response.topics.emplace_back();
+      topic.name = "t";
+      if (is_offline) topic.partitions.emplace_back().offline_replicas = {4};
+      return response;
+    });
+  }
+
   io::posix::RealClock clock_;
   admin::ScriptedBroker broker_;
   io::posix::EpollNetwork network_;
@@ -82,6 +98,17 @@ TEST_F(ClusterTest, an_advertised_address_that_does_not_work_is_explained) {
   EXPECT_EQ(offsets.at(partition).error().context,
             "127.0.0.1:1 refuses connections. This is the address that broker 4 gives to clients; check its "
             "advertised.listeners");
+}
+
+TEST_F(ClusterTest, a_crashed_broker_that_is_still_listed_is_left_out) {
+  have_crashed_broker(/*is_offline=*/true);
+  EXPECT_TRUE(cluster().view(std::nullopt).value().brokers.brokers.empty());
+}
+
+TEST_F(ClusterTest, the_address_is_not_blamed_if_the_broker_has_crashed_meanwhile) {
+  have_crashed_broker(/*is_offline=*/false);
+  ASSERT_EQ(cluster().view(std::nullopt).value().brokers.brokers.size(), 1U);
+  EXPECT_EQ(cluster_->at(BrokerId(4)).error().context, "broker 4 is not up");
 }
 
 }  // namespace
