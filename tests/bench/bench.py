@@ -11,8 +11,9 @@ The parts start, memory, latency, throughput, image, cluster, partitions, upkeep
 parts transactions, overhead, joining and tls also start Apache Kafka and measure both. A reaction that takes longer than
 its limit fails the run. The part scaling runs only if --only names it; it takes half an hour on Kubernetes.
 
-Three more parts run only if --only names them. failover times the steps after kill -9 of a leader. threads shows how CPU
-time is spread over a broker's threads, in a single round. uring compares epoll with io_uring in a minimal server.
+Three more parts run only if --only names them. failover times the steps after kill -9 or a hang of a leader. threads
+shows how CPU time is spread over a broker's threads, in a single round. uring compares epoll with io_uring in a minimal
+server.
 
 --bootstrap measures throughput and latency of another broker, for example Apache Kafka, with the same programs.
 

@@ -1,9 +1,10 @@
-"""Times the steps from kill -9 of a leader to a producer's next acknowledgement, for `bench.py --only failover`."""
+"""Times the steps from kill -9 or a hang of a leader to a producer's next acknowledgement, for `bench.py --only failover`."""
 
 import contextlib
 import functools
 import itertools
 import math
+import signal
 import subprocess
 import threading
 import time
@@ -19,20 +20,25 @@ TOPIC = "failover"
 PAUSE_SECONDS = 0.002  # between two records, and between two probes
 CASES = {"leader is not controller": 1, "leader is controller": 0}  # the distance between their IDs
 Told = Callable[[float, object, object], None]  # takes the time of sending, an error, and the record
-Client = Callable[[str, Told, threading.Event], None]  # produces with default settings until the event is set
+Client = Callable[[str, Told, threading.Event], None]  # produces until the event is set
+# The settings of docs/production.md. With its defaults, a client waits for a silent broker for 30 s or longer.
+LIBRDKAFKA_SETTINGS = {"enable.idempotence": "true", "socket.timeout.ms": "3000", "enable.sparse.connections": "false",
+                       "socket.connection.setup.timeout.ms": "1000"}
+JAVA_SETTINGS = {"request.timeout.ms": "3000", "socket.connection.setup.timeout.ms": "1000"}
 
 
-def with_librdkafka(bootstrap: str, told: Told, ended: threading.Event) -> None:
+def with_librdkafka(settings: dict[str, str], bootstrap: str, told: Told, ended: threading.Event) -> None:
     from confluent_kafka import Producer
-    producer = Producer({"bootstrap.servers": bootstrap, "log_level": 0})
+    producer = Producer({"bootstrap.servers": bootstrap, "log_level": 0, **settings})
     while not ended.wait(PAUSE_SECONDS):
         producer.produce(TOPIC, b"x" * 100, on_delivery=functools.partial(told, time.monotonic()))
         producer.poll(0)
     producer.flush(clusters.SETTLE_SECONDS_MAX)
 
 
-def with_java(libraries: str, bootstrap: str, told: Told, ended: threading.Event) -> None:
+def with_java(libraries: str, settings: dict[str, str], bootstrap: str, told: Told, ended: threading.Event) -> None:
     command = ["java", "-cp", libraries, str(harness.TOP / "tests/bench/SteadyProducer.java"), bootstrap, TOPIC]
+    command += [f"{name}={value}" for name, value in settings.items()]
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as process:
         assert process.stdout
         while not ended.is_set() and (sent := process.stdout.readline()):
@@ -76,8 +82,8 @@ def moment_of(condition: Callable[[], object], what: str) -> float:
     return time.monotonic()
 
 
-def one_kill(cluster: harness.Cluster, client: Client, victim: int, delay: float) -> dict[str, float]:
-    """The producer is new, so that it has no back-off left from an earlier kill."""
+def one_failure(cluster: harness.Cluster, client: Client, victim: int, fault: str, delay: float) -> dict[str, float]:
+    """The producer is new, so that it has no back-off left from an earlier failure."""
     with contextlib.ExitStack() as stack:
         survivors = {number: stack.enter_context(Wire(one.bootstrap)) for number, one in enumerate(cluster.brokers) if number != victim}
         writer = stack.enter_context(contextlib.closing(Writer(client, cluster.bootstrap)))
@@ -88,36 +94,45 @@ def one_kill(cluster: harness.Cluster, client: Client, victim: int, delay: float
 
         writer.wait()
         time.sleep(delay)
-        assert not new_leaders(), "the leader has changed before the kill"
-        killed = time.monotonic()
-        cluster.brokers[victim].kill()
+        assert not new_leaders(), "the leader has changed before the failure"
+        failed = time.monotonic()
+        if fault == "kill":
+            cluster.brokers[victim].kill()
+        else:
+            cluster.brokers[victim].process.send_signal(signal.SIGSTOP)
+            stack.callback(cluster.brokers[victim].process.send_signal, signal.SIGCONT)
         writer.watch()
         named = moment_of(new_leaders, "there is a new leader")
         served = moment_of(lambda: any(produced(survivors[one].call(PRODUCE, 8, request))[0] == 0 for one in new_leaders()), "it takes a record")
         acknowledged = writer.wait()
-    return {"kill to Metadata": named - killed, "Metadata to raw Produce": served - named, "raw Produce to producer": acknowledged - served,
-            "kill to producer": acknowledged - killed}
+    return {f"{fault} to Metadata": named - failed, "Metadata to raw Produce": served - named, "raw Produce to producer": acknowledged - served,
+            f"{fault} to producer": acknowledged - failed}
 
 
-def kills(cluster: harness.Cluster, rounds: int) -> Iterator[dict[str, float]]:
+def failures(cluster: harness.Cluster, rounds: int) -> Iterator[dict[str, float]]:
     from confluent_kafka import libversion
-    clients: dict[str, Client] = {f"librdkafka {libversion()[0]}": with_librdkafka}
+    name = f"librdkafka {libversion()[0]}"
+    clients: dict[tuple[str, str], Client] = {(name, "kill"): functools.partial(with_librdkafka, {}),
+                                              (f"{name} with short timeouts", "hang"): functools.partial(with_librdkafka, LIBRDKAFKA_SETTINGS)}
     if reason := apache_kafka.missing():
         print(f"SKIPPED: failover with Java: {reason}", flush=True)
     else:
-        clients["Java"] = functools.partial(with_java, java.class_path(harness.TOP / "tests/conformance/streams"))
+        libraries = java.class_path(harness.TOP / "tests/conformance/streams")
+        clients["Java", "kill"] = functools.partial(with_java, libraries, {})
+        clients["Java with short timeouts", "hang"] = functools.partial(with_java, libraries, JAVA_SETTINGS)
     clusters.create(cluster.bootstrap, [TOPIC], 1, 3)
-    for name, number, (case, distance) in itertools.product(clients, range(rounds), CASES.items()):
+    for (name, fault), number, (case, distance) in itertools.product(clients, range(rounds), CASES.items()):
         clusters.wait_in_sync(cluster, TOPIC, 3)
         harness.until(lambda: clusters.controller_of(cluster) >= 0, "there is a controller")
         victim = (clusters.controller_of(cluster) + distance) % 3
         clusters.lead(cluster, TOPIC, victim)
-        # librdkafka has timers of one second, so the kills are spread evenly over that period.
-        steps = one_kill(cluster, clients[name], victim, delay=1 + (number + 0.5) / rounds)
+        # librdkafka has timers of one second, so the failures are spread evenly over that period.
+        steps = one_failure(cluster, clients[name, fault], victim, fault, delay=1 + (number + 0.5) / rounds)
         yield {f"{name}, {case}: {step} ms": seconds * 1000 for step, seconds in steps.items()}
-        cluster.brokers[victim].start()
+        if fault == "kill":
+            cluster.brokers[victim].start()
 
 
 def measured(names: list[str], rounds: int) -> Iterator[dict[str, float]]:
     if "failover" in names:
-        yield from clusters.with_cluster(functools.partial(kills, rounds=rounds))
+        yield from clusters.with_cluster(functools.partial(failures, rounds=rounds))
