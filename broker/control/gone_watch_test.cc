@@ -172,7 +172,7 @@ TEST_F(GoneWatchTest, two_brokers_rely_on_the_session) {
 TEST_F(GoneWatchTest, a_late_confirmation_does_not_count) {
   witness_delay = GoneWatch::kEvidenceAgeMax;
   broke();
-  run_for(witness_delay);
+  run_for(GoneWatch::kEvidenceAgeMax);
   settle();
   EXPECT_FALSE(is_fenced());
 }

@@ -149,6 +149,7 @@ TEST_F(HeartbeatTest, a_broker_that_was_not_gone_gets_back_what_it_led_once_it_i
 
 TEST_F(HeartbeatTest, a_broker_that_was_not_gone_gets_nothing_back_after_a_drain_or_a_restart) {
   cluster.place("t", {{1, 0}, {2, 0}});
+  cluster(Tick{});  // the next election of preferred leaders is minutes away
   for (const int id : {1, 2}) {
     ASSERT_TRUE(cluster(BrokerGone{.id = BrokerId{id}, .epoch = cluster.epoch(id)}));
     if (id == 2) cluster.start(id);

@@ -160,6 +160,7 @@ TEST_F(JournalTest, leaving_while_a_flush_fails_keeps_acknowledged_records) {
 }
 
 TEST_F(JournalTest, a_journal_that_stays_full_says_so_once_and_names_the_log) {
+  config_.segment_bytes_max = 100'000;
   start();
   commit_values({"a"});
   std::string lines;
