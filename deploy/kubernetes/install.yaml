@@ -364,6 +364,12 @@ spec:
                       items: {type: string, enum: [Mon, Tue, Wed, Thu, Fri, Sat, Sun]}
                     start: {type: string, maxLength: 5, pattern: '^([01][0-9]|2[0-3]):[0-5][0-9]$', description: "Time of day at which the window opens, in UTC, such as `02:00`."}
                     hours: {type: integer, format: int32, minimum: 1, maximum: 24, description: "Length of the window in hours. A window can extend past midnight."}
+              rollout:
+                description: "How the operator checks a change that restarts the brokers, and what it does if the change fails."
+                type: object
+                properties:
+                  canarySeconds: {type: integer, format: int32, minimum: 0, maximum: 86400, default: 60, description: "Time in seconds for which the first updated broker must serve before the next one restarts."}
+                  onFailure: {type: string, enum: [Rollback, Pause], default: Rollback, description: "What happens if updated brokers crash or do not become ready. `Rollback` returns them to the last configuration that worked, and `Pause` only stops the rollout."}
               topicNamespaces:
                 type: array
                 maxItems: 100
@@ -496,7 +502,7 @@ spec:
             properties:
               observedGeneration: {type: integer, format: int64, description: "The `metadata.generation` that this status describes. It is -1 until the operator has seen the resource."}
               conditions:
-                description: "Conditions of the cluster. Each has the following meaning when it is true.\n- `Ready`: All brokers are ready, and all partitions can be read and written.\n- `Available`: All partitions are serving clients, although a broker may be restarting.\n- `Progressing`: The operator is making a change, or replicas are catching up.\n- `Reconciling`: The cluster does not match its spec yet.\n- `Stalled`: The cluster cannot reach its spec until you intervene.\n- `Warning`: Something needs attention, but does not block the operator.\n- `ObjectStorageReady`: All running brokers can use the bucket, and none reports a problem with tiered records. It is present only with `spec.objectStorage`.\n- `BackupReady`: The backup has a recent restore point, or the cluster has no topics yet. It is present only if `spec.objectStorage.backup` is enabled.\n- `ConsoleReady`: The console runs as specified. It is present only with `spec.console`, and does not affect `Ready`.\n- `UpdateAvailable`: The operator was upgraded, and a rolling restart would update the broker pods."
+                description: "Conditions of the cluster. Each has the following meaning when it is true.\n- `Ready`: All brokers are ready, and all partitions can be read and written.\n- `Available`: All partitions are serving clients, although a broker may be restarting.\n- `Progressing`: The operator is making a change, or replicas are catching up.\n- `Reconciling`: The cluster does not match its spec yet.\n- `Stalled`: The cluster cannot reach its spec until you intervene.\n- `RolloutFailed`: A change made brokers fail, and the operator has rolled it back or paused it.\n- `Warning`: Something needs attention, but does not block the operator.\n- `ObjectStorageReady`: All running brokers can use the bucket, and none reports a problem with tiered records. It is present only with `spec.objectStorage`.\n- `BackupReady`: The backup has a recent restore point, or the cluster has no topics yet. It is present only if `spec.objectStorage.backup` is enabled.\n- `ConsoleReady`: The console runs as specified. It is present only with `spec.console`, and does not affect `Ready`.\n- `UpdateAvailable`: The operator was upgraded, and a rolling restart would update the broker pods."
                 type: array
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]
@@ -565,6 +571,12 @@ spec:
                     leaders: {type: integer, format: int32, description: "Number of partitions that the broker leads."}
                     partitions: {type: integer, format: int32, description: "Number of partition replicas on the broker."}
                     rack: {type: string, description: "Rack of the broker's node."}
+                    lastCrash:
+                      description: "The last time that the broker's process ended without its pod being deleted."
+                      type: object
+                      properties:
+                        time: {type: string, format: date-time, description: "Time at which the process ended."}
+                        cause: {type: string, description: "Why it ended, such as `OOMKilled` or an exit code, and the last line of its log."}
               rollout:
                 description: "Progress of the rollout of the current spec, and anything that blocks it."
                 type: object

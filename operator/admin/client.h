@@ -111,6 +111,8 @@ class Client {
   virtual ~Client() = default;
 
   virtual Result<BrokersDescription> describe_brokers() = 0;
+  // The level of the feature millrace.version, as the connected broker knows it. Error: not_found if it knows none.
+  virtual Result<int32_t> describe_feature_level() = 0;
   // All topics. The cost grows with the metadata of all topics.
   virtual Result<std::vector<TopicDescription>> describe_topics() = 0;
   // The topics among `names` that exist.
@@ -136,6 +138,8 @@ class Client {
   // Moves the replicas of each partition to the given brokers. Returns the first error of a partition; the other
   // partitions still move.
   virtual Status reassign(const std::string& topic, const Placement& placement) = 0;
+  // Makes the broker the leader of all partitions that prefer it and have it in sync.
+  virtual Status elect_preferred(BrokerId broker) = 0;
   // Error: invalid_config.
   virtual Status alter_config(const ConfigResource& resource, const std::vector<ConfigChange>& changes) = 0;
   // Deletes the topic only if it has this id, so that a new topic with the same name is kept. Error: unknown_topic_id

@@ -8,7 +8,7 @@
 #include "broker/protocol/messages/api_versions.h"
 #include "broker/tls/tls_stream.h"
 #include "operator/admin/error_words.h"
-#include "operator/admin/wire_call.h"
+#include "operator/admin/wire_calls.h"
 #include "operator/admin/wire_wait.h"
 
 namespace millrace::admin {
@@ -91,6 +91,18 @@ Status WireClient::learn_versions() {
   versions_.clear();
   for (const auto& api : response.api_keys) versions_[api.api_key] = {api.min_version, api.max_version};
   return ok();
+}
+
+Result<int32_t> WireClient::describe_feature_level() {
+  protocol::ApiVersionsRequest request;
+  request.client_software_name = "millrace";
+  request.client_software_version = "unknown";
+  TRY_ASSIGN(const protocol::ApiVersionsResponse response, read(request));
+  TRY(status_of(response.error_code, std::nullopt, "ApiVersions"));
+  for (const auto& feature : response.finalized_features) {
+    if (feature.name == "millrace.version") return int32_t{feature.max_version_level};
+  }
+  return Error{Errc::not_found, "the broker knows no level of millrace.version"};
 }
 
 Result<int16_t> WireClient::version_for(protocol::ApiKey api, VersionRange ours) const {

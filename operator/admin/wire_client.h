@@ -44,6 +44,7 @@ class WireClient final : public Client {
   ~WireClient() override;
 
   Result<BrokersDescription> describe_brokers() override;
+  Result<int32_t> describe_feature_level() override;
   Result<std::vector<TopicDescription>> describe_topics() override;
   Result<std::vector<TopicDescription>> describe_topics_named(const std::vector<std::string>& names) override;
   Result<std::optional<TopicDescription>> describe_topic(const std::string& name) override;
@@ -54,6 +55,7 @@ class WireClient final : public Client {
   Status create_topic(const NewTopic& topic) override;
   Status grow_topic(const std::string& name, int32_t count) override;
   Status reassign(const std::string& topic, const Placement& placement) override;
+  Status elect_preferred(BrokerId broker) override;
   Status alter_config(const ConfigResource& resource, const std::vector<ConfigChange>& changes) override;
   Status delete_topic(const std::string& name, const Uuid& id) override;
   Result<QuorumDescription> describe_quorum() override;

@@ -1,9 +1,10 @@
-// The part of WireClient that lists and starts partition reassignments.
+// The part of WireClient that lists and starts partition reassignments, and moves leaderships.
 
 #include <algorithm>
 #include <utility>
 
 #include "broker/protocol/messages/alter_partition_reassignments.h"
+#include "broker/protocol/messages/elect_leaders.h"
 #include "broker/protocol/messages/list_partition_reassignments.h"
 #include "operator/admin/wire_calls.h"
 #include "operator/admin/wire_client.h"
@@ -64,6 +65,26 @@ Status WireClient::reassign(const std::string& topic, const Placement& placement
       }
     }
     return ok();
+  });
+}
+
+Status WireClient::elect_preferred(BrokerId broker) {
+  TRY_ASSIGN(const std::vector<TopicDescription> all, describe_topics());
+  protocol::ElectLeadersRequest request;
+  request.timeout_ms = request_timeout_ms();
+  auto& topics = request.topic_partitions.emplace();
+  for (const TopicDescription& topic : all) {
+    for (const PartitionDescription& one : topic.partitions) {
+      if (one.leader == broker || one.replicas.empty() || one.replicas.front() != broker) continue;
+      if (topics.empty() || topics.back().topic != topic.name) topics.emplace_back().topic = topic.name;
+      topics.back().partitions.push_back(one.index.value());
+    }
+  }
+  if (topics.empty()) return ok();
+  // A partition whose replica on the broker is out of sync keeps its leader, which is no failure.
+  return at_controller([&]() -> Status {
+    TRY_ASSIGN(const protocol::ElectLeadersResponse response, call_once(request));
+    return status_of(response.error_code, std::nullopt, "the election of " + name_of(broker));
   });
 }
 

@@ -125,6 +125,16 @@ void visit_fields(Visitor& visit, S& window) {
   visit("days", days), visit("start", start), visit("hours", hours);
 }
 
+struct Rollout {
+  int32_t canary_seconds = 60;
+  std::string on_failure = "Rollback";
+};
+template <class Visitor, SameBut<Rollout> S>
+void visit_fields(Visitor& visit, S& rollout) {
+  auto& [canary_seconds, on_failure] = rollout;
+  visit("canarySeconds", canary_seconds), visit("onFailure", on_failure);
+}
+
 // An object that the operator creates for the cluster unless the specification says otherwise.
 struct Companion {
   bool enabled = true;
@@ -200,6 +210,7 @@ struct KafkaClusterSpec {
   Companion pod_disruption_budget;
   Companion network_policy;
   std::vector<MaintenanceWindow> maintenance_windows;
+  Rollout rollout;
   std::optional<std::vector<std::string>> topic_namespaces;
   std::vector<std::string> user_namespaces;
   std::vector<NamespacePrefixes> namespace_prefixes;
@@ -213,8 +224,8 @@ template <class Visitor, SameBut<KafkaClusterSpec> S>
 void visit_fields(Visitor& visit, S& spec) {
   auto& [replicas, version, image, storage, object_storage, restore_from, listeners, config, durability, resources,
          rack, autoscaling, balancing, metrics, pod_monitor, pod_disruption_budget, network_policy, maintenance_windows,
-         topic_namespaces, user_namespaces, namespace_prefixes, authorization, certificates, broker_tls, console,
-         merged_over] = spec;
+         rollout, topic_namespaces, user_namespaces, namespace_prefixes, authorization, certificates, broker_tls,
+         console, merged_over] = spec;
   visit("replicas", replicas), visit("version", version), visit("image", image), visit("storage", storage);
   visit("listeners", listeners), visit("config", config), visit("resources", resources), visit("rack", rack);
   visit("autoscaling", autoscaling), visit("metrics", metrics), visit("topicNamespaces", topic_namespaces);
@@ -224,6 +235,7 @@ void visit_fields(Visitor& visit, S& spec) {
   visit("authorization", authorization), visit("balancing", balancing), visit("objectStorage", object_storage);
   visit("certificates", certificates), visit("brokerTls", broker_tls), visit("template", merged_over);
   visit("restoreFrom", restore_from), visit("console", console), visit("durability", durability);
+  visit("rollout", rollout);
 }
 
 struct KafkaCluster : KafkaClusterSpec {

@@ -23,6 +23,16 @@ void visit_fields(Visitor& visit, S& listener) {
   visit("name", name), visit("bootstrapServers", bootstrap_servers);
 }
 
+struct CrashStatus {
+  std::string time;
+  std::string cause;
+};
+template <class Visitor, SameBut<CrashStatus> S>
+void visit_fields(Visitor& visit, S& crash) {
+  auto& [time, cause] = crash;
+  visit("time", time), visit("cause", cause);
+}
+
 struct BrokerStatus {
   int32_t id = 0;
   std::string pod;
@@ -30,12 +40,13 @@ struct BrokerStatus {
   std::optional<int32_t> leaders;     // partitions that the broker leads
   std::optional<int32_t> partitions;  // replicas on the broker
   std::optional<std::string> rack;
+  std::optional<CrashStatus> last_crash{};
 };
 template <class Visitor, SameBut<BrokerStatus> S>
 void visit_fields(Visitor& visit, S& broker) {
-  auto& [id, pod, ready, leaders, partitions, rack] = broker;
+  auto& [id, pod, ready, leaders, partitions, rack, last_crash] = broker;
   visit("id", id), visit("pod", pod), visit("ready", ready);
-  visit("leaders", leaders), visit("partitions", partitions), visit("rack", rack);
+  visit("leaders", leaders), visit("partitions", partitions), visit("rack", rack), visit("lastCrash", last_crash);
 }
 
 struct BlockStatus {

@@ -42,6 +42,11 @@ inline constexpr MetricName kReadyBrokers{"millrace_cluster_ready_brokers", "Rea
 inline constexpr MetricName kRecommendedBrokers{
     "millrace_cluster_recommended_brokers",
     "Brokers that the autoscaler recommends. It is absent without spec.autoscaling."};
+inline constexpr MetricName kMaxBrokers{"millrace_cluster_max_brokers",
+                                        "Upper limit of the autoscaler. It is absent without maxReplicas."};
+inline constexpr MetricName kLastCrash{
+    "millrace_cluster_last_crash_timestamp_seconds",
+    "Time at which a broker of the cluster last crashed, in seconds since 1970, or 0 if none has crashed."};
 inline constexpr MetricName kUtilization{
     "millrace_cluster_utilization_ratio",
     "Average usage of the brokers' busiest resource (CPU, network or disk), where 1 is their full capacity. It is "

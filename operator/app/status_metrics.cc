@@ -1,5 +1,7 @@
 #include "operator/app/status_metrics.h"
 
+#include <algorithm>
+#include <nlohmann/json.hpp>
 #include <utility>
 #include <vector>
 
@@ -7,6 +9,7 @@
 #include <prometheus/text_serializer.h>
 
 #include "operator/app/metric_names.h"
+#include "operator/kube/time.h"
 #include "operator/lag/utilization.h"
 
 namespace millrace::app {
@@ -51,6 +54,15 @@ void add_conditions(StatusPage& page, const controller::StatusSummary& statuses)
   }
 }
 
+double last_crash_seconds(const kube::Object& cluster) {
+  Timestamp last = 0;
+  if (!cluster.has({"status", "brokers"})) return 0;
+  for (const kube::Json& broker : cluster.json()["status"]["brokers"]) {
+    last = std::max(last, kube::time_of(kube::Object(broker).text_at({"lastCrash", "time"})).value_or(0));
+  }
+  return static_cast<double>(last) / 1000;
+}
+
 void add_clusters(StatusPage& page, const std::vector<kube::Object>& clusters, Timestamp now) {
   const auto field = [&](const MetricName& name, std::initializer_list<std::string_view> path,
                          prometheus::MetricType type = prometheus::MetricType::Gauge) {
@@ -62,6 +74,9 @@ void add_clusters(StatusPage& page, const std::vector<kube::Object>& clusters, T
   field(kDesiredBrokers, {"spec", "replicas"});
   field(kReadyBrokers, {"status", "readyReplicas"});
   field(kRecommendedBrokers, {"status", "autoscaling", "replicas"});
+  field(kMaxBrokers, {"spec", "autoscaling", "maxReplicas"});
+  page.start(kLastCrash);
+  for (const kube::Object& cluster : clusters) page.row(last_crash_seconds(cluster), cluster.key(), {});
   page.start(kUtilization);
   for (const kube::Object& cluster : clusters) {
     if (const Result<double> ratio = lag::utilization_of(cluster, now)) page.row(*ratio, cluster.key(), {});

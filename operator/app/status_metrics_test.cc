@@ -74,5 +74,13 @@ TEST_F(StatusMetrics, a_cluster_has_series_only_for_what_its_status_knows) {
   EXPECT_EQ(value(std::string(lag::kUtilizationMetric), 90'001), "absent");
 }
 
+TEST_F(StatusMetrics, the_last_crash_is_that_of_any_broker) {
+  note("KafkaCluster", "orders", R"({"brokers": [{"id": 0}]})");
+  EXPECT_EQ(value("millrace_cluster_last_crash_timestamp_seconds"), "0");
+  note("KafkaCluster", "orders", R"({"brokers": [{"id": 0, "lastCrash": {"time": "1970-01-01T00:02:00Z"}},
+                                                {"id": 1, "lastCrash": {"time": "1970-01-01T00:01:00Z"}}]})");
+  EXPECT_EQ(value("millrace_cluster_last_crash_timestamp_seconds"), "120");
+}
+
 }  // namespace
 }  // namespace millrace::app

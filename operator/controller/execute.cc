@@ -80,6 +80,9 @@ class Executor {
     return kafka().alter_config({admin::ConfigResource::Type::broker, step.broker ? std::to_string(*step.broker) : ""},
                                 changes);
   }
+  Status operator()(const plan::ReturnLeaderships& step) {
+    return unless_so(kafka().elect_preferred(BrokerId(step.broker)), Errc::unsupported_version);
+  }
   Status operator()(const plan::AddVoter& step) {
     TRY_ASSIGN(const Uuid directory, Uuid::parse(step.directory));
     return unless_so(

@@ -17,7 +17,9 @@
 #include "operator/local/stateful_sets.h"
 #include "operator/local/store.h"
 #include "operator/plan/cluster/cluster_balancing.h"
+#include "operator/plan/cluster/cluster_rollout.h"
 #include "operator/plan/cluster_data.h"
+#include "operator/plan/cluster_objects.h"
 #include "operator/plan/cluster_plan.h"
 
 namespace millrace::controller {
@@ -90,12 +92,33 @@ Json footprint(const api::KafkaCluster& cluster) {
   return result;
 }
 
-// What the plan for a running cluster says about balancing, live properties and the number of brokers.
+// What a restart waits for after the first broker, and what becomes of it if that broker crashes.
+Json rolled_out(const api::KafkaCluster& cluster) {
+  const desired::Defaults defaults{.version = "1", .is_local = true};
+  api::KafkaCluster restarted = cluster;
+  Json object = cluster.object.json();
+  object["metadata"]["annotations"]["millrace.dev/restart"] = "1";
+  restarted.object = kube::Object(object);
+  plan::ClusterObserved seen;
+  seen.owned = plan::wanted_objects(cluster, seen, defaults);
+  const std::vector<kube::Object> next = plan::wanted_objects(restarted, seen, defaults);
+  seen.pods = {{.ordinal = 0, .template_hash = desired::template_hash_of(next.back()), .is_ready = true},
+               {.ordinal = 1, .template_hash = desired::template_hash_of(seen.owned.back()), .is_ready = true}};
+  const auto rollout = [&] { return plan::Rollout(restarted, plan::wanted_objects(restarted, seen, defaults), seen); };
+  const std::string waits = rollout().wait().value_or(plan::Block()).message;
+  seen.pods[0].crash = plan::Crash();
+  plan::Plan made{.conditions = {plan::Condition()}};
+  rollout().tell(made);
+  return Json::array({waits, made.conditions.back().reason});
+}
+
+// What the plan for a running cluster says about rollouts, balancing, live properties and the number of brokers.
 Json planned(const api::KafkaCluster& cluster) {
   const plan::ClusterObserved seen{.kafka = {.is_reachable = true, .balancer = metadata::BalancerReport()}};
   plan::Plan made;
   plan::plan_balancing(cluster, seen, made);
   Json result{plan::plan_cluster(cluster, seen, {.version = "1", .is_local = true}).advice.has_value()};
+  result.push_back(rolled_out(cluster));
   if (const api::Config live = desired::live_config(cluster); !live.empty()) result.push_back(live);
   for (const plan::Step& step : made.steps) {
     for (const auto& [name, value] : std::get<plan::AlterBrokerConfig>(step).changes)
@@ -221,6 +244,8 @@ TEST(LocalEffect, every_field_of_the_schema_does_something_is_refused_or_is_name
       {"/autoscaling/downAfterSeconds", 5, "planned"},
       {"/balancing/mode", "Advise", "planned"},
       {"/balancing/afterSeconds", 5, "planned"},
+      {"/rollout/canarySeconds", 5, "planned"},
+      {"/rollout/onFailure", "Pause", "planned"},
       {"/objectStorage/bucket", "other", "effect"},
       {"/objectStorage/prefix", "a", "effect"},
       {"/objectStorage/endpoint", "https://example.com", "effect"},

@@ -7,6 +7,7 @@
 #include "operator/desired/names.h"
 #include "operator/desired/security.h"
 #include "operator/plan/cluster/cluster_restart.h"
+#include "operator/plan/cluster/cluster_rollout.h"
 #include "operator/plan/cluster_plan.h"
 
 namespace millrace::controller {
@@ -164,9 +165,13 @@ void look_further(KafkaClients& clients, const api::KafkaCluster& cluster, plan:
   if (needed.sizes) add_sizes(clients, cluster, observed);
   observed.forecast.reset();
   if (needed.forecast) add_forecast(clients, cluster, *needed.forecast, observed);
-  if (!needed.topics && !needed.quorum && !needed.live && !needed.offsets) return;
+  const bool needs_level = plan::needs_feature_level(cluster, observed);
+  if (!needed.topics && !needed.quorum && !needed.live && !needed.offsets && !needs_level) return;
   const Result<LentKafka> kafka = client_of(clients, cluster, observed.pods);
   if (!kafka) return;
+  if (needs_level) {
+    if (const Result<int32_t> level = (*kafka)->describe_feature_level()) observed.feature_level = *level;
+  }
   if (needed.topics) observed.widest = widest_of(**kafka);
   if (needed.quorum) observed.quorum = quorum_of(**kafka);
   if (needed.offsets) {

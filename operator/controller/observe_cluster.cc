@@ -65,7 +65,7 @@ std::string why_ended(const Json& state) {
   return last_words.empty() ? how : how + ": " + last_words;
 }
 
-std::string trouble_of(const kube::Object& pod, int64_t& restarts) {
+std::string trouble_of(const kube::Object& pod) {
   if (!pod.has({"status", "containerStatuses"}) || pod.json()["status"]["containerStatuses"].empty()) {
     const Json* const scheduled = pod.condition("PodScheduled");
     const bool is_waiting = scheduled != nullptr && scheduled->value("status", "") == "False";
@@ -73,7 +73,6 @@ std::string trouble_of(const kube::Object& pod, int64_t& restarts) {
                       : pod.text_at({"status", "message"});
   }
   const Json& container = pod.json()["status"]["containerStatuses"][0];
-  restarts = container.value("restartCount", int64_t{0});
   const Json now = container.value("state", Json::object());
   const Json before = container.value("lastState", Json::object());
   // CrashLoopBackOff only says that the container waits for its next start. Its last end gives the reason.
@@ -81,6 +80,61 @@ std::string trouble_of(const kube::Object& pod, int64_t& restarts) {
   if (!waiting.empty() && !waiting.starts_with("CrashLoopBackOff")) return waiting;
   const std::string end = now.contains("terminated") ? why_ended(now) : why_ended(before);
   return end.empty() ? waiting : "the process ended: " + end;
+}
+
+// The broker's container, which need not be the first: Kubernetes sorts them by name. Empty if there is none yet.
+kube::Object broker_container(const kube::Object& pod) {
+  const Json all = pod.json().value("/status/containerStatuses"_json_pointer, Json::array());
+  const auto named = std::find_if(all.begin(), all.end(),
+                                  [](const Json& one) { return one.value("name", "") == desired::kContainer; });
+  return all.empty() ? kube::Object() : kube::Object(named == all.end() ? all[0] : *named);
+}
+
+std::optional<plan::Crash> crash_of(const kube::Object& pod, const kube::Object& container) {
+  constexpr int64_t kBySignal = 128, kHangUp = 1, kInterrupt = 2, kKill = 9, kTerminate = 15;
+  // The kubelet itself ends the processes of a pod that is deleted or evicted, or whose node shuts down.
+  const bool is_stopped = pod.is_deleting() || pod.text_at({"status", "phase"}) == "Failed" ||
+                          pod.text_at({"status", "phase"}) == "Succeeded";
+  const char* const state = !is_stopped && container.has({"state", "terminated"}) ? "state" : "lastState";
+  const std::optional<Timestamp> at = kube::time_of(container.text_at({state, "terminated", "finishedAt"}));
+  const std::string reason = container.text_at({state, "terminated", "reason"});
+  if (!at || reason.ends_with("Unknown")) return std::nullopt;  // Unknown: the node has restarted
+  const int64_t code = container.number_at({state, "terminated", "exitCode"});
+  int64_t signal = container.number_at({state, "terminated", "signal"});
+  if (signal == 0 && code > kBySignal) signal = code - kBySignal;
+  const bool is_signalled =
+      signal == 0 ? code == 0 : signal == kHangUp || signal == kInterrupt || signal == kKill || signal == kTerminate;
+  constexpr size_t kCauseBytesMax = 300;
+  std::string cause = why_ended(container.json()[state]);
+  if (cause.size() > kCauseBytesMax) {
+    cause.resize(kCauseBytesMax);
+    while (!cause.empty() && static_cast<unsigned char>(cause.back()) >= 0x80) cause.pop_back();  // no half character
+  }
+  return plan::Crash{.at_ms = *at, .cause = std::move(cause), .is_from_outside = is_signalled && reason != "OOMKilled"};
+}
+
+plan::Obstacle obstacle_of(const kube::Object& pod, const kube::Object& container) {
+  // The pod of a node that has gone silent is not ready, while its container keeps its last state.
+  if (is_ready(pod) || pod.is_deleting() || container.json().value("ready", false)) return plan::Obstacle::none;
+  const Json* const scheduled = pod.condition("PodScheduled");
+  if (scheduled != nullptr && scheduled->value("status", "") == "False") return plan::Obstacle::no_node;
+  if (container.has({"state", "running"})) return plan::Obstacle::not_ready;
+  const std::string reason = container.text_at({"state", "waiting", "reason"});
+  if (reason.find("Image") != std::string::npos || reason.ends_with("Error")) return plan::Obstacle::refused;
+  return reason == "ContainerCreating" || reason == "PodInitializing" ? plan::Obstacle::not_begun
+                                                                      : plan::Obstacle::none;
+}
+
+void add_health(const kube::Object& pod, plan::PodFacts& facts) {
+  const kube::Object container = broker_container(pod);
+  facts.restarts = container.number_at({"restartCount"});
+  facts.crash = crash_of(pod, container);
+  facts.obstacle = obstacle_of(pod, container);
+  const Json* const ready = pod.condition("Ready");
+  const std::string changed = ready == nullptr ? "" : kube::Object(*ready).text_at({"lastTransitionTime"});
+  for (const std::string& time : {facts.created, changed, container.text_at({"state", "running", "startedAt"})}) {
+    facts.since_ms = std::max<int64_t>(facts.since_ms, kube::time_of(time).value_or(-1));
+  }
 }
 
 bool asks_for_nodes(const api::KafkaCluster& cluster) {
@@ -223,7 +277,8 @@ plan::PodFacts facts_of_pod(const kube::Object& pod) {
                        .local_pid = number_of(pod.annotation(kLocalPid))};
   const std::string index = pod.label(desired::kPodIndexLabel);
   facts.ordinal = static_cast<int32_t>(number_of(index.empty() ? pod.name().substr(pod.name().rfind('-') + 1) : index));
-  facts.trouble = trouble_of(pod, facts.restarts);
+  facts.trouble = trouble_of(pod);
+  add_health(pod, facts);
   const Json containers = pod.json().value("/status/containerStatuses"_json_pointer, Json::array());
   facts.has_ended = facts.restarts > 0 && !containers.empty() && !containers[0]["state"].contains("running");
   const Json ports = Json::parse(pod.annotation(kLocalPorts), nullptr, false);

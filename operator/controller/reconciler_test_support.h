@@ -65,6 +65,8 @@ class ReconcilerTest : public testing::Test {
   // With several brokers the storage is persistent.
   static std::string cluster(std::string spec = "{}") {
     if (spec.starts_with("{replicas")) spec.insert(1, "storage: {type: persistent-claim, size: 1Gi}, ");
+    if (spec.starts_with("{storage") && spec.find("rollout:") == std::string::npos)
+      spec.insert(1, "rollout: {canarySeconds: 0}, ");
     return "apiVersion: millrace.dev/v1alpha1\nkind: KafkaCluster\nmetadata: {name: orders}\nspec: " + spec + "\n---\n";
   }
   static std::string topic(const std::string& name, const std::string& more = "partitions: 2") {

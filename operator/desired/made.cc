@@ -23,9 +23,10 @@ const std::string kKnowsData = "knowsData";
 // size of volumes, other objects than pods, and properties that running brokers take over.
 Json relevant(const kube::Object& cluster) {
   Json spec = api::with_defaults(cluster).json()["spec"];
-  for (const char* member : {"replicas", "autoscaling", "balancing", "topicNamespaces", "podMonitor",
-                             "podDisruptionBudget", "networkPolicy", "maintenanceWindows", "userNamespaces",
-                             "namespacePrefixes", "certificates", "brokerTls", "restoreFrom", "console", "durability"})
+  for (const char* member :
+       {"replicas", "autoscaling", "balancing", "topicNamespaces", "podMonitor", "podDisruptionBudget", "networkPolicy",
+        "maintenanceWindows", "userNamespaces", "namespacePrefixes", "certificates", "brokerTls", "restoreFrom",
+        "console", "durability", "rollout"})
     spec.erase(member);
   spec["storage"] = spec["storage"]["type"];
   if (spec.contains("template")) spec["template"].erase("service");

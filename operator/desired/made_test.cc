@@ -75,9 +75,10 @@ TEST_F(Releases, a_field_that_a_new_schema_adds_changes_nothing) {
 
 TEST_F(Releases, changes_that_do_not_concern_pods_leave_them_as_they_were_made) {
   const Objects old = made_by("m:1", cluster("{replicas: 3}"));
-  for (const char* change : {"podMonitor: {labels: {a: b}}", "podDisruptionBudget: {enabled: false}",
-                             "networkPolicy: {enabled: false}", "template: {service: {metadata: {labels: {a: b}}}}",
-                             "topicNamespaces: [billing]", "maintenanceWindows: [{start: '02:00', hours: 4}]"}) {
+  for (const char* change :
+       {"podMonitor: {labels: {a: b}}", "podDisruptionBudget: {enabled: false}", "networkPolicy: {enabled: false}",
+        "template: {service: {metadata: {labels: {a: b}}}}", "topicNamespaces: [billing]",
+        "rollout: {canarySeconds: 5}", "maintenanceWindows: [{start: '02:00', hours: 4}]"}) {
     const auto changed = cluster(std::string("{replicas: 3, ") + change + "}");
     EXPECT_EQ(image_of(made_by("m:2", changed, old)), "m:1") << change;
   }

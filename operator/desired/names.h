@@ -24,6 +24,10 @@ inline constexpr std::string_view kClusterIdAnnotation = "millrace.dev/cluster-i
 // On the ConfigMap: the configuration and pod template that were created, and the specification that they were made
 // from.
 inline constexpr std::string_view kMadeAs = "millrace.dev/made-as";
+// On the ConfigMap: the state of the last rollout, and the configuration that worked before it.
+inline constexpr std::string_view kRollout = "millrace.dev/rollout";
+// On the ConfigMap: the number of pods that the StatefulSet keeps while new brokers, for which no node has room, wait.
+inline constexpr std::string_view kHeldAt = "millrace.dev/held-at-replicas";
 // On a Service: the hash of its settings. It shows that a setting has left the specification: a field that the operator
 // no longer wants is otherwise a field of others.
 inline constexpr std::string_view kSettings = "millrace.dev/settings-hash";

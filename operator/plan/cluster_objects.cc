@@ -17,6 +17,8 @@
 #include "operator/plan/cluster/cluster_live.h"
 #include "operator/plan/cluster/cluster_ports.h"
 #include "operator/plan/cluster/cluster_restart.h"
+#include "operator/plan/cluster/cluster_rollout.h"
+#include "operator/plan/cluster/cluster_room.h"
 #include "operator/plan/cluster_data.h"
 #include "operator/plan/cluster_plan.h"
 
@@ -54,6 +56,14 @@ bool is_ours(const api::KafkaCluster& cluster, const kube::Object& object) {
                      [&](const kube::Json& owner) { return owner.value("uid", "") == cluster.uid; });
 }
 
+// is_there() ignores fields that are no longer wanted, but the next plan would act on these.
+bool has_stale_state(const kube::Object& wanted, const ClusterObserved& observed) {
+  const kube::Object* const present = find_owned(observed, wanted.key());
+  const auto is_stale = [&](std::string_view name) { return present->annotation(name) != wanted.annotation(name); };
+  return present != nullptr && wanted.kind() == "ConfigMap" &&
+         (is_stale(desired::kHeldAt) || is_stale(desired::kRollout));
+}
+
 }  // namespace
 
 const kube::Object& stateful_set_of(const std::vector<kube::Object>& wanted) {
@@ -70,10 +80,13 @@ bool allows_no_eviction(const ClusterObserved& observed) {
 }
 
 void plan_budget(const api::KafkaCluster& cluster, const ClusterObserved& observed, Plan& plan) {
-  const bool lags = has_lagging_replicas(observed.kafka);
-  if (!observed.kafka.is_certain() || lags == allows_no_eviction(observed)) return;
-  kube::Object budget = desired::pod_disruption_budget(cluster, lags);
-  if (find_owned(observed, budget.key()) != nullptr) plan.steps.emplace_back(ApplyObject{std::move(budget)});
+  if (!observed.kafka.is_certain()) return;
+  kube::Object budget =
+      with_room_for_pending(desired::pod_disruption_budget(cluster, has_lagging_replicas(observed.kafka)), observed);
+  const kube::Object* const present = find_owned(observed, budget.key());
+  const auto allowed = [](const kube::Object& one) { return one.number_at({"spec", "maxUnavailable"}, 1); };
+  if (present != nullptr && allowed(*present) != allowed(budget))
+    plan.steps.emplace_back(ApplyObject{std::move(budget)});
 }
 
 const kube::Object* find_owned(const ClusterObserved& observed, const kube::ObjectKey& key) {
@@ -84,8 +97,10 @@ const kube::Object* find_owned(const ClusterObserved& observed, const kube::Obje
 
 std::vector<kube::Object> wanted_objects(const api::KafkaCluster& now, const ClusterObserved& observed,
                                          const desired::Defaults& defaults) {
-  std::vector<kube::Object> result =
-      desired::objects_of(now, defaults, cluster_id_of(now, observed), present_of(now, observed, defaults));
+  std::vector<kube::Object> result = objects_with_rollout(now, observed, defaults, present_of(now, observed, defaults));
+  for (kube::Object& one : result) {
+    if (one.kind() == "PodDisruptionBudget") one = with_room_for_pending(one, observed);
+  }
   std::erase_if(result, [&](const kube::Object& one) { return observed.missing_kinds.contains(one.kind()); });
   keep_ways_to_pods(desired::template_hash_of(stateful_set_of(result)), observed, result);
   return result;
@@ -94,7 +109,7 @@ std::vector<kube::Object> wanted_objects(const api::KafkaCluster& now, const Clu
 void plan_objects(const api::KafkaCluster& cluster, const std::vector<kube::Object>& wanted,
                   const ClusterObserved& observed, Plan& plan) {
   for (const kube::Object& object : wanted) {
-    if (!is_there(object, observed)) plan.steps.push_back(ApplyObject{object});
+    if (!is_there(object, observed) || has_stale_state(object, observed)) plan.steps.push_back(ApplyObject{object});
   }
   const std::string hash = desired::template_hash_of(stateful_set_of(wanted));
   for (const kube::Object& object : observed.owned) {

@@ -15,6 +15,7 @@
 #include "operator/plan/cluster/cluster_autoscaling.h"
 #include "operator/plan/cluster/cluster_backup.h"
 #include "operator/plan/cluster/cluster_balancing.h"
+#include "operator/plan/cluster/cluster_crashes.h"
 #include "operator/plan/cluster/cluster_health.h"
 #include "operator/plan/cluster/cluster_live.h"
 #include "operator/plan/cluster/cluster_lost_node.h"
@@ -23,6 +24,8 @@
 #include "operator/plan/cluster/cluster_quorum.h"
 #include "operator/plan/cluster/cluster_restart.h"
 #include "operator/plan/cluster/cluster_restore.h"
+#include "operator/plan/cluster/cluster_rollout.h"
+#include "operator/plan/cluster/cluster_room.h"
 #include "operator/plan/cluster/cluster_scale.h"
 #include "operator/plan/cluster/cluster_security.h"
 #include "operator/plan/cluster/maintenance.h"
@@ -140,17 +143,18 @@ bool is_changing(const Plan& plan) { return !std::all_of(plan.steps.begin(), pla
 // Plans restarts, changes of voters, and the departure of brokers, in this order. Returns true if none of them is left,
 // so that replicas may be spread.
 bool plan_brokers(const api::KafkaCluster& now, std::optional<int32_t> brokers, const std::string& hash,
-                  const ClusterObserved& observed, const desired::Defaults& defaults, Plan& plan) {
+                  const std::optional<Block>& canary, const ClusterObserved& observed,
+                  const desired::Defaults& defaults, Plan& plan) {
   const size_t applied = plan.steps.size();
   // A change of the pod may repair a broker that is not ready and therefore cannot vote.
   const bool repairs = std::any_of(observed.pods.begin(), observed.pods.end(),
                                    [&](const PodFacts& pod) { return !pod.is_ready && pod.is_outdated(hash); });
-  if (repairs) plan_restart(now, brokers.value_or(0), hash, observed, plan);
+  if (repairs) plan_restart(now, brokers.value_or(0), hash, observed, plan, canary);
   // Add voters before other restarts: among more voters, one that restarts matters less.
   const bool is_busy = plan.steps.size() > applied || plan.ask;
   if (brokers && !is_busy) plan_quorum(*brokers, observed, plan);
   if (plan.steps.size() > applied) return false;
-  if (!repairs) plan_restart(now, brokers.value_or(0), hash, observed, plan);
+  if (!repairs) plan_restart(now, brokers.value_or(0), hash, observed, plan, canary);
   if (brokers) plan_scale(*brokers, now, observed, defaults, plan);
   const bool all_ready = ready_count(observed.pods) == now.replicas;
   return !is_changing(plan) && !plan.ask && plan.blocked_by.empty() && all_ready && brokers == now.replicas &&
@@ -299,6 +303,7 @@ Plan plan_cluster(const api::KafkaCluster& given, const ClusterObserved& observe
   if (cluster.is_deleting) return plan;  // the garbage collector deletes its objects
   free_claims(cluster, observed, plan);
   let_pods_go(observed, plan);
+  tell_of_crashes(cluster, observed, plan);
   if (const std::vector<SpecFault> found = faults(cluster, defaults); !found.empty()) {
     const std::string reason(found[0].reason);
     std::string message;
@@ -337,14 +342,19 @@ Plan plan_cluster(const api::KafkaCluster& given, const ClusterObserved& observe
     plan.check_again = kCheckSoon;
     return plan;
   }
-  const std::vector<kube::Object> wanted = wanted_objects(now, observed, defaults);
+  std::vector<kube::Object> wanted = wanted_objects(now, observed, defaults);
   const std::string hash = desired::template_hash_of(stateful_set_of(wanted));
+  const Rollout rollout(now, wanted, observed);
+  if (defaults.is_local || rollout.has_failed() || restore_stage(observed.kafka) == RestoreStage::selecting) {
+    now.maintenance_windows.clear();
+  }
+  const PostponedRestarts postponed(now, hash, rollout.seen_as());
+  const ClusterObserved& seen = postponed.seen_as();
+  const bool lacks_addresses = now.replicas < wanted_brokers;
+  const bool is_held_back = hold_back_pending(now, seen, defaults, wanted);
   plan_objects(cluster, with_services_for(wanted_brokers, wanted, now, observed, defaults), observed, plan);
   const std::optional<int32_t> brokers = brokers_wanted(cluster, now, observed, plan);
-  if (defaults.is_local || restore_stage(observed.kafka) == RestoreStage::selecting) now.maintenance_windows.clear();
-  const PostponedRestarts postponed(now, hash, observed);
-  const ClusterObserved& seen = postponed.seen_as();
-  const bool is_settled = plan_brokers(now, brokers, hash, seen, defaults, plan);
+  const bool is_settled = plan_brokers(now, brokers, hash, rollout.wait(), seen, defaults, plan);
   pass_own_budget(observed, plan);
   plan_live_config(cluster, observed, plan);
   plan_own_topics(cluster, now, observed, plan);
@@ -368,7 +378,7 @@ Plan plan_cluster(const api::KafkaCluster& given, const ClusterObserved& observe
   note_balancing(cluster, observed.kafka, plan);
 
   if (plan.conditions.empty()) plan.conditions.push_back(ready_condition(now, observed));
-  if (now.replicas < wanted_brokers && plan.conditions.back().status == ConditionStatus::yes) {
+  if (lacks_addresses && plan.conditions.back().status == ConditionStatus::yes) {
     plan.conditions.back() = {std::string(kReady), ConditionStatus::no, "WaitingForAddresses",
                               plan.blocked_by.front().message};
   }
@@ -391,6 +401,8 @@ Plan plan_cluster(const api::KafkaCluster& given, const ClusterObserved& observe
   plan.conditions.push_back(moves ? *moves : progressing(is_outdated(seen, hash), is_leaving, is_ready));
   postponed.tell(plan, plan.conditions.back());
   tell_of_replicas(observed.kafka, plan, plan.conditions.back());
+  rollout.tell(plan);
+  if (is_held_back) tell_of_held_back(now, plan);
   tell_of_object_storage(cluster, hash, observed, plan);
   tell_of_restore(now, observed.kafka, plan);
   tell_of_backup(cluster, observed.kafka, plan);

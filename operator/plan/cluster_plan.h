@@ -19,6 +19,8 @@ inline constexpr std::string_view kPaused = "Paused", kRebalancing = "Rebalancin
 inline constexpr std::string_view kCannotScaleDown = "CannotScaleDown";              // a reason of Ready
 // Present and true while the brokers run as another release of the operator created them.
 inline constexpr std::string_view kUpdateAvailable = "UpdateAvailable";
+// Present and true from the failure of a rollout until the specification changes.
+inline constexpr std::string_view kRolloutFailed = "RolloutFailed";
 // True while part of the specification is not followed. It never blocks anything.
 inline constexpr std::string_view kWarning = "Warning";
 

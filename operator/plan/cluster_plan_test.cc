@@ -60,6 +60,7 @@ TEST_F(ClusterPlan, brokers_are_in_the_racks_of_their_nodes) {
   spec()["rack"] = {{"topologyKey", "zone"}};
   seen_.owned = wanted_objects(cluster(), seen_, defaults_);
   for (PodFacts& pod : seen_.pods) pod.template_hash = desired::template_hash_of(seen_.owned.back());
+  seen_.owned = wanted_objects(cluster(), seen_, defaults_);  // with the end of the rollout
   for (size_t i = 0; i < 3; ++i) {
     seen_.pods[i].node = "n" + std::to_string(i);
     seen_.pods[i].rack = i == 2 ? "" : "z" + std::to_string(i);
@@ -127,6 +128,7 @@ TEST_F(ClusterPlan, a_new_value_of_an_annotation_restarts_the_brokers_and_its_en
                             "restart pod orders-kafka-0"}));
   seen_.owned = wanted_objects(cluster(), seen_, defaults_);
   for (PodFacts& pod : seen_.pods) pod.template_hash = hash();
+  seen_.owned = wanted_objects(cluster(), seen_, defaults_);  // with the end of the rollout
   EXPECT_EQ(steps(), Words{});
   object_["metadata"].erase("annotations");
   EXPECT_EQ(steps(), Words{});

@@ -24,7 +24,7 @@ class ClusterPlanTest : public testing::Test {
  protected:
   ClusterPlanTest() {
     object_ = Json::parse(R"({"apiVersion":"millrace.dev/v1alpha1","kind":"KafkaCluster",
-      "metadata":{"name":"orders","namespace":"shop","uid":"u1"},"spec":{}})");
+      "metadata":{"name":"orders","namespace":"shop","uid":"u1"},"spec":{"rollout":{"canarySeconds":0}}})");
     seen_.owned = desired::objects_of(cluster(), defaults_, "c1");
     seen_.pods = {pod(0)};
     seen_.kafka = {.is_reachable = true, .cluster_id = "c1", .brokers = {live_broker(0)}};

@@ -17,6 +17,22 @@
 // The observed state as values. A plan depends only on these values and on the specification.
 namespace millrace::plan {
 
+// The last end of a broker's process in a pod that still exists. A restart of the node is no crash.
+struct Crash {
+  int64_t at_ms = 0;
+  std::string cause;
+  bool is_from_outside = false;  // a signal that a person or a chaos test may have sent; never an OOM kill
+};
+
+// What keeps a pod from being ready, as far as its template can be the cause.
+enum class Obstacle : uint8_t {
+  none,
+  no_node,    // the scheduler has found none
+  refused,    // the kubelet cannot pull the image or create the container
+  not_begun,  // the pod has a node, but its container has not started
+  not_ready,  // the process runs, and fails its probes
+};
+
 struct PodFacts {
   std::string name;
   std::string uid;
@@ -32,7 +48,7 @@ struct PodFacts {
   bool is_ready = false;
   bool is_deleting = false;
   bool has_ended = false;         // its process ended, and the next one has not started
-  bool waits_for_window = false;  // see maintenance.h
+  bool waits_for_window = false;  // see maintenance.h; also set while a rollout is paused
   bool is_held = false;           // finalizer kHeld: no pod follows before the operator allows it
   int64_t ends_ms = -1;           // when the pod has to end at the latest, while it is being deleted
   std::string node;               // "" before the pod is scheduled
@@ -49,6 +65,9 @@ struct PodFacts {
   // On the local backend: the ports of 127.0.0.1, by port name.
   std::map<std::string, int32_t> local_ports;
   int64_t local_pid = 0;
+  std::optional<Crash> crash{};
+  Obstacle obstacle = Obstacle::none;
+  int64_t since_ms = -1;  // since when the pod is ready, or not ready with its present process; -1: unknown
 
   // Whether the pod is to be restarted now with the pod template that has this hash.
   bool is_outdated(std::string_view wanted_hash) const { return template_hash != wanted_hash && !waits_for_window; }
@@ -172,6 +191,8 @@ struct ClusterObserved {
   std::string other_autoscaler;         // a HorizontalPodAutoscaler of this cluster; read in autoscaling mode Auto
   std::set<std::string> missing_kinds;  // kinds that this Kubernetes cluster does not have, or that are out of reach
   bool supports_tls = false;            // see cluster_security.h
+  // The cluster's millrace.version. Read if needs_feature_level(); none: no answer.
+  std::optional<int32_t> feature_level{};
 
   const ClaimFacts* find_claim(int32_t ordinal) const {
     for (const ClaimFacts& claim : claims) {

@@ -22,6 +22,9 @@ struct Words {
     for (const auto& [key, value] : step.changes) keys += (keys.empty() ? "" : ", ") + key;
     return "change " + keys + " of " + (step.broker ? "broker " + std::to_string(*step.broker) : "all brokers");
   }
+  std::string operator()(const ReturnLeaderships& step) const {
+    return "give broker " + std::to_string(step.broker) + " its leaderships back";
+  }
   std::string operator()(const AddVoter& step) const {
     return "add broker " + std::to_string(step.broker) + " to the metadata quorum";
   }
@@ -63,7 +66,8 @@ std::string to_string(const Step& step) { return std::visit(Words(), step); }
 
 bool is_independent(const Step& step) {
   const auto* const applied = std::get_if<ApplyObject>(&step);
-  if (applied == nullptr) return std::holds_alternative<GrowClaim>(step);
+  if (applied == nullptr)
+    return std::holds_alternative<GrowClaim>(step) || std::holds_alternative<ReturnLeaderships>(step);
   const std::string kind = applied->object.kind();
   return kind == "Service" || kind == "Ingress" || kind == "TLSRoute" || kind == "PodMonitor" ||
          kind == "PodDisruptionBudget";

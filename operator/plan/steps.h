@@ -41,6 +41,9 @@ struct AlterBrokerConfig {
   std::optional<int32_t> broker{};                            // none: all brokers
   std::map<std::string, std::optional<std::string>> changes;  // none: the property is removed
 };
+struct ReturnLeaderships {  // of the partitions that prefer this broker
+  int32_t broker = 0;
+};
 struct AddVoter {
   int32_t broker = 0;
   std::string directory;
@@ -126,18 +129,18 @@ struct DeleteTopic {
   std::string name;
   std::string id;  // a new topic with the same name has another id and is kept
 };
-using Step =
-    std::variant<ApplyObject, DeleteObject, RestartPod, ReleasePermit, DecommissionBroker, CancelDecommission, AddVoter,
-                 RemoveVoter, RemoveBroker, UnregisterBroker, MarkClaim, DeleteClaim, ReplaceVolume, GrowClaim,
-                 NoteRestart, HoldPod, LetPodGo, ReplaceSet, AlterBrokerConfig, ScaleCluster, AddFinalizer,
-                 DropFinalizer, CreateTopic, GrowTopic, ChangeReplicas, AlterTopicConfig, SetTopicOwner, DeleteTopic>;
+using Step = std::variant<ApplyObject, DeleteObject, RestartPod, ReleasePermit, DecommissionBroker, CancelDecommission,
+                          AddVoter, RemoveVoter, RemoveBroker, UnregisterBroker, MarkClaim, DeleteClaim, ReplaceVolume,
+                          GrowClaim, NoteRestart, HoldPod, LetPodGo, ReplaceSet, AlterBrokerConfig, ScaleCluster,
+                          AddFinalizer, DropFinalizer, CreateTopic, GrowTopic, ChangeReplicas, AlterTopicConfig,
+                          SetTopicOwner, DeleteTopic, ReturnLeaderships>;
 
 // A short description for logs and events, such as "apply StatefulSet shop/orders-kafka".
 std::string to_string(const Step& step);
 bool is_disruptive(const Step& step);
 // Whether all other steps are right without this one, which Kubernetes may refuse for good: a Service, a route, a
-// PodMonitor, a PodDisruptionBudget, the growth of a claim. A broker must not start before its configuration and its
-// NetworkPolicy are there.
+// PodMonitor, a PodDisruptionBudget, the growth of a claim, an election. A broker must not start before its
+// configuration and its NetworkPolicy are there.
 bool is_independent(const Step& step);
 
 }  // namespace millrace::plan

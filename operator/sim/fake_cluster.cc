@@ -17,6 +17,12 @@ class FakeCluster::FakeClient final : public Client {
     return result;
   }
 
+  Result<int32_t> describe_feature_level() override {
+    MutexLock lock(cluster_.mutex_);
+    TRY(cluster_.begin("describe_feature_level"));
+    return cluster_.feature_level_;
+  }
+
   Result<std::vector<TopicDescription>> describe_topics() override {
     MutexLock lock(cluster_.mutex_);
     TRY(cluster_.begin("describe_topics"));
@@ -122,6 +128,13 @@ class FakeCluster::FakeClient final : public Client {
     }
     cluster_.changes_.push_back("reassign " + name);
     return cluster_.end("reassign");
+  }
+
+  Status elect_preferred(BrokerId broker) override {
+    MutexLock lock(cluster_.mutex_);
+    TRY(cluster_.begin("elect_preferred"));
+    cluster_.changes_.push_back("elect_preferred " + std::to_string(broker.value()));
+    return cluster_.end("elect_preferred");
   }
 
   Status alter_config(const ConfigResource& resource, const std::vector<ConfigChange>& changes) override {
@@ -243,6 +256,11 @@ void FakeCluster::on_change(std::function<std::optional<Error>(bool is_done)> ho
 void FakeCluster::put_topic(const NewTopic& topic) {
   MutexLock lock(mutex_);
   ENSURE(create(topic).has_value());
+}
+
+void FakeCluster::set_feature_level(int32_t level) {
+  MutexLock lock(mutex_);
+  feature_level_ = level;
 }
 
 void FakeCluster::keep_no_owners() {

@@ -30,6 +30,7 @@ class FakeCluster {
   void on_change(std::function<std::optional<Error>(bool is_done)> hook);
   // Creates a topic as another administrator would.
   void put_topic(const NewTopic& topic);
+  void set_feature_level(int32_t level);
   void keep_no_owners();        // as brokers of older releases
   void set_lagging(bool lags);  // While true, describe_topic() finds no topic.
   void remove_topic(const std::string& name);
@@ -68,6 +69,7 @@ class FakeCluster {
   mutable Mutex mutex_;                   // a leaf
   std::function<std::optional<Error>(bool is_done)> hook_ GUARDED_BY(mutex_);
   bool keeps_owners_ GUARDED_BY(mutex_) = true;
+  int32_t feature_level_ GUARDED_BY(mutex_) = 1;
   bool lags_ GUARDED_BY(mutex_) = false;
   bool reachable_ GUARDED_BY(mutex_) = true;
   std::map<std::string, Topic> topics_ GUARDED_BY(mutex_);

@@ -137,7 +137,7 @@ class OneBroker(LocalCluster):
     def test_a_changed_configuration_restarts_the_only_broker(self):
         self.up()
         before = self.status()["brokers"][0]["pid"]
-        self.edit("cluster.yaml", "  listeners:", "  config: {auto.create.topics.enable: false}\n  listeners:")
+        self.edit("cluster.yaml", "  listeners:", "  config: {auto.create.topics.enable: false}\n  rollout: {canarySeconds: 1}\n  listeners:")
         self.millrace("apply", "-f", self.manifests, "--data-dir", self.data)
         self.wait_for("a new process", lambda: [b["pid"] for b in self.status()["brokers"] if b["pid"] not in (None, before)])
         self.wait_for("ready", lambda: self.status()["ready"])
@@ -542,7 +542,7 @@ class ThreeBrokers(LocalCluster):
         least_ready, done, held = 3, set(), []
         try:
             writer.wait_for_more()
-            self.edit("cluster.yaml", "  listeners:", "  config: {auto.create.topics.enable: false}\n  listeners:")
+            self.edit("cluster.yaml", "  listeners:", "  config: {auto.create.topics.enable: false}\n  rollout: {canarySeconds: 1}\n  listeners:")
             self.millrace("apply", "-f", self.manifests, "--data-dir", self.data)
 
             def rolled():
@@ -570,7 +570,7 @@ class ThreeBrokers(LocalCluster):
         self.apply(self.topic_manifest(name="strict", partitions=1, replicas=3, more="  config: {min.insync.replicas: 3}\n"))
         self.wait_for("the topic", lambda: (self.topic("strict") or {}).get("ready"))
         before = self.pids()
-        self.edit("cluster.yaml", "  listeners:", "  config: {auto.create.topics.enable: false}\n  listeners:")
+        self.edit("cluster.yaml", "  listeners:", "  config: {auto.create.topics.enable: false}\n  rollout: {canarySeconds: 1}\n  listeners:")
         self.millrace("apply", "-f", os.path.join(self.manifests, "cluster.yaml"), "--data-dir", self.data)
         self.wait_for("the refusal", lambda: "partition strict-0 needs 3 in-sync replicas" in self.why())
         block = self.cluster()["status"]["rollout"]["blockedBy"][0]

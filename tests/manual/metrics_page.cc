@@ -181,7 +181,7 @@ std::string broker_page(bool with_strimzi) {
 std::string status_page() {
   controller::ResourceStatuses statuses;
   statuses.note(*kube::Object::parse(R"({"kind": "KafkaCluster", "metadata": {"namespace": "shop", "name": "orders"},
-      "spec": {"replicas": 3},
+      "spec": {"replicas": 3, "autoscaling": {"maxReplicas": 6}},
       "status": {"checkedAt": "1970-01-01T00:00:00Z", "readyReplicas": 3, "load": {"utilizationPercent": 1},
                  "autoscaling": {"replicas": 3},
                  "balancing": {"state": "Off", "movesLeft": 0, "bytesLeft": 0, "completedMoves": 0}}})"));

@@ -458,6 +458,63 @@ tests:
         summary: 'KafkaCluster shop/orders has not been ready for 15 minutes'
         description: The reason and the message of its condition Ready say why.
 
+- name: a change crashes a broker and is rolled back, until the spec is corrected
+  interval: 1m
+  input_series:
+  - series: 'millrace_operator_resource_condition{resource_namespace="shop",kind="KafkaCluster",name="orders",condition="RolloutFailed",status="True",reason="RolledBack"}'
+    values: _x5 1x10 stale
+  - {series: 'millrace_cluster_last_crash_timestamp_seconds{resource_namespace="shop",name="orders"}', values: 0x4 300x30}
+  alert_rule_test:
+  - {alertname: MillraceRolloutFailed, eval_time: 3m}
+  - {alertname: MillraceBrokerCrashed, eval_time: 3m}
+  - alertname: MillraceRolloutFailed
+    eval_time: 7m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: shop, name: orders}
+      exp_annotations:
+        summary: 'A change of KafkaCluster shop/orders made brokers fail, and was rolled back or paused'
+  - alertname: MillraceBrokerCrashed
+    eval_time: 19m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: shop, name: orders}
+      exp_annotations:
+        summary: 'A broker of KafkaCluster shop/orders has crashed in the last 15 minutes'
+  - {alertname: MillraceRolloutFailed, eval_time: 21m}
+  - {alertname: MillraceBrokerCrashed, eval_time: 21m}
+
+- name: a busy cluster grows until it reaches its limit
+  interval: 1m
+  input_series:
+  - {series: 'millrace_cluster_utilization_ratio{resource_namespace="shop",name="orders"}', values: 0.95x40 0.5x5}
+  - {series: 'millrace_cluster_desired_brokers{resource_namespace="shop",name="orders"}', values: 3x19 6x30}
+  - {series: 'millrace_cluster_max_brokers{resource_namespace="shop",name="orders"}', values: 6x50}
+  alert_rule_test:
+  - {alertname: MillraceClusterSaturated, eval_time: 29m}
+  - alertname: MillraceClusterSaturated
+    eval_time: 31m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: shop, name: orders}
+      exp_annotations:
+        summary: 'KafkaCluster shop/orders is saturated and has reached maxReplicas'
+  - {alertname: MillraceClusterSaturated, eval_time: 43m}
+
+- name: writes become slow, while fetches always wait
+  interval: 1m
+  input_series:
+  - {series: 'millrace_server_request_seconds_bucket{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0",api="Produce",le="0.5"}', values: 0+100x20 2090+90x20}
+  - {series: 'millrace_server_request_seconds_bucket{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0",api="Produce",le="4"}', values: 0+100x41}
+  - {series: 'millrace_server_request_seconds_bucket{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0",api="Produce",le="+Inf"}', values: 0+100x41}
+  - {series: 'millrace_server_request_seconds_bucket{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0",api="Fetch",le="4"}', values: 0+100x41}
+  - {series: 'millrace_server_request_seconds_bucket{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0",api="Fetch",le="+Inf"}', values: 0+100x41}
+  alert_rule_test:
+  - {alertname: MillraceProduceSlow, eval_time: 20m}
+  - alertname: MillraceProduceSlow
+    eval_time: 36m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: shop, millrace_dev_cluster: orders, pod: orders-kafka-0}
+      exp_annotations:
+        summary: 'Broker shop/orders-kafka-0 takes more than a second for 1% of produce requests'
+
 - name: a typo alerts the resource's owner, and not the operator's
   interval: 1m
   input_series:

@@ -167,6 +167,7 @@ void SimOperator::apply() {
                                        {"metadata", {{"name", kCluster.name}, {"namespace", kCluster.name_space}}},
                                        {"spec",
                                         {{"replicas", replicas_},
+                                         {"rollout", {{"canarySeconds", 1}}},
                                          {"balancing", {{"afterSeconds", cluster_.scope().has_balancer ? 2 : 300}}},
                                          {"storage", {{"type", "persistent-claim"}, {"size", "1Gi"}}},
                                          {"config", std::move(config)}}}});
@@ -207,6 +208,12 @@ void SimOperator::calm_down() {
 bool SimOperator::is_settled() {
   const Result<kube::Object> object = store_->get(kCluster);
   if (!object || object->number_at({"status", "observedGeneration"}) != object->generation()) return false;
+  if (object->condition("RolloutFailed") != nullptr) {  // faults have killed updated brokers, so the user tries again
+    cluster_.world().trace.count("rollouts that failed");
+    ++setting_;
+    apply();
+    return false;
+  }
   for (const kube::Json& condition : object->json()["status"]["conditions"]) {
     const bool wanted = condition["type"] == "Ready";
     if ((wanted || condition["type"] == "Progressing") && (condition["status"] == "True") != wanted) return false;

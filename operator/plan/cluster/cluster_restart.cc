@@ -82,6 +82,13 @@ void wait_for_pods(const api::KafkaCluster& cluster, const PodFacts& chosen, con
   }
 }
 
+// A restart would wait for that pod, and the removal for the restart. So the removal comes first.
+bool is_pending_pod_leaving(int32_t staying, const ClusterObserved& observed) {
+  return staying > 0 && std::any_of(observed.pods.begin(), observed.pods.end(), [&](const PodFacts& pod) {
+           return pod.ordinal >= staying && pod.obstacle == Obstacle::no_node;
+         });
+}
+
 // Handles our permits, except that of `chosen`. Releases those of recovered brokers, and waits for the other brokers.
 // Brokers from `staying` on leave the cluster, the last one first and under its permit. The rest of these only give
 // back permits of restarts, and no restart waits for them.
@@ -235,13 +242,14 @@ bool ask_to_stop(const PodFacts& pod, const std::string& what_for, const Cluster
 }
 
 void plan_restart(const api::KafkaCluster& cluster, int32_t staying, const std::string& wanted_hash,
-                  const ClusterObserved& observed, Plan& plan) {
+                  const ClusterObserved& observed, Plan& plan, const std::optional<Block>& canary) {
   tell_deleted_claims(cluster, wanted_hash, observed, plan);
   const size_t others = plan.blocked_by.size();  // reasons that do not delay a restart
   const std::string holder = permit_holder(cluster);
   const Source source{awaited_source(cluster, observed), cluster.object.annotation(desired::kLogFrom)};
   const RestartGroup group(cluster, wanted_hash, holder, observed);
-  const PodFacts* const chosen = next_outdated(wanted_hash, holder, source, group, observed);
+  const PodFacts* chosen = next_outdated(wanted_hash, holder, source, group, observed);
+  if (chosen != nullptr && chosen->is_ready && is_pending_pod_leaving(staying, observed)) chosen = nullptr;
   const bool joins =
       chosen != nullptr && chosen->is_ready && group.is_open() && group.is_near(chosen->ordinal, observed);
   if (chosen != nullptr) wait_for_pods(cluster, *chosen, observed, plan);
@@ -249,6 +257,7 @@ void plan_restart(const api::KafkaCluster& cluster, int32_t staying, const std::
   look_at_permits(holder, staying, cluster.replicas, chosen, observed, plan);
   if (chosen != nullptr && chosen->is_ready) wait_for_replicas(holder, staying, wanted_hash, *chosen, observed, plan);
   if (joins) plan.blocked_by.resize(others);  // it need not wait for those that are away
+  if (canary && chosen != nullptr && chosen->is_ready) plan.blocked_by.push_back(*canary);
   if (chosen != nullptr && plan.blocked_by.size() == others) wait_for_storage(cluster, *chosen, observed, plan);
   if (chosen == nullptr || plan.blocked_by.size() > others) return;
   const bool needs_permit =

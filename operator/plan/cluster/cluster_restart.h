@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "operator/plan/cluster_plan.h"
@@ -15,9 +16,9 @@ bool ask_to_stop(const PodFacts& pod, const std::string& what_for, const Cluster
 std::string not_back(const metadata::BrokerReport& broker, const PodFacts* pod, const KafkaFacts& kafka);
 // Releases permits that are no longer needed. Then adds one of these, if a pod is outdated: the restart of the next
 // pod, what that restart waits for, or the question whether the broker may stop. Brokers numbered `staying` and higher
-// are leaving; plan_scale() uses the permits to stop them.
+// are leaving; plan_scale() uses the permits to stop them. Ready pods also wait for `canary`, if it is set.
 void plan_restart(const api::KafkaCluster& cluster, int32_t staying, const std::string& wanted_hash,
-                  const ClusterObserved& observed, Plan& plan);
+                  const ClusterObserved& observed, Plan& plan, const std::optional<Block>& canary = std::nullopt);
 
 // Whether a broker of the cluster has ever been ready.
 bool has_served(const api::KafkaCluster& cluster, const ClusterObserved& observed);

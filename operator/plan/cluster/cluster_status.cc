@@ -10,6 +10,7 @@
 #include "operator/plan/cluster/cluster_backup.h"
 #include "operator/plan/cluster/cluster_balancing.h"
 #include "operator/plan/cluster/cluster_console.h"
+#include "operator/plan/cluster/cluster_crashes.h"
 #include "operator/plan/cluster/cluster_object_storage.h"
 #include "operator/plan/cluster/cluster_restore.h"
 #include "operator/plan/cluster_objects.h"
@@ -21,7 +22,7 @@ namespace {
 
 using kube::Json;
 
-std::vector<api::BrokerStatus> brokers(const ClusterObserved& observed) {
+std::vector<api::BrokerStatus> brokers(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
   std::vector<api::BrokerStatus> result;
   for (const PodFacts& pod : observed.pods) {
     api::BrokerStatus row{.id = pod.ordinal, .pod = pod.name, .ready = pod.is_ready};
@@ -33,6 +34,7 @@ std::vector<api::BrokerStatus> brokers(const ClusterObserved& observed) {
       row.partitions = known->counts.replicas;
       if (!known->rack.empty()) row.rack = known->rack;
     }
+    row.last_crash = last_crash(cluster, pod);
     result.push_back(std::move(row));
   }
   return result;
@@ -85,7 +87,7 @@ Json cluster_status(const api::KafkaCluster& cluster, const ClusterObserved& obs
     if (!address.empty()) status.listeners.push_back({listener.name, std::move(address)});
   }
   if (cluster.object.has({"status", "checkedAt"})) status.checked_at = cluster.object.text_at({"status", "checkedAt"});
-  status.brokers = brokers(observed);
+  status.brokers = brokers(cluster, observed);
   const kube::Object set = stateful_set_of(wanted_objects(followed(cluster, observed), observed, defaults));
   status.rollout = rollout(observed, plan, desired::template_hash_of(set));
   status.object_storage = object_storage_status(cluster, status.rollout.revision, observed);

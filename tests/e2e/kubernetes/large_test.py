@@ -16,7 +16,7 @@ ROLL_SECONDS_MAX = 240  # on a busy machine; the test prints the time
 def change(**config):
     listeners = [{"name": "plain", "port": 9092, "type": "internal"}, {"name": "public", "port": 9094, "type": "nodeport"}]
     spec = {"replicas": BROKERS, "storage": {"type": "persistent-claim", "size": "1Gi"}, "listeners": listeners,
-            "rack": {"topologyKey": "topology.kubernetes.io/zone"}, "resources": RESOURCES, "config": config}
+            "rack": {"topologyKey": "topology.kubernetes.io/zone"}, "resources": RESOURCES, "config": config, "rollout": {"canarySeconds": 1}}
     apply({"apiVersion": "millrace.dev/v1alpha1", "kind": "KafkaCluster", "metadata": {"name": NAME}, "spec": spec})
 
 

@@ -20,7 +20,7 @@ NEEDS_NODES = unittest.skipIf(len(get("nodes")) < 3, "needs three nodes")
 def manifest(**spec):
     listeners = [{"name": "plain", "port": 9092, "type": "internal"}, {"name": "public", "port": 9094, "type": "nodeport"}]
     whole = {"replicas": 3, "storage": {"type": "persistent-claim", "size": "1Gi"}, "listeners": listeners,
-             "rack": {"topologyKey": "kubernetes.io/hostname"}, "resources": RESOURCES, **spec}
+             "rack": {"topologyKey": "kubernetes.io/hostname"}, "resources": RESOURCES, "rollout": {"canarySeconds": 1}, **spec}
     return {"apiVersion": "millrace.dev/v1alpha1", "kind": "KafkaCluster", "metadata": {"name": NAME}, "spec": whole}
 
 
@@ -211,9 +211,7 @@ class Lifecycle(unittest.TestCase):
         self.assertEqual(pods()[pod]["spec"]["nodeName"], node)
 
     def test_what_no_pod_can_run_with_stops_one_broker_and_is_put_right(self):
-        crash = {"pod": {"spec": {"containers": [{"name": "kafka", "command": ["false"]}]}}}
-        mistakes = [("missing", {"image": "millrace:missing"}), ("Insufficient cpu", {"resources": {"requests": {"cpu": "1000"}}}),
-                    ("the process ended: exit code 1", {"template": crash})]
+        mistakes = [("missing", {"image": "millrace:missing"}), ("Insufficient cpu", {"resources": {"requests": {"cpu": "1000"}}})]
         with self.traffic():
             for words, mistake in mistakes:
                 with self.subTest(words):
@@ -223,6 +221,19 @@ class Lifecycle(unittest.TestCase):
                     self.assertEqual(len(set(uids().values()) & set(before.values())), 2)
                     change()
                     settle()
+
+    def test_an_updated_broker_that_crashes_is_rolled_back(self):
+        before = uids()
+        with self.traffic():
+            change(template={"pod": {"spec": {"containers": [{"name": "kafka", "command": ["false"]}]}}})
+            until(lambda: condition(cluster(), "Stalled").get("reason") == "RolledBack" and status()["rollout"]["done"] == 3, explain, READY_SECONDS_MAX)
+            self.assertRegex(condition(cluster(), "RolloutFailed")["message"], r"spec\.template has failed: .*exit code 1")
+            self.assertIn("exit code 1", str(status()["rollout"]["blockedBy"]))
+            returned = uids()
+            self.assertEqual(len(set(returned.values()) & set(before.values())), 2)
+            change()
+            settle()
+        self.assertEqual(uids(), returned)
 
     def test_a_new_value_of_an_annotation_restarts_all_brokers_unless_another_stops_the_operator(self):
         before = uids()

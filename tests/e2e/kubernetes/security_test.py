@@ -242,7 +242,7 @@ class Growing(unittest.TestCase):
     NAME = "older"
 
     def change(self, **spec):
-        resource("KafkaCluster", self.NAME, replicas=3, storage={"type": "persistent-claim", "size": "1Gi"}, **spec)
+        resource("KafkaCluster", self.NAME, replicas=3, storage={"type": "persistent-claim", "size": "1Gi"}, rollout={"canarySeconds": 1}, **spec)
         settle("kafkacluster", self.NAME, 3 * READY_SECONDS_MAX)
 
     def test_a_running_cluster_gets_tls_logins_and_acls_and_no_client_sees_an_error(self):

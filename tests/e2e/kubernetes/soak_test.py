@@ -60,7 +60,7 @@ class Acts:
 
     def __init__(self, dice):
         self.dice = dice
-        self.spec = {"replicas": 3, "storage": {"type": "persistent-claim", "size": "1Gi"}, "config": {},
+        self.spec = {"replicas": 3, "storage": {"type": "persistent-claim", "size": "1Gi"}, "config": {}, "rollout": {"canarySeconds": 1},
                      "listeners": [{"name": "plain", "port": 9092, "type": "internal"}, {"name": "public", "port": 9094, "type": "nodeport"}]}
         self.count = 0
         self.is_gentle = True

@@ -19,7 +19,7 @@ API_AWAY_SECONDS = 60  # longer than a lease, a watch's timeout and a broker's s
 
 def cluster(name, **spec):
     return {"apiVersion": "millrace.dev/v1alpha1", "kind": "KafkaCluster", "metadata": {"name": name, "namespace": PLACE},
-            "spec": {"replicas": 1, "storage": {"type": "ephemeral"}, **spec}}
+            "spec": {"replicas": 1, "storage": {"type": "ephemeral"}, "rollout": {"canarySeconds": 1}, **spec}}
 
 
 def topic(name, **spec):

@@ -156,6 +156,14 @@ spec:
       labels: {severity: warning}
       annotations:
         summary: 'The backup of cluster {{ $labels.namespace }}/{{ $labels.millrace_dev_cluster }} has a lasting problem'
+    - alert: MillraceProduceSlow
+      expr: |
+        histogram_quantile(0.99, sum by (namespace, millrace_dev_cluster, pod, le) (
+          rate(millrace_server_request_seconds_bucket{api="Produce"}[5m]))) > 1
+      for: 10m
+      labels: {severity: warning}
+      annotations:
+        summary: 'Broker {{ $labels.namespace }}/{{ $labels.pod }} takes more than a second for 1% of produce requests'
   - name: millrace-consumers
     rules:
     # Two brokers may report a group while its coordinator changes, so the inner max removes duplicates.
@@ -209,6 +217,30 @@ spec:
       annotations:
         summary: '{{ $labels.kind }} {{ $labels.namespace }}/{{ $labels.name }} has not been ready for 15 minutes'
         description: The reason and the message of its condition Ready say why.
+    - alert: MillraceRolloutFailed
+      expr: |
+        max by (namespace, name) (label_replace(millrace_operator_resource_condition{condition="RolloutFailed",status="True"},
+          "namespace", "$1", "resource_namespace", "(.*)"))
+      labels: {severity: warning}
+      annotations:
+        summary: 'A change of KafkaCluster {{ $labels.namespace }}/{{ $labels.name }} made brokers fail, and was rolled back or paused'
+    - alert: MillraceBrokerCrashed
+      expr: |
+        time() - max by (namespace, name) (label_replace(millrace_cluster_last_crash_timestamp_seconds > 0,
+          "namespace", "$1", "resource_namespace", "(.*)")) < 900
+      labels: {severity: warning}
+      annotations:
+        summary: 'A broker of KafkaCluster {{ $labels.namespace }}/{{ $labels.name }} has crashed in the last 15 minutes'
+    - alert: MillraceClusterSaturated
+      expr: |
+        max by (namespace, name) (label_replace(
+          millrace_cluster_utilization_ratio > 0.85
+          and on (resource_namespace, name) millrace_cluster_desired_brokers >= millrace_cluster_max_brokers,
+          "namespace", "$1", "resource_namespace", "(.*)"))
+      for: 10m
+      labels: {severity: warning}
+      annotations:
+        summary: 'KafkaCluster {{ $labels.namespace }}/{{ $labels.name }} is saturated and has reached maxReplicas'
   - name: millrace-operator
     rules:
     # Only an operator that reconciles exports millrace_operator_queue_objects. One that is on standby or lacks rights does not.

@@ -1,0 +1,47 @@
+#include "operator/plan/cluster/cluster_crashes.h"
+
+#include <nlohmann/json.hpp>
+
+#include "operator/kube/time.h"
+
+namespace millrace::plan {
+
+namespace {
+
+using kube::Json;
+
+constexpr int64_t kCrashToldMs = 3'600'000;
+constexpr int kCrashesNamedMax = 3;
+
+std::optional<api::CrashStatus> crash_in_status(const api::KafkaCluster& cluster, int32_t id) {
+  if (!cluster.object.has({"status", "brokers"})) return std::nullopt;
+  for (const Json& one : cluster.object.json()["status"]["brokers"]) {
+    if (!one.contains("lastCrash") || one.value("id", -1) != id) continue;
+    const kube::Object crash(one["lastCrash"]);
+    return api::CrashStatus{crash.text_at({"time"}), crash.text_at({"cause"})};
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+std::optional<api::CrashStatus> last_crash(const api::KafkaCluster& cluster, const PodFacts& pod) {
+  if (!pod.crash) return crash_in_status(cluster, pod.ordinal);
+  return api::CrashStatus{kube::time_text(pod.crash->at_ms), pod.crash->cause};
+}
+
+void tell_of_crashes(const api::KafkaCluster& cluster, const ClusterObserved& observed, Plan& plan) {
+  int recent = 0;
+  for (const PodFacts& pod : observed.pods) {
+    const std::optional<api::CrashStatus> crash = last_crash(cluster, pod);
+    if (!crash || observed.now_ms - kube::time_of(crash->time).value_or(0) > kCrashToldMs) continue;
+    const std::string words = "pod " + pod.name + " crashed at " + crash->time + " (" + crash->cause + ")";
+    if (++recent <= kCrashesNamedMax) warn("BrokerCrashed", words, plan);
+    const std::optional<api::CrashStatus> told = crash_in_status(cluster, pod.ordinal);
+    if (!told || told->time != crash->time) plan.notes.push_back({true, "BrokerCrashed", words});
+  }
+  if (recent > kCrashesNamedMax)
+    warn("BrokerCrashed", std::to_string(recent) + " brokers crashed in the last hour", plan);
+}
+
+}  // namespace millrace::plan

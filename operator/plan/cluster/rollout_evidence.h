@@ -1,0 +1,29 @@
+#pragma once
+
+#include <string>
+
+#include "operator/plan/cluster/rollout_record.h"
+#include "operator/plan/observed.h"
+
+// Tells the faults that a change has caused from those that would have happened anyway.
+namespace millrace::plan {
+
+// Whether the pod has the new template and its broker was healthy without it.
+bool is_on_trial(const PodFacts& pod, const RolloutRecord& record);
+// Whether such a pod has crashed since the rollout began.
+bool has_crashed_on_trial(const PodFacts& pod, const RolloutRecord& record);
+// Whether crashes still count against the rollout.
+bool is_watched(const RolloutRecord& record, int64_t now_ms);
+
+// What shows that the rollout has failed; "" if nothing does. The longer the change has worked, the more it takes:
+// - Until the first broker has proven the change: any crash.
+// - Until the last broker has it: an OOM kill, or any other crash that did not come from outside.
+// - Afterwards: two such crashes, or three of any kind in one pod.
+// Until the last broker has the change, a pod that stays unready for too long counts too, unless its node is the cause.
+std::string evidence_against(const RolloutRecord& record, const Revision& revision, const ClusterObserved& observed,
+                             bool is_local);
+
+// "pod orders-kafka-1 crashed at 2026-01-31T10:00:00Z (OOMKilled)". The pod must have crashed.
+std::string crash_words(const PodFacts& pod);
+
+}  // namespace millrace::plan

@@ -1,0 +1,82 @@
+#include "operator/plan/cluster/rollout_record.h"
+
+#include <nlohmann/json.hpp>
+
+#include "operator/desired/names.h"
+
+namespace millrace::plan {
+
+namespace {
+
+using kube::Json;
+
+std::optional<Revision> revision_in(const Json& made) {
+  Revision revision{kube::Object(made.is_object() ? made : Json::object())};
+  const bool is_whole = revision.made.has({"from", "spec"}) && revision.made.has({desired::kConfigFile});
+  if (!is_whole || revision.hash().empty()) return std::nullopt;
+  return revision;
+}
+
+}  // namespace
+
+std::optional<Revision> Revision::of(const kube::Object* config_map) {
+  if (config_map == nullptr) return std::nullopt;
+  return revision_in(Json::parse(config_map->annotation(desired::kMadeAs), nullptr, false));
+}
+
+std::string Revision::hash() const {
+  return made.text_at({"template", "metadata", "annotations", desired::kTemplateHash});
+}
+
+std::string Revision::image() const {
+  if (!made.has({"template", "spec", "containers"})) return "";
+  for (const Json& one : made.json()["template"]["spec"]["containers"]) {
+    const kube::Object container(one);
+    if (container.text_at({"name"}) == desired::kContainer) return container.text_at({"image"});
+  }
+  return "";
+}
+
+const Json& Revision::from() const { return made.json()["from"]; }
+
+std::optional<RolloutRecord> RolloutRecord::of(const kube::Object* config_map) {
+  if (config_map == nullptr) return std::nullopt;
+  const Result<kube::Object> read = kube::Object::parse(config_map->annotation(desired::kRollout));
+  if (!read) return std::nullopt;
+  RolloutRecord record{.revision = read->text_at({"revision"}),
+                       .previous = revision_in(read->json().value("previous", Json())),
+                       .started_ms = read->number_at({"startedMs"}),
+                       .has_served = read->has({"served"}),
+                       .serving_ms = read->number_at({"servingMs"}, -1),
+                       .is_proven = read->has({"proven"}),
+                       .finished_ms = read->number_at({"finishedMs"}, -1),
+                       .has_crashed = read->has({"crashed"}),
+                       .level = read->number_at({"level"}, -1),
+                       .previous_level = read->number_at({"previousLevel"}, -1),
+                       .evidence = read->text_at({"evidence"}),
+                       .change = read->text_at({"change"}),
+                       .why_paused = read->text_at({"whyPaused"})};
+  for (const Json& id : read->json().value("healthy", Json::array())) {
+    if (id.is_number_integer()) record.healthy.insert(id.get<int32_t>());
+  }
+  const std::optional<Revision> present = Revision::of(config_map);
+  if (!present || (record.is_rolled_back() && !record.previous)) return std::nullopt;
+  if (present->hash() != (record.is_rolled_back() ? record.previous->hash() : record.revision)) return std::nullopt;
+  return record;
+}
+
+std::string RolloutRecord::to_text() const {
+  Json all{{"revision", revision}, {"healthy", healthy}, {"startedMs", started_ms}};
+  if (previous) all["previous"] = previous->made.json();
+  if (has_served) all["served"] = true;
+  if (serving_ms >= 0) all["servingMs"] = serving_ms;
+  if (is_proven) all["proven"] = true;
+  if (finished_ms >= 0) all["finishedMs"] = finished_ms;
+  if (has_crashed) all["crashed"] = true;
+  if (level >= 0) all["level"] = level;
+  if (previous_level >= 0) all["previousLevel"] = previous_level;
+  if (has_failed()) all.update({{"evidence", evidence}, {"change", change}, {"whyPaused", why_paused}});
+  return all.dump(-1, ' ', false, Json::error_handler_t::replace);
+}
+
+}  // namespace millrace::plan

@@ -1,0 +1,54 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "operator/kube/object.h"
+
+// What the operator remembers of a rollout. It is on the ConfigMap, so that it changes in the same write as the pod
+// template that it is about.
+namespace millrace::plan {
+
+// A pod template and a configuration file, with the specification that they were made from (desired/made.h).
+struct Revision {
+  kube::Object made;
+
+  // None if the ConfigMap is null or records no revision.
+  static std::optional<Revision> of(const kube::Object* config_map);
+  std::string hash() const;
+  std::string image() const;
+  const kube::Json& from() const;
+};
+
+struct RolloutRecord {
+  std::string revision;                // hash of the pod template that is rolled out
+  std::optional<Revision> previous{};  // the last one that worked
+  std::set<int32_t> healthy{};         // brokers that were ready before; only their faults count against the change
+  int64_t started_ms = 0;
+  bool has_served = false;   // an updated broker has been ready
+  int64_t serving_ms = -1;   // since when an updated broker serves without interruption, until `is_proven`
+  bool is_proven = false;    // one has served for spec.rollout.canarySeconds
+  int64_t finished_ms = -1;  // when the last broker was updated and ready
+  bool has_crashed = false;  // an updated broker has crashed, which does not prove a fault yet
+  // Only if the image changes: the cluster's feature level as it was last seen, and the highest one at which the
+  // previous image was seen to serve. -1: unknown.
+  int64_t level = -1;
+  int64_t previous_level = -1;
+
+  // After a failure:
+  std::string evidence{};
+  std::string change{};
+  std::string why_paused{};  // "" if the change is rolled back
+
+  bool has_failed() const { return !evidence.empty(); }
+  bool is_paused() const { return has_failed() && !why_paused.empty(); }
+  bool is_rolled_back() const { return has_failed() && why_paused.empty(); }
+
+  // None if the ConfigMap is null or has no record that belongs to its revision.
+  static std::optional<RolloutRecord> of(const kube::Object* config_map);
+  std::string to_text() const;
+};
+
+}  // namespace millrace::plan
