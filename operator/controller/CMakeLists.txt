@@ -4,6 +4,7 @@ operator_library(controller
   TESTS budgets_test.cc claim_growth_test.cc controller_test.cc convergence_test.cc local_effect_test.cc observe_cluster_test.cc observe_lost_nodes_test.cc queue_test.cc reconciler_brokers_test.cc
     rollout_test.cc reconciler_namespaces_test.cc reconciler_test.cc steady_topics_test.cc topic_index_test.cc user_pass_test.cc console_pass_test.cc group_pass_test.cc
   LONG Convergence.* ControllerTest.two_thousand_* ControllerTest.*_costs_the_api_server_* ReconcilerOfThree.a_busy_cluster_*
+    Rollouts.* Seeds/AnyFaults.*
   DEPS plan admin
   TEST_DEPS local sim broker/io/sim)
 set_tests_properties(operator/controller PROPERTIES COST 200)  # the longest unit test

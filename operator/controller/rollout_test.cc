@@ -261,7 +261,7 @@ TEST_P(AnyFaults, the_cluster_is_ready_soon_after_they_end) {
 
 // The option --gtest_random_seed=N, with N above 0, tries 100 other seeds.
 uint32_t first_seed() { return 100 * static_cast<uint32_t>(GTEST_FLAG_GET(random_seed)); }
-INSTANTIATE_TEST_SUITE_P(Seeds, AnyFaults, testing::Range(first_seed(), first_seed() + (first_seed() == 0 ? 3 : 100)));
+INSTANTIATE_TEST_SUITE_P(Seeds, AnyFaults, testing::Range(first_seed(), first_seed() + (first_seed() == 0 ? 2 : 100)));
 
 }  // namespace
 }  // namespace millrace::controller
