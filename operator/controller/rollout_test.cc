@@ -40,7 +40,7 @@ TEST_F(Rollouts, only_the_first_broker_waits_and_it_leads_meanwhile) {
   ask_for("2Gi");
   run_for(60);
   EXPECT_EQ(running_with("2Gi"), 1);
-  EXPECT_EQ(object().json()["status"]["rollout"]["blockedBy"][0]["rule"], "Canary");
+  EXPECT_EQ(object().json()["status"]["rollout"]["blockedBy"].at(0)["rule"], "Canary");
   const std::vector<std::string> changes = kafka_.changes();
   EXPECT_EQ(std::count(changes.begin(), changes.end(), "elect_preferred " + std::to_string(restarted_.begin()->first)),
             1);
@@ -173,7 +173,7 @@ TEST_F(Rollouts, a_crash_stays_visible_after_its_broker_is_back) {
   delete_pod(1);
   run_for(30);
   EXPECT_EQ(ready(), "ready");
-  EXPECT_EQ(object().json()["status"]["brokers"][1]["lastCrash"]["cause"], "OOMKilled");
+  EXPECT_EQ(object().json()["status"]["brokers"].at(1).at("lastCrash")["cause"], "OOMKilled");
   expect_told("Warning", "pod orders-kafka-1 crashed at");
   EXPECT_EQ(events("BrokerCrashed"), 1);
   clock_.advance(minutes(61));
