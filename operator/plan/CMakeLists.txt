@@ -3,6 +3,7 @@ operator_library(plan
   SRCS
     cluster_objects.cc cluster_plan.cc managed_config.cc plan.cc replicas.cc standing.cc steps.cc
     cluster/cluster_addresses.cc cluster/cluster_advice.cc cluster/cluster_autoscaling.cc cluster/cluster_console.cc
+    cluster/cluster_layout.cc cluster/cluster_withdrawal.cc
     cluster/cluster_balancing.cc cluster/cluster_usage.cc cluster/cluster_health.cc cluster/cluster_live.cc
     cluster/cluster_lost_node.cc cluster/cluster_object_storage.cc cluster/cluster_backup.cc cluster/cluster_restore.cc
     cluster/cluster_offsets.cc cluster/cluster_ports.cc cluster/cluster_quorum.cc

@@ -1,10 +1,14 @@
 #include "operator/plan/cluster/cluster_advice.h"
 
 #include <algorithm>
+#include <chrono>
 #include <cmath>
 
+#include "operator/plan/cluster/cluster_layout.h"
+#include "operator/plan/cluster/cluster_restore.h"
 #include "operator/plan/cluster/cluster_scale.h"
 #include "operator/plan/cluster/cluster_usage.h"
+#include "operator/plan/cluster/cluster_withdrawal.h"
 
 namespace millrace::plan {
 namespace {
@@ -15,6 +19,8 @@ constexpr double kWellBelow = 0.8;
 constexpr double kSaturatedPercent = metadata::kSaturatedPermille / 10.0;
 constexpr int32_t kGrowthMax = 2;    // largest factor of one step
 constexpr int32_t kKeptBrokers = 3;  // no cluster shrinks below this, so that it can still lose a broker
+constexpr size_t kZonesMax = 3;      // more racks than this are judged one by one only if partitions fill them all
+constexpr std::chrono::minutes kRestartTime{1};  // a broker that is down for less may just be restarting
 
 struct Bounds {
   int32_t min = 1;
@@ -72,66 +78,243 @@ Advice need_of(const Usage& usage, int32_t target, int32_t now) {
   return advice;
 }
 
-// One saturated broker among others is a matter for the balancer first.
-std::optional<Advice> advice_for_one_broker(const std::vector<Usage>& all, const KafkaFacts& kafka, int32_t now,
-                                            Bounds bounds) {
-  const auto hot = std::find_if(all.begin(), all.end(),
-                                [](const Usage& usage) { return usage.is_load() && usage.peak >= kSaturatedPercent; });
-  if (hot == all.end() || !kafka.balancer) return std::nullopt;
-  const std::string words = name_of(hot->busiest) + " uses nearly all of its " + noun_of(hot->resource);
-  const metadata::BalancerPhase phase = kafka.balancer->phase;
-  if (phase == metadata::BalancerPhase::imbalanced || phase == metadata::BalancerPhase::moving) {
-    return Advice{.replicas = now, .reason = words + "; balancing can relieve it without more brokers"};
-  }
-  if (kafka.balancer->words.empty() || now >= bounds.max) return std::nullopt;
-  return Advice{.replicas = now + 1, .reason = words, .is_for_load = true};
+Advice at_maximum(Resource resource, int32_t now, const std::string& limit) {
+  const std::string excess =
+      resource == Resource::partitions ? "have too many partitions" : "use too much of their " + noun_of(resource);
+  return {.replicas = now, .reason = "brokers " + excess + ", but " + limit};
 }
 
-// Reasons for no change contain no numbers, because those would change the status in each pass.
-Advice advice_by_usage(const api::KafkaCluster& cluster, const KafkaFacts& kafka, Bounds bounds) {
-  const api::Autoscaling& wanted = *cluster.autoscaling;
-  const int32_t now = cluster.replicas;
-  const std::vector<Usage> all = usage_of(cluster, kafka);
-  Advice advice{.replicas = now, .reason = "the brokers' usage is within its targets"};
-  bool is_idle = true;
-  for (const Usage& usage : all) {
-    const int32_t target = target_of(wanted, usage.resource);
-    is_idle = is_idle && std::max(usage.mean, usage.recent) * now < kWellBelow * target * (now - 1);
-    Advice need = need_of(usage, target, now);
-    if (need.replicas == now) continue;
-    if (now >= bounds.max) {
-      const std::string excess = usage.resource == Resource::partitions
-                                     ? "have too many partitions"
-                                     : "use too much of their " + noun_of(usage.resource);
-      return {.replicas = now, .reason = "brokers " + excess + ", but the number of brokers is at its maximum"};
+// The greater need. At the same size, one that needs no forecast comes first.
+Advice greater(const Advice& a, const Advice& b) {
+  Advice result = b.replicas > a.replicas || (b.replicas == a.replicas && !b.is_for_load) ? b : a;
+  result.is_saturated = a.is_saturated || b.is_saturated;
+  return result;
+}
+
+bool is_balancing(const KafkaFacts& kafka) {
+  using metadata::BalancerPhase;
+  return kafka.balancer &&
+         (kafka.balancer->phase == BalancerPhase::imbalanced || kafka.balancer->phase == BalancerPhase::moving);
+}
+
+std::vector<const metadata::BrokerReport*> brokers_down(const KafkaFacts& kafka) {
+  std::vector<const metadata::BrokerReport*> down;
+  for (const metadata::BrokerReport& broker : kafka.brokers) {
+    if (broker.fenced) down.push_back(&broker);
+  }
+  return down;
+}
+
+bool is_idle(const api::KafkaCluster& cluster, const KafkaFacts& kafka, int32_t brokers, std::string_view rack = "") {
+  const std::vector<Usage> all = demand_of(cluster, kafka, brokers, rack);
+  return std::all_of(all.begin(), all.end(), [&](const Usage& usage) {
+    return std::max(usage.mean, usage.recent) < kWellBelow * target_of(*cluster.autoscaling, usage.resource);
+  });
+}
+
+// Judges the usage of the brokers. Reasons for no change contain no numbers, because those would change the status in
+// each pass.
+class Sizing {
+ public:
+  Sizing(const api::KafkaCluster& cluster, const ClusterObserved& observed, Bounds bounds)
+      : cluster_(cluster),
+        observed_(observed),
+        kafka_(observed.kafka),
+        now_(cluster.replicas),
+        bounds_(bounds),
+        demand_(demand_of(cluster, kafka_, now_)),
+        racks_(rack_sizes(kafka_, now_)),
+        fills_every_rack_(fills_every_rack(kafka_, racks_)) {}
+
+  Advice advice() const {
+    if (has_leaving_broker(cluster_, kafka_)) return while_leaving();
+    if (!brokers_down(kafka_).empty()) return while_down();
+    if (std::optional<Advice> more = for_more()) return *std::move(more);
+    if (std::optional<Advice> for_one = for_one_broker()) return *std::move(for_one);
+    if (is_load_obscured(kafka_)) return stay("the load is unknown while replicas are being copied");
+    return for_fewer();
+  }
+
+ private:
+  Advice stay(std::string_view reason) const { return {.replicas = now_, .reason = std::string(reason)}; }
+  int32_t target(const Usage& usage) const { return target_of(*cluster_.autoscaling, usage.resource); }
+
+  // By the averages, and without regard to the bounds.
+  Advice greatest_need() const {
+    Advice advice{.replicas = now_};
+    for (const Usage& usage : demand_) advice = greater(advice, need_of(usage, target(usage), now_));
+    return advice;
+  }
+
+  const Usage* saturated_broker() const {
+    const auto hot = std::find_if(demand_.begin(), demand_.end(), [](const Usage& usage) {
+      return usage.is_load() && usage.peak >= kSaturatedPercent;
+    });
+    return hot == demand_.end() ? nullptr : &*hot;
+  }
+
+  static std::string peak_words(const Usage& usage) {
+    return name_of(usage.busiest) + " uses nearly all of its " +
+           (usage.resource == Resource::disk ? "disk" : noun_of(usage.resource));
+  }
+
+  // Keeps leaving brokers that the others could not do without. More can be added once these have stayed.
+  Advice while_leaving() const {
+    int32_t most = now_;
+    while (most < bounds_.max && kafka_.find(most) != nullptr && !kafka_.find(most)->fenced) ++most;
+    Advice advice = greatest_need();
+    if (fills_every_rack_) {
+      for (const auto& [rack, size] : racks_) {
+        for (const Usage& usage : demand_of(cluster_, kafka_, now_, rack)) {
+          advice = greater(advice, need_of(usage, target(usage), now_));
+        }
+      }
     }
-    need.replicas = std::min(need.replicas, bounds.max);
-    need.is_saturated = need.is_saturated || advice.is_saturated;
-    if (need.replicas > advice.replicas || (need.replicas == advice.replicas && !need.is_for_load)) advice = need;
+    advice.replicas = std::min(advice.replicas, most);
+    if (advice.replicas == now_) return stay(kClusterIsChanging);
+    advice.reason = "without the brokers that are leaving, " + advice.reason;
+    return advice;
   }
-  if (advice.replicas > now) return advice;
-  if (const std::optional<Advice> for_one = advice_for_one_broker(all, kafka, now, bounds)) return *for_one;
-  if (!is_idle) return advice;
-  if (now <= bounds.min) {
-    return {.replicas = now, .reason = "the brokers are underused, but the number of brokers is at its minimum"};
+
+  // Makes up for the brokers that are down. Nothing can forecast the effect, so the next step waits until the last one
+  // has had some.
+  Advice while_down() const {
+    const std::vector<const metadata::BrokerReport*> down = brokers_down(kafka_);
+    for (const metadata::BrokerReport* const broker : down) {
+      const std::chrono::milliseconds time{kafka_.now_ms - broker->state_since_ms};
+      if (time < kRestartTime) return stay(kClusterIsChanging);
+    }
+    const std::string outage = name_of(down.front()->id) + " is down";
+    Advice advice = greatest_need();
+    if (advice.replicas == now_) {
+      const Usage* const hot = saturated_broker();
+      if (hot == nullptr) return stay(outage);
+      advice = {.reason = peak_words(*hot), .is_for_load = true, .is_saturated = true};
+    }
+    const std::string busy = outage + " and the others are too busy, but ";
+    if (now_ >= bounds_.max) return stay(busy + "the number of brokers is at its maximum");
+    const metadata::BrokerReport& last = kafka_.brokers.back();
+    if (!last.fenced && 2 * last.counts.replicas < demand_.back().mean) {
+      return stay(busy + name_of(last.id) + " has not received its share of the partitions yet");
+    }
+    advice.replicas = std::min(now_ + static_cast<int32_t>(down.size()), bounds_.max);
+    advice.reason = outage + ", and " + advice.reason;
+    return advice;
   }
-  return {.replicas = now - 1, .reason = words_of(Resource::cpu, all.front().mean, wanted.target_cpu_percent)};
+
+  // Whether only new brokers of its own can relieve a rack of this resource. Leadership carries load to other racks.
+  bool is_bound_to_racks(const Usage& overall) const {
+    if (fills_every_rack_) {
+      return !overall.is_load() || !is_balancing(kafka_) || need_of(overall, target(overall), now_).replicas > now_;
+    }
+    const bool is_balanced = kafka_.balancer && kafka_.balancer->phase == metadata::BalancerPhase::balanced;
+    return racks_.size() > 1 && racks_.size() <= kZonesMax && is_balanced &&
+           need_of(overall, target(overall), now_).replicas == now_;
+  }
+
+  // The size that gives a rack of `size` brokers up to `wanted`; the present size if the bounds allow it none more.
+  int32_t grown_for_rack(int32_t size, int32_t wanted) const {
+    for (int32_t each = wanted; each > size; --each) {
+      const int32_t brokers = brokers_for(racks_, each);
+      if (brokers <= bounds_.max && (brokers <= kGrowthMax * now_ || each == size + 1)) return brokers;
+    }
+    return now_;
+  }
+
+  Advice blocked(Resource resource) const {
+    return at_maximum(resource, now_,
+                      now_ >= bounds_.max ? "the number of brokers is at its maximum"
+                                          : "another broker in each rack would exceed the maximum number of brokers");
+  }
+
+  std::optional<Advice> for_more() const {
+    Advice advice{.replicas = now_};
+    std::optional<Resource> lacking;
+    const auto note = [&](const Usage& usage, Advice need, int32_t replicas) {
+      if (!lacking) lacking = usage.resource;
+      need.replicas = replicas;
+      if (replicas > now_) advice = greater(advice, need);
+    };
+    for (const Usage& usage : demand_) {
+      const Advice need = need_of(usage, target(usage), now_);
+      if (need.replicas > now_ && !is_bound_to_racks(usage)) note(usage, need, std::min(need.replicas, bounds_.max));
+    }
+    for (const auto& [rack, size] : racks_) {
+      const std::vector<Usage> in_rack = demand_of(cluster_, kafka_, now_, rack);
+      for (size_t i = 0; i < in_rack.size(); ++i) {
+        Advice need = need_of(in_rack[i], target(in_rack[i]), size);
+        if (need.replicas == size || !is_bound_to_racks(demand_[i])) continue;
+        need.reason = "in rack " + rack + ", " + need.reason;
+        note(in_rack[i], need, grown_for_rack(size, need.replicas));
+      }
+    }
+    // A large rebalance costs more than its traffic shows, and may itself bring the relief.
+    if (kafka_.replicas_being_added > now_) advice.is_saturated = false;
+    if (advice.replicas > now_) return advice;
+    return lacking ? std::optional(blocked(*lacking)) : std::nullopt;
+  }
+
+  // One saturated broker among others is a matter for the balancer first.
+  std::optional<Advice> for_one_broker() const {
+    const Usage* const hot = saturated_broker();
+    if (hot == nullptr || !kafka_.balancer) return std::nullopt;
+    const std::string words = peak_words(*hot);
+    if (is_balancing(kafka_)) return stay(words + "; balancing can relieve it without more brokers");
+    if (kafka_.balancer->words.empty()) return std::nullopt;
+    int32_t replicas = std::min(now_ + 1, bounds_.max);
+    if (fills_every_rack_) {
+      const int32_t size = racks_.at(kafka_.find(hot->busiest.value())->rack);
+      replicas = grown_for_rack(size, size + 1);
+    }
+    if (replicas == now_) return stay(words + ", but the maximum number of brokers allows none that would relieve it");
+    return Advice{.replicas = replicas, .reason = words, .is_for_load = true};
+  }
+
+  Advice for_fewer() const {
+    for (const Usage& usage : demand_) {
+      if (usage.resource != Resource::partitions && usage.peak >= kSaturatedPercent) {
+        return stay(peak_words(usage) + ", although the average is within its target");
+      }
+    }
+    if (now_ == 1 || !is_idle(cluster_, kafka_, now_ - 1)) return stay("the brokers' usage is within its targets");
+    if (now_ <= bounds_.min) return stay("the brokers are underused, but the number of brokers is at its minimum");
+    const std::string without = "the brokers are underused, but without " + name_of(BrokerId{now_ - 1}) + ", ";
+    if (const std::string why = why_less_safe(observed_, now_, now_ - 1); !why.empty()) return stay(without + why);
+    if (fills_every_rack_ && !is_idle(cluster_, kafka_, now_ - 1, kafka_.brokers.back().rack)) {
+      return stay(without + "the rest of its rack would be too busy");
+    }
+    return {.replicas = now_ - 1, .reason = words_of(Resource::cpu, demand_.front().mean, target(demand_.front()))};
+  }
+
+  const api::KafkaCluster& cluster_;
+  const ClusterObserved& observed_;
+  const KafkaFacts& kafka_;
+  const int32_t now_;
+  const Bounds bounds_;
+  const std::vector<Usage> demand_;
+  const RackSizes racks_;
+  const bool fills_every_rack_;
+};
+
+double amount_of(const metadata::BrokerShare& share, Resource resource) {
+  if (resource == Resource::partitions) return share.replicas;
+  return static_cast<double>(resource == Resource::disk ? share.bytes : share.load);
 }
 
-// The load of the busiest broker after the change, as a share of its load now; none without load.
-std::optional<double> peak_change(const metadata::BalancePreview& forecast) {
-  uint64_t before = 0, after = 0;
+// The usage of the busiest broker after the change, as a share of its usage now; none without usage.
+std::optional<double> peak_change(const metadata::BalancePreview& forecast, Resource resource) {
+  double before = 0, after = 0;
   for (const metadata::BrokerForecast& broker : forecast.brokers) {
-    if (broker.before) before = std::max(before, broker.before->load);
-    if (broker.after) after = std::max(after, broker.after->load);
+    if (broker.before) before = std::max(before, amount_of(*broker.before, resource));
+    if (broker.after) after = std::max(after, amount_of(*broker.after, resource));
   }
-  if (before == 0) return std::nullopt;
-  return static_cast<double>(after) / static_cast<double>(before);
+  if (before <= 0) return std::nullopt;
+  return after / before;
 }
 
 // More brokers are worth adding if they give the busiest one half of the relief that evenly spread load would.
 std::string objection_to_more(const Advice& advice, int32_t now, const metadata::BalancePreview& forecast) {
-  const std::optional<double> change = peak_change(forecast);
+  const std::optional<double> change = peak_change(forecast, Resource::cpu);
   if (!advice.is_for_load || forecast.obstacle.empty() || !change) return "";
   const double ideal = 1 - static_cast<double>(now) / advice.replicas;
   return 1 - *change >= ideal / 2 ? "" : "more brokers would not help, because " + forecast.obstacle;
@@ -141,9 +324,9 @@ std::string objection_to_fewer(const api::KafkaCluster& cluster, const ClusterOb
                                const metadata::BalancePreview& forecast) {
   constexpr double kUnchanged = 1.05;
   if (forecast.stuck > 0) return "the brokers are underused, but the others cannot take all partitions of the last one";
-  const double change = peak_change(forecast).value_or(1);
   for (const Usage& usage : usage_of(cluster, observed.kafka)) {
-    if (!usage.is_load() || change <= kUnchanged) continue;
+    const double change = peak_change(forecast, usage.resource).value_or(1);
+    if (change <= kUnchanged) continue;
     if (usage.peak * change > target_of(*cluster.autoscaling, usage.resource)) {
       return "the brokers are underused on average, but without one of them the busiest would exceed the target";
     }
@@ -161,11 +344,29 @@ Advice advise(const api::KafkaCluster& cluster, const ClusterObserved& observed)
         "the number of brokers must be between " + std::to_string(bounds.min) + " and " + std::to_string(bounds.max);
     return advice;
   }
-  advice.reason = why_usage_is_unknown(observed.kafka);
-  return advice.reason.empty() ? advice_by_usage(cluster, observed.kafka, bounds) : advice;
+  const KafkaFacts& kafka = observed.kafka;
+  advice.reason = why_usage_is_unknown(kafka);
+  const bool is_needed =
+      !advice.reason.empty() || is_load_obscured(kafka) || !is_idle(cluster, kafka, cluster.replicas);
+  if (std::optional<Advice> on_new = advice_on_new_brokers(cluster, observed, bounds.min, is_needed)) {
+    return *std::move(on_new);
+  }
+  if (is_restoring_topics(kafka) || unavailable_for_restore(kafka)) advice.reason = kClusterIsChanging;
+  return advice.reason.empty() ? Sizing(cluster, observed, bounds).advice() : advice;
+}
+
+bool has_leaving_broker(const api::KafkaCluster& cluster, const KafkaFacts& kafka) {
+  return !kafka.brokers.empty() && kafka.brokers.back().id.value() >= cluster.replicas;
+}
+
+bool depends_on_forecast(const Advice& advice, const api::KafkaCluster& cluster, const KafkaFacts& kafka) {
+  if (advice.replicas == cluster.replicas || !kafka.balancer) return false;
+  if (advice.replicas > cluster.replicas && !advice.is_for_load) return false;
+  return !awaits_brokers(cluster, kafka) && !has_leaving_broker(cluster, kafka) && brokers_down(kafka).empty();
 }
 
 std::string objection_to(const Advice& advice, const api::KafkaCluster& cluster, const ClusterObserved& observed) {
+  if (awaits_brokers(cluster, observed.kafka) || has_leaving_broker(cluster, observed.kafka)) return "";
   const bool has_forecast = observed.forecast && observed.forecast->doubt.empty();
   if (advice.replicas > cluster.replicas) {
     if (cluster.autoscaling->mode == "Auto" && cluster.balancing && cluster.balancing->mode != "Auto") {

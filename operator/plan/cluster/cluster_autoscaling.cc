@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "operator/kube/time.h"
+#include "operator/plan/cluster/cluster_withdrawal.h"
 
 namespace millrace::plan {
 
@@ -12,24 +13,20 @@ namespace {
 
 using std::chrono::milliseconds;
 
-constexpr milliseconds kCheckUsage{5'000};  // brokers measure as often
+constexpr const char* kScaleUpWithdrawn = "ScaleUpWithdrawn";
+constexpr milliseconds kCheckUsage{5'000};        // brokers measure as often
+constexpr std::chrono::seconds kCheckGapMax{75};  // a running operator renews status.checkedAt every 30 seconds
 
-// Reads the last advice from the status.
-Advice advice_before(const api::KafkaCluster& cluster) {
-  Advice before{.replicas = cluster.replicas};
-  if (!cluster.object.has({"status", "autoscaling"})) return before;
-  const kube::Object said(cluster.object.json()["status"]["autoscaling"]);
-  before.replicas = static_cast<int32_t>(said.number_at({"replicas"}, cluster.replicas));
-  before.reason = said.text_at({"reason"});
-  before.since_ms = kube::time_of(said.text_at({"since"})).value_or(-1);
-  return before;
+bool was_unwatched(const kube::Object& cluster, Timestamp now_ms) {
+  const std::optional<Timestamp> checked = kube::time_of(cluster.text_at({"status", "checkedAt"}));
+  return checked && milliseconds(now_ms - *checked) > kCheckGapMax;
 }
 
 int direction(int32_t from, int32_t to) { return (to > from) - (to < from); }
 
 void scale(const api::KafkaCluster& cluster, const Advice& advice, Plan& plan) {
   plan.steps.emplace_back(ScaleCluster{advice.replicas});
-  plan.notes.push_back({false, "Scaled",
+  plan.notes.push_back({is_withdrawal(advice), is_withdrawal(advice) ? kScaleUpWithdrawn : "Scaled",
                         "spec.replicas changes from " + std::to_string(cluster.replicas) + " to " +
                             std::to_string(advice.replicas) + ": " + advice.reason});
 }
@@ -49,16 +46,45 @@ bool differ_only_in_numbers(std::string a, std::string b) {
 
 // Why a recommendation cannot be followed yet; "": it can.
 std::string missing_facts(const Advice& advice, const api::KafkaCluster& cluster, const ClusterObserved& observed) {
-  if (advice.replicas == cluster.replicas || !observed.kafka.balancer) return "";
-  if (advice.replicas > cluster.replicas && !advice.is_for_load) return "";
+  if (!depends_on_forecast(advice, cluster, observed.kafka)) return "";
   return observed.forecast ? observed.forecast->doubt : "the controller has not forecast the effect";
 }
 
 milliseconds patience_for(const Advice& advice, const api::KafkaCluster& cluster) {
   const api::Autoscaling& wanted = *cluster.autoscaling;
+  if (is_withdrawal(advice)) return milliseconds::zero();
   if (advice.replicas < cluster.replicas) return std::chrono::seconds(wanted.down_after_seconds);
   return std::chrono::seconds(advice.is_saturated ? std::min(wanted.saturated_after_seconds, wanted.up_after_seconds)
                                                   : wanted.up_after_seconds);
+}
+
+// Whether the recommendation has to wait for what else goes on.
+bool is_untimely(const Advice& advice, const api::KafkaCluster& cluster, const ClusterObserved& observed,
+                 Activity activity) {
+  const KafkaFacts& kafka = observed.kafka;
+  if (is_about_new_brokers(advice)) return false;
+  if (!kafka.is_certain()) return true;
+  if (advice.replicas < cluster.replicas) return !activity.is_at_rest || kafka.replicas_being_added > 0;
+  return activity.is_rolling_out && !has_leaving_broker(cluster, kafka);
+}
+
+// Whether `advice` continues the one in the status, so that its time counts.
+bool goes_on(const Advice& before, const Advice& advice, const api::KafkaCluster& cluster, Timestamp now_ms) {
+  const int32_t now = cluster.replicas;
+  if (before.since_ms < 0 || before.since_ms > now_ms) return false;  // the clock may have been set
+  if (direction(now, before.replicas) != direction(now, advice.replicas)) return false;
+  if (advice.replicas == now) return before.reason == advice.reason;
+  if (is_withdrawal(before) || is_withdrawal(advice)) return is_withdrawal(before) && is_withdrawal(advice);
+  return !was_unwatched(cluster.object, now_ms);
+}
+
+// A cluster whose second broker was withdrawn also has spec.replicas at its default.
+bool was_reset(const api::KafkaCluster& cluster, const KafkaFacts& kafka) {
+  const bool is_alone =
+      kafka.is_certain() && std::all_of(kafka.brokers.begin(), kafka.brokers.end(), [](const auto& one) {
+        return one.id.value() == 0 || (one.fenced && one.counts.replicas == 0);
+      });
+  return cluster.replicas == api::KafkaClusterSpec().replicas && !is_alone;
 }
 
 }  // namespace
@@ -67,8 +93,8 @@ bool keep_in_bounds(const api::KafkaCluster& cluster, int32_t running, const Clu
   if (!sets_replicas(cluster, observed)) return true;
   const int32_t most = most_of(*cluster.autoscaling);
   const int32_t least = std::min(most, cluster.autoscaling->min_replicas.value_or(1));
-  const bool was_reset = cluster.replicas == api::KafkaClusterSpec().replicas || cluster.replicas < least;
-  const int32_t replicas = std::clamp(was_reset ? running : cluster.replicas, least, most);
+  const bool is_too_low = was_reset(cluster, observed.kafka) || cluster.replicas < least;
+  const int32_t replicas = std::clamp(is_too_low ? running : cluster.replicas, least, most);
   if (replicas == cluster.replicas) return true;
   const char* reason = "spec.autoscaling allows no more brokers";
   if (replicas > cluster.replicas) {
@@ -87,7 +113,8 @@ void give_up_refused_scale_down(const api::KafkaCluster& cluster, int32_t runnin
   }
 }
 
-void plan_autoscaling(const api::KafkaCluster& cluster, const ClusterObserved& observed, bool is_settled, Plan& plan) {
+void plan_autoscaling(const api::KafkaCluster& cluster, const ClusterObserved& observed, Activity activity,
+                      Plan& plan) {
   if (!cluster.autoscaling) return;
   plan.check_again = std::min(plan.check_again, kCheckUsage);
   if (!observed.other_autoscaler.empty()) {
@@ -99,29 +126,39 @@ void plan_autoscaling(const api::KafkaCluster& cluster, const ClusterObserved& o
   }
   const Advice before = advice_before(cluster);
   const int32_t now = cluster.replicas;
-  Advice advice = is_settled ? advise(cluster, observed) : Advice{.replicas = now, .reason = "the cluster is changing"};
+  Advice advice = advise(cluster, observed);
+  if (is_untimely(advice, cluster, observed, activity)) {
+    advice = {.replicas = now, .reason = std::string(kClusterIsChanging)};
+  }
   if (const std::string objection = objection_to(advice, cluster, observed); !objection.empty()) {
     advice = {.replicas = now, .reason = objection};
   }
   const std::string missing = missing_facts(advice, cluster, observed);
   if (!missing.empty()) advice.reason += "; waiting, because " + missing;
-  const bool is_known = before.since_ms >= 0 && before.since_ms <= observed.now_ms;  // the clock may have been set
-  const bool goes_on = is_known && direction(now, before.replicas) == direction(now, advice.replicas) &&
-                       (advice.replicas != now || before.reason == advice.reason);
-  advice.since_ms = goes_on ? before.since_ms : observed.now_ms;
+  const bool continues = goes_on(before, advice, cluster, observed.now_ms);
+  advice.since_ms = continues ? before.since_ms : observed.now_ms;
+  const bool is_recorded = continues && before.replicas == advice.replicas;
   // Keeps the last reason, because new numbers would change the status in each pass.
-  if (goes_on && before.replicas == advice.replicas && differ_only_in_numbers(before.reason, advice.reason)) {
+  if (is_recorded && differ_only_in_numbers(before.reason, advice.reason)) {
     advice.reason = before.reason;
   }
   plan.advice = advice;
+  if (is_withdrawal(advice)) warn(kScaleUpWithdrawn, advice.reason, plan);
   if (advice.replicas == now || !missing.empty() || !sets_replicas(cluster, observed)) return;
   if (advice.replicas < now && !observed.widest) return;  // a topic may need all brokers
   const milliseconds left = patience_for(advice, cluster) - milliseconds(observed.now_ms - advice.since_ms);
-  if (left > milliseconds::zero()) {
+  // A pass with steps writes no status, and later passes need to know why the number has changed.
+  if (left > milliseconds::zero() || !is_recorded) {
     plan.check_again = std::min(plan.check_again, std::max(left, kCheckSoon));
     return;
   }
   scale(cluster, advice, plan);
+}
+
+void forget_unwatched_time(const kube::Object& cluster, Timestamp now_ms, kube::Json& status) {
+  const int64_t now = cluster.number_at({"spec", "replicas"}, api::KafkaClusterSpec().replicas);
+  const bool is_waiting = cluster.number_at({"status", "autoscaling", "replicas"}, now) != now;
+  if (is_waiting && was_unwatched(cluster, now_ms)) status["autoscaling"]["since"] = kube::time_text(now_ms);
 }
 
 }  // namespace millrace::plan

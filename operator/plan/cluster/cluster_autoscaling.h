@@ -12,8 +12,18 @@ bool keep_in_bounds(const api::KafkaCluster& cluster, int32_t running, const Clu
 // Sets spec.replicas back to `running` if the plan refuses to scale down, so that autoscaling can go on.
 void give_up_refused_scale_down(const api::KafkaCluster& cluster, int32_t running, const ClusterObserved& observed,
                                 Plan& plan);
-// Changes spec.replicas once the recommendation has held for long enough. The recommendation does not count while the
-// cluster is not settled, because the usage of changing brokers is not representative.
-void plan_autoscaling(const api::KafkaCluster& cluster, const ClusterObserved& observed, bool is_settled, Plan& plan);
+
+// What else the operator is doing with the brokers.
+struct Activity {
+  bool is_at_rest = false;      // nothing, and no replicas move
+  bool is_rolling_out = false;  // brokers are due for a restart now
+};
+// Changes spec.replicas once the recommendation has held for long enough. Brokers that serve are removed only from a
+// cluster at rest. None is added during a rollout, because it would start with a pod template that is not proven yet.
+void plan_autoscaling(const api::KafkaCluster& cluster, const ClusterObserved& observed, Activity activity, Plan& plan);
+
+// Call it before renewing `status.checkedAt`. If that is old, no operator has watched the usage meanwhile, so the wait
+// for a change of the number of brokers begins again.
+void forget_unwatched_time(const kube::Object& cluster, Timestamp now_ms, kube::Json& status);
 
 }  // namespace millrace::plan
