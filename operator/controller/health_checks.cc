@@ -7,6 +7,7 @@
 #include "operator/controller/observe.h"
 #include "operator/controller/status.h"
 #include "operator/kube/time.h"
+#include "operator/plan/cluster/cluster_autoscaling.h"
 #include "operator/plan/cluster/cluster_backup.h"
 #include "operator/plan/cluster/cluster_balancing.h"
 #include "operator/plan/cluster/cluster_health.h"
@@ -74,6 +75,7 @@ Status HealthChecks::write(const kube::Object& cluster, const std::vector<plan::
                            const std::optional<api::LoadStatus>& load) {
   if (!cluster.has({"status", "conditions"})) return ok();
   Json status = with_conditions(cluster.json()["status"], corrected, clock_.wall_ms());
+  plan::forget_unwatched_time(cluster, clock_.wall_ms(), status);
   status["checkedAt"] = kube::time_text(clock_.wall_ms());
   status.erase("load");
   if (load) status["load"] = api::to_json(*load);

@@ -374,7 +374,7 @@ Plan plan_cluster(const api::KafkaCluster& given, const ClusterObserved& observe
   if (is_settled) moves = plan_balancing(now, observed, plan);
   const bool is_at_rest = is_settled && !moves && !plan.ask && !is_changing(plan) && observed.kafka.is_certain();
   give_up_refused_scale_down(given, now.replicas, observed, plan);
-  plan_autoscaling(given, observed, is_at_rest, plan);
+  plan_autoscaling(given, observed, {is_at_rest, is_outdated(seen, hash)}, plan);
   note_balancing(cluster, observed.kafka, plan);
 
   if (plan.conditions.empty()) plan.conditions.push_back(ready_condition(now, observed));

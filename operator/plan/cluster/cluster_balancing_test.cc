@@ -117,7 +117,7 @@ TEST_F(Balancing, one_warning_lists_what_is_unfit_for_production) {
             "the cluster is unfit for production: its storage is ephemeral, all its brokers run on one node");
 }
 
-TEST_F(Balancing, the_utilization_is_that_of_the_busiest_resource_and_unknown_while_a_broker_is_down) {
+TEST_F(Balancing, the_utilization_is_that_of_the_busiest_resource_of_the_brokers_that_are_up) {
   for (metadata::BrokerReport& broker : seen_.kafka.brokers) {
     broker.load = {.cpu_permille = 200, .disk_used_bytes = 90, .disk_free_bytes = 10, .log_bytes = 10};
   }
@@ -125,6 +125,9 @@ TEST_F(Balancing, the_utilization_is_that_of_the_busiest_resource_and_unknown_wh
   EXPECT_EQ(load.utilization_percent, 50);
   EXPECT_EQ(load.resource, "disk");
   seen_.kafka.brokers[2].fenced = true;
+  seen_.kafka.brokers[2].load.log_bytes = 0;
+  EXPECT_EQ(load_status(cluster(), seen_.kafka).value_or(api::LoadStatus()).utilization_percent, 50);
+  seen_.kafka.brokers[1].load.cpu_permille = -1;
   EXPECT_FALSE(load_status(cluster(), seen_.kafka));
 }
 
