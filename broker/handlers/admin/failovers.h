@@ -20,8 +20,8 @@ class Failovers {
   static constexpr std::chrono::seconds kRepeatAfter{10};  // limits the delays that an unstable network causes
   // A client can notice a crash before this broker does. A connection that asks often would soon learn the rest anyway.
   static constexpr std::chrono::milliseconds kGrace{10}, kGraceAfterSilence{250};
-  // With its default timeouts, librdkafka needs 70 s to give up a silent broker and ask another one.
-  static constexpr std::chrono::seconds kListedForLibrdkafka{90};
+  // Covers the timeouts of clients that are set up for short pauses. Admin calls to all brokers fail meanwhile.
+  static constexpr std::chrono::seconds kListedForLibrdkafka{10};
 
   // `software` is the name from the client's ApiVersions request.
   static bool is_librdkafka(std::string_view software);

@@ -79,13 +79,13 @@ TEST_F(FailoverMetadataTest, a_request_for_the_brokers_alone_does_not_get_the_cr
 
 TEST_F(FailoverMetadataTest, librdkafka_gets_the_fenced_broker_until_it_has_given_up_its_requests) {
   fence(1);
-  scheduler.run_for(std::chrono::seconds(70));
+  scheduler.run_for(std::chrono::seconds(5));
   EXPECT_EQ(ask(named({"t"}), 12).brokers.size(), 1U);
   software = "confluent-kafka-python";
   EXPECT_EQ(ask(named({"t"}), 12).brokers.size(), 2U);
   EXPECT_EQ(ask(all(), 12).brokers.size(), 1U);
-  scheduler.run_for(Failovers::kListedForLibrdkafka);
-  EXPECT_EQ(ask(named({"t"}), 12).brokers.size(), 1U);
+  scheduler.run_for(std::chrono::seconds(5));
+  EXPECT_EQ(ask(named({"t"}), 12).brokers.size(), 1U) << "a call to all brokers would wait for it";
 }
 
 TEST_F(FailoverMetadataTest, a_client_that_notices_the_crash_before_this_broker_gets_the_new_leaders) {
