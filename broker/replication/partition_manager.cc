@@ -204,6 +204,10 @@ void PartitionManager::apply(metadata::ImagePointer image) {
       state.note_seeking(change.now->id, index, placed.seeks_longest_log());
       if (const auto partition = state.table.find(change.now->id, index)) {
         state.give_remote_log(*partition, config.log.tier.id);
+        // A follower's link writes them only after a round of truncations, and a leader may append at once.
+        const BrokerId self = state.options.config.self;
+        if (placed.leader == self && placed.leader_epoch != partition->leader_epoch())
+          is_logged(write_checkpoints_after_truncation());
         partition->set(&config, &placed);
       } else if (const auto known = state.missing.find({change.now->name, index}); known != state.missing.end()) {
         known->second.config = config;

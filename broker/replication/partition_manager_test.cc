@@ -353,6 +353,17 @@ TEST_F(PartitionManagerTest, a_log_that_started_over_at_an_earlier_offset_keeps_
   EXPECT_EQ(find("orders")->offsets_of_log()->log_end, Offset{1});
 }
 
+TEST_F(PartitionManagerTest, a_truncated_log_leads_only_after_its_checkpoints_are_written) {
+  const Uuid id = create_replicated("orders");
+  manager_->note_truncation();
+  record(
+      metadata::PartitionChangeRecord{.topic = id, .index = PartitionIndex{0}, .state = led_by(kSelf, LeaderEpoch{9})});
+  publish();
+  machine_.fs.fail_flushes(true);
+  EXPECT_TRUE(manager_->write_checkpoints_after_truncation()) << "they were still owed";
+  machine_.fs.fail_flushes(false);
+}
+
 TEST_F(PartitionManagerTest, checkpoints_of_truncated_logs_are_owed_until_they_are_written) {
   create("orders", 1);
   machine_.fs.fail_flushes(true);
