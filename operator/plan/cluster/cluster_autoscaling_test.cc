@@ -338,7 +338,9 @@ TEST_F(Autoscaling, a_broker_that_does_not_start_is_withdrawn_and_the_next_attem
   EXPECT_EQ(pass(seconds(599)), Words{});
   EXPECT_EQ(reason(), "broker 3, which the autoscaler added, has not started");
   EXPECT_EQ(pass(seconds(1)), Words{}) << "the status comes first";
-  EXPECT_TRUE(needed_facts(cluster(), seen_).topics);
+  ClusterObserved unfinished = seen_;
+  unfinished.now_ms = 0;  // the reconciler reads the clock last
+  EXPECT_TRUE(needed_facts(cluster(), unfinished).topics);
   const Note note = plan().notes.at(0);
   EXPECT_TRUE(note.is_warning);
   EXPECT_EQ(note.reason, "ScaleUpWithdrawn");

@@ -52,14 +52,15 @@ std::vector<int32_t> not_started(const api::KafkaCluster& cluster, const KafkaFa
 }
 
 bool is_overdue(int32_t id, const Advice& before, const api::KafkaCluster& cluster, const ClusterObserved& observed) {
+  // The status comes first, because needed_facts() has to ask for the topics before the observation has a time.
+  if (is_withdrawal(before) && before.replicas <= id && !has_new_spec(cluster)) return true;
   const metadata::BrokerReport* const broker = observed.kafka.find(id);
   if (broker != nullptr && milliseconds(observed.kafka.now_ms - broker->state_since_ms) < kStartTimeMax) return false;
   std::optional<Timestamp> since;
   if (const PodFacts* const pod = observed.find_pod(id)) {
     since = kube::time_of(pod->created);
-  } else if (is_current(before, cluster)) {  // as when a quota refuses the pod
-    if (is_withdrawal(before)) return true;
-    if (says(before, kNotStarted)) since = before.since_ms;
+  } else if (is_current(before, cluster) && says(before, kNotStarted)) {  // as when a quota refuses the pod
+    since = before.since_ms;
   }
   return since && milliseconds(observed.now_ms - *since) >= kStartTimeMax;
 }
