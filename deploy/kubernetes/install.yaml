@@ -255,7 +255,7 @@ spec:
                 - {rule: "!has(self.minReplicas) || !has(self.maxReplicas) || self.minReplicas <= self.maxReplicas", message: "minReplicas must not be larger than maxReplicas"}
                 properties:
                   mode: {type: string, enum: [Advise, Auto], default: Advise, description: "Whether the operator applies its recommendation.\n- `Advise` only writes the recommended number of brokers to `status.autoscaling`.\n- `Auto` also changes `spec.replicas`. Leave that field out of your manifest. If an apply resets it to 1 or to less than `minReplicas`, the operator restores the current number of brokers."}
-                  minReplicas: {type: integer, format: int32, minimum: 1, description: "Minimum number of brokers. If it is not set, `Auto` mode never removes brokers."}
+                  minReplicas: {type: integer, format: int32, minimum: 1, description: "Minimum number of brokers. If it is not set, `Auto` mode only withdraws brokers that it added and that did not start."}
                   maxReplicas: {type: integer, format: int32, minimum: 1, maximum: 1000, description: "Maximum number of brokers. If it is not set, `Auto` mode never adds brokers."}
                   targetCPUPercent: {type: integer, format: int32, minimum: 10, maximum: 90, default: 60, description: "Target for the brokers' average CPU usage, as a percentage of their CPU limit, or of their node's CPUs if they have no limit. Throttling counts as usage."}
                   networkCapacity: {type: string, maxLength: 20, pattern: '^[1-9][0-9]*(\.[0-9]+)?([kMGT]|[KMGT]i)?$', description: "Number of bytes per second that a broker can receive, and also send, such as `125M` for 1 Gbit/s. If it is not set, network usage is ignored."}
