@@ -113,9 +113,20 @@ std::optional<plan::Crash> crash_of(const kube::Object& pod, const kube::Object&
   return plan::Crash{.at_ms = *at, .cause = std::move(cause), .is_from_outside = is_signalled && reason != "OOMKilled"};
 }
 
+// The pod of a node that has gone silent is not ready either, but its containers keep their last state.
+bool has_unready_sidecar(const kube::Object& pod) {
+  for (const char* const list : {"containerStatuses", "initContainerStatuses"}) {
+    if (!pod.has({"status", list})) continue;
+    const Json& all = pod.json()["status"][list];
+    if (std::any_of(all.begin(), all.end(), [](const Json& one) { return !one.value("ready", true); })) return true;
+  }
+  return false;
+}
+
 plan::Obstacle obstacle_of(const kube::Object& pod, const kube::Object& container) {
-  // The pod of a node that has gone silent is not ready, while its container keeps its last state.
-  if (is_ready(pod) || pod.is_deleting() || container.json().value("ready", false)) return plan::Obstacle::none;
+  if (is_ready(pod) || pod.is_deleting()) return plan::Obstacle::none;
+  if (container.json().value("ready", false))
+    return has_unready_sidecar(pod) ? plan::Obstacle::not_ready : plan::Obstacle::none;
   const Json* const scheduled = pod.condition("PodScheduled");
   if (scheduled != nullptr && scheduled->value("status", "") == "False") return plan::Obstacle::no_node;
   if (container.has({"state", "running"})) return plan::Obstacle::not_ready;

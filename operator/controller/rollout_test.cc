@@ -83,6 +83,23 @@ TEST_F(Rollouts, a_pod_that_never_starts_is_rolled_back) {
   }
 }
 
+TEST_F(Rollouts, a_sidecar_that_never_becomes_ready_is_rolled_back) {
+  ask_for("2Gi");
+  run_for(20);
+  const kube::Object pod = *store_->get({"Pod", "default", desired::pod_name("orders", restarted_.begin()->first)});
+  Json status = pod.json()["status"];
+  status["conditions"][0]["status"] = "False";
+  const auto failure_with = [&](bool is_sidecar_ready) {
+    status["containerStatuses"][1] = {{"name", "proxy"}, {"ready", is_sidecar_ready}};
+    EXPECT_TRUE(store_->update_status(store_->get(pod.key())->with_status(status)));
+    clock_.advance(minutes(11));
+    EXPECT_TRUE(reconciler_->reconcile(key_));
+    return events("RolledBack");
+  };
+  EXPECT_EQ(failure_with(true), 0) << "as on a node that has gone silent";
+  EXPECT_EQ(failure_with(false), 1);
+}
+
 TEST_F(Rollouts, pause_only_stops_and_a_second_bad_change_still_returns_to_what_worked) {
   rollout_ = "onFailure: Pause";
   ask_for("30Mi");
@@ -186,7 +203,9 @@ TEST_F(Rollouts, a_new_broker_without_room_blocks_no_drain_and_no_restart_and_ta
   rollout_ = "canarySeconds: 1";
   ask_for("1Gi", "", 4);
   run_for(20);
-  EXPECT_EQ(all("PodDisruptionBudget").at(0).number_at({"spec", "maxUnavailable"}), 2);
+  EXPECT_EQ(all("PodDisruptionBudget").size(), 2u);
+  EXPECT_EQ(all("PodDisruptionBudget").at(0).number_at({"spec", "minAvailable"}), 2);
+  EXPECT_FALSE(all("PodDisruptionBudget").at(0).has({"spec", "maxUnavailable"}));
   ask_for("2Gi", "", 4);
   run_for(80);
   for (int32_t id = 0; id < 3; ++id) EXPECT_TRUE(lives_.at(id).is_up && lives_.at(id).memory == "2Gi") << id;
@@ -195,6 +214,9 @@ TEST_F(Rollouts, a_new_broker_without_room_blocks_no_drain_and_no_restart_and_ta
   run_for(80);
   EXPECT_EQ(ready(), "ready");
   EXPECT_EQ(running_with("1Gi"), 3);
+  ASSERT_EQ(all("PodDisruptionBudget").size(), 1u);
+  const kube::Object budget = all("PodDisruptionBudget").at(0);
+  EXPECT_FALSE(budget.has({"spec", "minAvailable"}) || budget.has({"spec", "selector", "matchExpressions"}));
 }
 
 TEST_F(Rollouts, a_leaving_broker_without_a_node_goes_before_the_restarts) {

@@ -21,6 +21,7 @@ operator_library(plan
     cluster/cluster_live_test.cc cluster/cluster_lost_node_test.cc cluster/cluster_ports_test.cc cluster/cluster_console_test.cc
     cluster/cluster_restart_test.cc cluster/cluster_scale_test.cc cluster/cluster_security_test.cc
     cluster/cluster_object_storage_test.cc cluster/cluster_recovery_test.cc cluster/maintenance_test.cc
+    cluster/cluster_rollout_test.cc
     topics/topic_plan_test.cc
     volumes/cluster_claims_test.cc volumes/cluster_data_test.cc volumes/cluster_growth_test.cc
     volumes/cluster_loss_test.cc volumes/cluster_offline_growth_test.cc volumes/cluster_storage_test.cc

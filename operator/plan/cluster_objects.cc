@@ -81,12 +81,23 @@ bool allows_no_eviction(const ClusterObserved& observed) {
 
 void plan_budget(const api::KafkaCluster& cluster, const ClusterObserved& observed, Plan& plan) {
   if (!observed.kafka.is_certain()) return;
-  kube::Object budget =
-      with_room_for_pending(desired::pod_disruption_budget(cluster, has_lagging_replicas(observed.kafka)), observed);
-  const kube::Object* const present = find_owned(observed, budget.key());
-  const auto allowed = [](const kube::Object& one) { return one.number_at({"spec", "maxUnavailable"}, 1); };
-  if (present != nullptr && allowed(*present) != allowed(budget))
-    plan.steps.emplace_back(ApplyObject{std::move(budget)});
+  const std::vector<kube::Object> budgets = with_room_for_pending(
+      desired::pod_disruption_budget(cluster, has_lagging_replicas(observed.kafka)), cluster, observed);
+  if (find_owned(observed, budgets.back().key()) == nullptr) return;
+  for (const kube::Object& budget : budgets) {
+    const kube::Object* const present = find_owned(observed, budget.key());
+    const auto differs = [&](const char* field) {
+      return present->number_at({"spec", field}, -1) != budget.number_at({"spec", field}, -1);
+    };
+    if (present == nullptr || differs("maxUnavailable") || differs("minAvailable") ||
+        (budgets.size() > 1 && !is_there(budget, observed))) {
+      plan.steps.emplace_back(ApplyObject{budget});
+    }
+  }
+  const kube::Object* const second = budget_for_pending(cluster, observed);
+  if (budgets.size() == 1 && second != nullptr && !second->is_deleting() && is_ours(cluster, *second)) {
+    plan.steps.emplace_back(DeleteObject{second->key(), second->uid()});
+  }
 }
 
 const kube::Object* find_owned(const ClusterObserved& observed, const kube::ObjectKey& key) {
@@ -98,8 +109,11 @@ const kube::Object* find_owned(const ClusterObserved& observed, const kube::Obje
 std::vector<kube::Object> wanted_objects(const api::KafkaCluster& now, const ClusterObserved& observed,
                                          const desired::Defaults& defaults) {
   std::vector<kube::Object> result = objects_with_rollout(now, observed, defaults, present_of(now, observed, defaults));
-  for (kube::Object& one : result) {
-    if (one.kind() == "PodDisruptionBudget") one = with_room_for_pending(one, observed);
+  const auto budget = std::find_if(result.begin(), result.end(),
+                                   [](const kube::Object& one) { return one.kind() == "PodDisruptionBudget"; });
+  if (budget != result.end()) {
+    const std::vector<kube::Object> budgets = with_room_for_pending(*budget, now, observed);
+    result.insert(result.erase(budget), budgets.begin(), budgets.end());
   }
   std::erase_if(result, [&](const kube::Object& one) { return observed.missing_kinds.contains(one.kind()); });
   keep_ways_to_pods(desired::template_hash_of(stateful_set_of(result)), observed, result);

@@ -325,7 +325,9 @@ Plan plan_cluster(const api::KafkaCluster& given, const ClusterObserved& observe
                        {std::string(kProgressing), ConditionStatus::no, std::string(kPaused),
                         "the operator changes nothing while annotation " + std::string(desired::kPaused) + " is true"}};
     // Users pause a cluster to drain its nodes, which a budget that was left closed would prevent.
-    if (allows_no_eviction(observed)) plan_budget(cluster, observed, plan);
+    if (allows_no_eviction(observed) || budget_for_pending(cluster, observed) != nullptr)
+      plan_budget(cluster, observed, plan);
+    if (plan.warning) plan.conditions.push_back(*plan.warning);
     return plan;
   }
   if (!keep_in_bounds(given, now.replicas, observed, plan)) {
@@ -374,7 +376,7 @@ Plan plan_cluster(const api::KafkaCluster& given, const ClusterObserved& observe
   if (is_settled) moves = plan_balancing(now, observed, plan);
   const bool is_at_rest = is_settled && !moves && !plan.ask && !is_changing(plan) && observed.kafka.is_certain();
   give_up_refused_scale_down(given, now.replicas, observed, plan);
-  plan_autoscaling(given, observed, {is_at_rest, is_outdated(seen, hash)}, plan);
+  plan_autoscaling(given, observed, {is_at_rest, is_outdated(seen, hash) || rollout.is_paused()}, plan);
   note_balancing(cluster, observed.kafka, plan);
 
   if (plan.conditions.empty()) plan.conditions.push_back(ready_condition(now, observed));

@@ -23,6 +23,19 @@ std::optional<api::CrashStatus> crash_in_status(const api::KafkaCluster& cluster
   return std::nullopt;
 }
 
+std::string many_words(int crashes) { return std::to_string(crashes) + " brokers crashed in the last hour"; }
+
+// Older CRDs drop status.brokers[].lastCrash, but keep the Warning condition, which names or counts the crashes.
+bool is_in_warning(const api::KafkaCluster& cluster, const std::string& words, int number, int pods) {
+  const Json* const warning = cluster.object.condition(kWarning);
+  const std::string message = warning == nullptr ? "" : warning->value("message", "");
+  if (message.find(words) != std::string::npos) return true;
+  for (int counted = number; number > kCrashesNamedMax && counted <= pods; ++counted) {
+    if (message.find(many_words(counted)) != std::string::npos) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 std::optional<api::CrashStatus> last_crash(const api::KafkaCluster& cluster, const PodFacts& pod) {
@@ -38,10 +51,11 @@ void tell_of_crashes(const api::KafkaCluster& cluster, const ClusterObserved& ob
     const std::string words = "pod " + pod.name + " crashed at " + crash->time + " (" + crash->cause + ")";
     if (++recent <= kCrashesNamedMax) warn("BrokerCrashed", words, plan);
     const std::optional<api::CrashStatus> told = crash_in_status(cluster, pod.ordinal);
-    if (!told || told->time != crash->time) plan.notes.push_back({true, "BrokerCrashed", words});
+    const bool is_told = told ? told->time == crash->time
+                              : is_in_warning(cluster, words, recent, static_cast<int>(observed.pods.size()));
+    if (!is_told) plan.notes.push_back({true, "BrokerCrashed", words});
   }
-  if (recent > kCrashesNamedMax)
-    warn("BrokerCrashed", std::to_string(recent) + " brokers crashed in the last hour", plan);
+  if (recent > kCrashesNamedMax) warn("BrokerCrashed", many_words(recent), plan);
 }
 
 }  // namespace millrace::plan

@@ -54,18 +54,29 @@ bool works(const Revision& revision, const ClusterObserved& observed) {
          any_pod(observed, [&](const PodFacts& pod) { return is_ready_with(pod, hash); });
 }
 
+// The ordinal after the last broker that has joined the cluster, or may have.
+int32_t first_new_broker(const ClusterObserved& observed) {
+  int32_t first = 1;
+  for (const metadata::BrokerReport& broker : observed.kafka.brokers) first = std::max(first, broker.id.value() + 1);
+  for (const PodFacts& pod : observed.pods) {
+    if (pod.is_ready || !observed.kafka.is_certain()) first = std::max(first, pod.ordinal + 1);
+  }
+  return first;
+}
+
 // The record for a new revision. None if there is nothing to try: the brokers return to what worked, only their number
 // has changed, or they recover from a loss, which must neither wait nor be undone.
 std::optional<RolloutRecord> begin(const Revision& next, const std::optional<Revision>& present,
                                    const std::optional<RolloutRecord>& last, const ClusterObserved& observed) {
   if (!any_pod(observed, [&](const PodFacts& pod) { return pod.template_hash != next.hash(); })) return std::nullopt;
   if (present && differ_in(*present, next, {"clusterId", "log", "restore"})) return std::nullopt;
-  RolloutRecord record{.revision = next.hash(), .started_ms = observed.now_ms};
+  RolloutRecord record{.revision = next.hash(), .first_new = first_new_broker(observed), .started_ms = observed.now_ms};
   if (last && (last->finished_ms < 0 || last->has_failed())) {
     record.previous = last->previous;
     record.previous_level = last->previous_level;
     record.level = last->level;
     record.healthy = last->healthy;
+    record.first_new = std::min(record.first_new, last->first_new);
   } else if (present && works(*present, observed)) {
     record.previous = present;
   }
@@ -80,12 +91,13 @@ std::optional<RolloutRecord> begin(const Revision& next, const std::optional<Rev
 }
 
 // The updated pod that has been ready for the longest time among those that can lead partitions again; null: none.
+// A new broker has no data and no clients, so it proves nothing.
 const PodFacts* canary_of(const RolloutRecord& record, const api::KafkaCluster& now, const ClusterObserved& observed) {
   const PodFacts* canary = nullptr;
   for (const PodFacts& pod : observed.pods) {
     const metadata::BrokerReport* const broker = observed.kafka.find(pod.ordinal);
-    if (pod.template_hash != record.revision || broker == nullptr || broker->is_permitted_to(permit_holder(now)) ||
-        !not_back(*broker, &pod, observed.kafka).empty()) {
+    if (pod.template_hash != record.revision || record.is_new(pod.ordinal) || broker == nullptr ||
+        broker->is_permitted_to(permit_holder(now)) || !not_back(*broker, &pod, observed.kafka).empty()) {
       continue;
     }
     if (canary == nullptr || pod.since_ms < canary->since_ms) canary = &pod;
@@ -103,7 +115,12 @@ void note_levels(const Revision& revision, const ClusterObserved& observed, Roll
 }
 
 void note_progress(const api::KafkaCluster& now, const ClusterObserved& observed, RolloutRecord& record) {
-  const auto serves = [&](const PodFacts& pod) { return is_ready_with(pod, record.revision); };
+  const auto serves = [&](const PodFacts& pod) {
+    return is_ready_with(pod, record.revision) && !record.is_new(pod.ordinal);
+  };
+  for (const PodFacts& pod : observed.pods) {
+    if (record.finished_ms < 0 && is_ready_with(pod, record.revision)) record.served.insert(pod.ordinal);
+  }
   record.has_served = record.has_served || any_pod(observed, serves);
   if (!record.is_proven) {
     // Readiness that was lost and has returned between two observations shows in its time.
@@ -136,8 +153,8 @@ bool follows_operator_back(const RolloutRecord& record, const Revision& revision
          record.previous->image() == defaults.image;
 }
 
-std::string failure_of(const RolloutRecord& record, const Revision& revision, const ClusterObserved& observed,
-                       const desired::Defaults& defaults) {
+std::string failure_of(const RolloutRecord& record, const Revision& revision, const api::KafkaCluster& now,
+                       const ClusterObserved& observed, const desired::Defaults& defaults) {
   if (follows_operator_back(record, revision, defaults)) {
     for (const PodFacts& pod : observed.pods) {
       if (has_crashed_on_trial(pod, record) && !pod.is_ready) return crash_words(pod);
@@ -148,7 +165,7 @@ std::string failure_of(const RolloutRecord& record, const Revision& revision, co
       record.finished_ms >= 0 && (!record.previous || is_same_but_for_restart(*record.previous, revision));
   return is_over || !is_watched(record, observed.now_ms)
              ? ""
-             : evidence_against(record, revision, observed, defaults.is_local);
+             : evidence_against(record, revision, now, observed, defaults.is_local);
 }
 
 std::string why_paused(const RolloutRecord& record, const Revision& revision, const api::KafkaCluster& now,
@@ -165,7 +182,10 @@ std::string why_paused(const RolloutRecord& record, const Revision& revision, co
 void advance(const Revision& revision, const api::KafkaCluster& now, const ClusterObserved& observed,
              const desired::Defaults& defaults, RolloutRecord& record) {
   note_levels(revision, observed, record);
-  if (!record.has_failed()) record.evidence = failure_of(record, revision, observed, defaults);
+  if (!record.has_failed()) {
+    note_faults(revision, now, observed, record);
+    record.evidence = failure_of(record, revision, now, observed, defaults);
+  }
   if (record.has_failed()) {
     record.change = record.previous ? change_between(*record.previous, revision) : "the pod template";
     record.why_paused = why_paused(record, revision, now, defaults);
@@ -184,6 +204,16 @@ std::string failure_words(const RolloutRecord& record) {
          ". Correct the spec, or set annotation " + std::string(desired::kRestart) + " to a new value to try again";
 }
 
+// `previous` for the present number of brokers and source of the data.
+std::optional<Revision> made_again(const Revision& previous, const api::KafkaCluster& now, desired::Defaults defaults,
+                                   const std::string& id, const desired::Present& present) {
+  const Result<api::KafkaCluster> then = with_fields_of(previous, now);
+  if (!then) return std::nullopt;
+  if (previous.made.has({"knowsData"})) defaults.image = previous.image();  // that of the operator that made it
+  const std::vector<kube::Object> objects = desired::objects_of(*then, defaults, id, present);
+  return Revision::of(config_map_in(objects, now));
+}
+
 }  // namespace
 
 std::vector<kube::Object> objects_with_rollout(const api::KafkaCluster& now, const ClusterObserved& observed,
@@ -194,21 +224,29 @@ std::vector<kube::Object> objects_with_rollout(const api::KafkaCluster& now, con
   if (!next || !present.has_served) return objects;
   const std::optional<Revision> before = Revision::of(present.config_map);
   std::optional<RolloutRecord> record = RolloutRecord::of(present.config_map);
-  const bool is_corrected = record && record->is_rolled_back() && before->from() != next->from();
-  if (!before || before->hash() != next->hash() || is_corrected) record = begin(*next, before, record, observed);
+  const bool is_renewed = record && record->is_rolled_back() && before->from() != next->from();
+  // Growth and recoveries need new pods too, but only the user asks for another try.
+  std::optional<Revision> kept;
+  if (is_renewed && !differ_in(*before, *next, {"spec", "restart", "brokerTls"})) {
+    kept = made_again(*record->previous, now, defaults, id, present);
+  }
+  if (kept) {
+    record->previous = kept;
+  } else if (!before || before->hash() != next->hash() || is_renewed) {
+    record = begin(*next, before, record, observed);
+  }
   if (!record) return objects;
-  if (!record->is_rolled_back()) {
-    advance(*next, now, observed, defaults, *record);
-    if (record->is_rolled_back()) {
-      // The previous revision now counts as made from this specification, so it stays until that changes.
-      Json made = record->previous->made.json();
-      made["from"] = next->from();
-      const kube::Object map = annotated(present.config_map == nullptr ? kube::Object() : *present.config_map,
-                                         desired::kMadeAs, made.dump());
-      desired::Present returned = present;
-      returned.config_map = &map;
-      objects = desired::objects_of(now, defaults, id, returned);
-    }
+  const bool was_rolled_back = record->is_rolled_back();
+  if (!was_rolled_back) advance(*next, now, observed, defaults, *record);
+  if (record->is_rolled_back() && (kept || !was_rolled_back)) {
+    // The previous revision now counts as made from this specification, so it stays until that changes.
+    Json made = record->previous->made.json();
+    made["from"] = next->from();
+    const kube::Object map =
+        annotated(present.config_map == nullptr ? kube::Object() : *present.config_map, desired::kMadeAs, made.dump());
+    desired::Present returned = present;
+    returned.config_map = &map;
+    objects = desired::objects_of(now, defaults, id, returned);
   }
   kube::Object& map = *config_map_in(objects, now);
   map = annotated(map, desired::kRollout, record->to_text());
@@ -236,6 +274,11 @@ Rollout::Rollout(const api::KafkaCluster& now, const std::vector<kube::Object>& 
   seen_as_ = observed;
   // If nothing has worked before, a broker that is down loses nothing by the change.
   for (PodFacts& pod : seen_as_->pods) pod.waits_for_window = pod.is_ready || record_->previous;
+  // A restart for a volume would give the broker the change too.
+  for (ClaimFacts& claim : seen_as_->claims) {
+    const PodFacts* const pod = seen_as_->find_pod(claim.ordinal);
+    if (pod != nullptr && pod->waits_for_window && pod->template_hash != record_->revision) claim.waits = Waits::no;
+  }
 }
 
 std::optional<Block> Rollout::wait() const {
@@ -243,6 +286,12 @@ std::optional<Block> Rollout::wait() const {
   const std::string time = std::to_string(now_.rollout.canary_seconds) + " s (spec.rollout.canarySeconds)";
   for (const PodFacts& pod : observed_.pods) {
     if (pod.template_hash != record_->revision || !pod.is_ready) continue;
+    if (!record_->is_proven && record_->is_new(pod.ordinal)) {
+      // The canary may restart, but RestartGroup must not let others join it because this broker serves.
+      if (ready_count(observed_.pods) >= now_.replicas) continue;
+      return Block{"Canary", "KafkaCluster " + now_.name,
+                   "the next restart waits until a broker with data has served with the change for " + time};
+    }
     if (!record_->is_proven) {
       return Block{"Canary", "pod " + pod.name,
                    "the next restart waits until pod " + pod.name + " has served with the change for " + time};

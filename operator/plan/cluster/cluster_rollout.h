@@ -25,6 +25,7 @@ class Rollout {
   Rollout(const api::KafkaCluster& now, const std::vector<kube::Object>& wanted, const ClusterObserved& observed);
 
   bool has_failed() const { return record_ && record_->has_failed(); }
+  bool is_paused() const { return record_ && record_->is_paused(); }
   // The observed state in which pods that keep their template after a failure are marked, so that other work goes on.
   const ClusterObserved& seen_as() const { return seen_as_ ? *seen_as_ : observed_; }
   // What the restart of the next ready broker waits for.

@@ -57,6 +57,21 @@ std::optional<int32_t> replicas_while_room_is_needed(const api::KafkaCluster& no
   return std::nullopt;
 }
 
+std::string second_budget_name(const api::KafkaCluster& cluster) {
+  return desired::stateful_set_name(cluster.name) + "-new";
+}
+
+// Only an integer minAvailable counts the selected pods alone, and not all replicas of the StatefulSet.
+Json narrowed(const kube::Object& budget, const char* test, const Json& pods, int64_t available) {
+  Json result = budget.json();
+  Json& spec = result["spec"];
+  spec.erase("maxUnavailable");
+  spec["minAvailable"] = available;
+  spec["selector"]["matchExpressions"].push_back(
+      {{"key", "statefulset.kubernetes.io/pod-name"}, {"operator", test}, {"values", pods}});
+  return result;
+}
+
 }  // namespace
 
 bool hold_back_pending(api::KafkaCluster& now, const ClusterObserved& observed, const desired::Defaults& defaults,
@@ -85,14 +100,24 @@ void tell_of_held_back(const api::KafkaCluster& now, Plan& plan) {
   }
 }
 
-kube::Object with_room_for_pending(const kube::Object& budget, const ClusterObserved& observed) {
+std::vector<kube::Object> with_room_for_pending(const kube::Object& budget, const api::KafkaCluster& cluster,
+                                                const ClusterObserved& observed) {
   const int64_t allowed = budget.number_at({"spec", "maxUnavailable"});
-  const auto pending = std::count_if(observed.pods.begin(), observed.pods.end(),
-                                     [&](const PodFacts& pod) { return is_empty_and_pending(&pod, observed.kafka); });
-  if (allowed == 0 || pending == 0) return budget;
-  Json wider = budget.json();
-  wider["spec"]["maxUnavailable"] = allowed + pending;
-  return kube::Object(std::move(wider));
+  Json pending = Json::array();
+  for (const PodFacts& pod : observed.pods) {
+    if (is_empty_and_pending(&pod, observed.kafka)) pending.push_back(pod.name);
+  }
+  if (allowed == 0 || pending.empty()) return {budget};
+  const auto count = static_cast<int64_t>(pending.size());
+  const int64_t others = std::max(cluster.replicas, observed.pods.back().ordinal + 1) - count;
+  Json second = narrowed(budget, "In", pending, count);
+  second["metadata"]["name"] = second_budget_name(cluster);
+  return {kube::Object(std::move(second)),
+          kube::Object(narrowed(budget, "NotIn", pending, std::max<int64_t>(others - allowed, 0)))};
+}
+
+const kube::Object* budget_for_pending(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
+  return find_owned(observed, {"PodDisruptionBudget", cluster.name_space, second_budget_name(cluster)});
 }
 
 }  // namespace millrace::plan

@@ -14,8 +14,12 @@ bool hold_back_pending(api::KafkaCluster& now, const ClusterObserved& observed, 
 // Ready must be the first condition of the plan.
 void tell_of_held_back(const api::KafkaCluster& now, Plan& plan);
 
-// `budget`, unless it is closed, with room for the pods of such brokers. Kubernetes counts them as unavailable, and
-// would allow no eviction.
-kube::Object with_room_for_pending(const kube::Object& budget, const ClusterObserved& observed);
+// The budgets to apply for `budget`, in this order. Kubernetes counts the pods of such brokers as unavailable, and
+// would allow no eviction. So unless `budget` is closed, it leaves them out, and a second one allows no eviction of
+// them once they run. A wider budget would let several brokers go at once if they started while the operator is away.
+std::vector<kube::Object> with_room_for_pending(const kube::Object& budget, const api::KafkaCluster& cluster,
+                                                const ClusterObserved& observed);
+// That second budget; null if it does not exist.
+const kube::Object* budget_for_pending(const api::KafkaCluster& cluster, const ClusterObserved& observed);
 
 }  // namespace millrace::plan

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "broker/base/strings.h"
+#include "operator/desired/live_properties.h"
 #include "operator/desired/names.h"
 
 namespace millrace::plan {
@@ -141,6 +142,26 @@ std::string why_no_rollback(const RolloutRecord& record, const Revision& failed)
   if (record.level <= record.previous_level) return "";
   return "the cluster's feature level is " + std::to_string(record.level) + ", and image " + image +
          " is only known to read level " + std::to_string(record.previous_level);
+}
+
+Result<api::KafkaCluster> with_fields_of(const Revision& previous, const api::KafkaCluster& now) {
+  Json object = now.object.json();
+  Json& spec = object["spec"];
+  const Json config = member(spec, "config");
+  for (const std::string_view field : kReversible) {
+    const std::string name(field);
+    spec[name] = member(previous.from()["spec"], name);
+    if (spec[name].is_null()) spec.erase(name);
+  }
+  for (const auto& property : config.items()) {
+    if (desired::is_live_property(property.key())) spec["config"][property.key()] = property.value();
+  }
+  TRY_ASSIGN(api::KafkaCluster result, api::KafkaCluster::from(kube::Object(std::move(object))));
+  // `now` has these from the observed state, and not from its object.
+  result.replicas = now.replicas;
+  result.storage = now.storage;
+  result.listeners = now.listeners;
+  return result;
 }
 
 }  // namespace millrace::plan

@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "operator/api/kafka_cluster.h"
 #include "operator/plan/cluster/rollout_record.h"
 
 // Compares two revisions: what has changed, and whether that can be undone.
@@ -19,5 +20,8 @@ bool affects_scheduling(const Revision& before, const Revision& after);
 
 // Why the brokers must not return from `failed` to record.previous; "" if they may.
 std::string why_no_rollback(const RolloutRecord& record, const Revision& failed);
+
+// `now` with the fields that a rollback takes back as they were in `previous`. An error if they are no longer valid.
+Result<api::KafkaCluster> with_fields_of(const Revision& previous, const api::KafkaCluster& now);
 
 }  // namespace millrace::plan

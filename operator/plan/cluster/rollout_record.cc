@@ -17,6 +17,14 @@ std::optional<Revision> revision_in(const Json& made) {
   return revision;
 }
 
+std::set<int32_t> brokers_in(const kube::Object& record, const char* name) {
+  std::set<int32_t> brokers;
+  for (const Json& id : record.json().value(name, Json::array())) {
+    if (id.is_number_integer()) brokers.insert(id.get<int32_t>());
+  }
+  return brokers;
+}
+
 }  // namespace
 
 std::optional<Revision> Revision::of(const kube::Object* config_map) {
@@ -56,8 +64,15 @@ std::optional<RolloutRecord> RolloutRecord::of(const kube::Object* config_map) {
                        .evidence = read->text_at({"evidence"}),
                        .change = read->text_at({"change"}),
                        .why_paused = read->text_at({"whyPaused"})};
-  for (const Json& id : read->json().value("healthy", Json::array())) {
-    if (id.is_number_integer()) record.healthy.insert(id.get<int32_t>());
+  record.healthy = brokers_in(*read, "healthy");
+  record.served = brokers_in(*read, "servedBy");
+  record.first_new = static_cast<int32_t>(read->number_at({"firstNew"}, record.first_new));
+  record.missing_ms = read->number_at({"missingMs"}, -1);
+  record.quorum_ms = read->number_at({"quorumMs"});
+  for (const Json& one : read->json().value("crashes", Json::array())) {
+    if (!one.is_object()) continue;
+    const kube::Object crash(one);
+    record.crashes.push_back({crash.text_at({"pod"}), crash.number_at({"atMs"}), crash.has({"own"})});
   }
   const std::optional<Revision> present = Revision::of(config_map);
   if (!present || (record.is_rolled_back() && !record.previous)) return std::nullopt;
@@ -66,7 +81,15 @@ std::optional<RolloutRecord> RolloutRecord::of(const kube::Object* config_map) {
 }
 
 std::string RolloutRecord::to_text() const {
-  Json all{{"revision", revision}, {"healthy", healthy}, {"startedMs", started_ms}};
+  Json all{{"revision", revision}, {"healthy", healthy}, {"firstNew", first_new}, {"startedMs", started_ms}};
+  if (!served.empty()) all["servedBy"] = served;
+  if (missing_ms >= 0) all["missingMs"] = missing_ms;
+  if (quorum_ms != 0) all["quorumMs"] = quorum_ms;
+  for (const SeenCrash& crash : crashes) {
+    Json one{{"pod", crash.pod_uid}, {"atMs", crash.at_ms}};
+    if (crash.is_own) one["own"] = true;
+    all["crashes"].push_back(std::move(one));
+  }
   if (previous) all["previous"] = previous->made.json();
   if (has_served) all["served"] = true;
   if (serving_ms >= 0) all["servingMs"] = serving_ms;

@@ -1,9 +1,11 @@
 #pragma once
 
 #include <cstdint>
+#include <limits>
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "operator/kube/object.h"
 
@@ -22,16 +24,29 @@ struct Revision {
   const kube::Json& from() const;
 };
 
+// Kubernetes keeps only the last crash of a pod, and its restart count includes restarts of the node.
+struct SeenCrash {
+  std::string pod_uid;
+  int64_t at_ms = 0;
+  bool is_own = false;
+};
+
 struct RolloutRecord {
   std::string revision;                // hash of the pod template that is rolled out
   std::optional<Revision> previous{};  // the last one that worked
-  std::set<int32_t> healthy{};         // brokers that were ready before; only their faults count against the change
+  std::set<int32_t> healthy{};         // brokers that were ready before
+  // Brokers from this ordinal on had not joined the cluster before the change, unless they are in `healthy`.
+  int32_t first_new = std::numeric_limits<int32_t>::max();
+  std::set<int32_t> served{};  // brokers that have been ready with the change
   int64_t started_ms = 0;
-  bool has_served = false;   // an updated broker has been ready
-  int64_t serving_ms = -1;   // since when an updated broker serves without interruption, until `is_proven`
-  bool is_proven = false;    // one has served for spec.rollout.canarySeconds
-  int64_t finished_ms = -1;  // when the last broker was updated and ready
-  bool has_crashed = false;  // an updated broker has crashed, which does not prove a fault yet
+  bool has_served = false;           // an updated broker has been ready
+  int64_t serving_ms = -1;           // since when an updated broker serves without interruption, until `is_proven`
+  bool is_proven = false;            // one has served for spec.rollout.canarySeconds
+  int64_t finished_ms = -1;          // when the last broker was updated and ready
+  bool has_crashed = false;          // an updated broker has crashed, which does not prove a fault yet
+  std::vector<SeenCrash> crashes{};  // of updated pods that still exist
+  int64_t missing_ms = -1;           // since when a pod is missing that the change may keep from being created
+  int64_t quorum_ms = 0;  // when the quorum returned that an unready broker had waited for; -1: it still waits
   // Only if the image changes: the cluster's feature level as it was last seen, and the highest one at which the
   // previous image was seen to serve. -1: unknown.
   int64_t level = -1;
@@ -42,6 +57,7 @@ struct RolloutRecord {
   std::string change{};
   std::string why_paused{};  // "" if the change is rolled back
 
+  bool is_new(int32_t broker) const { return broker >= first_new && !healthy.contains(broker); }
   bool has_failed() const { return !evidence.empty(); }
   bool is_paused() const { return has_failed() && !why_paused.empty(); }
   bool is_rolled_back() const { return has_failed() && why_paused.empty(); }
