@@ -99,7 +99,7 @@ Advice advice_before(const api::KafkaCluster& cluster) {
 
 std::optional<Advice> advice_on_new_brokers(const api::KafkaCluster& cluster, const ClusterObserved& observed,
                                             int32_t least, bool is_needed) {
-  const Advice before = advice_before(cluster);
+  Advice before = advice_before(cluster);
   const int32_t now = cluster.replicas;
   const bool is_auto = cluster.autoscaling->mode == "Auto" && observed.other_autoscaler.empty();
   const bool is_paused = is_auto && is_withdrawal(before) && before.replicas == now &&
