@@ -69,8 +69,9 @@ conformance_test(trash 300)
 
 # These take long, or need privileges, Chromium, Go, MinIO, Node.js or other shells.
 conformance_test(backup 600 slow)
-conformance_test(console_browser 900 slow)
-set_tests_properties(conformance.console_browser PROPERTIES RESOURCE_LOCK browser)
+# Chromium aborts its requests when other tests add network interfaces, so this test has a network of its own.
+conformance_test(console_browser 900 slow DEFAULT_PORTS)
+set_tests_properties(conformance.console_browser PROPERTIES RESOURCE_LOCK "${default_ports};browser")
 conformance_test(full_disk 120 slow)
 conformance_test(go_clients 900 slow)
 conformance_test(ip_families 120 slow)
