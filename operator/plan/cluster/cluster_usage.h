@@ -33,7 +33,8 @@ std::vector<Usage> usage_of(const api::KafkaCluster& cluster, const KafkaFacts& 
 // being copied. `rack` limits it to the brokers of one rack. The peak is that of the present brokers.
 std::vector<Usage> demand_of(const api::KafkaCluster& cluster, const KafkaFacts& kafka, int32_t brokers,
                              std::string_view rack = "");
-// Whether replicas are being copied, and nobody knows how much of the load is due to that. The demand has no load then.
+// Whether replicas are being copied and their share of the measured load is unknown. The demand then leaves out the
+// load.
 bool is_load_obscured(const KafkaFacts& kafka);
 // For status.load; none if the usage is unknown.
 std::optional<api::LoadStatus> load_status(const api::KafkaCluster& cluster, const KafkaFacts& kafka);

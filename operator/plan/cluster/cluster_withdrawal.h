@@ -16,8 +16,8 @@ inline constexpr std::chrono::minutes kPauseAfterWithdrawal{30};
 Advice advice_before(const api::KafkaCluster& cluster);
 
 // The recommendation while a broker has not started, and during the pause after a withdrawal; none at other times.
-// `least` is the lower bound for brokers that somebody else has asked for. `is_needed` tells whether the brokers that
-// have started are too busy to do without more.
+// Unless the autoscaler added the broker itself, it recommends at least `least` brokers. `is_needed` is true if the
+// running brokers are too busy, in which case the new broker is withdrawn only when its time to start has run out.
 std::optional<Advice> advice_on_new_brokers(const api::KafkaCluster& cluster, const ClusterObserved& observed,
                                             int32_t least, bool is_needed);
 
