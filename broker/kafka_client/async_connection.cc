@@ -65,7 +65,7 @@ io::Task<Status> AsyncConnection::learn_versions() {
 io::Task<Result<Bytes>> AsyncConnection::exchange(OutputChain frame, Duration timeout) {
   if (!link_) co_return codec_.explained({Errc::connection_closed, ""});
   io::Completion<Result<Bytes>> replied;
-  link_->exchange(std::move(frame), timeout, replied.callback(*transport_.loop));
+  link_->exchange(std::move(frame), timeout, replied.callback(*transport_.loop), reply_bytes_max_);
   Result<Bytes> reply = co_await replied;
   if (!reply) {
     close();

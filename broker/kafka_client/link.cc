@@ -1,5 +1,6 @@
 #include "broker/kafka_client/link.h"
 
+#include <algorithm>
 #include <array>
 #include <string>
 #include <utility>
@@ -8,11 +9,11 @@
 
 namespace millrace::admin {
 
-void Link::exchange(OutputChain frame, Duration timeout, Done done) {
+void Link::exchange(OutputChain frame, Duration timeout, Done done, size_t reply_bytes_max) {
   ENSURE(loop_.is_current() && !done_);
   if (!stream_) return done(Error{Errc::connection_closed, ""});
   output_ = std::move(frame);
-  input_.clear();
+  reply_bytes_max_ = reply_bytes_max;
   done_ = std::move(done);
   timer_ = loop_.run_after(timeout, [weak = weak_from_this()] {
     if (const auto self = weak.lock()) self->finish(Error{Errc::timed_out, self->stream_->peer().to_string()});
@@ -46,16 +47,18 @@ void Link::write() {
   if (done_) read();
 }
 
+// A large reply is read into its final place.
 void Link::read() {
-  std::array<std::byte, 16384> piece;
   while (done_) {
-    if (auto frame = take_frame()) return finish(std::move(*frame));
-    const Result<size_t> got = stream_->read_some(piece);
-    if (got) {
-      input_.insert(input_.end(), piece.begin(), piece.begin() + static_cast<std::ptrdiff_t>(*got));
-      continue;
-    }
-    if (got.error().code != Errc::would_block) return finish(got.error());
+    if (!reply_.empty() && received_ == reply_.size()) return finish(std::exchange(reply_, {}));
+    const Status step = [this]() -> Status {
+      if (reply_.empty()) return read_start();
+      TRY_ASSIGN(const size_t got, stream_->read_some({reply_.mutable_data() + received_, reply_.size() - received_}));
+      received_ += got;
+      return ok();
+    }();
+    if (step) continue;
+    if (step.error().code != Errc::would_block) return finish(step.error());
     stream_->when_readable([weak = weak_from_this()] {
       if (const auto self = weak.lock()) self->read();
     });
@@ -63,23 +66,27 @@ void Link::read() {
   }
 }
 
-std::optional<Result<Bytes>> Link::take_frame() {
+Status Link::read_start() {
   constexpr size_t kSizeBytes = 4;
-  if (input_.size() < kSizeBytes) return std::nullopt;
-  const auto size = load_big_endian<int32_t>(input_.data());
-  if (size <= 0 || static_cast<size_t>(size) > kReplyBytesMax) {
-    return Result<Bytes>(Error{Errc::malformed, "a reply of " + std::to_string(size) + " bytes"});
-  }
-  if (input_.size() < kSizeBytes + static_cast<size_t>(size)) return std::nullopt;
-  if (input_.size() > kSizeBytes + static_cast<size_t>(size)) {
-    return Result<Bytes>(Error{Errc::malformed, "more bytes than one reply"});
-  }
-  return Result<Bytes>(Bytes::adopt(std::exchange(input_, {})).slice(kSizeBytes, static_cast<size_t>(size)));
+  std::array<std::byte, 16384> piece;
+  TRY_ASSIGN(const size_t got, stream_->read_some(piece));
+  start_.insert(start_.end(), piece.begin(), piece.begin() + static_cast<std::ptrdiff_t>(got));
+  if (start_.size() < kSizeBytes) return ok();
+  const std::vector<std::byte> start = std::exchange(start_, {});
+  const auto size = load_big_endian<int32_t>(start.data());
+  if (size <= 0 || static_cast<size_t>(size) > reply_bytes_max_)
+    return Error{Errc::malformed, "a reply of " + std::to_string(size) + " bytes"};
+  received_ = start.size() - kSizeBytes;
+  if (received_ > static_cast<size_t>(size)) return Error{Errc::malformed, "more bytes than one reply"};
+  reply_ = Bytes::uninitialized(static_cast<size_t>(size));
+  std::copy(start.begin() + kSizeBytes, start.end(), reply_.mutable_data());
+  return ok();
 }
 
 void Link::finish(Result<Bytes> result) {
   loop_.cancel(timer_);
   if (!result) stream_.reset();
+  reply_ = {};
   const auto keep = shared_from_this();  // the callback may drop the last reference
   std::exchange(done_, nullptr)(std::move(result));
 }

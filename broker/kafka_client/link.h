@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <vector>
 
 #include "broker/base/bytes.h"
@@ -25,8 +24,8 @@ class Link : public std::enable_shared_from_this<Link> {
   Link(io::EventLoop& loop, std::unique_ptr<io::Stream> stream) : loop_(loop), stream_(std::move(stream)) {}
 
   // Sends `frame` and calls `done` once with the reply, without its size field. Errors: timed_out, connection_closed,
-  // io, malformed (the reply is larger than kReplyBytesMax, or has an invalid size).
-  void exchange(OutputChain frame, Duration timeout, Done done);
+  // io, malformed (the reply is larger than `reply_bytes_max`, or has an invalid size).
+  void exchange(OutputChain frame, Duration timeout, Done done, size_t reply_bytes_max = kReplyBytesMax);
   void close();
   // Whether the other side has closed the connection. Only between exchanges.
   bool has_ended();
@@ -34,14 +33,16 @@ class Link : public std::enable_shared_from_this<Link> {
  private:
   void write();
   void read();
-  // The reply, once all its bytes have arrived; nothing before that.
-  std::optional<Result<Bytes>> take_frame();
+  Status read_start();  // reads the size of the reply, and allocates it
   void finish(Result<Bytes> result);
 
   io::EventLoop& loop_;
   std::unique_ptr<io::Stream> stream_;
   OutputChain output_;
-  std::vector<std::byte> input_;
+  std::vector<std::byte> start_;  // of the reply, until its size is known
+  Bytes reply_;
+  size_t received_ = 0;  // of reply_
+  size_t reply_bytes_max_ = 0;
   Done done_;
   io::TimerId timer_ = 0;
 };
