@@ -95,20 +95,7 @@ std::string partition_name(const metadata::ClusterImage& image, const PartitionI
 std::string format_time(Timestamp time);  // RFC 3339
 inline std::string message_of(const Error& error) { return error.context.empty() ? error.to_string() : error.context; }
 
-template <class T>
-Bytes encode_value(const T& value) {
-  metadata::FieldWriter out;
-  metadata::write_value(out, value);
-  return out.take();
-}
-
-template <class T>
-Result<T> decode_value(BytesView bytes) {
-  metadata::FieldReader in(bytes);
-  T value{};
-  metadata::read_value(in, value);
-  if (!in.ok() || !in.at_end()) return Error{Errc::corrupt, "its contents are invalid"};
-  return value;
-}
+using metadata::decode_value;
+using metadata::encode_value;
 
 }  // namespace millrace::backup

@@ -5,6 +5,7 @@
 #include "broker/base/mutex.h"
 #include "broker/machine/runner.h"
 #include "broker/metadata/config/min_insync.h"
+#include "broker/metadata/controller/mirror_decisions.h"
 #include "broker/metadata/controller/recovery_decisions.h"
 #include "broker/metadata/controller/tier_decisions.h"
 #include "broker/metadata/image/features.h"
@@ -134,6 +135,10 @@ class MachineController final : public LocalController {
         std::move(done));
   }
   void commit_remote_log(CommitRemoteLog command, Done<Unit> done) override { submit(command, std::move(done)); }
+  void change_mirrors(ChangeMirrors command, Done<Unit> done) override {
+    if (std::holds_alternative<FollowTopic>(command.change)) return submit_growth(std::move(command), std::move(done));
+    submit(std::move(command), std::move(done));
+  }
   void forget_tier(ForgetTier command, Done<Unit> done) override { submit(command, std::move(done)); }
   void set_voters(SetVoters command, Done<Unit> done) override { submit(std::move(command), std::move(done)); }
   void allocate_producer_ids(AllocateProducerIds command, Done<ProducerIdBlock> done) override {

@@ -18,6 +18,7 @@ namespace millrace::metadata {
 
 struct Assessment;
 struct BalancerSurvey;
+struct ChangeMirrors;
 struct ChangeRecovery;
 enum class SurveyFor : uint8_t;
 
@@ -100,6 +101,7 @@ class LocalController : public Controller {
   virtual void survey(SurveyFor purpose, Done<BalancerSurvey> done) = 0;
   virtual void take_assessment(Assessment assessment, Done<std::string> done) = 0;
   virtual void commit_remote_log(CommitRemoteLog command, Done<Unit> done) = 0;
+  virtual void change_mirrors(ChangeMirrors command, Done<Unit> done) = 0;
   virtual void forget_tier(ForgetTier command, Done<Unit> done) = 0;
   virtual void describe_cluster(Done<ClusterReport> done) = 0;
   virtual void set_voters(SetVoters command, Done<Unit> done) = 0;  // call after each change of the quorum

@@ -10,6 +10,7 @@
 #include "broker/metadata/config/metadata_config.h"
 #include "broker/metadata/config/min_insync.h"
 #include "broker/metadata/controller/config_level.h"
+#include "broker/metadata/controller/mirror_decisions.h"
 #include "broker/metadata/controller/tier_decisions.h"
 #include "broker/metadata/image/bucket_folder.h"
 #include "broker/metadata/image/earlier_backup.h"
@@ -331,6 +332,7 @@ Decision<AlterConfigsReply> decide(const ClusterImage& image, const AlterConfigs
     TRY_ASSIGN(ConfigValues after, plan(subject, item, command.replace));
     const TopicImage* const topic =
         subject.type == ConfigResourceType::topic ? image.find_topic(item.resource.name) : nullptr;
+    if (topic != nullptr) TRY(check_mirrored_config(image, *topic, after));
     if (topic != nullptr) TRY(plan_tiering(image, topic, after, context));
     const ConfigValues& before = *subject.current;
     if (after == before) return ok();

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/metadata/image/client_quotas.h"
+#include "broker/metadata/image/mirrors.h"
 #include "broker/metadata/image/recovery.h"
 #include "broker/metadata/image/tiers.h"
 #include "broker/metadata/image/users.h"
@@ -88,7 +89,7 @@ size_t ClusterImage::placeable_brokers() const {
 }
 
 bool operator==(const ClusterImage& a, const ClusterImage& b) {
-  if (tiers_of(a) != tiers_of(b) || recovery_of(a) != recovery_of(b)) return false;
+  if (tiers_of(a) != tiers_of(b) || recovery_of(a) != recovery_of(b) || mirrors_of(a) != mirrors_of(b)) return false;
   const auto same_topic = [](const auto& one, const auto& other) {
     return one.first == other.first && (one.second == other.second || *one.second == *other.second);
   };

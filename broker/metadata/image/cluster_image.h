@@ -125,6 +125,7 @@ struct VoterImage {
 struct Acls;                                                // acl.h
 struct Users;                                               // users.h
 struct Recovery;                                            // recovery.h
+struct Mirrors;                                             // mirrors.h
 struct Tiers;                                               // tiers.h
 struct ClientQuotas;                                        // client_quotas.h
 using GroupConfigs = SharedMap<std::string, ConfigValues>;  // by group id; each has at least one value
@@ -153,6 +154,7 @@ class ClusterImage {
   std::shared_ptr<const Users> users;
   std::shared_ptr<const Tiers> tiers;
   std::shared_ptr<const Recovery> recovery;
+  std::shared_ptr<const Mirrors> mirrors;
 
   // Sorted by name, as DescribeTopicPartitions requires.
   const Topics& topics() const { return *topics_; }

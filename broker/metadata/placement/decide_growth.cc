@@ -1,5 +1,6 @@
 #include <set>
 
+#include "broker/metadata/image/mirrors.h"
 #include "broker/metadata/placement/placement.h"
 #include "broker/metadata/placement/reassignment.h"
 #include "broker/metadata/state/decisions.h"
@@ -24,6 +25,10 @@ Result<std::vector<Replicas>> plan_growth(const ClusterImage& image, const GrowT
   // Neither the backup nor the trash would keep the records of the new partitions.
   if (is_being_restored(*topic))
     return Error{Errc::invalid_partitions, "topic " + grow.name + " cannot get more partitions until it is restored"};
+  if (mirror_role(image, topic->id) != MirrorRole::none) {
+    return Error{Errc::invalid_partitions,
+                 "topic " + grow.name + " belongs to a mirror; add partitions in the cluster that accepts its records"};
+  }
   const int32_t added = grow.count - current;
   if (added > kPartitionsPerCommandMax) {
     return Error{Errc::invalid_partitions,

@@ -72,4 +72,20 @@ void read_value(FieldReader& in, T& value) {
   }
 }
 
+template <class T>
+Bytes encode_value(const T& value) {
+  FieldWriter out;
+  write_value(out, value);
+  return out.take();
+}
+
+template <class T>
+Result<T> decode_value(BytesView bytes) {
+  FieldReader in(bytes);
+  T value{};
+  read_value(in, value);
+  if (!in.ok() || !in.at_end()) return Error{Errc::corrupt, "its contents are invalid"};
+  return value;
+}
+
 }  // namespace millrace::metadata

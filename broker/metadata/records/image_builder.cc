@@ -89,6 +89,7 @@ ImagePointer ImageBuilder::image() {
   own_users_.reset();
   own_tiers_.reset();
   own_recovery_.reset();
+  own_mirrors_.reset();
   return image_;
 }
 
@@ -365,6 +366,7 @@ std::vector<MetadataRecord> snapshot_of(const ClusterImage& image) {
   add_access_snapshot(image, records);
   add_tiers_snapshot(image, records);
   add_recovery_snapshot(image, records);
+  add_mirrors_snapshot(image, records);
   records.emplace_back(ProducerIdsRecord{kNoBroker, image.next_producer_id});
   return records;
 }

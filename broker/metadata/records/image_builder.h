@@ -66,6 +66,8 @@ class ImageBuilder {
   Status change(const BackupRecord& record);
   Status change(const RestoreRecord& record);
   Status change(const TrashRecord& record);
+  Status change(const MirrorRecord& record);
+  Status change(const MirroredTopicRecord& record);
   ClusterImage& own_image();
   void own_maps();
   TopicImage* own_topic(Uuid id);  // null if unknown
@@ -80,6 +82,7 @@ class ImageBuilder {
   std::shared_ptr<Acls> own_acls_;                          // likewise, or null
   std::shared_ptr<Tiers> own_tiers_;                        // likewise, or null
   std::shared_ptr<Recovery> own_recovery_;                  // likewise, or null
+  std::shared_ptr<Mirrors> own_mirrors_;                    // likewise, or null
   std::shared_ptr<Users> own_users_;                        // likewise, or null
 };
 
@@ -87,6 +90,7 @@ class ImageBuilder {
 std::vector<MetadataRecord> snapshot_of(const ClusterImage& image);
 void add_access_snapshot(const ClusterImage& image, std::vector<MetadataRecord>& records);    // a part of it
 void add_recovery_snapshot(const ClusterImage& image, std::vector<MetadataRecord>& records);  // likewise
+void add_mirrors_snapshot(const ClusterImage& image, std::vector<MetadataRecord>& records);   // likewise
 void add_tiers_snapshot(const ClusterImage& image, std::vector<MetadataRecord>& records);     // likewise
 
 }  // namespace millrace::metadata

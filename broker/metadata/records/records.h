@@ -14,6 +14,7 @@
 #include "broker/metadata/image/client_quotas.h"
 #include "broker/metadata/image/cluster_image.h"
 #include "broker/metadata/records/access_records.h"
+#include "broker/metadata/records/mirror_records.h"
 #include "broker/metadata/records/recovery_records.h"
 #include "broker/metadata/records/tier_records.h"
 
@@ -154,7 +155,8 @@ using MetadataRecord =
                  TopicRecord, PartitionRecord, PartitionChangeRecord, RemoveTopicRecord, ConfigRecord,
                  ProducerIdsRecord, StopPermitRecord, StopPermitEndRecord, VotersRecord, DecommissionRecord,
                  MinInsyncChangedRecord, ClientQuotaRecord, AclRecord, UserRecord, DelegationTokenRecord,
-                 LoginSecretRecord, RemoteLogRecord, RetiredTierRecord, BackupRecord, RestoreRecord, TrashRecord>;
+                 LoginSecretRecord, RemoteLogRecord, RetiredTierRecord, BackupRecord, RestoreRecord, TrashRecord,
+                 MirrorRecord, MirroredTopicRecord>;
 
 Bytes encode(const MetadataRecord& record);
 

@@ -1,0 +1,72 @@
+#pragma once
+
+#include <optional>
+#include <variant>
+
+#include "broker/metadata/commands/commands.h"
+#include "broker/metadata/image/mirrors.h"
+
+// The commands for mirrors. Those that have an `expected` state fail with conflict if the state is another.
+namespace millrace::metadata {
+
+inline constexpr size_t kMirrorsMax = 64;
+inline constexpr size_t kMirroredAccessMax = 10'000;  // ACLs of one mirror, and also its quotas
+// A promotion raises the leader epochs by this much, so that they are above those that the source reaches afterwards.
+inline constexpr int32_t kPromotionEpochStep = 100'000;
+inline constexpr LeaderEpoch kSourceEpochMax{INT32_MAX - 100 * kPromotionEpochStep};
+
+// Creates, changes or removes a mirror. It can be removed once all its topics are writable or deleted.
+struct SetMirror {
+  std::string name;
+  std::optional<Mirror> expected;
+  std::optional<Mirror> next;
+};
+
+// Makes a topic like that of the source: creates it, adds partitions, and raises leader epochs above the source's.
+struct FollowTopic {
+  std::string mirror;
+  std::string name;
+  Uuid source_id;
+  Uuid id;                             // zero creates the topic
+  std::vector<LeaderEpoch> epochs;     // one for each partition of the source
+  std::optional<ConfigValues> config;  // replaces the settings that mirrors carry, and sets the others that it has
+  int32_t replication_factor = kDefaultCount;
+};
+
+// Changes the entries of topics, all or none, and changes their partitions to suit the new stages:
+// - A topic that stops being a copy gets a new first epoch (kFirstEpoch), so its leaders forget the copied producers.
+// - A topic that becomes a copy gets leader epochs of at least `epoch_min`.
+// - After a truncation, the replicas outside the in-sync sets count as having given up records.
+struct StepTopics {
+  struct Step {
+    std::optional<MirroredTopic> expected;
+    std::optional<MirroredTopic> next;
+    LeaderEpoch epoch_min{0};
+    std::map<PartitionIndex, LeaderEpoch> expected_epochs{};
+  };
+  std::vector<Step> steps;
+};
+
+// Creates the topic that receives the records which `topic` is about to truncate, and sets its `saved_in`.
+struct CreateSavedTopic {
+  Uuid topic;
+};
+
+// Makes the ACLs and quotas that the mirror has created equal to these. What others have created stays as it is.
+struct FollowAccess {
+  std::string mirror;
+  std::optional<std::vector<Acl>> acls;
+  std::optional<std::map<QuotaEntity, QuotaLimits>> quotas;
+};
+
+struct ChangeMirrors {
+  std::variant<SetMirror, FollowTopic, StepTopics, CreateSavedTopic, FollowAccess> change;
+};
+
+// Whether FollowTopic raises this epoch. It stays a few elections ahead, so that the copy need not wait after one.
+inline bool needs_higher_epoch(LeaderEpoch own, LeaderEpoch of_source) {
+  constexpr int32_t kElectionsAhead = 5;
+  return of_source <= kSourceEpochMax && own < of_source.next(kElectionsAhead);
+}
+
+}  // namespace millrace::metadata

@@ -1,0 +1,106 @@
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "broker/metadata/image/acls.h"
+#include "broker/metadata/image/client_quotas.h"
+#include "broker/metadata/image/cluster_image.h"
+
+// What the metadata log knows about mirrors. It has no credentials. See docs/internals/mirrors.md.
+namespace millrace::metadata {
+
+// A link to another cluster, the source, whose topics this cluster copies.
+struct Mirror {
+  std::string name;
+  std::string owner{};        // NAMESPACE/NAME of a KafkaMirror, or ""
+  ConfigValues properties{};  // see broker/protocol/mirror_api.h
+  Uuid settings{};            // names the file in which each broker has the client settings; zero: there are none
+  std::string source_cluster{};
+  std::string listener{};  // of this cluster, by which a source that becomes the standby reaches it
+  bool is_paused = false;
+  bool is_finished = false;  // all topics were promoted, so it picks up no new ones, and no ACLs or quotas
+  // What the mirror has created here, and removes when the source does.
+  std::vector<Acl> acls{};
+  std::vector<QuotaEntity> quotas{};
+
+  static auto fields(auto& s) {
+    return std::tie(s.name, s.owner, s.properties, s.settings, s.source_cluster, s.listener, s.is_paused, s.is_finished,
+                    s.acls, s.quotas);
+  }
+  friend bool operator==(const Mirror&, const Mirror&) = default;
+};
+
+// What a mirror means for the partitions of a topic.
+enum class MirrorRole : uint8_t {
+  none,
+  read_only,  // The records are this cluster's own. Open transactions may end, and nothing else is appended.
+  copy,       // The log is a copy, with the offsets and the leader epochs of another one. Clients can only read it.
+};
+
+// A topic of a mirror. The entry outlives the topic, so that the mirror does not bring a deleted topic back.
+struct MirroredTopic {
+  enum class Stage : int8_t {
+    copying,
+    promoted,
+    read_only,   // this cluster is the source, and its standby is about to take over
+    saving,      // the records from `cuts` on are copied to the topic `saved_in`
+    truncating,  // the leaders truncate their logs to `cuts`
+    receiving,   // the topic is the `saved_in` of another
+  };
+  // What the source, a Millrace cluster, must be told. The numbers are those of protocol::HandOver.
+  enum class Message : int8_t { none, refuse_writes, accept_writes, follow };
+
+  Uuid id;
+  std::string name{};
+  std::string mirror{};
+  Uuid source_id{};  // zero if the source has no topic IDs
+  Stage stage = Stage::copying;
+  Timestamp since_ms = 0;  // when it became a copy
+  // No tombstone that the copy needs was written before this time; see PartitionCopy::may_lack_tombstones().
+  Timestamp complete_ms = 0;
+
+  Message message = Message::none;
+  Timestamp switch_until_ms = 0;  // refuse_writes is taken back at this time
+  Offset told_at{0};              // at the source: the standby's metadata offset in the last message that had an effect
+
+  Timestamp promoted_ms = 0;
+  bool was_forced = false;
+  bool is_followed = false;    // since the promotion, the source copies this cluster
+  std::vector<Offset> ends{};  // of the copied records in each partition; empty until all leaders have reported them
+
+  std::map<PartitionIndex, Offset> cuts{};
+  // Replicas recognize the records to truncate by their leader epochs, so those that are down can do it later.
+  bool cuts_by_epoch = false;
+  Uuid saved_in{};
+
+  std::vector<std::string> notes{};  // for people, the newest last
+
+  MirrorRole role() const {
+    if (stage == Stage::promoted) return MirrorRole::none;
+    return stage == Stage::read_only ? MirrorRole::read_only : MirrorRole::copy;
+  }
+  static auto fields(auto& s) {
+    return std::tie(s.id, s.name, s.mirror, s.source_id, s.stage, s.since_ms, s.complete_ms, s.message,
+                    s.switch_until_ms, s.told_at, s.promoted_ms, s.was_forced, s.is_followed, s.ends, s.cuts,
+                    s.cuts_by_epoch, s.saved_in, s.notes);
+  }
+  friend bool operator==(const MirroredTopic&, const MirroredTopic&) = default;
+};
+
+struct Mirrors {
+  SharedMap<std::string, std::shared_ptr<const Mirror>> by_name;
+  SharedMap<Uuid, std::shared_ptr<const MirroredTopic>> topics;
+
+  friend bool operator==(const Mirrors& a, const Mirrors& b);  // compares contents
+};
+
+const Mirrors& mirrors_of(const ClusterImage& image);
+const Mirror* find_mirror(const ClusterImage& image, std::string_view name);
+const MirroredTopic* find_mirrored(const ClusterImage& image, const Uuid& topic);
+MirrorRole mirror_role(const ClusterImage& image, const Uuid& topic);
+
+}  // namespace millrace::metadata
