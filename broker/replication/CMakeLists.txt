@@ -1,7 +1,7 @@
 broker_library(replication
   PARTS manager
   SRCS
-    backed_up_log.cc leader_state.cc log_copy.cc partition.cc partition_access.cc partition_cleaning.cc
+    backed_up_log.cc leader_state.cc log_copy.cc mirrored_log.cc partition.cc partition_access.cc partition_cleaning.cc
     partition_config.cc partition_deletion.cc partition_flushes.cc partition_follower.cc partition_leader.cc
     partition_read.cc partition_transactions.cc refused_batches.cc tiered_log.cc
     manager/partition_manager.cc manager/partition_manager_background.cc manager/partition_manager_cleaning.cc

@@ -51,7 +51,7 @@ void BackedUpLog::set_archived(LeaderEpoch epoch, Offset end) {
 }
 
 void BackedUpLog::begin_leading() {
-  if (partition_.config().first_epoch > LeaderEpoch{0}) take_inherited();
+  if (partition_.config().first_epoch > LeaderEpoch{0} && !partition_.config().is_copy()) take_inherited();
   archived_to_ = Offset{0};
   led_from_ = partition_.log().log_end();
 }

@@ -89,7 +89,7 @@ void LeaderState::appended(TailCache::Batch batch, TimePoint now) {
     }
     is_wanted = is_wanted || (follower.feed != nullptr && follower.feed->taken >= oldest);
   }
-  if (is_wanted) {
+  if (is_wanted && !batch.bytes.empty()) {
     tail_.add(std::move(batch));
   } else {
     tail_.clear();

@@ -56,6 +56,7 @@ class LeaderState {
 
   Follower* find(BrokerId broker);
   bool counts(BrokerId broker) const;  // for the high watermark: it is a member of the in-sync set, or is joining
+  Offset epoch_start() const { return epoch_start_; }
   std::vector<Follower>& followers() { return followers_; }
   const std::vector<Follower>& followers() const { return followers_; }
 

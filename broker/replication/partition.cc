@@ -79,6 +79,20 @@ Status Partition::check_appendable(Acks acks) const {
   return ok();
 }
 
+// A producer that repeats one of its batches learns that the log has it. That is not safe in a copy, whose producers
+// belong to another cluster.
+Status Partition::check_writable(const protocol::BatchHeader* batch) const {
+  if (config_.is_writable()) return ok();
+  if (config_.is_copy())
+    return Error{Errc::policy_violation,
+                 "topic " + id_.topic + " is a mirror's copy, and read-only until it is promoted"};
+  if (batch != nullptr && batch->base_sequence >= Sequence{0} &&
+      batch->base_sequence < log_->next_sequence(batch->producer_id, batch->producer_epoch).value_or(kNoSequence)) {
+    return ok();
+  }
+  return Error{Errc::policy_violation, "topic " + id_.topic + " is read-only, because the standby cluster takes over"};
+}
+
 Error Partition::refused(const protocol::BatchHeader& batch, Error why) {
   const bool passes = why.code != Errc::out_of_order_sequence && why.code != Errc::invalid_producer_epoch &&
                       why.code != Errc::invalid_txn_state;
@@ -114,6 +128,7 @@ Result<Appended> Partition::append(Bytes batch, Acks acks, std::vector<int32_t>*
   {
     MutexLock lock(mutex_);
     if (Status appendable = check_appendable(acks); !appendable) return refused(header, std::move(appendable).error());
+    if (Status writable = check_writable(&header); !writable) return refused(header, std::move(writable).error());
     if (!refused_.empty()) {
       const std::optional<Errc> reason = refused_.reason_before(header, told_of(*log_, header), clock_.now());
       if (reason) return Error{*reason, "an earlier batch of this producer was refused"};
@@ -251,8 +266,9 @@ void Partition::begin_leading(DeferredWork& after) {
   guards_.clear();      // other leaders may have ended the transactions since
   leader_waits_for_flushes_ = false;
   log_->forget_epochs_above(state_.leader_epoch);
+  if (config_.is_copy()) log_->forget_empty_epochs();  // its batches have the epochs of the source
   // After a restart without an election, the leader continues in its epoch.
-  const Status recorded = state_.leader_epoch > log_->latest_epoch()
+  const Status recorded = state_.leader_epoch > log_->latest_epoch() && !config_.is_copy()
                               ? log_->assign_epoch_start(state_.leader_epoch, log_->log_end())
                               : ok();
   if (!recorded) {

@@ -52,7 +52,8 @@ class Partition final : public storage::Flushable,
   BackedUpLog& backup() { return *backup_; }
   // Writes offsets and leader epoch into `batch`, so the caller must hold its bytes alone. Fails with
   // not_enough_replicas, without writing, if acks is all and the in-sync set is smaller than min.insync.replicas. If an
-  // earlier batch of the producer was refused, this one fails for the same reason (RefusedBatches).
+  // earlier batch of the producer was refused, this one fails for the same reason (RefusedBatches). Fails with
+  // policy_violation while a mirror makes the topic read-only.
   Result<Appended> append(Bytes batch, Acks acks, std::vector<int32_t>* bad = nullptr,
                           const TransactionWrite* transaction = nullptr);
   // Call before a batch of a transaction is appended. Returns a guard if the transaction's coordinator must be asked
@@ -80,6 +81,8 @@ class Partition final : public storage::Flushable,
   Result<storage::Backlog> backlog(Offset from);  // up to the high watermark, on the leader
   Result<storage::EpochEndOffset> end_offset_for_epoch(LeaderEpoch epoch, LeaderEpoch expected,
                                                        ReadFrom whom = ReadFrom::leader) const;
+  // Whether this is a new leader that does not know yet if all records of its predecessor are committed (KIP-207).
+  bool lags_behind_predecessor() const;
   LeaderEpoch epoch_at(Offset at) const;  // epoch of the record at `at`; kNoLeaderEpoch if unknown
   LeaderEpoch leader_epoch() const;
   BrokerId leader() const;
@@ -145,6 +148,8 @@ class Partition final : public storage::Flushable,
   bool leads() const REQUIRES(mutex_);
   bool take_state(const metadata::PartitionImage& state, DeferredWork& after) REQUIRES(mutex_);
   Status check_appendable(Acks acks) const REQUIRES(mutex_);
+  Status check_writable(const protocol::BatchHeader* batch) const REQUIRES(mutex_);
+  bool takes_marker(ProducerId producer) const REQUIRES(mutex_);
   void account_for(Appended& appended, Acks acks, size_t size, Bytes for_followers, DeferredWork& after)
       REQUIRES(mutex_);
   Error refused(const protocol::BatchHeader& batch, Error why) REQUIRES(mutex_);

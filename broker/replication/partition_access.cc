@@ -53,6 +53,49 @@ Status PartitionAccess::append_copied(Lock& lock, const Bytes& batches, LeaderEp
   return ok();
 }
 
+Status PartitionAccess::append_mirrored(Lock& lock, const Bytes& batches, bool is_load) {
+  // The batches are a part of a larger buffer. Followers get a copy of small ones, and read large ones from the log.
+  constexpr size_t kCachedBytesMax = 256 << 10;
+  ENSURE(leads() && config().is_copy());
+  const Offset first = log().log_end();
+  const Result<storage::AppendInfo> info = log().append_as_follower(batches, image().leader_epoch);
+  const Offset end = log().log_end();
+  if (end == first) return info.error();
+  partition_.marks_.appended(end, batches.size());
+  if (is_load) partition_.meter_.count_write(batches.size(), static_cast<uint64_t>(end.value() - first.value()));
+  if (partition_.leader_ != nullptr) {
+    const bool is_cached = info && batches.size() <= kCachedBytesMax;
+    partition_.leader_->appended({first, end, is_cached ? Bytes::copy_of(batches.view()) : Bytes()}, clock().now());
+    partition_.push_feeds(lock.after_);
+    partition_.check_in_sync_set(lock.after_);
+  }
+  partition_.advance_high_watermark(lock.after_);
+  partition_.changed();
+  plan_flush(lock, !info || info->flush_before_ack);
+  lock.wake_requests();
+  return info ? ok() : info.error();
+}
+
+Status PartitionAccess::give_up_records(Lock& lock, Offset from) {
+  ENSURE(leads() && config().cut_of(id().partition) == from);
+  partition_.end_leading(lock.after_);
+  bool needs_checkpoints = true;
+  const bool keeps_records = from > log().log_start() && from >= log().local_start();
+  Status cut = keeps_records ? partition_.cut_log(from, needs_checkpoints) : log().start_over(from);
+  partition_.high_watermark_ = std::clamp(high_watermark(), log().log_start(), log().log_end());
+  partition_.marks_.clear();
+  resume_leading(lock);
+  return cut;
+}
+
+bool PartitionAccess::is_followed(bool by_all) const {
+  if (partition_.leader_ == nullptr) return true;
+  LeaderState& leader = *partition_.leader_;
+  return std::all_of(leader.followers().begin(), leader.followers().end(), [&](const LeaderState::Follower& follower) {
+    return (follower.feed != nullptr && !follower.feed->has_ended()) || (!by_all && !leader.counts(follower.broker));
+  });
+}
+
 void PartitionAccess::resume_leading(Lock& lock) {
   if (leads()) partition_.begin_leading(lock.after_);
   partition_.state_changed();

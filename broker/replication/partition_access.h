@@ -34,6 +34,10 @@ class PartitionAccess {
   bool is_elected() const REQUIRES(mutex()) { return image().leader == partition_.self_; }
   bool leads() const REQUIRES(mutex()) { return partition_.leads(); }  // it is elected, and serves clients
   bool is_being_restored() const REQUIRES(mutex()) { return partition_.is_being_restored(); }
+  PartitionOffsets offsets() const REQUIRES(mutex()) { return partition_.offsets_locked(); }
+  uint64_t uncommitted_bytes() const REQUIRES(mutex()) { return partition_.marks_.pending_bytes(); }
+  // On the leader: whether all replicas, or all that are in sync, have subscribed with a prefix of its log.
+  bool is_followed(bool by_all) const REQUIRES(mutex());
   // Fails as a client's read from the leader in `epoch` would.
   Status check_leading(LeaderEpoch epoch) const REQUIRES(mutex());
 
@@ -47,6 +51,10 @@ class PartitionAccess {
   Status skip_to(Offset start, Offset at, const storage::LogHistory& history) REQUIRES(mutex());
   // Appends batches that have their offsets, and leader epochs up to `epoch`. The replica must not lead.
   Status append_copied(Lock& lock, const Bytes& batches, LeaderEpoch epoch) REQUIRES(mutex());
+  // The same on the leader of a copy, which replicates them. `is_load`: they count as the traffic of producers.
+  Status append_mirrored(Lock& lock, const Bytes& batches, bool is_load) REQUIRES(mutex());
+  // Truncates the log of a leader, whose followers then subscribe again.
+  Status give_up_records(Lock& lock, Offset from) REQUIRES(mutex());
   // Call it when the feature stops keeping an elected replica from leading.
   void resume_leading(Lock& lock) REQUIRES(mutex());
 

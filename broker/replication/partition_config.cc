@@ -4,6 +4,7 @@
 
 #include "broker/metadata/config/tiering_config.h"
 #include "broker/metadata/image/features.h"
+#include "broker/metadata/image/mirrors.h"
 #include "broker/metadata/image/recovery.h"
 #include "broker/metadata/image/tiers.h"
 #include "broker/storage/storage_config.h"
@@ -75,7 +76,29 @@ void set_tier(storage::LogConfig& log, const ConfigValues& values, const metadat
       static_cast<int32_t>(metadata::effective_broker_int(image, metadata::kTieringSegmentBytes, broker));
 }
 
+// A copy keeps what its source has, so that both can be compared. Only compaction begins after a while, because the
+// start of a compacted log does not move, and a standby would grow for ever.
+void set_mirror(PartitionConfig& config, const metadata::MirroredTopic& entry) {
+  constexpr int64_t kUncompactedMs = 86'400'000;
+  config.mirror_role = entry.role();
+  if (!config.is_copy()) return;
+  config.log.retention_ms = config.log.retention_bytes = -1;
+  const bool is_copying = entry.stage == metadata::MirroredTopic::Stage::copying;
+  config.compacts_from_ms = is_copying ? entry.since_ms + kUncompactedMs : INT64_MAX;
+  if (!is_copying) config.log.tier.uploads = false;
+  if (entry.stage == metadata::MirroredTopic::Stage::truncating)
+    config.cuts = std::make_shared<const std::map<PartitionIndex, Offset>>(entry.cuts);
+}
+
 }  // namespace
+
+bool PartitionConfig::is_copy() const { return mirror_role == metadata::MirrorRole::copy; }
+
+Offset PartitionConfig::cut_of(PartitionIndex partition) const {
+  if (cuts == nullptr) return kNoOffset;
+  const auto found = cuts->find(partition);
+  return found == cuts->end() ? kNoOffset : found->second;
+}
 
 PartitionConfig partition_config(const metadata::ClusterImage& image, const metadata::TopicImage& topic,
                                  const metadata::BrokerConfigView& broker) {
@@ -129,6 +152,7 @@ PartitionConfig partition_config(const metadata::ClusterImage& image, const meta
     // The backup has values that compaction had removed, and they must not displace live keys.
     if (config.log.compact && !config.log.is_tiered()) config.log.retention_bytes = -1;
   }
+  if (const metadata::MirroredTopic* const entry = find_mirrored(image, topic.id)) set_mirror(config, *entry);
   config.first_epoch = first_epoch_of(topic);
   config.may_use_journal = version_level(image) >= metadata::kJournalLevel;
   config.is_backed_up = has_backup(image) && topic.name != metadata::kTransactionsTopic;

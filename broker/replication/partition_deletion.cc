@@ -14,6 +14,7 @@ Result<Deletion> Partition::delete_records(Offset before) {
   {
     MutexLock lock(mutex_);
     TRY(check_appendable(Acks::leader));
+    TRY(check_writable(nullptr));
     if (log_->is_offline()) return Errc::storage_offline;
     if (!config_.log.delete_old) {
       return Error{Errc::policy_violation, "cleanup.policy of " + id_.topic + " does not contain delete"};

@@ -25,7 +25,7 @@ Status Partition::follow(const std::shared_ptr<FollowerSlot>& slot) {
     slot_ = slot;
     if (log_->log_start() == log_->log_end() && !metadata::holds(state_.isr, self_)) copy_.begin(slot->epoch);
     leader_waits_for_flushes_ = false;  // until the first message says otherwise
-    log_->forget_epochs_above(std::max(slot->epoch, config_.first_epoch));
+    if (!config_.is_copy()) log_->forget_epochs_above(std::max(slot->epoch, config_.first_epoch));  // see repair_from()
     log_->forget_empty_epochs();
     // A crash may have left records unflushed. This plans their flush, because no further record may arrive to do so.
     plan_flush(after, flushes_every_record() && log_->flushed_offset() < log_->log_end());
@@ -193,8 +193,9 @@ Result<bool> Partition::correct(LeaderEpoch epoch, const Correction::Entry& answ
     const auto has_self = [this](const std::vector<BrokerId>& ids) {
       return std::find(ids.begin(), ids.end(), self_) != ids.end();
     };
-    const bool gives_up =
-        has_self(state_.last_known_elr.get()) || (has_self(state_.adding.get()) && !has_self(state_.isr));
+    const bool gives_up = has_self(state_.last_known_elr.get()) ||
+                          (has_self(state_.adding.get()) && !has_self(state_.isr)) ||
+                          config_.cut_of(id_.partition) != kNoOffset;
     if (keeps < high_watermark_ && !gives_up) {
       return Error{Errc::policy_violation, "the leader lacks committed records: records from offset " +
                                                std::to_string(keeps.value()) + " to " +
@@ -264,6 +265,8 @@ Offset Partition::repair_from() const {
   if (log_->log_start() != log_->log_end() && copy_.must_start_over(state_, self_)) {
     return log_->log_start();
   }
+  // A copy that was deleted and is copied again keeps its ID, so this log may have records of its earlier life.
+  if (config_.is_copy() && log_->latest_epoch() > state_.leader_epoch) return log_->log_start();
   const std::optional<Offset> damage = damage_locked();
   if (!damage) return kNoOffset;
   return config_.log.compacts_locally() ? log_->log_start() : std::max(log_->segment_start(*damage), log_->log_start());

@@ -157,7 +157,18 @@ Result<storage::EpochEndOffset> Partition::end_offset_for_epoch(LeaderEpoch epoc
                                                                 ReadFrom whom) const {
   MutexLock lock(mutex_);
   TRY(check_readable(expected, whom));
+  const LeaderEpoch latest = log_->latest_epoch();
+  // A copy does not know the epochs without records: those of the source, and this cluster's own.
+  if (config_.is_copy() && epoch > latest && epoch <= state_.leader_epoch)
+    return storage::EpochEndOffset{latest == kNoLeaderEpoch ? epoch : latest, log_->log_end()};
   return log_->end_offset_for_epoch(epoch);
+}
+
+bool Partition::lags_behind_predecessor() const {
+  MutexLock lock(mutex_);
+  if (!check_readable(kNoLeaderEpoch, ReadFrom::leader)) return false;
+  if (config_.is_copy()) return leader_ != nullptr && leader_->epoch_start() > high_watermark_;
+  return log_->end_offset_for_epoch(state_.leader_epoch.previous()).end_offset > high_watermark_;
 }
 
 LeaderEpoch Partition::epoch_at(Offset at) const {

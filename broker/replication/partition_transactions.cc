@@ -58,6 +58,16 @@ Result<uint64_t> Partition::begin_transaction(const protocol::BatchHeader& batch
   return guards_.draw(batch, clock_.now());
 }
 
+// The end of a read-only log is final once no transaction is open in it. The transactions in a copy are the source's.
+bool Partition::takes_marker(ProducerId producer) const {
+  if (config_.is_writable()) return true;
+  if (config_.is_copy()) return false;
+  const std::vector<storage::ActiveProducer> all = log_->producers();
+  return std::any_of(all.begin(), all.end(), [&](const storage::ActiveProducer& one) {
+    return one.id == producer && one.transaction_start != kNoOffset;
+  });
+}
+
 Result<Appended> Partition::end_transaction(const protocol::TransactionEnd& end) {
   Bytes marker = protocol::encode_end_marker(end, clock_.wall_ms());
   const size_t size = marker.size();
@@ -67,7 +77,13 @@ Result<Appended> Partition::end_transaction(const protocol::TransactionEnd& end)
     MutexLock lock(mutex_);
     TRY(check_appendable(Acks::all));
     Bytes for_followers = leader_ != nullptr ? marker : Bytes();
-    TRY_ASSIGN(appended.info, log_->append_end(std::move(marker), end, state_.leader_epoch));
+    if (takes_marker(end.producer)) {
+      TRY_ASSIGN(appended.info, log_->append_end(std::move(marker), end, state_.leader_epoch));
+    } else {
+      // An earlier attempt may have appended the marker, which must then be committed first.
+      const Offset last = (config_.is_copy() ? high_watermark_ : log_->log_end()).previous();
+      appended.info = {.first_offset = last, .last_offset = last, .duplicate = true};
+    }
     guards_.end(end.producer, end.epoch, end.has_own_epoch);
     account_for(appended, Acks::all, size, std::move(for_followers), after);
   }

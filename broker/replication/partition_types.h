@@ -4,6 +4,7 @@
 #include <atomic>
 #include <compare>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -16,6 +17,10 @@
 #include "broker/replication/traffic_meter.h"
 #include "broker/storage/log/flusher.h"
 #include "broker/storage/log/log.h"
+
+namespace millrace::metadata {
+enum class MirrorRole : uint8_t;  // mirrors.h
+}
 
 namespace millrace::replication {
 
@@ -162,6 +167,13 @@ struct PartitionConfig {
   LeaderEpoch first_epoch{0};                                      // see metadata::kFirstEpoch
   bool is_backed_up = false;
   bool may_use_journal = false;
+  metadata::MirrorRole mirror_role{};
+  std::shared_ptr<const std::map<PartitionIndex, Offset>> cuts{};  // of a copy that is being truncated, or null
+  Timestamp compacts_from_ms = 0;                                  // compaction waits until then
+
+  Offset cut_of(PartitionIndex partition) const;  // all replicas give up the records from here on; or kNoOffset
+  bool is_copy() const;
+  bool is_writable() const { return mirror_role == metadata::MirrorRole{}; }
 };
 
 // Whether a replica is throttled: as leader, when it sends to followers that are behind, and as follower, while it is

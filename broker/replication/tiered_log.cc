@@ -84,7 +84,7 @@ Result<TierState> TieredLog::state() {
                   .retention_ms = config.delete_old ? config.retention_ms : -1,
                   .retention_bytes = config.delete_old ? config.retention_bytes : -1,
                   .object_bytes = static_cast<size_t>(config.tier.segment_bytes)};
-  if (config.compact) state.compaction = config;
+  if (config.compact && partition_.config().compacts_from_ms <= partition_.clock().wall_ms()) state.compaction = config;
   if (is_behind_bucket_) return state;
   // Only the leader needs the position of the remote end within a segment, which costs a read.
   const Offset end = std::max(state.remote.end(), state.log_start);

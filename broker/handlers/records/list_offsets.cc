@@ -85,15 +85,6 @@ Found find_offset(replication::Partition& partition, int64_t timestamp, Isolatio
   return Offered();
 }
 
-// A new leader learns from its followers which records of its predecessor are committed. Until it knows this for all of
-// them, its high watermark may be lower than one that clients have seen (KIP-207).
-bool is_behind(const replication::Partition& partition) {
-  const Result<storage::EpochEndOffset> former =
-      partition.end_offset_for_epoch(LeaderEpoch{partition.leader_epoch().value() - 1}, kNoLeaderEpoch);
-  const Result<replication::PartitionOffsets> offsets = partition.offsets();
-  return former && offsets && former->end_offset > offsets->high_watermark;
-}
-
 // Returns whether a higher high watermark would change the answer.
 bool depends_on_end(int64_t timestamp, const Offered& found) {
   if (timestamp >= 0) return !found;
@@ -142,7 +133,8 @@ void handle_list_offsets(Services& services, RequestContext context, ListOffsets
         answer.error_code = protocol::wire(found.error);
         continue;
       }
-      const bool behind = is_behind(*found.partition);  // checked before reading the offset, because this state ends
+      const bool behind =
+          found.partition->lags_behind_predecessor();  // checked before reading the offset, because this state ends
       Found offset = find_offset(*found.partition, asked.timestamp, isolation, LeaderEpoch{asked.current_leader_epoch});
       if (offset && (asked.timestamp >= 0 || asked.timestamp == static_cast<int64_t>(SpecialTime::max_timestamp))) {
         const Status added = remote.add_if_needed(services, *found.partition,

@@ -140,12 +140,19 @@ Result<FilteredBatch> filter_batch(const BatchHeader& header, const Bytes& batch
   return result;
 }
 
-Bytes make_empty_batch(Offset first, Offset last, LeaderEpoch epoch) {
+static Bytes encode_gap(Offset first, Offset last, LeaderEpoch epoch, int16_t attributes) {
   BatchHeader header;
   header.base_offset = first;
   header.last_offset_delta = static_cast<int32_t>(last.value() - first.value());
   header.leader_epoch = epoch;
+  header.attributes = attributes;
   return protocol::encode_batch(header, {});
+}
+
+Bytes make_empty_batch(Offset first, Offset last, LeaderEpoch epoch) { return encode_gap(first, last, epoch, 0); }
+
+Bytes make_deletion_batch(Offset first, Offset last, LeaderEpoch epoch) {
+  return encode_gap(first, last, epoch, protocol::kControlBit);
 }
 
 Bytes make_empty_batch(const BatchHeader& like) {

@@ -44,5 +44,7 @@ Result<FilteredBatch> filter_batch(const protocol::BatchHeader& header, const By
 // batches to preserve the state of producers. The second form copies producer, epochs and sequences of `like`.
 Bytes make_empty_batch(Offset first, Offset last, LeaderEpoch epoch);
 Bytes make_empty_batch(const protocol::BatchHeader& like);
+// Likewise for offsets whose records were deleted before a mirror could copy them; see ends_all_transactions().
+Bytes make_deletion_batch(Offset first, Offset last, LeaderEpoch epoch);
 
 }  // namespace millrace::storage

@@ -155,6 +155,13 @@ void ProducerState::update(const protocol::BatchHeader& header, Timestamp now_ms
     ending.seen_ms = now_ms;
     return end(ending, header, marker);
   }
+  if (ends_all_transactions(header)) {
+    protocol::BatchHeader abort = header;
+    for (const ActiveProducer& one : active()) {  // by ID, so that all replicas get the same result
+      abort.producer_id = one.id;
+      if (one.transaction_start != kNoOffset) end(producers_[one.id], abort, protocol::EndMarker{});
+    }
+  }
   if (!is_idempotent(header)) return;
   const auto [found, added] = producers_.try_emplace(header.producer_id);
   Producer& producer = found->second;

@@ -22,6 +22,12 @@ namespace millrace::storage {
 
 bool is_idempotent(const protocol::BatchHeader& header);  // whether its sequences are checked
 
+// Whether the batch stands for deleted records, which may have had the markers of the transactions that are open before
+// it. They then count as aborted. Clients cannot write such a batch.
+inline bool ends_all_transactions(const protocol::BatchHeader& header) {
+  return header.has(protocol::kControlBit) && header.producer_id == kNoProducerId && header.record_count == 0;
+}
+
 // What a log knows about its producers: the last five batches of each, by which it recognizes duplicates (KIP-98),
 // their open transactions, and the aborted ones. Keeps at most `producers_max` producers, plus those with open
 // transactions, and drops those whose last batch has the lowest offset. Not thread-safe.

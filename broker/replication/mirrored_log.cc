@@ -1,0 +1,101 @@
+#include "broker/replication/mirrored_log.h"
+
+#include <algorithm>
+
+#include "broker/metadata/image/mirrors.h"
+#include "broker/storage/compaction/batch_filter.h"
+
+namespace millrace::replication {
+
+Status MirroredLog::check(LeaderEpoch epoch) const {
+  if (!partition_.is_open() || !partition_.leads() || partition_.image().leader_epoch != epoch) return Errc::not_leader;
+  return partition_.log().is_offline() ? Errc::storage_offline : ok();
+}
+
+Status MirroredLog::check_copy(LeaderEpoch epoch) const {
+  TRY(check(epoch));
+  return partition_.config().is_copy() ? ok() : Errc::not_leader;
+}
+
+Result<CopyState> MirroredLog::state() const {
+  PartitionAccess::Lock lock(partition_);
+  const LeaderEpoch epoch = partition_.image().leader_epoch;
+  TRY(check(epoch));
+  const storage::Log& log = partition_.log();
+  const PartitionConfig& config = partition_.config();
+  return CopyState{.leader_epoch = epoch,
+                   .role = config.mirror_role,
+                   .offsets = partition_.offsets(),
+                   .last_epoch = log.epoch_at(log.log_end().previous()),
+                   .inherited_end = log.end_offset_for_epoch(config.first_epoch.previous()).end_offset,
+                   .bytes = log.size_bytes(),
+                   .uncommitted_bytes = partition_.uncommitted_bytes(),
+                   .is_compacted = config.log.compact,
+                   .delete_retention_ms = config.log.delete_retention_ms,
+                   .batch_bytes_max = config.log.batch_bytes_max};
+}
+
+Result<Bytes> MirroredLog::read(LeaderEpoch epoch, Offset from, size_t bytes_max) const {
+  const Result<storage::ReadInfo> read = [&]() -> Result<storage::ReadInfo> {
+    PartitionAccess::Lock lock(partition_);
+    TRY(check(epoch));
+    storage::Log& log = partition_.log();
+    return log.read(from, {.below = log.log_end(), .bytes_max = bytes_max, .at_least_one = true});
+  }();
+  return read ? load(*read) : read.error();
+}
+
+Offset MirroredLog::end_of_epoch(LeaderEpoch of_records) const {
+  PartitionAccess::Lock lock(partition_);
+  return partition_.is_open() ? partition_.log().end_offset_for_epoch(of_records).end_offset : kNoOffset;
+}
+
+Status MirroredLog::append(LeaderEpoch epoch, const Bytes& batches) {
+  PartitionAccess::Lock lock(partition_);
+  TRY(check_copy(epoch));
+  if (partition_.config().cuts != nullptr) return Errc::not_leader;
+  return partition_.append_mirrored(lock, batches, true);
+}
+
+Status MirroredLog::fill(LeaderEpoch epoch, Offset to, LeaderEpoch epoch_if_empty, bool are_deleted) {
+  constexpr int64_t kOffsetsMax = INT32_MAX;  // of one batch
+  PartitionAccess::Lock lock(partition_);
+  TRY(check_copy(epoch));
+  if (partition_.config().cuts != nullptr) return Errc::not_leader;
+  storage::Log& log = partition_.log();
+  // With the next batch's epoch, a client in the gap could learn that its own epoch has ended before its position.
+  const LeaderEpoch of_gap = log.latest_epoch() != kNoLeaderEpoch ? log.latest_epoch() : epoch_if_empty;
+  while (log.log_end() < to) {
+    const Offset first = log.log_end(), last = std::min(to, first.next(kOffsetsMax)).previous();
+    const Bytes batch = are_deleted ? storage::make_deletion_batch(first, last, of_gap)
+                                    : storage::make_empty_batch(first, last, of_gap);
+    TRY(partition_.append_mirrored(lock, batch, false));
+  }
+  return ok();
+}
+
+Status MirroredLog::follow_start(LeaderEpoch epoch, Offset to, std::vector<std::string>& removed) {
+  PartitionAccess::Lock lock(partition_);
+  TRY(check_copy(epoch));
+  to = std::min(to, partition_.high_watermark());
+  if (to <= partition_.log().log_start()) return ok();
+  lock.wake_requests();
+  return partition_.advance_log_start(lock, to, removed);
+}
+
+Result<bool> MirroredLog::truncate(LeaderEpoch epoch) {
+  PartitionAccess::Lock lock(partition_);
+  TRY(check_copy(epoch));
+  const Offset to = partition_.config().cut_of(partition_.id().partition);
+  if (to == kNoOffset) return Errc::not_leader;
+  if (partition_.log().log_end() <= to) return false;
+  TRY(partition_.give_up_records(lock, to));
+  return true;
+}
+
+bool MirroredLog::is_followed(bool by_all) const {
+  PartitionAccess::Lock lock(partition_);
+  return partition_.is_open() && partition_.leads() && partition_.is_followed(by_all);
+}
+
+}  // namespace millrace::replication
