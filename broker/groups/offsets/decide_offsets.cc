@@ -81,6 +81,15 @@ CommitReply write_items(const GroupConfig& config, const CommitCommand& command,
   return reply;
 }
 
+// An unchanged offset is written again before it expires.
+bool takes_copy(const CommittedOffset* current, const CommitItem& item, Timestamp now, int64_t retention_ms) {
+  if (current == nullptr || current->topic_id != item.topic_id) return true;
+  if (!current->is_copied && current->committed_at >= *item.copied_since)
+    return item.overtakes && item.offset > current->offset;
+  return current->offset != item.offset || current->leader_epoch != item.leader_epoch ||
+         current->metadata != item.metadata || now - current->committed_at > retention_ms / 2;
+}
+
 // Adds tombstones for offsets that older epochs of the producer have left, as many as fit a step.
 void bury_older(const PendingOffsets& offsets, const Producer& producer, Burial& burial) {
   const auto& producers = offsets.by_producer();
@@ -111,6 +120,11 @@ GroupDecision<CommitReply> decide_commit(const Groups& groups, const CommitComma
   }
   decision.reply.reply =
       write_items(groups.config(), command, error, now.wall_ms, [&](const CommitItem& item, CommittedOffset offset) {
+        offset.is_copied = item.copied_since.has_value();
+        if (offset.is_copied && !takes_copy(groups.offset(command.group, item.topic, item.partition), item, now.wall_ms,
+                                            groups.config().offsets_retention_ms)) {
+          return;
+        }
         if (command.retention_ms) offset.expires_at = later(now.wall_ms, *command.retention_ms);
         decision.records.push_back(offset_record(command.group, item.topic, item.partition, offset));
       });

@@ -88,6 +88,10 @@ struct CommitItem {
   LeaderEpoch leader_epoch = kNoLeaderEpoch;
   std::string metadata;
   Uuid topic_id{};
+  // For the offset of a mirror's source. It replaces what a client has committed here since this time only if it
+  // `overtakes`, and is higher.
+  std::optional<Timestamp> copied_since{};
+  bool overtakes = false;
 };
 struct CommitCommand {
   std::string group;

@@ -25,6 +25,7 @@ struct CommittedOffset {
   // Where the log has the record of the client's commit. Of two commits for a partition the one with the higher
   // position counts, also if a transaction ends later.
   Offset position = kNoOffset;
+  bool is_copied = false;  // a mirror has committed it
   friend bool operator==(const CommittedOffset&, const CommittedOffset&) = default;
 };
 

@@ -48,6 +48,7 @@ Bytes offset_value(const CommittedOffset& offset, LeaderEpoch coordinator_epoch 
   value.topic_id = offset.topic_id;
   value.expire_timestamp = offset.expires_at.value_or(kNoTimestamp);
   value.commit_position = offset.position.value();
+  value.is_copied = offset.is_copied;
   value.coordinator_epoch = coordinator_epoch.value();
   value.producer_epoch = producer_epoch.value();
   return prefixed(kOffsetValueWithTopic, value, kOffsetValueWithTopic);
@@ -69,8 +70,10 @@ CommittedOffset offset_of(Value&& value) {
 
 CommittedOffset retained_offset_of(protocol::RetainedOffsetCommitValue value) {
   const Offset position{value.commit_position};
+  const bool is_copied = value.is_copied;
   CommittedOffset offset = offset_of(std::move(value));
   offset.position = position;
+  offset.is_copied = is_copied;
   return offset;
 }
 
