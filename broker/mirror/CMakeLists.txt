@@ -1,0 +1,13 @@
+broker_library(mirror COLD KIND node
+  PARTS source copy control host
+  SRCS
+    context.cc spec.cc
+    source/batches.cc source/settings_store.cc source/source.cc
+    copy/agent.cc copy/copier.cc copy/fetcher.cc copy/partition_copy.cc copy/partition_copy_batches.cc
+    control/admin.cc control/driver.cc control/follow_access.cc control/follow_groups.cc control/follow_topics.cc
+    control/promotion.cc control/standby.cc control/status.cc control/truncation.cc control/verification.cc control/watch.cc
+    host/mirrors.cc
+  DEPS tiering groups kafka_client
+  TEST_DEPS io/sim)
+# GCC warns of local types in coroutine frames, because a batch includes the sources as if they were headers.
+target_compile_options(broker_mirror PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)

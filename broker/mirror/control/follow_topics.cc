@@ -1,0 +1,208 @@
+// Keeps the topics of a mirror like those of its source.
+#include <algorithm>
+#include <list>
+
+#include "broker/metadata/config/mirrored_config.h"
+#include "broker/mirror/control/tasks.h"
+#include "broker/protocol/messages/describe_configs.h"
+
+namespace millrace::mirror {
+namespace {
+
+using metadata::FollowTopic;
+
+constexpr size_t kTopicsAtOnce = 100;
+
+Result<ConfigValues> config_of(Watch& watch, const Spec& spec,
+                               const protocol::DescribeConfigsResponse::DescribeConfigsResult& result,
+                               const ConfigValues& defaults) {
+  TRY(check_code(result.error_code, "reading its settings at the source needs DescribeConfigs"));
+  std::vector<metadata::SourceSetting> settings;
+  for (const auto& one : result.configs) {
+    const auto origin = static_cast<metadata::ConfigSource>(one.config_source);
+    if (one.value && !spec.topic_settings.contains(one.name))
+      settings.push_back(
+          {one.name, *one.value, origin == metadata::ConfigSource::topic, origin == metadata::ConfigSource::fallback});
+  }
+  // Some services answer without settings. The defaults would let retention delete a compacted topic after its
+  // promotion.
+  if (result.configs.empty()) return Error{Errc::io, "the source does not tell its settings"};
+  metadata::MirroredConfig config = metadata::mirrored_config(settings, defaults);
+  constexpr size_t kLeftOutMax = 20;
+  std::vector<std::string>& left_out = watch.left_out[result.resource_name] = {};
+  for (size_t i = 0; i < std::min(config.left_out.size(), kLeftOutMax); ++i)
+    left_out.push_back(message_of({Errc::io, config.left_out[i]}));
+  for (const auto& [name, value] : spec.topic_settings) config.values[name] = value;
+  // A compacted topic can be tiered only with a policy of its own.
+  const auto policy = defaults.find(metadata::topic_config::kCleanupPolicy);
+  if (config.values.contains(metadata::topic_config::kRemoteStorageEnable)) config.values.insert(*policy);
+  return std::move(config.values);
+}
+
+Task<Result<std::map<std::string, Result<ConfigValues>>>> read_configs(Watch& watch, Source& source,
+                                                                       std::span<const FollowTopic> topics) {
+  protocol::DescribeConfigsRequest request;
+  for (const FollowTopic& topic : topics) {
+    if (topic.config)
+      request.resources.push_back({static_cast<int8_t>(metadata::ConfigResourceType::topic), topic.name, std::nullopt});
+  }
+  std::map<std::string, Result<ConfigValues>> configs;
+  if (request.resources.empty()) co_return configs;
+  CO_TRY_ASSIGN(const protocol::DescribeConfigsResponse response, co_await source.call(Source::kAnyBroker, request));
+  const ConfigValues defaults = effective_topic_config(*watch.context.image(), {}, watch.context.config);
+  for (const auto& result : response.results) {
+    const bool was_asked =
+        std::any_of(topics.begin(), topics.end(), [&](const auto& one) { return one.name == result.resource_name; });
+    if (was_asked) configs.emplace(result.resource_name, config_of(watch, source.access().spec, result, defaults));
+  }
+  co_return configs;
+}
+
+bool has_shape(const metadata::TopicImage& topic, const std::vector<LeaderEpoch>& epochs) {
+  for (size_t i = 0; i < epochs.size(); ++i) {
+    if (i == topic.partitions.size() || metadata::needs_higher_epoch(topic.partitions[i].leader_epoch, epochs[i]))
+      return false;
+  }
+  return true;
+}
+
+bool has_config(const metadata::TopicImage& topic, const ConfigValues& config) {
+  const auto is_in = [](const ConfigValues& part, const ConfigValues& whole) {
+    return std::all_of(part.begin(), part.end(), [&](const auto& each) {
+      const auto found = whole.find(each.first);
+      return !metadata::is_mirrored_config(each.first) || (found != whole.end() && found->second == each.second);
+    });
+  };
+  return is_in(config, topic.config) && is_in(topic.config, config);
+}
+
+Task<Status> follow_topic(const Context& context, FollowTopic command) {
+  const auto is_applied = [command](const metadata::ClusterImage& image) {
+    const metadata::TopicImage* const topic = image.find_topic(command.name);
+    return topic != nullptr && has_shape(*topic, command.epochs) &&
+           (!command.config || has_config(*topic, *command.config));
+  };
+  if (!command.id.is_zero() && is_applied(*context.image())) co_return ok();
+  Task<Status> changed = context.change({std::move(command)}, is_applied);
+  co_return co_await changed;
+}
+
+// The topics that the source copies from this cluster. One that was deleted here must not come back.
+Task<Result<std::set<std::string>>> copies_at_source(Watch& watch, Source& source) {
+  std::set<std::string> names;
+  if (!watch.source_has_mirrors) co_return names;
+  Request request;
+  request.action = static_cast<int8_t>(protocol::MirrorAction::list);
+  CO_TRY_ASSIGN(const Response response, co_await source.call(Source::kAnyBroker, request));
+  const Status listed = check_code(response.error_code, "listing the source's mirrors", response.error_message);
+  if (!listed && listed.error().code != Errc::permission_denied) co_return listed.error();
+  for (const Response::MirrorStatus& mirror : response.mirrors) {
+    if (mirror.source_cluster_id != watch.context.image()->cluster_id) continue;
+    for (const auto& topic : mirror.topics) {
+      if (topic.state != protocol::mirror_state::kPromoted && topic.state != protocol::mirror_state::kReadOnly)
+        names.insert(topic.name);
+    }
+  }
+  co_return names;
+}
+
+struct Plan {
+  std::vector<FollowTopic> commands;  // with an empty configuration where it must be read
+  std::vector<TopicStep> forgotten;
+  std::map<std::string, std::string> skipped;
+};
+
+FollowTopic command_for(const Watch& watch, const Spec& spec, const std::string& name, const SourceTopic& topic) {
+  FollowTopic command{watch.name, name, topic.id, Uuid(), {}, ConfigValues(), spec.replication_factor};
+  for (const SourceTopic::Partition& partition : topic.partitions) command.epochs.push_back(partition.epoch);
+  return command;
+}
+
+Plan plan(const Watch& watch, const Spec& spec, const metadata::ClusterImage& image, const SourceView& view,
+          bool with_configs) {
+  Plan result;
+  std::set<std::string_view> known;
+  for (const MirroredTopic* const entry : topics_of(image, watch.name)) {
+    const SourceTopic* const at_source = view.find(entry->name, entry->source_id);
+    const metadata::TopicImage* const topic = image.find_topic(entry->id);
+    const auto listed = view.topics.find(entry->name);
+    const bool is_gone =
+        at_source == nullptr && (listed == view.topics.end() || listed->second.error == protocol::ErrorCode::none);
+    if (topic == nullptr && is_gone && entry->message == MirroredTopic::Message::none)
+      result.forgotten.push_back({*entry, std::nullopt});
+    if (topic != nullptr || !is_gone) known.insert(entry->name);
+    if (topic == nullptr || at_source == nullptr || entry->stage != Stage::copying) continue;
+    FollowTopic command = command_for(watch, spec, entry->name, *at_source);
+    command.id = entry->id;
+    if (!with_configs) command.config.reset();
+    if (with_configs || !has_shape(*topic, command.epochs)) result.commands.push_back(std::move(command));
+  }
+  const Mirror* const mirror = find_mirror(image, watch.name);
+  if (mirror == nullptr || mirror->is_finished) return result;
+  for (const std::string& name : spec.topics.names) {
+    if (known.contains(name) || image.find_topic(name) != nullptr) continue;
+    if (!spec.has_topic(name)) result.skipped[name] = "the mirror may not copy it";
+    if (!view.topics.contains(name))
+      result.skipped.try_emplace(name, "the source has no such topic, or does not let the mirror describe it");
+  }
+  for (const auto& [name, topic] : view.topics) {
+    if (known.contains(name) || topic.error != protocol::ErrorCode::none || !spec.has_topic(name)) continue;
+    const metadata::TopicImage* const here = image.find_topic(name);
+    if (here == nullptr) result.commands.push_back(command_for(watch, spec, name, topic));
+    if (here != nullptr && here->id != topic.id)
+      result.skipped[name] = "this cluster has another topic of that name; delete it, or exclude it from the mirror";
+  }
+  return result;
+}
+
+Task<Status> run_commands(Watch& watch, Source& source, std::span<FollowTopic> commands, Plan& result) {
+  CO_TRY_ASSIGN(const auto configs, co_await read_configs(watch, source, commands));
+  const auto note = [&](const FollowTopic& command, const Status& outcome) {
+    if (outcome && command.config) watch.topic_problems.erase(command.id);
+    if (outcome || outcome.error().code == Errc::conflict || outcome.error().code == Errc::topic_already_exists) return;
+    (command.id.is_zero() ? result.skipped[command.name] : watch.topic_problems[command.id]) =
+        message_of(outcome.error());
+  };
+  std::list<std::pair<const FollowTopic*, Task<Status>>> running;
+  for (FollowTopic& command : commands) {
+    if (command.config) {
+      const auto found = configs.find(command.name);
+      const Result<ConfigValues> config =
+          found != configs.end() ? found->second : Error{Errc::io, "the source does not tell its settings"};
+      command.config.reset();
+      if (config) command.config = *config;
+      if (!config) note(command, config.error());
+    }
+    if (command.config || !command.id.is_zero()) running.emplace_back(&command, follow_topic(watch.context, command));
+  }
+  for (auto& each : running) {
+    const Status outcome = co_await each.second;
+    note(*each.first, outcome);
+  }
+  co_return ok();
+}
+
+}  // namespace
+
+Task<Status> follow_topics(Watch& watch, Source& source, const SourceView& view, bool with_configs) {
+  Plan result = plan(watch, source.access().spec, *watch.context.image(), view, with_configs);
+  CO_TRY(co_await watch.context.step_topics(std::move(result.forgotten)));
+  if (std::any_of(result.commands.begin(), result.commands.end(), [](const auto& one) { return one.id.is_zero(); })) {
+    CO_TRY_ASSIGN(const std::set<std::string> own, co_await copies_at_source(watch, source));
+    std::erase_if(result.commands, [&](const FollowTopic& one) { return one.id.is_zero() && own.contains(one.name); });
+  }
+  for (size_t at = 0; at < result.commands.size(); at += kTopicsAtOnce) {
+    const std::span<FollowTopic> some =
+        std::span(result.commands).subspan(at, std::min(kTopicsAtOnce, result.commands.size() - at));
+    CO_TRY(co_await run_commands(watch, source, some, result));
+  }
+  const metadata::ImagePointer image = watch.context.image();
+  std::erase_if(watch.left_out, [&](const auto& each) { return image->find_topic(each.first) == nullptr; });
+  std::erase_if(watch.topic_problems,
+                [&](const auto& each) { return mirror_role(*image, each.first) != metadata::MirrorRole::copy; });
+  watch.skipped = std::move(result.skipped);
+  watch.knows_topics = true;
+  co_return ok();
+}
+
+}  // namespace millrace::mirror

@@ -1,0 +1,248 @@
+// Both sides of a switch between two Millrace clusters. The standby keeps each message in its metadata until the source
+// has acknowledged it. Every message can be repeated.
+#include <algorithm>
+
+#include "broker/base/strings.h"
+#include "broker/metadata/image/recovery.h"
+#include "broker/mirror/control/tasks.h"
+
+namespace millrace::mirror {
+namespace {
+
+using Message = MirroredTopic::Message;
+namespace keys = protocol::mirror_property;
+
+static_assert(static_cast<int8_t>(Message::follow) == static_cast<int8_t>(protocol::HandOver::follow));
+
+// For a mirror in the other direction. Credentials are never sent, because the source is not trusted with them.
+std::vector<Request::MirrorProperty> properties_for_source(const metadata::ClusterImage& image, const Mirror& mirror) {
+  std::vector<std::string> addresses;
+  for (const auto& [id, broker] : image.brokers) {
+    const metadata::ListenerEndpoint* const endpoint = broker.endpoint(mirror.listener);
+    if (endpoint != nullptr && addresses.size() < 10) addresses.push_back(host_port(endpoint->host, endpoint->port));
+  }
+  std::vector<Request::MirrorProperty> properties{{std::string(keys::kSource), join(addresses, ",")}};
+  for (const auto& [name, value] : mirror.properties) {
+    if (name.starts_with("topics.") || name.starts_with("groups.") || name == keys::kTenantPrefixes ||
+        name == keys::kBytesPerSecond)
+      properties.push_back({name, value});
+  }
+  return properties;
+}
+
+bool is_due(const metadata::ClusterImage& image, const MirroredTopic& entry, Message message) {
+  if (entry.message != message) return false;
+  return message != Message::follow || (!entry.ends.empty() && image.find_topic(entry.id) != nullptr);
+}
+
+Task<Status> change_messages(Watch& watch,
+                             const std::function<std::optional<MirroredTopic>(const MirroredTopic&)>& change) {
+  const metadata::ImagePointer image = watch.context.image();
+  std::vector<TopicStep> steps;
+  for (const MirroredTopic* const entry : topics_of(*image, watch.name)) {
+    if (std::optional<MirroredTopic> next = change(*entry)) steps.push_back({*entry, std::move(next)});
+  }
+  co_return co_await watch.context.step_topics(std::move(steps));
+}
+
+MirroredTopic with_message(MirroredTopic entry, Message message) {
+  entry.message = message;
+  return entry;
+}
+
+// Prefers the mirror that has had the topics, and then one that selects them.
+const Mirror* find_mirror_back(const metadata::ClusterImage& image, const Request& request) {
+  const Mirror* best = nullptr;
+  int best_rank = 0;
+  for (const auto& each : mirrors_of(image).by_name) {
+    const Mirror& mirror = *each.second;
+    const Result<Spec> spec = Spec::parse(mirror.properties);
+    if (mirror.source_cluster != request.cluster_id || !spec) continue;
+    bool had_one = false, selects_all = true, sees_all = true;
+    for (const Request::TopicHandOver& one : request.hand_overs) {
+      const metadata::TopicImage* const topic = image.find_topic(one.topic_id);
+      const MirroredTopic* const entry = find_mirrored(image, one.topic_id);
+      had_one = had_one || (entry != nullptr && entry->mirror == mirror.name);
+      selects_all = selects_all && (topic == nullptr || spec->has_topic(topic->name));
+      sees_all = sees_all && (topic == nullptr || spec->may_see(topic->name));
+    }
+    const int rank = sees_all ? 4 * int{had_one} + 2 * int{selects_all} + int{mirror.name == request.name} : 0;
+    if (rank > best_rank) best = &mirror;
+    best_rank = std::max(best_rank, rank);
+  }
+  return best;
+}
+
+Task<Result<std::string>> create_mirror_back(const Context& context, const Request& request, std::string listener,
+                                             Response& response) {
+  const metadata::ImagePointer image = context.image();
+  // It picks up topics only once it follows, because the switch may be taken back.
+  Mirror mirror{
+      .name = request.name, .source_cluster = request.cluster_id, .listener = std::move(listener), .is_finished = true};
+  if (find_mirror(*image, mirror.name) != nullptr) mirror.name += "-back";
+  if (find_mirror(*image, mirror.name) != nullptr)
+    co_return Error{Errc::policy_violation,
+                    "the source needs a mirror of this cluster, and has another one of that name"};
+  for (const Request::MirrorProperty& property : request.properties) mirror.properties[property.name] = property.value;
+  CO_TRY(Spec::parse(mirror.properties));
+  CO_TRY(co_await context.set_mirror(std::nullopt, mirror));
+  response.warnings.push_back("The source had no mirror of this cluster, and has created " + mirror.name + " for " +
+                              mirror.properties[std::string(keys::kSource)] +
+                              ". If that needs TLS or a login, run `millrace mirror create --replace` there.");
+  co_return mirror.name;
+}
+
+// Returns no step if the message has no effect.
+Result<std::optional<TopicStep>> step_for(const metadata::ClusterImage& image, const Request& request,
+                                          const Request::TopicHandOver& told, Timestamp now_ms) {
+  const std::optional<TopicStep> nothing;
+  const metadata::TopicImage* const topic = image.find_topic(told.topic_id);
+  const MirroredTopic* const entry = find_mirrored(image, told.topic_id);
+  const auto message = static_cast<Message>(told.message);
+  if (topic == nullptr || metadata::is_internal_topic(topic->name)) return nothing;
+  const metadata::MirrorRole role = mirror_role(image, topic->id);
+  const bool is_own = role == metadata::MirrorRole::read_only &&
+                      find_mirror(image, entry->mirror)->source_cluster == request.cluster_id;
+  if (role != metadata::MirrorRole::none && !is_own) {
+    if (message != Message::refuse_writes) return nothing;
+    return Error{Errc::policy_violation, "topic " + topic->name + " is not writable in the source either"};
+  }
+  const Offset told_at{request.metadata_offset};
+  if (is_own && told_at < entry->told_at && message != Message::follow) return Errc::conflict;
+  TopicStep step{entry == nullptr ? std::nullopt : std::optional(*entry), std::nullopt};
+  if (message == Message::accept_writes) return is_own ? std::optional(step) : nothing;
+  MirroredTopic next{.id = topic->id,
+                     .name = topic->name,
+                     .source_id = topic->id,
+                     .stage = Stage::read_only,
+                     .since_ms = is_own ? entry->since_ms : now_ms,
+                     .told_at = told_at};
+  if (message == Message::follow) {
+    // This cluster has been promoted since.
+    if (LeaderEpoch{told.first_epoch} <= first_epoch_of(*topic)) return nothing;
+    next.stage = Stage::saving;
+    next.complete_ms = std::min(told.promoted_ms, now_ms);
+    next.cuts_by_epoch = true;
+    for (size_t i = 0; i < topic->partitions.size(); ++i)
+      next.cuts[PartitionIndex{static_cast<int32_t>(i)}] =
+          Offset{i < told.ends.size() ? std::max<int64_t>(told.ends[i], 0) : 0};
+    step.epoch_min = LeaderEpoch{told.first_epoch};
+  } else if (message != Message::refuse_writes) {
+    return Errc::invalid_argument;
+  }
+  step.next = std::move(next);
+  return std::optional(std::move(step));
+}
+
+}  // namespace
+
+Task<Result<Response>> tell_source(Watch& watch, Source& source, Message message) {
+  const metadata::ImagePointer image = watch.context.image();
+  const Mirror* const mirror = find_mirror(*image, watch.name);
+  if (mirror == nullptr) co_return Errc::conflict;
+  Request request;
+  request.action = static_cast<int8_t>(protocol::MirrorAction::hand_over);
+  request.name = watch.name;
+  request.properties = properties_for_source(*image, *mirror);
+  request.cluster_id = image->cluster_id;
+  request.metadata_offset = image->applied.value();
+  std::vector<TopicStep> acknowledged;
+  for (const MirroredTopic* const entry : topics_of(*image, watch.name)) {
+    if (!is_due(*image, *entry, message)) continue;
+    Request::TopicHandOver& one = request.hand_overs.emplace_back();
+    one.topic_id = entry->source_id;
+    one.message = static_cast<int8_t>(message);
+    if (message != Message::refuse_writes) acknowledged.push_back({*entry, with_message(*entry, Message::none)});
+    if (message != Message::follow) continue;
+    one.first_epoch = first_epoch_of(*image->find_topic(entry->id)).value();
+    one.promoted_ms = entry->promoted_ms;
+    for (const Offset end : entry->ends) one.ends.push_back(end.value());
+  }
+  if (request.hand_overs.empty())
+    co_return message == Message::refuse_writes ? Result<Response>(Errc::conflict) : Response();
+  CO_TRY_ASSIGN(Response response, co_await source.call(Source::kAnyBroker, request));
+  Status accepted = check_code(response.error_code, "the source", response.error_message);
+  if (code_of(response.error_code) == protocol::ErrorCode::policy_violation)
+    accepted.error().code = Errc::policy_violation;
+  // A source that denies this has not been made read-only, unless its ACLs have changed since.
+  if (!accepted && !(message == Message::accept_writes && accepted.error().code == Errc::permission_denied))
+    co_return accepted.error();
+  CO_TRY(co_await watch.context.step_topics(std::move(acknowledged)));
+  co_return response;
+}
+
+Task<Status> settle_with_source(Watch& watch, Source& source) {
+  const Timestamp now_ms = watch.context.clock->wall_ms();
+  const auto expire = [now_ms](const MirroredTopic& entry) {
+    const bool has_expired = entry.message == Message::refuse_writes && now_ms >= entry.switch_until_ms;
+    return has_expired ? std::optional(with_message(entry, Message::accept_writes)) : std::nullopt;
+  };
+  const std::function<std::optional<MirroredTopic>(const MirroredTopic&)> expiry = expire;
+  CO_TRY(co_await change_messages(watch, expiry));
+  if (!watch.source_has_mirrors) {
+    const std::function<std::optional<MirroredTopic>(const MirroredTopic&)> drop = [](MirroredTopic entry) {
+      if (entry.message == Message::follow) entry.is_followed = false;
+      return std::optional(with_message(std::move(entry), Message::none));
+    };
+    co_return co_await change_messages(watch, drop);
+  }
+  CO_TRY(co_await tell_source(watch, source, Message::accept_writes));
+  CO_TRY(co_await tell_source(watch, source, Message::follow));
+  co_return ok();
+}
+
+Task<Result<std::string>> take_hand_over(const Context& context, const Request& request, std::string listener,
+                                         Response& response) {
+  const metadata::ImagePointer image = context.image();
+  if (request.cluster_id.empty() || request.cluster_id == image->cluster_id) co_return Errc::invalid_argument;
+  std::vector<TopicStep> steps;
+  for (const Request::TopicHandOver& told : request.hand_overs) {
+    CO_TRY_ASSIGN(std::optional<TopicStep> step, step_for(*image, request, told, context.clock->wall_ms()));
+    if (step) steps.push_back(*std::move(step));
+  }
+  const auto has_stage = [&](Stage stage) {
+    return std::any_of(steps.begin(), steps.end(),
+                       [stage](const TopicStep& step) { return step.next && step.next->stage == stage; });
+  };
+  const bool follows = has_stage(Stage::saving);
+  std::string name;
+  if (const Mirror* const known = find_mirror_back(*image, request)) name = known->name;
+  if (name.empty() && (follows || has_stage(Stage::read_only))) {
+    CO_TRY_ASSIGN(name, co_await create_mirror_back(context, request, std::move(listener), response));
+  }
+  const metadata::ImagePointer now = context.image();
+  if (const Mirror* const mirror = find_mirror(*now, name); follows && mirror != nullptr && mirror->is_finished) {
+    Mirror next = *mirror;
+    next.is_finished = false;
+    CO_TRY(co_await context.set_mirror(*mirror, std::move(next)));
+  }
+  for (TopicStep& step : steps) {
+    if (step.next) step.next->mirror = name;
+  }
+  CO_TRY(co_await context.step_topics(std::move(steps)));
+  if (follows)
+    kLog.warn("the standby has taken over, and this cluster follows it",
+              {{"mirror", name}, {"standby", request.cluster_id}});
+  co_return name;
+}
+
+Task<Done> check_read_only(Watch& watch, const Request& request, Response& response) {
+  const SurveyPointer survey = co_await watch.survey();
+  const metadata::ImagePointer image = watch.context.image();
+  for (const Request::TopicHandOver& told : request.hand_overs) {
+    const metadata::TopicImage* const topic = image->find_topic(told.topic_id);
+    if (topic == nullptr || static_cast<Message>(told.message) != Message::refuse_writes) continue;
+    for (PartitionIndex index{0}; static_cast<size_t>(index.value()) < topic->partitions.size(); index = index.next()) {
+      const PartitionReport* const report = survey->find(topic->id, index);
+      if (report != nullptr && report->role == metadata::MirrorRole::read_only &&
+          report->last_stable == report->log_end)
+        continue;
+      response.obstacles.push_back("At the source, partition " + name_of(topic->name, index) +
+                                   " has no leader, or records that are not committed yet.");
+      co_return {};
+    }
+  }
+  co_return {};
+}
+
+}  // namespace millrace::mirror

@@ -1,0 +1,215 @@
+// The status of a mirror.
+#include <algorithm>
+
+#include "broker/base/printable.h"
+#include "broker/mirror/control/tasks.h"
+
+namespace millrace::mirror {
+namespace {
+
+namespace states = protocol::mirror_state;
+using TopicStatus = Response::TopicStatus;
+
+// A fetch waits for half a second, so an idle partition is confirmed that often.
+constexpr int64_t kConfirmedWithinMs = 2'000;
+
+Offset sampled_end(const Watch& watch, const PartitionId& id) {
+  const auto found = watch.source_ends.find(id.first);
+  const auto index = static_cast<size_t>(id.second.value());
+  return found == watch.source_ends.end() || index >= found->second.size() ? kNoOffset : found->second[index];
+}
+
+void add_to(int64_t& sum, int64_t value) {
+  if (value >= 0 && __builtin_add_overflow(std::max<int64_t>(sum, 0), value, &sum)) sum = INT64_MAX;
+}
+
+std::string_view state_of(const MirroredTopic& entry, const Mirror& mirror) {
+  if (entry.stage == Stage::promoted) return states::kPromoted;
+  if (entry.stage == Stage::read_only) return states::kReadOnly;
+  if (entry.stage != Stage::copying) return states::kTruncating;
+  if (entry.message == MirroredTopic::Message::refuse_writes) return states::kSwitching;
+  return mirror.is_paused ? states::kPaused : states::kCopying;
+}
+
+void add_promotion(const Watch& watch, const MirroredTopic& entry, TopicStatus& status) {
+  status.promoted_ms = entry.promoted_ms;
+  if (entry.message == MirroredTopic::Message::follow)
+    status.problem = "the source has not learned of the promotion yet";
+  if (entry.is_followed && entry.message == MirroredTopic::Message::none) return;
+  for (size_t i = 0; i < entry.ends.size(); ++i) {
+    const Offset end = sampled_end(watch, {entry.id, PartitionIndex{static_cast<int32_t>(i)}});
+    if (end != kNoOffset) add_to(status.records_at_source, std::max<int64_t>(end.value() - entry.ends[i].value(), 0));
+  }
+  if (status.records_at_source <= 0) return;
+  status.problem = "the source has " + std::to_string(status.records_at_source) + " offsets that this cluster lacks; " +
+                   (entry.was_forced ? "they were not copied before the promotion, or " : "") +
+                   "a producer still writes there";
+}
+
+void add_copy(const Watch& watch, const metadata::TopicImage& topic, bool with_partitions, TopicStatus& status) {
+  int64_t offsets = 0;
+  for (PartitionIndex index{0}; index.value() < status.partition_count; index = index.next()) {
+    const PartitionReport* const report = watch.last_survey->find(topic.id, index);
+    Response::PartitionStatus one;
+    one.index = index.value();
+    one.problem = "its leader has not reported";
+    if (report == nullptr && watch.unreported_since)
+      one.lag_ms = (watch.context.clock->now() - *watch.unreported_since) / std::chrono::milliseconds(1);
+    if (report != nullptr) {
+      const Lag lag = lag_of(watch, {topic.id, index}, *report);
+      one.log_start = report->log_start.value();
+      one.end = report->high_watermark.value();
+      one.source_end = std::max(report->source_end, sampled_end(watch, {topic.id, index})).value();
+      one.lag_ms = lag.ms;
+      one.is_halted = report->halt != Halt::none;
+      one.problem = report->problem;
+      add_to(status.lag_records, lag.offsets);
+      add_to(status.size_bytes, static_cast<int64_t>(report->bytes));
+      add_to(offsets, report->local_offsets);
+    }
+    status.lag_ms = std::max(status.lag_ms, one.lag_ms);
+    if (!one.problem.empty() && (status.problem.empty() || (one.is_halted && status.state != states::kHalted)))
+      status.problem = "partition " + std::to_string(one.index) + ": " + one.problem;
+    if (one.is_halted) status.state = states::kHalted;
+    if (with_partitions || one.is_halted) status.partitions.push_back(std::move(one));
+  }
+  if (status.lag_records == 0) status.lag_bytes = 0;
+  if (status.lag_records <= 0 || offsets == 0) return;
+  const double bytes =
+      static_cast<double>(status.lag_records) * static_cast<double>(status.size_bytes) / static_cast<double>(offsets);
+  status.lag_bytes = static_cast<int64_t>(std::min(bytes, 1e18));
+}
+
+TopicStatus topic_status(const Watch& watch, const metadata::ClusterImage& image, const Mirror& mirror,
+                         const MirroredTopic& entry, bool with_partitions) {
+  TopicStatus status;
+  status.name = entry.name;
+  status.notes = entry.notes;
+  status.state = states::kDeleted;
+  const metadata::TopicImage* const topic = image.find_topic(entry.id);
+  if (topic == nullptr) return status;
+  status.state = state_of(entry, mirror);
+  status.partition_count = static_cast<int32_t>(topic->partitions.size());
+  if (const auto note = watch.new_notes.find(entry.id); note != watch.new_notes.end())
+    status.notes.push_back(note->second);
+  if (const auto found = watch.left_out.find(entry.name); found != watch.left_out.end())
+    status.left_out = found->second;
+  if (const auto found = watch.topic_problems.find(entry.id); found != watch.topic_problems.end())
+    status.problem = found->second;
+  if (entry.stage == Stage::promoted) add_promotion(watch, entry, status);
+  if (entry.stage == Stage::copying) add_copy(watch, *topic, with_partitions, status);
+  if (entry.stage == Stage::truncating)
+    status.problem = entry.cuts_by_epoch ? "it waits for its in-sync replicas" : "it waits for all its replicas";
+  return status;
+}
+
+void add_applications(const Watch& watch, const metadata::ClusterImage& image, Response::MirrorStatus& status) {
+  constexpr size_t kApplicationsMax = 200;
+  const auto add = [&](const char* kind, std::string name, const std::set<Uuid>& topics,
+                       std::vector<std::string> clients) {
+    Response::SourceApplication application{kind, std::move(name), {}, std::move(clients)};
+    for (const Uuid& id : topics) {
+      if (const metadata::TopicImage* const topic = image.find_topic(id)) application.topics.push_back(topic->name);
+    }
+    std::sort(application.topics.begin(), application.topics.end());
+    if (status.applications.size() < kApplicationsMax) status.applications.push_back(std::move(application));
+  };
+  for (const auto& [name, group] : watch.groups) {
+    std::set<Uuid> topics;
+    bool is_copied = false;
+    for (const auto& [id, position] : group.positions) {
+      topics.insert(id.first);
+      is_copied = is_copied || position.copied || position.held;
+      if (position.held) ++status.offsets_held_back;
+    }
+    if (is_copied) ++status.groups;
+    if (group.is_active(watch.context.clock->now()))
+      add("group", printable(name), topics, group.has_members ? group.clients : std::vector<std::string>());
+  }
+  std::map<ProducerId, std::set<Uuid>> producers;
+  for (const auto& [id, reports] : watch.last_survey->topics) {
+    for (const auto& each : reports) {
+      for (const ProducerId producer : each.second.producers) producers[producer].insert(id);
+    }
+  }
+  for (const auto& [producer, topics] : producers) add("producer", name_of(watch, producer), topics, {});
+}
+
+// The source's own growth counts, so the time follows from how fast the lag shrinks.
+int64_t time_left_ms(const Watch& watch, const Response::MirrorStatus& status) {
+  if (status.lag_bytes == 0 || (status.lag_ms >= 0 && status.lag_ms < kConfirmedWithinMs && status.lag_records >= 0))
+    return 0;
+  auto rate = static_cast<double>(status.bytes_per_second);
+  if (watch.lag_history.size() > 3) {
+    const auto& [then, before] = watch.lag_history.front();
+    const double seconds = std::chrono::duration<double>(watch.lag_history.back().first - then).count();
+    rate = std::min(rate, static_cast<double>(before - watch.lag_history.back().second) / seconds);
+  }
+  return status.lag_bytes < 0 || rate < 1
+             ? -1
+             : static_cast<int64_t>(std::min(1000 * static_cast<double>(status.lag_bytes) / rate, 1e15));
+}
+
+std::string_view state_of(const Watch& watch, const Mirror& mirror, const std::vector<TopicStatus>& topics) {
+  const auto has = [&](std::string_view state) {
+    return std::any_of(topics.begin(), topics.end(),
+                       [state](const TopicStatus& topic) { return topic.state == state; });
+  };
+  const bool copies = has(states::kCopying) || has(states::kSwitching) || has(states::kTruncating);
+  if (!copies && !has(states::kHalted) && !has(states::kPaused) && has(states::kPromoted) && mirror.is_finished)
+    return states::kPromoted;
+  if (mirror.is_paused) return states::kPaused;
+  if (has(states::kHalted) || (watch.source_failure && watch.source_failure->code == Errc::cluster_mismatch))
+    return states::kHalted;
+  if (watch.source_failure) return states::kUnreachable;
+  return copies || (!watch.knows_topics && !mirror.is_finished) ? states::kCopying : states::kIdle;
+}
+
+}  // namespace
+
+Lag lag_of(const Watch& watch, const PartitionId& id, const PartitionReport& report) {
+  const Offset sampled = sampled_end(watch, id), end = std::max(report.source_end, sampled);
+  if (end == kNoOffset) return {-1, report.incomplete_ms};
+  const int64_t offsets =
+      std::max<int64_t>(end.value() - std::max(report.high_watermark, report.source_start).value(), 0);
+  const bool is_confirmed = (report.is_checked && report.incomplete_ms < kConfirmedWithinMs) ||
+                            (sampled != kNoOffset && !watch.source_failure);
+  return {offsets, offsets == 0 && is_confirmed ? 0 : report.incomplete_ms};
+}
+
+Response::MirrorStatus status_of(const Watch& watch, const metadata::ClusterImage& image, bool with_partitions) {
+  const Mirror& mirror = *find_mirror(image, watch.name);
+  Response::MirrorStatus status;
+  status.name = mirror.name;
+  status.owner = mirror.owner;
+  for (const auto& [name, value] : mirror.properties) status.properties.push_back({name, value});
+  status.source_cluster_id = mirror.source_cluster;
+  status.knows_topics = watch.knows_topics || mirror.is_finished;
+  if (watch.source_failure) status.problems.push_back(message_of(*watch.source_failure));
+  status.lacks_settings = watch.source_failure && watch.lacks_settings;
+  for (const auto& each : watch.problems) status.problems.push_back(each.second);
+  for (const MirroredTopic* const entry : topics_of(image, watch.name)) {
+    if (entry->stage != Stage::receiving)
+      status.topics.push_back(topic_status(watch, image, mirror, *entry, with_partitions));
+  }
+  for (const auto& [name, why] : watch.skipped) {
+    if (mirror.is_finished) break;
+    TopicStatus& topic = status.topics.emplace_back();
+    topic.name = printable(name);
+    topic.state = states::kSkipped;
+    topic.problem = why;
+  }
+  for (const TopicStatus& topic : status.topics) {
+    add_to(status.lag_records, topic.lag_records);
+    add_to(status.lag_bytes, topic.lag_bytes);
+    status.lag_ms = std::max(status.lag_ms, topic.lag_ms);
+  }
+  if (status.lag_records > 0 && status.lag_bytes == 0) status.lag_bytes = -1;
+  for (const auto& each : watch.throughputs) add_to(status.bytes_per_second, each.second.bytes_per_second);
+  status.time_left_ms = time_left_ms(watch, status);
+  status.state = state_of(watch, mirror, status.topics);
+  add_applications(watch, image, status);
+  return status;
+}
+
+}  // namespace millrace::mirror

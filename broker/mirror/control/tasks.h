@@ -1,0 +1,57 @@
+#pragma once
+
+#include "broker/mirror/control/watch.h"
+#include "broker/protocol/mirror_api.h"
+
+// What the controller's broker does for a mirror. A task that takes a Source needs it for itself, prepared by the
+// Watch. References must outlive the tasks. See docs/internals/mirrors.md.
+namespace millrace::mirror {
+
+// follow_topics.cc: creates and grows topics, and raises their leader epochs. Only `with_configs` does it ask for the
+// settings of the existing ones.
+Task<Status> follow_topics(Watch& watch, Source& source, const SourceView& view, bool with_configs);
+
+// follow_groups.cc: reads the offsets of groups, and commits those whose records are here. The topics in `final` are
+// about to be promoted, so it fails unless all their offsets are settled and committed.
+Task<Status> follow_groups(Watch& watch, Source& source, const SourceView& view, const std::set<Uuid>& final);
+// Asks for the clients of active groups and the names of transactional producers, as far as the source tells them.
+Task<Done> name_applications(Watch& watch, Source& source, const SourceView& view);
+
+// follow_access.cc: ACLs and quotas.
+Task<Status> follow_access(Watch& watch, Source& source);
+
+// promotion.cc
+Task<Result<Response>> promote(Watch& watch, Request request);
+// Promotes what there is, and asks nobody.
+Task<Status> release_topics(Watch& watch);
+// Records where the copied records of promoted topics end. Returns whether all are known.
+Task<Result<bool>> record_ends(Watch& watch, const Survey& survey);
+
+// standby.cc, at the standby: sends the messages of one kind that topics have for the source.
+Task<Result<Response>> tell_source(Watch& watch, Source& source, MirroredTopic::Message message);
+// The same for all messages but refuse_writes, which it takes back once it has expired.
+Task<Status> settle_with_source(Watch& watch, Source& source);
+// At the source: returns the name of the mirror that has the topics now, or "", and adds warnings.
+Task<Result<std::string>> take_hand_over(const Context& context, const Request& request, std::string listener,
+                                         Response& response);
+// Adds an obstacle unless the ends of the read-only topics are final.
+Task<Done> check_read_only(Watch& watch, const Request& request, Response& response);
+
+// truncation.cc: begins the truncation of the selected partitions that have halted for it.
+Task<Status> begin_truncation(Watch& watch, const Selection& topics, Response& response);
+// Takes the next step with each topic that is being saved or truncated.
+Task<Status> continue_truncation(Watch& watch, const Survey& survey);
+
+// verification.cc
+Task<Result<Response>> verify(Watch& watch, Request request);
+
+// status.cc: from what the watch has.
+Response::MirrorStatus status_of(const Watch& watch, const metadata::ClusterImage& image, bool with_partitions);
+// For how long the partition has lacked records of the source, and how many; -1 if that is unknown.
+struct Lag {
+  int64_t offsets = -1;
+  int64_t ms = -1;
+};
+Lag lag_of(const Watch& watch, const PartitionId& id, const PartitionReport& report);
+
+}  // namespace millrace::mirror

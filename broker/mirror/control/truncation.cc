@@ -1,0 +1,154 @@
+// Removes records that only this cluster has. The invariant: a log is truncated only after the records from the cut to
+// its end are committed in the saved topic, at the same offsets. A cut at kNoOffset copies a partition again, and saves
+// nothing, because the source has all its live records.
+#include <algorithm>
+
+#include "broker/mirror/control/tasks.h"
+
+namespace millrace::mirror {
+namespace {
+
+using Cuts = std::map<PartitionIndex, Offset>;
+
+Task<Status> take_step(const Context& context, TopicStep step) {
+  std::vector<TopicStep> steps;
+  steps.push_back(std::move(step));
+  co_return co_await context.step_topics(std::move(steps));
+}
+
+// Returns whether the saved partition has committed all records.
+Task<Result<bool>> save_partition(const Context& context, const metadata::ClusterImage& image,
+                                  const MirroredTopic& entry, PartitionIndex index, const Survey& survey,
+                                  TimePoint until) {
+  const PartitionReport& own = *survey.find(entry.id, index);
+  const PartitionReport* const saved = survey.find(entry.saved_in, index);
+  if (saved == nullptr) co_return false;
+  const Offset start = std::max(entry.cuts.at(index), own.log_start);
+  if (start >= own.log_end || (saved->high_watermark >= own.log_end && saved->log_start >= start)) co_return true;
+  const auto leader_of = [&](const Uuid& id) {
+    return image.find_partition(image.find_topic(id)->name, index)->leader;
+  };
+  Offset from = std::max(start, saved->log_end);
+  do {
+    const ReadRequest read{entry.id, index, from, false};
+    CO_TRY_ASSIGN(ReadResponse found,
+                  co_await context.call<ReadResponse>(leader_of(entry.id), Step::read, metadata::encode_value(read)));
+    const SaveRequest save{entry.saved_in, index, start, std::move(found.batches)};
+    CO_TRY_ASSIGN(const Offset end,
+                  co_await context.call<Offset>(leader_of(entry.saved_in), Step::save, metadata::encode_value(save)));
+    if (end <= from) break;
+    from = end;
+  } while (from < own.log_end && context.clock->now() < until);
+  co_return false;
+}
+
+Task<Status> continue_saving(const Context& context, const metadata::ClusterImage& image, const MirroredTopic& entry,
+                             const Survey& survey) {
+  MirroredTopic next = entry;
+  next.cuts.clear();
+  Cuts to_save;
+  int64_t offsets = 0;
+  for (const auto& cut : entry.cuts) {
+    const PartitionReport* const report = survey.find(entry.id, cut.first);
+    if (report == nullptr || report->role != metadata::MirrorRole::copy) co_return Errc::conflict;
+    if (report->log_end <= cut.second) continue;
+    next.cuts[cut.first] = std::max(cut.second, Offset{0});
+    if (cut.second == kNoOffset || report->log_start == report->log_end) continue;
+    if (report->high_watermark < report->log_end)
+      co_return Error{Errc::would_block, name_of(entry.name, cut.first) + " waits for enough in-sync replicas"};
+    to_save.insert(cut);
+    offsets += report->log_end.value() - std::max(cut.second, report->log_start).value();
+  }
+  next.stage = next.cuts.empty() ? Stage::copying : Stage::truncating;
+  next.saved_in = {};
+  TopicStep step{entry, std::nullopt};
+  for (const auto& cut : entry.cuts) step.expected_epochs[cut.first] = survey.find(entry.id, cut.first)->leader_epoch;
+  if (!to_save.empty()) {
+    const metadata::TopicImage* const saved = image.find_topic(entry.saved_in);
+    if (saved == nullptr) {
+      const auto is_applied = [id = entry.id, before = entry.saved_in](const metadata::ClusterImage& now) {
+        return find_mirrored(now, id) == nullptr || find_mirrored(now, id)->saved_in != before;
+      };
+      Task<Status> created = context.change({metadata::CreateSavedTopic{entry.id}}, is_applied);
+      co_return co_await created;
+    }
+    bool is_saved = true;
+    const TimePoint until = context.clock->now() + std::chrono::seconds(5);
+    for (const auto& cut : to_save) {
+      CO_TRY_ASSIGN(const bool is_done, co_await save_partition(context, image, entry, cut.first, survey, until));
+      is_saved = is_saved && is_done;
+    }
+    if (!is_saved) co_return ok();
+    add_note(next, "Only this cluster had " + std::to_string(offsets) + " offsets. Their records are saved in topic " +
+                       saved->name + ".");
+    kLog.warn("saved the records that only this cluster has, and truncating them",
+              {{"topic", entry.name}, {"saved_in", saved->name}, {"offsets", offsets}});
+  }
+  if (std::any_of(entry.cuts.begin(), entry.cuts.end(), [](const auto& cut) { return cut.second == kNoOffset; }))
+    add_note(next, "Partitions were copied again, because tombstones may have been missing.");
+  step.next = std::move(next);
+  co_return co_await take_step(context, std::move(step));
+}
+
+std::optional<TopicStep> end_of_truncation(const MirroredTopic& entry, const Survey& survey) {
+  TopicStep step{entry, entry};
+  for (const auto& cut : entry.cuts) {
+    const PartitionReport* const report = survey.find(entry.id, cut.first);
+    if (report == nullptr || !report->is_cut) return std::nullopt;
+    step.expected_epochs[cut.first] = report->leader_epoch;
+  }
+  step.next->stage = Stage::copying;
+  step.next->cuts.clear();
+  return step;
+}
+
+}  // namespace
+
+Task<Status> begin_truncation(Watch& watch, const Selection& topics, Response& response) {
+  const SurveyPointer survey = co_await watch.survey();
+  const metadata::ImagePointer image = watch.context.image();
+  std::vector<TopicStep> steps;
+  for (const MirroredTopic* const entry : topics_of(*image, watch.name)) {
+    const auto reports = survey->topics.find(entry->id);
+    if (entry->stage != Stage::copying || !topics.has(entry->name) || reports == survey->topics.end()) continue;
+    MirroredTopic next = *entry;
+    for (const auto& report : reports->second) {
+      if (report.second.halt == Halt::diverged) next.cuts[report.first] = report.second.diverged_at;
+      if (report.second.halt == Halt::lost_tombstone) next.cuts[report.first] = kNoOffset;
+    }
+    if (next.cuts.empty()) continue;
+    next.stage = Stage::saving;
+    next.cuts_by_epoch = false;
+    steps.push_back({*entry, std::move(next)});
+  }
+  if (steps.empty())
+    response.warnings.emplace_back("No partition has halted for a cause that a truncation would remove.");
+  co_return co_await watch.context.step_topics(std::move(steps));
+}
+
+Task<Status> continue_truncation(Watch& watch, const Survey& survey) {
+  const metadata::ImagePointer image = watch.context.image();
+  const std::vector<const MirroredTopic*> entries = topics_of(*image, watch.name);
+  std::vector<TopicStep> steps;
+  std::set<Uuid> receiving;
+  Status result = ok();
+  for (const MirroredTopic* const entry : entries) {
+    if (image->find_topic(entry->id) == nullptr) continue;
+    if (entry->stage == Stage::saving) {
+      receiving.insert(entry->saved_in);
+      const Status saved = co_await continue_saving(watch.context, *image, *entry, survey);
+      if (!saved && (result || saved.error().code != Errc::conflict)) result = saved;
+    }
+    std::optional<TopicStep> step =
+        entry->stage == Stage::truncating ? end_of_truncation(*entry, survey) : std::nullopt;
+    if (step) steps.push_back(*std::move(step));
+  }
+  // A saved topic becomes an ordinary one when it is no longer needed.
+  for (const MirroredTopic* const entry : entries) {
+    if (entry->stage == Stage::receiving && !receiving.contains(entry->id)) steps.push_back({*entry, std::nullopt});
+  }
+  CO_TRY(co_await watch.context.step_topics(std::move(steps)));
+  co_return result;
+}
+
+}  // namespace millrace::mirror

@@ -1,0 +1,101 @@
+#pragma once
+
+#include <deque>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+
+#include "broker/mirror/source/source.h"
+#include "broker/protocol/messages/manage_mirrors.h"
+
+namespace millrace::mirror {
+
+using Request = protocol::ManageMirrorsRequest;
+using Response = protocol::ManageMirrorsResponse;
+using TopicStep = metadata::StepTopics::Step;
+
+// The reports of a mirror's leaders. Those from an outdated leader epoch are left out.
+struct Survey {
+  std::map<Uuid, std::map<PartitionIndex, PartitionReport>> topics;
+
+  const PartitionReport* find(const Uuid& topic, PartitionIndex partition) const;
+};
+using SurveyPointer = std::shared_ptr<const Survey>;
+
+// A consumer group of the source that has offsets in the mirror's topics.
+struct SourceGroup {
+  struct Commit {
+    Offset offset;
+    LeaderEpoch leader_epoch;
+    std::string metadata;
+    friend bool operator==(const Commit&, const Commit&) = default;
+  };
+  struct Position {
+    Commit at_source;
+    std::optional<Commit> held{};    // an earlier commit that waits for its records; a busy group is always ahead
+    std::optional<Commit> copied{};  // the last one that the coordinator here has seen
+  };
+  std::map<PartitionId, Position> positions;
+  bool has_members = false;
+  std::optional<TimePoint> changed_at;
+  std::vector<std::string> clients;
+
+  bool is_active(TimePoint now) const {
+    return has_members || (changed_at && now - *changed_at < std::chrono::minutes(1));
+  }
+};
+
+// What the controller's broker knows of a mirror besides the metadata. A new controller learns all of it again. Tasks
+// of the mirror share it without locks; every change of the metadata names the state that it expects.
+struct Watch {
+  Watch(const Context& of_broker, SettingsStore& store, std::string mirror)
+      : context(of_broker), settings(store), name(std::move(mirror)) {}
+
+  // Points the connections to the mirror's present source.
+  Task<Status> prepare(Source& source);
+  Task<SurveyPointer> survey();
+  // Keeps the error of a recurring task for the status, and logs it once.
+  void note(const std::string& task, const Status& outcome);
+
+  const Context& context;
+  SettingsStore& settings;
+  const std::string name;
+
+  std::map<std::string, std::string> problems;  // by task
+  std::optional<Error> source_failure;
+  bool lacks_settings = false;
+  bool has_reached_source = false;
+  bool source_has_mirrors = false;
+  bool knows_topics = false;
+  std::map<std::string, std::string> skipped;  // topics, with the reasons
+  std::map<Uuid, std::string> topic_problems;
+  std::map<std::string, std::vector<std::string>> left_out;  // settings, by topic
+  std::map<Uuid, std::vector<Offset>> source_ends;
+  std::map<ProducerId, std::string> transactional_ids;
+
+  SurveyPointer last_survey = std::make_shared<const Survey>();
+  std::map<BrokerId, Throughput> throughputs;
+  std::map<Uuid, std::string> new_notes;                  // until the metadata has them
+  std::deque<std::pair<TimePoint, int64_t>> lag_history;  // in bytes
+  std::optional<TimePoint> unreported_since;
+
+  std::map<std::string, SourceGroup> groups;
+  uint64_t final_group_copies = 0;
+  bool is_promoting = false;
+};
+
+// How long a promoted topic is watched for producers and consumers that are still at the source.
+inline constexpr int64_t kWatchedAfterPromotionMs = 86'400'000;
+// Whether the topic exists, and is copied or was promoted lately.
+bool is_watched(const metadata::ClusterImage& image, const MirroredTopic& entry, Timestamp now_ms);
+void add_note(MirroredTopic& entry, std::string note);
+std::string name_of(const Watch& watch, ProducerId producer);
+
+// Divides a mirror's rate limit. Brokers that need less than an equal share leave the rest to the others.
+std::map<BrokerId, int64_t> share_rate(int64_t bytes_per_second, const std::map<BrokerId, Throughput>& brokers);
+
+// The topics that a request selects. Error: invalid_config.
+Result<Selection> selection_of(const Request& request);
+
+}  // namespace millrace::mirror
