@@ -131,6 +131,7 @@ std::span<const Handler> table() {
       Handler{.api = ApiKey::put_user, .run = run_put_user, .on_controller = true, .is_private = true},
       Handler{.api = ApiKey::manage_trash, .run = run_manage_trash, .on_controller = true, .is_private = true},
       Handler{.api = ApiKey::manage_backups, .run = run_manage_backups, .on_controller = true, .is_private = true},
+      Handler{.api = ApiKey::manage_mirrors, .run = run_manage_mirrors, .on_controller = true, .is_private = true},
   };
   return kTable;
 }
@@ -143,6 +144,7 @@ std::span<const Handler> table_for_brokers() {
       serve(ApiKey::measure_lag, 0, 0, run_measure_lag),
       serve(ApiKey::backup_step, 0, 0, run_backup_step),
       serve(ApiKey::access_share_state, 0, 0, run_access_share_state),
+      serve(ApiKey::mirror_step, 0, 0, run_mirror_step),
   };
   return kTable;
 }

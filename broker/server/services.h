@@ -32,6 +32,9 @@ struct DelegationSettings;
 namespace millrace::backup {
 class Backups;
 }
+namespace millrace::mirror {
+class Mirrors;
+}
 namespace millrace::queues {
 class Queues;
 }
@@ -69,6 +72,7 @@ struct Services {
   replication::PartitionManager* partitions = nullptr;
   tiering::RemoteReader* remote_reader = nullptr;  // null: the broker has no object store
   std::function<backup::Backups*()> backups{};     // returns null without an object store, and while the broker starts
+  std::function<mirror::Mirrors*()> mirrors{};     // returns null while the broker starts
   metadata::ImageStore* images = nullptr;
   const Failovers* failovers = nullptr;  // may be null; its watch_key() is woken after each image
   FetchSessionCache* fetch_sessions = nullptr;

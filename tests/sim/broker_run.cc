@@ -84,6 +84,7 @@ Status BrokerRun::start() {
                            .control = new_loop(),
                            .transactions = transactions_loop_,
                            .load = new_loop(),
+                           .mirrors = transactions_loop_,
                            .uploads = uploads_loop_,
                            .downloads = downloads_loop_},
                           {.raft = &raft_link_,

@@ -13,6 +13,7 @@
 #include "broker/groups/host/group_lag.h"
 #include "broker/metadata/commands/admin_types.h"
 #include "broker/metadata/image/cluster_image.h"
+#include "broker/mirror/host/mirrors.h"
 #include "broker/objects/object_metrics.h"
 #include "broker/queues/share_metrics.h"
 #include "broker/raft/node/node.h"
@@ -83,6 +84,7 @@ struct MetricSources {
   const tiering::TieringMetrics* tiering = nullptr;      // likewise
   const backup::BackupMetrics* backup = nullptr;         // likewise
   metadata::RecoveryReport recovery{};
+  std::vector<mirror::MirrorMetrics> mirrors{};
 };
 
 // Metrics of the broker's role in the cluster: app_metrics_cluster.cc.
@@ -95,6 +97,8 @@ void add_request_stages(Page& page, const MetricSources& sources);
 // Lag of consumer groups: app_metrics_groups.cc. The second function uses the names of Kafka Exporter.
 void add_group_lag(Page& page, const coordinator::GroupLags& lags);
 void add_exporter_groups(Page& page, const coordinator::GroupLags& lags);
+// Mirrors: app_metrics_mirrors.cc.
+void add_mirrors(Page& page, const std::vector<mirror::MirrorMetrics>& mirrors);
 // Share groups: app_metrics_queues.cc.
 void add_share_groups(Page& page, const queues::ShareMetrics& metrics);
 

@@ -94,6 +94,7 @@ class Broker final : public control::BrokerLifecycleEvents {
   void open_tiered_storage();
   void open_backups();
   void open_coordinators();
+  void open_mirrors();
   void start_serving();
   void measure_partitions();
 

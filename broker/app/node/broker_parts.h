@@ -33,6 +33,9 @@
 namespace millrace::backup {
 class Backups;
 }
+namespace millrace::mirror {
+class Mirrors;
+}
 namespace millrace::tiering {
 class TieredStorage;
 }
@@ -108,6 +111,8 @@ struct CoordinatorsPart {
   backup::BackupMetrics backup_metrics;
   std::unique_ptr<server::PeerRequests> backup_requests;
   std::shared_ptr<backup::Backups> backups;  // null without an object store
+  std::unique_ptr<server::PeerRequests> mirror_requests;
+  std::shared_ptr<mirror::Mirrors> mirrors;
 };
 
 }  // namespace millrace::app

@@ -7,6 +7,7 @@
 #include "broker/app/node/metered_work.h"
 #include "broker/backup/backups.h"
 #include "broker/handlers/handlers.h"
+#include "broker/mirror/host/mirrors.h"
 #include "broker/queues/host/queues.h"
 #include "broker/tiering/tiered_storage.h"
 
@@ -98,6 +99,7 @@ void Broker::open_partitions(const metadata::ImagePointer& image, metadata::Gone
   if (transports_.objects != nullptr) open_tiered_storage();
   open_coordinators();
   if (transports_.objects != nullptr) open_backups();
+  open_mirrors();
   loops_.apply->post([this] { start_serving(); });
 }
 
@@ -197,6 +199,7 @@ void Broker::apply_to_components(const metadata::ImagePointer& now) {
   coordinators.transactions->set_verifies(verifies);
   coordinators.transactions->apply(now);  // loads quickly; groups may have much to read
   coordinators.groups->apply(now);
+  coordinators.mirrors->apply(*now);
   clients.limits.apply(*now, view_, *clients.server);
   clients.listeners.apply(*now, config_, *clients.server);
   clients.purgatory->wake(server::watch_key(&clients.failovers));

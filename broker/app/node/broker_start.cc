@@ -135,6 +135,7 @@ Status Broker::open_server(std::vector<io::EventLoop*> reactors,
   clients.telemetry = std::make_shared<telemetry::ClientTelemetry>(*platform_.clock, *platform_.random, images, view_);
   services.telemetry = clients.telemetry.get();
   services.backups = [this] { return is_serving() ? coordinators.backups.get() : nullptr; };
+  services.mirrors = [this] { return is_serving() ? coordinators.mirrors.get() : nullptr; };
   server::ServerOptions options{.network = platform_.network,
                                 .loops = std::move(reactors),
                                 .listeners = config_.listeners,

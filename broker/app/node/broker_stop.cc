@@ -5,6 +5,7 @@
 #include "broker/app/logger.h"
 #include "broker/app/node/broker.h"
 #include "broker/backup/backups.h"
+#include "broker/mirror/host/mirrors.h"
 #include "broker/properties/process_config.h"
 #include "broker/queues/host/queues.h"
 
@@ -58,6 +59,7 @@ void Broker::stop_serving(Done done) {
   clients.purgatory->shut_down();
   if (coordinators.queues) coordinators.queues->stop();
   if (coordinators.backups) coordinators.backups->stop();
+  if (coordinators.mirrors) coordinators.mirrors->stop();
   if (coordinators.transactions) coordinators.transactions->stop();
   if (coordinators.groups) coordinators.groups->stop();
   clients.server->stop(kStopGrace, std::move(done));
@@ -86,6 +88,7 @@ void Broker::destroy() {
   clients.server.reset();
   clients.progress.groups = nullptr;
   clients.progress.transactions = nullptr;
+  coordinators.mirrors.reset();
   coordinators.backups.reset();
   coordinators.transactions.reset();
   coordinators.group_lag.reset();

@@ -25,6 +25,7 @@
 #include "broker/io/posix/process_usage.h"
 #include "broker/io/posix/real_clock.h"
 #include "broker/metadata/state/recovery_report.h"
+#include "broker/mirror/host/mirrors.h"
 #include "broker/properties/process_config.h"
 #include "broker/queues/host/queues.h"
 #include "broker/storage/log/journal.h"
@@ -58,7 +59,7 @@ struct Node::State {
   std::unique_ptr<EpollEventLoop> background;
   Broker broker;
   NodeSecurity security{config, fs, clock, broker.images};
-  std::unique_ptr<EpollEventLoop> quorum_disk, apply, transactions, load, uploads, downloads;
+  std::unique_ptr<EpollEventLoop> quorum_disk, apply, transactions, load, mirrors, uploads, downloads;
   PeerNetwork peers{broker, security, clock, network};
   BrokerStatus status{
       broker,
@@ -152,11 +153,13 @@ Status Node::State::open_quorum() {
   TRY_ASSIGN(quorum_disk, EpollEventLoop::start("quorum-disk"));
   TRY_ASSIGN(apply, EpollEventLoop::start("metadata"));
   TRY_ASSIGN(transactions, EpollEventLoop::start("transactions"));
+  TRY_ASSIGN(mirrors, EpollEventLoop::start("mirrors"));
   Loops loops{.background = background.get(),
               .quorum_disk = quorum_disk.get(),
               .apply = apply.get(),
               .transactions = transactions.get(),
               .load = load.get(),
+              .mirrors = mirrors.get(),
               .uploads = uploads.get(),
               .downloads = downloads.get()};
   TRY_ASSIGN(Transports transports, peers.connect(loops));
@@ -217,6 +220,7 @@ std::string Node::State::metrics() const {
     sources.has_journal_stopped =
         journal != nullptr ? journal->is_out_of_use() : config_int(config.values, storage::kJournalBytes) != 0;
     if (!broker.is_stopping()) sources.lags = broker.coordinators.group_lag->measure();
+    sources.mirrors = broker.coordinators.mirrors->metrics();
     sources.shares = broker.coordinators.queues->metrics();
     std::vector<PartitionRow> rows;
     for (const auto& partition : partitions.all()) {
@@ -242,6 +246,10 @@ Status Node::State::stop() {
     accepting.reset();
   });
   for (const auto& loop : reactors) loop->stop();
+  if (mirrors) {
+    run_on(*mirrors, [] {});  // closes the connections to other clusters
+    mirrors->stop();
+  }
   if (uploads) uploads->stop();
   if (downloads) downloads->stop();
   security.stop();

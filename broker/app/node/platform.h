@@ -18,6 +18,10 @@
 #include "broker/replication/links/peer_transport.h"
 #include "broker/storage/log/flusher.h"
 
+namespace millrace::kafka_client {
+struct Transport;
+}
+
 // What a Broker runs on. A Node provides Linux and gRPC, and the simulation provides its own implementations. All
 // pointers are borrowed and outlive the broker.
 namespace millrace::app {
@@ -37,6 +41,8 @@ struct Platform {
   int64_t trailing_entries = raft::NodeOptions{}.core.trailing_entries;
   std::optional<size_t> manifest_page_objects{};  // likewise, for the pages of tiered storage
   std::optional<uint64_t> backup_object_bytes{};  // replaces the default of backup::Context
+  // See mirror::UseSettings. May be empty.
+  std::function<Status(const ConfigValues&, bool is_tenant, kafka_client::Transport&)> use_client_settings{};
   // Called on the apply loop right after the broker has acted on an image. May be empty.
   std::function<void(const metadata::ImagePointer&)> on_image{};
 };
@@ -52,6 +58,7 @@ struct Loops {
   io::EventLoop* control = nullptr;
   io::EventLoop* transactions = nullptr;  // requests of other brokers, which may write to a slow disk
   io::EventLoop* load = nullptr;          // measures load, and runs the planner while this broker is the controller
+  io::EventLoop* mirrors = nullptr;       // fetches from other clusters, and appends
   io::EventLoop* uploads = nullptr;       // these two are needed only with an object store
   io::EventLoop* downloads = nullptr;
 };
