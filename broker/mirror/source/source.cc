@@ -72,6 +72,7 @@ void Source::set_brokers(std::map<BrokerId, io::Endpoint> brokers) {
 Task<Result<std::unique_ptr<AsyncConnection>>> Source::open(io::Endpoint address) {
   auto connection = std::make_unique<AsyncConnection>(access_->transport, *context_.clock, address);
   CO_TRY(co_await connection->open());
+  connection->codec().assume_support(protocol::ApiKey::manage_mirrors, {0, 0});  // see has_mirrors()
   const protocol::MetadataRequest request = metadata_request(std::vector<std::string>());
   CO_TRY_ASSIGN(const protocol::MetadataResponse response, co_await connection->call(request));
   const std::string cluster = response.cluster_id.value_or("");
