@@ -29,7 +29,7 @@ broker_library(metadata COLD
     controller/decide_brokers_test.cc controller/decide_configs_test.cc controller/decide_drain_test.cc
     controller/decide_features_test.cc controller/decide_heartbeat_test.cc controller/decide_partitions_test.cc
     controller/decide_permits_test.cc controller/decide_quotas_test.cc controller/decide_topics_test.cc
-    controller/decide_tiers_test.cc controller/decide_recovery_test.cc
+    controller/decide_mirrors_test.cc controller/decide_tiers_test.cc controller/decide_recovery_test.cc
     placement/balancer_test.cc placement/balancer_moves_test.cc placement/outage_test.cc placement/preview_test.cc
     placement/decide_reassignment_test.cc placement/decide_rebalance_test.cc placement/placement_test.cc
     records/image_builder_test.cc records/records_test.cc

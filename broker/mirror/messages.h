@@ -37,6 +37,7 @@ struct PartitionReport {
   uint64_t bytes = 0;
   int64_t local_offsets = 0;                 // that `bytes` hold
   ProducerId open_producer = kNoProducerId;  // of the oldest open transaction
+  bool may_be_compacted = false;             // now or earlier
   bool is_cut = false;                       // the truncation that the metadata asks for is complete
 
   // The remaining fields are set only while the partition is copied.
@@ -53,8 +54,9 @@ struct PartitionReport {
 
   static auto fields(auto& s) {
     return std::tie(s.leader_epoch, s.role, s.log_start, s.high_watermark, s.last_stable, s.log_end, s.inherited_end,
-                    s.bytes, s.local_offsets, s.open_producer, s.is_cut, s.is_checked, s.source_start, s.source_end,
-                    s.incomplete_ms, s.halt, s.diverged_at, s.problem, s.skipped_from, s.skipped, s.producers);
+                    s.bytes, s.local_offsets, s.open_producer, s.may_be_compacted, s.is_cut, s.is_checked,
+                    s.source_start, s.source_end, s.incomplete_ms, s.halt, s.diverged_at, s.problem, s.skipped_from,
+                    s.skipped, s.producers);
   }
 };
 

@@ -177,7 +177,8 @@ Status TieredLog::continue_from_bucket(const TierState& state, const storage::Lo
   // Only stable records are uploaded. So these transactions have ended, and no coordinator sends their markers again.
   const storage::AbortedIndex index(aborted);
   for (const storage::ActiveProducer& producer : log.producers()) {
-    if (!awaits_resume_ || producer.transaction_start == kNoOffset) continue;
+    // A copy gets the markers of its source.
+    if (!awaits_resume_ || producer.transaction_start == kNoOffset || partition_.config().is_copy()) continue;
     const bool commits = index.find(producer.id, producer.transaction_start) == nullptr;
     const protocol::TransactionEnd end{producer.id, producer.epoch, {commits, std::max(producer.coordinator_epoch, 0)}};
     TRY(log.append_end(protocol::encode_end_marker(end, partition_.clock().wall_ms()), end, state.leader_epoch));

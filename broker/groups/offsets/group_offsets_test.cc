@@ -26,6 +26,24 @@ TEST_F(GroupTest, offsets_without_a_generation_make_a_simple_group) {
   EXPECT_EQ(offset.metadata, "note");
 }
 
+TEST_F(GroupTest, a_copied_offset_does_not_undo_the_commit_of_a_client) {
+  const auto copy = [&](int64_t offset, Timestamp since, bool overtakes = false) {
+    CommitCommand command;
+    command.group = kG;
+    command.items.push_back({"t", PartitionIndex{0}, Offset{offset}, kNoLeaderEpoch, "", {}, since, overtakes});
+    EXPECT_EQ(commit(std::move(command)).at(0), E::none);
+    return committed("t");
+  };
+  EXPECT_EQ(copy(50, 0), 50);
+  EXPECT_EQ(copy(20, 0), 20) << "the group was rewound at the source";
+  EXPECT_EQ(commit("t", 30), E::none);
+  EXPECT_EQ(copy(25, 0, true), 30);
+  EXPECT_EQ(copy(40, 0), 30);
+  EXPECT_EQ(copy(40, 0, true), 40) << "the group has returned to the source";
+  EXPECT_EQ(commit("t", 90), E::none);
+  EXPECT_EQ(copy(45, kForEver), 45) << "the commit is from the time when this cluster was the primary";
+}
+
 TEST_F(GroupTest, a_commit_of_a_generation_needs_the_group) {
   EXPECT_EQ(commit("t", 1, "m", 1), E::illegal_generation);
   CommitCommand command;

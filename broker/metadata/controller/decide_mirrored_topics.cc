@@ -262,6 +262,7 @@ Status add_change(Records& records, const ControllerState& state, const CreateSa
                          .name = topic->name.substr(0, kTopicNameBytesMax - suffix.size()) + suffix,
                          .partitions = {},
                          .config = {{std::string(topic_config::kCleanupPolicy), "delete"},
+                                    {std::string(topic_config::kFlushMessages), "1"},  // committed means flushed
                                     {std::string(topic_config::kRetentionMs), "-1"},
                                     {std::string(topic_config::kRetentionBytes), "-1"}}};
   TRY(add_copy(records, state, saved, std::vector(topic->partitions.size(), last_epoch_of(*topic)),

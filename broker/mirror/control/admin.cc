@@ -182,8 +182,8 @@ Task<Status> Admin::remove(Watch& watch, const Request& request) {
   const Mirror& mirror = *find_mirror(*image, watch.name);
   CO_TRY(check_owner(mirror, request));
   for (const MirroredTopic* const entry : topics_of(*image, watch.name)) {
-    if (request.force || image->find_topic(entry->id) == nullptr) continue;
-    if (entry->role() != metadata::MirrorRole::none) {
+    if (request.force) break;
+    if (entry->role() != metadata::MirrorRole::none && image->find_topic(entry->id) != nullptr) {
       co_return Error{Errc::policy_violation,
                       "topic " + entry->name +
                           " is not promoted. Promote or delete the mirror's topics first, or use "

@@ -60,8 +60,10 @@ Task<Status> Driver::follow_source_once(Source& source, bool is_thorough) {
   view_ = view;
   watch.has_reached_source = true;
   watch.source_failure.reset();
-  const Status told = co_await settle_with_source(watch, source);
-  watch.note("telling the source of a switch", told);
+  Status told = ok();
+  if (is_thorough) told = co_await release_forgotten_topics(watch, source);
+  const Status settled = co_await settle_with_source(watch, source);
+  watch.note("telling the source of a switch", settled ? told : settled);
   const metadata::ImagePointer image = watch.context.image();
   const Mirror* const mirror = find_mirror(*image, watch.name);
   if (mirror != nullptr && !mirror->is_paused) {
@@ -116,7 +118,9 @@ Task<Done> Driver::follow_offsets() {
     if (began >= repeat_at) {
       repeat_at = began + kRepeatEvery;
       for (auto& group : watch.groups) {
-        for (auto& position : group.second.positions) position.second.copied.reset();
+        for (auto& position : group.second.positions) {
+          if (mirror_role(*image, position.first.first) == metadata::MirrorRole::copy) position.second.copied.reset();
+        }
       }
     }
     if (view == nullptr) source.use(nullptr);

@@ -232,6 +232,12 @@ Task<Status> follow_groups(Watch& watch, Source& source, const SourceView& view,
   // What was read before the last offsets of a promotion must not be committed after them.
   if (watch.final_group_copies != final_copies) co_return Errc::conflict;
   if (!final.empty()) ++watch.final_group_copies;
+  for (const Uuid& id : final) {
+    const metadata::TopicImage* const topic = image->find_topic(id);
+    const auto reports = survey->topics.find(id);
+    if (topic == nullptr || reports == survey->topics.end() || reports->second.size() < topic->partitions.size())
+      co_return Error{Errc::would_block, "a leader has not reported"};
+  }
   remember(watch, reading);
   CO_TRY(co_await commit_groups(watch, source.access().spec, *survey, final));
   co_return source.access().spec.groups.is_empty() ? ok() : reading.outcome;

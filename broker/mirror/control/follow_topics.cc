@@ -87,25 +87,6 @@ Task<Status> follow_topic(const Context& context, FollowTopic command) {
   co_return co_await changed;
 }
 
-// The topics that the source copies from this cluster. One that was deleted here must not come back.
-Task<Result<std::set<std::string>>> copies_at_source(Watch& watch, Source& source) {
-  std::set<std::string> names;
-  if (!watch.source_has_mirrors) co_return names;
-  Request request;
-  request.action = static_cast<int8_t>(protocol::MirrorAction::list);
-  CO_TRY_ASSIGN(const Response response, co_await source.call(Source::kAnyBroker, request));
-  const Status listed = check_code(response.error_code, "listing the source's mirrors", response.error_message);
-  if (!listed && listed.error().code != Errc::permission_denied) co_return listed.error();
-  for (const Response::MirrorStatus& mirror : response.mirrors) {
-    if (mirror.source_cluster_id != watch.context.image()->cluster_id) continue;
-    for (const auto& topic : mirror.topics) {
-      if (topic.state != protocol::mirror_state::kPromoted && topic.state != protocol::mirror_state::kReadOnly)
-        names.insert(topic.name);
-    }
-  }
-  co_return names;
-}
-
 struct Plan {
   std::vector<FollowTopic> commands;  // with an empty configuration where it must be read
   std::vector<TopicStep> forgotten;
@@ -188,8 +169,13 @@ Task<Status> follow_topics(Watch& watch, Source& source, const SourceView& view,
   Plan result = plan(watch, source.access().spec, *watch.context.image(), view, with_configs);
   CO_TRY(co_await watch.context.step_topics(std::move(result.forgotten)));
   if (std::any_of(result.commands.begin(), result.commands.end(), [](const auto& one) { return one.id.is_zero(); })) {
-    CO_TRY_ASSIGN(const std::set<std::string> own, co_await copies_at_source(watch, source));
-    std::erase_if(result.commands, [&](const FollowTopic& one) { return one.id.is_zero() && own.contains(one.name); });
+    // A topic that the source copies from this cluster must not come back after it was deleted here.
+    CO_TRY_ASSIGN(const auto states, co_await states_at_source(watch, source));
+    std::erase_if(result.commands, [&](const FollowTopic& one) {
+      const auto state = states.find(one.name);
+      return one.id.is_zero() && state != states.end() && state->second != protocol::mirror_state::kPromoted &&
+             state->second != protocol::mirror_state::kReadOnly && state->second != protocol::mirror_state::kSkipped;
+    });
   }
   for (size_t at = 0; at < result.commands.size(); at += kTopicsAtOnce) {
     const std::span<FollowTopic> some =

@@ -147,7 +147,8 @@ class Promotion {
     if (topics_.empty() && (mirror->is_finished || !is_for_all()) && !is_blocked()) co_return ok();
     response_ = {};
     if (mirror->is_paused) co_return Error{Errc::policy_violation, "The mirror is paused."};
-    if (const Status seen = co_await look_at_source(true); !seen)
+    const Status seen = co_await look_at_source(true);
+    if (!seen)
       co_return Error{Errc::io, "The source cannot be asked, so only --force can promote: " + message_of(seen.error())};
     CO_TRY(select());
     if (is_blocked() || topics_.empty()) co_return ok();
@@ -246,7 +247,7 @@ class Promotion {
         response_.warnings.push_back(
             "The source stays writable, and does not become the standby: " + message_of(told.error()) + ".");
         switch_until_ms_ = 0;
-        co_return co_await set_message(Message::refuse_writes, Message::none);
+        co_return co_await set_message(Message::refuse_writes, Message::accept_writes);
       }
       CO_TRY(told);
       for (const std::string& warning : told->warnings)

@@ -10,6 +10,7 @@ namespace millrace::mirror {
 namespace {
 
 using Message = MirroredTopic::Message;
+using MessageChange = std::function<std::optional<MirroredTopic>(const MirroredTopic&)>;  // nothing: no change
 namespace keys = protocol::mirror_property;
 
 static_assert(static_cast<int8_t>(Message::follow) == static_cast<int8_t>(protocol::HandOver::follow));
@@ -35,8 +36,7 @@ bool is_due(const metadata::ClusterImage& image, const MirroredTopic& entry, Mes
   return message != Message::follow || (!entry.ends.empty() && image.find_topic(entry.id) != nullptr);
 }
 
-Task<Status> change_messages(Watch& watch,
-                             const std::function<std::optional<MirroredTopic>(const MirroredTopic&)>& change) {
+Task<Status> change_messages(Watch& watch, const MessageChange& change) {
   const metadata::ImagePointer image = watch.context.image();
   std::vector<TopicStep> steps;
   for (const MirroredTopic* const entry : topics_of(*image, watch.name)) {
@@ -171,16 +171,43 @@ Task<Result<Response>> tell_source(Watch& watch, Source& source, Message message
   co_return response;
 }
 
+Task<Result<std::map<std::string, std::string>>> states_at_source(Watch& watch, Source& source) {
+  std::map<std::string, std::string> states;
+  if (!watch.source_has_mirrors) co_return states;
+  Request request;
+  request.action = static_cast<int8_t>(protocol::MirrorAction::list);
+  CO_TRY_ASSIGN(const Response response, co_await source.call(Source::kAnyBroker, request));
+  const Status listed = check_code(response.error_code, "listing the source's mirrors", response.error_message);
+  if (!listed && listed.error().code != Errc::permission_denied) co_return listed.error();
+  for (const Response::MirrorStatus& mirror : response.mirrors) {
+    if (mirror.source_cluster_id != watch.context.image()->cluster_id) continue;
+    for (const auto& topic : mirror.topics) states[topic.name] = topic.state;
+  }
+  co_return states;
+}
+
+Task<Status> release_forgotten_topics(Watch& watch, Source& source) {
+  CO_TRY_ASSIGN(const auto states, co_await states_at_source(watch, source));
+  const MessageChange release = [&](const MirroredTopic& entry) {
+    const auto state = states.find(entry.name);
+    const bool is_forgotten = entry.message == Message::none && !entry.is_followed && entry.stage <= Stage::promoted &&
+                              state != states.end() && state->second == protocol::mirror_state::kReadOnly;
+    return is_forgotten ? std::optional(with_message(entry, Message::accept_writes)) : std::nullopt;
+  };
+  co_return co_await change_messages(watch, release);
+}
+
 Task<Status> settle_with_source(Watch& watch, Source& source) {
   const Timestamp now_ms = watch.context.clock->wall_ms();
-  const auto expire = [now_ms](const MirroredTopic& entry) {
+  const metadata::ImagePointer image = watch.context.image();
+  const MessageChange expiry = [&](const MirroredTopic& entry) {
     const bool has_expired = entry.message == Message::refuse_writes && now_ms >= entry.switch_until_ms;
-    return has_expired ? std::optional(with_message(entry, Message::accept_writes)) : std::nullopt;
+    const bool is_deleted = entry.message == Message::follow && image->find_topic(entry.id) == nullptr;
+    return has_expired || is_deleted ? std::optional(with_message(entry, Message::accept_writes)) : std::nullopt;
   };
-  const std::function<std::optional<MirroredTopic>(const MirroredTopic&)> expiry = expire;
   CO_TRY(co_await change_messages(watch, expiry));
   if (!watch.source_has_mirrors) {
-    const std::function<std::optional<MirroredTopic>(const MirroredTopic&)> drop = [](MirroredTopic entry) {
+    const MessageChange drop = [](MirroredTopic entry) {
       if (entry.message == Message::follow) entry.is_followed = false;
       return std::optional(with_message(std::move(entry), Message::none));
     };

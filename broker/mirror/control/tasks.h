@@ -31,6 +31,10 @@ Task<Result<bool>> record_ends(Watch& watch, const Survey& survey);
 Task<Result<Response>> tell_source(Watch& watch, Source& source, MirroredTopic::Message message);
 // The same for all messages but refuse_writes, which it takes back once it has expired.
 Task<Status> settle_with_source(Watch& watch, Source& source);
+// The states of the topics in the source's mirrors of this cluster, by name.
+Task<Result<std::map<std::string, std::string>>> states_at_source(Watch& watch, Source& source);
+// Takes back a refuse_writes that has reached the source only after its accept_writes.
+Task<Status> release_forgotten_topics(Watch& watch, Source& source);
 // At the source: returns the name of the mirror that has the topics now, or "", and adds warnings.
 Task<Result<std::string>> take_hand_over(const Context& context, const Request& request, std::string listener,
                                          Response& response);

@@ -3,6 +3,7 @@
 // nothing, because the source has all its live records.
 #include <algorithm>
 
+#include "broker/metadata/image/tiers.h"
 #include "broker/mirror/control/tasks.h"
 
 namespace millrace::mirror {
@@ -50,9 +51,13 @@ Task<Status> continue_saving(const Context& context, const metadata::ClusterImag
   int64_t offsets = 0;
   for (const auto& cut : entry.cuts) {
     const PartitionReport* const report = survey.find(entry.id, cut.first);
-    if (report == nullptr || report->role != metadata::MirrorRole::copy) co_return Errc::conflict;
+    if (report == nullptr || report->role != metadata::MirrorRole::copy)
+      co_return Error{Errc::would_block, name_of(entry.name, cut.first) + " waits for its leader"};
     if (report->log_end <= cut.second) continue;
-    next.cuts[cut.first] = std::max(cut.second, Offset{0});
+    // Any replica may have dropped the value of a key in favour of one that is truncated now.
+    const bool copies_again = cut.second == kNoOffset || report->may_be_compacted;
+    next.cuts[cut.first] = copies_again ? Offset{0} : cut.second;
+    next.cuts_by_epoch = next.cuts_by_epoch && !copies_again;
     if (cut.second == kNoOffset || report->log_start == report->log_end) continue;
     if (report->high_watermark < report->log_end)
       co_return Error{Errc::would_block, name_of(entry.name, cut.first) + " waits for enough in-sync replicas"};
@@ -117,6 +122,14 @@ Task<Status> begin_truncation(Watch& watch, const Selection& topics, Response& r
       if (report.second.halt == Halt::lost_tombstone) next.cuts[report.first] = kNoOffset;
     }
     if (next.cuts.empty()) continue;
+    // All partitions are copied again if a cut reaches the bucket, so none may have diverged unnoticed.
+    const metadata::TopicImage* const topic = image->find_topic(entry->id);
+    const auto sound = std::count_if(reports->second.begin(), reports->second.end(),
+                                     [](const auto& each) { return each.second.is_checked; });
+    if (topic != nullptr && topic->config.contains(metadata::kTierId) &&
+        static_cast<size_t>(sound) + next.cuts.size() < topic->partitions.size())
+      co_return Error{Errc::timed_out, "some partitions of topic " + entry->name +
+                                           " have not been compared with the source yet; try again"};
     next.stage = Stage::saving;
     next.cuts_by_epoch = false;
     steps.push_back({*entry, std::move(next)});

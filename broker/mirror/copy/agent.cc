@@ -100,6 +100,7 @@ SurveyResponse Agent::survey(const SurveyRequest& request) {
                 .local_offsets = offsets.log_end.value() - offsets.local_start.value(),
                 .open_producer =
                     offsets.last_stable < offsets.high_watermark ? oldest_open_producer(*partition) : kNoProducerId,
+                .may_be_compacted = state->is_compacted || offsets.cleaned_to > offsets.log_start,
                 .is_cut = is_cut && state->leader_epoch == topic->partitions[i].leader_epoch};
       if (copier != copiers_.end()) copier->second.report({entry->id, index}, report);
     }

@@ -240,17 +240,21 @@ size_t Fetcher::take(const Round& round, const protocol::FetchResponse& response
     for (const auto& one : topic.partitions) answers[{topic.topic_id, topic.topic, one.partition_index}] = &one;
   }
   size_t received = 0;
+  // Only the first partition that is behind is sure to get a batch (KIP-74). Its read from Kafka's tiered storage can
+  // use up the response's size, and still return nothing.
+  bool is_first = true;
   std::set<const PartitionCopy*> served;
   for (const Member& member : round.fetched) {
     const SourcePartition& one = member.copy->at_source();
     const auto answer = answers.find(by_id ? Key{member.copy->source_id(), "", one.index.value()}
                                            : Key{Uuid(), one.topic, one.index.value()});
     if (answer == answers.end()) continue;  // a quota empties the response
-    // Only the first partition with records is sure to get a batch, whatever its size (KIP-74).
-    if (member.is_here())
-      member.copy->take(*answer->second, received == 0 && response.throttle_time_ms == 0 && !has_no_gaps_);
-    received += answer->second->records.size();
-    if (answer->second->records.size() != 0) served.insert(member.copy.get());
+    const protocol::FetchResponse::PartitionData& data = *answer->second;
+    const bool is_behind = data.error_code != 0 || member.copy->fetch_offset() < Offset{data.high_watermark};
+    if (member.is_here()) member.copy->take(data, is_first && response.throttle_time_ms == 0 && !has_no_gaps_);
+    received += data.records.size();
+    if (data.records.size() != 0 || (is_first && is_behind)) served.insert(member.copy.get());
+    is_first = is_first && !is_behind && data.records.size() == 0;
   }
   for (Member& member : members_) {
     if (served.contains(member.copy.get())) member.served_in = round_ + 1;

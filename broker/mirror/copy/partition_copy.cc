@@ -118,7 +118,11 @@ std::optional<replication::CopyState> PartitionCopy::prepare() {
   // Followers that are slower than the source would leave the in-sync set.
   const bool is_ahead = state->uncommitted_bytes > std::max(kUncommittedBytesMin, last_bytes_);
   waits_for_replicas_ = is_ahead || state->offsets.log_start < std::min(source_start_, state->offsets.log_end);
-  if (!is_ahead) return *state;
+  // Nothing follows a deleted range until the log start has passed it.
+  const bool has_only_deleted =
+      state->offsets.log_start < state->offsets.log_end && state->offsets.log_end <= source_start_;
+  if (!is_ahead && !(has_only_deleted && phase_ == Phase::fetching) && context_.clock->now() >= resumes_at_)
+    return *state;
   keep_waiting();
   return std::nullopt;
 }

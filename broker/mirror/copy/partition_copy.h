@@ -65,6 +65,8 @@ class PartitionCopy {
   Status pass_gap(const State& state, Offset to, LeaderEpoch next_epoch);
   Status take_nothing(const State& state, bool may_be_gap);
   Status check_tombstones(const State& state);
+  Status check_transactions(const State& state, size_t more_bytes);
+  bool has_leapt(const State& before) const;
   bool has_records(Offset from, const State& state) const;
   Error diverge(Offset at);
   void note_producer(const protocol::BatchHeader& header);
@@ -91,6 +93,8 @@ class PartitionCopy {
   int empty_answers_ = 0;
   Offset empty_until_ = kNoOffset;
   size_t last_bytes_ = 0;
+  size_t unchecked_bytes_ = 0;
+  TimePoint resumes_at_{};  // after a leap of offsets
   bool waits_for_replicas_ = false;
 
   Timestamp complete_ms_;      // the copy has all records that were written before

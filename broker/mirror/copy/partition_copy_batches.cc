@@ -10,6 +10,9 @@ namespace {
 
 using protocol::BatchHeader;
 
+// A segment spans at most 2^31 offsets. If a response takes the log further than this, the next one waits.
+constexpr int64_t kOffsetsAtOnceMax = int64_t{1} << 32;
+
 // With a shorter delete.retention.ms, no consumer can count on tombstones.
 int64_t tombstone_life_ms(const replication::CopyState& state) {
   return std::max<int64_t>(state.delete_retention_ms, 2'000);
@@ -39,10 +42,16 @@ void PartitionCopy::take(const protocol::FetchResponse::PartitionData& data, boo
   const Result<Bytes> batches = whole_batches(records, source_end_, source_.leader_epoch);
   const Status taken = [&]() -> Status {
     TRY(batches);
+    TRY(check_transactions(*state, batches->size()));
     if (!batches->empty()) return take_batches(*state, *batches);
-    if (!records.empty() && may_be_gap) return Error{Errc::corrupt, "the source sends only a part of a batch"};
-    return take_nothing(*state, may_be_gap);
+    if (records.empty()) return take_nothing(*state, may_be_gap);
+    // Kafka takes the high watermark for a response before it reads, so whole batches can lie above it.
+    const bool is_whole = records.size() >= protocol::kBatchHeaderBytes &&
+                          BatchHeader::decode(records.data()).total_bytes() <= records.size();
+    return is_whole || !may_be_gap ? ok() : Error{Errc::corrupt, "the source sends only a part of a batch"};
   }();
+  if (has_leapt(*state))
+    resumes_at_ = context_.clock->now() + std::chrono::seconds(state->offsets.log_end == Offset{0} ? 0 : 30);
   if (!taken) return fail(taken.error());
   last_bytes_ = batches->size();
   if (from_ < end_) return;
@@ -55,6 +64,21 @@ void PartitionCopy::take(const protocol::FetchResponse::PartitionData& data, boo
     was_level_ = true;
   }
   follow_start();
+}
+
+bool PartitionCopy::has_leapt(const State& before) const {
+  return end_.value() - before.offsets.log_end.value() > kOffsetsAtOnceMax;
+}
+
+// A log forgets producers, but not those with open transactions.
+Status PartitionCopy::check_transactions(const State& state, size_t more_bytes) {
+  constexpr size_t kCheckedEveryBytes = 8 << 20, kProducersMax = 200'000;
+  unchecked_bytes_ += more_bytes;
+  if (unchecked_bytes_ < kCheckedEveryBytes) return ok();
+  if (state.offsets.last_stable < state.offsets.log_end && partition_->producers().value_or({}).size() > kProducersMax)
+    return Error{Errc::corrupt, "the source leaves too many transactions open in this partition"};
+  unchecked_bytes_ = 0;
+  return ok();
 }
 
 // Before Kafka 4.0, compaction could remove the last batch of a log. No response then tells the offsets of the gap.
@@ -124,7 +148,7 @@ Status PartitionCopy::check_tombstones(const State& state) {
 }
 
 Status PartitionCopy::pass_gap(const State& state, Offset to, LeaderEpoch next_epoch) {
-  constexpr int64_t kGapMax = int64_t{1} << 42;  // 2,048 batches, each in a segment of its own
+  constexpr int64_t kGapMax = int64_t{1} << 43;  // 4,096 batches, each in a segment of its own
   if (to.value() - end_.value() > kGapMax)
     return Error{Errc::corrupt, "the source's offsets jump from " + text_of(end_) + " to " + text_of(to)};
   const bool are_deleted = end_ < source_start_;
@@ -153,7 +177,8 @@ Result<size_t> PartitionCopy::measure_run(const State& state, Bytes& batches, Le
       header.leader_epoch = std::max(last_epoch, LeaderEpoch{0});
       store_big_endian(batches.mutable_data() + size + protocol::kLeaderEpochAt, header.leader_epoch.value());
     }
-    if (header.base_offset != next || header.leader_epoch > epoch_) break;
+    if (header.base_offset != next || header.leader_epoch > epoch_ || next.value() - end_.value() > kOffsetsAtOnceMax)
+      break;
     if (header.leader_epoch < last_epoch) return diverge(std::max(log_.end_of_epoch(header.leader_epoch), Offset{0}));
     if (header.record_count <= header.last_offset_delta) TRY(check_tombstones(state));
     note_producer(header);
@@ -165,7 +190,7 @@ Result<size_t> PartitionCopy::measure_run(const State& state, Bytes& batches, Le
 }
 
 Status PartitionCopy::append(const State& state, Bytes batches) {
-  while (!batches.empty()) {
+  while (!batches.empty() && !has_leapt(state)) {
     const BatchHeader first = BatchHeader::decode(batches.data());
     if (first.leader_epoch > metadata::kSourceEpochMax)
       return Error{Errc::corrupt,
@@ -174,7 +199,10 @@ Status PartitionCopy::append(const State& state, Bytes batches) {
       return Error{Errc::would_block, "it waits for the controller to raise its leader epoch"};
     if (first.base_offset > end_) {
       TRY(check_checksum(first, batches.view()));
+      // Consumers must not read on from the records before a deleted range; see prepare().
+      const bool hides_records = end_ < source_start_ && state.offsets.log_start < end_;
       TRY(pass_gap(state, first.base_offset, first.leader_epoch));
+      if (hides_records) return ok();
     }
     TRY_ASSIGN(const State before, log_.state());
     TRY_ASSIGN(const size_t size, measure_run(state, batches, before.last_epoch));

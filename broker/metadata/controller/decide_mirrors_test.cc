@@ -1,0 +1,119 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "broker/metadata/config/mirrored_config.h"
+#include "broker/metadata/controller/cluster_test_support.h"
+#include "broker/metadata/controller/mirror_decisions.h"
+
+namespace millrace::metadata {
+namespace {
+
+class MirrorDecisions : public ::testing::Test {
+ protected:
+  using Stage = MirroredTopic::Stage;
+
+  MirrorDecisions() {
+    cluster_.set_level(kMirrorsLevel);
+    EXPECT_EQ(change(SetMirror{"m", std::nullopt, Mirror{.name = "m"}}), "ok");
+    EXPECT_EQ(follow({50}, {{"retention.ms", "5"}}), "ok");
+  }
+
+  template <class Change>
+  std::string change(Change one) {
+    return TestCluster::words(cluster_(ChangeMirrors{std::move(one)}));
+  }
+  std::string follow(const std::vector<int32_t>& epochs, ConfigValues config) {
+    FollowTopic command{
+        "m", "t", id_, cluster_.image().find_topic("t") == nullptr ? Uuid() : id_, {}, std::move(config), 3};
+    for (const int32_t epoch : epochs) command.epochs.emplace_back(epoch);
+    return change(std::move(command));
+  }
+  std::string step(Stage stage, std::map<PartitionIndex, Offset> cuts = {}) {
+    MirroredTopic next = entry();
+    next.stage = stage;
+    next.cuts = std::move(cuts);
+    return change(StepTopics{{{entry(), next}}});
+  }
+  std::string alter(const std::string& name, const std::string& value) {
+    return TestCluster::words(cluster_(AlterConfigs{{{{2, "t"}, {{name, 0, value}}}}}).resources[0].second);
+  }
+  MirroredTopic entry() const { return *find_mirrored(cluster_.image(), id_); }
+  const TopicImage& topic() const { return *cluster_.image().find_topic(id_); }
+
+  TestCluster cluster_{3};
+  const Uuid id_ = Uuid::from_random(77, 78);
+};
+
+TEST_F(MirrorDecisions, a_copy_follows_the_partitions_epochs_and_settings_of_its_source) {
+  EXPECT_EQ(alter("min.insync.replicas", "2"), "ok");
+  EXPECT_THAT(alter("retention.ms", "6"), ::testing::HasSubstr("change it at the source"));
+  EXPECT_EQ(follow({500, 0}, {{"cleanup.policy", "compact"}}), "ok");
+  EXPECT_GT(cluster_.partition("t").leader_epoch, LeaderEpoch{500});
+  EXPECT_EQ(cluster_.partition("t", 1).replicas.size(), 3U);
+  EXPECT_EQ(topic().config, (ConfigValues{{"cleanup.policy", "compact"}, {"min.insync.replicas", "2"}}));
+  EXPECT_EQ(follow({501, 1}, {{"cleanup.policy", "compact"}}), "ok");
+  EXPECT_EQ(cluster_.records_made, 0U);
+  EXPECT_FALSE(cluster_(CreatePartitions{{{"t", 5, {}}}}).topics[0].second);
+  EXPECT_GE(cluster_.image().next_producer_id, int64_t{1} << 32);
+  EXPECT_EQ(mirrors_of(*cluster_.restored()), mirrors_of(cluster_.image()));
+}
+
+TEST_F(MirrorDecisions, a_promotion_happens_once_and_ends_the_following) {
+  const MirroredTopic before = entry();
+  EXPECT_NE(change(SetMirror{"m", *find_mirror(cluster_.image(), "m"), std::nullopt}), "ok");
+  EXPECT_EQ(step(Stage::promoted), "ok");
+  EXPECT_GT(first_epoch_of(topic()), LeaderEpoch{kPromotionEpochStep});
+  EXPECT_EQ(cluster_.partition("t").leader_epoch, first_epoch_of(topic()));
+  EXPECT_NE(change(StepTopics{{{before, entry()}}}), "ok");
+  EXPECT_NE(follow({50}, {}), "ok");
+  EXPECT_EQ(alter("retention.ms", "6"), "ok");
+  EXPECT_EQ(change(SetMirror{"m", *find_mirror(cluster_.image(), "m"), std::nullopt}), "ok");
+  EXPECT_TRUE(mirrors_of(cluster_.image()).topics.empty());
+}
+
+TEST_F(MirrorDecisions, a_replica_that_has_missed_a_truncation_cannot_be_elected) {
+  EXPECT_EQ(alter("min.insync.replicas", "3"), "ok");
+  const BrokerId absent = cluster_.partition("t").replicas.back();
+  cluster_.fence(absent.value());
+  EXPECT_TRUE(holds(cluster_.partition("t").elr, absent));
+  EXPECT_EQ(step(Stage::truncating, {{PartitionIndex{0}, Offset{4}}}), "ok");
+  EXPECT_THAT(step(Stage::promoted), ::testing::HasSubstr("being truncated"));
+  EXPECT_EQ(step(Stage::copying), "ok");
+  EXPECT_TRUE(cluster_.partition("t").elr.empty());
+  EXPECT_TRUE(holds(cluster_.partition("t").last_known_elr, absent));
+}
+
+TEST_F(MirrorDecisions, a_mirror_removes_only_the_acls_that_it_has_created) {
+  const Acl own{.name = "t", .principal = "User:own", .host = "*"},
+      copied{.name = "t", .principal = "User:a", .host = "*"};
+  cluster_.state.apply(cluster_.image().applied.next(), AclRecord{own, true});
+  EXPECT_EQ(change(FollowAccess{"m", std::vector{own, copied}, {}}), "ok");
+  EXPECT_EQ(cluster_.image().acls->all.size(), 2U);
+  EXPECT_EQ(mirrors_of(*cluster_.restored()), mirrors_of(cluster_.image()));
+  EXPECT_EQ(change(FollowAccess{"m", std::vector<Acl>(), {}}), "ok");
+  EXPECT_NE(cluster_.image().acls->all.find(own), nullptr);
+  EXPECT_EQ(cluster_.image().acls->all.find(copied), nullptr);
+}
+
+TEST_F(MirrorDecisions, a_cluster_that_has_had_a_mirror_keeps_its_level) {
+  const UpdateFeatures down{
+      .features = {{std::string(kVersionFeature), kMirrorsLevel - 1, UpdateFeatures::Kind::unsafe_downgrade}}};
+  EXPECT_THAT(TestCluster::words(cluster_(down).features[0].second), ::testing::HasSubstr("has had a mirror"));
+}
+
+TEST(MirroredConfig, it_has_the_effective_values_that_differ_and_names_the_rest) {
+  const ConfigValues defaults{{"retention.ms", "7"}, {"segment.ms", "9"}, {"message.timestamp.before.max.ms", "1"}};
+  const MirroredConfig config = mirrored_config({{"retention.ms", "8", false, false},
+                                                 {"segment.ms", "9", false, true},
+                                                 {"segment.bytes", "100", true, false},
+                                                 {"min.insync.replicas", "2", true, false},
+                                                 {"vendor.feature", "on", false, true},
+                                                 {"message.timestamp.difference.max.ms", "1", false, false}},
+                                                defaults);
+  EXPECT_EQ(config.values, (ConfigValues{{"retention.ms", "8"}, {"message.timestamp.after.max.ms", "1"}}));
+  EXPECT_THAT(config.left_out, ::testing::ElementsAre(::testing::StartsWith("segment.bytes=100: "),
+                                                      ::testing::StartsWith("min.insync.replicas=2: ")));
+}
+
+}  // namespace
+}  // namespace millrace::metadata
