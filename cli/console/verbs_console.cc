@@ -38,7 +38,7 @@ Result<std::unique_ptr<browse::Registry>> open_registry(World& world, const Cons
     TRY_ASSIGN(const std::string text, read_option_file(world, flags.registry_settings));
     TRY(add_settings(flags.registry_settings, text, settings));
   }
-  return browse::Registry::open(world.fs, world.clock, flags.registry, settings);
+  return browse::Registry::open(world.fs, world.clock, flags.registry, {settings.begin(), settings.end()});
 }
 
 Result<std::unique_ptr<Console>> start_console(Session& session, const ConsoleFlags& flags) {

@@ -72,7 +72,7 @@ Status take_client_settings(const KafkaOptions& options, ClusterCommand& command
     if (options.has(name)) command.settings_files.push_back(options.get(name));
   }
   for (const char* const name : {"producer-property", "consumer-property", "command-property"}) {
-    TRY_ASSIGN(const ClientSettings given, options.properties(name));
+    TRY_ASSIGN(const auto given, options.properties(name));
     for (const auto& [key, value] : given) command.settings[key] = value;
   }
   return ok();

@@ -42,7 +42,7 @@ class KubeTargetTest : public CliTest {
 
   // The bootstrap address, or the message.
   std::string choose(const ClusterCommand& command) {
-    target_ = {.settings = command.settings,
+    target_ = {.settings = {command.settings.begin(), command.settings.end()},
                .objects = *StateDir(world_, "/d").open_store(),
                .name_space = command.name_space.empty() ? "default" : command.name_space};
     const auto chosen = choose_listener(command, /*is_local=*/false, target_);

@@ -3,9 +3,9 @@
 #include <memory>
 #include <string>
 
+#include "broker/client_settings/client_settings.h"
 #include "cli/base/cluster_command.h"
 #include "cli/base/world.h"
-#include "cli/session/client_settings.h"
 #include "operator/app/server.h"
 #include "operator/kube/client.h"
 
@@ -15,6 +15,12 @@ class PortForwarder;
 }  // namespace millrace::kube::http
 
 namespace millrace::cli {
+
+using ClientSettings = ConfigValues;
+using client_settings::add_settings;
+using client_settings::tls_material;
+using client_settings::use_settings;
+using client_settings::without_protocols;
 
 // The cluster that a command line names, and how to reach it. Copies share `objects` and `forwarder`, which are
 // thread-safe. The World must outlive all copies.

@@ -1,4 +1,4 @@
-#include "cli/session/client_settings.h"
+#include "broker/client_settings/client_settings.h"
 
 #include <algorithm>
 #include <utility>
@@ -11,7 +11,7 @@
 #include "broker/security/jaas.h"
 #include "broker/tls/client_context.h"
 
-namespace millrace::cli {
+namespace millrace::client_settings {
 
 namespace {
 
@@ -52,7 +52,7 @@ Result<std::string> token_in(io::FileSystem& fs, const std::string& path) {
 
 class SettingsReader {
  public:
-  SettingsReader(io::FileSystem& fs, const ClientSettings& settings) : fs_(fs), settings_(settings) {}
+  SettingsReader(io::FileSystem& fs, const ConfigValues& settings) : fs_(fs), settings_(settings) {}
 
   // Kafka trims all values.
   std::string text(const std::string& name) const {
@@ -173,12 +173,12 @@ class SettingsReader {
   }
 
   io::FileSystem& fs_;
-  const ClientSettings& settings_;
+  const ConfigValues& settings_;
 };
 
 }  // namespace
 
-Status add_settings(const std::string& path, std::string_view text, ClientSettings& into) {
+Status add_settings(const std::string& path, std::string_view text, ConfigValues& into) {
   // Otherwise no setting would be found, and the command would connect without TLS.
   if (text.find('\0') != std::string_view::npos)
     return bad_setting(path, "the file is UTF-16 or no text; save it as UTF-8");
@@ -187,7 +187,7 @@ Status add_settings(const std::string& path, std::string_view text, ClientSettin
   return ok();
 }
 
-Status use_settings(io::FileSystem& fs, const ClientSettings& settings, kafka_client::Transport& transport) {
+Status use_settings(io::FileSystem& fs, const ConfigValues& settings, kafka_client::Transport& transport) {
   const SettingsReader reader(fs, settings);
   if (const std::string id = reader.text("client.id"); !id.empty()) {
     if (id.size() > kClientIdBytesMax) return bad_setting("client.id", "it has more than 1,024 bytes");
@@ -208,7 +208,7 @@ Status use_settings(io::FileSystem& fs, const ClientSettings& settings, kafka_cl
   return ok();
 }
 
-Result<tls::Material> tls_material(io::FileSystem& fs, const ClientSettings& settings) {
+Result<tls::Material> tls_material(io::FileSystem& fs, const ConfigValues& settings) {
   return SettingsReader(fs, settings).material();
 }
 
@@ -222,4 +222,4 @@ std::string without_protocols(std::string addresses) {
   return addresses;
 }
 
-}  // namespace millrace::cli
+}  // namespace millrace::client_settings

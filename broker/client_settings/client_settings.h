@@ -1,30 +1,28 @@
 #pragma once
 
-#include <map>
 #include <string>
 #include <string_view>
 
+#include "broker/base/config_table.h"
 #include "broker/base/result.h"
 #include "broker/io/file_system.h"
-#include "broker/kafka_client/connection.h"
+#include "broker/kafka_client/transport.h"
 #include "broker/tls/stores.h"
 
 // The settings of Kafka's Java clients, as in a client.properties. All errors are invalid_config, with a complete
 // message that has no secret.
-namespace millrace::cli {
-
-using ClientSettings = std::map<std::string, std::string>;
+namespace millrace::client_settings {
 
 // Adds the properties of a file, which replace those of the same name. `path` is for messages.
-Status add_settings(const std::string& path, std::string_view text, ClientSettings& into);
+Status add_settings(const std::string& path, std::string_view text, ConfigValues& into);
 
 // Gives `transport` the client id, the TLS and the login of the settings, and reads the files that these name. Like
 // Java's clients, ignores the settings that security.protocol does not need. `fs` must outlive `transport`.
-Status use_settings(io::FileSystem& fs, const ClientSettings& settings, kafka_client::Transport& transport);
+Status use_settings(io::FileSystem& fs, const ConfigValues& settings, kafka_client::Transport& transport);
 // The contents of the truststore and the keystore, with the preferred one of several keys.
-Result<tls::Material> tls_material(io::FileSystem& fs, const ClientSettings& settings);
+Result<tls::Material> tls_material(io::FileSystem& fs, const ConfigValues& settings);
 
 // Like Kafka's clients, accepts URLs as addresses: PLAINTEXT://host:port is host:port.
 std::string without_protocols(std::string addresses);
 
-}  // namespace millrace::cli
+}  // namespace millrace::client_settings
