@@ -212,6 +212,34 @@ Result<tls::Material> tls_material(io::FileSystem& fs, const ConfigValues& setti
   return SettingsReader(fs, settings).material();
 }
 
+Result<ConfigValues> portable(io::FileSystem& fs, const ConfigValues& settings) {
+  kafka_client::Transport transport;
+  TRY(use_settings(fs, settings, transport));
+  const SettingsReader reader(fs, settings);
+  ConfigValues kept;
+  const auto keep = [&](std::initializer_list<const char*> names) {
+    for (const char* const name : names) {
+      if (settings.contains(name)) kept[name] = reader.text(name);
+    }
+  };
+  if (transport.encryption || transport.login) keep({"security.protocol"});
+  if (transport.encryption) {
+    keep({"ssl.cipher.suites", "ssl.enabled.protocols", "ssl.endpoint.identification.algorithm"});
+    TRY_ASSIGN(const tls::Material material, reader.material());
+    if (!material.trusted.empty()) kept["ssl.truststore.certificates"] = material.trusted;
+    if (!material.own.key.empty()) {
+      kept["ssl.keystore.key"] = material.own.key;
+      kept["ssl.keystore.certificate.chain"] = material.own.chain;
+    }
+  }
+  if (transport.login) keep({"sasl.mechanism", kJaas});
+  if (transport.login && transport.login->read_token) {
+    keep({kTokenUrl});
+    TRY_ASSIGN(kept[kInlineToken], transport.login->read_token());
+  }
+  return kept;
+}
+
 std::string without_protocols(std::string addresses) {
   constexpr std::string_view kMark = "://";
   for (size_t mark = 0; (mark = addresses.find(kMark)) != std::string::npos;) {

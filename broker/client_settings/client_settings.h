@@ -13,6 +13,8 @@
 // message that has no secret.
 namespace millrace::client_settings {
 
+inline constexpr const char* kInlineToken = "millrace.oauthbearer.token";
+
 // Adds the properties of a file, which replace those of the same name. `path` is for messages.
 Status add_settings(const std::string& path, std::string_view text, ConfigValues& into);
 
@@ -21,6 +23,13 @@ Status add_settings(const std::string& path, std::string_view text, ConfigValues
 Status use_settings(io::FileSystem& fs, const ConfigValues& settings, kafka_client::Transport& transport);
 // The contents of the truststore and the keystore, with the preferred one of several keys.
 Result<tls::Material> tls_material(io::FileSystem& fs, const ConfigValues& settings);
+
+// The settings for a client on another machine, such as the brokers that copy a mirror. It returns only those that
+// security.protocol and sasl.mechanism need, and none of them names a file that the client must read:
+//   - Stores become PEM text in ssl.truststore.certificates, ssl.keystore.key and ssl.keystore.certificate.chain. Of
+//     several keys, the preferred one is kept.
+//   - A file: URL of a token is kept, and the present token is added as kInlineToken.
+Result<ConfigValues> portable(io::FileSystem& fs, const ConfigValues& settings);
 
 // Like Kafka's clients, accepts URLs as addresses: PLAINTEXT://host:port is host:port.
 std::string without_protocols(std::string addresses);
