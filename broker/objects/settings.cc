@@ -41,12 +41,6 @@ bool is_of_aws(const Url& url) {
                      [&](const AwsPartition& one) { return url.host.ends_with(one.domain); });
 }
 
-Url aws_service(const std::string& service, const std::string& region) {
-  const auto partition = std::find_if(kAwsPartitions.begin(), kAwsPartitions.end(),
-                                      [&](const AwsPartition& one) { return region.starts_with(one.region_prefix); });
-  return {.host = service + "." + region + std::string(partition->domain)};
-}
-
 Status read_names(const ConfigValues& values, Settings& settings) {
   const std::string& bucket = settings.bucket = config_string(values, kBucket);
   if (bucket.empty()) {
@@ -131,6 +125,12 @@ Status read_credentials(const ConfigValues& values, Settings& settings) {
 }
 
 }  // namespace
+
+Url aws_service(const std::string& service, const std::string& region) {
+  const auto partition = std::find_if(kAwsPartitions.begin(), kAwsPartitions.end(),
+                                      [&](const AwsPartition& one) { return region.starts_with(one.region_prefix); });
+  return {.host = service + "." + region + std::string(partition->domain)};
+}
 
 Result<std::optional<Settings>> read_settings(const ConfigValues& values) {
   if (!config_bool(values, kEnable)) return std::optional<Settings>();

@@ -25,6 +25,9 @@ struct Settings {
   Duration check_interval{};
 };
 
+// The regional endpoint of a service of AWS, such as sts.
+Url aws_service(const std::string& service, const std::string& region);
+
 // Returns nothing if the object store is not enabled. `values` must be normalized. The error begins with the name of
 // the property.
 Result<std::optional<Settings>> read_settings(const ConfigValues& values);

@@ -17,6 +17,21 @@ std::string basic_time(Timestamp ms) {
   return {text.data(), strftime(text.data(), text.size(), "%Y%m%dT%H%M%SZ", &parts)};
 }
 
+using Scope = std::array<std::string, 4>;
+
+Scope scope_of(const std::string& time, const std::string& region, const std::string& service) {
+  return {time.substr(0, 8), region, service, "aws4_request"};
+}
+
+std::string signature_of(const std::string& canonical_request, const Credentials& credentials, const std::string& time,
+                         const Scope& scope) {
+  std::string key = "AWS4" + credentials.secret_key;
+  for (const std::string& part : scope) key = tls::hmac(tls::Hash::sha256, key, part);
+  const std::string text = "AWS4-HMAC-SHA256\n" + time + "\n" + join(scope, "/") + "\n" +
+                           to_hex(tls::digest(tls::Hash::sha256, canonical_request));
+  return to_hex(tls::hmac(tls::Hash::sha256, key, text));
+}
+
 }  // namespace
 
 std::string canonical_query(const std::map<std::string, std::string>& parameters) {
@@ -40,14 +55,27 @@ void sign(HttpRequest& request, const Credentials& credentials, const std::strin
   const std::string canonical =
       join(std::array{request.method, target.substr(0, mark), query, lines, names, payload}, "\n");
 
-  const std::array<std::string, 4> scope{time.substr(0, 8), region, "s3", "aws4_request"};
-  std::string key = "AWS4" + credentials.secret_key;
-  for (const std::string& part : scope) key = tls::hmac(tls::Hash::sha256, key, part);
-  const std::string text =
-      "AWS4-HMAC-SHA256\n" + time + "\n" + join(scope, "/") + "\n" + to_hex(tls::digest(tls::Hash::sha256, canonical));
+  const Scope scope = scope_of(time, region, "s3");
   request.headers["authorization"] = "AWS4-HMAC-SHA256 Credential=" + credentials.access_key + "/" + join(scope, "/") +
                                      ", SignedHeaders=" + names +
-                                     ", Signature=" + to_hex(tls::hmac(tls::Hash::sha256, key, text));
+                                     ", Signature=" + signature_of(canonical, credentials, time, scope);
+}
+
+std::map<std::string, std::string> presign(const PresignedRequest& request, const Credentials& credentials,
+                                           Timestamp now_ms) {
+  const std::string time = basic_time(now_ms);
+  const Scope scope = scope_of(time, request.region, request.service);
+  std::map<std::string, std::string> query{{"Action", request.action},
+                                           {"X-Amz-Algorithm", "AWS4-HMAC-SHA256"},
+                                           {"X-Amz-Credential", credentials.access_key + "/" + join(scope, "/")},
+                                           {"X-Amz-Date", time},
+                                           {"X-Amz-Expires", std::to_string(request.lifetime.count())},
+                                           {"X-Amz-SignedHeaders", "host"}};
+  if (!credentials.session_token.empty()) query["X-Amz-Security-Token"] = credentials.session_token;
+  const std::string canonical = "GET\n/\n" + canonical_query(query) + "\nhost:" + request.host + "\n\nhost\n" +
+                                to_hex(tls::digest(tls::Hash::sha256, ""));
+  query["X-Amz-Signature"] = signature_of(canonical, credentials, time, scope);
+  return query;
 }
 
 }  // namespace millrace::objects
