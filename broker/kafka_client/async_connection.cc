@@ -13,9 +13,13 @@ AsyncConnection::AsyncConnection(Transport transport, const Clock& clock, io::En
 AsyncConnection::~AsyncConnection() { close(); }
 
 io::Task<Status> AsyncConnection::open() {
+  std::string token;
+  if (transport_.login && transport_.login->poll_token) {
+    CO_TRY_ASSIGN(token, co_await await_token());
+  }
   Status done = co_await connect();
   if (done) done = co_await learn_versions();
-  if (done && transport_.login) done = co_await log_in();
+  if (done && transport_.login) done = co_await log_in(token);
   if (!done) close();
   co_return done;
 }

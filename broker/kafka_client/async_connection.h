@@ -64,8 +64,9 @@ class AsyncConnection {
  private:
   io::Task<Status> connect();
   io::Task<Status> learn_versions();
-  // async_login.cc has these four.
-  io::Task<Status> log_in();
+  // async_login.cc has these five.
+  io::Task<Result<std::string>> await_token();
+  io::Task<Status> log_in(std::string token);  // `token` is the result of Login::poll_token, if that is set
   io::Task<Status> choose_mechanism();
   io::Task<Result<std::string>> exchange_sasl(std::string message, TimePoint login_begin);
   // The error for a failed exchange. It names the setting that does not fit the listener, if that is likely.

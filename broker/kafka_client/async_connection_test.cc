@@ -95,6 +95,12 @@ class SimulatedBroker {
 
   protocol::SaslAuthenticateResponse authenticate(Peer& peer, const std::string& message) {
     protocol::SaslAuthenticateResponse response;
+    if (message.starts_with("signed for ")) {
+      peer.has_logged_in = message == "signed for source";
+      if (!peer.has_logged_in) response.error_code = protocol::wire(protocol::ErrorCode::sasl_authentication_failed);
+      response.auth_bytes = Bytes::copy_of(R"({"version":"2020_10_22","request-id":"1"})");
+      return response;
+    }
     if (peer.dialogue.empty()) {
       const std::string challenge =
           message.substr(message.find(",r=") + 1) + "more,s=" + tls::to_base64("salt") + ",i=4096";
@@ -188,6 +194,28 @@ TEST(AsyncConnectionTest, a_wrong_password_closes_the_connection) {
   EXPECT_TRUE(
       why.context.starts_with("the login of anna at source:9092 with SCRAM-SHA-256 has failed: wrong password"));
   EXPECT_FALSE(run.connection->is_open());
+}
+
+TEST(AsyncConnectionTest, a_login_waits_for_its_token_and_reports_a_refusal) {
+  Simulation run(1);
+  TimePoint ready_at = run.clock.now() + std::chrono::seconds(2);
+  std::string prefix = "signed for ";
+  int refusals = 0;
+  const auto poll = [&](const std::string& host) -> std::optional<Result<std::string>> {
+    if (run.clock.now() < ready_at) return std::nullopt;
+    return Result<std::string>(prefix + host);
+  };
+  run.transport.login = Login{.mechanism = "AWS_MSK_IAM", .poll_token = poll, .on_refusal = [&] { ++refusals; }};
+  EXPECT_EQ(run.fetch().value_or(""), "mirrored");
+
+  prefix += "another ";
+  run.connect();
+  EXPECT_EQ(run.fetch().error().code, Errc::permission_denied);
+  EXPECT_EQ(refusals, 1);
+
+  ready_at = TimePoint::max();
+  run.connect();
+  EXPECT_EQ(run.fetch().error().context, "the credentials for the login at source:9092 did not arrive in time");
 }
 
 TEST(AsyncConnectionTest, a_request_times_out_on_the_simulated_clock) {

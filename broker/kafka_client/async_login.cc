@@ -122,7 +122,7 @@ io::Task<Result<std::string>> AsyncConnection::exchange_sasl(std::string message
     std::string why = admin::words_of(response.error_code, response.error_message);
     const bool is_password =
         static_cast<protocol::ErrorCode>(response.error_code) == protocol::ErrorCode::sasl_authentication_failed &&
-        transport_.login->mechanism != kOAuthBearer;
+        transport_.login->mechanism != kOAuthBearer && transport_.login->mechanism != kMskIam;
     if (is_password) why = "wrong password or unknown user (" + why + ")";
     co_return Error{Errc::permission_denied, why};
   }
@@ -133,8 +133,21 @@ io::Task<Result<std::string>> AsyncConnection::exchange_sasl(std::string message
   co_return std::string(response.auth_bytes.text());
 }
 
-io::Task<Status> AsyncConnection::log_in() {
-  const Login& login = *transport_.login;
+// With polling, the thread that gets the token needs no reference to this loop, which may end before it.
+io::Task<Result<std::string>> AsyncConnection::await_token() {
+  constexpr Duration kPollInterval = std::chrono::milliseconds(10);
+  for (const TimePoint end = clock_.now() + transport_.request_timeout; clock_.now() < end;) {
+    std::optional<Result<std::string>> token = transport_.login->poll_token(codec_.address().host);
+    if (token) co_return *std::move(token);
+    co_await io::after(*transport_.loop, kPollInterval);
+  }
+  co_return Error{Errc::timed_out,
+                  "the credentials for the login at " + codec_.address().to_string() + " did not arrive in time"};
+}
+
+io::Task<Status> AsyncConnection::log_in(std::string token) {
+  Login login = *transport_.login;
+  if (login.poll_token) login.read_token = [&token]() -> Result<std::string> { return token; };
   const std::string nonce = new_nonce(transport_.random);
   const SaslExchange send = [this, begin = clock_.now()](const std::string& message) {
     return exchange_sasl(message, begin);
@@ -142,6 +155,7 @@ io::Task<Status> AsyncConnection::log_in() {
   Status done = co_await choose_mechanism();
   if (done) done = co_await authenticate(login, nonce, send);
   if (done || done.error().code != Errc::permission_denied) co_return done;
+  if (login.on_refusal) login.on_refusal();
   const std::string whose = login.user.empty() ? "" : "of " + login.user + " ";
   co_return Error{Errc::permission_denied, "the login " + whose + "at " + codec_.address().to_string() + " with " +
                                                login.mechanism + " has failed: " + harmless(done.error().context)};

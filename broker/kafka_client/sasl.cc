@@ -97,6 +97,13 @@ io::Task<Status> by_token(const Login& login, const SaslExchange& exchange) {
                           "; check its expiry, audience and issuer");
 }
 
+io::Task<Status> by_signed_message(const Login& login, const SaslExchange& exchange) {
+  CO_TRY_ASSIGN(const std::string message, login.read_token());
+  CO_TRY_ASSIGN(const std::string answer, co_await exchange(message));
+  if (answer.find("\"request-id\"") != std::string::npos) co_return ok();
+  co_return login_failure("the broker's answer has no request-id");
+}
+
 io::Task<Status> by_plain(const Login& login, const SaslExchange& exchange) {
   const std::string message = '\0' + login.user + '\0' + login.password;
   CO_TRY(co_await exchange(message));
@@ -107,6 +114,7 @@ io::Task<Status> by_plain(const Login& login, const SaslExchange& exchange) {
 
 io::Task<Status> authenticate(const Login& login, const std::string& nonce, const SaslExchange& exchange) {
   if (login.mechanism == kOAuthBearer) return by_token(login, exchange);
+  if (login.mechanism == kMskIam) return by_signed_message(login, exchange);
   if (login.mechanism == kPlain) return by_plain(login, exchange);
   return by_scram(login, nonce, exchange);
 }

@@ -7,7 +7,8 @@
 #include "broker/io/task.h"
 #include "broker/kafka_client/login.h"
 
-// The client's side of SASL: PLAIN (RFC 4616), SCRAM (RFC 5802) and OAUTHBEARER (RFC 7628). No I/O of its own.
+// The client's side of SASL: PLAIN (RFC 4616), SCRAM (RFC 5802), OAUTHBEARER (RFC 7628) and
+// Amazon MSK's AWS_MSK_IAM. No I/O of its own.
 namespace millrace::kafka_client {
 
 // Sends a message to the server, and returns its answer.
