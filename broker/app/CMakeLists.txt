@@ -12,7 +12,8 @@ broker_library(app COLD KIND node
     metrics/app_metrics_mirrors.cc metrics/app_metrics_queues.cc metrics/app_metrics_telemetry.cc
     metrics/http_endpoints.cc metrics/plan_page.cc metrics/slow_page.cc
     node/broker_bucket.cc node/broker_mirrors.cc node/broker_serve.cc node/broker_start.cc node/broker_status.cc node/broker_stop.cc node/client_limits.cc
-    node/live_listeners.cc node/metered_work.cc node/node.cc node/node_objects.cc node/node_security.cc node/open_files.cc node/peer_network.cc
+    node/live_listeners.cc node/metered_work.cc node/node.cc node/node_mirrors.cc node/node_objects.cc
+    node/node_security.cc node/open_files.cc node/peer_network.cc
   TESTS
     config/config_file_test.cc config/foreign_data_test.cc config/image_variables_test.cc config/kafka_defaults_test.cc
     config/kafka_environment_test.cc config/node_config_test.cc
@@ -21,7 +22,7 @@ broker_library(app COLD KIND node
   APART
     metrics/app_metrics_strimzi.cc node/node.cc
   TEST_DEPS io/sim
-  DEPS handlers forwarding rpc http/server io/posix properties objects/s3
+  DEPS handlers forwarding rpc http/server io/posix client_settings
   LIBS nlohmann_json::nlohmann_json prometheus-cpp::core yaml-cpp
   TEST_LIBS PkgConfig::httplib)
 

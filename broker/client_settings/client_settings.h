@@ -13,13 +13,15 @@
 // message that has no secret.
 namespace millrace::client_settings {
 
-inline constexpr const char* kInlineToken = "millrace.oauthbearer.token";
+inline constexpr const char* kInlineToken = "millrace.oauthbearer.token";  // see portable()
 
 // Adds the properties of a file, which replace those of the same name. `path` is for messages.
 Status add_settings(const std::string& path, std::string_view text, ConfigValues& into);
 
 // Gives `transport` the client id, the TLS and the login of the settings, and reads the files that these name. Like
 // Java's clients, ignores the settings that security.protocol does not need. `fs` must outlive `transport`.
+// Tokens of a server and credentials of AWS are fetched when a connection needs them, on a thread for which the
+// destruction of the transport's last copy waits.
 Status use_settings(io::FileSystem& fs, const ConfigValues& settings, kafka_client::Transport& transport);
 // The contents of the truststore and the keystore, with the preferred one of several keys.
 Result<tls::Material> tls_material(io::FileSystem& fs, const ConfigValues& settings);
@@ -28,7 +30,10 @@ Result<tls::Material> tls_material(io::FileSystem& fs, const ConfigValues& setti
 // security.protocol and sasl.mechanism need, and none of them names a file that the client must read:
 //   - Stores become PEM text in ssl.truststore.certificates, ssl.keystore.key and ssl.keystore.certificate.chain. Of
 //     several keys, the preferred one is kept.
-//   - A file: URL of a token is kept, and the present token is added as kInlineToken.
+//   - A file: URL of a token is kept, and the present token is added as kInlineToken. The file may be
+//     missing, because it may exist only on the other machine.
+//   - The truststore of a token endpoint becomes millrace.oauthbearer.token.endpoint.certificates.
+// Unlike use_settings(), it also reads stores in the format JKS. It calls no server.
 Result<ConfigValues> portable(io::FileSystem& fs, const ConfigValues& settings);
 
 // Like Kafka's clients, accepts URLs as addresses: PLAINTEXT://host:port is host:port.

@@ -148,12 +148,21 @@ inline constexpr ConfigKey kMetricsTopicsMax{
     .doc =
         "Largest number of topics whose throughput and size /metrics lists by name, with four series each. The broker "
         "chooses the topics with the most traffic and data, and sums up the rest under the name (other)."};
+inline constexpr ConfigKey kMirrorTokenDirectory{
+    .name = "millrace.mirror.token.directory",
+    .type = ConfigType::string,
+    .fallback = "",
+    .doc =
+        "Absolute path of a directory with OAuth tokens for the sources of mirrors. If a mirror's settings name a "
+        "token "
+        "file in this directory, the broker reads the file again for new connections. For any other file, and for the "
+        "mirrors of tenants, it uses the token that the file had when the mirror was configured."};
 
 inline constexpr std::array kProcessConfig{
     kNodeId,         kListeners,         kListenerProtocols,   kControllerListenerNames,
     kLogDirs,        kHttpListener,      kClusterId,           kClusterHome,
     kQuorumVoters,   kMetadataLogCreate, kMetadataLogRecovery, kMetadataLogLost,
     kRpcListener,    kRpcAdvertised,     kStopPermitMs,        kControlledShutdownMs,
-    kStrimziMetrics, kMetricsTopicsMax};
+    kStrimziMetrics, kMetricsTopicsMax,  kMirrorTokenDirectory};
 
 }  // namespace millrace::properties
