@@ -20,7 +20,9 @@ add_executable(floor_uring floor_uring.cc)
 target_link_options(floor_uring PRIVATE -pthread)
 add_executable(share_load share_load.cc)
 target_link_libraries(share_load PRIVATE broker_protocol)
-set_target_properties(requests floor floor_uring share_load PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+add_executable(delay_line delay_line.cc)
+target_link_options(delay_line PRIVATE -pthread)
+set_target_properties(requests floor floor_uring share_load delay_line PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 
 # Prints what several ways of appending to a file cost: bench_appends DIRECTORY
 add_executable(bench_appends EXCLUDE_FROM_ALL appends.cc)
