@@ -6,6 +6,7 @@ usage: bench.py BIN_DIRECTORY [--rounds N] [--only PART,...] [--bootstrap HOST:P
        bench.py BIN_DIRECTORY --curves [--rounds N] [--work TEXT]
        bench.py BIN_DIRECTORY --costs [--rounds N] [--work TEXT]
        bench.py BIN_DIRECTORY --tiers [--rounds N] [--work TEXT] [--retained-mb SMALL LARGE] [--rate-mb N] [--seconds N] [--objects FEW MANY]
+       bench.py BIN_DIRECTORY --mirror [--rounds N] [--work TEXT] [--backlog-mb N] [--round-trip-ms N] [--seconds N] [--promoted-partitions N]
 
 The parts start, memory, latency, throughput, image, cluster, partitions, upkeep and reactions measure Millrace alone. The
 parts transactions, overhead, joining and tls also start Apache Kafka and measure both. A reaction that takes longer than
@@ -30,6 +31,10 @@ ratios that disagree with those of docs/start/performance.md. The rows about sha
 --tiers measures tiered storage with MinIO behind 30 to 100 ms of latency, and writes build/tiers.json. Its rows are moves,
 uploads, history, restore_cluster, restore_points and many_objects. It needs cmake/install-tools, 2 GB of memory for a
 million objects, and disk space for five times the large size, or 50 GB by default.
+
+--mirror copies from Apache Kafka with a mirror and with MirrorMaker 2, and writes build/mirror.json. Its rows are backlog
+(direct or delayed, uncompressed or lz4), default buffers, memory, lag (direct or delayed) and promotion. It runs one round
+by default. It needs root for its network namespaces, and free memory and disk space for four times the backlog.
 
 --work selects the rows or curves whose names contain TEXT. Except with --tiers and the part scaling, `|` separates several
 texts. `--only partitions --work 20,000` runs only the largest number of partitions.
@@ -59,6 +64,7 @@ import engine  # noqa: E402
 import failover  # noqa: E402
 import harness  # noqa: E402
 import image  # noqa: E402
+import mirrors  # noqa: E402
 import partitions  # noqa: E402
 import queues  # noqa: E402
 import reactions  # noqa: E402
@@ -231,7 +237,7 @@ def plotted(arguments: argparse.Namespace) -> None:
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("bin_directory", type=pathlib.Path)
-    parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--rounds", type=int, help="3 by default, but 1 with --mirror")
     parser.add_argument("--only", default="start,memory,latency,throughput,image,cluster,partitions,upkeep,reactions,transactions,overhead,joining,tls")
     parser.add_argument("--brokers", type=int, choices=(1, 3), default=1, help="brokers and replicas in the parts with Apache Kafka")
     parser.add_argument("--starts", type=int, default=200, help="containers in the part image")
@@ -249,14 +255,22 @@ def main():
     parser.add_argument("--objects", type=int, nargs=2, default=(10_000, 1_000_000), metavar=("FEW", "MANY"),
                         help="numbers of objects that the row many_objects of --tiers compares")
     parser.add_argument("--rate-mb", type=int, default=20, help="MB/s that the rows uploads and restore_points of --tiers produce")
-    parser.add_argument("--seconds", type=int, default=20, help="length of each round in the rows uploads and restore_points of --tiers")
+    parser.add_argument("--seconds", type=int, default=20, help="length of each round in the rows uploads and restore_points of --tiers, and lag of --mirror")
+    parser.add_argument("--mirror", action="store_true")
+    parser.add_argument("--backlog-mb", type=int, default=2000, help="stored size of each topic that --mirror copies")
+    parser.add_argument("--round-trip-ms", type=float, default=80, help="of the delayed link of --mirror")
+    parser.add_argument("--promoted-partitions", type=int, default=1000, help="partitions in the row promotion of --mirror")
     parser.add_argument("--work", default="", metavar="TEXT")
     arguments = parser.parse_args()
+    if arguments.rounds is None:
+        arguments.rounds = 1 if arguments.mirror else 3
     harness.BINARIES = arguments.bin_directory.resolve()
     harness.Broker.program = harness.BINARIES / "millrace-broker"
     if arguments.tiers:
         import tiers  # The import ends the program if MinIO is missing, which the other parts do not need.
         return write("tiers.json", tiers.measured(arguments))
+    if arguments.mirror:
+        return write("mirror.json", mirrors.measured(arguments))
     if arguments.costs:
         return costs.print_tables(arguments.rounds, arguments.work)
     if arguments.versus or arguments.curves:

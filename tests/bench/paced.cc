@@ -1,10 +1,11 @@
 // An open loop through librdkafka, for bench.py: prints one JSON object.
 //
-//   paced writes|end-to-end HOST:PORT TOPIC PARTITIONS RECORD_BYTES PER_SECOND SECONDS
+//   paced writes|end-to-end HOST:PORT TOPIC PARTITIONS RECORD_BYTES PER_SECOND SECONDS [READ_HOST:PORT]
 //
 // Writes to the partitions of an empty topic in turn, with acks=all. Latencies begin when a record is due, so that a
 // late sender counts, too. Each partition first gets one record, and the half second after that does not count.
 // `writes` does not linger. `end-to-end` batches like the Kafka driver of the OpenMessaging benchmark, and also reads.
+// With READ_HOST:PORT, it reads a copy of the topic in that cluster.
 
 #include <algorithm>
 #include <atomic>
@@ -100,18 +101,20 @@ rd_kafka_t* open_producer(Properties properties, bool batches, Arrivals* publish
 }  // namespace
 
 int main(int argc, char** argv) {
-  const std::string mode = argc == 8 ? argv[1] : "";
+  const std::string mode = argc == 8 || argc == 9 ? argv[1] : "";
   const bool reads = mode == "end-to-end";
   if (!reads && mode != "writes")
-    fail("usage: paced writes|end-to-end HOST:PORT TOPIC PARTITIONS RECORD_BYTES PER_SECOND SECONDS");
+    fail("usage: paced writes|end-to-end HOST:PORT TOPIC PARTITIONS RECORD_BYTES PER_SECOND SECONDS [READ_HOST:PORT]");
   const int partitions = std::stoi(argv[4]), seconds = std::stoi(argv[7]);
   const int64_t rate = std::stoll(argv[6]), warm = rate / 2, counted = rate * seconds;
   std::string value(std::stoul(argv[5]), 'x');
   if (partitions < 1 || counted < 5 || value.size() < sizeof(Stamp)) fail("too few partitions, records or bytes");
 
-  const Properties common{{"bootstrap.servers", argv[2]}, {"socket.nagle.disable", "true"}};
+  const auto properties_for = [](const char* bootstrap) {
+    return Properties{{"bootstrap.servers", bootstrap}, {"socket.nagle.disable", "true"}};
+  };
   Arrivals published(counted), read(counted);
-  rd_kafka_t* client = open_producer(common, reads, &published);
+  rd_kafka_t* client = open_producer(properties_for(argv[2]), reads, &published);
   rd_kafka_topic_t* topic = open_topic(client, argv[3]);
   int64_t sent = 0;
   const auto send = [&](Stamp stamp) {
@@ -129,7 +132,7 @@ int main(int argc, char** argv) {
   threads.emplace_back([client](const std::stop_token& stop) {
     while (!stop.stop_requested()) rd_kafka_poll(client, kPollMs);
   });
-  if (reads) threads.emplace_back(consume, common, argv[3], partitions, &read);
+  if (reads) threads.emplace_back(consume, properties_for(argv[argc == 9 ? 8 : 2]), argv[3], partitions, &read);
   while (sent < partitions) send({-1, Clock::now()});
   if (!all_arrive(Clock::now() + kSetupMax)) fail("the first records have not arrived");
 

@@ -10,11 +10,19 @@ from collections.abc import Iterable
 import harness
 
 
-def resident_mib(pid: int) -> float:
+def status_mib(pid: int, field: str) -> float:
     for line in pathlib.Path(f"/proc/{pid}/status").read_text().splitlines():
-        if line.startswith("VmRSS:"):
+        if line.startswith(f"{field}:"):
             return int(line.split()[1]) / 1024
-    raise RuntimeError(f"no VmRSS of process {pid}")
+    raise RuntimeError(f"no {field} of process {pid}")
+
+
+def resident_mib(pid: int) -> float:
+    return status_mib(pid, "VmRSS")
+
+
+def anonymous_mib(pid: int) -> float:
+    return status_mib(pid, "RssAnon")
 
 
 def cpu_seconds(*pids: int) -> float:
@@ -37,9 +45,9 @@ def load(mode: str, bootstrap: str, topic: str, size: int, records: int, partiti
     return json.loads(harness.run(program, mode, bootstrap, topic, size, records, partitions, timeout=300).stdout)
 
 
-def paced(mode: str, bootstrap: str, topic: str, partitions: int, size: int, rate: int, seconds: int) -> dict[str, float]:
+def paced(mode: str, bootstrap: str, topic: str, partitions: int, size: int, rate: int, seconds: int, *read_from: str) -> dict[str, float]:
     """See paced.cc."""
-    return json.loads(harness.run(harness.BINARIES.parent / "tests/paced", mode, bootstrap, topic, partitions, size, rate, seconds).stdout)
+    return json.loads(harness.run(harness.BINARIES.parent / "tests/paced", mode, bootstrap, topic, partitions, size, rate, seconds, *read_from).stdout)
 
 
 def is_wanted(name: str, wanted: str) -> bool:

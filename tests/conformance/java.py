@@ -50,10 +50,10 @@ def class_path(folder):
 class JavaProgram:
     """Runs in a temporary directory. Its only argument is a file with the properties."""
 
-    def __init__(self, libraries, main, properties):
+    def __init__(self, libraries, main, properties, options=("-Xmx512M", *OPTIONS)):
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="millrace-java-"))
         (self.directory / "properties").write_text("".join(f"{name}={value}\n" for name, value in properties.items()))
-        self.command = ["java", "-Xmx512M", *OPTIONS, f"-Djava.io.tmpdir={self.directory}", "-cp", libraries, main, "properties"]
+        self.command = ["java", *options, f"-Djava.io.tmpdir={self.directory}", "-cp", libraries, main, "properties"]
         self.start()
 
     def start(self):
