@@ -255,7 +255,7 @@ def main():
     parser.add_argument("--objects", type=int, nargs=2, default=(10_000, 1_000_000), metavar=("FEW", "MANY"),
                         help="numbers of objects that the row many_objects of --tiers compares")
     parser.add_argument("--rate-mb", type=int, default=20, help="MB/s that the rows uploads and restore_points of --tiers produce")
-    parser.add_argument("--seconds", type=int, default=20, help="length of each round in the rows uploads and restore_points of --tiers, and lag of --mirror")
+    parser.add_argument("--seconds", type=int, help="length of each round in the rows uploads and restore_points of --tiers (20), and lag of --mirror (10)")
     parser.add_argument("--mirror", action="store_true")
     parser.add_argument("--backlog-mb", type=int, default=2000, help="stored size of each topic that --mirror copies")
     parser.add_argument("--round-trip-ms", type=float, default=80, help="of the delayed link of --mirror")
@@ -264,6 +264,8 @@ def main():
     arguments = parser.parse_args()
     if arguments.rounds is None:
         arguments.rounds = 1 if arguments.mirror else 3
+    if arguments.seconds is None:
+        arguments.seconds = 10 if arguments.mirror else 20
     harness.BINARIES = arguments.bin_directory.resolve()
     harness.Broker.program = harness.BINARIES / "millrace-broker"
     if arguments.tiers:

@@ -10,6 +10,7 @@ import ctypes
 import dataclasses
 import fcntl
 import os
+import pathlib
 import socket
 import struct
 import subprocess
@@ -38,6 +39,12 @@ def missing() -> str | None:
     if os.geteuid() != 0 or not os.path.exists(TUN):
         return f"network namespaces with a delay need root and {TUN}"
     return None
+
+
+def received_bytes() -> int:
+    """What this thread's namespace has received over both links."""
+    lines = pathlib.Path("/proc/thread-self/net/dev").read_text().splitlines()
+    return sum(int(counters.split()[0]) for name, _, counters in (line.partition(":") for line in lines) if name.strip() in ("direct", "delayed"))
 
 
 def system_call(name: str, *arguments: int) -> None:

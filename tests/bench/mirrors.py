@@ -9,6 +9,7 @@ import statistics
 import sys
 import time
 from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 
 import apache_kafka
 import clusters
@@ -26,12 +27,13 @@ Figures = dict[str, float]
 Copier = Mirror | MirrorMaker
 
 COPY_SECONDS_MAX = 25  # A slower copy is stopped, and measured by what has arrived.
-SHORT_COPY_SECONDS_MAX = 8
+MEMORY_SECONDS_MAX = 8
 WARM_UP_SECONDS = 15
 POLL_SECONDS = 0.01
-SMALL_BACKLOG_BYTES = 100_000_000
+SMALL_BACKLOG_BYTES = 50_000_000
+METADATA_BYTES_MAX = 128 << 10  # that a copier receives before its first records
 MIRROR_CONNECTIONS = 4  # that fetch from one broker; see broker/mirror/copy/copier.cc
-STEADY_RECORDS_PER_SECOND = 5000
+STEADY_RECORDS_PER_SECOND = 1000
 
 
 @contextlib.contextmanager
@@ -98,7 +100,7 @@ class Rows:
             function()
 
     def copy(self, copier: Copier, source: Source, backlog: Backlog, is_delayed: bool, seconds_max: float) -> Figures:
-        """Copies to a new broker. The rate and the CPU times count from the last moment at which it had no record."""
+        """Copies to a new broker. The rate and the CPU times count from the moment at which records begin to cross the link."""
         with running(harness.Broker()) as target, Connection(target.bootstrap) as connection:
             processes = {"copier and target": (target.process.pid, *copier.pids), "copier alone": copier.pids, "source": (source.kafka.pid(),),
                          "relay": (self.link.relay_pid,) if is_delayed else ()}
@@ -108,27 +110,32 @@ class Rows:
 
             warm_memory(backlog.stored_bytes)
             memory, records, created = [anonymous_mib(target.process.pid)], 0, clocks()
-            begin = created
-            with copier.copying(source.delayed if is_delayed else source.direct, target.bootstrap, backlog.topic,
-                                codec=backlog.codec, is_delayed=is_delayed, has_backlog=True):
+            begin, quiet_until = created, delayed_link.received_bytes() + METADATA_BYTES_MAX
+            copying = copier.copying(source.delayed if is_delayed else source.direct, target.bootstrap, backlog.topic,
+                                     codec=backlog.codec, is_delayed=is_delayed, has_backlog=True)
+            with contextlib.ExitStack() as stack, ThreadPoolExecutor() as pool:
+                starting = pool.submit(stack.enter_context, copying)  # The transfer may begin before this returns.
                 while not records or (records < backlog.records and time.monotonic() < begin["time"] + seconds_max):
                     assert records or time.monotonic() < created["time"] + WAIT_SECONDS_MAX, f"no record has arrived\n{target.log()}"
+                    if starting.done():
+                        starting.result()
                     time.sleep(POLL_SECONDS)
                     memory.append(anonymous_mib(target.process.pid))
-                    end = clocks()
+                    now = clocks()
+                    begin = now if delayed_link.received_bytes() < quiet_until else begin
                     records = sum(end_offsets(connection, backlog.topic, PARTITIONS).values())
-                    begin = begin if records else end
                 end = clocks()
+                starting.result()
         assert records <= backlog.records, f"{copier.name} has written {records} records instead of {backlog.records}"
         gigabytes = backlog.stored_bytes * records / backlog.records / 1e9
-        return {"GB copied": gigabytes, "s until the first record": begin["time"] - created["time"],
+        return {"GB copied": gigabytes, "s until the transfer begins": begin["time"] - created["time"],
                 "MB/s": gigabytes * 1000 / (end["time"] - begin["time"]),
                 **{f"CPU s/GB, {name}": (end[name] - begin[name]) / gigabytes for name in processes if name in end},
                 "target MiB before": memory[0], "target MiB at the peak": max(memory)}
 
-    def compare(self, source: Source, backlog: Backlog, is_delayed: bool, seconds_max: float) -> Figures:
+    def compare(self, source: Source, backlog: Backlog, is_delayed: bool) -> Figures:
         self.warm_up(backlog.codec, lambda: self.copy(self.mirror_maker, source, backlog, False, WARM_UP_SECONDS))
-        ours, theirs = (self.copy(copier, source, backlog, is_delayed, seconds_max) for copier in (Mirror(), self.mirror_maker))
+        ours, theirs = (self.copy(copier, source, backlog, is_delayed, COPY_SECONDS_MAX) for copier in (Mirror(), self.mirror_maker))
         cpu = "CPU s/GB, copier and target"
         return {"GB in the source": backlog.stored_bytes / 1e9, "compression ratio": backlog.records * RECORD_BYTES / backlog.stored_bytes,
                 **named(Mirror(), ours), **named(self.mirror_maker, theirs),
@@ -142,21 +149,21 @@ class Rows:
         return figures
 
     def direct_backlog(self, codec: str) -> Figures:
-        return self.compare(self.source, self.backlog(codec), False, COPY_SECONDS_MAX)
+        return self.compare(self.source, self.backlog(codec), False)
 
     def delayed_backlog(self, codec: str) -> Figures:
-        return self.beside_tcp(self.compare(self.source, self.backlog(codec), True, COPY_SECONDS_MAX), -1)
+        return self.beside_tcp(self.compare(self.source, self.backlog(codec), True), -1)
 
     def default_buffers(self) -> Figures:
         """Kafka reads socket.send.buffer.bytes only at its start, so this row has its own source."""
         with mirror_source.started(self.link, DEFAULT_SEND_BUFFER_BYTES) as source:
             backlog = source.fill("none", min(SMALL_BACKLOG_BYTES, self.arguments.backlog_mb * 1_000_000))
-            return self.beside_tcp(self.compare(source, backlog, True, SHORT_COPY_SECONDS_MAX), DEFAULT_SEND_BUFFER_BYTES)
+            return self.beside_tcp(self.compare(source, backlog, True), DEFAULT_SEND_BUFFER_BYTES)
 
     def memory(self) -> Figures:
         figures = {}
         for link, is_delayed in (("direct", False), ("delayed", True)):
-            done = self.copy(Mirror(), self.source, self.backlog("none"), is_delayed, SHORT_COPY_SECONDS_MAX)
+            done = self.copy(Mirror(), self.source, self.backlog("none"), is_delayed, MEMORY_SECONDS_MAX)
             before, peak = done["target MiB before"], done["target MiB at the peak"]
             figures |= {f"{link}: MiB without a mirror": before, f"{link}: MiB at the peak": peak, f"{link}: MiB more": peak - before}
         return figures
@@ -168,11 +175,12 @@ class Rows:
             harness.until(lambda: len(end_offsets(connection, topic, PARTITIONS)) == PARTITIONS, f"the target has {topic}", WAIT_SECONDS_MAX)
             done = paced("end-to-end", source.direct, topic, PARTITIONS, RECORD_BYTES, STEADY_RECORDS_PER_SECOND, seconds, target.bootstrap)
         return {**{f"lag {share} ms": done[f"end-to-end {share} µs"] / 1000 for share in ("p50", "p99", "p99.9")},
+                "lag p99 after the acknowledgement, ms": done["after publish p99 µs"] / 1000,
                 "source's acknowledgement p99 ms": done["publish p99 µs"] / 1000, "kept up (1 is yes)": done["sustained"]}
 
     def lag(self, is_delayed: bool) -> Figures:
         seconds = self.arguments.seconds
-        self.warm_up("lag", lambda: self.follow(self.mirror_maker, False, min(seconds, WARM_UP_SECONDS)))
+        self.warm_up("lag", lambda: self.follow(self.mirror_maker, False, 2 * seconds))
         return {name: value for copier in (Mirror(), self.mirror_maker) for name, value in named(copier, self.follow(copier, is_delayed, seconds)).items()}
 
     def promotion(self) -> Figures:
@@ -236,6 +244,6 @@ def measured(arguments: argparse.Namespace) -> dict[str, dict[str, list[float]]]
             rounds = [ROWS[name](rows) for _ in range(arguments.rounds)]
             results[name] = {figure: [one[figure] for one in rounds] for figure in rounds[0]}
             for figure, values in results[name].items():
-                print(f"  {figure:50} {statistics.median(values):10.2f}" + (f"   {min(values):.2f} to {max(values):.2f}" if values[1:] else ""))
+                print(f"  {figure:54} {statistics.median(values):10.2f}" + (f"   {min(values):.2f} to {max(values):.2f}" if values[1:] else ""))
             print(f"  The row took {time.monotonic() - begin:.0f} s.", flush=True)
     return results

@@ -71,6 +71,13 @@ class Arrivals {
     }
   }
 
+  // The p99 of the time that passed between a record's arrival there and here.
+  double p99_after(const Arrivals& earlier) const {
+    std::vector<double> differences = micros_;
+    for (size_t i = 0; i < differences.size(); ++i) differences[i] -= earlier.micros_[i];
+    return percentile(differences, 0.99);
+  }
+
  private:
   std::vector<double> micros_;
   std::atomic<int64_t> count_{0};
@@ -148,6 +155,7 @@ int main(int argc, char** argv) {
   std::printf("{");
   published.print("publish");
   if (reads) read.print("end-to-end");
+  if (argc == 9) std::printf("\"after publish p99 µs\":%.0f,", read.p99_after(published));
   std::printf("\"sustained\":%d}\n",
               is_complete && published.is_steady(seconds) && (!reads || read.is_steady(seconds)));
   std::fflush(stdout);
