@@ -687,3 +687,73 @@ tests:
     - exp_labels: {severity: warning, namespace: shop, millrace_dev_cluster: orders}
       exp_annotations:
         summary: 'The backup of cluster shop/orders has a lasting problem'
+
+- name: a mirror falls behind while the controller changes, and catches up
+  interval: 1m
+  input_series:
+  - {series: 'millrace_mirror_lag_seconds{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0",mirror="old"}', values: 0+60x10 stale}
+  - {series: 'millrace_mirror_lag_seconds{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-1",mirror="old"}', values: _x11 660+60x8 0x5}
+  - {series: 'millrace_mirror_paused{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0",mirror="old"}', values: 0x10 stale}
+  - {series: 'millrace_mirror_paused{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-1",mirror="old"}', values: _x11 0x14}
+  - {series: 'millrace_mirror_source_reachable{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0",mirror="old"}', values: 1x10 stale}
+  - {series: 'millrace_mirror_source_reachable{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-1",mirror="old"}', values: _x11 1x14}
+  - {series: 'millrace_mirror_halted_partitions{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0",mirror="old"}', values: 0x10 stale}
+  - {series: 'millrace_mirror_halted_partitions{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-1",mirror="old"}', values: _x11 0x14}
+  alert_rule_test:
+  - {alertname: MillraceMirrorLags, eval_time: 15m}
+  - alertname: MillraceMirrorLags
+    eval_time: 17m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: shop, millrace_dev_cluster: orders, mirror: old}
+      exp_annotations:
+        summary: 'Mirror old of cluster shop/orders is more than 5 minutes behind its source'
+  - {alertname: MillraceMirrorHalted, eval_time: 17m}
+  - {alertname: MillraceMirrorSourceUnreachable, eval_time: 17m}
+  - {alertname: MillraceMirrorLags, eval_time: 21m}
+
+- name: mirrors that are paused, halted or cut off raise no second alert for their lag
+  interval: 1m
+  input_series:
+  - {series: 'millrace_mirror_lag_seconds{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0",mirror="paused"}', values: 600+60x20}
+  - {series: 'millrace_mirror_paused{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0",mirror="paused"}', values: 1x20}
+  - {series: 'millrace_mirror_lag_seconds{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0",mirror="halted"}', values: 600+60x20}
+  - {series: 'millrace_mirror_halted_partitions{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0",mirror="halted"}', values: 2x20}
+  - {series: 'millrace_mirror_lag_seconds{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0",mirror="distant"}', values: 600+60x20}
+  - {series: 'millrace_mirror_source_reachable{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0",mirror="distant"}', values: 0x20}
+  alert_rule_test:
+  - {alertname: MillraceMirrorHalted, eval_time: 4m}
+  - {alertname: MillraceMirrorSourceUnreachable, eval_time: 4m}
+  - alertname: MillraceMirrorHalted
+    eval_time: 6m
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: shop, millrace_dev_cluster: orders, mirror: halted}
+      exp_annotations:
+        summary: 'Mirror halted of cluster shop/orders has stopped copying some partitions'
+  - alertname: MillraceMirrorSourceUnreachable
+    eval_time: 6m
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: shop, millrace_dev_cluster: orders, mirror: distant}
+      exp_annotations:
+        summary: 'Mirror distant of cluster shop/orders cannot reach its source'
+  - {alertname: MillraceMirrorLags, eval_time: 20m}
+
+- name: a mirror skips a topic, and a producer stays at the source after a promotion
+  interval: 1m
+  input_series:
+  - {series: 'millrace_mirror_skipped_topics{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0",mirror="old"}', values: 1x20}
+  - {series: 'millrace_mirror_records_at_source{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0",mirror="old"}', values: 0x9 5+5x10}
+  alert_rule_test:
+  - {alertname: MillraceMirrorSkipsTopics, eval_time: 14m}
+  - alertname: MillraceMirrorSkipsTopics
+    eval_time: 16m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: shop, millrace_dev_cluster: orders, mirror: old}
+      exp_annotations:
+        summary: 'Mirror old of cluster shop/orders selects topics that it cannot copy'
+  - {alertname: MillraceMirrorRecordsAtSource, eval_time: 9m}
+  - alertname: MillraceMirrorRecordsAtSource
+    eval_time: 13m
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: shop, millrace_dev_cluster: orders, mirror: old}
+      exp_annotations:
+        summary: 'Mirror old of cluster shop/orders has promoted topics whose source has further records'

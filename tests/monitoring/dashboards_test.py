@@ -1,6 +1,6 @@
 """Runs every query of the dashboards, and those of the ScaledObjects, against a real Prometheus. It scrapes the brokers and
-the operator of `millrace local` while clients produce and consume. The cluster has a bucket in MinIO, because some metrics
-exist only with one."""
+the operator of `millrace local` while clients produce and consume. The cluster has a bucket in MinIO and a mirror, because
+some metrics exist only with these."""
 
 import json
 import math
@@ -17,7 +17,7 @@ from unittest import mock
 import yaml
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "conformance"))
-from harness import BINARIES, TOP, free_ports, run, skip, until
+from harness import BINARIES, TOP, Broker, free_ports, run, skip, until
 from minio import BUCKET, REGION, Minio
 from pod_list import pod, pod_list
 from prometheus import need_tool, prometheus, running
@@ -102,6 +102,10 @@ class Dashboards(unittest.TestCase):
               "all brokers know the topic")
         cls.enterClassContext(running(cls.folder / "worker.log", str(BINARIES / "millrace"), "records", "consume", "payments",
                                       "--share-group", "workers", "--follow", "-b", cluster["bootstrap"]))
+        source = Broker().start()
+        cls.addClassCleanup(source.remove)
+        run(BINARIES / "millrace", "topic", "create", "invoices", "-b", source.bootstrap)
+        run(BINARIES / "millrace", "mirror", "create", "old", "--source", source.bootstrap, "--topics", "invoices", "-b", cluster["bootstrap"])
 
         idle = f"127.0.0.1:{free_ports(1)[0]}"
         pods = [pod("default", f"orders-kafka-{one['id']}", {"millrace.dev/cluster": "orders"}, {"plain": one["kafka"], "tcp-prometheus": one["http"]})
@@ -150,6 +154,10 @@ class Dashboards(unittest.TestCase):
     def test_a_tiered_topic_reaches_the_bucket_and_starts_no_alert_about_it(self):
         self.wait_for("sum(millrace_tiered_remote_bytes) > 0")
         self.wait_for('absent(ALERTS{alertname=~".*(Object|Upload|Bucket|Backup).*"})')
+
+    def test_a_healthy_mirror_has_the_series_of_its_alerts_and_starts_none(self):
+        self.wait_for('millrace_mirror_lag_seconds{mirror="old"} and millrace_mirror_paused == 0 and millrace_mirror_source_reachable == 1')
+        self.wait_for('absent(ALERTS{alertname=~"MillraceMirror.*"})')
 
     def test_the_query_of_the_scaled_object_gives_one_utilization(self):
         [trigger] = yaml.safe_load((TOP / "deploy/kubernetes/autoscaler-keda.yaml").read_text())["spec"]["triggers"]

@@ -208,6 +208,41 @@ spec:
       labels: {severity: warning}
       annotations:
         summary: 'Share group {{ $labels.group }} of cluster {{ $labels.namespace }}/{{ $labels.millrace_dev_cluster }} is at the limit of waiting records on topic {{ $labels.topic }}'
+  - name: millrace-mirrors
+    rules:
+    # Only the controller reports these gauges, so max lets an alert outlast a change of the controller.
+    - alert: MillraceMirrorLags
+      expr: |
+        max by (namespace, millrace_dev_cluster, mirror) (millrace_mirror_lag_seconds > 300
+          unless millrace_mirror_paused == 1 unless millrace_mirror_source_reachable == 0 unless millrace_mirror_halted_partitions > 0)
+      for: 10m
+      labels: {severity: warning}
+      annotations:
+        summary: 'Mirror {{ $labels.mirror }} of cluster {{ $labels.namespace }}/{{ $labels.millrace_dev_cluster }} is more than 5 minutes behind its source'
+    - alert: MillraceMirrorHalted
+      expr: max by (namespace, millrace_dev_cluster, mirror) (millrace_mirror_halted_partitions) > 0
+      for: 5m
+      labels: {severity: critical}
+      annotations:
+        summary: 'Mirror {{ $labels.mirror }} of cluster {{ $labels.namespace }}/{{ $labels.millrace_dev_cluster }} has stopped copying some partitions'
+    - alert: MillraceMirrorSourceUnreachable
+      expr: max by (namespace, millrace_dev_cluster, mirror) (millrace_mirror_source_reachable) == 0
+      for: 5m
+      labels: {severity: critical}
+      annotations:
+        summary: 'Mirror {{ $labels.mirror }} of cluster {{ $labels.namespace }}/{{ $labels.millrace_dev_cluster }} cannot reach its source'
+    - alert: MillraceMirrorSkipsTopics
+      expr: max by (namespace, millrace_dev_cluster, mirror) (millrace_mirror_skipped_topics) > 0
+      for: 15m
+      labels: {severity: warning}
+      annotations:
+        summary: 'Mirror {{ $labels.mirror }} of cluster {{ $labels.namespace }}/{{ $labels.millrace_dev_cluster }} selects topics that it cannot copy'
+    - alert: MillraceMirrorRecordsAtSource
+      expr: max by (namespace, millrace_dev_cluster, mirror) (millrace_mirror_records_at_source) > 0
+      for: 2m
+      labels: {severity: critical}
+      annotations:
+        summary: 'Mirror {{ $labels.mirror }} of cluster {{ $labels.namespace }}/{{ $labels.millrace_dev_cluster }} has promoted topics whose source has further records'
   - name: millrace-resources
     rules:
     # The label namespace is that of the resource, so that the alert can go to its owners. Topics and users that only wait for
