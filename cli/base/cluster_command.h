@@ -1,12 +1,12 @@
 #pragma once
 
 #include <functional>
-#include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "broker/base/clock.h"
+#include "broker/base/config_table.h"
 #include "cli/base/options.h"
 #include "operator/app/server.h"
 
@@ -27,7 +27,7 @@ struct ClusterCommand {
   std::string listener;      // "": the first one that fits the login
   // Settings of Kafka's clients. A later file overrides earlier ones, and `settings` override all files.
   std::vector<std::string> settings_files;
-  std::map<std::string, std::string> settings;
+  ConfigValues settings;
   bool is_json = false;  // -o json
   // After Ctrl-C or a closed pipe the verb ends its work by itself (Session::is_interrupted). Otherwise the process
   // ends at once.

@@ -15,7 +15,7 @@ namespace millrace::cli {
 namespace {
 
 using Kind = KafkaOption::Kind;
-using Settings = std::map<std::string, std::string>;
+using Settings = ClientSettings;
 
 std::string setting(const Settings& settings, const std::string& key, const std::string& fallback) {
   const auto found = settings.find(key);
@@ -29,7 +29,7 @@ bool is_on(const Settings& settings, const std::string& key, bool fallback = fal
 Result<Settings> merged(const KafkaOptions& options, std::initializer_list<const char*> names) {
   Settings all;
   for (const char* const name : names) {
-    TRY_ASSIGN(const Settings one, options.properties(name));
+    TRY_ASSIGN(const auto one, options.properties(name));
     for (const auto& [key, value] : one) all[key] = value;
   }
   return all;
