@@ -9,6 +9,7 @@
 #include "cli/cluster/verbs.h"
 #include "cli/console/verbs.h"
 #include "cli/groups/verbs.h"
+#include "cli/mirrors/verbs.h"
 #include "cli/records/verbs.h"
 #include "cli/scripts/kafka_scripts.h"
 #include "cli/topics/verbs.h"
@@ -29,6 +30,7 @@ void add_verbs(CLI::App& app, CommandLine& line) {
   add_transaction_verbs(app, line.cluster);
   add_cluster_verbs(app, line.cluster);
   add_backup_verbs(app, line.cluster);
+  add_mirror_verbs(app, line.cluster);
   add_bench_verb(app, line.cluster);
   add_console_verb(app, line.cluster);
   add_selector_options(app, line.cluster);

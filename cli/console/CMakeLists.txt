@@ -2,4 +2,4 @@ cli_library(console BUILT_IN app
   SRCS accounts.cc actions.cc broker_samples.cc console.cc kafka_pages.cc manifest_edits.cc operator_pages.cc
     verbs_console.cc
   TESTS console_test.cc
-  DEPS access browse cluster console/server groups objects records topics)
+  DEPS access browse cluster console/server groups mirrors objects records topics)
