@@ -28,7 +28,8 @@ struct ClusterCommand {
   // Settings of Kafka's clients. A later file overrides earlier ones, and `settings` override all files.
   std::vector<std::string> settings_files;
   ConfigValues settings;
-  bool is_json = false;  // -o json
+  bool is_json = false;       // -o json
+  bool needs_cluster = true;  // false: the verb also works if there is none (Target::is_default)
   // After Ctrl-C or a closed pipe the verb ends its work by itself (Session::is_interrupted). Otherwise the process
   // ends at once.
   bool ends_cleanly = false;

@@ -1,3 +1,5 @@
 cli_library(mirrors BUILT_IN app
-  SRCS mirror_client.cc mirror_options.cc mirror_view.cc verbs_mirror.cc
-  DEPS session)
+  SRCS assessment.cc mirror_client.cc mirror_options.cc mirror_view.cc proposal.cc record_samples.cc source_survey.cc
+    verbs_check.cc verbs_mirror.cc
+  TESTS assessment_test.cc mirror_view_test.cc
+  DEPS session broker/machine/shards)

@@ -15,6 +15,33 @@ that select a cluster name the target, which has the copies.
 
 `list` and `status` require `Describe` on the target cluster, and the other commands `Alter`.
 )"},
+    VerbHelp{"mirror check", R"(
+The command connects to the source from this machine, changes nothing, and needs no target. It takes
+the options of `mirror create`, and exits with code 1 if it finds a problem. It reports:
+
+- Missing permissions. A mirror needs `Read` and `DescribeConfigs` on the topics, and `Describe` on
+  the groups and the cluster. A Millrace source that is to become the standby also needs `Alter` on
+  the cluster. Topics that the login may not `Describe` are invisible, so compare their number.
+- Topic settings that are not copied, and records in a format before Kafka 0.11. It reads the oldest
+  batches of each partition to find these.
+- The disk space, and the write rate. For each partition, that is the higher of the rate during
+  `--duration` and the average of the last hour.
+- The expected time of the copy. It reads from one broker for up to 2 seconds to estimate it, so run
+  it near the target. Several brokers can copy faster.
+- A KafkaCluster and a KafkaMirror that are sized for this load, with the assumptions.
+
+If you select a target, or a local cluster runs, it also checks that cluster's topic names, free disk
+space, number of brokers and feature level.
+
+  $ millrace mirror check --source kafka-1:9092 --topics '.*' --groups '.*'
+  $ millrace mirror check --source kafka-1:9092 --topics '.*' -o json | jq -r .manifests > move.yaml
+
+With `-o json`, it prints `problems`, `warnings`, `sourceClusterId`, `isTargetChecked`, `groups`,
+`deniedGroups`, `sizeBytes` (of one replica), `isSizeEstimated`, `diskBytes`, `writeBytesPerSecond`,
+`readBytesPerSecond`, `expectedTimeMs` (-1 if unknown), `manifests` and `topics`. A topic has `name`,
+`partitionCount`, `sizeBytes`, `writeBytesPerSecond`, `mayRead`, `mayDescribeConfigs`,
+`hasOldFormat` and `leftOut`.
+)"},
     VerbHelp{"mirror create", R"(
 The brokers connect to the source before the mirror is created, so they must be able to reach its
 addresses. The command sends them the security settings of `--source-config`, with the contents of

@@ -35,13 +35,6 @@ std::string property_of(const MirrorStatus& mirror, std::string_view name) {
   return "";
 }
 
-std::string first_names(const std::vector<std::string>& names) {
-  constexpr size_t kShownMax = 5;
-  if (names.size() <= kShownMax) return join(names, ",");
-  return join(std::vector(names.begin(), names.begin() + kShownMax), ",") + " and " +
-         std::to_string(names.size() - kShownMax) + " more";
-}
-
 nlohmann::json mirrored_topic_json(const MirroredTopic& topic) {
   nlohmann::json partitions = nlohmann::json::array();
   for (const auto& partition : topic.partitions) {
@@ -114,11 +107,6 @@ void add_topic_problems(const MirroredTopic& topic, std::vector<std::string>& li
                     ": " + problem);
 }
 
-void print_mirror_section(std::ostream& out, const char* title, const std::vector<std::string>& lines) {
-  if (!lines.empty()) out << "\n" << title << ":\n";
-  for (const std::string& line : lines) out << "  " << printable(line) << "\n";
-}
-
 void print_source_applications(std::ostream& out, const MirrorStatus& mirror) {
   Table table({"KIND", "NAME", "TOPICS", "CLIENTS"});
   for (const auto& each : mirror.applications)
@@ -148,6 +136,18 @@ std::string time_span_text(int64_t ms) {
 
 std::string count_text(int64_t count, const std::string& noun) {
   return std::to_string(count) + " " + noun + (count == 1 ? "" : noun.ends_with("ch") ? "es" : "s");
+}
+
+std::string first_names(const std::vector<std::string>& names) {
+  constexpr size_t kShownMax = 5;
+  if (names.size() <= kShownMax) return join(names, ",");
+  return join(std::vector(names.begin(), names.begin() + kShownMax), ",") + " and " +
+         std::to_string(names.size() - kShownMax) + " more";
+}
+
+void print_section(std::ostream& out, const char* title, const std::vector<std::string>& lines) {
+  if (!lines.empty()) out << "\n" << title << ":\n";
+  for (const std::string& line : lines) out << "  " << printable(line) << "\n";
 }
 
 nlohmann::json mirror_json(const MirrorStatus& mirror) {
@@ -217,10 +217,10 @@ void print_mirror(std::ostream& out, const MirrorStatus& mirror) {
   std::vector<std::string> left_out;
   left_out.reserve(topics_without.size());
   for (const auto& [setting, topics] : topics_without) left_out.push_back(first_names(topics) + ": " + setting);
-  print_mirror_section(out, "Problems", problems);
-  print_mirror_section(out, "Records left at the source after the promotion", forgotten);
-  print_mirror_section(out, "Notes", notes);
-  print_mirror_section(out, "Settings that are not copied", left_out);
+  print_section(out, "Problems", problems);
+  print_section(out, "Records left at the source after the promotion", forgotten);
+  print_section(out, "Notes", notes);
+  print_section(out, "Settings that are not copied", left_out);
   print_source_applications(out, mirror);
 }
 

@@ -18,6 +18,10 @@ using MirrorStatus = protocol::ManageMirrorsResponse::MirrorStatus;
 std::string time_span_text(int64_t ms);
 // "1 topic", "2 topics"
 std::string count_text(int64_t count, const std::string& noun);
+// "a,b,c,d,e and 7 more"
+std::string first_names(const std::vector<std::string>& names);
+// Prints nothing if there are no lines.
+void print_section(std::ostream& out, const char* title, const std::vector<std::string>& lines);
 
 // Has the fields of the response in camel case. `properties` is an object.
 nlohmann::json mirror_json(const MirrorStatus& mirror);

@@ -14,6 +14,7 @@
 #include "cli/mirrors/mirror_options.h"
 #include "cli/mirrors/mirror_view.h"
 #include "cli/mirrors/verbs.h"
+#include "cli/mirrors/verbs_check.h"
 #include "cli/output/outcomes.h"
 #include "cli/output/text.h"
 #include "cli/output/units.h"
@@ -223,6 +224,7 @@ void add_mirror_verbs(CLI::App& app, ClusterCommand& command) {
     return verb;
   };
 
+  add_mirror_check_verb(*mirror, command);
   CLI::App* const create = add("create", "Start to copy topics and the offsets of groups", &create_mirror);
   add_mirror_definition(create, options->definition);
   create->add_flag("--replace", options->replaces, "If the mirror exists, replace all its options and client settings");

@@ -102,15 +102,17 @@ Result<Target> find_target(World& world, const ClusterCommand& command) {
     if (command.is_on_kubernetes) world.err << "millrace: using " << configured << std::endl;
     return target;
   }
+  Target guess{.bootstrap = kDefaultBootstrap, .settings = target.settings, .is_default = true};
   const std::string directory = command.data_dir.value_or(kDefaultDataDir);
   if (!command.is_on_kubernetes || !is_named) {
     TRY_ASSIGN(target.objects, running_store(world, directory));
   }
+  if (!is_named && !target.objects && !command.needs_cluster) return guess;
   if (command.is_on_kubernetes && !target.objects) {
     const Status attached = attach_kubernetes(world, command.server, target);
     if (!attached && !is_named) {
       world.err << "millrace: using " << kDefaultBootstrap << ": " << attached.error().context << std::endl;
-      return Target{.bootstrap = kDefaultBootstrap, .settings = target.settings};
+      return guess;
     }
     TRY(attached);
     TRY_ASSIGN(const auto router, choose_listener(command, /*is_local=*/false, target));
@@ -127,7 +129,7 @@ Result<Target> find_target(World& world, const ClusterCommand& command) {
     if (chosen) return target;
     if (is_named || chosen.error().code != Errc::not_found) return chosen.error();
   }
-  if (!is_named) return Target{.bootstrap = kDefaultBootstrap, .settings = target.settings};
+  if (!is_named) return guess;
   return Error{Errc::not_found,
                "no local cluster runs in " + directory +
                    "; start one with `millrace local up`, or name a cluster with -b HOST:PORT or --context NAME"};

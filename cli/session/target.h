@@ -32,6 +32,7 @@ struct Target {
   std::string name_space{};                 // of the KafkaCluster
   std::string cluster_name{};
   std::shared_ptr<kube::http::PortForwarder> forwarder{};  // null: sessions connect to the brokers directly
+  bool is_default = false;                                 // nothing names a cluster, so `bootstrap` is only a guess
 };
 
 // Reads the command's settings, and takes the first of these:
