@@ -7,6 +7,7 @@
 #include "cli/base/literal_words.h"
 #include "cli/cluster/verbs.h"
 #include "cli/groups/verbs.h"
+#include "cli/mirrors/verbs.h"
 #include "cli/records/record_text.h"
 #include "cli/session/admin_verb.h"
 #include "cli/topics/verbs.h"
@@ -55,6 +56,11 @@ std::vector<Action> all_actions() {
       {"transaction-find-hanging", reads, {"transaction", "find-hanging"}},
       {"transaction-abort", changes, {"transaction", "abort"}, "", {"topic", "partition", "start-offset"}},
       {"backup-list", reads, {"backup", "list"}},
+      {"mirror-list", reads, {"mirror", "list"}},
+      {"mirror-status", reads, {"mirror", "status"}, "name"},
+      {"mirror-pause", changes, {"mirror", "pause"}, "name"},
+      {"mirror-resume", changes, {"mirror", "resume"}, "name"},
+      {"mirror-promote", changes, {"mirror", "promote"}, "name", {"topics"}, {"keep-source"}},
   };
 }
 
@@ -169,8 +175,9 @@ Result<nlohmann::json> run_action(Worker& worker, const Action& action, const co
   ClusterCommand command;
   CLI::App app;
   app.require_subcommand(1);
-  for (const auto add : {add_topic_verbs, add_group_verbs, add_config_verbs, add_acl_verbs, add_user_verbs,
-                         add_quota_verbs, add_reassign_verbs, add_transaction_verbs, add_backup_verbs}) {
+  for (const auto add :
+       {add_topic_verbs, add_group_verbs, add_config_verbs, add_acl_verbs, add_user_verbs, add_quota_verbs,
+        add_reassign_verbs, add_transaction_verbs, add_backup_verbs, add_mirror_verbs}) {
     add(app, command);
   }
   std::vector<std::string> words = parameter_words(action, given);

@@ -8,7 +8,7 @@ import unittest
 import wire
 from browser import Browser
 from console_test_support import MARKUP, SHOWN_MARKUP, SecuredBroker
-from harness import BINARIES, NEWER_CLIENTS, run, until
+from harness import BINARIES, NEWER_CLIENTS, Broker, run, until
 from mock_registry import MockRegistry
 from secure import Client, error_codes
 
@@ -242,6 +242,38 @@ class Pages(SecuredBroker):
         self.millrace("group", "reset-offsets", "auditors", "--to", "2", "--topic", "ledger")
         page.open("groups", name="auditors")
         page.shows("ledger-0 2 3 0 0 B")  # The marker is no lag.
+
+    def test_mirrors(self):
+        source = Broker().start()
+        self.addCleanup(source.remove)
+
+        def at_source(*words, records=None):
+            run(BINARIES / "millrace", *words, "-b", source.bootstrap, input=records)
+
+        for topic in ("moved", "remade"):
+            at_source("topic", "create", topic, "--set", "min.insync.replicas=1")
+            at_source("records", "produce", topic, records=b"a\nb\n")
+        settings = {"bootstrap.servers": source.bootstrap, "group.id": MARKUP}
+        member = MEMBER.replace("shipments", "moved")
+        self.addCleanup(self.enterContext(subprocess.Popen([NEWER_CLIENTS / "bin/python", "-c", member, json.dumps(settings)])).kill)
+        page = self.log_in()
+        page.press("Mirrors")
+        page.shows("There are no mirrors")
+        self.millrace("mirror", "create", "old", "--source", source.bootstrap, "--topics", "moved|remade", "--groups", ".*")
+        page.shows(f"old {source.bootstrap} Copying 2 100%")
+        page.photograph("mirrors")
+        page.press("old")
+        page.act("Pause", {}, "mirror pause")
+        page.shows("Paused")
+        page.act("Resume", {}, "mirror resume")
+        page.lacks("Paused")
+        at_source("topic", "delete", "remade")
+        page.shows("remade Halted", "Problems", SHOWN_MARKUP, "Not copied: min.insync.replicas=1")
+        page.photograph("mirror")
+        page.act("Promote", {"Only these topics": "moved", "If the source is Millrace": "Leave it as it is"}, "--topics=moved --keep-source old")
+        page.shows("moved Promoted")
+        at_source("records", "produce", "moved", records=b"late\n")
+        page.shows("The source has 1 record that this cluster lacks")
 
     def test_read_only_mode_the_theme_and_the_end_of_a_login(self):
         page = self.log_in("--read-only")

@@ -12,7 +12,7 @@ from harness import BINARIES, WAIT_SECONDS_MAX, run, until
 from secure import Client, acl, new_file
 
 CHANGES = ("topic-create topic-alter topic-delete topic-undelete records-produce group-reset group-delete acl-add acl-remove user-set user-delete "
-           "group-redrive quota-set quota-unset transaction-abort")
+           "group-redrive quota-set quota-unset transaction-abort mirror-pause mirror-resume mirror-promote")
 
 
 class Interface(SecuredBroker):

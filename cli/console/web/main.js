@@ -10,6 +10,7 @@ import { access } from "./pages/access.js";
 import { diagnosis } from "./pages/diagnosis.js";
 import { groups } from "./pages/groups.js";
 import { login } from "./pages/login.js";
+import { mirrors } from "./pages/mirrors.js";
 import { overview } from "./pages/overview.js";
 import { records } from "./pages/records.js";
 import { scaling } from "./pages/scaling.js";
@@ -22,6 +23,7 @@ const PAGES = [
   ["Topics", topics, "M4 5h16v5H4zM4 14h16v5H4zM9 5v5M14 14v5"],
   ["Records", records, "M4 6h1M9 6h11M4 12h1M9 12h8M4 18h1M9 18h10"],
   ["Groups", groups, "M3 12h7M10 5v14M10 5h5M10 19h5M15 3h5v5h-5zM15 16h5v5h-5z"],
+  ["Mirrors", mirrors, "M3 5h5v14H3zM16 5h5v14h-5zM10 12h4M12 10l2 2-2 2"],
   ["Access", access, "M5 11h14v9H5zM8 11V8a4 4 0 0 1 8 0v3"],
   ["Diagnosis", diagnosis, "M3 13h4l3-8 4 14 3-6h4"],
 ];
@@ -47,7 +49,9 @@ const brand = subtitle =>
 /** @param {Session} session */
 function frame(session) {
   const { page, view } = route();
-  const pages = PAGES.filter(([, render]) => session.operator || render !== scaling);
+  const pages = PAGES.filter(
+    ([, render]) => (session.operator || render !== scaling) && (session.millrace || render !== mirrors),
+  );
   const current = pages.find(([title]) => title.toLowerCase() === page);
   document.title = `${current?.[0] ?? "Not found"} · ${session.cluster} · Millrace`;
   const content = current ? current[1](view, session) : empty("There is no such page.");

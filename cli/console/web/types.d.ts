@@ -259,6 +259,36 @@ interface SlowRequest {
   complete: boolean;
 }
 
+/** In these, a number that is unknown is -1. */
+interface MirrorLag {
+  state: string;
+  lagRecords: number | string;
+  lagBytes: number;
+  lagMs: number;
+}
+interface MirroredTopic extends MirrorLag {
+  name: string;
+  problem: string;
+  notes: string[];
+  leftOut: string[];
+  partitionCount: number;
+  sizeBytes: number;
+  promotedMs: number;
+  recordsAtSource: number;
+  partitions: { index: number; isHalted: boolean; problem: string }[];
+}
+interface Mirror extends MirrorLag {
+  name: string;
+  owner: string;
+  properties: Values;
+  problems: string[];
+  bytesPerSecond: number;
+  timeLeftMs: number;
+  groups: number;
+  topics: MirroredTopic[];
+  applications: { kind: string; name: string; topics: string[]; clients: string[] }[];
+}
+
 interface Api {
   "session": Session;
   "login": { token: string };
@@ -293,6 +323,8 @@ interface Api {
     skipped: number;
     remaining: number;
   }>;
+  "actions/mirror-list": Outcome<Mirror[]>;
+  "actions/mirror-status": Outcome<Mirror>;
   "actions/acl-list": Outcome<Acl[]>;
   "actions/acl-check": Outcome<{ allowed: boolean; reason: string; unknown?: string[]; acls: Acl[] }>;
   "actions/user-list": Outcome<{ name: string; mechanisms: { mechanism: string }[] }[]>;
