@@ -22,7 +22,7 @@ TEST_F(CliTest, lists_are_aligned_tables) {
             "NAME   READY  REASON         BROKERS  BOOTSTRAP\n"
             "local  no     NotReconciled  0/1      -\n");
   EXPECT_EQ(get(world_, {.kind = "gadgets"}, *store_, true), kUsage);
-  EXPECT_EQ(err(), "millrace: unknown kind gadgets; use clusters, topics, users, groups or brokers\n");
+  EXPECT_EQ(err(), "millrace: unknown kind gadgets; use clusters, topics, users, groups, mirrors or brokers\n");
 }
 
 TEST_F(CliTest, a_status_of_an_older_specification_does_not_count_as_ready) {
@@ -74,6 +74,21 @@ TEST_F(CliTest, groups_are_listed_with_their_ids) {
   ASSERT_EQ(apply_path("/m"), kDone);
   ASSERT_EQ(get(world_, {.kind = "groups"}, *store_, true), kDone);
   EXPECT_EQ(row(out(), "workers"), (std::vector<std::string>{"workers", "Workers", "local", "no", "NotReconciled"}));
+}
+
+TEST_F(CliTest, a_halted_mirror_is_listed_and_explained) {
+  file("/m/mirror.yaml",
+       "apiVersion: millrace.dev/v1alpha1\nkind: KafkaMirror\nmetadata: {name: old}\n"
+       "spec: {clusterRef: {name: local}, source: {bootstrapServers: 'kafka:9092'}, topics: {pattern: a}}\n");
+  ASSERT_EQ(apply_path("/m"), kDone);
+  set_status("KafkaMirror", "old", R"({"observedGeneration":1,"state":"Halted","lagSeconds":30,"conditions":[
+      {"type":"Ready","status":"False","reason":"Halted","message":"a has diverged","observedGeneration":1}]})");
+  ASSERT_EQ(get(world_, {.kind = "mirrors"}, *store_, true), kDone);
+  EXPECT_EQ(row(out(), "old"),
+            (std::vector<std::string>{"old", "local", "no", "Halted", "Halted", "<=30s", "-", "kafka:9092"}));
+  ASSERT_EQ(why(world_, {.name = "local"}, *store_, true), kDone);
+  EXPECT_EQ(row(out(), "KafkaMirror"),
+            (std::vector<std::string>{"KafkaMirror", "old", "Halted", "-", "a", "has", "diverged"}));
 }
 
 TEST_F(CliTest, brokers_are_listed_with_what_the_controller_says_of_them) {

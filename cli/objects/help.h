@@ -57,9 +57,10 @@ With `-o json`, it prints a list of `kind`, `namespace`, `name` and `result` (`d
 `deleted`).
 )"},
     VerbHelp{"why", R"(
-The command lists everything that prevents a cluster or its topics from matching their specs. The
-values in the column `RULE` are explained in docs/guides/clusters.md and docs/guides/topics.md. It
-then prints the balancer's state, the autoscaler's recommendation and any warnings.
+The command lists everything that prevents a cluster, its topics or its mirrors from matching their
+specs. The values in the column `RULE` are explained in docs/guides/clusters.md and
+docs/guides/topics.md. It then prints the balancer's state, the autoscaler's recommendation and any
+warnings.
 
   $ millrace why local
   Nothing is blocked: KafkaCluster local and its topics match their specifications.

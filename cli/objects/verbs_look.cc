@@ -114,6 +114,22 @@ int get_users(World& world, const ObjectCommand& line, const std::vector<kube::O
   return kDone;
 }
 
+int get_mirrors(World& world, const ObjectCommand& line, const std::vector<kube::Object>& mirrors, bool is_running) {
+  Table table(
+      listed_row(line, "NAMESPACE", {"NAME", "CLUSTER", "READY", "REASON", "STATE", "LAG", "PROMOTION", "SOURCE"}));
+  for (const kube::Object& mirror : mirrors) {
+    const ConditionView ready = listed_readiness(mirror, is_running);
+    const int64_t lag = is_running ? mirror.number_at({"status", "lagSeconds"}, -1) : -1;  // an upper bound
+    table.add(listed_row(
+        line, mirror.name_space(),
+        {mirror.name(), api::cluster_of(mirror).name, yes_no(ready.status == "True"), ready.reason,
+         is_running ? mirror.text_at({"status", "state"}) : "", lag < 0 ? "" : "<=" + std::to_string(lag) + "s",
+         mirror.text_at({"status", "promotion", "phase"}), mirror.text_at({"spec", "source", "bootstrapServers"})}));
+  }
+  table.print(world.out);
+  return kDone;
+}
+
 std::string seconds(std::optional<std::chrono::milliseconds> time) {
   if (!time) return "";
   return std::to_string(time->count() / 1000) + "." + std::to_string(time->count() % 1000 / 100) + "s";
@@ -203,14 +219,29 @@ Status add_quorum(World& world, const ObjectCommand& line, kube::Client& kube, s
   return ok();
 }
 
-Status add_topics(const ObjectCommand& line, kube::Client& kube, std::vector<Blocked>& all) {
-  TRY_ASSIGN(const std::vector<kube::Object> topics, visible_topics(kube, line.name_space));
-  for (const kube::Object& topic : topics) {
-    if (api::cluster_of(topic) != kube::ObjectKey{"KafkaCluster", line.name_space, line.name}) continue;
-    const std::optional<ConditionView> state = ready_of(topic);
+void add_unready(const ObjectCommand& line, const std::vector<kube::Object>& objects, std::vector<Blocked>& all) {
+  for (const kube::Object& object : objects) {
+    if (api::cluster_of(object) != kube::ObjectKey{"KafkaCluster", line.name_space, line.name}) continue;
+    const std::optional<ConditionView> state = ready_of(object);
     if (state && state->status == "True") continue;
-    all.push_back({"KafkaTopic " + topic.name(), state ? state->reason : "NotReconciled", state ? state->since : "",
+    all.push_back({object.kind() + " " + object.name(), state ? state->reason : "NotReconciled",
+                   state ? state->since : "",
                    state ? state->message : "the operator has not processed the latest specification yet"});
+  }
+}
+
+Status add_topics_and_mirrors(const ObjectCommand& line, kube::Client& kube, std::vector<Blocked>& all) {
+  TRY_ASSIGN(const std::vector<kube::Object> topics, visible_topics(kube, line.name_space));
+  add_unready(line, topics, all);
+  // The user may see only one namespace or no KafkaMirrors at all, and an older operator lacks their CRD.
+  for (const std::string& name_space : {std::string(), line.name_space}) {
+    const Result<std::vector<kube::Object>> mirrors = kube.list("KafkaMirror", name_space, {});
+    if (mirrors) {
+      add_unready(line, *mirrors, all);
+      break;
+    }
+    if (mirrors.error().code != Errc::permission_denied && mirrors.error().code != Errc::not_found)
+      return mirrors.error();
   }
   return ok();
 }
@@ -224,14 +255,16 @@ int get(World& world, const ObjectCommand& line, kube::Client& kube, bool is_run
   const bool clusters = kind != nullptr && kind->name == "KafkaCluster";
   const bool users = kind != nullptr && kind->name == "KafkaUser";
   const bool groups = kind != nullptr && kind->name == "KafkaGroup";
-  if (!brokers && !topics && !clusters && !users && !groups) {
-    return unknown_kind(world, line.kind, "clusters, topics, users, groups or brokers");
+  const bool mirrors = kind != nullptr && kind->name == "KafkaMirror";
+  if (!brokers && !topics && !clusters && !users && !groups && !mirrors) {
+    return unknown_kind(world, line.kind, "clusters, topics, users, groups, mirrors or brokers");
   }
   const std::string name_space = line.has_all_name_spaces ? "" : line.name_space;
   if (!brokers && line.output != Output::table) return print_list(world, line.output, kube, kind->name, name_space);
-  if (users || groups) {
+  if (users || groups || mirrors) {
     const Result<std::vector<kube::Object>> all = kube.list(kind->name, name_space, {});
-    return all ? (users ? get_users : get_groups)(world, line, *all, is_running) : fail(world, all.error().to_string());
+    const auto list = users ? get_users : groups ? get_groups : get_mirrors;
+    return all ? list(world, line, *all, is_running) : fail(world, all.error().to_string());
   }
   if (topics) {
     const Result<std::vector<TopicView>> all = view_topics(kube, name_space, is_running);
@@ -245,7 +278,7 @@ int get(World& world, const ObjectCommand& line, kube::Client& kube, bool is_run
 int describe(World& world, const ObjectCommand& line, kube::Client& kube, bool is_running) {
   const kube::Kind* kind = kube::find_kind(line.kind);
   if (kind == nullptr || !kind->name.starts_with("Kafka"))
-    return unknown_kind(world, line.kind, "cluster, topic, user or group");
+    return unknown_kind(world, line.kind, "cluster, topic, user, group or mirror");
   const kube::ObjectKey key{std::string(kind->name), line.name_space, line.name};
   const Result<kube::Object> object = kube.get(key);
   if (!object) return fail_to_get(world, line, key, object.error());
@@ -285,7 +318,8 @@ int why(World& world, const ObjectCommand& line, kube::Client& kube, bool is_run
   if (is_running) {
     if (const Status asked = add_quorum(world, line, kube, all); !asked) return fail(world, asked.error().to_string());
     for (Blocked& one : blocks_of(*object, world.clock.wall_ms())) all.push_back(std::move(one));
-    if (const Status listed = add_topics(line, kube, all); !listed) return fail(world, listed.error().to_string());
+    if (const Status listed = add_topics_and_mirrors(line, kube, all); !listed)
+      return fail(world, listed.error().to_string());
   }
   if (line.output == Output::json) {
     print_json(world.out, why_json(*object, all, is_running));
