@@ -64,8 +64,9 @@ The numbers can be a few seconds old. With `-o json`, the command prints a list 
     VerbHelp{"mirror status", R"(
 The lag says how far the copy is behind the source, in seconds and in records. The applications are
 the consumer groups and producers that have used the topics at the source in the last minute.
-Consumers without a group cannot be seen. For a day after a promotion, the command reports records
-that only the source has, which reveals a forgotten producer.
+Consumers that commit no offsets cannot be seen, and a producer appears only when the copy has
+reached its records. For a day after a promotion, the command reports records that only the source
+has, which reveals a forgotten producer.
 
 With `-o json`, it prints one object for a name, and otherwise a list. A number that is unknown is -1.
 

@@ -77,8 +77,8 @@ void print_mirror_summary(std::ostream& out, const MirrorStatus& mirror) {
     if (topic.state != protocol::mirror_state::kPromoted) copied += std::max<int64_t>(topic.size_bytes, 0);
   }
   if (mirror.lag_bytes >= 0) {
-    line("Progress:", copied_share(copied, mirror.lag_bytes) + " (" + size_text(static_cast<double>(copied)) +
-                          " copied, about " + size_text(static_cast<double>(mirror.lag_bytes)) + " left)");
+    const std::string left = mirror.lag_bytes == 0 ? "" : ", about " + size_text(static_cast<double>(mirror.lag_bytes)) + " left";
+    line("Progress:", copied_share(copied, mirror.lag_bytes) + " (" + size_text(static_cast<double>(copied)) + " copied" + left + ")");
   }
   line("Lag:", (mirror.lag_ms < 0 ? "unknown" : lag_seconds(mirror.lag_ms)) +
                    (mirror.lag_records < 0 ? "" : " (" + count_text(mirror.lag_records, "record") + ")"));
@@ -117,6 +117,7 @@ void print_source_applications(std::ostream& out, const MirrorStatus& mirror) {
     table.print(out, "  ");
   } else if (mirror.state == protocol::mirror_state::kCopying && mirror.knows_topics) {
     out << "\nNo application was seen at the source in the last minute.\n";
+    if (mirror.lag_records != 0) out << "A producer appears only when the copy has reached its records.\n";
   }
 }
 
@@ -201,11 +202,7 @@ void print_mirror(std::ostream& out, const MirrorStatus& mirror) {
     table.add({topic.name, topic.state, std::to_string(topic.partition_count), known_size(topic.size_bytes),
                copied_share(topic.size_bytes, topic.lag_bytes), lag_seconds(topic.lag_ms),
                known_number(topic.lag_records), moment_cell(topic.promoted_ms)});
-    add_topic_problems(topic, problems);
-    if (topic.records_at_source > 0) {
-      forgotten.push_back(topic.name + ": the source has " + count_text(topic.records_at_source, "record") +
-                          " that this cluster lacks; a producer may still write there");
-    }
+    add_topic_problems(topic, topic.records_at_source > 0 ? forgotten : problems);
     for (const std::string& note : topic.notes) notes.push_back(topic.name + ": " + note);
     for (const std::string& setting : topic.left_out) topics_without[setting].push_back(topic.name);
   }

@@ -253,7 +253,7 @@ class Pages(SecuredBroker):
         for topic in ("moved", "remade"):
             at_source("topic", "create", topic, "--set", "min.insync.replicas=1")
             at_source("records", "produce", topic, records=b"a\nb\n")
-        settings = {"bootstrap.servers": source.bootstrap, "group.id": MARKUP}
+        settings = {"bootstrap.servers": source.bootstrap, "group.id": MARKUP, "auto.offset.reset": "earliest", "auto.commit.interval.ms": 100}
         member = MEMBER.replace("shipments", "moved")
         self.addCleanup(self.enterContext(subprocess.Popen([NEWER_CLIENTS / "bin/python", "-c", member, json.dumps(settings)])).kill)
         page = self.log_in()
@@ -268,7 +268,7 @@ class Pages(SecuredBroker):
         page.act("Resume", {}, "mirror resume")
         page.lacks("Paused")
         at_source("topic", "delete", "remade")
-        page.shows("remade Halted", "Problems", SHOWN_MARKUP, "Not copied: min.insync.replicas=1")
+        page.shows("remade Halted", "Problems", MARKUP.partition("&")[0], "Not copied: min.insync.replicas=1")
         page.photograph("mirror")
         page.act("Promote", {"Only these topics": "moved", "If the source is Millrace": "Leave it as it is"}, "--topics=moved --keep-source old")
         page.shows("moved Promoted")

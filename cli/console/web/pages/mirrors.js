@@ -29,7 +29,7 @@ const sourceOf = mirror => mirror.properties["bootstrap.servers"];
 const copiedBytes = ({ topics }) => sum(topics.filter(one => !isOver(one)).map(one => known(one.sizeBytes)));
 
 /** @param {Mirror} mirror */
-const timeLeft = mirror => (isOver(mirror) ? UNKNOWN : seconds(inSeconds(mirror.timeLeftMs)));
+const timeLeft = mirror => (mirror.state === "Copying" ? seconds(inSeconds(mirror.timeLeftMs)) : UNKNOWN);
 
 /** @param {(string | number)[]} names */
 const listed = names =>
@@ -167,7 +167,7 @@ function details(mirror, at) {
         plot("Throughput", byteRate, { Copied: track(`mirror rate ${name}`, at, known(mirror.bytesPerSecond)) }),
       ),
     ],
-    problemsCard(topics),
+    problemsCard(topics.filter(one => one.recordsAtSource <= 0)),
     card(
       "Topics",
       longTable(topics, "The mirror has no topics.", [
@@ -184,7 +184,7 @@ function details(mirror, at) {
       "Applications at the source",
       longTable(
         applications,
-        "No consumer group or producer was seen at the source in the last minute.",
+        "No application was seen at the source in the last minute. A consumer appears when it commits, and a producer when the copy has reached its records.",
         [
           ["Application", one => one.name, "text"],
           ["Kind", one => one.kind],
