@@ -12,6 +12,7 @@
 #include "broker/app/node/await.h"
 #include "broker/app/node/broker_status.h"
 #include "broker/app/node/gate.h"
+#include "broker/app/node/node_mirrors.h"
 #include "broker/app/node/node_objects.h"
 #include "broker/app/node/peer_network.h"
 #include "broker/control/load_meter.h"
@@ -56,6 +57,7 @@ struct Node::State {
   io::posix::KernelRandom random;
   io::posix::PosixFileSystem fs;
   io::posix::EpollNetwork network;
+  NodeMirrors logins{config, fs, clock};
   std::unique_ptr<EpollEventLoop> background;
   Broker broker;
   NodeSecurity security{config, fs, clock, broker.images};
@@ -81,7 +83,8 @@ Platform Node::State::platform() {
           .boot_id = io::posix::boot_id(),
           .open_files = share_open_files(static_cast<uint64_t>(config_int(config.values, storage::kOpenFilesMax))),
           .open_volume = io::posix::open_volume,
-          .log_opening_threads = std::clamp<size_t>(static_cast<size_t>(io::posix::usable_cpus()), 2, 32)};
+          .log_opening_threads = std::clamp<size_t>(static_cast<size_t>(io::posix::usable_cpus()), 2, 32),
+          .use_client_settings = std::bind_front(&NodeMirrors::use_settings, &logins)};
 }
 
 NodeEvents Node::State::opening_the_gate(NodeEvents events) {
@@ -246,6 +249,7 @@ Status Node::State::stop() {
     accepting.reset();
   });
   for (const auto& loop : reactors) loop->stop();
+  logins.stop();
   if (mirrors) {
     run_on(*mirrors, [] {});  // closes the connections to other clusters
     mirrors->stop();
