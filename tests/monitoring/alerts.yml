@@ -740,16 +740,17 @@ tests:
 - name: a mirror skips a topic, and a producer stays at the source after a promotion
   interval: 1m
   input_series:
-  - {series: 'millrace_mirror_skipped_topics{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0",mirror="old"}', values: 1x20}
+  - {series: 'millrace_mirror_skipped_topics{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0",mirror="old"}', values: 1x9 0x10}
+  - {series: 'millrace_mirror_failing_tasks{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0",mirror="old"}', values: 0x9 1x10}
   - {series: 'millrace_mirror_records_at_source{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0",mirror="old"}', values: 0x9 5+5x10}
   alert_rule_test:
-  - {alertname: MillraceMirrorSkipsTopics, eval_time: 14m}
-  - alertname: MillraceMirrorSkipsTopics
+  - {alertname: MillraceMirrorIncomplete, eval_time: 14m}
+  - alertname: MillraceMirrorIncomplete
     eval_time: 16m
     exp_alerts:
     - exp_labels: {severity: warning, namespace: shop, millrace_dev_cluster: orders, mirror: old}
       exp_annotations:
-        summary: 'Mirror old of cluster shop/orders selects topics that it cannot copy'
+        summary: 'Mirror old of cluster shop/orders cannot copy some topics, offsets or ACLs'
   - {alertname: MillraceMirrorRecordsAtSource, eval_time: 9m}
   - alertname: MillraceMirrorRecordsAtSource
     eval_time: 13m

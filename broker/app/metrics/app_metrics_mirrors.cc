@@ -26,6 +26,8 @@ void add_mirrors(Page& page, const std::vector<mirror::MirrorMetrics>& mirrors) 
         &MirrorMetrics::halted_partitions);
   gauge("millrace_mirror_skipped_topics", "Topics that a mirror selects but cannot create.",
         &MirrorMetrics::skipped_topics);
+  gauge("millrace_mirror_failing_tasks", "Recurring tasks of a mirror that fail, such as the copy of offsets or ACLs.",
+        &MirrorMetrics::failing_tasks);
   gauge("millrace_mirror_paused", "1 if a mirror is paused, otherwise 0.", &MirrorMetrics::is_paused);
   gauge("millrace_mirror_source_reachable",
         "0 if a mirror that has topics to copy cannot reach its source, otherwise 1.",

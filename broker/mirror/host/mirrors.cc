@@ -1,5 +1,6 @@
 #include "broker/mirror/host/mirrors.h"
 
+#include <algorithm>
 #include <atomic>
 
 #include "broker/base/mutex.h"
@@ -14,7 +15,11 @@ void add_status(const Response::MirrorStatus& status, MirrorMetrics& metrics) {
   namespace states = protocol::mirror_state;
   metrics.has_status = true;
   metrics.is_paused = status.state == states::kPaused;
-  metrics.is_source_reachable = status.state != states::kUnreachable;
+  const bool copies = std::any_of(status.topics.begin(), status.topics.end(), [](const auto& topic) {
+    return topic.state == states::kCopying || topic.state == states::kSwitching;
+  });
+  metrics.is_source_reachable = status.state != states::kUnreachable || !copies;
+  if (status.state != states::kUnreachable) metrics.failing_tasks = static_cast<int64_t>(status.problems.size());
   metrics.lag_ms = std::max<int64_t>(status.lag_ms, 0);
   metrics.lag_records = std::max<int64_t>(status.lag_records, 0);
   for (const Response::TopicStatus& topic : status.topics) {

@@ -3,6 +3,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "broker/base/bytes.h"
 #include "broker/base/result.h"
@@ -27,6 +28,7 @@ struct MirrorMetrics {
   int64_t lag_records = 0;
   int64_t halted_partitions = 0;
   int64_t skipped_topics = 0;
+  int64_t failing_tasks = 0;
   int64_t records_at_source = 0;
 };
 

@@ -231,12 +231,12 @@ spec:
       labels: {severity: critical}
       annotations:
         summary: 'Mirror {{ $labels.mirror }} of cluster {{ $labels.namespace }}/{{ $labels.millrace_dev_cluster }} cannot reach its source'
-    - alert: MillraceMirrorSkipsTopics
-      expr: max by (namespace, millrace_dev_cluster, mirror) (millrace_mirror_skipped_topics) > 0
+    - alert: MillraceMirrorIncomplete
+      expr: max by (namespace, millrace_dev_cluster, mirror) (millrace_mirror_skipped_topics + millrace_mirror_failing_tasks) > 0
       for: 15m
       labels: {severity: warning}
       annotations:
-        summary: 'Mirror {{ $labels.mirror }} of cluster {{ $labels.namespace }}/{{ $labels.millrace_dev_cluster }} selects topics that it cannot copy'
+        summary: 'Mirror {{ $labels.mirror }} of cluster {{ $labels.namespace }}/{{ $labels.millrace_dev_cluster }} cannot copy some topics, offsets or ACLs'
     - alert: MillraceMirrorRecordsAtSource
       expr: max by (namespace, millrace_dev_cluster, mirror) (millrace_mirror_records_at_source) > 0
       for: 2m
