@@ -41,7 +41,8 @@ inline constexpr std::string_view kCopiesAcls = "acls.enable";
 inline constexpr std::string_view kCopiesQuotas = "quotas.enable";
 // principal.FROM=TO replaces the beginning FROM of principals by TO, as in principal.User:CN= for User:.
 inline constexpr std::string_view kPrincipalPrefix = "principal.";
-// topic.NAME=VALUE gives the copies a setting, whatever the source has.
+// topic.NAME=VALUE gives the copies a setting, whatever the source has. One that mirrors do not copy, such as
+// min.insync.replicas, applies only to new copies.
 inline constexpr std::string_view kTopicSettingPrefix = "topic.";
 }  // namespace mirror_property
 

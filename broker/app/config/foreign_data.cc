@@ -21,7 +21,7 @@ constexpr std::array kSigns{
 Error belongs_to_kafka(const std::string& directory, const std::string& file) {
   return {Errc::invalid_config, "data directory " + directory + " belongs to Apache Kafka (" + file +
                                     ") and was not changed. Choose another directory, and copy the topics from the "
-                                    "running Kafka cluster with MirrorMaker 2"};
+                                    "running Kafka cluster with `millrace mirror`"};
 }
 
 }  // namespace

@@ -29,7 +29,7 @@ struct FollowTopic {
   Uuid source_id;
   Uuid id;                             // zero creates the topic
   std::vector<LeaderEpoch> epochs;     // one for each partition of the source
-  std::optional<ConfigValues> config;  // replaces the settings that mirrors carry, and sets the others that it has
+  std::optional<ConfigValues> config;  // of a new topic; an existing one takes only the settings that mirrors copy
   int32_t replication_factor = kDefaultCount;
 };
 

@@ -100,6 +100,7 @@ Task<Done> Driver::follow_source() {
       watch_->source_failure.reset();
       watch_->problems.clear();
       watch_->groups.clear();
+      watch_->source_ends.clear();
     }
     if (wakes == wakes_ || !view_) co_await pause(began, seconds(1));
   }

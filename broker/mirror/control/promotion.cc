@@ -102,8 +102,10 @@ class Promotion {
         continue;
       is_known = true;
       if (entry->role() == metadata::MirrorRole::copy) topics_.push_back(entry);
-      if (entry->stage == Stage::read_only)
-        obstacle("Topic " + entry->name + " is read-only, because the standby takes over.");
+      if (entry->stage == Stage::read_only && request_.force) read_only_.push_back({*entry, std::nullopt});
+      if (entry->stage == Stage::read_only && !request_.force)
+        obstacle("Topic " + entry->name +
+                 " is read-only, because the standby takes over. If the standby is gone, use --force.");
       if (entry->stage == Stage::truncating || (entry->stage == Stage::saving && !request_.force))
         obstacle("The replicas of topic " + entry->name + " are being truncated.");
     }
@@ -364,7 +366,14 @@ class Promotion {
 
   Task<Status> force() {
     CO_TRY(select());
-    if (is_blocked() || topics_.empty()) co_return ok();
+    if (is_blocked()) co_return ok();
+    for (const TopicStep& step : read_only_)
+      add_bounded(
+          response_.warnings,
+          "Topic " + step.expected.value_or(MirroredTopic()).name +
+              " accepts writes again. If the standby has taken over, they are saved and truncated when it returns.");
+    CO_TRY(co_await context_.step_topics(read_only_));
+    if (topics_.empty()) co_return ok();
     const std::optional<Result<Ends>> asked = co_await within(*context_.loop, seconds(3), ask_once_more());
     const bool is_reachable = asked && asked->has_value();
     ++watch_.final_group_copies;
@@ -396,7 +405,8 @@ class Promotion {
   // Waits a moment until the topics are writable and the source knows. The background task does the rest.
   Task<Status> finish() {
     const metadata::ImagePointer image = context_.image();
-    if (const Mirror* const mirror = find_mirror(*image, watch_.name); mirror != nullptr && is_for_all()) {
+    if (const Mirror* const mirror = find_mirror(*image, watch_.name);
+        mirror != nullptr && is_for_all() && read_only_.empty()) {
       Mirror next = *mirror;
       next.is_finished = true;
       if (!mirror->is_finished) {
@@ -421,6 +431,7 @@ class Promotion {
   SourceView view_;
   metadata::ImagePointer image_;
   std::vector<const MirroredTopic*> topics_;  // in image_
+  std::vector<TopicStep> read_only_;          // that end this stage
   SurveyPointer survey_;
   Timestamp switch_until_ms_ = 0;  // set if the source is asked to refuse writes
   Response response_;

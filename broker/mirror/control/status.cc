@@ -41,7 +41,7 @@ void add_promotion(const Watch& watch, const MirroredTopic& entry, TopicStatus& 
     if (end != kNoOffset) add_to(status.records_at_source, std::max<int64_t>(end.value() - entry.ends[i].value(), 0));
   }
   if (status.records_at_source <= 0) return;
-  status.problem = "the source has " + std::to_string(status.records_at_source) + " offsets that this cluster lacks; " +
+  status.problem = std::string("the source has records that this cluster lacks; ") +
                    (entry.was_forced ? "they were not copied before the promotion, or " : "") +
                    "a producer still writes there";
 }
