@@ -56,7 +56,7 @@ function manifestChange({ object, advice, before, after }) {
 }
 
 /** @param {string[]} warnings */
-export const warningNotices = warnings => warnings.map(text => notice(`Warning: ${text}.`, "warn"));
+export const warningNotices = warnings => warnings.map(text => notice(`Warning: ${text}`, "warn"));
 
 /** @type {(title: string, warnings: string[]) => void} */
 function showWarnings(title, warnings) {
