@@ -15,6 +15,11 @@
 #include "broker/kafka_client/user.h"
 #include "broker/tls/stores.h"
 
+namespace millrace::protocol {
+struct ManageMirrorsRequest;
+struct ManageMirrorsResponse;
+}  // namespace millrace::protocol
+
 namespace millrace::admin {
 
 struct PartitionDescription {
@@ -169,6 +174,11 @@ class Client {
   virtual Result<UserAnswer> put_user(const UserChange& change) = 0;
   // Some of the users whose KafkaUsers are, or were, in other namespaces than these. Older brokers name none.
   virtual Result<std::vector<OwnedUser>> describe_users_outside(const std::vector<std::string>& name_spaces) = 0;
+
+  // Any action but list may take 30 s longer than other calls. The response has the controller's error code, so after
+  // an error it is unknown whether the action has taken effect. Error: unsupported_version if the cluster's feature
+  // level is too low.
+  virtual Result<protocol::ManageMirrorsResponse> manage_mirrors(const protocol::ManageMirrorsRequest& request) = 0;
 };
 
 // Creates clients. The controller holds one connector; tests pass the connector of a FakeCluster.

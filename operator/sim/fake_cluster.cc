@@ -23,6 +23,17 @@ class FakeCluster::FakeClient final : public Client {
     return cluster_.feature_level_;
   }
 
+  Result<protocol::ManageMirrorsResponse> manage_mirrors(const protocol::ManageMirrorsRequest& request) override {
+    MirrorAnswers answer;
+    {
+      MutexLock lock(cluster_.mutex_);
+      TRY(cluster_.begin("describe_mirrors"));
+      answer = cluster_.mirrors_;
+    }
+    if (!answer) return Error{Errc::unsupported_version, "mirrors need a higher feature level"};
+    return answer(request);
+  }
+
   Result<std::vector<TopicDescription>> describe_topics() override {
     MutexLock lock(cluster_.mutex_);
     TRY(cluster_.begin("describe_topics"));
@@ -269,6 +280,11 @@ void FakeCluster::on_change(std::function<std::optional<Error>(bool is_done)> ho
 void FakeCluster::put_topic(const NewTopic& topic) {
   MutexLock lock(mutex_);
   ENSURE(create(topic).has_value());
+}
+
+void FakeCluster::on_mirrors(MirrorAnswers answer) {
+  MutexLock lock(mutex_);
+  mirrors_ = std::move(answer);
 }
 
 void FakeCluster::set_feature_level(int32_t level) {

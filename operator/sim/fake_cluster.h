@@ -10,6 +10,7 @@
 
 #include "broker/base/mutex.h"
 #include "broker/kafka_client/client.h"
+#include "broker/protocol/messages/manage_mirrors.h"
 #include "operator/sim/fake_cluster_admin.h"
 
 namespace millrace::admin {
@@ -31,6 +32,9 @@ class FakeCluster {
   // Creates a topic as another administrator would.
   void put_topic(const NewTopic& topic);
   void set_feature_level(int32_t level);
+  // Lets `answer` serve ManageMirrors. Without it, the cluster's feature level is too low for mirrors.
+  using MirrorAnswers = std::function<Result<protocol::ManageMirrorsResponse>(const protocol::ManageMirrorsRequest&)>;
+  void on_mirrors(MirrorAnswers answer);
   void keep_no_owners();        // as brokers of older releases
   void set_lagging(bool lags);  // While true, describe_topic() finds no topic.
   void remove_topic(const std::string& name);
@@ -69,6 +73,7 @@ class FakeCluster {
   FakeClusterAdmin* operated_ = nullptr;  // set before the first call; may be null
   mutable Mutex mutex_;                   // a leaf
   std::function<std::optional<Error>(bool is_done)> hook_ GUARDED_BY(mutex_);
+  MirrorAnswers mirrors_ GUARDED_BY(mutex_);
   bool keeps_owners_ GUARDED_BY(mutex_) = true;
   int32_t feature_level_ GUARDED_BY(mutex_) = 1;
   bool lags_ GUARDED_BY(mutex_) = false;
