@@ -24,6 +24,7 @@ GUIDES = {
     "KafkaTopic": "[Topics](../guides/topics.md)",
     "KafkaUser": "[Security](../guides/security.md#users)",
     "KafkaGroup": "[Groups](../guides/groups.md#groups-as-resources)",
+    "KafkaMirror": "[Moving in](../guides/moving-in.md)",
 }
 STANDARD_FIELDS = ("apiVersion", "kind", "metadata")
 

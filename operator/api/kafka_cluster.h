@@ -213,6 +213,7 @@ struct KafkaClusterSpec {
   Rollout rollout;
   std::optional<std::vector<std::string>> topic_namespaces;
   std::vector<std::string> user_namespaces;
+  std::vector<std::string> mirror_namespaces;
   std::vector<NamespacePrefixes> namespace_prefixes;
   Authorization authorization;
   Certificates certificates;
@@ -224,8 +225,8 @@ template <class Visitor, SameBut<KafkaClusterSpec> S>
 void visit_fields(Visitor& visit, S& spec) {
   auto& [replicas, version, image, storage, object_storage, restore_from, listeners, config, durability, resources,
          rack, autoscaling, balancing, metrics, pod_monitor, pod_disruption_budget, network_policy, maintenance_windows,
-         rollout, topic_namespaces, user_namespaces, namespace_prefixes, authorization, certificates, broker_tls,
-         console, merged_over] = spec;
+         rollout, topic_namespaces, user_namespaces, mirror_namespaces, namespace_prefixes, authorization, certificates,
+         broker_tls, console, merged_over] = spec;
   visit("replicas", replicas), visit("version", version), visit("image", image), visit("storage", storage);
   visit("listeners", listeners), visit("config", config), visit("resources", resources), visit("rack", rack);
   visit("autoscaling", autoscaling), visit("metrics", metrics), visit("topicNamespaces", topic_namespaces);
@@ -235,7 +236,7 @@ void visit_fields(Visitor& visit, S& spec) {
   visit("authorization", authorization), visit("balancing", balancing), visit("objectStorage", object_storage);
   visit("certificates", certificates), visit("brokerTls", broker_tls), visit("template", merged_over);
   visit("restoreFrom", restore_from), visit("console", console), visit("durability", durability);
-  visit("rollout", rollout);
+  visit("rollout", rollout), visit("mirrorNamespaces", mirror_namespaces);
 }
 
 struct KafkaCluster : KafkaClusterSpec {

@@ -23,8 +23,9 @@ std::vector<Problem> problems_of(const kube::Object& object) {
   }
   std::vector<Problem> problems = name_problems(object);
   if (problems.empty() && object.kind() != "KafkaCluster" && object.kind() != "KafkaTopic" &&
-      object.kind() != "KafkaGroup") {
-    problems.push_back({"/kind", "is " + object.kind() + "; it must be KafkaCluster, KafkaTopic or KafkaGroup"});
+      object.kind() != "KafkaGroup" && object.kind() != "KafkaMirror") {
+    problems.push_back(
+        {"/kind", "is " + object.kind() + "; it must be KafkaCluster, KafkaTopic, KafkaGroup or KafkaMirror"});
   }
   for (Problem& problem : schema_problems(object)) problems.push_back(std::move(problem));
   if (problems.empty()) problems = rule_problems(object, nullptr);
@@ -109,7 +110,7 @@ Status check_manifests_together(const std::vector<Manifest>& manifests) {
                                                object.name() + " is a duplicate; the first one is at " +
                                                place(first->second->file, first->second->line)};
     }
-    if (object.kind() == "KafkaCluster") continue;
+    if (object.kind() == "KafkaCluster" || object.kind() == "KafkaMirror") continue;
     const char* const noun = object.kind() == "KafkaGroup" ? "group" : "topic";
     const std::string subject = std::string(noun) + " " + name_in_kafka(object);
     const auto [other, is_alone] = subjects.emplace(cluster_of(object).to_string() + "/" + subject, &manifest);

@@ -27,18 +27,26 @@ bool covers_others(const std::string& prefix, const NamespacePrefixes& entry) {
 
 }  // namespace
 
-std::string why_name_is_refused(const std::vector<NamespacePrefixes>& all, const std::string& name_space,
-                                std::string_view name) {
-  if (all.empty()) return {};
+std::vector<std::string> prefixes_of(const std::vector<NamespacePrefixes>& all, const std::string& name_space) {
   const NamespacePrefixes none;
   const NamespacePrefixes* entry = &none;
   for (const NamespacePrefixes& one : all) {
     if (one.name_space == name_space || (one.name_space == "*" && entry == &none)) entry = &one;
   }
-  std::string listed;
+  std::vector<std::string> prefixes;
   for (const std::string& pattern : entry->prefixes) {
     const std::string prefix = for_namespace(pattern, name_space);
     if (entry->name_space == "*" && prefix != pattern && covers_others(prefix, *entry)) continue;
+    prefixes.push_back(prefix);
+  }
+  return prefixes;
+}
+
+std::string why_name_is_refused(const std::vector<NamespacePrefixes>& all, const std::string& name_space,
+                                std::string_view name) {
+  if (all.empty()) return {};
+  std::string listed;
+  for (const std::string& prefix : prefixes_of(all, name_space)) {
     if (name.starts_with(prefix)) return {};
     listed.append(listed.empty() ? "'" : " or '").append(prefix).append("'");
   }

@@ -19,6 +19,8 @@ void visit_fields(Visitor& visit, S& entry) {
   visit("namespace", name_space), visit("prefixes", prefixes);
 }
 
+// The prefixes that a namespace may use. Not for the cluster's own namespace.
+std::vector<std::string> prefixes_of(const std::vector<NamespacePrefixes>& all, const std::string& name_space);
 // Why objects of a namespace may not use a name, for a message; "" if they may. Not for the cluster's own namespace.
 std::string why_name_is_refused(const std::vector<NamespacePrefixes>& all, const std::string& name_space,
                                 std::string_view name);

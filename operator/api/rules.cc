@@ -15,6 +15,7 @@ namespace millrace::api {
 namespace {
 
 constexpr size_t kClusterNameMax = 40;  // names of pods and Services contain it
+constexpr size_t kMirrorNameMax = 63;
 constexpr size_t kNameMax = 253;
 
 bool is_dns_name(const std::string& name, bool dots) {
@@ -112,6 +113,13 @@ void check_cluster(const kube::Object& after, const kube::Object* before, std::v
   if (spec.restore_from) check_restore(*spec.restore_from, spec.object_storage.has_value(), problems);
 }
 
+void check_same_cluster(const kube::Object& after, const kube::Object& before, std::vector<Problem>& problems) {
+  for (const char* const field : {"name", "namespace"}) {
+    if (after.text_at({"spec", "clusterRef", field}) == before.text_at({"spec", "clusterRef", field})) continue;
+    problems.push_back({std::string("/spec/clusterRef/") + field, "cannot change: create a new " + after.kind()});
+  }
+}
+
 // A KafkaTopic or KafkaGroup describes the same topic or group for as long as it exists.
 void check_same_subject(const kube::Object& after, const kube::Object* before, const char* name_field,
                         std::vector<Problem>& problems) {
@@ -120,10 +128,7 @@ void check_same_subject(const kube::Object& after, const kube::Object* before, c
   if (after.text_at({"spec", name_field}) != before->text_at({"spec", name_field})) {
     problems.push_back({std::string("/spec/") + name_field, message});
   }
-  for (const char* const field : {"name", "namespace"}) {
-    if (after.text_at({"spec", "clusterRef", field}) == before->text_at({"spec", "clusterRef", field})) continue;
-    problems.push_back({std::string("/spec/clusterRef/") + field, message});
-  }
+  check_same_cluster(after, *before, problems);
 }
 
 void check_topic(const kube::Object& after, const kube::Object* before, std::vector<Problem>& problems) {
@@ -132,13 +137,29 @@ void check_topic(const kube::Object& after, const kube::Object* before, std::vec
   check_same_subject(after, before, "topicName", problems);
 }
 
-void check_config(const kube::Object& after, std::vector<Problem>& problems) {
+void check_config(const kube::Object& after, const std::string& field, std::vector<Problem>& problems) {
   const Json& spec = after.json().at("spec");
-  if (!spec.contains("config") || !spec["config"].is_object()) return;
-  for (const auto& [name, value] : spec["config"].items()) {
+  if (!spec.contains(field) || !spec[field].is_object()) return;
+  for (const auto& [name, value] : spec[field].items()) {
     if (value.is_object() || value.is_array() || value.is_null()) {
-      problems.push_back({"/spec/config/" + name, "must be a number, a string, true or false"});
+      problems.push_back(
+          {std::string("/spec/").append(field).append("/").append(name), "must be a number, a string, true or false"});
     }
+  }
+}
+
+void check_mirror(const kube::Object& after, const kube::Object* before, std::vector<Problem>& problems) {
+  if (after.name().size() > kMirrorNameMax) problems.push_back({"/metadata/name", "must have at most 63 characters"});
+  if (before != nullptr) check_same_cluster(after, *before, problems);
+  check_config(after, "topicConfig", problems);
+  KafkaMirrorSpec spec;
+  read_spec(after.json()["spec"], spec);
+  if (spec.topics.names.empty() && spec.topics.pattern.empty()) {
+    problems.push_back({"/spec/topics", "set names or pattern"});
+  }
+  const std::optional<PromotedTopics> promoted = spec.promotion ? spec.promotion->topics : std::nullopt;
+  if (promoted && promoted->names.empty() && promoted->pattern.empty()) {
+    problems.push_back({"/spec/promotion/topics", "set names or pattern"});
   }
 }
 
@@ -150,8 +171,9 @@ std::vector<Problem> rule_problems(const kube::Object& after, const kube::Object
   if (after.kind() == "KafkaTopic") check_topic(after, before, problems);
   if (after.kind() == "KafkaGroup") check_same_subject(after, before, "groupName", problems);
   if (after.kind() == "KafkaCluster" || after.kind() == "KafkaTopic" || after.kind() == "KafkaGroup") {
-    check_config(after, problems);
+    check_config(after, "config", problems);
   }
+  if (after.kind() == "KafkaMirror") check_mirror(after, before, problems);
   return problems;
 }
 

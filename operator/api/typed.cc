@@ -132,10 +132,12 @@ void read_spec(const Json& spec, KafkaClusterSpec& into) { read_members(spec, in
 void read_spec(const Json& spec, KafkaTopicSpec& into) { read_members(spec, into); }
 void read_spec(const Json& spec, KafkaUserSpec& into) { read_members(spec, into); }
 void read_spec(const Json& spec, KafkaGroupSpec& into) { read_members(spec, into); }
+void read_spec(const Json& spec, KafkaMirrorSpec& into) { read_members(spec, into); }
 Json to_json(const KafkaClusterStatus& status) { return written(status); }
 Json to_json(const KafkaTopicStatus& status) { return written(status); }
 Json to_json(const KafkaUserStatus& status) { return written(status); }
 Json to_json(const KafkaGroupStatus& status) { return written(status); }
+Json to_json(const KafkaMirrorStatus& status) { return written(status); }
 Json to_json(const LoadStatus& load) { return written(load); }
 Json to_json(const NetworkPeer& peer) { return written(peer); }
 Json to_json(const Condition& condition) { return written(condition); }
@@ -147,6 +149,9 @@ std::optional<BackupStatus> backup_status_of(const kube::Object& cluster) {
 }
 std::optional<RestoreStatus> restore_status_of(const kube::Object& cluster) {
   return status_part<RestoreStatus>(cluster, "restore");
+}
+std::optional<PromotionStatus> promotion_status_of(const kube::Object& mirror) {
+  return status_part<PromotionStatus>(mirror, "promotion");
 }
 
 }  // namespace millrace::api

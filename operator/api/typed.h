@@ -6,6 +6,7 @@
 
 #include "operator/api/kafka_cluster.h"
 #include "operator/api/kafka_group.h"
+#include "operator/api/kafka_mirror.h"
 #include "operator/api/kafka_topic.h"
 #include "operator/api/kafka_user.h"
 #include "operator/api/schema.h"
@@ -18,6 +19,7 @@ void read_spec(const kube::Json& spec, KafkaClusterSpec& into);
 void read_spec(const kube::Json& spec, KafkaTopicSpec& into);
 void read_spec(const kube::Json& spec, KafkaUserSpec& into);
 void read_spec(const kube::Json& spec, KafkaGroupSpec& into);
+void read_spec(const kube::Json& spec, KafkaMirrorSpec& into);
 
 kube::Json to_json(const NetworkPeer& peer);
 

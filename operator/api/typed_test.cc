@@ -128,6 +128,8 @@ TEST(Typed, structs_and_schemas_have_the_same_fields_of_the_same_types) {
   EXPECT_EQ(differences<KafkaGroupSpec>("KafkaGroup", "spec"), Words{});
   EXPECT_EQ(differences<KafkaUserStatus>("KafkaUser", "status"), Words{});
   EXPECT_EQ(differences<KafkaGroupStatus>("KafkaGroup", "status"), Words{});
+  EXPECT_EQ(differences<KafkaMirrorSpec>("KafkaMirror", "spec"), Words{});
+  EXPECT_EQ(differences<KafkaMirrorStatus>("KafkaMirror", "status"), Words{});
 }
 
 TEST(Typed, a_difference_in_either_direction_is_named) {

@@ -26,7 +26,7 @@ Json relevant(const kube::Object& cluster) {
   for (const char* member :
        {"replicas", "autoscaling", "balancing", "topicNamespaces", "podMonitor", "podDisruptionBudget", "networkPolicy",
         "maintenanceWindows", "userNamespaces", "namespacePrefixes", "certificates", "brokerTls", "restoreFrom",
-        "console", "durability", "rollout"})
+        "console", "durability", "rollout", "mirrorNamespaces"})
     spec.erase(member);
   spec["storage"] = spec["storage"]["type"];
   if (spec.contains("template")) spec["template"].erase("service");

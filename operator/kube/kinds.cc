@@ -14,6 +14,7 @@ constexpr std::array kKinds{
     Kind{"KafkaTopic", "millrace.dev/v1alpha1", "kafkatopics", "kft"},
     Kind{"KafkaUser", "millrace.dev/v1alpha1", "kafkausers", "kfu"},
     Kind{"KafkaGroup", "millrace.dev/v1alpha1", "kafkagroups", "kfg"},
+    Kind{"KafkaMirror", "millrace.dev/v1alpha1", "kafkamirrors", "kfm"},
     Kind{"StatefulSet", "apps/v1", "statefulsets", "sts"},
     Kind{"Pod", "v1", "pods", "po"},
     Kind{"Service", "v1", "services", "svc"},

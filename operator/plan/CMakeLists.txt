@@ -1,5 +1,5 @@
 operator_library(plan
-  PARTS volumes access bucket cluster rollout topics users
+  PARTS volumes access bucket cluster rollout mirrors topics users
   SRCS
     cluster_objects.cc cluster_plan.cc managed_config.cc plan.cc replicas.cc standing.cc steps.cc
     volumes/cluster_claims.cc volumes/cluster_growth.cc volumes/cluster_loss.cc volumes/cluster_offline_growth.cc
@@ -13,6 +13,7 @@ operator_library(plan
     cluster/cluster_usage.cc cluster/cluster_withdrawal.cc cluster/ignored.cc cluster/maintenance.cc cluster/refusals.cc
     cluster/restart_group.cc
     rollout/cluster_rollout.cc rollout/rollout_change.cc rollout/rollout_evidence.cc rollout/rollout_record.cc
+    mirrors/mirror_properties.cc mirrors/mirror_report.cc mirrors/mirror_settings.cc
     topics/topic_plan.cc topics/topic_predecessor.cc
     users/user_plan.cc
   TESTS
@@ -28,6 +29,8 @@ operator_library(plan
     cluster/cluster_restart_test.cc cluster/cluster_scale_test.cc cluster/cluster_withdrawal_test.cc
     cluster/maintenance_test.cc
     rollout/cluster_rollout_test.cc
+    mirrors/mirror_settings_test.cc
     topics/topic_plan_test.cc
   LONG ClusterScale.never_* ClusterRestart.never_* Autoscaling.a_steady_load_*
-  DEPS desired admin)
+  DEPS desired admin broker/client_settings
+  LIBS millrace_re2)

@@ -23,6 +23,7 @@ struct ClusterView {
   std::string bootstrap;                        // addresses of ready brokers; "" if none is ready
   std::vector<std::string> topic_namespaces{};  // spec.topicNamespaces
   std::vector<api::NamespacePrefixes> prefixes{};
+  std::vector<std::string> mirror_namespaces{};  // spec.mirrorNamespaces
   bool is_paused = false;
   bool is_invalid = false;  // The cluster is unreachable, and the view does not tell which namespaces it admits.
   bool admits(const kube::ObjectKey& cluster, const std::string& name_space) const;

@@ -25,6 +25,7 @@ std::string_view label_of(std::string_view kind) { return kind.starts_with("Kafk
 // Kind of the keys in the queue that restart a lost watch. Their name is the watched kind.
 constexpr std::string_view kLostWatch = "LostWatch";
 constexpr int kCheckers = 3;  // threads for health checks
+constexpr int kMirrorWorkers = 4;
 constexpr std::chrono::seconds kCountsDelay{1};
 constexpr std::chrono::seconds kStatusDelay{5};  // after a change of the status only, mostly by the operator
 // Kind of the keys in the queue for topics that changed during their own pass. Mostly the pass changed them.
@@ -59,6 +60,7 @@ PassCounters counters_of(ControllerMetrics& metrics, std::string_view kind) {
   if (kind == "KafkaCluster") return {metrics.cluster_passes, metrics.cluster_failures, metrics.cluster_invalid};
   if (kind == "KafkaUser") return {metrics.user_passes, metrics.user_failures, metrics.user_invalid};
   if (kind == "KafkaGroup") return {metrics.group_passes, metrics.group_failures, metrics.group_invalid};
+  if (kind == "KafkaMirror") return {metrics.mirror_passes, metrics.mirror_failures, metrics.mirror_invalid};
   return {metrics.topic_passes, metrics.topic_failures, metrics.topic_invalid};
 }
 
@@ -69,6 +71,7 @@ Controller::Controller(ControllerOptions options)
       name_spaces_(options_.name_spaces.empty() ? std::vector<std::string>{""} : options_.name_spaces),
       queue_(*options_.clock),
       checks_(*options_.clock),
+      mirrors_(*options_.clock),
       reconciler_(*options_.kube, {*options_.kafka, *options_.brokers}, *options_.clock, options_.defaults,
                   name_spaces_) {
   reconciler_.on_new_keys([this](const kube::ObjectKey& cluster) { add_dependents_of(cluster); });
@@ -85,6 +88,11 @@ Result<std::unique_ptr<Controller>> Controller::start(ControllerOptions options)
       while (const std::optional<kube::ObjectKey> key = self->checks_.take()) self->check_health(*key);
     });
   }
+  for (int i = 0; i < kMirrorWorkers; ++i) {
+    controller->workers_.emplace_back([self = controller.get()] {
+      while (const std::optional<kube::ObjectKey> key = self->mirrors_.take()) self->work_on(*key);
+    });
+  }
   return controller;
 }
 
@@ -93,6 +101,7 @@ Controller::~Controller() { stop(); }
 void Controller::stop() {
   queue_.close();
   checks_.close();
+  mirrors_.close();
   for (std::thread& worker : workers_) worker.join();
   workers_.clear();
   watches_.clear();
@@ -102,10 +111,19 @@ Status Controller::watch_all() {
   for (const std::string& name_space : name_spaces_) {
     for (const std::string_view kind : kWatchedKinds) watches_.push_back({std::string(kind), name_space});
     // An installation that manages its own definitions and rights may lack those for these kinds.
-    for (const std::string_view kind : {"KafkaUser", "KafkaGroup"}) {
+    for (const std::string_view kind : {"KafkaUser", "KafkaGroup", "KafkaMirror"}) {
       if (options_.defaults.is_local && kind == "KafkaUser") continue;
-      const auto listed = options_.kube->list(kind, name_space, {{"millrace.dev/none", "none"}});
+      // The first pass over a KafkaTopic must know the KafkaMirrors, which their watch may report later.
+      const bool is_mirror = kind == "KafkaMirror";
+      const kube::Labels labels = is_mirror ? kube::Labels() : kube::Labels{{"millrace.dev/none", "none"}};
+      const auto listed = options_.kube->list(kind, name_space, labels);
       if (listed) {
+        if (is_mirror) {
+          for (const kube::Object& mirror : *listed) {
+            reconciler_.mirrors().put(mirror);
+            add(mirror.key());  // in case it is deleted before the watch begins
+          }
+        }
         watches_.push_back({std::string(kind), name_space});
       } else if (listed.error().code == Errc::not_found || listed.error().code == Errc::permission_denied) {
         kLog.warn("ignoring " + std::string(kind) + "s until the next start", {{"why", listed.error().to_string()}});
@@ -130,7 +148,7 @@ kube::ObjectKey Controller::lost_key(const Watched& watched) {
 }
 
 void Controller::add(const kube::ObjectKey& key, Duration delay) {
-  if (!queue_.add(key, delay)) metrics_.dropped_keys.add();
+  if (!queue_of(key).add(key, delay)) metrics_.dropped_keys.add();
   metrics_.queue_keys.set(static_cast<int64_t>(queue_.size()));
 }
 
@@ -151,6 +169,7 @@ void Controller::on_event(const Watched& watched, const kube::WatchEvent& event)
   if (watched.kind == "KafkaCluster") return on_cluster(event);
   if (watched.kind == "KafkaUser") return on_dependent(event);
   if (watched.kind == "KafkaGroup") return on_group(event);
+  if (watched.kind == "KafkaMirror") return on_mirror(event);
   const std::string cluster = event.object.label(desired::kClusterLabel);
   if (cluster.empty()) return;
   const kube::ObjectKey key{"KafkaCluster", event.object.name_space(), cluster};
@@ -213,6 +232,15 @@ void Controller::on_group(const kube::WatchEvent& event) {
     add_all(reconciler_.groups().claims_like(group));
   } else {
     reconciler_.groups().put(group);
+  }
+  on_dependent(event);
+}
+
+void Controller::on_mirror(const kube::WatchEvent& event) {
+  if (event.change == kube::Change::deleted) {
+    reconciler_.mirrors().forget(event.object.key());
+  } else {
+    reconciler_.mirrors().put(event.object);
   }
   on_dependent(event);
 }
@@ -322,26 +350,27 @@ void Controller::work_on(const kube::ObjectKey& key) {
   metrics_.pass_duration.record(options_.clock->now() - begin);
   const PassCounters counters = counters_of(metrics_, key.kind);
   counters.passes.add();
+  Queue& queue = queue_of(key);
   if (outcome) {
-    queue_.forget_failures(key);
+    queue.forget_failures(key);
     if (!outcome->exists) statuses_.forget(key);
     if (outcome->did_steps) {
-      queue_.add(key);
+      queue.add(key);
     } else if (outcome->exists) {
-      queue_.add(key, outcome->check_again);
+      queue.add(key, outcome->check_again);
     }
   } else if (outcome.error().code == Errc::conflict) {  // somebody else changed the object: try again
-    queue_.add_after_failure(key);
+    queue.add_after_failure(key);
   } else if (is_spec_error(outcome.error().code)) {
     counters.invalid.add();
     kLog.info("specification rejected", {{"object", key.to_string()}, {"error", outcome.error().to_string()}});
-    queue_.add_after_failure(key);
+    queue.add_after_failure(key);
   } else {
     counters.failures.add();
     kLog.warn("reconciliation failed", {{"object", key.to_string()}, {"error", outcome.error().to_string()}});
-    queue_.add_after_failure(key);
+    queue.add_after_failure(key);
   }
-  queue_.done(key);
+  queue.done(key);
 }
 
 }  // namespace millrace::controller

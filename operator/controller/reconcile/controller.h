@@ -58,6 +58,7 @@ class Controller {
   void work_on(const kube::ObjectKey& key);
   void check_health(const kube::ObjectKey& cluster);
   Queue& queue() { return queue_; }
+  Queue& mirrors() { return mirrors_; }
   Queue& checks() { return checks_; }
 
  private:
@@ -67,11 +68,13 @@ class Controller {
     std::unique_ptr<kube::Watch> watch{};
   };
   static kube::ObjectKey lost_key(const Watched& watched);
+  Queue& queue_of(const kube::ObjectKey& key) { return key.kind == "KafkaMirror" ? mirrors_ : queue_; }
   Status watch(Watched& watched);
   void on_event(const Watched& watched, const kube::WatchEvent& event);
   void on_topic(const kube::WatchEvent& event);
   void on_cluster(const kube::WatchEvent& event);
   void on_group(const kube::WatchEvent& event);
+  void on_mirror(const kube::WatchEvent& event);
   void on_dependent(const kube::WatchEvent& event);
   void add_dependents_of(const kube::ObjectKey& cluster);
   Status watch_again(const kube::ObjectKey& key);
@@ -84,7 +87,8 @@ class Controller {
   ControllerMetrics metrics_;
   ResourceStatuses statuses_;
   Queue queue_;
-  Queue checks_;  // clusters for HealthChecks; they have their own threads, because all workers may hang
+  Queue checks_;   // clusters for HealthChecks; they have their own threads, because all workers may hang
+  Queue mirrors_;  // KafkaMirrors have their own threads too, because a call waits long for a source that is down
   Reconciler reconciler_;
   // Fixed after the start. Only the worker that holds a watch's lost_key() uses its `watch`.
   std::vector<Watched> watches_;
@@ -95,7 +99,7 @@ class Controller {
     std::string to_topics;  // the part that topics depend on
   };
   std::map<kube::ObjectKey, SeenCluster> seen_clusters_ GUARDED_BY(mutex_);
-  // A KafkaUser or KafkaGroup.
+  // A KafkaUser, KafkaGroup or KafkaMirror.
   struct SeenDependent {
     kube::ObjectKey cluster;
     std::string asked_for;

@@ -25,6 +25,9 @@ struct ControllerMetrics {
   Counter group_passes;
   Counter group_failures;
   Counter group_invalid;
+  Counter mirror_passes;
+  Counter mirror_failures;
+  Counter mirror_invalid;
   DurationHistogram pass_duration;
   Gauge queue_keys;      // objects that wait for reconciliation
   Counter dropped_keys;  // objects dropped because the queue was full

@@ -11,6 +11,7 @@ class Driven : public Controller {
   explicit Driven(ControllerOptions options) : Controller(std::move(options)) {}
   using Controller::check_health;
   using Controller::checks;
+  using Controller::mirrors;
   using Controller::queue;
   using Controller::watch_all;
   using Controller::work_on;
@@ -122,6 +123,24 @@ TEST_F(ControllerTest, a_group_follows_its_cluster_and_its_rival_at_once_and_dri
   wait_and_run(plan::kResync);
   EXPECT_EQ(other->describe_config(workers)->at("a"), "2");
   EXPECT_EQ(api_->lists("KafkaGroup"), lists);
+}
+
+TEST_F(ControllerTest, a_mirror_takes_no_worker_of_other_kinds_and_keeps_its_topics_from_being_created) {
+  start();
+  apply(
+      cluster() + topic("payments") + topic("other") +
+      "apiVersion: millrace.dev/v1alpha1\nkind: KafkaMirror\nmetadata: {name: old}\nspec: {clusterRef: {name: orders}, "
+      "source: {bootstrapServers: 'old:9092'}, topics: {pattern: 'pay.*'}}");
+  run();
+  wait_and_run(plan::kCheckSoon);
+  EXPECT_EQ(topic_state("payments"), "WaitingForMirror");
+  EXPECT_EQ(topic_state("other"), "ready");
+  EXPECT_EQ(state("KafkaMirror", "old"), "unseen");
+  controller_->work_on(controller_->mirrors().take_due().value());
+  EXPECT_EQ(state("KafkaMirror", "old"), "FeatureLevelTooLow");
+  ASSERT_TRUE(store_->remove({"KafkaMirror", "default", "old"}, ""));
+  wait_and_run(plan::kResync);
+  EXPECT_EQ(topic_state("payments"), "ready");
 }
 
 TEST_F(ControllerTest, news_of_a_cluster_that_topics_have_nothing_to_do_with_are_none_to_them) {

@@ -293,7 +293,8 @@ TEST(LocalEffect, every_field_of_the_schema_does_something_is_refused_or_is_name
       {"/maintenanceWindows/0/days/0", "Sat", "named"},
       {"/maintenanceWindows/0/start", "03:00", "named"},
       {"/maintenanceWindows/0/hours", 2, "named"},
-      {"/topicNamespaces/0", "billing", "ignored in silence"},  // concerns KafkaTopics, not processes
+      {"/mirrorNamespaces/0", "billing", "ignored in silence"},  // concerns KafkaMirrors, not processes
+      {"/topicNamespaces/0", "billing", "ignored in silence"},   // concerns KafkaTopics, not processes
       {"/template/pod", {{"spec", {{"nodeSelector", {{"a", "b"}}}}}}, "named"},
       {"/template/service", {{"spec", {{"type", "NodePort"}}}}, "named"},
   };

@@ -13,6 +13,7 @@
 #include "operator/controller/observe/observe.h"
 #include "operator/controller/reconcile/console_pass.h"
 #include "operator/controller/reconcile/group_pass.h"
+#include "operator/controller/reconcile/mirror_pass.h"
 #include "operator/controller/reconcile/user_pass.h"
 #include "operator/desired/keys.h"
 #include "operator/desired/names.h"
@@ -117,6 +118,10 @@ Result<Outcome> Reconciler::reconcile(const kube::ObjectKey& key) {
     }
     if (key.kind == "KafkaTopic") topics_.forget(key.name_space, key.name, "");
     if (key.kind == "KafkaGroup") groups_.forget(key.name_space, key.name, "");
+    if (key.kind == "KafkaMirror") {
+      mirrors_.forget(key);
+      mirror_memory_.forget(key);
+    }
     steady_.forget(key);
     return Outcome{.exists = false};
   }
@@ -125,6 +130,15 @@ Result<Outcome> Reconciler::reconcile(const kube::ObjectKey& key) {
     if (!group) return refuse_spec(*object, group.error());
     TRY_ASSIGN(const TopicScope scope, scope_of(group->cluster));
     TRY_ASSIGN(const auto next, reconcile_group({kube_, clients_, groups_, scope, clock_.wall_ms()}, *group));
+    return Outcome{.check_again = next};
+  }
+  if (key.kind == "KafkaMirror") {
+    mirrors_.put(*object);
+    const Result<api::KafkaMirror> mirror = api::KafkaMirror::from(*object);
+    if (!mirror) return refuse_spec(*object, mirror.error());
+    TRY_ASSIGN(const ClusterView cluster, clusters_.of(mirror->cluster));
+    TRY_ASSIGN(const auto next,
+               reconcile_mirror({kube_, clients_, mirrors_, mirror_memory_, cluster, clock_}, *mirror));
     return Outcome{.check_again = next};
   }
   if (key.kind == "KafkaUser") {
@@ -338,7 +352,8 @@ Result<Outcome> Reconciler::reconcile_topic(kube::Object object) {
     if (!scope.cluster.bootstrap.empty()) {
       TRY_ASSIGN(kafka, clients_.of(topic->cluster, scope.cluster.bootstrap));
     }
-    TRY_ASSIGN(const plan::TopicObserved observed, observe_topic(kube_, topics_, scope, kafka.get(), *topic));
+    TRY_ASSIGN(plan::TopicObserved observed, observe_topic(kube_, topics_, scope, kafka.get(), *topic));
+    if (observed.cluster == plan::ClusterState::reachable) mirrors_.observe(*kafka, scope.cluster, *topic, observed);
     plan::Plan plan = plan::plan_topic(*topic, observed);
     if (const Status done = carry_out(plan, {.kube = kube_, .kafka = kafka.get()}, object); !done) {
       const Errc code = done.error().code;

@@ -7,11 +7,13 @@
 #include "operator/controller/execute/execute.h"
 #include "operator/controller/observe/cluster_views.h"
 #include "operator/controller/observe/kafka_clients.h"
+#include "operator/controller/observe/mirror_views.h"
 #include "operator/controller/observe/observe.h"
 #include "operator/controller/observe/topic_index.h"
 #include "operator/controller/reconcile/cluster_keys.h"
 #include "operator/controller/reconcile/cluster_memory.h"
 #include "operator/controller/reconcile/health_checks.h"
+#include "operator/controller/reconcile/mirror_memory.h"
 #include "operator/controller/reconcile/repeated_steps.h"
 #include "operator/controller/reconcile/secret_looks.h"
 #include "operator/controller/reconcile/steady_topics.h"
@@ -48,6 +50,7 @@ class Reconciler {
         topics_(clock),
         groups_(clock, "KafkaGroup"),
         steady_(clock),
+        mirrors_(clock, [this](const kube::ObjectKey& cluster) { steady_.forget_all_of(cluster); }),
         health_(kube, clients_, clock),
         clock_(clock),
         defaults_(std::move(defaults)),
@@ -64,6 +67,8 @@ class Reconciler {
   TopicIndex& topics() { return topics_; }
   // The same for KafkaGroups.
   TopicIndex& groups() { return groups_; }
+  // The same for KafkaMirrors.
+  MirrorViews& mirrors() { return mirrors_; }
   // Tell it about every change that concerns a KafkaCluster.
   ClusterViews& clusters() { return clusters_; }
   // Tell it about every change of a KafkaCluster and of the objects that it owns.
@@ -103,6 +108,8 @@ class Reconciler {
   TopicIndex topics_;
   TopicIndex groups_;
   SteadyTopics steady_;
+  MirrorViews mirrors_;
+  MirrorMemory mirror_memory_;
   HealthChecks health_;
   SecretLooks user_looks_;     // the same for users from namespaces that are not admitted
   SecretLooks console_looks_;  // and for the objects of a console that is no longer specified

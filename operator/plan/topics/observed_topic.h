@@ -25,6 +25,13 @@ struct TopicFacts {
 // closed: the cluster accepts no topics from the namespace of the KafkaTopic.
 enum class ClusterState : uint8_t { absent, closed, deleting, unreachable, reachable };
 
+// A mirror that controls a topic, or is about to.
+struct TopicMirror {
+  std::string name;
+  std::string state;  // of the topic, as in broker/protocol/mirror_api.h; "": the source's topics are not known yet
+  friend bool operator==(const TopicMirror&, const TopicMirror&) = default;
+};
+
 struct TopicObserved {
   ClusterState cluster = ClusterState::absent;
   std::string cluster_trouble;  // why the cluster is unreachable; if it is closed, why it refuses the name, or ""
@@ -42,6 +49,8 @@ struct TopicObserved {
   std::string presumed_owner{};  // without an owner: the namespace of a KafkaTopic that manages the topic, or ""
   bool is_paused = false;        // the cluster has annotation desired::kPaused
   std::optional<admin::DeletedTopic> predecessor{};  // read if needs_predecessor() says so
+  std::optional<TopicMirror> mirror{};
+  std::string mirrors_trouble{};  // why it is unknown whether a mirror controls the topic
 
   const std::string& known_owner() const { return owner && !owner->empty() ? *owner : presumed_owner; }
 };

@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "broker/protocol/mirror_api.h"
 #include "operator/desired/metadata.h"
 #include "operator/desired/names.h"
 #include "operator/plan/cluster_plan.h"
@@ -86,6 +87,7 @@ Plan plan_deletion(const api::KafkaTopic& topic, const TopicObserved& observed) 
   }
   if (!observed.topic) return let_go("Deleted", "already deleted");
   if (is_foreign(topic, observed)) return let_go("Retained", "kept, because it belongs to another namespace");
+  if (observed.mirror) return let_go("Retained", "kept, because it belongs to mirror " + observed.mirror->name);
   if (observed.is_kind_going) {
     return let_go("Retained", "kept, because all KafkaTopics are being deleted together with their definition");
   }
@@ -144,6 +146,24 @@ Condition ready(const TopicFacts& facts) {
               " partitions have the new number of replicas; the others are changing"};
 }
 
+Plan leave_to_mirror(const api::KafkaTopic& topic, const TopicObserved& observed, const TopicMirror& mirror) {
+  constexpr std::chrono::milliseconds kCheckCopy{2'000}, kCheckPromotion{10'000};
+  if (!observed.topic) {
+    const std::string why = mirror.state.empty() ? " selects it and has not listed the topics of its source yet"
+                                                 : " has it in state " + mirror.state;
+    return waiting("WaitingForMirror",
+                   "topic " + topic.topic + " is not created, because mirror " + mirror.name + why +
+                       ". To create the topic here, exclude it from the mirror or pause the mirror",
+                   kCheckCopy);
+  }
+  const bool is_source = mirror.state == protocol::mirror_state::kReadOnly;
+  Plan plan{.check_again = kCheckPromotion};
+  plan.conditions.push_back({std::string(kReady), ConditionStatus::yes, is_source ? "ReadOnly" : "Mirrored",
+                             "topic " + topic.topic + " is read-only and belongs to mirror " + mirror.name +
+                                 ". This KafkaTopic takes effect when the topic is writable"});
+  return plan;
+}
+
 Plan plan_unless_paused(const api::KafkaTopic& topic, const TopicObserved& observed) {
   if (topic.is_deleting) return plan_deletion(topic, observed);
   if (is_internal(topic.topic)) {
@@ -186,6 +206,7 @@ Plan plan_unless_paused(const api::KafkaTopic& topic, const TopicObserved& obser
                    "KafkaCluster " + topic.cluster.name + " does not answer yet: " + observed.cluster_trouble,
                    kCheckSoon);
   }
+  if (observed.mirror) return leave_to_mirror(topic, observed, *observed.mirror);
   Plan plan{.check_again = kResync};
   if (!observed.topic) {
     if (std::optional<Plan> refusal = lacks_brokers(topic, observed)) return *std::move(refusal);
@@ -262,6 +283,11 @@ Plan plan_topic(const api::KafkaTopic& topic, const TopicObserved& observed) {
                    "topic " + topic.topic + " stays as it is while annotation " + std::string(desired::kPaused) +
                        " of KafkaCluster " + topic.cluster.name + " is true",
                    kResync);
+  }
+  if (!observed.mirrors_trouble.empty() && !std::all_of(plan.steps.begin(), plan.steps.end(), leaves_topic)) {
+    plan = waiting("WaitingForCluster",
+                   "KafkaCluster " + topic.cluster.name + " does not list its mirrors: " + observed.mirrors_trouble,
+                   kCheckSoon);
   }
   if (!is_foreign(topic, observed)) tell_of_predecessor(topic, observed, plan);
   return plan;

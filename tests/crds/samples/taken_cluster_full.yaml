@@ -72,6 +72,7 @@ spec:
   - {days: [Sat, Sun], start: "02:00", hours: 6}
   - {start: "23:30", hours: 1}
   rollout: {canarySeconds: 300, onFailure: Pause}
+  mirrorNamespaces: [billing]
   topicNamespaces: [billing, shipping]
   metrics: {strimziCompatible: true}
   template: {pod: {metadata: {labels: {team: a}}}, service: {}}

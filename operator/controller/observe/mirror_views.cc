@@ -1,0 +1,110 @@
+#include "operator/controller/observe/mirror_views.h"
+
+#include "broker/kafka_client/error_words.h"
+#include "broker/protocol/mirror_api.h"
+#include "operator/plan/mirrors/mirror_properties.h"
+
+namespace millrace::controller {
+namespace {
+
+Result<std::vector<plan::MirrorReport>> ask_for_mirrors(admin::Client& kafka) {
+  protocol::ManageMirrorsRequest request;
+  request.action = static_cast<int8_t>(protocol::MirrorAction::list);
+  TRY_ASSIGN(protocol::ManageMirrorsResponse response, kafka.manage_mirrors(request));
+  if (response.error_code == 0) return std::move(response.mirrors);
+  return Error{Errc::not_controller, admin::words_of(response.error_code, response.error_message)};
+}
+
+}  // namespace
+
+void MirrorViews::put(const kube::Object& mirror) {
+  Result<api::KafkaMirror> read = api::KafkaMirror::from(mirror);
+  if (!read || read->is_deleting || read->paused) return forget(mirror.key());
+  const MutexLock lock(mutex_);
+  resources_[mirror.key()] = std::make_shared<const api::KafkaMirror>(*std::move(read));
+}
+
+void MirrorViews::forget(const kube::ObjectKey& mirror) {
+  const MutexLock lock(mutex_);
+  resources_.erase(mirror);
+}
+
+Result<std::vector<plan::MirrorReport>> MirrorViews::list(admin::Client& kafka, const kube::ObjectKey& cluster) {
+  namespace state = protocol::mirror_state;
+  Result<std::vector<plan::MirrorReport>> mirrors = ask_for_mirrors(kafka);
+  const auto view = std::make_shared<View>(View{.read_at = clock_.now()});
+  const std::shared_ptr<const View> before = view_of(cluster);
+  if (mirrors) {
+    for (const plan::MirrorReport& mirror : *mirrors) {
+      const bool takes_topics = mirror.state != state::kPromoted && mirror.state != state::kPaused;
+      view->mirrors[mirror.name] = {plan::properties_of(mirror), takes_topics && !mirror.knows_topics};
+      for (const auto& topic : mirror.topics) {
+        const bool is_missing = topic.state == state::kSkipped || topic.state == state::kDeleted;
+        if (is_missing && takes_topics)
+          view->topics.try_emplace(topic.name, plan::TopicMirror{mirror.name, topic.state});
+        if (!is_missing && topic.state != state::kPromoted) view->topics[topic.name] = {mirror.name, topic.state};
+      }
+    }
+  } else if (mirrors.error().code != Errc::unsupported_version) {
+    view->trouble = mirrors.error().to_string();
+    if (before) view->topics = before->topics;
+  }
+  {
+    const MutexLock lock(mutex_);
+    if (!views_.contains(cluster) && views_.size() >= kClustersMax) views_.erase(views_.begin());
+    views_[cluster] = view;
+  }
+  if (before && before->topics != view->topics) on_change_(cluster);
+  return mirrors;
+}
+
+std::shared_ptr<const MirrorViews::View> MirrorViews::view_of(const kube::ObjectKey& cluster) const {
+  const MutexLock lock(mutex_);
+  const auto found = views_.find(cluster);
+  return found == views_.end() ? nullptr : found->second;
+}
+
+void MirrorViews::observe(admin::Client& kafka, const ClusterView& cluster, const api::KafkaTopic& topic,
+                          plan::TopicObserved& observed) {
+  std::shared_ptr<const View> view = view_of(topic.cluster);
+  if (!view || clock_.now() - view->read_at >= kKept) {
+    static_cast<void>(list(kafka, topic.cluster));  // the view has the error
+    view = view_of(topic.cluster);
+  }
+  observed.mirrors_trouble = view ? view->trouble : "the operator has too many clusters";
+  if (!view) return;
+  if (const auto found = view->topics.find(topic.topic); found != view->topics.end()) {
+    const std::string& state = found->second.state;
+    const bool is_own = state == protocol::mirror_state::kSkipped || state == protocol::mirror_state::kDeleted;
+    if (!observed.topic || !is_own) observed.mirror = found->second;
+  } else if (!observed.topic && view->trouble.empty()) {
+    std::string name = coming_mirror(*view, cluster, topic);
+    if (!name.empty()) observed.mirror = plan::TopicMirror{std::move(name), ""};
+  }
+}
+
+std::string MirrorViews::coming_mirror(const View& view, const ClusterView& cluster,
+                                       const api::KafkaTopic& topic) const {
+  for (const auto& [name, mirror] : view.mirrors) {
+    if (mirror.may_find_topics && plan::selects_topic(mirror.properties, topic.topic)) return name;
+  }
+  std::vector<std::shared_ptr<const api::KafkaMirror>> resources;
+  {
+    const MutexLock lock(mutex_);
+    for (const auto& [key, resource] : resources_) {
+      if (resource->cluster == topic.cluster) resources.push_back(resource);
+    }
+  }
+  for (const auto& resource : resources) {
+    if (!plan::why_mirror_is_refused(*resource, cluster.mirror_namespaces, cluster.prefixes).empty()) continue;
+    const Result<ConfigValues> wanted = plan::mirror_properties(*resource, cluster.prefixes);
+    if (!wanted || !plan::selects_topic(*wanted, topic.topic)) continue;
+    const auto listed = view.mirrors.find(resource->mirror);
+    if (listed == view.mirrors.end() || !plan::selects_topic(listed->second.properties, topic.topic)) {
+      return resource->mirror;
+    }
+  }
+  return {};
+}
+
+}  // namespace millrace::controller

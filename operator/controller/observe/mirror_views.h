@@ -1,0 +1,61 @@
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "broker/base/clock.h"
+#include "broker/base/mutex.h"
+#include "operator/api/kafka_mirror.h"
+#include "operator/controller/observe/cluster_views.h"
+#include "operator/plan/mirrors/mirror_report.h"
+
+namespace millrace::controller {
+
+// Knows which topics belong to mirrors. It asks a cluster once for all its KafkaTopics, and also knows the KafkaMirrors
+// that the brokers do not have yet. Thread-safe.
+class MirrorViews {
+ public:
+  static constexpr std::chrono::seconds kKept{2};
+  static constexpr size_t kClustersMax = 1000;
+  using Listener = std::function<void(const kube::ObjectKey& cluster)>;
+
+  // `on_change` learns of each cluster in which topics have joined or left a mirror.
+  MirrorViews(const Clock& clock, Listener on_change) : clock_(clock), on_change_(std::move(on_change)) {}
+
+  void put(const kube::Object& mirror);
+  void forget(const kube::ObjectKey& mirror);
+
+  // Asks the brokers. Errors: those of admin::Client.
+  Result<std::vector<plan::MirrorReport>> list(admin::Client& kafka, const kube::ObjectKey& cluster);
+  // Sets `mirror` or `mirrors_trouble` in `observed`, which has the other facts already.
+  void observe(admin::Client& kafka, const ClusterView& cluster, const api::KafkaTopic& topic,
+               plan::TopicObserved& observed);
+
+ private:
+  struct Listed {
+    ConfigValues properties;
+    bool may_find_topics = false;  // it has not listed those of its source yet
+  };
+  struct View {
+    TimePoint read_at;
+    std::string trouble{};
+    std::map<std::string, Listed> mirrors{};
+    std::map<std::string, plan::TopicMirror> topics{};  // without those that mirrors have given up
+  };
+  std::shared_ptr<const View> view_of(const kube::ObjectKey& cluster) const;
+  // The name of a mirror that may be about to create the topic; "" if there is none.
+  std::string coming_mirror(const View& view, const ClusterView& cluster, const api::KafkaTopic& topic) const;
+
+  const Clock& clock_;
+  const Listener on_change_;
+  mutable Mutex mutex_;  // a leaf
+  std::map<kube::ObjectKey, std::shared_ptr<const View>> views_ GUARDED_BY(mutex_);
+  std::map<kube::ObjectKey, std::shared_ptr<const api::KafkaMirror>> resources_ GUARDED_BY(mutex_);
+};
+
+}  // namespace millrace::controller

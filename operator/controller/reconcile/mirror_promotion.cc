@@ -1,0 +1,155 @@
+#include "operator/controller/reconcile/mirror_promotion.h"
+
+#include <algorithm>
+
+#include "broker/kafka_client/error_words.h"
+#include "broker/protocol/error_code.h"
+#include "broker/protocol/mirror_api.h"
+#include "operator/kube/time.h"
+#include "operator/plan/cluster_plan.h"
+#include "operator/plan/mirrors/mirror_properties.h"
+
+namespace millrace::controller {
+namespace {
+
+constexpr const char* kPending = "Pending";
+constexpr const char* kWaiting = "Waiting";
+constexpr const char* kCompleted = "Completed";
+constexpr const char* kFailed = "Failed";
+constexpr const char* kCancelled = "Cancelled";
+constexpr const char* kIgnored = "Ignored";
+constexpr const char* kInterrupted = "Interrupted";
+
+// A call that has timed out may have promoted the topics. It is repeated only if the operator has kept watching.
+constexpr std::chrono::seconds kUnwatchedMax{15};
+constexpr const char* kHowToRetry = ". To promote the topics, raise spec.promotion.id; otherwise remove spec.promotion";
+
+bool is_promoted(std::string_view topic_state) { return topic_state == protocol::mirror_state::kPromoted; }
+
+}  // namespace
+
+MirrorPromotion::MirrorPromotion(const api::KafkaMirror& mirror, PromotionMemory& memory, const Clock& clock)
+    : mirror_(mirror),
+      memory_(memory),
+      clock_(clock),
+      before_(api::promotion_status_of(mirror.object)),
+      status_(before_) {
+  if (is_in(kWaiting) && memory_.outcome && memory_.outcome->id == status_->id) status_ = memory_.outcome;
+  if (mirror.promotion && (!status_ || mirror.promotion->id > status_->id)) {
+    status_ = api::PromotionStatus{.id = mirror.promotion->id, .phase = kPending};
+    if (!mirror.object.has({"status", "mirrorName"})) {
+      enter(kIgnored, "the KafkaMirror was created with this request, which may have been carried out before");
+    }
+  } else if ((is_in(kPending) || is_in(kWaiting)) && !is_requested()) {
+    enter(kCancelled, "the request was removed from the specification");
+  }
+}
+
+void MirrorPromotion::settle(const plan::MirrorReport* report) {
+  if (!is_requested()) return;
+  const bool has_watched =
+      memory_.id == status_->id && (!memory_.unclear_at || clock_.now() - *memory_.unclear_at < kUnwatchedMax);
+  if (!is_in(kInterrupted) && (!is_in(kWaiting) || has_watched)) return;
+  if (report != nullptr && count(*report, plan::is_copy) == 0 && count(*report, is_promoted) > 0) {
+    return enter(kCompleted, "");
+  }
+  enter(kInterrupted,
+        "the operator has missed the outcome of the promotion. Either it has not happened, or the other cluster has "
+        "taken the topics back since");
+}
+
+bool MirrorPromotion::is_due() const { return is_in(kPending) || is_in(kWaiting); }
+
+bool MirrorPromotion::begin() {
+  if (!is_in(kPending)) return false;
+  memory_ = {.id = status_->id};
+  enter(kWaiting, "");
+  return true;
+}
+
+void MirrorPromotion::ask(admin::Client& kafka, const plan::MirrorReport& report) {
+  const api::Promotion& wanted = *mirror_.promotion;
+  protocol::ManageMirrorsRequest request;
+  request.action = static_cast<int8_t>(protocol::MirrorAction::promote);
+  request.name = mirror_.mirror;
+  request.owner = mirror_.owner();
+  if (wanted.topics) {
+    request.topic_names = wanted.topics->names;
+    request.topic_pattern = wanted.topics->pattern;
+  }
+  request.force = wanted.force;
+  request.waits = true;
+  request.keeps_source = wanted.keep_source;
+  const Result<protocol::ManageMirrorsResponse> response = kafka.manage_mirrors(request);
+  if (!response) {
+    memory_ = {};
+    return enter(kWaiting, plan::mirror_message({"the brokers have not answered: " + response.error().to_string()}));
+  }
+  memory_.unclear_at.reset();
+  const auto code = static_cast<protocol::ErrorCode>(response->error_code);
+  if (code != protocol::ErrorCode::none) {
+    const std::string why = plan::mirror_message({admin::words_of(response->error_code, response->error_message)});
+    if (code != protocol::ErrorCode::request_timed_out && code != protocol::ErrorCode::not_controller) return fail(why);
+    memory_.unclear_at = clock_.now();
+    enter(kWaiting, why);
+  } else if (!response->obstacles.empty()) {
+    enter(kWaiting, plan::mirror_message(response->obstacles));
+  } else {
+    enter(kCompleted, plan::mirror_message(response->warnings));
+    memory_.outcome = status_;
+  }
+  // On the primary cluster, the request would otherwise wait until the standby takes over, and then undo that.
+  if (is_in(kWaiting) && count(report, plan::is_copy) == 0) {
+    if (count(report, is_promoted) == 0) return fail("the mirror copies none of the requested topics");
+    enter(kCompleted, "");
+    memory_.outcome = status_;
+  }
+}
+
+void MirrorPromotion::fail(const std::string& why) {
+  enter(kFailed, why);
+  memory_.outcome = status_;
+}
+
+std::optional<plan::Condition> MirrorPromotion::obstacle() const {
+  if (!is_requested()) return std::nullopt;
+  const std::string ready(plan::kReady), message = status_->message.value_or("");
+  if (is_due()) return plan::Condition{ready, plan::ConditionStatus::no, "Promoting", message};
+  if (!is_in(kFailed) && !is_in(kInterrupted)) return std::nullopt;
+  return plan::Condition{ready, plan::ConditionStatus::no, "Promotion" + status_->phase, message + kHowToRetry, true};
+}
+
+std::optional<plan::Condition> MirrorPromotion::warning() const {
+  if (!is_requested() || !is_in(kIgnored)) return std::nullopt;
+  return plan::Condition{std::string(plan::kWarning), plan::ConditionStatus::yes, "PromotionIgnored",
+                         status_->message.value_or("") + kHowToRetry};
+}
+
+std::optional<plan::Note> MirrorPromotion::news() const {
+  // The other phases have conditions, and so their Events.
+  if (!is_in(kCompleted) && !is_in(kCancelled)) return std::nullopt;
+  if (before_ && before_->id == status_->id && before_->phase == status_->phase) return std::nullopt;
+  const std::string subject = "promotion " + std::to_string(status_->id);
+  if (is_in(kCancelled)) return plan::Note{false, "PromotionCancelled", subject + " was cancelled"};
+  const std::string remarks = status_->message ? ": " + *status_->message : "";
+  return plan::Note{!remarks.empty(), "Promoted", subject + " has made its topics writable" + remarks};
+}
+
+size_t MirrorPromotion::count(const plan::MirrorReport& report, bool (*has_state)(std::string_view)) const {
+  const std::optional<api::PromotedTopics>& wanted = mirror_.promotion->topics;
+  const plan::NamePattern pattern(wanted ? wanted->pattern : "");
+  size_t found = 0;
+  for (const auto& topic : report.topics) {
+    const bool is_wanted = !wanted || std::ranges::count(wanted->names, topic.name) > 0 || pattern.matches(topic.name);
+    if (is_wanted && has_state(topic.state)) ++found;
+  }
+  return found;
+}
+
+void MirrorPromotion::enter(const char* phase, const std::string& message) {
+  status_ = api::PromotionStatus{.id = status_->id, .phase = phase};
+  if (!message.empty()) status_->message = message;
+  if (is_in(kCompleted)) status_->completion_time = kube::time_text(clock_.wall_ms());
+}
+
+}  // namespace millrace::controller
