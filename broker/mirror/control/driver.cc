@@ -168,8 +168,10 @@ void Driver::measure() {
   }
   watch.unreported_since = is_complete ? std::nullopt : std::optional(watch.unreported_since.value_or(now));
   const Response::MirrorStatus status = status_of(watch, *image, false);
-  if (status.lag_bytes < 0 || !is_complete) watch.lag_history.clear();
-  if (status.lag_bytes >= 0) watch.lag_history.emplace_back(now, status.lag_bytes);
+  // The lag grows by leaps when topics are added.
+  const size_t topics = std::exchange(topic_count_, status.topics.size());
+  if (status.bytes_per_second <= 0 || !is_complete || topics != topic_count_) watch.lag_history.clear();
+  if (status.lag_records >= 0 && is_complete) watch.lag_history.emplace_back(now, status.lag_records);
   if (watch.lag_history.size() > kSamples) watch.lag_history.pop_front();
   std::set<std::string> written;
   for (const Response::TopicStatus& topic : status.topics) {

@@ -142,8 +142,10 @@ int64_t time_left_ms(const Watch& watch, const Response::MirrorStatus& status) {
   auto rate = static_cast<double>(status.bytes_per_second);
   if (watch.lag_history.size() > 3) {
     const auto& [then, before] = watch.lag_history.front();
-    const double seconds = std::chrono::duration<double>(watch.lag_history.back().first - then).count();
-    rate = std::min(rate, static_cast<double>(before - watch.lag_history.back().second) / seconds);
+    const double span = std::chrono::duration<double>(watch.lag_history.back().first - then).count();
+    const double bytes_of_offset =
+        static_cast<double>(status.lag_bytes) / static_cast<double>(std::max<int64_t>(status.lag_records, 1));
+    rate = std::min(rate, static_cast<double>(before - watch.lag_history.back().second) * bytes_of_offset / span);
   }
   return status.lag_bytes < 0 || rate < 1
              ? -1

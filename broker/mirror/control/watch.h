@@ -77,7 +77,7 @@ struct Watch {
   SurveyPointer last_survey = std::make_shared<const Survey>();
   std::map<BrokerId, Throughput> throughputs;
   std::map<Uuid, std::string> new_notes;                  // until the metadata has them
-  std::deque<std::pair<TimePoint, int64_t>> lag_history;  // in bytes
+  std::deque<std::pair<TimePoint, int64_t>> lag_history;  // in offsets
   std::optional<TimePoint> unreported_since;
 
   std::map<std::string, SourceGroup> groups;
