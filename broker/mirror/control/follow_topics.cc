@@ -109,9 +109,12 @@ Plan plan(const Watch& watch, const Spec& spec, const metadata::ClusterImage& im
     const auto listed = view.topics.find(entry->name);
     const bool is_gone =
         at_source == nullptr && (listed == view.topics.end() || listed->second.error == protocol::ErrorCode::none);
-    if (topic == nullptr && is_gone && entry->message == MirroredTopic::Message::none)
+    // A copy that is undeleted has a new ID. It lacks the source's later records, so it must count as skipped.
+    const bool is_replaced = entry->stage == Stage::copying && image.find_topic(entry->name) != nullptr;
+    const bool is_obsolete = topic == nullptr && (is_gone || is_replaced);
+    if (is_obsolete && entry->message == MirroredTopic::Message::none)
       result.forgotten.push_back({*entry, std::nullopt});
-    if (topic != nullptr || !is_gone) known.insert(entry->name);
+    if (!is_obsolete) known.insert(entry->name);
     if (topic == nullptr || at_source == nullptr || entry->stage != Stage::copying) continue;
     FollowTopic command = command_for(watch, spec, entry->name, *at_source);
     command.id = entry->id;

@@ -1,4 +1,4 @@
-"""Runs the suites that are too slow for ./dev test. Each file NAME_test.py of this folder is one."""
+"""Runs the suites that are too slow for ./dev test. Each file NAME_test.py of this folder and of tests/mirror/suites is one."""
 
 import argparse
 import ast
@@ -12,7 +12,9 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path.append(str(HERE.parent))
 from harness import SKIPPED  # noqa: E402
 
-SUITES = {file.name.removesuffix("_test.py"): file for file in sorted(HERE.glob("*_test.py"))}
+MIRROR = HERE.parents[1] / "mirror"
+SUITES = {file.name.removesuffix("_test.py"): file for folder in (HERE, MIRROR / "suites") for file in sorted(folder.glob("*_test.py"))}
+ENVIRONMENT = {**os.environ, "PYTHONPATH": f"{HERE.parent}{os.pathsep}{MIRROR}"}
 
 
 def main():
@@ -26,7 +28,7 @@ def main():
     results = []
     for name in arguments.names or SUITES:
         begin = time.monotonic()
-        code = subprocess.run([sys.executable, "-B", SUITES[name], "-v", "-k", arguments.k], env={**os.environ, "PYTHONPATH": HERE.parent}).returncode
+        code = subprocess.run([sys.executable, "-B", SUITES[name], "-v", "-k", arguments.k], env=ENVIRONMENT).returncode
         results.append((name, {0: "passed", SKIPPED: "skipped"}.get(code, "FAILED"), time.monotonic() - begin))
     for name, state, seconds in results:
         print(f"{name:24} {state:8} {seconds:5.0f} s")
