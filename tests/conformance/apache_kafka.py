@@ -48,6 +48,8 @@ class ApacheKafka:
     """One or three nodes, with ids from 1. With `measured`, the JVM has the options of Apache Kafka's own start script.
     Otherwise it has options that save CPU in a short run."""
 
+    release = "broker"  # a folder of tests/apache_kafka
+
     def __init__(self, nodes=1, measured=False, **properties):
         self.ports, self.controller_ports = free_ports(nodes), free_ports(nodes)
         self.bootstrap = ",".join(f"127.0.0.1:{port}" for port in self.ports)
@@ -81,7 +83,7 @@ class ApacheKafka:
                 **self.properties}
 
     def start(self):
-        jars = run(SCRIPTS / "fetch", "broker", timeout=KAFKA_FETCH_SECONDS_MAX).stdout.decode().strip()
+        jars = run(SCRIPTS / "fetch", self.release, timeout=KAFKA_FETCH_SECONDS_MAX).stdout.decode().strip()
         common = ["-Xmx1G", "-Djava.awt.headless=true", f"-Dlog4j2.configurationFile={SCRIPTS}/log4j2.properties", "-cp", f"{jars}/*"]
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="millrace-kafka-"))
         atexit.register(self.remove)
