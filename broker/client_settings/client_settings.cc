@@ -85,8 +85,8 @@ Result<tls::Material> tls_material(io::FileSystem& fs, const ConfigValues& setti
   return SettingsReader(&fs, settings).material();
 }
 
-Result<ConfigValues> portable(io::FileSystem& fs, const ConfigValues& settings) {
-  const SettingsReader reader(&fs, settings, SettingsReader::Jks::converted);
+Result<ConfigValues> portable(io::FileSystem& fs, const ConfigValues& settings, Stores stores) {
+  const SettingsReader reader(&fs, settings, stores);
   TRY_ASSIGN(const SettingsReader::Protocol protocol, reader.protocol());
   ConfigValues kept;
   if (protocol.has_tls || protocol.has_sasl) keep(settings, {"security.protocol"}, kept);

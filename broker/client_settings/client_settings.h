@@ -15,6 +15,9 @@ namespace millrace::client_settings {
 
 inline constexpr const char* kInlineToken = "millrace.oauthbearer.token";  // see portable()
 
+// The formats in which keystores and truststores are accepted.
+enum class Stores : uint8_t { unencrypted_pem, pem_and_pkcs12, also_jks };
+
 // Adds the properties of a file, which replace those of the same name. `path` is for messages.
 Status add_settings(const std::string& path, std::string_view text, ConfigValues& into);
 
@@ -33,8 +36,8 @@ Result<tls::Material> tls_material(io::FileSystem& fs, const ConfigValues& setti
 //   - A file: URL of a token is kept, and the present token is added as kInlineToken. The file may be
 //     missing, because it may exist only on the other machine.
 //   - The truststore of a token endpoint becomes millrace.oauthbearer.token.endpoint.certificates.
-// Unlike use_settings(), it also reads stores in the format JKS. It calls no server.
-Result<ConfigValues> portable(io::FileSystem& fs, const ConfigValues& settings);
+// It calls no server.
+Result<ConfigValues> portable(io::FileSystem& fs, const ConfigValues& settings, Stores stores = Stores::also_jks);
 
 // Like Kafka's clients, accepts URLs as addresses: PLAINTEXT://host:port is host:port.
 std::string without_protocols(std::string addresses);

@@ -77,6 +77,8 @@ TEST_F(ClientSettingsTest, a_mistake_names_its_setting_and_no_secret) {
       {tls + "config.providers=env\nssl.key.password=${env:secret}", "config.providers are not supported"},
       {sasl, "sasl.mechanism: it is missing"},
       {sasl + "sasl.mechanism=GSSAPI", "GSSAPI is not supported"},
+      {sasl + "sasl.mechanism=PLAIN password=secret", "(hidden) is not supported"},
+      {"security.protocol=SASL_SSL password=secret", "'(hidden)' is none of"},
       {sasl + "sasl.mechanism=PLAIN\nsasl.password=secret", "sasl.jaas.config: PLAIN needs a user and a password"},
       {sasl + "sasl.mechanism=PLAIN\nsasl.jaas.config=M required password=secret", "must end with a semicolon"},
       {token, "url: it is missing"},

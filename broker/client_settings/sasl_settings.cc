@@ -133,8 +133,9 @@ Result<SaslSettings> read_sasl(const SettingsReader& reader, bool has_tls) {
   const bool has_password =
       mechanism == kafka_client::kPlain || mechanism == kafka_client::kScram256 || mechanism == kafka_client::kScram512;
   if (!has_password && mechanism != kafka_client::kOAuthBearer && !sasl.uses_iam) {
-    return bad_setting("sasl.mechanism", (mechanism.empty() ? "it is missing" : mechanism + " is not supported") +
-                                             "; use PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or AWS_MSK_IAM");
+    return bad_setting("sasl.mechanism",
+                       (mechanism.empty() ? "it is missing" : shown_value(mechanism) + " is not supported") +
+                           "; use PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or AWS_MSK_IAM");
   }
   security::JaasEntry entry;
   if (!reader.text(kJaas).empty()) {

@@ -1,6 +1,7 @@
 #include "broker/client_settings/settings_reader.h"
 
 #include <algorithm>
+#include <cctype>
 #include <utility>
 
 #include "broker/base/strings.h"
@@ -11,6 +12,14 @@ namespace millrace::client_settings {
 
 std::string without_margins(std::string_view text) { return std::string(trim(text, " \t\f\r\n")); }
 
+std::string shown_value(const std::string& value) {
+  constexpr size_t kWordBytesMax = 32;
+  const bool is_word = value.size() <= kWordBytesMax && std::ranges::all_of(value, [](unsigned char each) {
+                         return std::isalnum(each) != 0 || each == '_' || each == '-';
+                       });
+  return is_word ? value : "(hidden)";
+}
+
 std::string SettingsReader::text(const std::string& name) const {
   const auto found = settings_.find(name);
   return found == settings_.end() ? "" : without_margins(found->second);
@@ -20,7 +29,8 @@ Result<SettingsReader::Protocol> SettingsReader::protocol() const {
   const std::string given = text("security.protocol"), name = to_upper(given);
   if (name.empty() || name == "PLAINTEXT") return Protocol{};
   if (name != "SSL" && name != "SASL_SSL" && name != "SASL_PLAINTEXT") {
-    return bad_setting("security.protocol", "'" + given + "' is none of PLAINTEXT, SSL, SASL_PLAINTEXT and SASL_SSL");
+    return bad_setting("security.protocol",
+                       "'" + shown_value(given) + "' is none of PLAINTEXT, SSL, SASL_PLAINTEXT and SASL_SSL");
   }
   TRY(check_providers());
   return Protocol{.has_tls = name.ends_with("SSL"), .has_sasl = name.starts_with("SASL")};
@@ -57,12 +67,13 @@ Result<std::shared_ptr<const tls::Context>> SettingsReader::encryption() const {
   return tls::client_context(keys, authorities, rules, skips_host ? tls::HostCheck::off : tls::HostCheck::on);
 }
 
-// The author of an encrypted store chooses how long it takes to open, and a broker opens it on its event loop.
-Status SettingsReader::check_inline(const std::string& setting, std::string_view content) const {
+// The author of an encrypted store chooses how long it takes to open, on a thread that others need.
+Status SettingsReader::check_format(const std::string& setting, std::string_view content) const {
   const bool is_plain_pem = content.find("-----BEGIN ") != std::string_view::npos &&
                             content.find("BEGIN ENCRYPTED") == std::string_view::npos;
-  if (fs_ != nullptr || content.empty() || is_plain_pem) return ok();
-  return bad_setting(setting, "a broker takes only PEM text that is not encrypted");
+  if (stores_ != Stores::unencrypted_pem || content.empty() || is_plain_pem) return ok();
+  return bad_setting(setting, std::string(fs_ == nullptr ? "a broker" : "a tenant's mirror") +
+                                  " takes only PEM text that is not encrypted");
 }
 
 Result<std::string> SettingsReader::read_file(const std::string& setting, const std::string& path) const {
@@ -70,6 +81,7 @@ Result<std::string> SettingsReader::read_file(const std::string& setting, const 
   Result<std::string> content = io::read_small_file(*fs_, path);
   if (!content) return bad_setting(setting, content.error().to_string());
   if (content->empty()) return bad_setting(setting, path + " is empty");
+  TRY(check_format(setting, *content));
   return content;
 }
 
@@ -77,7 +89,7 @@ Result<SettingsReader::Store> SettingsReader::store(const std::string& file_sett
                                                     const std::string& text_setting) const {
   const std::string path = text(file_setting);
   if (path.empty()) {
-    TRY(check_inline(text_setting, text(text_setting)));
+    TRY(check_format(text_setting, text(text_setting)));
     return Store{text_setting, text(text_setting)};
   }
   if (!text(text_setting).empty()) {
@@ -90,7 +102,7 @@ Result<SettingsReader::Store> SettingsReader::store(const std::string& file_sett
 Result<std::string> SettingsReader::certificates_of(Store store, const std::string& password) const {
   if (store.content.empty()) return std::string();
   Result<std::string> read = std::move(store.content);
-  if (jks_ == Jks::converted && is_jks(*read)) read = jks_to_pem(*read, password, nullptr);
+  if (stores_ == Stores::also_jks && is_jks(*read)) read = jks_to_pem(*read, password, nullptr);
   if (read) read = tls::read_truststore(*read, password);
   if (!read) return bad_setting(store.setting, read.error().context);
   return read;
@@ -103,7 +115,7 @@ Result<std::string> SettingsReader::trusted_in(const std::string& setting, const
 }
 
 Result<std::string> SettingsReader::trusted_text(const std::string& setting, const std::string& content) const {
-  TRY(check_inline(setting, content));
+  TRY(check_format(setting, content));
   return certificates_of({setting, content}, "");
 }
 
@@ -120,10 +132,10 @@ Result<std::vector<tls::KeyPair>> SettingsReader::own_keys() const {
   if (found.content.empty()) return std::vector<tls::KeyPair>();
   if (found.setting == kKeyText) {
     found.content += "\n" + text(kChainText);
-    TRY(check_inline(kChainText, found.content));
+    TRY(check_format(kChainText, found.content));
   }
   const std::string password = text("ssl.keystore.password"), key_password = text("ssl.key.password");
-  if (jks_ == Jks::converted && is_jks(found.content)) {
+  if (stores_ == Stores::also_jks && is_jks(found.content)) {
     Result<std::string> pem = jks_to_pem(found.content, password, key_password.empty() ? &password : &key_password);
     if (!pem) return bad_setting(found.setting, pem.error().context);
     found.content = *std::move(pem);

@@ -7,6 +7,7 @@
 
 #include "broker/base/config_table.h"
 #include "broker/base/result.h"
+#include "broker/client_settings/client_settings.h"
 #include "broker/io/file_system.h"
 #include "broker/tls/context.h"
 
@@ -20,15 +21,16 @@ inline Error bad_setting(const std::string& name, const std::string& why) {
 }
 
 std::string without_margins(std::string_view text);
+// A wrong value for a message. Only a single word is repeated: a lost line break joins the next setting to the value,
+// and that setting may have a password.
+std::string shown_value(const std::string& value);
 
 // Reads the values of settings, and the stores that they name. It borrows its arguments.
 class SettingsReader {
  public:
-  enum class Jks : uint8_t { refused, converted };
-
   // Without `fs`, the settings must have the form that portable() gives them: a setting that names a store is refused.
-  SettingsReader(io::FileSystem* fs, const ConfigValues& settings, Jks jks = Jks::refused)
-      : fs_(fs), settings_(settings), jks_(jks) {}
+  SettingsReader(io::FileSystem* fs, const ConfigValues& settings, Stores stores = Stores::pem_and_pkcs12)
+      : fs_(fs), settings_(settings), stores_(fs == nullptr ? Stores::unencrypted_pem : stores) {}
 
   std::string text(const std::string& name) const;  // Kafka trims all values.
 
@@ -53,7 +55,7 @@ class SettingsReader {
   };
 
   Status check_providers() const;
-  Status check_inline(const std::string& setting, std::string_view content) const;
+  Status check_format(const std::string& setting, std::string_view content) const;
   Result<std::string> read_file(const std::string& setting, const std::string& path) const;
   Result<Store> store(const std::string& file_setting, const std::string& text_setting) const;
   Result<std::string> certificates_of(Store store, const std::string& password) const;
@@ -62,7 +64,7 @@ class SettingsReader {
 
   io::FileSystem* const fs_;
   const ConfigValues& settings_;
-  const Jks jks_;
+  const Stores stores_;
 };
 
 }  // namespace millrace::client_settings

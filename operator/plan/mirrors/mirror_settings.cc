@@ -110,7 +110,7 @@ Status add_credentials(const api::MirrorSecretRef& reference, const desired::Sec
 }  // namespace
 
 Result<ConfigValues> mirror_settings(const api::MirrorSource& source, const desired::SecretData& secret,
-                                     const desired::SecretData& ca_secret) {
+                                     const desired::SecretData& ca_secret, bool is_tenant) {
   ConfigValues settings;
   if (source.secret_ref) TRY(add_credentials(*source.secret_ref, secret, source.config, settings));
   for (const auto& [name, value] : source.config) settings[name] = value;
@@ -124,8 +124,10 @@ Result<ConfigValues> mirror_settings(const api::MirrorSource& source, const desi
     if (protocol.empty() || protocol == "PLAINTEXT") settings[kProtocol] = "SSL";
     if (protocol == "SASL_PLAINTEXT") settings[kProtocol] = "SASL_SSL";
   }
+  using client_settings::Stores;
   SecretFiles files(secret);
-  TRY_ASSIGN(settings, client_settings::portable(files, settings));
+  TRY_ASSIGN(settings,
+             client_settings::portable(files, settings, is_tenant ? Stores::unencrypted_pem : Stores::also_jks));
   // The token comes from the Secret. The brokers would prefer a file of their own with this path.
   if (settings.contains(client_settings::kInlineToken)) settings.erase("sasl.oauthbearer.token.endpoint.url");
   return settings;

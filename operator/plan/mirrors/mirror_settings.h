@@ -10,6 +10,6 @@ namespace millrace::plan {
 // in the settings refers to the key of `secret` with the same file name, and never to a file of the operator.
 // Errors, with messages that have no secret: not_found for a missing key, invalid_config.
 Result<ConfigValues> mirror_settings(const api::MirrorSource& source, const desired::SecretData& secret,
-                                     const desired::SecretData& ca_secret);
+                                     const desired::SecretData& ca_secret, bool is_tenant = false);
 
 }  // namespace millrace::plan

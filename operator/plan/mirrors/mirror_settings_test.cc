@@ -35,6 +35,15 @@ TEST_F(MirrorSettings, paths_name_keys_of_the_secret_and_never_files_of_the_oper
   EXPECT_THAT(mirror_settings(source_, secret, {}).error().context, HasSubstr("has no key mirror_settings_test.cc"));
 }
 
+TEST_F(MirrorSettings, the_stores_of_a_tenant_are_not_decrypted) {
+  const desired::SecretData secret{{"client.properties", "security.protocol=SSL\nssl.truststore.location=ca.p12\n"},
+                                   {"ca.p12", "binary"},
+                                   {"ca.pem", ca_.get("ca.crt")}};
+  EXPECT_THAT(mirror_settings(source_, secret, {}, true).error().context, HasSubstr("only PEM text"));
+  source_.config["ssl.truststore.location"] = "ca.pem";
+  EXPECT_TRUE(mirror_settings(source_, secret, {}, true));
+}
+
 TEST_F(MirrorSettings, the_secrets_of_strimzi_work_as_they_are) {
   source_.ca_secret_ref = {"old-cluster-ca-cert", "ca.crt"};
   const desired::SecretData by_certificate{{"ca.crt", user_.chain}, {"user.crt", user_.chain}, {"user.key", user_.key}};
