@@ -180,7 +180,7 @@ Task<Status> Admin::set_paused(Watch& watch, const Request& request, Response& r
 Task<Status> Admin::remove(Watch& watch, const Request& request) {
   const metadata::ImagePointer image = context_.image();
   const Mirror& mirror = *find_mirror(*image, watch.name);
-  CO_TRY(check_owner(mirror, request));
+  CO_TRY(request.force ? ok() : check_owner(mirror, request));
   for (const MirroredTopic* const entry : topics_of(*image, watch.name)) {
     if (request.force) break;
     if (entry->role() != metadata::MirrorRole::none && image->find_topic(entry->id) != nullptr) {

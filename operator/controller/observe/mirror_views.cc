@@ -1,5 +1,7 @@
 #include "operator/controller/observe/mirror_views.h"
 
+#include <algorithm>
+
 #include "broker/kafka_client/error_words.h"
 #include "broker/protocol/mirror_api.h"
 #include "operator/plan/mirrors/mirror_properties.h"
@@ -31,13 +33,21 @@ void MirrorViews::forget(const kube::ObjectKey& mirror) {
 
 Result<std::vector<plan::MirrorReport>> MirrorViews::list(admin::Client& kafka, const kube::ObjectKey& cluster) {
   namespace state = protocol::mirror_state;
+  const TimePoint began = clock_.now();
   Result<std::vector<plan::MirrorReport>> mirrors = ask_for_mirrors(kafka);
-  const auto view = std::make_shared<View>(View{.read_at = clock_.now()});
+  const TimePoint now = clock_.now();
+  // A controller that does not answer must leave the threads time for the topics of other clusters.
+  const auto view = std::make_shared<View>(View{.expires_at = mirrors ? now + kKept : now + kKept + (now - began)});
   const std::shared_ptr<const View> before = view_of(cluster);
   if (mirrors) {
     for (const plan::MirrorReport& mirror : *mirrors) {
       const bool takes_topics = mirror.state != state::kPromoted && mirror.state != state::kPaused;
-      view->mirrors[mirror.name] = {plan::properties_of(mirror), takes_topics && !mirror.knows_topics};
+      // The primary cluster of a pair creates its topics also while the standby is down.
+      const bool is_primary_alone =
+          mirror.state == state::kUnreachable &&
+          std::ranges::none_of(mirror.topics, [](const auto& topic) { return plan::is_copy(topic.state); });
+      view->mirrors[mirror.name] = {plan::properties_of(mirror),
+                                    takes_topics && !mirror.knows_topics && !is_primary_alone};
       for (const auto& topic : mirror.topics) {
         const bool is_missing = topic.state == state::kSkipped || topic.state == state::kDeleted;
         if (is_missing && takes_topics)
@@ -67,7 +77,7 @@ std::shared_ptr<const MirrorViews::View> MirrorViews::view_of(const kube::Object
 void MirrorViews::observe(admin::Client& kafka, const ClusterView& cluster, const api::KafkaTopic& topic,
                           plan::TopicObserved& observed) {
   std::shared_ptr<const View> view = view_of(topic.cluster);
-  if (!view || clock_.now() - view->read_at >= kKept) {
+  if (!view || clock_.now() >= view->expires_at) {
     static_cast<void>(list(kafka, topic.cluster));  // the view has the error
     view = view_of(topic.cluster);
   }

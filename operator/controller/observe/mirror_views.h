@@ -42,7 +42,7 @@ class MirrorViews {
     bool may_find_topics = false;  // it has not listed those of its source yet
   };
   struct View {
-    TimePoint read_at;
+    TimePoint expires_at;
     std::string trouble{};
     std::map<std::string, Listed> mirrors{};
     std::map<std::string, plan::TopicMirror> topics{};  // without those that mirrors have given up

@@ -49,9 +49,9 @@ class MirrorPass {
       return tell(stalled("NamespaceNotAllowed", refusal), kRefresh);
     }
     if (!listed) return wait_for_cluster(listed.error());
-    if (report_ && !report_->owner.empty() && !is_ours()) {
-      return tell(stalled("MirrorNameTaken", "mirror " + mirror_.mirror + " belongs to KafkaMirror " + report_->owner),
-                  plan::kResync);
+    if (report_ && !is_ours() && !may_adopt()) {
+      const std::string owner = report_->owner.empty() ? "an administrator" : "KafkaMirror " + report_->owner;
+      return tell(stalled("MirrorNameTaken", "mirror " + mirror_.mirror + " belongs to " + owner), plan::kResync);
     }
     promotion_.settle(report_ ? &*report_ : nullptr);
     if (cluster_.is_paused) {
@@ -89,6 +89,8 @@ class MirrorPass {
     return {std::string(plan::kReady), plan::ConditionStatus::no, reason, plan::mirror_message({message}), true};
   }
   bool is_ours() const { return report_ && report_->owner == mirror_.owner(); }
+  // A tenant adopts only what an earlier KafkaMirror of a tenant has left.
+  bool may_adopt() const { return report_->owner.empty() && (!mirror_.is_tenant() || !used_prefixes().empty()); }
 
   Next converge() {
     // A put waits for the source, which is probably lost if a promotion is forced.
@@ -96,7 +98,9 @@ class MirrorPass {
     if (is_ours() && mirror_.paused) TRY(set_paused(true));
     if (!is_urgent && (is_ours() || !mirror_.paused)) TRY(put());
     if (is_ours()) TRY(set_paused(mirror_.paused || has_outdated_prefixes()));
-    if (promotion_.is_due() && is_ours()) {
+    if (promotion_.is_due() && is_ours() && has_outdated_prefixes()) {
+      promotion_.fail("the mirror does not have the current prefixes of its namespace");
+    } else if (promotion_.is_due() && is_ours()) {
       if (!plan::is_starting(*report_)) TRY(promote());
     } else if (promotion_.is_due() && (trouble_ || mirror_.paused)) {
       promotion_.fail("the mirror has not been created or adopted");
@@ -176,7 +180,8 @@ class MirrorPass {
     TRY_ASSIGN(const std::optional<desired::SecretData> secret, read(mirror_.source.secret_ref));
     TRY_ASSIGN(const std::optional<desired::SecretData> ca_secret, read(mirror_.source.ca_secret_ref));
     if (!secret || !ca_secret) return ok();
-    const Result<ConfigValues> settings = plan::mirror_settings(mirror_.source, *secret, *ca_secret);
+    const Result<ConfigValues> settings =
+        plan::mirror_settings(mirror_.source, *secret, *ca_secret, mirror_.is_tenant());
     if (!settings) {
       const bool lacks_key = settings.error().code == Errc::not_found;
       trouble_ = stalled(lacks_key ? "SecretKeyNotFound" : "InvalidClientSettings", settings.error().context);
@@ -227,11 +232,11 @@ class MirrorPass {
     look_again();
   }
 
+  std::vector<std::string> used_prefixes() const {
+    return split_list(plan::mirror_property(plan::properties_of(*report_), protocol::mirror_property::kTenantPrefixes));
+  }
   bool has_outdated_prefixes() const {
-    if (!mirror_.is_tenant() || !report_) return false;
-    const std::string used =
-        plan::mirror_property(plan::properties_of(*report_), protocol::mirror_property::kTenantPrefixes);
-    return split_list(used) != api::prefixes_of(cluster_.prefixes, mirror_.name_space);
+    return mirror_.is_tenant() && report_ && used_prefixes() != api::prefixes_of(cluster_.prefixes, mirror_.name_space);
   }
 
   // Resumes only a pause of this resource, or of an earlier one with its name.
@@ -257,7 +262,7 @@ class MirrorPass {
   Status end_mirror() {
     if (const Status listed = look(); !listed) return listed.error().code == Errc::unsupported_version ? ok() : listed;
     if (!is_ours()) return ok();
-    const Status removed = call(MirrorAction::remove);
+    Status removed = call(MirrorAction::remove);
     if (removed) note(false, "Deleted", "removed mirror " + mirror_.mirror + "; its topics are kept");
     if (removed || removed.error().code != Errc::policy_violation) return removed;
     protocol::ManageMirrorsRequest release;

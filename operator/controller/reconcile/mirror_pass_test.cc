@@ -221,6 +221,26 @@ TEST_F(MirrorPassTest, a_promotion_whose_outcome_is_lost_is_never_repeated) {
   }
 }
 
+TEST_F(MirrorPassTest, a_waiting_request_is_not_repeated_after_the_cluster_was_down_for_long) {
+  put();
+  obstacles_ = {"The source grows."};
+  EXPECT_EQ(put("promotion: {id: 1}"), "Promoting");
+  clock_.advance(std::chrono::minutes(1));
+  obstacles_.clear();
+  EXPECT_EQ(pass(), "PromotionInterrupted");
+  EXPECT_EQ(count(MirrorAction::promote), 1);
+}
+
+TEST_F(MirrorPassTest, a_tenant_does_not_adopt_the_mirror_of_an_administrator) {
+  key_.name_space = "shop";
+  apply(cluster("{mirrorNamespaces: [shop], namespacePrefixes: [{namespace: shop, prefixes: [shop.]}]}"));
+  Request by_hand;
+  by_hand.name = "shop_old";
+  store(by_hand);
+  EXPECT_EQ(put(), "MirrorNameTaken");
+  EXPECT_TRUE(calls_.empty());
+}
+
 TEST_F(MirrorPassTest, a_request_does_not_linger_on_a_cluster_that_has_nothing_to_promote) {
   put();
   set_state("ReadOnly");

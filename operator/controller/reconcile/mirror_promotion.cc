@@ -20,8 +20,10 @@ constexpr const char* kCancelled = "Cancelled";
 constexpr const char* kIgnored = "Ignored";
 constexpr const char* kInterrupted = "Interrupted";
 
-// A call that has timed out may have promoted the topics. It is repeated only if the operator has kept watching.
-constexpr std::chrono::seconds kUnwatchedMax{15};
+// While the operator does not watch, the topics may be promoted and taken back. A call is repeated only within these
+// times. The shorter one follows a call that has timed out, which may have promoted the topics itself.
+constexpr std::chrono::seconds kUnwatchedMax{60};
+constexpr std::chrono::seconds kUnwatchedAfterTimeoutMax{15};
 constexpr const char* kHowToRetry = ". To promote the topics, raise spec.promotion.id; otherwise remove spec.promotion";
 
 bool is_promoted(std::string_view topic_state) { return topic_state == protocol::mirror_state::kPromoted; }
@@ -47,8 +49,7 @@ MirrorPromotion::MirrorPromotion(const api::KafkaMirror& mirror, PromotionMemory
 
 void MirrorPromotion::settle(const plan::MirrorReport* report) {
   if (!is_requested()) return;
-  const bool has_watched =
-      memory_.id == status_->id && (!memory_.unclear_at || clock_.now() - *memory_.unclear_at < kUnwatchedMax);
+  const bool has_watched = memory_.id == status_->id && clock_.now() < memory_.ask_by;
   if (!is_in(kInterrupted) && (!is_in(kWaiting) || has_watched)) return;
   if (report != nullptr && count(*report, plan::is_copy) == 0 && count(*report, is_promoted) > 0) {
     return enter(kCompleted, "");
@@ -62,7 +63,7 @@ bool MirrorPromotion::is_due() const { return is_in(kPending) || is_in(kWaiting)
 
 bool MirrorPromotion::begin() {
   if (!is_in(kPending)) return false;
-  memory_ = {.id = status_->id};
+  memory_ = {.id = status_->id, .ask_by = clock_.now() + kUnwatchedMax};
   enter(kWaiting, "");
   return true;
 }
@@ -85,12 +86,12 @@ void MirrorPromotion::ask(admin::Client& kafka, const plan::MirrorReport& report
     memory_ = {};
     return enter(kWaiting, plan::mirror_message({"the brokers have not answered: " + response.error().to_string()}));
   }
-  memory_.unclear_at.reset();
+  memory_.ask_by = clock_.now() + kUnwatchedMax;
   const auto code = static_cast<protocol::ErrorCode>(response->error_code);
   if (code != protocol::ErrorCode::none) {
     const std::string why = plan::mirror_message({admin::words_of(response->error_code, response->error_message)});
     if (code != protocol::ErrorCode::request_timed_out && code != protocol::ErrorCode::not_controller) return fail(why);
-    memory_.unclear_at = clock_.now();
+    memory_.ask_by = clock_.now() + kUnwatchedAfterTimeoutMax;
     enter(kWaiting, why);
   } else if (!response->obstacles.empty()) {
     enter(kWaiting, plan::mirror_message(response->obstacles));

@@ -136,7 +136,12 @@ Result<Outcome> Reconciler::reconcile(const kube::ObjectKey& key) {
     mirrors_.put(*object);
     const Result<api::KafkaMirror> mirror = api::KafkaMirror::from(*object);
     if (!mirror) return refuse_spec(*object, mirror.error());
-    TRY_ASSIGN(const ClusterView cluster, clusters_.of(mirror->cluster));
+    Result<ClusterView> view = clusters_.of(mirror->cluster);
+    // A deletion ends after a while even if the cluster cannot be read.
+    if (!view && mirror->is_deleting)
+      view =
+          ClusterView{.state = plan::ClusterState::unreachable, .trouble = view.error().to_string(), .bootstrap = ""};
+    TRY_ASSIGN(const ClusterView cluster, std::move(view));
     TRY_ASSIGN(const auto next,
                reconcile_mirror({kube_, clients_, mirrors_, mirror_memory_, cluster, clock_}, *mirror));
     return Outcome{.check_again = next};
