@@ -13,12 +13,16 @@ millrace_batches(units cluster_sim tests/sim
 millrace_batches(backup_units cluster_sim_backup tests/sim
   SRCS backup_scenario.cc backup/commit_history.cc backup/contents.cc backup/patient_client.cc backup/point_checks.cc
        backup/point_reader.cc backup/recovery_client.cc backup/restored_cluster.cc)
+millrace_batches(mirror_units cluster_sim_mirror tests/sim
+  SRCS mirror_scenario.cc mirror/copy_checks.cc mirror/copy_checks_clients.cc mirror/site.cc mirror/site_faults.cc
+       mirror/switches.cc mirror/wide_network.cc mirror/writers.cc)
 millrace_batches(queue_units cluster_sim_queues tests/sim
   SRCS queue_scenario.cc queues/letter_reader.cc queues/queue_checks.cc queues/queue_config.cc queues/share_member.cc
        queues/share_session.cc queues/source_log.cc queues/state_log.cc)
 # GCC warns of local types in coroutine frames, because a batch includes the sources as if they were headers.
-set_source_files_properties(${backup_units} PROPERTIES COMPILE_OPTIONS $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
-millrace_test_program(cluster_sim ${units} ${backup_units} ${queue_units})
+set_source_files_properties(${backup_units} ${mirror_units} PROPERTIES
+  COMPILE_OPTIONS $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
+millrace_test_program(cluster_sim ${units} ${backup_units} ${mirror_units} ${queue_units})
 if(millrace_is_dev)
   list(REMOVE_ITEM units clients/group_member.cc)
   millrace_optimize(${units})  # The simulation spends a third of its time in these units.

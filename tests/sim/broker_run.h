@@ -30,6 +30,7 @@ struct Machine {
   io::sim::SimFileSystem* fs = nullptr;
   NodeClock* clock = nullptr;
   io::sim::SimRandom* random = nullptr;
+  io::Network* network = nullptr;
   std::string boot_id;  // another one after a loss of power
   NodeLoop::Around around;
 };

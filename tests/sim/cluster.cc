@@ -10,6 +10,7 @@
 #include "tests/sim/faults/bit_rot.h"
 #include "tests/sim/faults/faults.h"
 #include "tests/sim/faults/unclean_elections.h"
+#include "tests/sim/mirror_scenario.h"
 #include "tests/sim/queue_scenario.h"
 #include "tests/sim/record_ages.h"
 #include "tests/sim/sim_operator.h"
@@ -70,6 +71,7 @@ Cluster::Cluster(uint64_t seed, bool print, Scope scope) : world_(seed, print), 
   }
   if (scope.is_operated) operator_ = std::make_unique<SimOperator>(*this, seed * 16 + 15);
   if (scope.has_backup) backup_ = std::make_unique<BackupScenario>(*this, clients_->ledger());
+  if (scope.has_mirror) mirror_ = std::make_unique<MirrorScenario>(*this, clients_->group_truth());
   if (scope.has_queues) queues_ = std::make_unique<QueueScenario>(*this, *clients_);
 }
 
@@ -101,6 +103,7 @@ void Cluster::newest_changes(const metadata::ImagePointer& image) {
   if (scope_.has_tiers) archive_->image_changed(*newest_, *image);
   unclean_elections_->image_changed(*newest_, *image);
   if (backup_) backup_->image_changed(*image);
+  if (mirror_) mirror_->image_changed(image);
   newest_ = image;
   for (const auto& node : nodes_) {
     const metadata::BrokerImage* known = image->find_broker(node->id());
@@ -125,6 +128,7 @@ void Cluster::note_moves(const metadata::ClusterImage& now) {
 void Cluster::cut_clients(BrokerId broker, bool silently) {
   clients_->lose(broker, silently);
   if (backup_) backup_->lose(broker, silently);
+  if (mirror_) mirror_->lose(broker, silently);
   if (queues_) queues_->lose(broker, silently);
 }
 

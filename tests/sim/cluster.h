@@ -18,6 +18,7 @@ class Archive;
 class BackupScenario;
 class Clients;
 class Faults;
+class MirrorScenario;
 class QueueScenario;
 class RecordAges;
 class Checks;
@@ -148,6 +149,7 @@ class Cluster {
   std::unique_ptr<RecordAges> record_ages_;
   std::unique_ptr<Archive> archive_;
   std::unique_ptr<TierChecks> tier_checks_;  // null in a run without tiers
+  std::unique_ptr<MirrorScenario> mirror_;   // null in a run without a mirror
   std::vector<std::unique_ptr<SimNode>> nodes_;
   std::unique_ptr<SimOperator> operator_;
   std::unique_ptr<BackupScenario> backup_;  // null in a run without a backup

@@ -9,6 +9,7 @@
 #include "tests/sim/cluster.h"
 #include "tests/sim/faults/emptied_bucket.h"
 #include "tests/sim/faults/faults.h"
+#include "tests/sim/mirror_scenario.h"
 #include "tests/sim/queue_scenario.h"
 #include "tests/sim/record_ages.h"
 #include "tests/sim/sim_operator.h"
@@ -42,12 +43,14 @@ Outcome Cluster::run() {
   } else {
     for (const auto& node : nodes_) node->start();
   }
+  if (mirror_) mirror_->start();
   clients_->start();
   const std::function<void()> look = [this, &look] {
     checks_->look();
     record_ages_->look();
     if (tier_checks_) tier_checks_->look();
     if (backup_) backup_->look();
+    if (mirror_) mirror_->look();
     if (queues_) queues_->look();
     world_.later(within(5, 20), look);
   };
@@ -61,11 +64,13 @@ Outcome Cluster::run() {
   world_.peers.set_break(3000);
   faults_->begin();
   if (backup_) run_until([] { return false; }, seconds(15));  // Its faults are further apart.
+  if (mirror_) mirror_->run_with_faults();
   run_until([] { return false; }, seconds(10 + static_cast<int64_t>(world_.random.below(15))));
   trace.line("everything is repaired");
   is_healed_ = true;
   faults_->end();
   if (operator_) operator_->calm_down();
+  if (mirror_) mirror_->see_switches_end();
   const size_t acked = truth_.acked();
   if (operator_ && !run_until([this] { return operator_->is_settled(); }, kReconcilingMax)) {
     trace.violation("a manifest becomes true", operator_->describe() + describe());
@@ -112,6 +117,7 @@ Outcome Cluster::run() {
     checks_->compare_replicas();
     clients_->compare_newest();
   }
+  if (!trace.failed_check() && mirror_) mirror_->see_copies_complete();
   if (!trace.failed_check() && queues_) queues_->see_drain();
   if (!trace.failed_check() && tier_checks_) see_bucket_settle();
   if (!trace.failed_check() && tier_checks_ && !backup_ && !operator_) see_moves_with_emptied_bucket(*this);

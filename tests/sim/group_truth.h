@@ -42,6 +42,9 @@ class GroupTruth {
 
   void fetched(const std::string& group, const Place& place, int64_t offset, Moment begun);  // -1: none
 
+  // Whether a member has sent a commit of that offset that was not refused.
+  bool may_have_committed(const std::string& group, const Place& place, int64_t offset) const;
+
   // Of its newest records some are gone: generations may come again, and offsets that it committed before.
   void given_up(const std::string& group);
 

@@ -34,6 +34,7 @@ constexpr Part kParts[] = {
     {"--queues", &Scope::has_queues, "share groups with dead letters, order by key and delays"},
     {"--settings", &Scope::changes_settings, "quotas, limits and other settings that are set and removed again"},
     {"--backup", &Scope::has_backup, "backups, restores and undeletions, tiers and transactions (only on request)"},
+    {"--mirror", &Scope::has_mirror, "a second cluster that mirrors the first, and transactions (only on request)"},
 };
 
 // Parts that no run has together.
@@ -50,6 +51,9 @@ constexpr std::pair<bool Scope::*, bool Scope::*> kApart[] = {
     {&Scope::has_consumer_protocol, &Scope::has_unclean_elections},
     {&Scope::has_backup, &Scope::is_operated},   // the second cluster has no operator
     {&Scope::has_backup, &Scope::has_balancer},  // topics come and go until the end, so it could not rest
+    {&Scope::has_mirror, &Scope::is_operated},
+    {&Scope::has_mirror, &Scope::has_tiers},  // the checks of the bucket know only one cluster
+    {&Scope::has_mirror, &Scope::has_backup},
 };
 
 bool may_have(const Scope& scope, const Part& part) {
@@ -73,10 +77,11 @@ std::string options_of(const Scope& scope) {
 Scope scope_of(uint64_t seed, Scope asked) {
   Scope scope;
   scope.has_backup = scope.has_tiers = scope.has_transactions = asked.has_backup;
+  if (asked.has_mirror && !asked.has_backup) scope.has_mirror = scope.has_transactions = true;
   for (const Part& part : kParts) scope.*part.is_on |= asked.*part.is_on && may_have(scope, part);
   io::sim::SimRandom random(seed * 16);
   for (const Part& part : kParts) {
-    if (part.is_on == &Scope::has_backup) continue;
+    if (part.is_on == &Scope::has_backup || part.is_on == &Scope::has_mirror) continue;
     if (random.chance(kOneIn) && may_have(scope, part)) scope.*part.is_on = true;
   }
   return scope;

@@ -19,6 +19,7 @@ SimNode::SimNode(World& world, BrokerId id, std::vector<BrokerId> voters, const 
               .fs = &fs_,
               .clock = &clock_,
               .random = &random_,
+              .network = &world.clients,
               .boot_id = "boot 0",
               .around = [this](NodeLoop& loop, const std::function<void()>& task) { around(loop, task); }};
 }

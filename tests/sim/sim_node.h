@@ -23,6 +23,7 @@ class SimNode {
 
   // What the next start begins with.
   void configure(std::string cluster_id, std::vector<BrokerId> voters, ConfigValues values);
+  void use_network(io::Network& network) { machine_.network = &network; }  // instead of World::clients
   // Between two steps.
   void start();
   void crash(const std::string& why);

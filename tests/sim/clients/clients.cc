@@ -182,10 +182,11 @@ void Producer::flight_ended() {
     id_ = -1;
     next_sequence_ = 0;
   }
-  // Fewer records make up for the time that restore points and share groups take.
+  // Fewer records make up for the time that restore points, mirrors and share groups take.
   const bool is_unshared = cluster_.queues() != nullptr && !cluster_.queues()->reads(place_);
   const bool is_behind = cluster_.world().clock.now() - served_ > milliseconds(200);
-  const int64_t pause_max = cluster_.scope().has_backup || (is_unshared && !is_behind) ? 200 : 30;
+  const int64_t pause_max =
+      cluster_.scope().has_backup || cluster_.scope().has_mirror || (is_unshared && !is_behind) ? 200 : 30;
   again(failed_ ? cluster_.within(10, 100) : cluster_.within(1, pause_max));
 }
 

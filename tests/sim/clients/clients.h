@@ -82,6 +82,7 @@ class Clients {
   void start();
   bool has_topics() const { return has_topics_; }
   const Ledger& ledger() const { return *ledger_; }  // only in a run with transactions
+  const GroupTruth& group_truth() const { return *group_truth_; }
   bool are_done() const;
   // Readers have, and groups have committed it.
   std::string who_lacks(const Place& place, Offset below) const;

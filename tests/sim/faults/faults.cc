@@ -76,8 +76,9 @@ void Faults::tell_who_is_gone() {
 }
 
 void Faults::next() {
-  // A consistent restore point needs a moment in which all partitions work.
-  cluster_.world().later(cluster_.within(30, cluster_.scope().has_backup ? 1000 : 500), [this] {
+  // A consistent restore point and a planned switch need a moment in which all partitions work.
+  const Scope& scope = cluster_.scope();
+  cluster_.world().later(cluster_.within(30, scope.has_backup || scope.has_mirror ? 1000 : 500), [this] {
     if (phase_ != Phase::chaos) return;
     one();
     next();
