@@ -2,6 +2,7 @@
 
 #include "broker/backup/backups.h"
 #include "broker/metadata/config/recovery_config.h"
+#include "broker/mirror/host/mirrors.h"
 #include "broker/properties/process_config.h"
 #include "broker/queues/host/queues.h"
 #include "broker/storage/storage_config.h"
@@ -187,6 +188,7 @@ void BrokerRun::crash() {
     broker_.clients.purgatory->shut_down();
     if (broker_.coordinators.queues) broker_.coordinators.queues->stop();
     if (broker_.coordinators.backups) broker_.coordinators.backups->stop();
+    if (broker_.coordinators.mirrors) broker_.coordinators.mirrors->stop();
     if (broker_.coordinators.transactions) broker_.coordinators.transactions->stop();
     if (broker_.coordinators.groups) broker_.coordinators.groups->stop();
     bool drained = false;

@@ -52,7 +52,7 @@ Outcome Cluster::run() {
     if (backup_) backup_->look();
     if (mirror_) mirror_->look();
     if (queues_) queues_->look();
-    world_.later(within(5, 20), look);
+    world_.later(within(5, mirror_ ? 80 : 20), look);
   };
   look();
   if (!run_until([this] { return clients_->has_topics(); }, kFormingMax)) {

@@ -203,7 +203,7 @@ void Ledger::look_at_offsets(size_t which) {
 void Ledger::end_look(std::string wrong) {
   has_looked_ = is_final_look_;
   wrong_ = std::move(wrong);
-  cluster_.world().timers->run_after(kLookAgainAfter, [this] { look(); });
+  cluster_.world().timers->run_after(kLookAgainAfter * cluster_.scope().leisure(), [this] { look(); });
 }
 
 void Ledger::lose(BrokerId broker, bool silently) {

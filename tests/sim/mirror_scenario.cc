@@ -1,5 +1,7 @@
 #include "tests/sim/mirror_scenario.h"
 
+#include <algorithm>
+
 #include "tests/sim/broker_configs.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/mirror/copy_checks.h"
@@ -83,12 +85,13 @@ void MirrorScenario::run_with_faults() {
 }
 
 void MirrorScenario::see_switches_end() {
-  constexpr Duration kSwitchesMax = seconds(240);  // A request on a dead connection takes half a minute.
+  constexpr Duration kStepMax = seconds(70);  // An abandoned switch expires after half a minute.
   World& world = cluster_.world();
   parts_->faults.end();
-  const TimePoint deadline = world.clock.now() + kSwitchesMax;
+  const TimePoint repaired = world.clock.now();
   while (!world.trace.failed_check() && !parts_->switches.unfinished().empty()) {
-    if (world.clock.now() > deadline) world.trace.violation("switches end", parts_->switches.unfinished());
+    if (world.clock.now() > std::max(repaired, parts_->switches.progressed()) + kStepMax)
+      world.trace.violation("switches end", parts_->switches.unfinished());
     cluster_.run_until([] { return false; }, std::chrono::milliseconds(200));
   }
 }

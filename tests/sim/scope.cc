@@ -54,6 +54,7 @@ constexpr std::pair<bool Scope::*, bool Scope::*> kApart[] = {
     {&Scope::has_mirror, &Scope::is_operated},
     {&Scope::has_mirror, &Scope::has_tiers},  // the checks of the bucket know only one cluster
     {&Scope::has_mirror, &Scope::has_backup},
+    {&Scope::has_mirror, &Scope::has_queues},  // share groups are not copied
 };
 
 bool may_have(const Scope& scope, const Part& part) {

@@ -33,6 +33,9 @@ struct Scope {
   bool has_backup = false;             // restores and undeletions; only on request
   bool has_mirror = false;             // a second cluster, and switches between both; only on request
   bool is_operated = false;            // an operator starts, restarts and moves the brokers
+
+  // A factor for the pauses of clients. Runs with a mirror are long, and would otherwise take minutes.
+  int64_t leisure() const { return has_mirror ? 8 : 1; }
 };
 
 // How cluster_sim's command line names a part.

@@ -182,12 +182,11 @@ void Producer::flight_ended() {
     id_ = -1;
     next_sequence_ = 0;
   }
-  // Fewer records make up for the time that restore points, mirrors and share groups take.
+  // Fewer records make up for the time that restore points and share groups take.
   const bool is_unshared = cluster_.queues() != nullptr && !cluster_.queues()->reads(place_);
   const bool is_behind = cluster_.world().clock.now() - served_ > milliseconds(200);
-  const int64_t pause_max =
-      cluster_.scope().has_backup || cluster_.scope().has_mirror || (is_unshared && !is_behind) ? 200 : 30;
-  again(failed_ ? cluster_.within(10, 100) : cluster_.within(1, pause_max));
+  const int64_t pause_max = cluster_.scope().has_backup || (is_unshared && !is_behind) ? 200 : 30;
+  again(failed_ ? cluster_.within(10, 100) : cluster_.within(1, pause_max * cluster_.scope().leisure()));
 }
 
 // Members of "orders" come and go. In "audit", two processes use the same static member id.
@@ -205,8 +204,8 @@ Clients::Clients(Cluster& cluster)
         producers_.push_back(std::make_unique<Producer>(cluster, place, ++number, all));
         if (topic.has_many_producers) break;
       }
-      readers_.push_back(
-          std::make_unique<Reader>(cluster, place, "reader-" + std::to_string(readers_.size()), kReadPauseMax));
+      readers_.push_back(std::make_unique<Reader>(cluster, place, "reader-" + std::to_string(readers_.size()),
+                                                  kReadPauseMax * cluster.scope().leisure()));
       if (cluster.scope().has_tiers && topic.can_be_tiered())
         history_clients_.push_back(std::make_unique<HistoryClient>(cluster, place));
     }

@@ -221,7 +221,7 @@ void TransactionalProducer::end(bool commits) {
                  cluster_.world().trace.count(commits ? "transactions committed" : "transactions aborted");
                  if (way_ == Way::own_epochs) set_epoch(response->producer_id, response->producer_epoch);
                  in_transaction_ = false;
-                 again(1 + static_cast<int64_t>(cluster_.world().random.below(40)));
+                 again(1 + static_cast<int64_t>(cluster_.world().random.below(40)) * cluster_.scope().leisure());
                });
 }
 

@@ -137,6 +137,7 @@ Switches::Work Switches::settle() {
 Switches::Work Switches::switch_over(Kind kind) {
   static constexpr const char* kNames[] = {"planned", "forced", "abandoned"};
   const std::string name = kNames[static_cast<size_t>(kind)];
+  progressed_ = world_.clock.now();
   Side &from = primary(), &to = standby();
   co_await client_.pause(some_ms(world_, 0, 1000));
   const GroupPlace place{kGroup, {kSwitchedTopic, 0}};

@@ -17,7 +17,8 @@ class Switches {
   void start();           // on World::timers
   void images_changed();  // of either cluster
   std::string unfinished() const { return running_ && running_->await_ready() ? "" : client_.describe(); }
-  void compare();  // between two steps, once the standby has all records
+  TimePoint progressed() const { return progressed_; }  // when the last switch began
+  void compare();                                       // between two steps, once the standby has all records
 
  private:
   using Work = PatientClient::Work;
@@ -47,6 +48,7 @@ class Switches {
   std::array<Side, 2> sides_;
   PatientClient& client_;
   Kind kind_ = Kind::planned;
+  TimePoint progressed_{};
   int crashes_left_ = 0;
   std::optional<Work> running_;
 };
