@@ -10,7 +10,6 @@
 namespace millrace::sim {
 namespace {
 
-constexpr Duration kFlushInterval = std::chrono::milliseconds(1);
 constexpr uint64_t kWakingMaxUs = 3000;
 
 app::NodeConfig config_of(const World& world, const Machine& machine) {
@@ -111,7 +110,7 @@ void BrokerRun::on_serving() {
 // Replaces the threads of the flusher.
 void BrokerRun::flush_soon() {
   broker_.disk.flusher->run_due();
-  flush_loop_->run_after(kFlushInterval, [this] { flush_soon(); });
+  flush_loop_->run_after(world_.flush_interval, [this] { flush_soon(); });
 }
 
 // The threads of a resumed process wake up in any order.

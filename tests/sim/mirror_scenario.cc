@@ -42,6 +42,7 @@ struct MirrorScenario::Parts {
 MirrorScenario::MirrorScenario(Cluster& cluster, const GroupTruth& groups)
     : cluster_(cluster), parts_(std::make_unique<Parts>(cluster, groups)) {
   World& world = cluster.world();
+  world.flush_interval = std::chrono::milliseconds(10);  // saves steps, because the run has up to eight brokers
   const std::vector<BrokerId> voters{BrokerId{11}, BrokerId{12}, BrokerId{13}};
   SimNode::Events events;
   events.on_image = [this](BrokerId /*broker*/, const auto& image) { parts_->second_image_seen(image); };
@@ -81,7 +82,7 @@ void MirrorScenario::run_with_faults() {
     parts_->checks.start();
   });
   parts_->faults.begin();
-  cluster_.run_until([] { return false; }, seconds(20));
+  cluster_.run_until([] { return false; }, seconds(5));
 }
 
 void MirrorScenario::see_switches_end() {

@@ -35,7 +35,7 @@ struct Scope {
   bool is_operated = false;            // an operator starts, restarts and moves the brokers
 
   // A factor for the pauses of clients. Runs with a mirror are long, and would otherwise take minutes.
-  int64_t leisure() const { return has_mirror ? 8 : 1; }
+  int64_t leisure() const { return has_mirror ? 16 : 1; }
 };
 
 // How cluster_sim's command line names a part.

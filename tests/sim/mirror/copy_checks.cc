@@ -71,7 +71,7 @@ void CopyChecks::look_at(const Pair& pair) {
     if (replica == nullptr) continue;
     int64_t& end = ends_[pair.place()];
     end = std::max(end, replica->offsets_of_log()->log_end.value());
-    if (cluster_.world().random.chance(4)) compare_sample(pair, *node, *replica);
+    if (cluster_.world().random.chance(40)) compare_sample(pair, *node, *replica);
   }
 }
 

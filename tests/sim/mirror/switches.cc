@@ -59,7 +59,8 @@ Switches::Work Switches::run() {
   co_await create();
   sides_[0].writers.start(sides_[1].writers);
   sides_[1].writers.start(sides_[0].writers);
-  std::vector<Kind> kinds{Kind::planned, Kind::forced, static_cast<Kind>(world_.random.below(3))};
+  std::vector<Kind> kinds{Kind::planned, Kind::planned, Kind::forced, Kind::forced};
+  kinds.push_back(world_.random.chance(4) ? Kind::abandoned : Kind::forced);
   co_await settle();
   while (!kinds.empty()) {
     std::swap(kinds[world_.random.below(kinds.size())], kinds.back());

@@ -86,7 +86,8 @@ Writers::Work Writers::write_records(int32_t partition, const Writers& others) {
   while (!is_stopping_) {
     const int16_t error = co_await produce(client, who, sequence, record);
     const bool is_disordered = error == protocol::wire(protocol::ErrorCode::out_of_order_sequence_number);
-    if (error != kReadOnly) used.insert(who.id);
+    const metadata::MirroredTopic* const entry = site_.entry(kSwitchedTopic);
+    if (error != kReadOnly && (entry == nullptr || entry->role() != metadata::MirrorRole::copy)) used.insert(who.id);
     if (error == 0) {
       if (who.id != own_id && sequence == 0) world_.trace.count("mirror: producers with the ID of a copied one");
       acknowledged_.push_back(record);
