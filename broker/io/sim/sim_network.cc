@@ -106,7 +106,7 @@ class SimStream final : public Stream {
       if (pipe->wake_writer) pipe->wake_writer();
     }
   }
-  void cut_cable() { ends_.in->cut = ends_.out->cut = true; }
+  void set_cut(bool is_cut) { ends_.in->cut = ends_.out->cut = is_cut; }
 
   const Endpoint& peer() const override { return peer_; }
   const Endpoint& local() const override { return local_; }
@@ -199,7 +199,12 @@ class SimListener final : public Listener {
 };
 
 void SimNetwork::reset(Stream& stream) { static_cast<SimStream&>(stream).reset(); }
-void SimNetwork::cut_cable(Stream& stream) { static_cast<SimStream&>(stream).cut_cable(); }
+void SimNetwork::cut_cable(Stream& stream) { static_cast<SimStream&>(stream).set_cut(true); }
+
+void SimNetwork::reset_after_cut(Stream& stream) {
+  static_cast<SimStream&>(stream).set_cut(false);
+  reset(stream);
+}
 
 Duration SimNetwork::some_delay() {
   const auto spread = static_cast<uint64_t>((options_.delay_max - options_.delay_min).count()) + 1;

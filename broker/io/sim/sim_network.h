@@ -40,6 +40,8 @@ class SimNetwork final : public Network {
   static void reset(Stream& stream);
   // Makes the peer vanish silently: no bytes arrive any more in either direction.
   static void cut_cable(Stream& stream);
+  // Like reset(), but both sides notice it even after cut_cable().
+  static void reset_after_cut(Stream& stream);
 
  private:
   friend class SimListener;

@@ -73,7 +73,13 @@ void WideNetwork::cut(BrokerId a, BrokerId b) {
   }
 }
 
-void WideNetwork::mend(BrokerId a, BrokerId b) { cuts_.erase(cuts_.find(std::minmax(a, b))); }
+void WideNetwork::mend(BrokerId a, BrokerId b) {
+  cuts_.erase(cuts_.find(std::minmax(a, b)));
+  if (cuts_.contains(std::minmax(a, b)) || world_.random.chance(20)) return;
+  for (const Connection& each : connections_) {
+    if (std::minmax(each.from, each.to) == std::minmax(a, b)) SimNetwork::reset_after_cut(*each.stream);
+  }
+}
 
 void WideNetwork::lose(BrokerId broker, bool silently) {
   for (const Connection& each : connections_) {

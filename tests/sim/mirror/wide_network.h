@@ -16,9 +16,9 @@ class WideNetwork {
 
   io::Network& of(BrokerId broker);  // what that broker listens and connects with
 
-  // Nothing passes between the two brokers, and neither is told. Their connections stay dead after mend().
+  // Nothing passes between the two brokers, and neither is told.
   void cut(BrokerId a, BrokerId b);
-  void mend(BrokerId a, BrokerId b);  // undoes one cut()
+  void mend(BrokerId a, BrokerId b);  // undoes one cut(); the connections are mostly reset, and otherwise stay silent
   // Ends the connections to a broker, with or without a reset.
   void lose(BrokerId broker, bool silently);
 
