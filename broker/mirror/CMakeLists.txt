@@ -7,7 +7,7 @@ broker_library(mirror COLD KIND node
     control/admin.cc control/driver.cc control/follow_access.cc control/follow_groups.cc control/follow_topics.cc
     control/promotion.cc control/standby.cc control/status.cc control/truncation.cc control/verification.cc control/watch.cc
     host/mirrors.cc
-  TESTS spec_test.cc copy/partition_copy_test.cc
+  TESTS spec_test.cc copy/partition_copy_test.cc source/source_test.cc
   DEPS tiering groups kafka_client
   TEST_DEPS io/sim)
 # GCC warns of local types in coroutine frames, because a batch includes the sources as if they were headers.

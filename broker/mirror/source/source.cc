@@ -83,6 +83,10 @@ Task<Result<std::unique_ptr<AsyncConnection>>> Source::open(io::Endpoint address
 
 Task<Result<AsyncConnection*>> Source::connect(BrokerId broker) {
   constexpr size_t kAttemptsMax = 3;
+  // After a timeout or a long pause, a firewall may have dropped all connections. Each would cost a timeout of its own.
+  constexpr Duration kIdleMax = std::chrono::seconds(10);
+  if (context_.clock->now() - used_at_ > kIdleMax) connections_.clear();
+  used_at_ = context_.clock->now();
   if (const auto known = connections_.find(broker); known != connections_.end() && known->second->is_open())
     co_return known->second.get();
   connections_.erase(broker);
@@ -97,6 +101,7 @@ Task<Result<AsyncConnection*>> Source::connect(BrokerId broker) {
     // The next connection goes to another address, in case this one hangs later.
     const size_t turn = broker == kAnyBroker ? next_address_++ : 0;
     Result<std::unique_ptr<AsyncConnection>> opened = co_await open(addresses[turn % addresses.size()]);
+    used_at_ = context_.clock->now();
     if (opened) co_return (connections_[broker] = *std::move(opened)).get();
     if (failure.code != Errc::cluster_mismatch && failure.code != Errc::permission_denied) failure = opened.error();
   }

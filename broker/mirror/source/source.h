@@ -79,6 +79,7 @@ class Source {
   std::map<BrokerId, io::Endpoint> brokers_;
   std::map<BrokerId, std::unique_ptr<kafka_client::AsyncConnection>> connections_;
   size_t next_address_ = 0;  // for kAnyBroker
+  TimePoint used_at_{};
 };
 
 inline protocol::ErrorCode code_of(int16_t error) { return static_cast<protocol::ErrorCode>(error); }
