@@ -42,8 +42,9 @@ add_test(NAME sim.balancer_more COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --
 add_test(NAME sim.tiers COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --tiers --settings --seeds 4)
 add_test(NAME sim.queues COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --queues --seeds 4)
 add_test(NAME sim.backup COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --backup --seeds 2)
-set_tests_properties(sim.seeds_more sim.same_seed_same_run_more sim.balancer sim.balancer_more sim.tiers sim.queues sim.backup PROPERTIES
-  LABELS "sim;slow" TIMEOUT 100000 COST 2 FIXTURES_REQUIRED slow_test_programs)
+add_test(NAME sim.mirror COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --mirror --seed 8)
+set_tests_properties(sim.seeds_more sim.same_seed_same_run_more sim.balancer sim.balancer_more sim.tiers sim.queues sim.backup
+  sim.mirror PROPERTIES LABELS "sim;slow" TIMEOUT 100000 COST 2 FIXTURES_REQUIRED slow_test_programs)
 
 # Checks that the bugs of `./dev mutants` still fit the source.
 add_test(NAME sim.mutants_apply COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/mutants/prove.py --check)

@@ -28,7 +28,7 @@ void SiteFaults::one() {
   SimNode &node = second_.any_node(), &other = second_.any_node();
   SimNode* const controller = second_.controller();
   world_.trace.count("mirror: faults of the second cluster");
-  switch (world_.random.below(12)) {
+  switch (world_.random.below(13)) {
     case 0:
       return node.suspend(some_ms(world_, 50, 4000));
     case 1:
@@ -38,8 +38,9 @@ void SiteFaults::one() {
       return world_.peers.break_streams(node.id(), other.id());
     case 3:
       return cut(node.id(), first_.any_node().id(), some_ms(world_, 50, 4000));
-    case 4:
-      return network_.lose(first_.any_node().id(), false);
+    case 4:  // Its copies lag, while the controller goes on reading the offsets of groups.
+      for (const SimNode* const source : first_.nodes()) cut(node.id(), source->id(), some_ms(world_, 1500, 4000));
+      return;
     case 5:
       if (!node.is_serving()) return;
       node.fill_disk(world_.random.below(2000));
@@ -52,6 +53,8 @@ void SiteFaults::one() {
     case 8:
       if (controller != nullptr) reassign(*controller->run()->quorum()->host().controller());
       return;
+    case 9:
+      return network_.lose(first_.any_node().id(), false);
     default:
       return go_down(node);
   }
