@@ -52,8 +52,8 @@ void assess_selection(const MirrorDefinition& definition, const SourceSurvey& so
   name_topics(result.problems, source, "Records in a format before Kafka 0.11 cannot be copied, and are in",
               ". Wait until they have expired, or delete them.",
               [](const SurveyedTopic& one) { return one.old_partitions > 0; });
-  name_topics(result.warnings, source, "The permission Read and the format could not be checked in all partitions of", ".",
-              [](const SurveyedTopic& one) { return one.unsampled_partitions > 0; });
+  name_topics(result.warnings, source, "The permission Read and the format could not be checked in all partitions of",
+              ".", [](const SurveyedTopic& one) { return one.unsampled_partitions > 0; });
   name_topics(result.warnings, source, "The records in tiered storage are copied too, for",
               ". Unless the copies are tiered, they need that space on the brokers' disks.",
               [](const SurveyedTopic& one) { return one.is_tiered; });

@@ -77,8 +77,10 @@ void print_mirror_summary(std::ostream& out, const MirrorStatus& mirror) {
     if (topic.state != protocol::mirror_state::kPromoted) copied += std::max<int64_t>(topic.size_bytes, 0);
   }
   if (mirror.lag_bytes >= 0) {
-    const std::string left = mirror.lag_bytes == 0 ? "" : ", about " + size_text(static_cast<double>(mirror.lag_bytes)) + " left";
-    line("Progress:", copied_share(copied, mirror.lag_bytes) + " (" + size_text(static_cast<double>(copied)) + " copied" + left + ")");
+    const std::string left =
+        mirror.lag_bytes == 0 ? "" : ", about " + size_text(static_cast<double>(mirror.lag_bytes)) + " left";
+    line("Progress:", copied_share(copied, mirror.lag_bytes) + " (" + size_text(static_cast<double>(copied)) +
+                          " copied" + left + ")");
   }
   line("Lag:", (mirror.lag_ms < 0 ? "unknown" : lag_seconds(mirror.lag_ms)) +
                    (mirror.lag_records < 0 ? "" : " (" + count_text(mirror.lag_records, "record") + ")"));

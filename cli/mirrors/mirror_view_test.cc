@@ -27,7 +27,8 @@ TEST(MirrorView, ShowsProgressHaltsAndWhatRemainsAtTheSource) {
                                           {.index = 1},
                                           {.index = 2, .is_halted = true, .problem = "diverged"}}});
   mirror.topics.push_back({.name = "bills",
-                           .state = "Promoted", .problem = "a producer still writes there",
+                           .state = "Promoted",
+                           .problem = "a producer still writes there",
                            .notes = {"skipped 3 offsets"},
                            .left_out = {"a=1: unknown"},
                            .size_bytes = 1 << 30,
@@ -35,10 +36,10 @@ TEST(MirrorView, ShowsProgressHaltsAndWhatRemainsAtTheSource) {
   mirror.applications.push_back({.kind = "group", .name = "shop\x1b[2J", .topics = {"orders"}});
   std::ostringstream out;
   print_mirror(out, mirror);
-  for (const char* part :
-       {"99% (1.0 MiB copied", "2.5s (1 record)", "Time left: unknown",
-        "Problems:\n  orders, partitions 0,2: halted: diverged\n\n", "after the promotion:\n  bills: a producer still writes there",
-        "bills: skipped 3 offsets", "orders,bills: a=1: unknown", "group  shop"}) {
+  for (const char* part : {"99% (1.0 MiB copied", "2.5s (1 record)", "Time left: unknown",
+                           "Problems:\n  orders, partitions 0,2: halted: diverged\n\n",
+                           "after the promotion:\n  bills: a producer still writes there", "bills: skipped 3 offsets",
+                           "orders,bills: a=1: unknown", "group  shop"}) {
     EXPECT_NE(out.str().find(part), std::string::npos) << part << " in\n" << out.str();
   }
   EXPECT_EQ(out.str().find('\x1b'), std::string::npos);
