@@ -111,13 +111,13 @@ Task<Status> follow_access(Watch& watch, Source& source) {
   Status result = ok();
   if (source.access().spec.copies_acls) {
     Result<std::vector<Acl>> acls = co_await read_acls(watch, source);
+    if (!acls) result = acls.error();
     if (acls) command.acls = *std::move(acls);
-    if (!command.acls) result = acls.error();
   }
   if (source.access().spec.copies_quotas) {
     auto quotas = co_await read_quotas(source);
+    if (!quotas) result = quotas.error();
     if (quotas) command.quotas = *std::move(quotas);
-    if (!command.quotas) result = quotas.error();
   }
   if (!command.acls && !command.quotas) co_return result;
   Task<Status> changed = watch.context.change({std::move(command)}, [](const metadata::ClusterImage&) { return true; });
