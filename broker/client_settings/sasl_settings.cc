@@ -37,7 +37,7 @@ std::string option_of(const security::JaasEntry& entry, const char* of_kafka, co
 }
 
 Status check_iam(const security::JaasEntry& entry, bool has_tls) {
-  // Whoever reads the signed message can log in with it.
+  // The login message needs TLS, because anyone who intercepts it can reuse its signature to log in.
   if (!has_tls) return bad_setting("security.protocol", "the IAM login needs SASL_SSL");
   for (const char* const name : {"awsRoleArn", "awsProfileName", "awsMskRegionProvider"}) {
     if (!entry.options.contains(name)) continue;

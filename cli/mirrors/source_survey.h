@@ -22,7 +22,7 @@ struct SurveyedTopic {
   int64_t retention_ms = -1;            // -1: unlimited or unknown
   bool is_tiered = false;
   int32_t old_partitions = 0;        // those with records in a format before version 2
-  int32_t unsampled_partitions = 0;  // those with records, of which none was read in time
+  int32_t unsampled_partitions = 0;  // partitions that have records, but gave no sample before the timeout
   // These count one replica of each partition.
   double bytes = 0;
   bool is_size_estimated = false;

@@ -14,7 +14,7 @@ COMPACTED = {"cleanup_policy": "compact", "segment_ms": 1000, "min_cleanable_dir
 
 def roll(side: Side, topic: str) -> None:
     """Writes a record that begins a new segment, so that the earlier ones can be compacted."""
-    time.sleep(COMPACTED["segment_ms"] / 1000 + 0.1)
+    time.sleep(COMPACTED["segment_ms"] / 1000 + 0.1)  # A segment rolls only after it has reached this age.
     side.send(topic, encode([(b"last", b"last")]))
 
 

@@ -26,7 +26,7 @@ class Driver {
 
   const std::shared_ptr<Watch> watch_;
   std::shared_ptr<const SourceView> view_;   // null while the source cannot be reached
-  std::set<std::string> written_at_source_;  // promoted topics, of which the log has warned
+  std::set<std::string> written_at_source_;  // promoted topics for which a write at the source was logged
   size_t topic_count_ = 0;
   uint64_t wakes_ = 0;
   io::TaskSet loops_;

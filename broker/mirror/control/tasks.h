@@ -22,7 +22,7 @@ Task<Status> follow_access(Watch& watch, Source& source);
 
 // promotion.cc
 Task<Result<Response>> promote(Watch& watch, Request request);
-// Promotes what there is, and asks nobody.
+// Removes all topics from the mirror, so that they become ordinary topics. It does not contact the source.
 Task<Status> release_topics(Watch& watch);
 // Records where the copied records of promoted topics end. Returns whether all are known.
 Task<Result<bool>> record_ends(Watch& watch, const Survey& survey);

@@ -16,7 +16,7 @@ namespace millrace::controller {
 
 // What only this process knows about the latest promotion of a KafkaMirror.
 struct PromotionMemory {
-  int64_t id = 0;                                 // the request of which it has seen the answer to every call
+  int64_t id = 0;                                 // the promotion for which no call has gone unanswered
   TimePoint ask_by{};                             // after this time, too much may have happened since the last answer
   std::optional<api::PromotionStatus> outcome{};  // in case the status cannot be written
 };

@@ -128,7 +128,7 @@ class Histories(FromKafka):
         paused(mirror := self.mirror(), topic)
         self.source.send(topic, encode([(b"erased", None)]))
         wait(lambda: roll(self.source, topic) or not any(b"erased" in batch.data for batch in self.source.batches(topic)), "the tombstone is gone")
-        time.sleep(2)  # A shorter interruption counts as none.
+        time.sleep(2)  # The mirror treats a shorter pause as uninterrupted copying, and would not halt.
         mirror("resume")
         self.assertIn("delete.retention.ms", mirror.reaches(topic, "Halted")["problem"])
         mirror("resume", "--truncate")

@@ -79,7 +79,7 @@ Writers::Work Writers::write_records(int32_t partition, const Writers& others) {
   PatientClient& client = site_.new_client("writer");
   const auto index = static_cast<size_t>(partition);
   int64_t own_id = (int64_t{site_.nodes().front()->id().value()} << 40) + (int64_t{partition} << 32);
-  std::set<int64_t> used;  // the IDs of which this cluster may have appended a batch
+  std::set<int64_t> used;  // producer IDs that may have written to this cluster
   Identity who{.id = ++own_id};
   int32_t sequence = 0;
   Written record = next_record(partition);
