@@ -1,0 +1,85 @@
+#pragma once
+
+#include "broker/mirror/control/tasks.h"
+
+namespace millrace::mirror {
+
+// One attempt to promote topics of a mirror. The promotion itself is one change of the metadata, so a crash leaves each
+// topic either a copy or promoted. Only the request that the source refuse writes comes earlier, and it expires.
+class Promotion {
+ public:
+  Promotion(Watch& watch, Request request, Selection selection)
+      : watch_(watch),
+        context_(watch.context),
+        request_(std::move(request)),
+        selection_(std::move(selection)),
+        source_(context_) {
+    watch_.is_promoting = true;
+  }
+  ~Promotion() { watch_.is_promoting = false; }
+  Promotion(const Promotion&) = delete;
+  Promotion& operator=(const Promotion&) = delete;
+
+  Task<Result<Response>> run();
+
+ private:
+  using Message = MirroredTopic::Message;
+  using Ends = std::map<Uuid, std::vector<Offset>>;
+  static constexpr Duration kPoll = std::chrono::milliseconds(100);
+
+  void obstacle(std::string text) { add_bounded(response_.obstacles, std::move(text)); }
+  bool is_blocked() const { return !response_.obstacles.empty(); }
+  // Calls visit(entry, index, report) for the partitions of the topics; the report may be null.
+  template <class Visit>
+  void for_each_partition(Visit visit) const {
+    for (const MirroredTopic* const entry : topics_) {
+      const auto count = static_cast<int32_t>(image_->find_topic(entry->id)->partitions.size());
+      for (PartitionIndex index{0}; index.value() < count; index = index.next())
+        visit(*entry, index, survey_->find(entry->id, index));
+    }
+  }
+
+  // promotion.cc
+  static void add_bounded(std::vector<std::string>& lines, std::string line);
+  static TopicStep promoting(const MirroredTopic& entry, Timestamp now_ms, bool is_forced, Message message);
+  bool is_for_all() const;
+  static Offset offset_in(const Ends& ends, const Uuid& topic, PartitionIndex index);
+  Status select();
+  Status refresh();
+  Task<Status> look_at_source(bool with_topics);
+  Task<Status> commit(std::vector<TopicStep> steps);
+  Task<Status> finish();
+
+  // promotion_planned.cc
+  Task<Status> plan();
+  std::string why_behind(const PartitionId& id, const PartitionReport* report, const Ends* ends) const;
+  bool is_at_source(const PartitionId& id) const;
+  Task<Status> wait_for_copies(const Ends* ends);
+  Task<Status> set_message(Message from, Message to);
+  Task<Status> make_source_read_only();
+  Task<Done> name_open_transactions(const Ends* stable, const Ends* ends);
+  Task<Result<Ends>> read_ends(Bound bound);
+  Task<Result<bool>> stands_still(const Ends& ends);
+  Task<Status> copy_last_offsets();
+  Task<Status> reach_final_ends();
+  Task<Done> take_back();
+
+  // promotion_forced.cc
+  Task<Result<Ends>> ask_once_more();
+  Task<Status> force();
+
+  Watch& watch_;
+  const Context& context_;
+  const Request request_;
+  const Selection selection_;
+  Source source_;
+  SourceView view_;
+  metadata::ImagePointer image_;
+  std::vector<const MirroredTopic*> topics_;  // in image_
+  std::vector<TopicStep> read_only_;          // that end this stage
+  SurveyPointer survey_;
+  Timestamp switch_until_ms_ = 0;  // set if the source is asked to refuse writes
+  Response response_;
+};
+
+}  // namespace millrace::mirror

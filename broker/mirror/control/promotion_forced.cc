@@ -1,0 +1,54 @@
+// Promotion: a forced one, which reports what is missing.
+#include <algorithm>
+
+#include "broker/mirror/control/promotion.h"
+
+namespace millrace::mirror {
+
+Task<Result<Promotion::Ends>> Promotion::ask_once_more() {
+  CO_TRY(co_await look_at_source(false));
+  Ends ends = co_await source_.offsets(view_, topics_, Bound::end);
+  const std::set<Uuid> none;
+  const Status copied = co_await follow_groups(watch_, source_, view_, none);
+  watch_.note("copying offsets", copied);
+  co_return ends;
+}
+
+Task<Status> Promotion::force() {
+  CO_TRY(select());
+  if (is_blocked()) co_return ok();
+  for (const TopicStep& step : read_only_)
+    add_bounded(
+        response_.warnings,
+        "Topic " + step.expected.value_or(MirroredTopic()).name +
+            " accepts writes again. If the standby has taken over, they are saved and truncated when it returns.");
+  CO_TRY(co_await context_.step_topics(read_only_));
+  if (topics_.empty()) co_return ok();
+  const std::optional<Result<Ends>> asked = co_await within(*context_.loop, std::chrono::seconds(3), ask_once_more());
+  const bool is_reachable = asked && asked->has_value();
+  ++watch_.final_group_copies;
+  survey_ = co_await watch_.survey();
+  CO_TRY(refresh());
+  if (!is_reachable)
+    response_.warnings.emplace_back("The source cannot be reached, so more may be missing than is known here.");
+  const Ends& ends = is_reachable ? **asked : watch_.source_ends;
+  for_each_partition([&](const MirroredTopic& entry, PartitionIndex index, const PartitionReport* report) {
+    const std::string name = name_of(entry.name, index);
+    if (report == nullptr) return add_bounded(response_.warnings, "Partition " + name + " has no leader that reports.");
+    const Offset end = std::max(offset_in(ends, entry.id, index), report->source_end);
+    if (end > report->log_end)
+      add_bounded(response_.warnings, "Partition " + name + " lacks offsets " + text_of(report->log_end) + " to " +
+                                          text_of(end.previous()) + ".");
+    if (report->open_producer != kNoProducerId)
+      add_bounded(response_.warnings,
+                  "The open transaction of " + name_of(watch_, report->open_producer) + " in " + name + " is aborted.");
+  });
+  // A source that is down now is asked later whether it can follow.
+  const bool may_follow = !request_.keeps_source && (watch_.source_has_mirrors || !watch_.has_reached_source);
+  std::vector<TopicStep> steps;
+  for (const MirroredTopic* const entry : topics_)
+    steps.push_back(promoting(*entry, context_.clock->wall_ms(), true, may_follow ? Message::follow : Message::none));
+  co_return co_await commit(std::move(steps));
+}
+
+}  // namespace millrace::mirror
