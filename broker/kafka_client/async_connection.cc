@@ -66,10 +66,10 @@ io::Task<Status> AsyncConnection::learn_versions() {
   co_return ok();
 }
 
-io::Task<Result<Bytes>> AsyncConnection::exchange(OutputChain frame, Duration timeout) {
+io::Task<Result<Bytes>> AsyncConnection::exchange(OutputChain frame, Duration timeout, admin::Link::Reading reading) {
   if (!link_) co_return codec_.explained({Errc::connection_closed, ""});
   io::Completion<Result<Bytes>> replied;
-  link_->exchange(std::move(frame), timeout, replied.callback(*transport_.loop), reply_bytes_max_);
+  link_->exchange(std::move(frame), timeout, replied.callback(*transport_.loop), reading);
   Result<Bytes> reply = co_await replied;
   if (!reply) {
     close();
@@ -78,6 +78,16 @@ io::Task<Result<Bytes>> AsyncConnection::exchange(OutputChain frame, Duration ti
   // Listeners with SASL answer ApiVersions before the login.
   unproven_ = unproven_ == Unproven::encryption ? Unproven::login : Unproven::nothing;
   co_return reply;
+}
+
+io::Task<Result<Bytes>> AsyncConnection::read_more(BytesView kept, size_t bytes_min, size_t bytes_max) {
+  ENSURE(link_);
+  io::Completion<Result<Bytes>> arrived;
+  link_->read_more(kept, bytes_min, bytes_max, transport_.request_timeout, arrived.callback(*transport_.loop));
+  Result<Bytes> part = co_await arrived;
+  if (part) co_return part;
+  close();
+  co_return explained(part.error());
 }
 
 }  // namespace millrace::kafka_client

@@ -55,11 +55,13 @@ class AsyncConnection {
     co_return response;
   }
 
-  void limit_replies(size_t bytes_max) { reply_bytes_max_ = bytes_max; }  // a larger one is malformed
-
   // The parts of call(), for a caller that encodes and decodes on another thread with a copy of the codec.
   RequestCodec& codec() { return codec_; }
-  io::Task<Result<Bytes>> exchange(OutputChain frame, Duration timeout);
+  io::Task<Result<Bytes>> exchange(OutputChain frame, Duration timeout,
+                                   admin::Link::Reading reading = admin::Link::Reading::whole);
+  // The rest of a reply that is read in parts; see Link. `kept` is copied before the call returns.
+  size_t unread_bytes() const { return link_ ? link_->unread_bytes() : 0; }
+  io::Task<Result<Bytes>> read_more(BytesView kept, size_t bytes_min, size_t bytes_max);
 
  private:
   io::Task<Status> connect();
@@ -79,7 +81,6 @@ class AsyncConnection {
   // What the next reply would prove: that TLS fits the listener, or that the listener needs no SASL.
   enum class Unproven : uint8_t { encryption, login, nothing } unproven_ = Unproven::encryption;
   std::optional<TimePoint> renew_at_;
-  size_t reply_bytes_max_ = admin::Link::kReplyBytesMax;
 };
 
 }  // namespace millrace::kafka_client

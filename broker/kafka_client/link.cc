@@ -9,16 +9,37 @@
 
 namespace millrace::admin {
 
-void Link::exchange(OutputChain frame, Duration timeout, Done done, size_t reply_bytes_max) {
+void Link::exchange(OutputChain frame, Duration timeout, Done done, Reading reading) {
   ENSURE(loop_.is_current() && !done_);
-  if (!stream_) return done(Error{Errc::connection_closed, ""});
+  if (!stream_ || unread_ != 0) return done(Error{Errc::connection_closed, ""});
   output_ = std::move(frame);
-  reply_bytes_max_ = reply_bytes_max;
+  reading_ = reading;
+  received_ = 0;
   done_ = std::move(done);
-  timer_ = loop_.run_after(timeout, [weak = weak_from_this()] {
-    if (const auto self = weak.lock()) self->finish(Error{Errc::timed_out, self->stream_->peer().to_string()});
-  });
+  limit_time(timeout);
   write();
+}
+
+void Link::read_more(BytesView kept, size_t bytes_min, size_t bytes_max, Duration timeout, Done done) {
+  ENSURE(loop_.is_current() && !done_ && 0 < bytes_min && bytes_min <= bytes_max && bytes_max <= unread_);
+  if (!stream_) return done(Error{Errc::connection_closed, ""});
+  reply_ = Bytes::uninitialized(kept.size() + bytes_max);
+  std::copy(kept.begin(), kept.end(), reply_.mutable_data());
+  received_ = kept.size();
+  needed_ = received_ + bytes_min;
+  done_ = std::move(done);
+  limit_time(timeout);
+  read();
+}
+
+void Link::limit_time(Duration timeout) {
+  constexpr size_t kProgressBytesMin = 16 << 10;
+  timer_ = loop_.run_after(timeout, [weak = weak_from_this(), timeout, enough = received_ + kProgressBytesMin] {
+    const auto self = weak.lock();
+    if (!self) return;
+    if (self->reading_ == Reading::in_parts && self->received_ >= enough) return self->limit_time(timeout);
+    self->finish(Error{Errc::timed_out, self->stream_->peer().to_string()});
+  });
 }
 
 void Link::close() {
@@ -55,10 +76,12 @@ void Link::read() {
       if (reply_.empty()) return read_start();
       TRY_ASSIGN(const size_t got, stream_->read_some({reply_.mutable_data() + received_, reply_.size() - received_}));
       received_ += got;
+      unread_ -= got;
       return ok();
     }();
     if (step) continue;
     if (step.error().code != Errc::would_block) return finish(step.error());
+    if (!reply_.empty() && received_ >= needed_) return finish(reply_.slice(0, received_));
     stream_->when_readable([weak = weak_from_this()] {
       if (const auto self = weak.lock()) self->read();
     });
@@ -74,11 +97,13 @@ Status Link::read_start() {
   if (start_.size() < kSizeBytes) return ok();
   const std::vector<std::byte> start = std::exchange(start_, {});
   const auto size = load_big_endian<int32_t>(start.data());
-  if (size <= 0 || static_cast<size_t>(size) > reply_bytes_max_)
+  if (size <= 0 || (reading_ == Reading::whole && static_cast<size_t>(size) > kReplyBytesMax))
     return Error{Errc::malformed, "a reply of " + std::to_string(size) + " bytes"};
   received_ = start.size() - kSizeBytes;
   if (received_ > static_cast<size_t>(size)) return Error{Errc::malformed, "more bytes than one reply"};
-  reply_ = Bytes::uninitialized(static_cast<size_t>(size));
+  unread_ = static_cast<size_t>(size) - received_;
+  needed_ = reading_ == Reading::whole ? static_cast<size_t>(size) : std::max<size_t>(received_, 1);
+  reply_ = Bytes::uninitialized(needed_);
   std::copy(start.begin() + kSizeBytes, start.end(), reply_.mutable_data());
   return ok();
 }

@@ -47,10 +47,12 @@ class RequestCodec {
   Result<typename Request::Response> decode(const Bytes& frame) {
     Result<typename Request::Response> response = admin::decode_response<Request>(frame, version_, correlation_id_);
     if (!response) return explained(response.error());
-    if constexpr (requires { response->throttle_time_ms; })
-      throttle_ = std::chrono::milliseconds(std::max(response->throttle_time_ms, 0));
+    if constexpr (requires { response->throttle_time_ms; }) set_throttle(response->throttle_time_ms);
     return response;
   }
+  // For a caller that decodes a response itself.
+  int32_t correlation_id() const { return correlation_id_; }
+  void set_throttle(int32_t time_ms) { throttle_ = std::chrono::milliseconds(std::max(time_ms, 0)); }
 
   // Gives an error of the connection a complete message, if Transport::explains_errors asks for that.
   Error explained(const Error& why) const;

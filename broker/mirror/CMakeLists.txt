@@ -2,14 +2,14 @@ broker_library(mirror COLD KIND node
   PARTS source copy control host
   SRCS
     context.cc spec.cc
-    source/batches.cc source/settings_store.cc source/source.cc
-    copy/agent.cc copy/copier.cc copy/fetcher.cc copy/partition_copy.cc
+    source/batches.cc source/fetch_stream.cc source/settings_store.cc source/source.cc
+    copy/agent.cc copy/copier.cc copy/fetcher.cc copy/fetcher_responses.cc copy/partition_copy.cc
     copy/partition_copy_batches.cc
     control/admin.cc control/driver.cc control/follow_access.cc control/follow_groups.cc control/follow_topics.cc
     control/promotion.cc control/promotion_forced.cc control/promotion_planned.cc control/standby.cc control/status.cc
     control/truncation.cc control/verification.cc control/watch.cc
     host/mirrors.cc
-  TESTS spec_test.cc copy/partition_copy_test.cc source/source_test.cc
+  TESTS spec_test.cc copy/partition_copy_test.cc source/fetch_stream_test.cc source/source_test.cc
   DEPS tiering groups kafka_client
   TEST_DEPS io/sim)
 # GCC warns of local types in coroutine frames, because a batch includes the sources as if they were headers.

@@ -31,8 +31,7 @@ Result<CopyState> MirroredLog::state() const {
                    .bytes = log.size_bytes(),
                    .uncommitted_bytes = partition_.uncommitted_bytes(),
                    .is_compacted = config.log.compact,
-                   .delete_retention_ms = config.log.delete_retention_ms,
-                   .batch_bytes_max = config.log.batch_bytes_max};
+                   .delete_retention_ms = config.log.delete_retention_ms};
 }
 
 Result<Bytes> MirroredLog::read(LeaderEpoch epoch, Offset from, size_t bytes_max) const {

@@ -20,8 +20,12 @@ struct CopyState {
   uint64_t uncommitted_bytes = 0;
   bool is_compacted = false;
   int64_t delete_retention_ms = 0;
-  int32_t batch_bytes_max = 0;
 };
+
+// If the log begins with a committed batch that stands for deleted records, returns the end of that batch, and
+// otherwise the log start. The log start is about to move there. Until then, consumers get nothing, because they would
+// pass the batch and never see OFFSET_OUT_OF_RANGE.
+Offset end_of_deleted_records(storage::Log& log, const PartitionConfig& config, Offset high_watermark);
 
 // What a mirror does to the leader of a partition. The leader appends the batches of another log with their offsets and
 // leader epochs, and replicates them like its own. Thread-safe. It has no state, and must not outlive the partition.

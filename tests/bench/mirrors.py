@@ -32,7 +32,7 @@ WARM_UP_SECONDS = 15
 POLL_SECONDS = 0.01
 SMALL_BACKLOG_BYTES = 50_000_000
 METADATA_BYTES_MAX = 128 << 10  # that a copier receives before its first records
-MIRROR_CONNECTIONS = 4  # that fetch from one broker; see broker/mirror/copy/copier.cc
+MIRROR_CONNECTIONS = 8  # that fetch from one distant broker; see broker/mirror/copy/copier.cc
 STEADY_RECORDS_PER_SECOND = 1000
 
 

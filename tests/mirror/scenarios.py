@@ -38,6 +38,13 @@ class Copying(MirrorTest):
         verified = mirror("verify")
         self.assertEqual((verified["differences"], verified["batches"]), ([], sum(len(batches) for _, batches in self.source.log(topic))))
 
+    def test_a_backlog_of_small_and_large_batches_is_copied(self) -> None:
+        topic = self.source.create(self.name, 2)
+        small, large = (encode([(None, bytes(size))]) for size in (70_000, 600_000))
+        for number in range(40):
+            self.source.send(topic, small if number % 7 else large, number % 2)
+        self.mirror().copies(topic)
+
     def test_transactions_keep_their_outcome_and_an_open_one_prevents_the_promotion(self) -> None:
         topic, writer = self.source.create(self.name), Transactor(self.source, f"{self.name}-payments")
         for label, commits in (("committed", True), ("aborted", False)):

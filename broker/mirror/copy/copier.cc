@@ -95,7 +95,9 @@ Task<Status> Copier::locate(const std::vector<std::shared_ptr<PartitionCopy>>& d
   for (const auto& copy : due) names.insert(copy->at_source().topic);
   Task<Result<SourceView>> viewing = source_.view(std::vector(names.begin(), names.end()));
   CO_TRY_ASSIGN(const SourceView view, co_await viewing);
+  const TimePoint asked_at = context_.clock->now();
   CO_TRY_ASSIGN(const bool is_millrace, co_await source_.has_mirrors());
+  pace_.round_trip = context_.clock->now() - asked_at;
   for (const auto& copy : due) {
     if (is_paused_ || copy->phase() != PartitionCopy::Phase::locating) continue;
     if (const BrokerId leader = copy->locate(view); leader != kNoBroker)
@@ -104,10 +106,12 @@ Task<Status> Copier::locate(const std::vector<std::shared_ptr<PartitionCopy>>& d
   co_return ok();
 }
 
-// A connection is idle for a round trip before each response, so a small source gets several for each broker.
+// In each round trip, a connection carries at most the source's send buffer, which has 100 KiB by default. So each
+// broker of a small source gets several connections, and twice as many if it is distant.
 Fetcher& Copier::fetcher_for(const SourceView& view, BrokerId leader, bool has_no_gaps) {
   constexpr size_t kConnections = 12, kOfOneBrokerMax = 4;
-  const size_t wanted = std::clamp<size_t>(kConnections / view.brokers.size(), 1, kOfOneBrokerMax);
+  const size_t factor = pace_.round_trip > std::chrono::milliseconds(10) ? 2 : 1;
+  const size_t wanted = factor * std::clamp<size_t>(kConnections / view.brokers.size(), 1, kOfOneBrokerMax);
   const io::Endpoint& address = view.brokers.at(leader);
   Fetcher* least_used = nullptr;
   size_t count = 0;

@@ -1,3 +1,4 @@
+// Fetcher: its requests.
 #include "broker/mirror/copy/fetcher.h"
 
 #include <algorithm>
@@ -10,9 +11,8 @@ namespace {
 using std::chrono::microseconds;
 using std::chrono::milliseconds;
 
-constexpr size_t kResponsesBytesMax = 24 << 20;  // of all fetchers of a mirror
-constexpr size_t kResponseBytesMin = 64 << 10, kResponseBytesUsual = 1 << 20, kResponseBytesMax = 16 << 20;
-constexpr size_t kLargeBatchBytesMax = 100 << 20;  // Kafka's limit for a request
+// Of all fetchers of a mirror. A source keeps a response in memory if its records come from tiered storage.
+constexpr size_t kResponsesBytesMax = 192 << 20;
 constexpr Duration kFetchWait = milliseconds(500);
 constexpr int16_t kFetchByName = 12;
 
@@ -34,7 +34,6 @@ Fetcher::Fetcher(const Context& context, Pace& pace, std::string mirror, BrokerI
       address_(std::move(address)),
       has_no_gaps_(has_no_gaps),
       source_(context),
-      wanted_bytes_(pace.first_bytes),
       replica_waits_(milliseconds(1), kFetchWait) {
   source_.use(std::move(access));
   source_.set_brokers({{broker_, address_}});
@@ -43,7 +42,7 @@ Fetcher::Fetcher(const Context& context, Pace& pace, std::string mirror, BrokerI
 
 Fetcher::~Fetcher() {
   --pace_.fetchers;
-  if (expects_large_batch_) pace_.expects_large_batch = false;
+  hold_large_batch(0);
   for (const Member& member : members_) {
     if (member.is_here()) member.copy->retry(Halt::none, "", {});
   }
@@ -85,7 +84,6 @@ Fetcher::Round Fetcher::prepare() {
     const std::optional<replication::CopyState> state = member.copy->prepare();
     round.waits_for_replicas = round.waits_for_replicas || member.copy->waits_for_replicas();
     if (!state) continue;
-    round.batch_bytes_max = std::max(round.batch_bytes_max, state->batch_bytes_max);
     const bool is_checked = member.copy->phase() == PartitionCopy::Phase::fetching;
     (is_checked ? round.fetched : round.checked).push_back(member);
     if (!is_checked)
@@ -116,7 +114,7 @@ Task<Status> Fetcher::run_round() {
   CO_TRY_ASSIGN(const size_t received, co_await fetch(round, wait));
   if (received >= kResponseBytesMin) replica_waits_.reset();
   // Even without a pause, other tasks get their turn.
-  const bool has_backlog = received >= kResponseBytesUsual / 2;
+  const bool has_backlog = received >= kResponseBytesFirst / 2;
   co_await context_.sleep(has_backlog ? Duration() : began + linger_for(members_.size()) - context_.clock->now());
   co_return ok();
 }
@@ -169,18 +167,18 @@ size_t Fetcher::response_bytes() const {
   return std::clamp<size_t>(of_a_quarter_second, 1, bytes);
 }
 
-// Small responses stay in the processor's cache. A distant source needs large ones, because a round trip precedes each.
-void Fetcher::adapt(size_t asked, size_t received, Duration took) {
-  if (took > std::chrono::seconds(2)) {
-    wanted_bytes_ = std::max(asked / 2, kResponseBytesMin);
-  } else if (received >= asked / 2 && took < std::chrono::seconds(1)) {
-    const bool is_distant = took > milliseconds(30) || asked < kResponseBytesUsual;
-    wanted_bytes_ = is_distant ? std::min(2 * asked, kResponseBytesMax) : std::max(asked / 2, kResponseBytesUsual);
-  }
+// The connection is silent for a round trip before each response, so the transfer should take many times as long. It
+// must not take longer than necessary, because the other partitions wait for the next request.
+void Fetcher::adapt(size_t asked, size_t received, Duration silence, Duration transfer) {
+  const Duration ideal = std::clamp<Duration>(12 * silence, milliseconds(50), std::chrono::seconds(2));
+  if (received < asked / 2 && transfer < ideal) return;  // the source had no more
+  const size_t fitting = received * static_cast<size_t>(in_ms(ideal)) / static_cast<size_t>(in_ms(transfer) + 1);
+  // From a source that is close, large responses would only wait in the kernel's buffers.
+  const size_t useful = kResponseBytesFirst * static_cast<size_t>(in_ms(pace_.round_trip) + 1);
+  wanted_bytes_ = std::clamp(std::min({fitting, useful, 8 * asked}), kResponseBytesMin, kResponseBytesMax);
 }
 
 Task<Result<size_t>> Fetcher::fetch(const Round& round, Duration wait) {
-  constexpr size_t kBytesOfPartition = 512;  // in a response, besides its records
   CO_TRY_ASSIGN(kafka_client::AsyncConnection* const connection, co_await source_.connect(broker_));
   const size_t asked = response_bytes();
   protocol::FetchRequest request;
@@ -203,64 +201,20 @@ Task<Result<size_t>> Fetcher::fetch(const Round& round, Duration wait) {
       const int16_t version,
       connection->codec().version_for(protocol::ApiKey::fetch, {protocol::FetchRequest::kMinVersion, version_max}));
   has_topic_ids_ = version > kFetchByName;
-  const size_t batch_bytes =
-      std::clamp(static_cast<size_t>(round.batch_bytes_max), kResponseBytesUsual, kResponseBytesMax);
-  connection->limit_replies((expects_large_batch_ ? kLargeBatchBytesMax : batch_bytes) + asked +
-                            kBytesOfPartition * round.fetched.size());
+  FetchStream stream(*connection, version);
   const TimePoint sent_at = context_.clock->now();
-  const Result<protocol::FetchResponse> response = co_await connection->call(request, version, wait);
+  CO_TRY_ASSIGN(const protocol::FetchResponse response, co_await stream.open(request));
+  CO_TRY(check_code(response.error_code, "the source"));
+  answered_at_ = context_.clock->now();
+  CO_TRY_ASSIGN(const size_t received, co_await take_response(round, stream, response.throttle_time_ms != 0));
   const TimePoint now = context_.clock->now();
-  const bool had_room = std::exchange(expects_large_batch_, false);
-  if (had_room) pace_.expects_large_batch = false;
-  if (!response && response.error().code == Errc::malformed && !had_room && !pace_.expects_large_batch) {
-    expects_large_batch_ = pace_.expects_large_batch = true;  // max.message.bytes may have been larger once
-    co_return size_t{0};
-  }
-  if (!response && response.error().code == Errc::timed_out) pace_.first_bytes = std::max(asked / 8, kResponseBytesMin);
-  if (!response) co_return response.error();
-  CO_TRY(check_code(response->error_code, "the source"));
+  adapt(asked, received, answered_at_ - sent_at, now - answered_at_);
   answered_at_ = now;
-  const size_t received = take(round, *response, has_topic_ids_);
-  adapt(asked, received, now - sent_at);
-  pace_.bytes += received;
   if (pace_.bytes_per_second != 0) {
     const auto owed = microseconds(static_cast<int64_t>(received) * 1'000'000 / pace_.bytes_per_second);
     pace_.next_at = std::max(pace_.next_at, now - milliseconds(250)) + owed;
   }
   co_return received;
-}
-
-size_t Fetcher::take(const Round& round, const protocol::FetchResponse& response, bool by_id) {
-  const metadata::ImagePointer image = context_.image();
-  const Mirror* const mirror = find_mirror(*image, mirror_);
-  if (mirror == nullptr || mirror->is_paused) return 0;
-  using Key = std::tuple<Uuid, std::string_view, int32_t>;
-  std::map<Key, const protocol::FetchResponse::PartitionData*> answers;
-  for (const auto& topic : response.responses) {
-    for (const auto& one : topic.partitions) answers[{topic.topic_id, topic.topic, one.partition_index}] = &one;
-  }
-  size_t received = 0;
-  // Only the first partition that is behind is sure to get a batch (KIP-74). Its read from Kafka's tiered storage can
-  // use up the response's size, and still return nothing.
-  bool is_first = true;
-  std::set<const PartitionCopy*> served;
-  for (const Member& member : round.fetched) {
-    const SourcePartition& one = member.copy->at_source();
-    const auto answer = answers.find(by_id ? Key{member.copy->source_id(), "", one.index.value()}
-                                           : Key{Uuid(), one.topic, one.index.value()});
-    if (answer == answers.end()) continue;  // a quota empties the response
-    const protocol::FetchResponse::PartitionData& data = *answer->second;
-    const bool is_behind = data.error_code != 0 || member.copy->fetch_offset() < Offset{data.high_watermark};
-    if (member.is_here()) member.copy->take(data, is_first && response.throttle_time_ms == 0 && !has_no_gaps_);
-    received += data.records.size();
-    if (data.records.size() != 0 || (is_first && is_behind)) served.insert(member.copy.get());
-    is_first = is_first && !is_behind && data.records.size() == 0;
-  }
-  for (Member& member : members_) {
-    if (served.contains(member.copy.get())) member.served_in = round_ + 1;
-  }
-  ++round_;
-  return received;
 }
 
 }  // namespace millrace::mirror

@@ -5,18 +5,19 @@
 
 #include "broker/base/backoff.h"
 #include "broker/mirror/copy/partition_copy.h"
+#include "broker/mirror/source/fetch_stream.h"
 
 namespace millrace::mirror {
 
-// What the fetchers of one mirror share on a broker: the rate limit, and the memory for responses.
+// What the fetchers of one mirror share on a broker: the rate limit, and the memory for large batches.
 struct Pace {
   int64_t bytes_per_second = 0;  // 0: no limit
   TimePoint next_at{};           // of the next request
   bool was_limited = false;
   uint64_t bytes = 0;  // received so far
   size_t fetchers = 0;
-  size_t first_bytes = 1 << 20;      // that a new fetcher asks for; less after a timeout, because the link may be slow
-  bool expects_large_batch = false;  // only one fetcher at a time may
+  Duration round_trip{};   // to any broker of the source
+  size_t large_bytes = 0;  // of the batches that are being received and are larger than a part of a response
 };
 
 // One connection to a broker of the source, which fetches some of the partitions that it leads. It ends when it has
@@ -36,6 +37,8 @@ class Fetcher {
   void add(std::shared_ptr<PartitionCopy> copy);  // It stays until it must be located again.
 
  private:
+  static constexpr size_t kResponseBytesMin = 64 << 10, kResponseBytesFirst = 1 << 20, kResponseBytesMax = 32 << 20;
+
   struct Member {
     std::shared_ptr<PartitionCopy> copy;
     uint64_t ticket = 0;
@@ -45,7 +48,6 @@ class Fetcher {
   struct Round {
     std::vector<Member> checked, fetched;
     std::vector<LeaderEpoch> last_epochs;  // of `checked`
-    int32_t batch_bytes_max = 0;
     bool waits_for_replicas = false;
   };
 
@@ -55,9 +57,13 @@ class Fetcher {
   Round prepare();
   Task<Status> check(const Round& round);
   Task<Result<size_t>> fetch(const Round& round, Duration wait);
-  size_t take(const Round& round, const protocol::FetchResponse& response, bool by_id);
   size_t response_bytes() const;
-  void adapt(size_t asked, size_t received, Duration took);
+  void adapt(size_t asked, size_t received, Duration silence, Duration transfer);
+  // fetcher_responses.cc has these four.
+  Task<Result<size_t>> take_response(const Round& round, FetchStream& stream, bool is_throttled);
+  Task<Status> take_records(const Member& member, FetchStream& stream, bool may_be_gap);
+  Task<bool> wait_for_replicas(const Member& member);
+  void hold_large_batch(size_t bytes);
 
   const Context& context_;
   Pace& pace_;
@@ -68,8 +74,8 @@ class Fetcher {
   Source source_;
   std::vector<Member> members_;  // those that were served longest ago come first
   uint64_t round_ = 0;
-  size_t wanted_bytes_;
-  bool expects_large_batch_ = false;
+  size_t wanted_bytes_ = kResponseBytesFirst;
+  size_t large_bytes_ = 0;  // this fetcher's share of Pace::large_bytes
   bool has_topic_ids_ = true;
   TimePoint answered_at_{};
   Backoff replica_waits_;

@@ -49,7 +49,7 @@ class PartitionCopy {
   void check(const Bounds& bounds);
   Offset fetch_offset() const { return from_; }
   // `may_be_gap`: if the source had a record after the offset, the response would have one.
-  void take(const protocol::FetchResponse::PartitionData& data, bool may_be_gap);
+  void take(const protocol::FetchResponse::PartitionData& data, const Bytes& records, bool may_be_gap);
   void keep_waiting();  // call it while the rate limit delays the next request
 
   void report(PartitionReport& into);

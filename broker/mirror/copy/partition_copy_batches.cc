@@ -22,7 +22,7 @@ Bytes without_first(const Bytes& bytes, size_t count) { return bytes.slice(count
 
 }  // namespace
 
-void PartitionCopy::take(const protocol::FetchResponse::PartitionData& data, bool may_be_gap) {
+void PartitionCopy::take(const protocol::FetchResponse::PartitionData& data, const Bytes& records, bool may_be_gap) {
   if (data.error_code != 0) return take_error(code_of(data.error_code));
   const Result<State> state = log_.state();
   if (!state || state->leader_epoch != epoch_) return;  // prepare() deals with it
@@ -38,7 +38,6 @@ void PartitionCopy::take(const protocol::FetchResponse::PartitionData& data, boo
   source_start_ = std::max(source_start_, Offset{data.log_start_offset});
   source_end_ = Offset{data.high_watermark};
 
-  const Bytes records = data.records.is_bytes() ? data.records.bytes() : Bytes();
   const Result<Bytes> batches = whole_batches(records, source_end_, source_.leader_epoch);
   const Status taken = [&]() -> Status {
     TRY(batches);

@@ -77,8 +77,7 @@ class PartitionCopyTest : public replication::testing::PartitionManagerTest {
     protocol::FetchResponse::PartitionData data;
     data.high_watermark = end;
     data.log_start_offset = start;
-    data.records = Bytes::copy_of(records);
-    copy_->take(data, may_be_gap);
+    copy_->take(data, Bytes::copy_of(records), may_be_gap);
   }
   PartitionReport report() {
     PartitionReport result;
