@@ -4,8 +4,22 @@
 
 #include "broker/metadata/image/mirrors.h"
 #include "broker/storage/compaction/batch_filter.h"
+#include "broker/storage/producers/producer_state.h"
 
 namespace millrace::replication {
+
+Offset end_of_deleted_records(storage::Log& log, const PartitionConfig& config, Offset high_watermark) {
+  const Offset start = log.log_start();
+  const bool may_have_been_copied = config.is_copy() || log.epoch_at(start) < config.first_epoch;
+  if (!may_have_been_copied || start < log.local_start()) return start;
+  // Only a batch without records fits.
+  const Result<storage::ReadInfo> read =
+      log.read(start, {.below = high_watermark, .bytes_max = protocol::kBatchHeaderBytes, .at_least_one = false});
+  const Result<Bytes> batch = read ? load(*read) : read.error();
+  if (!batch || batch->empty()) return start;
+  const auto header = protocol::BatchHeader::decode(batch->data());
+  return header.base_offset == start && storage::ends_all_transactions(header) ? header.next_offset() : start;
+}
 
 Status MirroredLog::check(LeaderEpoch epoch) const {
   if (!partition_.is_open() || !partition_.leads() || partition_.image().leader_epoch != epoch) return Errc::not_leader;

@@ -46,7 +46,7 @@ class MirroredLog {
   // The batches must continue the log. Errors: those of Log::append_as_follower().
   Status append(LeaderEpoch epoch, const Bytes& batches);
   // Appends batches without records up to `to`, because a log has no gaps. `are_deleted`: the missing records may have
-  // ended transactions, and all earlier ones are about to be deleted.
+  // ended transactions, and the log must be empty.
   Status fill(LeaderEpoch epoch, Offset to, LeaderEpoch epoch_if_empty, bool are_deleted);
   // Advances the log start to `to`, or as far as the records are committed.
   Status follow_start(LeaderEpoch epoch, Offset to, std::vector<std::string>& removed);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/replication/mirrored_log.h"
 #include "broker/replication/partition.h"
 #include "broker/replication/tiered_log.h"
 
@@ -41,21 +42,26 @@ Result<Deletion> Partition::delete_records(Offset before) {
 Result<storage::Log::RetentionWork> Partition::enforce_retention() {
   storage::Log::RetentionWork work;
   DeferredWork after;
+  bool has_moved = false;
   {
     MutexLock lock(mutex_);
     if (log_ == nullptr) return Errc::unknown_topic_or_partition;
     using Ages = storage::Log::Ages;
     const Ages ages = leads() && !tier_->has_unexpired_remote_records() ? Ages::count : Ages::left_to_leader;
-    TRY_ASSIGN(work, log_->enforce_retention(high_watermark_, ages));
+    // A mirror may have ended, or lost its source, before it could move the log start.
+    const Offset deleted_to = leads() ? end_of_deleted_records(*log_, config_, high_watermark_) : kNoOffset;
+    has_moved = deleted_to > log_->log_start();
+    TRY_ASSIGN(work, has_moved ? log_->advance_log_start(deleted_to) : log_->enforce_retention(high_watermark_, ages));
+    has_moved = has_moved || work.segments != 0;
     plan_flush(after, false);  // Compaction takes a segment that was sealed for its age only once it is flushed.
-    if (work.segments != 0) {
+    if (has_moved) {
       high_watermark_ = std::max(high_watermark_, log_->log_start());
       state_changed();
       if (leader_ != nullptr) push_feeds(after);  // tells followers the log start, even if no record follows
     }
   }
   finish(after);
-  if (work.segments != 0) notify();
+  if (has_moved) notify();
   return work;
 }
 

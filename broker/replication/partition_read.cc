@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "broker/replication/backed_up_log.h"
+#include "broker/replication/mirrored_log.h"
 #include "broker/replication/partition.h"
 #include "broker/replication/tiered_log.h"
 
@@ -64,6 +65,7 @@ Result<FetchResult> Partition::fetch_locked(Offset from, size_t bytes_max, bool 
       .offsets = offsets_locked(), .read = {}, .version = version(), .is_follower = !leads(), .aborted = {}};
   const Offset below = read_limit(isolation);
   if (from >= below || from < result.offsets.local_start || (bytes_max == 0 && !at_least_one)) return result;
+  if (from == log_->log_start() && end_of_deleted_records(*log_, config_, high_watermark_) > from) return result;
   TRY_ASSIGN(result.read, log_->read(from, {.below = below,
                                             .bytes_max = bytes_max,
                                             .at_least_one = at_least_one,

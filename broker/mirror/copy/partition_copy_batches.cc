@@ -152,7 +152,11 @@ Status PartitionCopy::pass_gap(const State& state, Offset to, LeaderEpoch next_e
     return Error{Errc::corrupt, "the source's offsets jump from " + text_of(end_) + " to " + text_of(to)};
   const bool are_deleted = end_ < source_start_;
   if (!are_deleted) TRY(check_tombstones(state));
-  TRY(log_.fill(epoch_, to, std::clamp(next_epoch, LeaderEpoch{0}, epoch_), are_deleted));
+  // Consumers must not read on from the records before a deleted range, so prepare() removes those first.
+  if (are_deleted && state.offsets.log_start < end_) return Errc::not_leader;
+  const LeaderEpoch epoch_if_empty = std::clamp(next_epoch, LeaderEpoch{0}, epoch_);
+  TRY(log_.fill(epoch_, std::min(to, source_start_), epoch_if_empty, true));
+  TRY(log_.fill(epoch_, to, epoch_if_empty, false));
   if (are_deleted && (end_ > Offset{0} || was_level_)) {
     kLog.warn("the source has deleted records before they were copied",
               {{"topic", source_.topic}, {"partition", source_.index}, {"from", end_}, {"to", source_start_}});
@@ -198,10 +202,7 @@ Status PartitionCopy::append(const State& state, Bytes batches) {
       return Error{Errc::would_block, "it waits for the controller to raise its leader epoch"};
     if (first.base_offset > end_) {
       TRY(check_checksum(first, batches.view()));
-      // Consumers must not read on from the records before a deleted range; see prepare().
-      const bool hides_records = end_ < source_start_ && state.offsets.log_start < end_;
       TRY(pass_gap(state, first.base_offset, first.leader_epoch));
-      if (hides_records) return ok();
     }
     TRY_ASSIGN(const State before, log_.state());
     TRY_ASSIGN(const size_t size, measure_run(state, batches, before.last_epoch));

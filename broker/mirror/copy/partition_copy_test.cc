@@ -148,6 +148,25 @@ TEST_F(PartitionCopyTest, records_that_retention_took_first_are_reported_and_lea
   EXPECT_EQ(report().skipped, 49);
 }
 
+TEST_F(PartitionCopyTest, a_consumer_cannot_pass_deleted_records_even_if_the_mirror_ends_at_that_moment) {
+  const auto fetch = [this] {
+    return find("t")->fetch(Offset{1}, 1 << 20, true, replication::IsolationLevel::read_uncommitted, kNoLeaderEpoch);
+  };
+  answer({batch_at(0, {"a"})}, 1);
+  join(50, 51);
+  ASSERT_TRUE(copy_->prepare());
+  replication::MirroredLog log(*find("t"));
+  ASSERT_TRUE(log.fill(kOwnEpoch, Offset{50}, LeaderEpoch{5}, true));
+  ASSERT_TRUE(log.append(kOwnEpoch, batch_at(50, {"later"})));
+  EXPECT_EQ(fetch()->read.size_bytes(), 0u);
+  promote();
+  EXPECT_EQ(fetch()->read.size_bytes(), 0u);
+  ASSERT_TRUE(find("t")->enforce_retention());
+  ASSERT_FALSE(fetch());
+  EXPECT_EQ(fetch().error().code, Errc::offset_out_of_range);
+  EXPECT_EQ(read("t", 50), Values{"later"});
+}
+
 TEST_F(PartitionCopyTest, an_emptied_partition_begins_where_the_source_does) {
   join(100, 100);
   answer({}, 100, 100);
