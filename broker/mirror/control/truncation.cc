@@ -107,9 +107,21 @@ std::optional<TopicStep> end_of_truncation(const MirroredTopic& entry, const Sur
   return step;
 }
 
+// Leaves out the partitions that are about to be copied again. Those need no tombstone from before that moment, which a
+// later leader cannot tell from their old records.
+int64_t longest_lag_ms(const std::map<PartitionIndex, PartitionReport>& reports, int64_t if_unknown) {
+  int64_t longest = 0;
+  for (const auto& [index, report] : reports) {
+    if (report.halt != Halt::lost_tombstone)
+      longest = std::max(longest, report.incomplete_ms < 0 ? if_unknown : report.incomplete_ms);
+  }
+  return longest;
+}
+
 }  // namespace
 
 Task<Status> begin_truncation(Watch& watch, const Selection& topics, Response& response) {
+  const Timestamp surveyed_ms = watch.context.clock->wall_ms();
   const SurveyPointer survey = co_await watch.survey();
   const metadata::ImagePointer image = watch.context.image();
   std::vector<TopicStep> steps;
@@ -130,6 +142,8 @@ Task<Status> begin_truncation(Watch& watch, const Selection& topics, Response& r
         static_cast<size_t>(sound) + next.cuts.size() < topic->partitions.size())
       co_return Error{Errc::timed_out, "some partitions of topic " + entry->name +
                                            " have not been compared with the source yet; try again"};
+    if (topic != nullptr && reports->second.size() == topic->partitions.size())
+      next.complete_ms = std::max(next.complete_ms, surveyed_ms - longest_lag_ms(reports->second, surveyed_ms));
     next.stage = Stage::saving;
     next.cuts_by_epoch = false;
     steps.push_back({*entry, std::move(next)});
