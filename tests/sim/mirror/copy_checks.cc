@@ -90,9 +90,12 @@ void CopyChecks::compare_sample(const Pair& pair, SimNode& node, replication::Pa
     world.trace.count("mirror: batches compared during the run");
     if (is_same_batch(*original, batch)) continue;
     Contents whole, part;
+    // The source may have compacted the batch after the mirror fetched it, and before the first look at it.
+    const auto seen = protocol::BatchHeader::decode(original->second.data());
     const auto is_original = [&](const auto& each) {
       const auto found = whole.records.find(each.first);
-      return found != whole.records.end() && found->second == each.second && found->second.epoch == each.second.epoch;
+      if (found == whole.records.end()) return seen.record_count <= seen.last_offset_delta;
+      return found->second == each.second && found->second.epoch == each.second.epoch;
     };
     if (is_compacted(*pair.topic) && whole.add(original->second) && part.add(batch.second) &&
         std::all_of(part.records.begin(), part.records.end(), is_original)) {
