@@ -84,13 +84,41 @@ Status follow_quotas(std::vector<machine::Record>& records, const ClusterImage& 
   return ok();
 }
 
+// What a primary and its standby both have counts as copied, so that its changes follow after they have switched.
+void adopt_common_access(const ClusterImage& image, const FollowAccess& command, Mirror& mirror) {
+  if (command.acls && image.acls) {
+    std::set<Acl> acls(command.acls->begin(), command.acls->end());
+    acls.insert(mirror.acls.begin(), mirror.acls.end());
+    std::erase_if(acls, [&](const Acl& acl) { return image.acls->all.find(acl) == nullptr; });
+    mirror.acls.assign(acls.begin(), acls.end());
+  }
+  if (command.quotas && image.quotas) {
+    std::set<QuotaEntity> entities(mirror.quotas.begin(), mirror.quotas.end());
+    for (const auto& [entity, limits] : *command.quotas) {
+      const QuotaLimits* const own = image.quotas->entities.find(entity);
+      if (own != nullptr && *own == limits) entities.insert(entity);
+    }
+    std::erase_if(entities, [&](const QuotaEntity& one) { return image.quotas->entities.find(one) == nullptr; });
+    mirror.quotas.assign(entities.begin(), entities.end());
+  }
+}
+
 Status add_change(std::vector<machine::Record>& records, const ControllerState& state, const FollowAccess& command,
                   const DecisionContext& /*context*/) {
   const Mirror* const current = find_mirror(state.image(), command.mirror);
   if (current == nullptr || current->is_finished) return Errc::conflict;
   Mirror next = *current;
-  if (command.acls) TRY(follow_acls(records, state.image(), *command.acls, next.acls));
-  if (command.quotas) TRY(follow_quotas(records, state.image(), *command.quotas, next.quotas));
+  bool has_copies = false, was_primary = false;
+  for (const auto& [id, topic] : mirrors_of(state.image()).topics) {
+    if (topic->mirror != command.mirror || topic->role() != MirrorRole::copy || state.image().find_topic(id) == nullptr)
+      continue;
+    has_copies = true;
+    was_primary = was_primary || topic->told_at > Offset{0};
+  }
+  if (was_primary || !has_copies) adopt_common_access(state.image(), command, next);
+  // The mirror of a primary would bring back what its standby has not removed yet.
+  if (has_copies && command.acls) TRY(follow_acls(records, state.image(), *command.acls, next.acls));
+  if (has_copies && command.quotas) TRY(follow_quotas(records, state.image(), *command.quotas, next.quotas));
   if (std::max(next.acls.size(), next.quotas.size()) > kMirroredAccessMax) {
     return Error{Errc::policy_violation,
                  "a mirror copies at most " + std::to_string(kMirroredAccessMax) + " ACLs, and as many quotas"};

@@ -36,11 +36,12 @@ std::vector<Acl> select_acls(const Watch& watch, const Spec& spec, std::vector<A
   }
   const std::vector<Acl>& copied = find_mirror(*image, watch.name)->acls;
   std::erase_if(acls, [&](const Acl& acl) {
+    // Only a revocation removes an ACL. It may cover other topics too, and a new controller does not know the groups
+    // yet.
+    if (std::binary_search(copied.begin(), copied.end(), acl)) return false;
     if (acl.type == ResourceType::transactional_id) return acl.allows && !principals.contains(acl.principal);
     if (acl.type != ResourceType::group) return !is_of_topics(acl);
-    // A new controller does not know the groups yet.
-    return !applies_to_one(acl, groups) && !spec.has_group(acl.name) &&
-           !std::binary_search(copied.begin(), copied.end(), acl);
+    return !applies_to_one(acl, groups) && !spec.has_group(acl.name);
   });
   return acls;
 }
