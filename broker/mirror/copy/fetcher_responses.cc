@@ -50,8 +50,11 @@ Task<Status> Fetcher::take_records(const Member& member, FetchStream& stream, bo
   constexpr size_t kLargeBytesMax = 16 << 20;  // and one more batch
   while (true) {
     if (stream.next_batch_bytes() > FetchStream::kPartBytes) {
-      // The other transfers end or time out.
-      while (pace_.large_bytes > kLargeBytesMax) co_await context_.sleep(std::chrono::milliseconds(5));
+      for (const TimePoint end = context_.clock->now() + std::chrono::seconds(10);
+           pace_.large_bytes > kLargeBytesMax;) {
+        if (context_.clock->now() >= end) co_return ok();  // The other partitions of this connection wait, too.
+        co_await context_.sleep(std::chrono::milliseconds(5));
+      }
       hold_large_batch(stream.next_batch_bytes());
     }
     Result<FetchStream::Part> part = co_await stream.next_part();

@@ -9,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 from mirror_test_support import QUIET, Millrace, Mirror, MirrorTest, consume, main, wait  # This comes first, because it switches to the newer clients.
 
 from confluent_kafka import Producer
-from harness import WAIT_SECONDS_MAX
+from harness import WAIT_SECONDS_MAX, until
 from scenarios import COMPACTED, paused, roll
 from sides import CODES, Fields, encode
 
@@ -56,7 +56,8 @@ class Backlogs(MirrorTest):
 
     def test_a_waiting_consumer_learns_that_records_were_deleted_before_they_were_copied(self) -> None:
         topic = self.source.create(self.name)
-        self.source.write(topic, "copied")
+        self.source.write(topic, "earlier")
+        self.assertEqual(self.source.delete_records(topic, 5), 0)  # so that nothing ends the consumer's request early
         paused(mirror := self.mirror(), topic)
         self.source.write(topic, "lost")
         self.assertEqual(self.source.delete_records(topic, self.source.write(topic, "kept")), 0)
@@ -67,7 +68,7 @@ class Backlogs(MirrorTest):
             return answer if answer["Records"] or answer["ErrorCode"] == CODES["OFFSET_OUT_OF_RANGE"] else None
 
         with ThreadPoolExecutor() as pool:
-            waiting = pool.submit(wait, news, "the consumer gets records or an error")
+            waiting = pool.submit(until, news, "the consumer gets records or an error", pause_seconds=0)
             mirror("resume")
             self.assertEqual(waiting.result()["ErrorCode"], CODES["OFFSET_OUT_OF_RANGE"])
         mirror.copies(topic)
