@@ -3,8 +3,8 @@ broker_library(mirror COLD KIND node
   SRCS
     context.cc spec.cc
     source/batches.cc source/fetch_stream.cc source/settings_store.cc source/source.cc
-    copy/agent.cc copy/copier.cc copy/fetcher.cc copy/fetcher_responses.cc copy/partition_copy.cc
-    copy/partition_copy_batches.cc
+    copy/agent.cc copy/copier.cc copy/fetcher.cc copy/fetcher_responses.cc copy/group_offsets.cc
+    copy/partition_copy.cc copy/partition_copy_batches.cc
     control/admin.cc control/driver.cc control/follow_access.cc control/follow_groups.cc control/follow_topics.cc
     control/promotion.cc control/promotion_forced.cc control/promotion_planned.cc control/standby.cc control/status.cc
     control/truncation.cc control/verification.cc control/watch.cc

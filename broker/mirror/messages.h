@@ -17,6 +17,7 @@ enum class Step : int8_t {
   commit,          // a vector of GroupCopy; the response has a CommitOutcome for each
   store_settings,  // StoredSettings; the response is true
   load_settings,   // an ID; the response is StoredSettings
+  rewind,          // RewindRequest; the response names the groups that keep their offsets
 };
 
 // Why the copy of a partition needs a person.
@@ -112,6 +113,8 @@ struct SaveRequest {
 };
 
 struct GroupCopy {
+  static constexpr size_t kItemsMax = 200;
+
   struct Item {
     Uuid topic;
     PartitionIndex partition;
@@ -130,7 +133,23 @@ struct GroupCopy {
   static auto fields(auto& s) { return std::tie(s.group, s.items); }
 };
 
-enum class CommitOutcome : int8_t { done, has_members, try_again, refused };
+enum class CommitOutcome : int8_t {
+  done,
+  has_members,
+  try_again,
+  refused,
+  held_up,  // The group has members, and an offset that is neither theirs nor the source's.
+  differs,  // A client has committed an offset here, which stays although the source's may be newer.
+};
+
+// Comes before a truncation, because other records will get the offsets above the cuts.
+struct RewindRequest {
+  Uuid topic;
+  std::map<PartitionIndex, Offset> cuts;
+  uint32_t coordinated = 0;  // the partitions of __consumer_offsets that the broker should lead
+
+  static auto fields(auto& s) { return std::tie(s.topic, s.cuts, s.coordinated); }
+};
 
 struct StoredSettings {
   Uuid id;

@@ -86,7 +86,7 @@ bool takes_copy(const CommittedOffset* current, const CommitItem& item, Timestam
   if (current == nullptr || current->topic_id != item.topic_id) return true;
   if (!current->is_copied && current->committed_at >= *item.copied_since)
     return item.overtakes && item.offset > current->offset;
-  return current->offset != item.offset || current->leader_epoch != item.leader_epoch ||
+  return !current->is_copied || current->offset != item.offset || current->leader_epoch != item.leader_epoch ||
          current->metadata != item.metadata || now - current->committed_at > retention_ms / 2;
 }
 

@@ -40,6 +40,11 @@ TEST_F(GroupTest, a_copied_offset_does_not_undo_the_commit_of_a_client) {
   EXPECT_EQ(copy(25, 0, true), 30);
   EXPECT_EQ(copy(40, 0), 30);
   EXPECT_EQ(copy(40, 0, true), 40) << "the group has returned to the source";
+  EXPECT_EQ(commit("t", 60), E::none);
+  EXPECT_EQ(copy(60, 0, true), 60);
+  EXPECT_EQ(copy(55, 0), 60);
+  EXPECT_EQ(copy(60, kForEver), 60);
+  EXPECT_EQ(copy(55, 0), 55) << "the source had taken over the client's commit";
   EXPECT_EQ(commit("t", 90), E::none);
   EXPECT_EQ(copy(45, kForEver), 45) << "the commit is from the time when this cluster was the primary";
 }

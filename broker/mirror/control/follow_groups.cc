@@ -7,6 +7,7 @@
 #include "broker/mirror/control/tasks.h"
 #include "broker/protocol/hash.h"
 #include "broker/protocol/messages/describe_groups.h"
+#include "broker/protocol/messages/find_coordinator.h"
 #include "broker/protocol/messages/list_groups.h"
 #include "broker/protocol/messages/list_transactions.h"
 #include "broker/protocol/messages/offset_fetch.h"
@@ -17,11 +18,12 @@ namespace {
 using Commit = SourceGroup::Commit;
 using protocol::ErrorCode;
 
-constexpr size_t kGroupsAtOnce = 100, kGroupsMax = 100'000, kItemsOfCommitMax = 200, kItemsOfCallMax = 20'000;
+constexpr size_t kGroupsAtOnce = 100, kGroupsMax = 100'000, kItemsOfCallMax = 20'000;
 constexpr int16_t kFetchOfOneGroup = 7, kOffsetsByName = 9;
 
 struct ReadGroup {
   bool has_members = false;
+  bool is_selected = false;  // Other groups are read only for the status, so their errors do not count.
   bool is_read = false;
   std::map<PartitionId, Commit> commits{};
 };
@@ -39,7 +41,7 @@ void take_offsets(Reading& reading, const std::string& name, int16_t error, cons
   const auto group = reading.groups.find(name);
   if (group == reading.groups.end()) return;
   if (const Status read = check_code(error, "group " + name); !read) {
-    if (code_of(error) != ErrorCode::group_id_not_found) reading.outcome = read;
+    if (group->second.is_selected && code_of(error) != ErrorCode::group_id_not_found) reading.outcome = read;
     return;
   }
   group->second.is_read = true;
@@ -47,7 +49,7 @@ void take_offsets(Reading& reading, const std::string& name, int16_t error, cons
     const auto entry = reading.topics.find(topic.name);
     for (size_t i = 0; entry != reading.topics.end() && i < topic.partitions.size(); ++i) {
       const auto& one = topic.partitions[i];
-      if (one.error_code != 0 && reading.final.contains(entry->second->id))
+      if (one.error_code != 0 && group->second.is_selected && reading.final.contains(entry->second->id))
         reading.outcome = check_code(one.error_code, "the offsets of group " + name + " are not settled");
       if (one.error_code != 0 || one.committed_offset < 0) continue;
       group->second.commits[{entry->second->id, PartitionIndex{one.partition_index}}] = {
@@ -68,6 +70,7 @@ Task<Status> read_groups_of(Source& source, BrokerId broker, Reading& reading) {
     if (!has_offsets || !(spec.has_group(group.group_id) || (has_members && spec.may_see(group.group_id)))) continue;
     if (reading.groups.size() == kGroupsMax) co_return Error{Errc::io, "the source has more than 100,000 groups"};
     reading.groups[group.group_id].has_members = has_members;
+    reading.groups[group.group_id].is_selected = spec.has_group(group.group_id);
     names.push_back(group.group_id);
   }
   for (size_t at = 0; at < names.size();) {
@@ -85,6 +88,28 @@ Task<Status> read_groups_of(Source& source, BrokerId broker, Reading& reading) {
     CO_TRY_ASSIGN(const protocol::OffsetFetchResponse response, co_await connection->call(request, version));
     if (version <= kFetchOfOneGroup) take_offsets(reading, request.group_id, response.error_code, response.topics);
     for (const auto& group : response.groups) take_offsets(reading, group.group_id, group.error_code, group.topics);
+  }
+  co_return ok();
+}
+
+// No broker lists the groups of a coordinator that is down. The source may hide its topic of offsets, so this also asks
+// for some of the groups that have disappeared.
+Task<Status> check_coordinators(const Watch& watch, Source& source, const SourceView& view, const Reading& reading) {
+  constexpr size_t kAskedMax = 10;
+  constexpr int16_t kOfOneKey = 3;
+  const Error down{Errc::io, "a group coordinator of the source is down"};
+  if (const SourceTopic* const offsets = view.find(std::string(metadata::kOffsetsTopic), Uuid())) {
+    for (const SourceTopic::Partition& partition : offsets->partitions) {
+      if (!view.brokers.contains(partition.leader)) co_return down;
+    }
+  }
+  std::vector<protocol::FindCoordinatorRequest> requests;
+  for (const auto& each : watch.groups) {
+    if (!reading.groups.contains(each.first) && requests.size() < kAskedMax) requests.emplace_back().key = each.first;
+  }
+  for (const protocol::FindCoordinatorRequest& request : requests) {
+    CO_TRY_ASSIGN(const auto response, co_await source.call(Source::kAnyBroker, request, kOfOneKey));
+    if (code_of(response.error_code) == ErrorCode::coordinator_not_available) co_return down;
   }
   co_return ok();
 }
@@ -126,6 +151,7 @@ std::vector<GroupCopy::Item> items_of(SourceGroup& group, const metadata::Cluste
   for (auto& [id, position] : group.positions) {
     const MirroredTopic* const entry = find_mirrored(image, id.first);
     const PartitionReport* const report = survey.find(id.first, id.second);
+    if (!final.empty() && !final.contains(id.first)) continue;
     // The offsets of a source that has diverged belong to other records.
     if (entry == nullptr || report == nullptr || report->halt == Halt::diverged) continue;
     const bool is_final = final.contains(id.first), is_promoted = entry->stage == Stage::promoted;
@@ -145,7 +171,8 @@ std::vector<GroupCopy::Item> items_of(SourceGroup& group, const metadata::Cluste
   return items;
 }
 
-Status take_outcomes(Watch& watch, const std::vector<GroupCopy>& sent, const std::vector<CommitOutcome>& outcomes) {
+Status take_outcomes(Watch& watch, const std::vector<GroupCopy>& sent, const std::vector<CommitOutcome>& outcomes,
+                     const std::set<Uuid>& final) {
   Status result = ok();
   for (size_t i = 0; i < std::min(sent.size(), outcomes.size()); ++i) {
     if (outcomes[i] == CommitOutcome::try_again)
@@ -155,7 +182,14 @@ Status take_outcomes(Watch& watch, const std::vector<GroupCopy>& sent, const std
           Error{Errc::io, "this cluster refuses the offsets of group " + sent[i].group +
                               ": its metadata is longer than offset.metadata.max.bytes, or a share group has its name"};
     const auto group = watch.groups.find(sent[i].group);
-    if (outcomes[i] > CommitOutcome::has_members || group == watch.groups.end()) continue;
+    if (outcomes[i] == CommitOutcome::held_up) {
+      result =
+          Error{Errc::io, "group " + sent[i].group +
+                              " has members here that lack its last offsets at the source; stop them for a moment"};
+    }
+    const bool differs = outcomes[i] == CommitOutcome::differs;
+    if ((outcomes[i] > CommitOutcome::has_members && !differs) || group == watch.groups.end()) continue;
+    if (differs && !final.empty()) group->second.differs = true;
     for (const GroupCopy::Item& item : sent[i].items) {
       const auto position = group->second.positions.find({item.topic, item.partition});
       if (position != group->second.positions.end())
@@ -190,7 +224,7 @@ Task<Status> commit_groups(Watch& watch, const Spec& spec, const Survey& survey,
     if (call == nullptr || call->items >= kItemsOfCallMax) call = &calls.emplace_back(Call{broker});
     call->items += items.size();
     for (size_t i = 0; i < items.size(); ++i) {
-      if (i % kItemsOfCommitMax == 0) call->groups.push_back({each.first, {}});
+      if (i % GroupCopy::kItemsMax == 0) call->groups.push_back({each.first, {}});
       call->groups.back().items.push_back(items[i]);
     }
   }
@@ -201,7 +235,7 @@ Task<Status> commit_groups(Watch& watch, const Spec& spec, const Survey& survey,
     Task<Result<std::vector<CommitOutcome>>> sent =
         context.call<std::vector<CommitOutcome>>(call.broker, Step::commit, metadata::encode_value(call.groups));
     const Result<std::vector<CommitOutcome>> outcomes = co_await sent;
-    const Status taken = outcomes ? take_outcomes(watch, call.groups, *outcomes) : outcomes.error();
+    const Status taken = outcomes ? take_outcomes(watch, call.groups, *outcomes, final) : outcomes.error();
     if (!taken) result = taken;
   }
   co_return result;
@@ -228,6 +262,7 @@ Task<Status> follow_groups(Watch& watch, Source& source, const SourceView& view,
     const Status read = co_await read_groups_of(source, broker.first, reading);
     if (!read) reading.outcome = read;
   }
+  if (reading.outcome) reading.outcome = co_await check_coordinators(watch, source, view, reading);
   const SurveyPointer survey = co_await watch.survey();
   // What was read before the last offsets of a promotion must not be committed after them.
   if (watch.final_group_copies != final_copies) co_return Errc::conflict;

@@ -3,8 +3,10 @@
 // nothing, because the source has all its live records.
 #include <algorithm>
 
+#include "broker/base/strings.h"
 #include "broker/metadata/image/tiers.h"
 #include "broker/mirror/control/tasks.h"
+#include "broker/protocol/batch_header.h"
 
 namespace millrace::mirror {
 namespace {
@@ -43,11 +45,74 @@ Task<Result<bool>> save_partition(const Context& context, const metadata::Cluste
   co_return false;
 }
 
-Task<Status> continue_saving(const Context& context, const metadata::ClusterImage& image, const MirroredTopic& entry,
+// Otherwise the groups would skip the source's records at these offsets.
+Task<Status> rewind_to_cuts(const Context& context, const metadata::ClusterImage& image, const Cuts& cuts,
+                            MirroredTopic& entry) {
+  const metadata::TopicImage* const offsets = image.find_topic(metadata::kOffsetsTopic);
+  if (offsets == nullptr || cuts.empty()) co_return ok();
+  std::map<BrokerId, uint32_t> coordinators;
+  for (const metadata::PartitionImage& partition : offsets->partitions) ++coordinators[partition.leader];
+  if (coordinators.contains(kNoBroker)) co_return Error{Errc::would_block, "some groups have no coordinator"};
+  std::set<std::string> refusing;
+  for (const auto& each : coordinators) {
+    const RewindRequest request{entry.id, cuts, each.second};
+    CO_TRY_ASSIGN(const auto groups, co_await context.call<std::vector<std::string>>(each.first, Step::rewind,
+                                                                                     metadata::encode_value(request)));
+    refusing.insert(groups.begin(), groups.end());
+  }
+  if (!refusing.empty()) {
+    add_note(entry,
+             message_of({Errc::io,
+                         "These groups had read truncated records. Stop their members here, and check their offsets: " +
+                             join(refusing, ", ") + "."}));
+  }
+  co_return ok();
+}
+
+// A truncation removes whole batches, so the records of a batch before its cut must be saved, too. Returns the entry
+// with each such cut at the beginning of its batch.
+Task<Result<MirroredTopic>> with_whole_batches(const Context& context, const metadata::ClusterImage& image,
+                                               MirroredTopic entry, const Cuts& cuts) {
+  for (const auto& cut : cuts) {
+    const ReadRequest read{entry.id, cut.first, cut.second, true};
+    const BrokerId leader = image.find_partition(entry.name, cut.first)->leader;
+    CO_TRY_ASSIGN(const ReadResponse found,
+                  co_await context.call<ReadResponse>(leader, Step::read, metadata::encode_value(read)));
+    if (found.high_watermark <= cut.second) co_return Errc::conflict;  // a new leader
+    if (found.batches.size() < protocol::kBatchHeaderBytes) continue;
+    const auto header = protocol::BatchHeader::decode(as_bytes(found.batches).data());
+    if (header.record_count == 0 || header.base_offset >= cut.second) continue;
+    entry.cuts[cut.first] = header.base_offset;
+    entry.cuts_by_epoch = false;
+  }
+  co_return entry;
+}
+
+// A topic can be promoted until its truncation begins. So it must be able to finish, and to get back what it removes
+// without saving.
+Status check_truncation(const Watch& watch, const metadata::ClusterImage& image, const MirroredTopic& next,
+                        bool copies_again) {
+  const metadata::TopicImage& topic = *image.find_topic(next.id);
+  const bool can_copy = watch.has_reached_source && !watch.source_failure && !find_mirror(image, watch.name)->is_paused;
+  for (const auto& cut : next.cuts) {
+    const metadata::PartitionImage& partition = topic.partitions[static_cast<size_t>(cut.first.value())];
+    const metadata::RemoteLogPointer remote = find_remote_log(image, {metadata::tier_id_of(topic.config), cut.first});
+    const bool reaches_bucket = remote != nullptr && remote->end() > cut.second;
+    if ((copies_again || reaches_bucket) && !can_copy)
+      return Error{Errc::would_block, "topic " + next.name + " must be copied again, and waits until that is possible"};
+    if ((!next.cuts_by_epoch || reaches_bucket) && partition.isr.size() < partition.replicas.size())
+      return Error{Errc::would_block, name_of(next.name, cut.first) + " waits until all its replicas are in sync"};
+  }
+  return ok();
+}
+
+Task<Status> continue_saving(const Watch& watch, const metadata::ClusterImage& image, const MirroredTopic& entry,
                              const Survey& survey) {
+  const Context& context = watch.context;
   MirroredTopic next = entry;
   next.cuts.clear();
-  Cuts to_save;
+  Cuts to_save, diverged;
+  bool copies_some_again = false;
   int64_t offsets = 0;
   for (const auto& cut : entry.cuts) {
     const PartitionReport* const report = survey.find(entry.id, cut.first);
@@ -57,7 +122,9 @@ Task<Status> continue_saving(const Context& context, const metadata::ClusterImag
     // Any replica may have dropped the value of a key in favour of one that is truncated now.
     const bool copies_again = cut.second == kNoOffset || report->may_be_compacted;
     next.cuts[cut.first] = copies_again ? Offset{0} : cut.second;
+    copies_some_again = copies_some_again || copies_again;
     next.cuts_by_epoch = next.cuts_by_epoch && !copies_again;
+    if (cut.second != kNoOffset) diverged.insert(cut);
     if (cut.second == kNoOffset || report->log_start == report->log_end) continue;
     if (report->high_watermark < report->log_end)
       co_return Error{Errc::would_block, name_of(entry.name, cut.first) + " waits for enough in-sync replicas"};
@@ -71,6 +138,8 @@ Task<Status> continue_saving(const Context& context, const metadata::ClusterImag
   if (!to_save.empty()) {
     const metadata::TopicImage* const saved = image.find_topic(entry.saved_in);
     if (saved == nullptr) {
+      CO_TRY_ASSIGN(step.next, co_await with_whole_batches(context, image, entry, to_save));
+      if (step.next != entry) co_return co_await take_step(context, std::move(step));
       const auto is_applied = [id = entry.id, before = entry.saved_in](const metadata::ClusterImage& now) {
         return find_mirrored(now, id) == nullptr || find_mirrored(now, id)->saved_in != before;
       };
@@ -86,11 +155,15 @@ Task<Status> continue_saving(const Context& context, const metadata::ClusterImag
     if (!is_saved) co_return ok();
     add_note(next, "Only this cluster had " + std::to_string(offsets) + " offsets. Their records are saved in topic " +
                        saved->name + ".");
-    kLog.warn("saved the records that only this cluster has, and truncating them",
-              {{"topic", entry.name}, {"saved_in", saved->name}, {"offsets", offsets}});
   }
   if (std::any_of(entry.cuts.begin(), entry.cuts.end(), [](const auto& cut) { return cut.second == kNoOffset; }))
     add_note(next, "Partitions were copied again, because tombstones may have been missing.");
+  CO_TRY(check_truncation(watch, image, next, copies_some_again));
+  CO_TRY(co_await rewind_to_cuts(context, image, diverged, next));
+  if (!to_save.empty()) {
+    kLog.warn("saved the records that only this cluster has, and truncating them",
+              {{"topic", entry.name}, {"saved_in", image.find_topic(entry.saved_in)->name}, {"offsets", offsets}});
+  }
   step.next = std::move(next);
   co_return co_await take_step(context, std::move(step));
 }
@@ -163,7 +236,7 @@ Task<Status> continue_truncation(Watch& watch, const Survey& survey) {
     if (image->find_topic(entry->id) == nullptr) continue;
     if (entry->stage == Stage::saving) {
       receiving.insert(entry->saved_in);
-      const Status saved = co_await continue_saving(watch.context, *image, *entry, survey);
+      const Status saved = co_await continue_saving(watch, *image, *entry, survey);
       if (!saved && (result || saved.error().code != Errc::conflict)) result = saved;
     }
     std::optional<TopicStep> step =

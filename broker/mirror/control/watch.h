@@ -38,6 +38,7 @@ struct SourceGroup {
   };
   std::map<PartitionId, Position> positions;
   bool has_members = false;
+  bool differs = false;  // in the last copy before a promotion; see CommitOutcome
   std::optional<TimePoint> changed_at;
   std::vector<std::string> clients;
 
@@ -67,6 +68,7 @@ struct Watch {
   bool lacks_settings = false;
   bool has_reached_source = false;
   bool source_has_mirrors = false;
+  bool is_copied_by_source = false;  // the source is the standby of some selected topics
   bool knows_topics = false;
   std::map<std::string, std::string> skipped;  // topics, with the reasons
   std::map<Uuid, std::string> topic_problems;
@@ -84,6 +86,8 @@ struct Watch {
   uint64_t final_group_copies = 0;
   bool is_promoting = false;
 };
+
+inline constexpr const char* kCopyingOffsets = "copying offsets";  // a task in Watch::problems
 
 // How long a promoted topic is watched for producers and consumers that are still at the source.
 inline constexpr int64_t kWatchedAfterPromotionMs = 86'400'000;

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "broker/groups/coordinator/group_coordinator.h"
+#include "broker/mirror/copy/group_offsets.h"
 #include "broker/replication/manager/partition_manager.h"
 #include "broker/replication/tiered_log.h"
 #include "broker/storage/batch/intact_batches.h"
@@ -36,15 +36,6 @@ Result<std::string> headers_of(const Bytes& batches) {
     at += intact.bytes;
   }
   return headers;
-}
-
-CommitOutcome outcome_of(coordinator::GroupErrc error) {
-  using coordinator::GroupErrc;
-  if (error == GroupErrc::none) return CommitOutcome::done;
-  if (error == GroupErrc::unknown_member_id) return CommitOutcome::has_members;
-  const bool is_transient = error == GroupErrc::not_coordinator || error == GroupErrc::coordinator_not_available ||
-                            error == GroupErrc::coordinator_load_in_progress;
-  return is_transient ? CommitOutcome::try_again : CommitOutcome::refused;
 }
 
 }  // namespace
@@ -170,24 +161,6 @@ Result<Offset> Agent::save(const SaveRequest& request) const {
   return end;
 }
 
-Task<CommitOutcome> Agent::commit(GroupCopy group) const {
-  const metadata::ImagePointer image = context_.image();
-  coordinator::CommitCommand command;
-  command.group = std::move(group.group);
-  for (GroupCopy::Item& item : group.items) {
-    const MirroredTopic* const entry = find_mirrored(*image, item.topic);
-    if (entry == nullptr || image->find_topic(item.topic) == nullptr) co_return CommitOutcome::try_again;
-    command.items.push_back({entry->name, item.partition, item.offset, item.leader_epoch, std::move(item.metadata),
-                             item.topic, entry->since_ms, item.overtakes});
-  }
-  Completion<coordinator::CommitReply> committed;
-  context_.groups->commit_offsets(std::move(command), committed.callback(*context_.loop));
-  const coordinator::CommitReply reply = co_await committed;
-  CommitOutcome worst = CommitOutcome::done;
-  for (const coordinator::GroupErrc error : reply.items) worst = std::max(worst, outcome_of(error));
-  co_return worst;
-}
-
 Task<Result<Bytes>> Agent::take_step(Step step, Bytes body) {
   using metadata::decode_value;
   using metadata::encode_value;
@@ -208,13 +181,18 @@ Task<Result<Bytes>> Agent::take_step(Step step, Bytes body) {
   if (step == Step::commit) {
     CO_TRY_ASSIGN(std::vector<GroupCopy> groups, decode_value<std::vector<GroupCopy>>(body.view()));
     std::list<Task<CommitOutcome>> commits;
-    for (GroupCopy& group : groups) commits.push_back(commit(std::move(group)));
+    for (GroupCopy& group : groups) commits.push_back(commit_copy(context_, std::move(group)));
     std::vector<CommitOutcome> outcomes;
     for (Task<CommitOutcome>& one : commits) {
       const CommitOutcome outcome = co_await one;
       outcomes.push_back(outcome);
     }
     co_return encode_value(outcomes);
+  }
+  if (step == Step::rewind) {
+    CO_TRY_ASSIGN(const RewindRequest request, decode_value<RewindRequest>(body.view()));
+    CO_TRY_ASSIGN(const std::vector<std::string> refusing, co_await rewind_groups(context_, request));
+    co_return encode_value(refusing);
   }
   if (step == Step::store_settings) {
     CO_TRY_ASSIGN(const StoredSettings settings, decode_value<StoredSettings>(body.view()));

@@ -22,7 +22,6 @@ class Agent {
   bool truncate(replication::MirroredLog& log, LeaderEpoch epoch, bool by_epoch) const;
   Task<Result<ReadResponse>> read(ReadRequest request) const;
   Result<Offset> save(const SaveRequest& request) const;
-  Task<CommitOutcome> commit(GroupCopy group) const;
 
   const Context& context_;
   SettingsStore& settings_;
