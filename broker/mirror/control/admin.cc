@@ -177,7 +177,7 @@ Task<Status> Admin::set_paused(Watch& watch, const Request& request, Response& r
   co_return ok();
 }
 
-Task<Status> Admin::remove(Watch& watch, const Request& request) {
+Task<Status> Admin::remove(Watch& watch, const Request& request, Response& response) {
   const metadata::ImagePointer image = context_.image();
   const Mirror& mirror = *find_mirror(*image, watch.name);
   CO_TRY(request.force ? ok() : check_owner(mirror, request));
@@ -201,6 +201,12 @@ Task<Status> Admin::remove(Watch& watch, const Request& request) {
     CO_TRY(co_await context_.set_mirror(mirror, finished));
   }
   if (request.force) {
+    const std::optional<Status> abandoned = co_await within(*context_.loop, seconds(5), abandon_switch(watch));
+    if (!abandoned || !*abandoned) {
+      response.warnings.emplace_back(
+          "A switch had begun, so the source may stay read-only. To end that, run `millrace mirror promote --force` "
+          "there.");
+    }
     CO_TRY(co_await release_topics(watch));
   }
   co_return co_await context_.set_mirror(std::move(finished), std::nullopt);
@@ -236,7 +242,7 @@ Task<Result<Response>> Admin::serve(Request request, std::string listener) {
   if (action == MirrorAction::promote) co_return co_await promote(*watch, std::move(request));
   if (action == MirrorAction::verify) co_return co_await verify(*watch, std::move(request));
   if (action == MirrorAction::remove) {
-    CO_TRY(co_await remove(*watch, request));
+    CO_TRY(co_await remove(*watch, request, response));
     co_return response;
   }
   if (action != MirrorAction::pause && action != MirrorAction::resume)

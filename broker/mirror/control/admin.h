@@ -23,7 +23,7 @@ class Admin {
   Task<Result<Response>> describe(const Request& request);
   Task<Status> put(const Request& request, std::string listener);
   Task<Status> set_paused(Watch& watch, const Request& request, Response& response);
-  Task<Status> remove(Watch& watch, const Request& request);
+  Task<Status> remove(Watch& watch, const Request& request, Response& response);
   Task<Result<Response>> hand_over(const Request& request, std::string listener);
 
   const Context& context_;

@@ -99,6 +99,7 @@ Task<Done> Driver::follow_source() {
       view_.reset();
       watch_->source_failure.reset();
       watch_->problems.clear();
+      watch_->skipped.clear();
       watch_->groups.clear();
       watch_->source_ends.clear();
     }
@@ -128,7 +129,7 @@ Task<Done> Driver::follow_offsets() {
     if (view != nullptr && mirror != nullptr && !mirror->is_paused) {
       Status done = co_await watch.prepare(source);
       if (done) done = co_await follow_groups(watch, source, *view, none);
-      if (done || done.error().code != Errc::would_block) watch.note("copying offsets", done);
+      if (done || done.error().code != Errc::would_block) watch.note(kCopyingOffsets, done);
     }
     co_await pause(began, milliseconds(700));
   }

@@ -108,6 +108,12 @@ Task<Result<std::map<metadata::QuotaEntity, metadata::QuotaLimits>>> read_quotas
 }  // namespace
 
 Task<Status> follow_access(Watch& watch, Source& source) {
+  const metadata::ImagePointer image = watch.context.image();
+  const std::vector<const MirroredTopic*> topics = topics_of(*image, watch.name);
+  const auto is_copy = [&](const MirroredTopic* entry) {
+    return entry->role() == metadata::MirrorRole::copy && image->find_topic(entry->id) != nullptr;
+  };
+  if (!watch.is_copied_by_source && std::none_of(topics.begin(), topics.end(), is_copy)) co_return ok();
   metadata::FollowAccess command{watch.name, {}, {}};
   Status result = ok();
   if (source.access().spec.copies_acls) {

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <list>
 
+#include "broker/base/numbers.h"
 #include "broker/metadata/config/mirrored_config.h"
 #include "broker/mirror/control/tasks.h"
 #include "broker/protocol/messages/describe_configs.h"
@@ -12,6 +13,30 @@ namespace {
 using metadata::FollowTopic;
 
 constexpr size_t kTopicsAtOnce = 100;
+
+// The leaders decide by delete.retention.ms whether they may have missed a tombstone. So the setting rises only while
+// they are sure to have missed none.
+void hold_tombstone_life(Watch& watch, const std::string& name, const ConfigValues& defaults, ConfigValues& next) {
+  constexpr int64_t kCaughtUpMs = 2'000;
+  const metadata::ImagePointer image = watch.context.image();
+  const metadata::TopicImage* const topic = image->find_topic(name);
+  const MirroredTopic* const entry = topic == nullptr ? nullptr : find_mirrored(*image, topic->id);
+  if (entry == nullptr) return;
+  const std::string key(metadata::topic_config::kDeleteRetentionMs);
+  const auto life_in = [&](const ConfigValues& config) {
+    return parse_number<int64_t>((config.contains(key) ? config : defaults).at(key)).value_or(0);
+  };
+  const int64_t life_ms = life_in(topic->config), age_ms = watch.context.clock->wall_ms() - entry->complete_ms;
+  for (size_t i = 0; i < topic->partitions.size() && life_in(next) > life_ms; ++i) {
+    const PartitionReport* const report = watch.last_survey->find(topic->id, PartitionIndex{static_cast<int32_t>(i)});
+    if (report != nullptr && (!report->may_be_compacted || report->log_start == report->log_end)) continue;
+    const int64_t lag_ms =
+        report == nullptr || report->incomplete_ms < 0 ? age_ms : std::min(report->incomplete_ms, age_ms);
+    if (lag_ms <= std::max(life_ms, kCaughtUpMs)) continue;
+    next[key] = std::to_string(life_ms);
+    watch.left_out[name].push_back(key + ": it stays at " + next[key] + " until the copy has caught up");
+  }
+}
 
 Result<ConfigValues> config_of(Watch& watch, const Spec& spec,
                                const protocol::DescribeConfigsResponse::DescribeConfigsResult& result,
@@ -33,6 +58,7 @@ Result<ConfigValues> config_of(Watch& watch, const Spec& spec,
   for (size_t i = 0; i < std::min(config.left_out.size(), kLeftOutMax); ++i)
     left_out.push_back(message_of({Errc::io, config.left_out[i]}));
   for (const auto& [name, value] : spec.topic_settings) config.values[name] = value;
+  hold_tombstone_life(watch, result.resource_name, defaults, config.values);
   // A compacted topic can be tiered only with a policy of its own.
   const auto policy = defaults.find(metadata::topic_config::kCleanupPolicy);
   if (config.values.contains(metadata::topic_config::kRemoteStorageEnable)) config.values.insert(*policy);
@@ -90,6 +116,8 @@ Task<Status> follow_topic(const Context& context, FollowTopic command) {
 struct Plan {
   std::vector<FollowTopic> commands;  // with an empty configuration where it must be read
   std::vector<TopicStep> forgotten;
+  bool is_finished = false;
+  std::vector<std::string> twins;  // topics that both clusters have with the same ID, and that no mirror here knows
   std::map<std::string, std::string> skipped;
 };
 
@@ -122,9 +150,10 @@ Plan plan(const Watch& watch, const Spec& spec, const metadata::ClusterImage& im
     if (with_configs || !has_shape(*topic, command.epochs)) result.commands.push_back(std::move(command));
   }
   const Mirror* const mirror = find_mirror(image, watch.name);
-  if (mirror == nullptr || mirror->is_finished) return result;
+  if (mirror == nullptr) return result;
+  result.is_finished = mirror->is_finished;
   for (const std::string& name : spec.topics.names) {
-    if (known.contains(name) || image.find_topic(name) != nullptr) continue;
+    if (result.is_finished || known.contains(name) || image.find_topic(name) != nullptr) continue;
     if (!spec.has_topic(name)) result.skipped[name] = "the mirror may not copy it";
     if (!view.topics.contains(name))
       result.skipped.try_emplace(name, "the source has no such topic, or does not let the mirror describe it");
@@ -133,10 +162,41 @@ Plan plan(const Watch& watch, const Spec& spec, const metadata::ClusterImage& im
     if (known.contains(name) || topic.error != protocol::ErrorCode::none || !spec.has_topic(name)) continue;
     const metadata::TopicImage* const here = image.find_topic(name);
     if (here == nullptr) result.commands.push_back(command_for(watch, spec, name, topic));
-    if (here != nullptr && here->id != topic.id)
+    if (here == nullptr || result.is_finished) continue;
+    if (here->id == topic.id && find_mirrored(image, here->id) == nullptr) result.twins.push_back(name);
+    if (here->id != topic.id)
       result.skipped[name] = "this cluster has another topic of that name; delete it, or exclude it from the mirror";
   }
   return result;
+}
+
+// The source may copy topics from this cluster. Those are no problem, and must not come back after a deletion here.
+Task<Status> consider_mirrors_of_source(Watch& watch, Source& source, Plan& result) {
+  std::map<std::string, std::string> told;
+  if (!result.twins.empty() ||
+      std::any_of(result.commands.begin(), result.commands.end(), [](const auto& one) { return one.id.is_zero(); })) {
+    CO_TRY_ASSIGN(told, co_await states_at_source(watch, source));
+  }
+  const auto is_copy_there = [&](const std::string& name) {
+    const auto state = told.find(name);
+    return state != told.end() && state->second != protocol::mirror_state::kPromoted &&
+           state->second != protocol::mirror_state::kReadOnly;
+  };
+  watch.is_copied_by_source = std::any_of(result.twins.begin(), result.twins.end(), is_copy_there);
+  for (const std::string& name : result.twins) {
+    if (!is_copy_there(name))
+      result.skipped[name] =
+          "both clusters have this topic, and neither copies it; delete the outdated one, or exclude it from the "
+          "mirror";
+  }
+  std::erase_if(result.commands, [&](const FollowTopic& one) {
+    if (!one.id.is_zero()) return false;
+    const bool has_saved_records = one.name.find(".diverged.") != std::string::npos;
+    if (result.is_finished && !is_copy_there(one.name) && !has_saved_records)
+      result.skipped[one.name] = "only the source has it, because the mirror was promoted before it found this topic";
+    return result.is_finished || is_copy_there(one.name);
+  });
+  co_return ok();
 }
 
 Task<Status> run_commands(Watch& watch, Source& source, std::span<FollowTopic> commands, Plan& result) {
@@ -171,15 +231,7 @@ Task<Status> run_commands(Watch& watch, Source& source, std::span<FollowTopic> c
 Task<Status> follow_topics(Watch& watch, Source& source, const SourceView& view, bool with_configs) {
   Plan result = plan(watch, source.access().spec, *watch.context.image(), view, with_configs);
   CO_TRY(co_await watch.context.step_topics(std::move(result.forgotten)));
-  if (std::any_of(result.commands.begin(), result.commands.end(), [](const auto& one) { return one.id.is_zero(); })) {
-    // A topic that the source copies from this cluster must not come back after it was deleted here.
-    CO_TRY_ASSIGN(const auto states, co_await states_at_source(watch, source));
-    std::erase_if(result.commands, [&](const FollowTopic& one) {
-      const auto state = states.find(one.name);
-      return one.id.is_zero() && state != states.end() && state->second != protocol::mirror_state::kPromoted &&
-             state->second != protocol::mirror_state::kReadOnly && state->second != protocol::mirror_state::kSkipped;
-    });
-  }
+  CO_TRY(co_await consider_mirrors_of_source(watch, source, result));
   for (size_t at = 0; at < result.commands.size(); at += kTopicsAtOnce) {
     const std::span<FollowTopic> some =
         std::span(result.commands).subspan(at, std::min(kTopicsAtOnce, result.commands.size() - at));

@@ -1,6 +1,8 @@
 // Promotion: the steps that planned and forced promotions share.
 #include "broker/mirror/control/promotion.h"
 
+#include <algorithm>
+
 #include "broker/base/printable.h"
 #include "broker/metadata/image/recovery.h"
 
@@ -8,6 +10,7 @@ namespace millrace::mirror {
 
 void Promotion::add_bounded(std::vector<std::string>& lines, std::string line) {
   constexpr size_t kLinesMax = 20;
+  if (std::find(lines.begin(), lines.end(), line) != lines.end()) return;
   if (lines.size() < kLinesMax)
     lines.push_back(std::move(line));
   else if (lines.size() == kLinesMax)
@@ -65,12 +68,16 @@ Status Promotion::select() {
       obstacle("Topic " + entry->name +
                " is read-only, because the standby takes over. If the standby is gone, use --force.");
     if (entry->stage == Stage::truncating || (entry->stage == Stage::saving && !request_.force))
-      obstacle("The replicas of topic " + entry->name + " are being truncated.");
+      obstacle("The replicas of topic " + entry->name + " are being truncated. --topics can promote the others.");
   }
+  for (std::string& line : deleted_copies(*image_, watch_.name, selection_))
+    add_bounded(response_.warnings, std::move(line));
+  const Mirror* const mirror = find_mirror(*image_, watch_.name);
+  if (mirror == nullptr) return Errc::conflict;
   for (const auto& [name, why] : watch_.skipped) {
     if (!selection_.has(name)) continue;
     is_known = true;
-    add_bounded(request_.force ? response_.warnings : response_.obstacles,
+    add_bounded(request_.force || mirror->is_finished ? response_.warnings : response_.obstacles,
                 "Topic " + printable(name) + " is not copied: " + why + ".");
   }
   return is_known ? ok() : Error{Errc::invalid_config, "mirror " + watch_.name + " has no such topics"};

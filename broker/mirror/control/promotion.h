@@ -28,6 +28,8 @@ class Promotion {
   static constexpr Duration kPoll = std::chrono::milliseconds(100);
 
   void obstacle(std::string text) { add_bounded(response_.obstacles, std::move(text)); }
+  // A source that is down now is asked later whether it can follow.
+  bool may_be_millrace() const { return watch_.source_has_mirrors || !watch_.has_reached_source; }
   bool is_blocked() const { return !response_.obstacles.empty(); }
   // Calls visit(entry, index, report) for the partitions of the topics; the report may be null.
   template <class Visit>

@@ -10,7 +10,7 @@ Task<Result<Promotion::Ends>> Promotion::ask_once_more() {
   Ends ends = co_await source_.offsets(view_, topics_, Bound::end);
   const std::set<Uuid> none;
   const Status copied = co_await follow_groups(watch_, source_, view_, none);
-  watch_.note("copying offsets", copied);
+  watch_.note(kCopyingOffsets, copied);
   co_return ends;
 }
 
@@ -23,6 +23,11 @@ Task<Status> Promotion::force() {
         "Topic " + step.expected.value_or(MirroredTopic()).name +
             " accepts writes again. If the standby has taken over, they are saved and truncated when it returns.");
   CO_TRY(co_await context_.step_topics(read_only_));
+  if (topics_.empty() && read_only_.empty() && may_be_millrace()) {
+    response_.warnings.emplace_back(
+        "No topic is a copy here, so nothing has changed. If the other cluster was promoted later than this one, it "
+        "takes over when it returns, and the records that only this cluster has are saved and truncated.");
+  }
   if (topics_.empty()) co_return ok();
   const std::optional<Result<Ends>> asked = co_await within(*context_.loop, std::chrono::seconds(3), ask_once_more());
   const bool is_reachable = asked && asked->has_value();
@@ -43,8 +48,7 @@ Task<Status> Promotion::force() {
       add_bounded(response_.warnings,
                   "The open transaction of " + name_of(watch_, report->open_producer) + " in " + name + " is aborted.");
   });
-  // A source that is down now is asked later whether it can follow.
-  const bool may_follow = !request_.keeps_source && (watch_.source_has_mirrors || !watch_.has_reached_source);
+  const bool may_follow = !request_.keeps_source && may_be_millrace();
   std::vector<TopicStep> steps;
   for (const MirroredTopic* const entry : topics_)
     steps.push_back(promoting(*entry, context_.clock->wall_ms(), true, may_follow ? Message::follow : Message::none));

@@ -14,6 +14,10 @@ constexpr Duration kPatience = std::chrono::seconds(6);  // for each condition t
 constexpr int64_t kLagMaxMs = 5'000;                     // With more, the producers would pause for too long.
 constexpr int64_t kSwitchLeaseMs = 30'000;
 
+Error offsets_not_copied(const Error& why) {
+  return {Errc::io, "The offsets of groups cannot be copied: " + message_of(why) + "."};
+}
+
 }  // namespace
 
 Task<Status> Promotion::plan() {
@@ -108,11 +112,22 @@ Task<Status> Promotion::set_message(Message from, Message to) {
 }
 
 Task<Status> Promotion::make_source_read_only() {
+  // The producers must not pause for a switch that is known to fail.
+  if (is_for_all() && watch_.problems.contains(kCopyingOffsets)) {
+    const std::set<Uuid> none;
+    const Status copied = co_await follow_groups(watch_, source_, view_, none);
+    if (!copied) co_return offsets_not_copied(copied.error());
+  }
   switch_until_ms_ = context_.clock->wall_ms() + kSwitchLeaseMs;
   CO_TRY(co_await set_message(Message::none, Message::refuse_writes));
   for (const TimePoint end = context_.clock->now() + kPatience;;) {
-    const Result<Response> told = co_await tell_source(watch_, source_, Message::refuse_writes);
-    if (!told && (told.error().code == Errc::permission_denied || told.error().code == Errc::policy_violation)) {
+    const Result<Response> told = co_await tell_source(watch_, source_, Message::refuse_writes, &view_);
+    if (!told && told.error().code == Errc::policy_violation) {
+      obstacle("The source cannot become the standby: " + message_of(told.error()) +
+               ". To promote an independent clone, use --keep-source.");
+      co_return ok();
+    }
+    if (!told && told.error().code == Errc::permission_denied) {
       response_.warnings.push_back(
           "The source stays writable, and does not become the standby: " + message_of(told.error()) + ".");
       switch_until_ms_ = 0;
@@ -179,10 +194,14 @@ Task<Status> Promotion::copy_last_offsets() {
     const Status copied = co_await follow_groups(watch_, source_, view_, ids);
     if (copied) break;
     co_await context_.sleep(kPoll);
-    if (context_.clock->now() >= end)
-      co_return Error{Errc::io, "The offsets of groups cannot be copied: " + message_of(copied.error()) + "."};
+    if (context_.clock->now() >= end) co_return offsets_not_copied(copied.error());
   }
-  for (const auto& [name, group] : watch_.groups) {
+  for (auto& [name, group] : watch_.groups) {
+    if (std::exchange(group.differs, false)) {
+      add_bounded(response_.warnings,
+                  "Group " + printable(name) +
+                      " has committed different offsets in the two clusters, and keeps those of this one.");
+    }
     const bool uses_one = std::any_of(group.positions.begin(), group.positions.end(),
                                       [&](const auto& each) { return ids.contains(each.first.first); });
     if (uses_one && group.has_members)
@@ -210,6 +229,11 @@ Task<Status> Promotion::reach_final_ends() {
   const Status access = co_await follow_access(watch_, source_);
   if (!access && access.error().code != Errc::conflict) response_.warnings.push_back(message_of(access.error()));
   CO_TRY(co_await stands_still(ends));
+  CO_TRY(co_await follow_topics(watch_, source_, view_, false));
+  CO_TRY(select());
+  for (const MirroredTopic* const entry : topics_) {
+    if (!ends.contains(entry->id)) obstacle("Topic " + entry->name + " has just been created at the source.");
+  }
   co_return ok();
 }
 

@@ -73,6 +73,14 @@ const Mirror* find_mirror_back(const metadata::ClusterImage& image, const Reques
   return best;
 }
 
+bool has_same_groups(const Mirror& mirror, const Request& request) {
+  ConfigValues own = mirror.properties, told;
+  for (const Request::MirrorProperty& property : request.properties) told[property.name] = property.value;
+  for (ConfigValues* const values : {&own, &told})
+    std::erase_if(*values, [](const auto& each) { return !each.first.starts_with("groups.") || each.second.empty(); });
+  return own == told;
+}
+
 Task<Result<std::string>> create_mirror_back(const Context& context, const Request& request, std::string listener,
                                              Response& response) {
   const metadata::ImagePointer image = context.image();
@@ -105,7 +113,15 @@ Result<std::optional<TopicStep>> step_for(const metadata::ClusterImage& image, c
                       find_mirror(image, entry->mirror)->source_cluster == request.cluster_id;
   if (role != metadata::MirrorRole::none && !is_own) {
     if (message != Message::refuse_writes) return nothing;
-    return Error{Errc::policy_violation, "topic " + topic->name + " is not writable in the source either"};
+    return Error{Errc::policy_violation, "topic " + topic->name + " has another primary, or is switching to one"};
+  }
+  // A topic has one entry, and the new one would lack the message.
+  const bool owes_message = entry != nullptr && entry->message != Message::none &&
+                            find_mirror(image, entry->mirror)->source_cluster != request.cluster_id;
+  if (owes_message && message == Message::refuse_writes) {
+    return Error{Errc::policy_violation, "its mirror " + entry->mirror +
+                                             " has not reached the previous primary of topic " + topic->name +
+                                             " yet; delete that mirror if the previous primary is gone for good"};
   }
   const Offset told_at{request.metadata_offset};
   if (is_own && told_at < entry->told_at && message != Message::follow) return Errc::conflict;
@@ -120,6 +136,9 @@ Result<std::optional<TopicStep>> step_for(const metadata::ClusterImage& image, c
   if (message == Message::follow) {
     // This cluster has been promoted since.
     if (LeaderEpoch{told.first_epoch} <= first_epoch_of(*topic)) return nothing;
+    if (owes_message)
+      add_note(next, "The source of mirror " + entry->mirror +
+                         " was not told of the promotion, and may still accept writes.");
     next.stage = Stage::saving;
     next.complete_ms = std::min(told.promoted_ms, now_ms);
     next.cuts_by_epoch = true;
@@ -136,7 +155,7 @@ Result<std::optional<TopicStep>> step_for(const metadata::ClusterImage& image, c
 
 }  // namespace
 
-Task<Result<Response>> tell_source(Watch& watch, Source& source, Message message) {
+Task<Result<Response>> tell_source(Watch& watch, Source& source, Message message, const SourceView* view) {
   const metadata::ImagePointer image = watch.context.image();
   const Mirror* const mirror = find_mirror(*image, watch.name);
   if (mirror == nullptr) co_return Errc::conflict;
@@ -153,6 +172,8 @@ Task<Result<Response>> tell_source(Watch& watch, Source& source, Message message
     one.topic_id = entry->source_id;
     one.message = static_cast<int8_t>(message);
     if (message != Message::refuse_writes) acknowledged.push_back({*entry, with_message(*entry, Message::none)});
+    if (const SourceTopic* const seen = view == nullptr ? nullptr : view->find(entry->name, entry->source_id))
+      one.ends.resize(seen->partitions.size());  // only their number counts; see check_read_only()
     if (message != Message::follow) continue;
     one.first_epoch = first_epoch_of(*image->find_topic(entry->id)).value();
     one.promoted_ms = entry->promoted_ms;
@@ -181,7 +202,10 @@ Task<Result<std::map<std::string, std::string>>> states_at_source(Watch& watch, 
   if (!listed && listed.error().code != Errc::permission_denied) co_return listed.error();
   for (const Response::MirrorStatus& mirror : response.mirrors) {
     if (mirror.source_cluster_id != watch.context.image()->cluster_id) continue;
-    for (const auto& topic : mirror.topics) states[topic.name] = topic.state;
+    for (const auto& topic : mirror.topics) {
+      if (topic.state != protocol::mirror_state::kDeleted && topic.state != protocol::mirror_state::kSkipped)
+        states[topic.name] = topic.state;
+    }
   }
   co_return states;
 }
@@ -218,6 +242,21 @@ Task<Status> settle_with_source(Watch& watch, Source& source) {
   co_return ok();
 }
 
+Task<Status> abandon_switch(Watch& watch) {
+  bool may_be_read_only = false;
+  const MessageChange release = [&](const MirroredTopic& entry) {
+    const bool is_switching = entry.message == Message::refuse_writes || entry.message == Message::accept_writes;
+    may_be_read_only = may_be_read_only || is_switching;
+    return is_switching ? std::optional(with_message(entry, Message::accept_writes)) : std::nullopt;
+  };
+  CO_TRY(co_await change_messages(watch, release));
+  if (!may_be_read_only) co_return ok();
+  Source source(watch.context);
+  CO_TRY(co_await watch.prepare(source));
+  CO_TRY(co_await tell_source(watch, source, Message::accept_writes));
+  co_return ok();
+}
+
 Task<Result<std::string>> take_hand_over(const Context& context, const Request& request, std::string listener,
                                          Response& response) {
   const metadata::ImagePointer image = context.image();
@@ -233,7 +272,14 @@ Task<Result<std::string>> take_hand_over(const Context& context, const Request& 
   };
   const bool follows = has_stage(Stage::saving);
   std::string name;
-  if (const Mirror* const known = find_mirror_back(*image, request)) name = known->name;
+  if (const Mirror* const known = find_mirror_back(*image, request)) {
+    name = known->name;
+    if (has_stage(Stage::read_only) && !has_same_groups(*known, request)) {
+      response.warnings.push_back("The source's mirror " + name +
+                                  " selects other groups than this one, so a switch back may lack offsets. Change it "
+                                  "there with `millrace mirror create --replace`.");
+    }
+  }
   if (name.empty() && (follows || has_stage(Stage::read_only))) {
     CO_TRY_ASSIGN(name, co_await create_mirror_back(context, request, std::move(listener), response));
   }
@@ -259,6 +305,11 @@ Task<Done> check_read_only(Watch& watch, const Request& request, Response& respo
   for (const Request::TopicHandOver& told : request.hand_overs) {
     const metadata::TopicImage* const topic = image->find_topic(told.topic_id);
     if (topic == nullptr || static_cast<Message>(told.message) != Message::refuse_writes) continue;
+    // The standby has its metadata from any broker here, which may lag. `follow` would empty the other partitions.
+    if (!told.ends.empty() && told.ends.size() < topic->partitions.size()) {
+      response.obstacles.push_back("Topic " + topic->name + " has new partitions at the source.");
+      co_return {};
+    }
     for (PartitionIndex index{0}; static_cast<size_t>(index.value()) < topic->partitions.size(); index = index.next()) {
       const PartitionReport* const report = survey->find(topic->id, index);
       if (report != nullptr && report->role == metadata::MirrorRole::read_only &&

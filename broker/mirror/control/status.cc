@@ -36,9 +36,11 @@ void add_promotion(const Watch& watch, const MirroredTopic& entry, TopicStatus& 
   if (entry.message == MirroredTopic::Message::follow)
     status.problem = "the source has not learned of the promotion yet";
   if (entry.is_followed && entry.message == MirroredTopic::Message::none) return;
-  for (size_t i = 0; i < entry.ends.size(); ++i) {
-    const Offset end = sampled_end(watch, {entry.id, PartitionIndex{static_cast<int32_t>(i)}});
-    if (end != kNoOffset) add_to(status.records_at_source, std::max<int64_t>(end.value() - entry.ends[i].value(), 0));
+  const auto at_source = watch.source_ends.find(entry.id);
+  if (entry.ends.empty() || at_source == watch.source_ends.end()) return;
+  for (size_t i = 0; i < at_source->second.size(); ++i) {
+    const Offset end = at_source->second[i], copied = i < entry.ends.size() ? entry.ends[i] : Offset{0};
+    if (end != kNoOffset) add_to(status.records_at_source, std::max<int64_t>(end.value() - copied.value(), 0));
   }
   if (status.records_at_source <= 0) return;
   status.problem = std::string("the source has records that this cluster lacks; ") +
@@ -169,7 +171,22 @@ std::string_view state_of(const Watch& watch, const Mirror& mirror, const std::v
 
 }  // namespace
 
+std::vector<std::string> deleted_copies(const metadata::ClusterImage& image, std::string_view mirror,
+                                        const Selection& topics) {
+  std::vector<std::string> warnings;
+  for (const MirroredTopic* const entry : topics_of(image, mirror)) {
+    if (entry->stage == Stage::copying && topics.has(entry->name) && image.find_topic(entry->name) == nullptr)
+      warnings.push_back("Topic " + entry->name + " is left out, because its copy was deleted.");
+  }
+  return warnings;
+}
+
 Lag lag_of(const Watch& watch, const PartitionId& id, const PartitionReport& report) {
+  // The partition was added here while this cluster was the primary.
+  if (const auto ends = watch.source_ends.find(id.first);
+      ends != watch.source_ends.end() && static_cast<size_t>(id.second.value()) >= ends->second.size() &&
+      report.source_end == kNoOffset)
+    return {0, 0};
   const Offset sampled = sampled_end(watch, id), end = std::max(report.source_end, sampled);
   if (end == kNoOffset) return {-1, report.incomplete_ms};
   const int64_t offsets =
@@ -190,12 +207,21 @@ Response::MirrorStatus status_of(const Watch& watch, const metadata::ClusterImag
   if (watch.source_failure) status.problems.push_back(message_of(*watch.source_failure));
   status.lacks_settings = watch.source_failure && watch.lacks_settings;
   for (const auto& each : watch.problems) status.problems.push_back(each.second);
+  bool is_left_read_only = false;
   for (const MirroredTopic* const entry : topics_of(image, watch.name)) {
+    constexpr int64_t kSwitchMaxMs = 60'000;
+    if (entry->stage == Stage::read_only && image.find_topic(entry->id) != nullptr &&
+        watch.context.clock->wall_ms() - entry->since_ms > kSwitchMaxMs && !std::exchange(is_left_read_only, true))
+      status.problems.emplace_back(
+          "topics have been read-only for over a minute, because the standby has not finished its switch");
     if (entry->stage != Stage::receiving)
       status.topics.push_back(topic_status(watch, image, mirror, *entry, with_partitions));
   }
   for (const auto& [name, why] : watch.skipped) {
-    if (mirror.is_finished) break;
+    // The list is a moment old, and the topic may have become a copy since.
+    const metadata::TopicImage* const here = image.find_topic(name);
+    const MirroredTopic* const entry = here == nullptr ? nullptr : find_mirrored(image, here->id);
+    if (entry != nullptr && entry->mirror == mirror.name) continue;
     TopicStatus& topic = status.topics.emplace_back();
     topic.name = printable(name);
     topic.state = states::kSkipped;

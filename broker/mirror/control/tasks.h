@@ -27,14 +27,18 @@ Task<Status> release_topics(Watch& watch);
 // Records where the copied records of promoted topics end. Returns whether all are known.
 Task<Result<bool>> record_ends(Watch& watch, const Survey& survey);
 
-// standby.cc, at the standby: sends the messages of one kind that topics have for the source.
-Task<Result<Response>> tell_source(Watch& watch, Source& source, MirroredTopic::Message message);
+// standby.cc, at the standby: sends the messages of one kind that topics have for the source. refuse_writes needs
+// the `view` that the promotion relies on.
+Task<Result<Response>> tell_source(Watch& watch, Source& source, MirroredTopic::Message message,
+                                   const SourceView* view = nullptr);
 // The same for all messages but refuse_writes, which it takes back once it has expired.
 Task<Status> settle_with_source(Watch& watch, Source& source);
-// The states of the topics in the source's mirrors of this cluster, by name.
+// The states of the topics in the source's mirrors of this cluster, by name, without deleted and skipped ones.
 Task<Result<std::map<std::string, std::string>>> states_at_source(Watch& watch, Source& source);
 // Takes back a refuse_writes that has reached the source only after its accept_writes.
 Task<Status> release_forgotten_topics(Watch& watch, Source& source);
+// Takes back each refuse_writes at once, before the mirror is removed.
+Task<Status> abandon_switch(Watch& watch);
 // At the source: returns the name of the mirror that has the topics now, or "", and adds warnings.
 Task<Result<std::string>> take_hand_over(const Context& context, const Request& request, std::string listener,
                                          Response& response);
@@ -51,6 +55,9 @@ Task<Result<Response>> verify(Watch& watch, Request request);
 
 // status.cc: from what the watch has.
 Response::MirrorStatus status_of(const Watch& watch, const metadata::ClusterImage& image, bool with_partitions);
+// Returns a warning for each selected topic whose copy was deleted here.
+std::vector<std::string> deleted_copies(const metadata::ClusterImage& image, std::string_view mirror,
+                                        const Selection& topics);
 // For how long the partition has lacked records of the source, and how many; -1 if that is unknown.
 struct Lag {
   int64_t offsets = -1;

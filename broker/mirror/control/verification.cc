@@ -15,8 +15,10 @@ struct Cursor {
   PartitionIndex partition{0};
   Offset from{0};
   Offset end = kNoOffset;  // of the partition's copy when its comparison began
+  bool has_met_quota = false;
+  int32_t refusals = 0;  // in a row, by a quota of the source
 
-  static auto fields(auto& s) { return std::tie(s.topic, s.partition, s.from, s.end); }
+  static auto fields(auto& s) { return std::tie(s.topic, s.partition, s.from, s.end, s.has_met_quota, s.refusals); }
 };
 
 // The batches with records that one side has up to `end`. Their checksums have been verified.
@@ -54,14 +56,22 @@ class Verification {
         }
         CO_TRY_ASSIGN(const bool is_done,
                       co_await compare_next(*entry, topic->partitions[index()].leader, at_source->partitions[index()]));
-        if (is_done) cursor_ = {entry->name, cursor_.partition.next()};
-        if (is_done) ++response_.partitions;
+        if (!is_done) continue;
+        const PartitionReport* const report = watch_.last_survey->find(entry->id, cursor_.partition);
+        if (report != nullptr && report->halt != Halt::none)
+          response_.warnings.push_back("Topic " + entry->name +
+                                       " has halted, and was compared only as far as it is copied.");
+        cursor_ = {entry->name, cursor_.partition.next()};
+        ++response_.partitions;
       }
     }
+    for (std::string& line : deleted_copies(*image, watch_.name, selection))
+      response_.warnings.push_back(std::move(line));
+    const Mirror* const mirror = find_mirror(*image, watch_.name);
+    auto& missing = mirror != nullptr && mirror->is_finished ? response_.warnings : response_.differences;
     for (const auto& each : watch_.skipped) {
       if (selection.has(each.first))
-        response_.differences.push_back(
-            message_of({Errc::io, "Topic " + each.first + " is not copied: " + each.second + "."}));
+        missing.push_back(message_of({Errc::io, "Topic " + each.first + " is not copied: " + each.second + "."}));
     }
     co_return response_;
   }
@@ -74,22 +84,31 @@ class Verification {
     return true;
   }
 
+  // Fails with would_block after it has waited for a quota.
   Task<Result<protocol::FetchResponse::PartitionData>> fetch(const SourceTopic::Partition& partition) {
-    constexpr int32_t kBytes = 2 << 20;
+    constexpr int32_t kRefusalsMax = 100;
+    const int32_t bytes = cursor_.has_met_quota ? 128 << 10 : 2 << 20;
     constexpr int16_t kByName = 12;
     protocol::FetchRequest request;
     request.max_wait_ms = 500;
     request.min_bytes = 1;
-    request.max_bytes = kBytes;
+    request.max_bytes = bytes;
     request.topics.emplace_back().topic = cursor_.topic;
     auto& asked = request.topics.back().partitions.emplace_back();
     asked.partition = cursor_.partition.value();
     asked.current_leader_epoch = partition.epoch.value();
     asked.fetch_offset = cursor_.from.value();
-    asked.partition_max_bytes = kBytes;
+    asked.partition_max_bytes = bytes;
     CO_TRY_ASSIGN(const protocol::FetchResponse response, co_await source_.call(partition.leader, request, kByName));
-    if (response.responses.empty() || response.responses.front().partitions.empty())
-      co_return Error{Errc::timed_out, "a quota of the source delays the verification"};
+    if (response.responses.empty() || response.responses.front().partitions.empty()) {
+      if (cursor_.refusals >= kRefusalsMax)
+        co_return Error{Errc::timed_out, "a quota of the source prevents the verification"};
+      cursor_.has_met_quota = true;
+      ++cursor_.refusals;
+      co_await watch_.context.sleep(std::chrono::milliseconds(std::clamp(response.throttle_time_ms, 100, 4'000)));
+      co_return Errc::would_block;
+    }
+    cursor_.refusals = 0;
     co_return response.responses.front().partitions.front();
   }
 
@@ -106,7 +125,9 @@ class Verification {
       cursor_.from = own.log_start;
       co_return false;
     }
-    CO_TRY_ASSIGN(const protocol::FetchResponse::PartitionData data, co_await fetch(partition));
+    const Result<protocol::FetchResponse::PartitionData> fetched = co_await fetch(partition);
+    if (!fetched && fetched.error().code == Errc::would_block) co_return false;
+    CO_TRY_ASSIGN(const protocol::FetchResponse::PartitionData data, fetched);
     if (code_of(data.error_code) == protocol::ErrorCode::offset_out_of_range) {
       const std::vector<SourcePartition> asked{{cursor_.topic, cursor_.partition, partition.epoch}};
       CO_TRY_ASSIGN(const std::vector<Offset> start, co_await source_.offsets(partition.leader, asked, Bound::start));

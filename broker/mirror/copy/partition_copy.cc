@@ -84,7 +84,7 @@ BrokerId PartitionCopy::locate(const SourceView& view) {
                   "copy the new topic");
   }
   const auto index = static_cast<size_t>(source_.index.value());
-  if (index >= topic->partitions.size()) return refuse(Halt::none, "the source lacks this partition");
+  if (index >= topic->partitions.size()) return refuse(Halt::none, "the source lacks this partition; add it there");
   if (!view.brokers.contains(topic->partitions[index].leader))
     return refuse(Halt::none, "the partition has no leader at the source");
   source_.leader_epoch = topic->partitions[index].epoch;

@@ -16,7 +16,7 @@ void add_status(const Response::MirrorStatus& status, MirrorMetrics& metrics) {
   metrics.has_status = true;
   metrics.is_paused = status.state == states::kPaused;
   const bool copies = std::any_of(status.topics.begin(), status.topics.end(), [](const auto& topic) {
-    return topic.state == states::kCopying || topic.state == states::kSwitching;
+    return topic.state == states::kCopying || topic.state == states::kSwitching || topic.state == states::kReadOnly;
   });
   metrics.is_source_reachable = status.state != states::kUnreachable || !copies;
   if (status.state != states::kUnreachable) metrics.failing_tasks = static_cast<int64_t>(status.problems.size());
