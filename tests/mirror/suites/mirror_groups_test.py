@@ -1,0 +1,169 @@
+"""The offsets of groups, ACLs and quotas while two clusters switch there and back."""
+
+import time
+
+from pairs import PairTest, disaster  # This comes first, because it switches to the newer clients.
+
+from admin_wire import Admin
+from copy_test import allow, login, secured
+from mirror_test_support import Millrace, main, wait
+from secure import acl
+from sides import Side
+
+ANY_ACL = {"ResourceTypeFilter": 1, "ResourceNameFilter": None, "PatternTypeFilter": 1, "PrincipalFilter": None, "HostFilter": None,
+           "Operation": 1, "PermissionType": 1}
+
+
+def principals(side: Side) -> set[str]:
+    return {one["Principal"] for resource in side.demand("DescribeAcls", 2, **ANY_ACL)["Resources"] for one in resource["Acls"]}
+
+
+class Offsets(PairTest):
+    def test_an_offset_in_truncated_records_does_not_skip_new_ones(self) -> None:
+        east, west, forth, back = self.pair()
+        disaster(forth, lambda: (east.write(self.name, "extra", 20), east.commit(self.name, self.name, 25)))
+        west.write(self.name, "new", 30)
+        east.start()
+        back.copies(self.name)
+        back("promote", "--wait")
+        self.assertEqual(east.committed(self.name, self.name)[0], 5)
+
+    def test_a_late_commit_at_the_old_primary_is_reported(self) -> None:
+        east, west, forth, back = self.pair()
+        disaster(forth, lambda: east.write(self.name, "extra", 20))
+        west.write(self.name, "new", 30)
+        east.start()
+        back.copies(self.name)
+        east.commit(self.name, self.name, 25, 0)  # A consumer that has read the extra records is shut down.
+        west.commit(self.name, self.name, 10)
+        self.assertIn("different offsets", str(back("promote", "--wait")["warnings"]))
+
+    def test_the_offset_of_a_trial_at_the_target_is_reported(self) -> None:
+        east, west, forth, _ = self.pair()
+        west.commit(self.name, self.name, 2)
+        west.broker.stop()
+        east.commit(self.name, self.name, 5)
+        west.start()
+        self.assertIn("different offsets", str(forth("promote", "--wait")["warnings"]))
+
+    def test_a_consumer_can_move_last_in_both_switches(self) -> None:
+        east, west, forth, back = self.pair()
+        forth("promote", "--wait")
+        east.commit(self.name, self.name, 5)
+        forth.copies_offset(self.name, self.name)
+        back("promote", "--wait")
+        east.write(self.name, "b")
+        forth.copies(self.name)
+        west.commit(self.name, self.name, 10)
+        wait(lambda: east.committed(self.name, self.name)[0] == 10, lambda: f"the offset follows: {east.committed(self.name, self.name)}")
+
+    def test_offsets_that_a_member_holds_up_prevent_the_promotion(self) -> None:
+        east, west, forth, _ = self.pair()
+        east.commit(self.name, self.name, 1)
+        forth.copies_offset(self.name, self.name)
+        member = self.member(west, self.name, west.create("unrelated"))
+        east.commit(self.name, self.name, 5)
+        self.assertIn("has members here", str(forth("promote", fails=True)["obstacles"]))
+        wait(lambda: "has members here" in str(forth.status()["problems"]), "the status names the group")
+        forth("promote", "--wait", "--timeout", "1s", fails=True)
+        self.assertFalse(east.refuses_writes(self.name))
+        member.close()
+        forth("promote", "--wait")
+        self.assertEqual(west.committed(self.name, self.name)[0], 5)
+
+    def test_a_switch_warns_if_the_mirror_back_selects_other_groups(self) -> None:
+        east, west = self.own(Millrace()), self.own(Millrace())
+        east.write(east.create(self.name), "a")
+        back = (forth := self.mirror(source=east, target=west)).reverse()
+        forth("promote", "--wait")
+        back("promote", "--wait")
+        forth.create("--replace", "--topics", ".*", "--groups", ".*")
+        self.assertIn("other groups", str(forth("promote", "--wait")["warnings"]))
+
+    def test_a_promotion_notices_a_coordinator_that_is_down(self) -> None:
+        east, _, forth, _ = self.pair(east=Millrace(3, offsets_topic_replication_factor=1, min_insync_replicas=1))
+        east.commit(self.name, self.name, 1)
+        forth.copies_offset(self.name, self.name)
+        forth("pause")
+        time.sleep(1)
+        east.commit(self.name, self.name, 5)
+        next(broker for broker in east.brokers if broker.bootstrap == east.coordinator(self.name)).kill()
+        forth("resume")
+        wait(lambda: "coordinator" in str(forth("promote", fails=True)), "the promotion names the cause")
+
+
+class Access(PairTest):
+    def test_a_foreign_group_does_not_prevent_the_promotion(self) -> None:
+        source, target = self.own(secured()), self.own(Millrace())
+        source.write(topic := source.create(self.name), "a")
+        allow(source, acl("mia", "READ", "TOPIC", topic), acl("mia", "DESCRIBE_CONFIGS", "TOPIC", topic), acl("mia", "DESCRIBE", "GROUP", self.name),
+              acl("mia", "DESCRIBE", "CLUSTER"))
+        self.member(source, "another-team", source.create("unrelated"))
+        mirror = self.mirror("--source-config", login(), source=source, target=target, address=source.broker.at["LOGIN"])
+        mirror.copies(topic)
+        mirror("promote", "--keep-source", "--wait", "--timeout", "15s")
+
+    def test_the_idle_mirror_does_not_bring_back_revoked_permissions(self) -> None:
+        east, west, _, back = self.pair("--acls", east=secured(), west=secured())
+        time.sleep(4)
+        back("resume")  # The rounds of the two mirrors are now half a period apart.
+        allow(east, *(acl(f"user{number}", "READ", "TOPIC", self.name) for number in range(9)))
+        wait(lambda: len(principals(west)) == 9, "the ACLs are copied")
+        for number in range(9):
+            east.demand("DeleteAcls", 2, Filters=[{**ANY_ACL, "PrincipalFilter": f"User:user{number}"}])
+            time.sleep(1)
+        time.sleep(20)
+        self.assertEqual(principals(east), set())
+
+    def test_a_permission_that_the_new_primary_revokes_stays_revoked(self) -> None:
+        east, west, forth, back = self.pair("--acls", east=secured(), west=secured())
+        allow(east, acl("ann", "READ", "TOPIC", self.name))
+        wait(lambda: principals(west), "the ACL is copied")
+        time.sleep(10)  # The mirror of east sees it in its next round.
+        forth("promote", "--wait")
+        self.assertEqual(principals(west), {"User:ann"})
+        west.demand("DeleteAcls", 2, Filters=[ANY_ACL])
+        back("promote", "--wait")
+        time.sleep(10)
+        self.assertEqual([principals(east), principals(west)], [set(), set()])
+
+    def test_a_common_quota_follows_the_new_primary_and_a_different_one_stays(self) -> None:
+        def limit(side: Side, user: str, rate: float) -> None:
+            with Admin(side.bootstrap) as admin:
+                admin.alter_quotas({"user": user}, {"producer_byte_rate": rate})
+
+        east, west, forth, back = self.pair("--quotas")
+        for side, user, rate in ((west, "bob", 1e5), (east, "bob", 9e6), (east, "ann", 1e6)):
+            limit(side, user, rate)
+        forth("promote", "--wait")
+        time.sleep(10)  # The mirror of east sees the quotas in its next round.
+        limit(west, "ann", 5e6)
+        back("promote", "--wait")
+        with Admin(east.bootstrap) as admin:
+            self.assertEqual({entity["user"]: limits["producer_byte_rate"] for entity, limits in admin.quotas()[1]}, {"ann": 5e6, "bob": 9e6})
+
+    def test_an_old_primary_keeps_a_permission_that_the_mirror_stops_selecting(self) -> None:
+        east, west, forth, back = self.pair("--acls", east=secured(), west=secured())
+        allow(east, acl("ann", "READ", "TOPIC", f"{self.name}-later"))
+        forth("promote", "--wait")
+        time.sleep(10)  # The mirror of east sees it in its next round.
+        back.create("--replace", "--acls", "--topics", self.name)
+        back("promote", "--wait")
+        self.assertEqual([principals(east), principals(west)], [{"User:ann"}] * 2)
+
+    def test_secured_clusters_switch_there_and_back(self) -> None:
+        east, west = self.own(secured()), self.own(secured())
+        east.write(topic := east.create(self.name), "a")
+        for side in (east, west):
+            allow(side, acl("mia", "READ", "TOPIC"), acl("mia", "DESCRIBE_CONFIGS", "TOPIC"), acl("mia", "DESCRIBE", "GROUP"), acl("mia", "ALTER", "CLUSTER"))
+        mirrors = [self.mirror("--source-config", login(), source=one, target=other, address=one.broker.at["LOGIN"])
+                   for one, other in ((east, west), (west, east))]
+        for mirror in mirrors * 2:
+            mirror("promote", "--wait", "--timeout", "20s")
+            self.assertTrue(mirror.source.refuses_writes(topic))
+            mirror.target.write(topic, "b")
+            mirror.reverse().copies(topic)
+
+
+if __name__ == "__main__":
+    main()
