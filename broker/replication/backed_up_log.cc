@@ -50,7 +50,25 @@ void BackedUpLog::set_archived(LeaderEpoch epoch, Offset end) {
   if (partition_.image().leader_epoch == epoch) archived_to_ = end;
 }
 
+Status BackedUpLog::check_producers() const {
+  if (!has_inherited_producers_) return ok();
+  return Error{Errc::not_enough_replicas, "the leader could not abort the transactions of the previous cluster yet"};
+}
+
+void BackedUpLog::retry_inherited() {
+  if (!has_inherited_producers_) return;
+  PartitionAccess::Lock lock(partition_);
+  if (!partition_.is_open() || !partition_.leads() || partition_.config().is_copy()) return;
+  storage::Log& log = partition_.log();
+  const Offset first = log.log_end();
+  const uint64_t bytes = log.size_bytes();
+  has_inherited_producers_ =
+      !log.end_inherited_producers(partition_.config().first_epoch, partition_.image().leader_epoch);
+  if (log.log_end() > first) partition_.publish(lock, first, log.size_bytes() - bytes, {}, true);
+}
+
 void BackedUpLog::begin_leading() {
+  has_inherited_producers_ = false;
   if (partition_.config().first_epoch > LeaderEpoch{0} && !partition_.config().is_copy()) take_inherited();
   archived_to_ = Offset{0};
   led_from_ = partition_.log().log_end();
@@ -62,7 +80,8 @@ void BackedUpLog::take_inherited() {
   const LeaderEpoch first_epoch = partition_.config().first_epoch;
   const bool has_only_inherited = log.end_offset_for_epoch(first_epoch.previous()).end_offset == log.log_end();
   if (const Status ended = log.end_inherited_producers(first_epoch, image.leader_epoch); !ended) {
-    kLog.error("could not abort the transactions of a restored log; the next leader tries again",
+    has_inherited_producers_ = true;
+    kLog.error("could not abort the transactions of a restored or promoted log; it refuses writes until that succeeds",
                {{"topic", partition_.id().topic},
                 {"partition", partition_.id().partition},
                 {"error", ended.error().to_string()}});

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <vector>
 
 #include "broker/base/result.h"
@@ -45,6 +46,12 @@ class BackedUpLog {
   Status append_downloaded(LeaderEpoch epoch, const Bytes& batches);
   Result<bool> flush_downloaded(LeaderEpoch epoch);  // begins a flush, or returns true if none is needed
 
+  // A new leader of a restored or promoted log aborts the inherited transactions, and forgets their producers. That
+  // fails on a full disk. The log must then take no batch, which it could mistake for a duplicate. Both are
+  // thread-safe.
+  Status check_producers() const;
+  void retry_inherited();  // takes the mutex
+
   // The partition makes the remaining calls while it holds its mutex.
 
   void begin_leading() REQUIRES(partition_.mutex());  // before the first append of a leader epoch
@@ -56,6 +63,7 @@ class BackedUpLog {
 
   PartitionAccess partition_;
   const TieredLog& tier_;
+  std::atomic<bool> has_inherited_producers_{false};  // changes under the mutex
   Offset archived_to_ GUARDED_BY(partition_.mutex()){0};
   Offset led_from_ GUARDED_BY(partition_.mutex()){0};  // the log end when this replica began to lead
 };

@@ -128,6 +128,7 @@ Result<Appended> Partition::append(Bytes batch, Acks acks, std::vector<int32_t>*
   {
     MutexLock lock(mutex_);
     if (Status appendable = check_appendable(acks); !appendable) return refused(header, std::move(appendable).error());
+    if (Status known = backup_->check_producers(); !known) return refused(header, std::move(known).error());
     if (Status writable = check_writable(&header); !writable) return refused(header, std::move(writable).error());
     if (!refused_.empty()) {
       const std::optional<Errc> reason = refused_.reason_before(header, told_of(*log_, header), clock_.now());

@@ -61,19 +61,24 @@ Status PartitionAccess::append_mirrored(Lock& lock, const Bytes& batches, bool i
   const Result<storage::AppendInfo> info = log().append_as_follower(batches, image().leader_epoch);
   const Offset end = log().log_end();
   if (end == first) return info.error();
-  partition_.marks_.appended(end, batches.size());
   if (is_load) partition_.meter_.count_write(batches.size(), static_cast<uint64_t>(end.value() - first.value()));
+  const bool is_cached = info && batches.size() <= kCachedBytesMax;
+  publish(lock, first, batches.size(), is_cached ? batches.view() : BytesView(), !info || info->flush_before_ack);
+  return info ? ok() : info.error();
+}
+
+void PartitionAccess::publish(Lock& lock, Offset first, size_t bytes, BytesView cached, bool flushes_now) {
+  const Offset end = log().log_end();
+  partition_.marks_.appended(end, bytes);
   if (partition_.leader_ != nullptr) {
-    const bool is_cached = info && batches.size() <= kCachedBytesMax;
-    partition_.leader_->appended({first, end, is_cached ? Bytes::copy_of(batches.view()) : Bytes()}, clock().now());
+    partition_.leader_->appended({first, end, Bytes::copy_of(cached)}, clock().now());
     partition_.push_feeds(lock.after_);
     partition_.check_in_sync_set(lock.after_);
   }
   partition_.advance_high_watermark(lock.after_);
   partition_.changed();
-  plan_flush(lock, !info || info->flush_before_ack);
+  plan_flush(lock, flushes_now);
   lock.wake_requests();
-  return info ? ok() : info.error();
 }
 
 Status PartitionAccess::give_up_records(Lock& lock, Offset from) {

@@ -53,6 +53,9 @@ class PartitionAccess {
   Status append_copied(Lock& lock, const Bytes& batches, LeaderEpoch epoch) REQUIRES(mutex());
   // The same on the leader of a copy, which replicates them. `is_load`: they count as the traffic of producers.
   Status append_mirrored(Lock& lock, const Bytes& batches, bool is_load) REQUIRES(mutex());
+  // Passes what the leader has appended from `first` on to followers and consumers. `cached` is those batches, or
+  // empty.
+  void publish(Lock& lock, Offset first, size_t bytes, BytesView cached, bool flushes_now) REQUIRES(mutex());
   // Truncates the log of a leader, whose followers then subscribe again.
   Status give_up_records(Lock& lock, Offset from) REQUIRES(mutex());
   // Call it when the feature stops keeping an elected replica from leading.

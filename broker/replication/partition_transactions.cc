@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/replication/backed_up_log.h"
 #include "broker/replication/partition.h"
 
 namespace millrace::replication {
@@ -51,6 +52,7 @@ Result<uint64_t> Partition::begin_transaction(const protocol::BatchHeader& batch
   MutexLock lock(mutex_);
   if (log_ == nullptr) return Errc::unknown_topic_or_partition;
   if (!leads()) return Errc::not_leader;
+  TRY(backup_->check_producers());
   if (log_->is_open(batch.producer_id, batch.producer_epoch)) return uint64_t{0};
   // The log refuses a fenced producer, and recognizes a batch that comes again. Neither may begin a transaction.
   const std::optional<Sequence> next = log_->next_sequence(batch.producer_id, batch.producer_epoch);
@@ -76,6 +78,7 @@ Result<Appended> Partition::end_transaction(const protocol::TransactionEnd& end)
   {
     MutexLock lock(mutex_);
     TRY(check_appendable(Acks::all));
+    TRY(backup_->check_producers());
     Bytes for_followers = leader_ != nullptr ? marker : Bytes();
     if (takes_marker(end.producer)) {
       TRY_ASSIGN(appended.info, log_->append_end(std::move(marker), end, state_.leader_epoch));

@@ -121,6 +121,23 @@ TEST_F(PartitionCopyTest, a_promoted_log_forgets_the_copied_producers_and_aborts
   EXPECT_EQ(appended->info.first_offset, Offset{2});
 }
 
+TEST_F(PartitionCopyTest, a_log_that_is_promoted_on_a_full_disk_takes_no_batch_for_a_duplicate) {
+  const Bytes open = replication::testing::make_batch(BatchSpec{.values = {"open"},
+                                                                .producer = ProducerId{8},
+                                                                .producer_epoch = ProducerEpoch{0},
+                                                                .first_sequence = Sequence{0},
+                                                                .attributes = protocol::kTransactionalBit});
+  answer({placed(of_producer({"copied"}), 0, 5), placed(open, 1, 5)}, 2);
+  machine_.fs.set_capacity(0);
+  promote();
+  scheduler_.run_for(std::chrono::seconds(10));
+  EXPECT_FALSE(find("t")->append(of_producer({"new"}), Acks::all));
+  machine_.fs.set_capacity(1 << 30);
+  scheduler_.run_for(std::chrono::seconds(10));
+  EXPECT_EQ(offsets().last_stable, Offset{3});
+  EXPECT_EQ(find("t")->append(of_producer({"new"}), Acks::all)->info.first_offset, Offset{3});
+}
+
 TEST_F(PartitionCopyTest, a_read_only_log_recognizes_repeated_batches_and_takes_no_new_ones) {
   promote();
   ASSERT_TRUE(find("t")->append(of_producer({"a"}), Acks::all));

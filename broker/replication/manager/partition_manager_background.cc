@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/replication/backed_up_log.h"
 #include "broker/replication/logger.h"
 #include "broker/replication/manager/partition_manager_state.h"
 #include "broker/replication/replication_config.h"
@@ -57,6 +58,7 @@ void PartitionManager::State::schedule_log_start_checkpoint() {
 void PartitionManager::State::schedule_high_watermark_checkpoint() {
   options.background->run_after(interval(options, kHighWatermarkCheckpointIntervalMs), [this] {
     is_logged(write_high_watermarks());
+    for (const std::shared_ptr<Partition>& partition : table.all()) partition->backup().retry_inherited();
     schedule_high_watermark_checkpoint();
   });
 }
