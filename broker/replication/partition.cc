@@ -44,6 +44,7 @@ Partition::Partition(PartitionOptions options, std::unique_ptr<storage::Log> ope
       config_(options.config),
       damage_(options.has_seen_damage) {
   throttle_.set(options.config, id_.partition, self_);
+  validates_schemas_.store(options.config.validates_schemas, std::memory_order_relaxed);
   if (log_ == nullptr) return;  // already closed
   // The stored high watermark may lie beyond the records that survived a crash.
   high_watermark_ = std::min(std::max(options.high_watermark, log_->local_start()), log_->log_end());
@@ -200,6 +201,7 @@ Result<bool> Partition::is_acknowledged(const Appended& appended) const {
 void Partition::set(const PartitionConfig* config, const metadata::PartitionImage* state) {
   DeferredWork after;
   if (config != nullptr) throttle_.set(*config, id_.partition, self_);
+  if (config != nullptr) validates_schemas_.store(config->validates_schemas, std::memory_order_relaxed);
   {
     MutexLock lock(mutex_);
     if (log_ == nullptr) return;

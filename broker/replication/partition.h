@@ -91,6 +91,7 @@ class Partition final : public storage::Flushable,
   bool is_offline() const;          // its log failed; calls fail with storage_offline
   int32_t batch_bytes_max() const;  // max.message.bytes
   bool stores_zstd() const;         // compression.type is zstd, whatever producers send
+  bool validates_schemas() const { return validates_schemas_.load(std::memory_order_relaxed); }
   const ReplicaThrottle& throttle() const { return throttle_; }
   Result<PartitionOffsets> offsets_of_log() const;                 // on leaders and followers
   Result<std::vector<storage::ActiveProducer>> producers() const;  // on leaders and followers
@@ -207,6 +208,7 @@ class Partition final : public storage::Flushable,
   std::unique_ptr<storage::Log> log_ GUARDED_BY(mutex_);  // null once closed or abandoned
   PartitionConfig config_ GUARDED_BY(mutex_);
   ReplicaThrottle throttle_;
+  std::atomic<bool> validates_schemas_{false};  // as in config_
   metadata::PartitionImage state_ GUARDED_BY(mutex_);
   std::unique_ptr<LeaderState> leader_ GUARDED_BY(mutex_);      // set while it leads replicas on other brokers
   std::shared_ptr<FollowerSlot> slot_ GUARDED_BY(mutex_);       // set while a link follows the leader

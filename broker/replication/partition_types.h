@@ -167,6 +167,7 @@ struct PartitionConfig {
   LeaderEpoch first_epoch{0};                                      // see metadata::kFirstEpoch
   bool is_backed_up = false;
   bool may_use_journal = false;
+  bool validates_schemas = false;  // Produce checks the schema IDs of keys or values
   metadata::MirrorRole mirror_role{};
   std::shared_ptr<const std::map<PartitionIndex, Offset>> cuts{};  // of a copy that is being truncated, or null
   Timestamp compacts_from_ms = 0;                                  // compaction waits until then

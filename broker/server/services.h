@@ -38,6 +38,9 @@ class Mirrors;
 namespace millrace::queues {
 class Queues;
 }
+namespace millrace::schemas {
+class Registry;
+}
 namespace millrace::telemetry {
 class ClientTelemetry;
 }
@@ -73,6 +76,7 @@ struct Services {
   tiering::RemoteReader* remote_reader = nullptr;  // null: the broker has no object store
   std::function<backup::Backups*()> backups{};     // returns null without an object store, and while the broker starts
   std::function<mirror::Mirrors*()> mirrors{};     // returns null while the broker starts
+  schemas::Registry* schemas = nullptr;            // null: the schema registry is off
   metadata::ImageStore* images = nullptr;
   const Failovers* failovers = nullptr;  // may be null; its watch_key() is woken after each image
   FetchSessionCache* fetch_sessions = nullptr;
