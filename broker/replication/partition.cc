@@ -109,7 +109,7 @@ void Partition::note_refused(const protocol::BatchHeader& batch, Errc reason) {
 }
 
 Result<Appended> Partition::append(Bytes batch, Acks acks, std::vector<int32_t>* bad,
-                                   const TransactionWrite* transaction) {
+                                   const TransactionWrite* transaction, storage::SchemaRule* schemas) {
   const protocol::BatchHeader header = batch.size() < protocol::kBatchHeaderBytes
                                            ? protocol::BatchHeader{}
                                            : protocol::BatchHeader::decode(batch.data());
@@ -122,7 +122,7 @@ Result<Appended> Partition::append(Bytes batch, Acks acks, std::vector<int32_t>*
   TRY_ASSIGN(storage::CheckedBatch checked,
              storage::check_client_batch(
                  std::move(batch), config, clock_.wall_ms(), bad,
-                 transaction != nullptr ? storage::Transactional::allowed : storage::Transactional::refused));
+                 transaction != nullptr ? storage::Transactional::allowed : storage::Transactional::refused, schemas));
   const size_t size = checked.bytes.size();
   Appended appended;
   DeferredWork after;

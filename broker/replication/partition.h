@@ -55,7 +55,7 @@ class Partition final : public storage::Flushable,
   // earlier batch of the producer was refused, this one fails for the same reason (RefusedBatches). Fails with
   // policy_violation while a mirror makes the topic read-only.
   Result<Appended> append(Bytes batch, Acks acks, std::vector<int32_t>* bad = nullptr,
-                          const TransactionWrite* transaction = nullptr);
+                          const TransactionWrite* transaction = nullptr, storage::SchemaRule* schemas = nullptr);
   // Call before a batch of a transaction is appended. Returns a guard if the transaction's coordinator must be asked
   // first, otherwise 0. Pass the guard to append() after a good answer.
   Result<uint64_t> begin_transaction(const protocol::BatchHeader& batch);

@@ -63,12 +63,12 @@ bool is_too_early(Timestamp time, const LogConfig& config, Timestamp now_ms) {
   return time != kNoTimestamp && time < now_ms && difference(now_ms, time) > config.timestamp_before_ms_max;
 }
 
-Result<RecordFacts> walk_batch(const protocol::BatchHeader& header, BytesView batch) {
+Result<RecordFacts> walk_batch(const protocol::BatchHeader& header, BytesView batch, SchemaRule* schemas) {
   const BytesView payload = batch.subspan(protocol::kBatchHeaderBytes);
   TRY_ASSIGN(const protocol::Codec codec, protocol::codec_of(header.attributes));
-  if (codec == protocol::Codec::none) return walk_records(payload, header.record_count, header.base_timestamp);
+  if (codec == protocol::Codec::none) return walk_records(payload, header.record_count, header.base_timestamp, schemas);
   TRY_ASSIGN(const auto records, protocol::Decompressor::open(codec, payload, protocol::kDecompressedBytesMax));
-  return walk_records(*records, header.record_count, header.base_timestamp);
+  return walk_records(*records, header.record_count, header.base_timestamp, schemas);
 }
 
 Status check_times(const RecordFacts& facts, const LogConfig& config, Timestamp now_ms) {
@@ -135,7 +135,7 @@ std::vector<int32_t> blame(const protocol::BatchHeader& header, BytesView batch,
 }  // namespace
 
 Result<CheckedBatch> check_client_batch(Bytes batch, const LogConfig& config, Timestamp now_ms,
-                                        std::vector<int32_t>* bad, Transactional transactional) {
+                                        std::vector<int32_t>* bad, Transactional transactional, SchemaRule* schemas) {
   TRY_ASSIGN(protocol::BatchHeader header, read_header(batch.view()));
   TRY(check_size(batch.size(), config));
   if (crc32c(batch.view().first(header.total_bytes()).subspan(protocol::kAttributesAt)) != header.crc)
@@ -148,9 +148,9 @@ Result<CheckedBatch> check_client_batch(Bytes batch, const LogConfig& config, Ti
   if (changes_codec) {
     TRY_ASSIGN(records, protocol::records_of(header, batch));
   }
-  TRY_ASSIGN(const RecordFacts facts, changes_codec
-                                          ? walk_records(records.view(), header.record_count, header.base_timestamp)
-                                          : walk_batch(header, batch.view()));
+  TRY_ASSIGN(const RecordFacts facts,
+             changes_codec ? walk_records(records.view(), header.record_count, header.base_timestamp, schemas)
+                           : walk_batch(header, batch.view(), schemas));
   if (facts.bytes_max > config.record_bytes_max && header.codec() != static_cast<int>(protocol::Codec::none)) {
     return refused("a record of " + std::to_string(facts.bytes_max) + " bytes, max.decompressed.message.bytes is " +
                    std::to_string(config.record_bytes_max));
@@ -159,6 +159,7 @@ Result<CheckedBatch> check_client_batch(Bytes batch, const LogConfig& config, Ti
     if (bad != nullptr) *bad = blame(header, batch.view(), config, now_ms, checked.error());
     return std::move(checked).error();
   }
+  if (schemas != nullptr) TRY(schemas->verdict(bad));
 
   const bool by_log_time = config.timestamp_type == TimestampType::log_append_time;
   const auto attributes = static_cast<int16_t>(by_log_time ? header.attributes | protocol::kTimestampTypeBit

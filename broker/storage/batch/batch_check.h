@@ -11,6 +11,8 @@
 
 namespace millrace::storage {
 
+class SchemaRule;
+
 // Whether a batch may be the first of a transaction in this log, because the transaction's coordinator knows of it.
 enum class TransactionStart : uint8_t { no, at_any_sequence, at_sequence_zero };
 
@@ -31,10 +33,11 @@ inline constexpr size_t kBadRecordsMax = 1000;  // bad records that an error lis
 // batch.
 //
 // Errors: those of Log that depend only on the batch. `bad`, if given, receives the indexes of the offending records.
-// Refuses transactional batches unless the client has named a transaction.
+// Refuses transactional batches unless the client has named a transaction. A batch that `schemas` refuses is unchanged.
 enum class Transactional : uint8_t { refused, allowed };
 Result<CheckedBatch> check_client_batch(Bytes batch, const LogConfig& config, Timestamp now_ms,
                                         std::vector<int32_t>* bad = nullptr,
-                                        Transactional transactional = Transactional::refused);
+                                        Transactional transactional = Transactional::refused,
+                                        SchemaRule* schemas = nullptr);
 
 }  // namespace millrace::storage

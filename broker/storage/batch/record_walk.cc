@@ -1,8 +1,12 @@
 #include "broker/storage/batch/record_walk.h"
 
 #include <algorithm>
+#include <array>
 #include <memory>
 #include <string>
+#include <utility>
+
+#include "broker/base/endian.h"
 
 namespace millrace::storage {
 
@@ -71,6 +75,15 @@ class Cursor {
     if (size != -1) skip(size);
     return size != -1;
   }
+  // Returns the next bytes. They are copied to `spare` if they span pieces.
+  [[gnu::always_inline]] const std::byte* take(int64_t size, std::byte* spare) {
+    if (size <= end_ - at_) return std::exchange(at_, at_ + size);
+    for (int64_t i = 0; i < size && good_; ++i) {
+      good_ = at_ < end_ || next_piece();
+      if (good_) spare[i] = *at_++;
+    }
+    return spare;
+  }
   bool good() const { return good_; }
   bool at_end() { return at_ == end_ && !next_piece(); }
   int64_t position() const { return end_position_ - (end_ - at_); }
@@ -103,20 +116,97 @@ struct Record {
   int64_t bytes = 0;
 };
 
+// Skips the key, the value and the headers of each record.
+struct NoTags {
+  [[gnu::always_inline]] static bool read_side(auto& cursor, RecordSide /*side*/) { return cursor.skip_nullable(); }
+  [[gnu::always_inline]] static void read_header(auto& cursor) {
+    cursor.skip(cursor.zigzag32());
+    cursor.skip_nullable();
+  }
+  static void end_record(int32_t /*index*/) {}
+};
+
+// Also reads their schema tags. As in deserializers, the last header of a side replaces its prefix.
+class TagReader {
+ public:
+  explicit TagReader(SchemaRule& rule) : rule_(rule) {
+    for (const RecordSide side : {RecordSide::key, RecordSide::value}) of(side).is_covered = rule.covers(side);
+  }
+
+  [[gnu::always_inline]] bool read_side(auto& cursor, RecordSide side) {
+    Side& one = of(side);
+    if (!one.is_covered) return cursor.skip_nullable();
+    one.is_present = read_tag(cursor, one.tag);
+    return one.is_present;
+  }
+  [[gnu::always_inline]] void read_header(auto& cursor) {
+    constexpr std::string_view kOfKey = "__key_schema_id", kOfValue = "__value_schema_id";
+    const int64_t size = cursor.zigzag32();
+    std::string_view name;
+    if (size == std::ssize(kOfKey) || size == std::ssize(kOfValue)) {
+      name = as_text({cursor.take(size, spare_.data()), static_cast<size_t>(size)});
+    } else {
+      cursor.skip(size);
+    }
+    if (name == kOfKey || name == kOfValue) {
+      read_tag(cursor, of(name == kOfKey ? RecordSide::key : RecordSide::value).tag);
+    } else {
+      cursor.skip_nullable();
+    }
+  }
+  [[gnu::always_inline]] void end_record(int32_t index) {
+    report(RecordSide::key, index);
+    report(RecordSide::value, index);
+  }
+
+ private:
+  static constexpr int64_t kIdBytes = 5, kGuidBytes = 17;
+  struct Side {
+    bool is_covered = false, is_present = false;
+    SchemaTag tag, previous{.id = INT64_MIN};
+  };
+
+  Side& of(RecordSide side) { return sides_[static_cast<size_t>(side)]; }
+  [[gnu::always_inline]] bool read_tag(auto& cursor, SchemaTag& tag) {  // false: null
+    const int64_t size = cursor.zigzag32();
+    tag.id = SchemaTag::kNone;
+    if (size == -1) return false;
+    const int64_t taken = std::clamp<int64_t>(size, 0, kGuidBytes);
+    const std::byte* const front = cursor.take(taken, spare_.data());
+    if (taken >= kIdBytes && front[0] == std::byte{0}) {
+      tag.id = load_big_endian<uint32_t>(front + 1);
+    } else if (taken == kGuidBytes && front[0] == std::byte{1}) {
+      tag.id = SchemaTag::kGuid;
+      std::copy_n(front + 1, tag.guid.bytes.size(), tag.guid.bytes.begin());
+    }
+    cursor.skip(size - taken);
+    return true;
+  }
+  [[gnu::always_inline]] void report(RecordSide side, int32_t index) {
+    Side& one = of(side);
+    if (!one.is_present) return;
+    if (one.tag.id == one.previous.id && (one.tag.id != SchemaTag::kGuid || one.tag.guid == one.previous.guid)) return;
+    one.previous = one.tag;
+    rule_.see(side, one.tag, index);
+  }
+
+  SchemaRule& rule_;
+  std::array<Side, 2> sides_;
+  std::array<std::byte, kGuidBytes> spare_{};
+};
+
 // Reads one record and moves behind it. The cursor becomes bad if the record's lengths contradict each other.
-[[gnu::always_inline]] inline Record read_record(auto& cursor) {
+template <class Tags = NoTags>
+[[gnu::always_inline]] inline Record read_record(auto& cursor, Tags&& tags = {}) {
   const int64_t size = cursor.zigzag32();
   const int64_t start = cursor.position();
   cursor.skip(1);  // attributes
   Record record{cursor.zigzag64(), cursor.zigzag32(), false, size};
-  record.has_key = cursor.skip_nullable();
-  cursor.skip_nullable();  // value
+  record.has_key = tags.read_side(cursor, RecordSide::key);
+  tags.read_side(cursor, RecordSide::value);
   const int64_t headers = cursor.zigzag32();
   if (headers < 0) cursor.skip(-1);
-  for (int64_t i = 0; i < headers && cursor.good(); ++i) {
-    cursor.skip(cursor.zigzag32());  // key
-    cursor.skip_nullable();          // value
-  }
+  for (int64_t i = 0; i < headers && cursor.good(); ++i) tags.read_header(cursor);
   if (cursor.position() - start != size) cursor.skip(-1);
   return record;
 }
@@ -125,16 +215,17 @@ Error broken(int32_t index) {
   return {Errc::invalid_record, "record " + std::to_string(index) + " of the batch is malformed"};
 }
 
-Result<RecordFacts> walk(auto cursor, int32_t count, Timestamp base_timestamp) {
+Result<RecordFacts> walk(auto cursor, auto tags, int32_t count, Timestamp base_timestamp) {
   RecordFacts facts;
   for (int32_t i = 0; i < count; ++i) {
-    const Record record = read_record(cursor);
+    const Record record = read_record(cursor, tags);
     if (cursor.failure()) return *cursor.failure();
     if (!cursor.good()) return broken(i);
     if (record.offset_delta != i) {
       return Error{Errc::invalid_record, "record " + std::to_string(i) + " of the batch has offset delta " +
                                              std::to_string(record.offset_delta)};
     }
+    tags.end_record(i);
     facts.bytes_max = std::max(facts.bytes_max, record.bytes);
     facts.keyless += !record.has_key;
     Timestamp timestamp;
@@ -150,12 +241,15 @@ Result<RecordFacts> walk(auto cursor, int32_t count, Timestamp base_timestamp) {
 
 }  // namespace
 
-Result<RecordFacts> walk_records(BytesView records, int32_t count, Timestamp base_timestamp) {
-  return walk(cursor_over(records), count, base_timestamp);
+Result<RecordFacts> walk_records(BytesView records, int32_t count, Timestamp base_timestamp, SchemaRule* schemas) {
+  if (schemas != nullptr) return walk(cursor_over(records), TagReader(*schemas), count, base_timestamp);
+  return walk(cursor_over(records), NoTags{}, count, base_timestamp);
 }
 
-Result<RecordFacts> walk_records(protocol::Decompressor& records, int32_t count, Timestamp base_timestamp) {
-  return walk(cursor_over(records), count, base_timestamp);
+Result<RecordFacts> walk_records(protocol::Decompressor& records, int32_t count, Timestamp base_timestamp,
+                                 SchemaRule* schemas) {
+  if (schemas != nullptr) return walk(cursor_over(records), TagReader(*schemas), count, base_timestamp);
+  return walk(cursor_over(records), NoTags{}, count, base_timestamp);
 }
 
 Result<std::optional<RecordAt>> find_record(BytesView records, int32_t count, Timestamp base_timestamp, Timestamp time,

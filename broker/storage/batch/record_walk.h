@@ -9,6 +9,7 @@
 #include "broker/base/clock.h"
 #include "broker/base/result.h"
 #include "broker/protocol/compression.h"
+#include "broker/storage/batch/schema_rule.h"
 
 namespace millrace::storage {
 
@@ -23,9 +24,11 @@ struct RecordFacts {
 
 // Parses uncompressed records and checks them: lengths match the bytes, offset deltas count from 0, and there are
 // exactly `count` records. Error: invalid_record, with the index of the record.
-Result<RecordFacts> walk_records(BytesView records, int32_t count, Timestamp base_timestamp);
+Result<RecordFacts> walk_records(BytesView records, int32_t count, Timestamp base_timestamp,
+                                 SchemaRule* schemas = nullptr);
 // The same for compressed records, with only a small piece decompressed at a time. Also returns the codec's errors.
-Result<RecordFacts> walk_records(protocol::Decompressor& records, int32_t count, Timestamp base_timestamp);
+Result<RecordFacts> walk_records(protocol::Decompressor& records, int32_t count, Timestamp base_timestamp,
+                                 SchemaRule* schemas = nullptr);
 
 // The first record with timestamp >= `time` and offset delta >= `delta_min`.
 struct RecordAt {
