@@ -11,7 +11,7 @@ broker_library(kafka_client COLD
     groups/share_fetcher.cc groups/share_member.cc groups/share_offsets.cc groups/share_session.cc
     admin/access_check.cc admin/acls.cc admin/admin_requests.cc admin/cluster_control.cc admin/configs.cc
     admin/credentials.cc admin/group_configs.cc admin/placement.cc admin/quotas.cc admin/reassignments.cc
-    admin/throttles.cc admin/transactions.cc admin/wire_client.cc admin/wire_configs.cc admin/wire_mirrors.cc
+    admin/registry_call.cc admin/throttles.cc admin/transactions.cc admin/wire_client.cc admin/wire_configs.cc admin/wire_mirrors.cc
     admin/wire_moves.cc admin/wire_offsets.cc admin/wire_quorum.cc admin/wire_topics.cc admin/wire_users.cc
   TESTS
     async_connection_test.cc cluster_test.cc sasl_test.cc

@@ -16,6 +16,8 @@
 #include "broker/tls/stores.h"
 
 namespace millrace::protocol {
+struct CallRegistryRequest;
+struct CallRegistryResponse;
 struct ManageMirrorsRequest;
 struct ManageMirrorsResponse;
 }  // namespace millrace::protocol
@@ -179,6 +181,9 @@ class Client {
   // an error it is unknown whether the action has taken effect. Error: unsupported_version if the cluster's feature
   // level is too low.
   virtual Result<protocol::ManageMirrorsResponse> manage_mirrors(const protocol::ManageMirrorsRequest& request) = 0;
+
+  // One request to the built-in schema registry. The response has the status 0 if the broker runs none.
+  virtual Result<protocol::CallRegistryResponse> call_registry(const protocol::CallRegistryRequest& request) = 0;
 };
 
 // Creates clients. The controller holds one connector; tests pass the connector of a FakeCluster.

@@ -34,6 +34,12 @@ class FakeCluster::FakeClient final : public Client {
     return answer(request);
   }
 
+  Result<protocol::CallRegistryResponse> call_registry(const protocol::CallRegistryRequest& request) override {
+    MutexLock lock(cluster_.mutex_);
+    TRY(cluster_.begin("describe_schemas"));
+    return cluster_.registry_ ? cluster_.registry_(request) : protocol::CallRegistryResponse();
+  }
+
   Result<std::vector<TopicDescription>> describe_topics() override {
     MutexLock lock(cluster_.mutex_);
     TRY(cluster_.begin("describe_topics"));
@@ -280,6 +286,11 @@ void FakeCluster::on_change(std::function<std::optional<Error>(bool is_done)> ho
 void FakeCluster::put_topic(const NewTopic& topic) {
   MutexLock lock(mutex_);
   ENSURE(create(topic).has_value());
+}
+
+void FakeCluster::on_registry(RegistryAnswers answer) {
+  MutexLock lock(mutex_);
+  registry_ = std::move(answer);
 }
 
 void FakeCluster::on_mirrors(MirrorAnswers answer) {

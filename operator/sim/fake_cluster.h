@@ -10,6 +10,7 @@
 
 #include "broker/base/mutex.h"
 #include "broker/kafka_client/client.h"
+#include "broker/protocol/messages/call_registry.h"
 #include "broker/protocol/messages/manage_mirrors.h"
 #include "operator/sim/fake_cluster_admin.h"
 
@@ -35,6 +36,9 @@ class FakeCluster {
   // Lets `answer` serve ManageMirrors. Without it, the cluster's feature level is too low for mirrors.
   using MirrorAnswers = std::function<Result<protocol::ManageMirrorsResponse>(const protocol::ManageMirrorsRequest&)>;
   void on_mirrors(MirrorAnswers answer);
+  // Lets `answer` serve CallRegistry. Without it, the schema registry is off.
+  using RegistryAnswers = std::function<protocol::CallRegistryResponse(const protocol::CallRegistryRequest&)>;
+  void on_registry(RegistryAnswers answer);
   void keep_no_owners();        // as brokers of older releases
   void set_lagging(bool lags);  // While true, describe_topic() finds no topic.
   void remove_topic(const std::string& name);
@@ -74,6 +78,7 @@ class FakeCluster {
   mutable Mutex mutex_;                   // a leaf
   std::function<std::optional<Error>(bool is_done)> hook_ GUARDED_BY(mutex_);
   MirrorAnswers mirrors_ GUARDED_BY(mutex_);
+  RegistryAnswers registry_ GUARDED_BY(mutex_);
   bool keeps_owners_ GUARDED_BY(mutex_) = true;
   int32_t feature_level_ GUARDED_BY(mutex_) = 1;
   bool lags_ GUARDED_BY(mutex_) = false;

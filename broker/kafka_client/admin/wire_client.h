@@ -65,6 +65,7 @@ class WireClient final : public Client {
   Result<UserAnswer> put_user(const UserChange& change) override;
   Result<std::vector<OwnedUser>> describe_users_outside(const std::vector<std::string>& name_spaces) override;
   Result<protocol::ManageMirrorsResponse> manage_mirrors(const protocol::ManageMirrorsRequest& request) override;
+  Result<protocol::CallRegistryResponse> call_registry(const protocol::CallRegistryRequest& request) override;
   Result<std::optional<std::string>> describe_owner(const std::string& topic) override;
   Status set_owner(const std::string& topic, const std::string& name_space) override;
 
