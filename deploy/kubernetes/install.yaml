@@ -480,6 +480,12 @@ spec:
                   authorityDays: {type: integer, format: int32, minimum: 30, maximum: 7300, default: 1825, description: "Lifetime of a CA certificate in days."}
                   days: {type: integer, format: int32, minimum: 1, maximum: 3650, default: 365, description: "Lifetime of the certificates of brokers and KafkaUsers in days."}
                   overlapSeconds: {type: integer, format: int32, minimum: 0, maximum: 31536000, default: 604800, description: "Number of seconds that applications have to reload their Secrets during a CA rotation. The operator waits this long twice: before it issues certificates from the new CA, and before it stops trusting the old CA."}
+              schemaRegistry:
+                description: "Runs a schema registry in every broker, behind the Service `CLUSTER-kafka-schemas`. `{}` turns it on. Adding, changing or removing this field restarts the brokers one at a time. The schemas stay in the topic `_schemas` while the registry is off."
+                type: object
+                properties:
+                  listener: {type: string, minLength: 1, maxLength: 63, description: "Name of the listener whose TLS, authentication and `networkPolicyPeers` also apply to the registry. By default, the operator chooses the best-protected one: it prefers authentication, then TLS, then the type `internal`, and then `networkPolicyPeers`."}
+                  port: {type: integer, format: int32, minimum: 1024, maximum: 65535, default: 8081, description: "Port of the registry, on the brokers and on the Service."}
               console:
                 description: "Runs the web console as the Deployment and Service `CLUSTER-console`. Each person logs in with their own Kafka credentials. Adding, changing or removing this field does not restart brokers."
                 type: object
@@ -665,6 +671,12 @@ spec:
                   movesLeft: {type: integer, format: int32, description: "Number of partition moves that are planned or in progress."}
                   bytesLeft: {type: integer, format: int64, description: "Number of bytes that these moves copy."}
                   completedMoves: {type: integer, format: int64, description: "Number of partition moves that the current controller has completed."}
+              schemaRegistry:
+                description: "The schema registry. It is present while the spec has `schemaRegistry` and a broker runs it."
+                type: object
+                properties:
+                  url: {type: string, description: "URL of the registry inside the Kubernetes cluster, for `schema.registry.url`."}
+                  listener: {type: string, description: "Name of the listener whose TLS and authentication apply."}
               console:
                 description: "The web console. It is present while the condition `ConsoleReady` is true."
                 type: object

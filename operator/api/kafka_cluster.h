@@ -191,6 +191,16 @@ void visit_fields(Visitor& visit, S& console) {
   visit("schemaRegistry", schema_registry), visit("resources", resources), visit("template", merged_over);
 }
 
+struct SchemaRegistrySpec {
+  std::string listener;  // whose TLS and logins apply; "": the operator chooses
+  uint16_t port = 0;
+};
+template <class Visitor, SameBut<SchemaRegistrySpec> S>
+void visit_fields(Visitor& visit, S& registry) {
+  auto& [listener, port] = registry;
+  visit("listener", listener), visit("port", port);
+}
+
 struct KafkaClusterSpec {
   int32_t replicas = 1;
   std::string version;
@@ -219,6 +229,7 @@ struct KafkaClusterSpec {
   Certificates certificates;
   std::optional<bool> broker_tls;
   std::optional<ConsoleSpec> console;
+  std::optional<SchemaRegistrySpec> schema_registry;
   Template merged_over;  // merged into the objects that the operator creates
 };
 template <class Visitor, SameBut<KafkaClusterSpec> S>
@@ -226,7 +237,7 @@ void visit_fields(Visitor& visit, S& spec) {
   auto& [replicas, version, image, storage, object_storage, restore_from, listeners, config, durability, resources,
          rack, autoscaling, balancing, metrics, pod_monitor, pod_disruption_budget, network_policy, maintenance_windows,
          rollout, topic_namespaces, user_namespaces, mirror_namespaces, namespace_prefixes, authorization, certificates,
-         broker_tls, console, merged_over] = spec;
+         broker_tls, console, schema_registry, merged_over] = spec;
   visit("replicas", replicas), visit("version", version), visit("image", image), visit("storage", storage);
   visit("listeners", listeners), visit("config", config), visit("resources", resources), visit("rack", rack);
   visit("autoscaling", autoscaling), visit("metrics", metrics), visit("topicNamespaces", topic_namespaces);
@@ -236,7 +247,7 @@ void visit_fields(Visitor& visit, S& spec) {
   visit("authorization", authorization), visit("balancing", balancing), visit("objectStorage", object_storage);
   visit("certificates", certificates), visit("brokerTls", broker_tls), visit("template", merged_over);
   visit("restoreFrom", restore_from), visit("console", console), visit("durability", durability);
-  visit("rollout", rollout), visit("mirrorNamespaces", mirror_namespaces);
+  visit("rollout", rollout), visit("mirrorNamespaces", mirror_namespaces), visit("schemaRegistry", schema_registry);
 }
 
 struct KafkaCluster : KafkaClusterSpec {

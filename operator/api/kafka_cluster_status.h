@@ -172,6 +172,16 @@ void visit_fields(Visitor& visit, S& console) {
   visit("url", url);
 }
 
+struct SchemaRegistryStatus {
+  std::string url;
+  std::string listener;
+};
+template <class Visitor, SameBut<SchemaRegistryStatus> S>
+void visit_fields(Visitor& visit, S& registry) {
+  auto& [url, listener] = registry;
+  visit("url", url), visit("listener", listener);
+}
+
 struct KafkaClusterStatus {
   std::optional<int64_t> observed_generation;
   std::vector<Condition> conditions;
@@ -192,18 +202,20 @@ struct KafkaClusterStatus {
   std::optional<BackupStatus> backup;
   std::optional<RestoreStatus> restore;
   std::optional<ConsoleStatus> console;
+  std::optional<SchemaRegistryStatus> schema_registry;
 };
 template <class Visitor, SameBut<KafkaClusterStatus> S>
 void visit_fields(Visitor& visit, S& status) {
   auto& [generation, conditions, replicas, ready, brokers_ready, selector, cluster_id, version, listeners, brokers,
-         rollout, autoscaling, balancing, load, checked_at, object_storage, backup, restore, console] = status;
+         rollout, autoscaling, balancing, load, checked_at, object_storage, backup, restore, console, registry] =
+      status;
   visit("observedGeneration", generation), visit("conditions", conditions), visit("replicas", replicas);
   visit("readyReplicas", ready), visit("brokersReady", brokers_ready), visit("selector", selector);
   visit("clusterId", cluster_id);
   visit("version", version), visit("listeners", listeners), visit("brokers", brokers), visit("rollout", rollout);
   visit("autoscaling", autoscaling), visit("balancing", balancing), visit("load", load), visit("checkedAt", checked_at);
   visit("objectStorage", object_storage), visit("backup", backup), visit("restore", restore);
-  visit("console", console);
+  visit("console", console), visit("schemaRegistry", registry);
 }
 
 kube::Json to_json(const KafkaClusterStatus& status);

@@ -29,12 +29,13 @@ constexpr std::array<std::string_view, 12> kReserved{"node.id",
                                                      "controller.quorum.voters",
                                                      "inter.broker.listener.name",
                                                      "metadata.log.dir"};
-constexpr std::array<std::string_view, 10> kReservedOurs{
+constexpr std::array<std::string_view, 12> kReservedOurs{
     "millrace.rpc.listener",        "millrace.rpc.advertised.listener",
     "millrace.http.listener",       "millrace.cluster.id",
     "millrace.metadata.log.create", "millrace.metadata.log.recovery",
     "millrace.metadata.log.lost",   "millrace.cluster.home",
-    "millrace.balancing.mode",      "millrace.balancing.after.seconds"};
+    "millrace.balancing.mode",      "millrace.balancing.after.seconds",
+    "millrace.schemas.listener",    "millrace.schemas.security.listener"};
 
 constexpr int32_t kReplicasByDefault = 3;
 constexpr int32_t kInSyncByDefault = 2;  // of three replicas: writes continue while one is away

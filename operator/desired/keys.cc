@@ -9,6 +9,7 @@
 #include "broker/tls/context.h"
 #include "operator/desired/names.h"
 #include "operator/desired/recent_results.h"
+#include "operator/desired/schema_registry.h"
 
 namespace millrace::desired {
 namespace {
@@ -38,6 +39,10 @@ Holder server_of(const api::KafkaCluster& cluster, const KeyFacts& facts) {
   for (const api::ListenerSpec& listener : cluster.listeners) {
     holder.hosts.insert(listener.certificate.dns_names.begin(), listener.certificate.dns_names.end());
   }
+  if (cluster.schema_registry) {
+    const std::string service = registry_service_name(cluster.name), host = registry_host(cluster);
+    holder.hosts.insert({service, service + "." + cluster.name_space, host, host + ".cluster.local"});
+  }
   return holder;
 }
 
@@ -61,14 +66,19 @@ bool names_host(const std::string& name, const std::string& host) {
   return ::strcasecmp(name.c_str() + (skipped == 0 ? 0 : 1), host.c_str() + skipped) == 0;
 }
 
-// A host that the listener tells clients and that its certificate does not name; "" if there is none.
-std::string unnamed_host(const api::KafkaCluster& cluster, const api::ListenerSpec& listener, const KeyFacts& facts,
-                         const std::string& keystore) {
+// The hosts that the listener tells clients.
+std::set<std::string> told_hosts(const api::KafkaCluster& cluster, const api::ListenerSpec& listener,
+                                 const KeyFacts& facts) {
   std::set<std::string> told;
   if (const auto external = facts.external_hosts.find(listener.name); external != facts.external_hosts.end()) {
     told = external->second;
   }
   for (int32_t id = 0; listener.type == "internal" && id < cluster.replicas; ++id) told.insert(pod_host(cluster, id));
+  return told;
+}
+
+// A host that the certificate does not name; "" if there is none.
+std::string unnamed_host(const std::set<std::string>& told, const std::string& keystore) {
   const std::vector<std::string> names = tls::facts_of(tls::read_keystore(keystore).value_or({}).chain).at(0).hosts;
   for (const std::string& host : told) {
     const auto is_it = [&](const std::string& name) { return names_host(name, in_usual_form(host)); };
@@ -101,10 +111,17 @@ void add_listener(const api::KafkaCluster& cluster, const api::ListenerSpec& lis
   if (const auto& secret = listener.certificate.secret_ref) {
     const Status taken = take_certificate(listener, facts.given.at(secret->name), facts.now_ms, keys);
     if (!taken) report(*secret, taken.error());
-    const std::string host = taken ? unnamed_host(cluster, listener, facts, keys[keystore_of(listener)]) : "";
+    const std::string host =
+        taken ? unnamed_host(told_hosts(cluster, listener, facts), keys[keystore_of(listener)]) : "";
     if (!host.empty()) {
       problems.push_back("the certificate in Secret " + secret->name + " does not name " + host + ", which listener " +
                          listener.name + " tells clients. Clients that check host names cannot connect");
+    }
+    const bool serves_registry = taken && &listener == registry_listener(cluster);
+    if (serves_registry && !unnamed_host({registry_host(cluster)}, keys[keystore_of(listener)]).empty()) {
+      problems.push_back(
+          "the certificate in Secret " + secret->name + " does not name " + registry_host(cluster) +
+          ", the schema registry. Add that name, or set spec.schemaRegistry.listener to another listener");
     }
     // If the last file was the operator's own, the new one of the operator replaces it.
     const std::string last = facts.present.get(keystore_of(listener));

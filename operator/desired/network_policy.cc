@@ -5,6 +5,7 @@
 #include "operator/desired/desired.h"
 #include "operator/desired/metadata.h"
 #include "operator/desired/names.h"
+#include "operator/desired/schema_registry.h"
 #include "operator/desired/security.h"
 
 namespace millrace::desired {
@@ -22,14 +23,16 @@ kube::Object network_policy(const api::KafkaCluster& cluster, const Defaults& de
   Json rules = Json::array({{{"ports", Json::array({port(std::string(kHttpPortName))})}},
                             {{"from", own}, {"ports", Json::array({port(std::string(kRpcPortName))})}}});
   for (const api::ListenerSpec& listener : cluster.listeners) {
+    Json opened = Json::array({port(listener.name)});
+    if (&listener == registry_listener(cluster)) opened.push_back(port(std::string(kRegistryPortName)));
     if (!listener.network_policy_peers) {
-      rules[listener.name == kOperatorListener ? 1 : 0]["ports"].push_back(port(listener.name));
+      for (const Json& one : opened) rules[listener.name == kOperatorListener ? 1 : 0]["ports"].push_back(one);
       continue;
     }
     Json from = own;
     if (cluster.console) from.push_back({{"podSelector", {{"matchLabels", console_selector(cluster)}}}});
     for (const api::NetworkPeer& peer : *listener.network_policy_peers) from.push_back(api::to_json(peer));
-    rules.push_back({{"from", std::move(from)}, {"ports", Json::array({port(listener.name)})}});
+    rules.push_back({{"from", std::move(from)}, {"ports", std::move(opened)}});
   }
   return kube::Object(
       Json{{"apiVersion", "networking.k8s.io/v1"},

@@ -8,6 +8,7 @@
 #include "operator/desired/names.h"
 #include "operator/desired/recovery.h"
 #include "operator/desired/routes.h"
+#include "operator/desired/schema_registry.h"
 
 namespace millrace::desired {
 
@@ -51,6 +52,7 @@ std::vector<kube::Object> objects_of(const api::KafkaCluster& cluster, const Def
   for (kube::Object& service : external_bootstrap_services(cluster, defaults, present.assigned)) {
     result.push_back(std::move(service));
   }
+  if (cluster.schema_registry) result.push_back(registry_service(cluster));
   // A budget for a single broker protects nothing.
   if (cluster.replicas > 1 && cluster.pod_disruption_budget.enabled) {
     result.push_back(pod_disruption_budget(cluster, present.has_lagging_replicas));

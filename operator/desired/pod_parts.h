@@ -2,12 +2,20 @@
 
 #include <nlohmann/json.hpp>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "operator/kube/object.h"
 
-// Additions to the broker's container in a pod template.
+// The broker's container in a pod or a pod template.
 namespace millrace::desired {
+
+inline bool has_port(const kube::Object& pod, std::string_view name) {
+  for (const kube::Json& port : pod.json().value("/spec/containers/0/ports"_json_pointer, kube::Json::array())) {
+    if (port.value("name", "") == name) return true;
+  }
+  return false;
+}
 
 inline void set_property(const std::string& name, const std::string& value, kube::Json& pod) {
   kube::Json& arguments = pod["spec"]["containers"][0]["args"];

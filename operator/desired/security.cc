@@ -129,11 +129,7 @@ bool is_secure(const api::KafkaCluster& cluster) {
          });
 }
 
-bool has_operator_listener(const kube::Object& pod) {
-  const Json ports = pod.json().value("/spec/containers/0/ports"_json_pointer, Json::array());
-  return std::any_of(ports.begin(), ports.end(),
-                     [](const Json& port) { return port.value("name", "") == kOperatorListener; });
-}
+bool has_operator_listener(const kube::Object& pod) { return has_port(pod, kOperatorListener); }
 
 std::string security_protocol(const api::ListenerSpec& listener) {
   return std::string(mechanisms_of(listener).empty() ? "" : "SASL_") + (listener.tls ? "SSL" : "PLAINTEXT");

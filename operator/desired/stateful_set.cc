@@ -7,6 +7,7 @@
 #include "operator/desired/object_storage.h"
 #include "operator/desired/quorum.h"
 #include "operator/desired/recovery.h"
+#include "operator/desired/schema_registry.h"
 #include "operator/desired/security.h"
 #include "operator/kube/text_hash.h"
 
@@ -181,6 +182,7 @@ Json pod_template(const api::KafkaCluster& cluster, const Defaults& defaults, co
   }
   add_security(cluster, made);
   add_object_storage(cluster, made);
+  add_schema_registry(cluster, made);
   if (cluster.merged_over.pod) made = merged(std::move(made), cluster.merged_over.pod->json());
   if (!defaults.is_local && !cluster.object.annotation(kDefaults).empty()) add_default_requests(made);
   if (const std::string restart = cluster.object.annotation(kRestart); !restart.empty()) {

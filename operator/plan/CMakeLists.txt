@@ -4,7 +4,7 @@ operator_library(plan
     cluster_objects.cc cluster_plan.cc managed_config.cc plan.cc replicas.cc standing.cc steps.cc
     volumes/cluster_claims.cc volumes/cluster_growth.cc volumes/cluster_loss.cc volumes/cluster_offline_growth.cc
     volumes/cluster_storage.cc
-    access/cluster_addresses.cc access/cluster_console.cc access/cluster_ports.cc access/cluster_security.cc
+    access/cluster_addresses.cc access/cluster_console.cc access/cluster_ports.cc access/cluster_registry.cc access/cluster_security.cc
     bucket/cluster_backup.cc bucket/cluster_object_storage.cc bucket/cluster_restore.cc
     cluster/cluster_advice.cc cluster/cluster_autoscaling.cc cluster/cluster_balancing.cc cluster/cluster_crashes.cc
     cluster/cluster_health.cc cluster/cluster_layout.cc cluster/cluster_live.cc cluster/cluster_lost_node.cc

@@ -72,13 +72,13 @@ struct NeededFacts {
   bool topics = false;              // ClusterObserved::widest
   bool quorum = false;              // ClusterObserved::quorum
   bool live = false;                // ClusterObserved::live
-  bool offsets = false;             // ClusterObserved::offsets and transactions
+  bool offsets = false;             // ClusterObserved::offsets, transactions and schemas
   bool sizes = false;               // KafkaFacts::log_bytes
   std::optional<int32_t> forecast;  // ClusterObserved::forecast, for this number of brokers
 };
 NeededFacts needed_facts(const api::KafkaCluster& cluster, const ClusterObserved& observed);
 
-// The number of replicas for kOffsetsTopic or kTransactionsTopic. It depends on the current size of the cluster, not on
+// The number of replicas for one of the brokers' own topics. It depends on the current size of the cluster, not on
 // the size that the cluster started with.
 int32_t own_topic_replicas(const api::KafkaCluster& cluster, std::string_view topic);
 

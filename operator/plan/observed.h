@@ -68,6 +68,7 @@ struct PodFacts {
   std::optional<Crash> crash{};
   Obstacle obstacle = Obstacle::none;
   int64_t since_ms = -1;  // since when the pod is ready, or not ready with its present process; -1: unknown
+  bool has_schema_registry = false;
 
   // Whether the pod is to be restarted now with the pod template that has this hash.
   bool is_outdated(std::string_view wanted_hash) const { return template_hash != wanted_hash && !waits_for_window; }
@@ -156,6 +157,7 @@ struct ControllerReply {
 // The brokers' own topics: the offsets of consumer groups, and the state of transactions. The brokers create each when
 // a client first needs it.
 inline constexpr std::string_view kOffsetsTopic = "__consumer_offsets", kTransactionsTopic = "__transaction_state";
+inline constexpr std::string_view kSchemasTopic = "_schemas";  // only theirs while they run the schema registry
 struct OwnTopicFacts {
   std::optional<int32_t> replicas;      // none if partitions differ
   std::optional<ReplicaPlaces> places;  // read if `replicas` differs from own_topic_replicas()
@@ -181,7 +183,7 @@ struct ClusterObserved {
   std::optional<ControllerReply> answer;  // answer to the question of the previous plan
   std::optional<WidestTopic> widest;      // read if NeededFacts ask for it, like the next three; none: no answer
   std::optional<QuorumFacts> quorum;
-  std::optional<OwnTopicFacts> offsets, transactions;
+  std::optional<OwnTopicFacts> offsets, transactions, schemas;
   std::vector<ClaimFacts> claims;  // without claims that are being deleted; ascending by ordinal
   std::set<int32_t> going_claims;  // ordinals of the claims that are being deleted; each lasts as long as its pod
   KeptFacts kept;                  // read while there is no controller

@@ -63,6 +63,7 @@ Result<ClusterView> ClusterViews::read(const kube::ObjectKey& key) {
   view.brokers = cluster->replicas;
   view.prefixes = cluster->namespace_prefixes;
   view.mirror_namespaces = cluster->mirror_namespaces;
+  view.has_schema_registry = cluster->schema_registry.has_value();
   view.is_paused = object->annotation(desired::kPaused) == "true";
   view.topic_namespaces = cluster->topic_namespaces.value_or(std::vector<std::string>());
   TRY_ASSIGN(const std::vector<plan::PodFacts> pods, observe_pods(kube_, key.name_space, key.name));

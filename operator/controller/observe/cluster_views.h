@@ -26,6 +26,7 @@ struct ClusterView {
   std::vector<std::string> mirror_namespaces{};  // spec.mirrorNamespaces
   bool is_paused = false;
   bool is_invalid = false;  // The cluster is unreachable, and the view does not tell which namespaces it admits.
+  bool has_schema_registry = false;  // spec.schemaRegistry
   bool admits(const kube::ObjectKey& cluster, const std::string& name_space) const;
   // Why KafkaTopics of an admitted namespace may not have this topic; "" if they may.
   std::string why_refused(const kube::ObjectKey& cluster, const std::string& name_space,

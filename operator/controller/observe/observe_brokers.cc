@@ -68,12 +68,13 @@ void take_moves(const Result<metadata::MovePlan>& begun, plan::ControllerReply& 
 }
 
 // The topic with the most replicas. Of several, the first by name, so that repeated messages name the same topic.
-std::optional<plan::WidestTopic> widest_of(admin::Client& kafka) {
+std::optional<plan::WidestTopic> widest_of(admin::Client& kafka, const api::KafkaCluster& cluster) {
   const Result<std::vector<admin::TopicDescription>> topics = kafka.describe_topics();
   if (!topics) return std::nullopt;
   plan::WidestTopic widest;
   for (const admin::TopicDescription& topic : *topics) {
-    if (topic.name == plan::kOffsetsTopic || topic.name == plan::kTransactionsTopic)
+    if (topic.name == plan::kOffsetsTopic || topic.name == plan::kTransactionsTopic ||
+        (cluster.schema_registry && topic.name == plan::kSchemasTopic))
       continue;  // their replicas follow the cluster's size
     int32_t replicas = 0;
     for (const admin::PartitionDescription& partition : topic.partitions) {
@@ -172,11 +173,12 @@ void look_further(KafkaClients& clients, const api::KafkaCluster& cluster, plan:
   if (needs_level) {
     if (const Result<int32_t> level = (*kafka)->describe_feature_level()) observed.feature_level = *level;
   }
-  if (needed.topics) observed.widest = widest_of(**kafka);
+  if (needed.topics) observed.widest = widest_of(**kafka, cluster);
   if (needed.quorum) observed.quorum = quorum_of(**kafka);
   if (needed.offsets) {
     observed.offsets = own_topic_of(**kafka, cluster, plan::kOffsetsTopic);
     observed.transactions = own_topic_of(**kafka, cluster, plan::kTransactionsTopic);
+    if (cluster.schema_registry) observed.schemas = own_topic_of(**kafka, cluster, plan::kSchemasTopic);
   }
   if (!needed.live) return;
   if (Result<admin::Config> live = (*kafka)->describe_config({admin::ConfigResource::Type::broker, ""})) {

@@ -11,6 +11,7 @@
 #include "operator/desired/keys.h"
 #include "operator/desired/names.h"
 #include "operator/desired/routes.h"
+#include "operator/desired/schema_registry.h"
 #include "operator/desired/security.h"
 #include "operator/kube/time.h"
 #include "operator/plan/cluster_data.h"
@@ -308,6 +309,7 @@ plan::PodFacts facts_of_pod(const kube::Object& pod) {
                        .local_pid = number_of(pod.annotation(kLocalPid))};
   const std::string index = pod.label(desired::kPodIndexLabel);
   facts.ordinal = static_cast<int32_t>(number_of(index.empty() ? pod.name().substr(pod.name().rfind('-') + 1) : index));
+  facts.has_schema_registry = desired::has_schema_registry(pod);
   facts.trouble = trouble_of(pod);
   add_health(pod, facts);
   const Json containers = pod.json().value("/status/containerStatuses"_json_pointer, Json::array());

@@ -149,7 +149,8 @@ Result<plan::TopicObserved> observe_topic(kube::Client& kube, TopicIndex& index,
                              .cluster_trouble = cluster.trouble,
                              .brokers = cluster.brokers,
                              .ready_brokers = cluster.ready_brokers,
-                             .is_paused = cluster.is_paused};
+                             .is_paused = cluster.is_paused,
+                             .has_schema_registry = cluster.has_schema_registry};
   if (cluster.is_invalid) return result;
   if (cluster.state != plan::ClusterState::absent && !cluster.admits(topic.cluster, topic.name_space)) {
     result.cluster = plan::ClusterState::closed;

@@ -20,7 +20,7 @@
 namespace millrace::controller {
 
 // Maps each topic of a cluster to the KafkaTopics that describe it, so that reconciling one topic does not read all
-// KafkaTopics. An index of the kind KafkaGroup does the same for groups.
+// KafkaTopics. An index of the kind KafkaGroup or KafkaSchema does the same for groups or subjects.
 //
 // The cluster and the topic name of a KafkaTopic never change, so updates may arrive in any order. The index may still
 // have KafkaTopics that were deleted: callers must check with the API server before they act on an entry, and remove

@@ -168,7 +168,7 @@ void Controller::on_event(const Watched& watched, const kube::WatchEvent& event)
   if (watched.kind == "KafkaTopic") return on_topic(event);
   if (watched.kind == "KafkaCluster") return on_cluster(event);
   if (watched.kind == "KafkaUser") return on_dependent(event);
-  if (watched.kind == "KafkaGroup") return on_group(event);
+  if (watched.kind == "KafkaGroup") return on_indexed(reconciler_.groups(), event);
   if (watched.kind == "KafkaMirror") return on_mirror(event);
   const std::string cluster = event.object.label(desired::kClusterLabel);
   if (cluster.empty()) return;
@@ -225,13 +225,13 @@ void Controller::on_cluster(const kube::WatchEvent& event) {
   add_dependents_of(cluster.key());
 }
 
-void Controller::on_group(const kube::WatchEvent& event) {
-  const kube::Object& group = event.object;
+void Controller::on_indexed(TopicIndex& index, const kube::WatchEvent& event) {
+  const kube::Object& object = event.object;
   if (event.change == kube::Change::deleted) {
-    reconciler_.groups().forget(group.name_space(), group.name(), group.uid());
-    add_all(reconciler_.groups().claims_like(group));
+    index.forget(object.name_space(), object.name(), object.uid());
+    add_all(index.claims_like(object));
   } else {
-    reconciler_.groups().put(group);
+    index.put(object);
   }
   on_dependent(event);
 }

@@ -73,7 +73,7 @@ class Controller {
   void on_event(const Watched& watched, const kube::WatchEvent& event);
   void on_topic(const kube::WatchEvent& event);
   void on_cluster(const kube::WatchEvent& event);
-  void on_group(const kube::WatchEvent& event);
+  void on_indexed(TopicIndex& index, const kube::WatchEvent& event);
   void on_mirror(const kube::WatchEvent& event);
   void on_dependent(const kube::WatchEvent& event);
   void add_dependents_of(const kube::ObjectKey& cluster);
@@ -99,7 +99,7 @@ class Controller {
     std::string to_topics;  // the part that topics depend on
   };
   std::map<kube::ObjectKey, SeenCluster> seen_clusters_ GUARDED_BY(mutex_);
-  // A KafkaUser, KafkaGroup or KafkaMirror.
+  // A KafkaUser, KafkaGroup, KafkaMirror or KafkaSchema.
   struct SeenDependent {
     kube::ObjectKey cluster;
     std::string asked_for;

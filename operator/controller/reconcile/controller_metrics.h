@@ -28,6 +28,9 @@ struct ControllerMetrics {
   Counter mirror_passes;
   Counter mirror_failures;
   Counter mirror_invalid;
+  Counter schema_passes;
+  Counter schema_failures;
+  Counter schema_invalid;
   DurationHistogram pass_duration;
   Gauge queue_keys;      // objects that wait for reconciliation
   Counter dropped_keys;  // objects dropped because the queue was full

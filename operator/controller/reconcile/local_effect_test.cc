@@ -274,6 +274,8 @@ TEST(LocalEffect, every_field_of_the_schema_does_something_is_refused_or_is_name
       {"/restoreFrom/allowInconsistent", true, "effect"},
       {"/restoreFrom/optional", true, "effect"},
       {"/metrics/strimziCompatible", true, "effect"},
+      {"/schemaRegistry/listener", "plain", "effect"},
+      {"/schemaRegistry/port", 8085, "effect"},
       {"/console/listener", "plain", "named"},
       {"/console/readOnly", true, "named"},
       {"/console/hosts/0", "example.com", "named"},

@@ -49,6 +49,7 @@ class Reconciler {
         memory_(clock),
         topics_(clock),
         groups_(clock, "KafkaGroup"),
+        schemas_(clock, "KafkaSchema"),
         steady_(clock),
         mirrors_(clock, [this](const kube::ObjectKey& cluster) { steady_.forget_all_of(cluster); }),
         health_(kube, clients_, clock),
@@ -67,6 +68,8 @@ class Reconciler {
   TopicIndex& topics() { return topics_; }
   // The same for KafkaGroups.
   TopicIndex& groups() { return groups_; }
+  // The same for KafkaSchemas.
+  TopicIndex& schemas() { return schemas_; }
   // The same for KafkaMirrors.
   MirrorViews& mirrors() { return mirrors_; }
   // Tell it about every change that concerns a KafkaCluster.
@@ -107,6 +110,7 @@ class Reconciler {
   ClusterMemory memory_;
   TopicIndex topics_;
   TopicIndex groups_;
+  TopicIndex schemas_;
   SteadyTopics steady_;
   MirrorViews mirrors_;
   MirrorMemory mirror_memory_;

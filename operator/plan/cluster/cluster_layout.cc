@@ -28,10 +28,10 @@ int32_t most_in_one_rack(const RackSizes& racks, int32_t replicas) {
   return replicas;
 }
 
-// The topics of offsets and transactions lose replicas if they have more than there are `brokers`.
+// The topics of offsets, transactions and schemas lose replicas if they have more than there are `brokers`.
 int32_t most_replicas(const ClusterObserved& observed, int32_t brokers) {
   int32_t most = observed.widest ? observed.widest->replicas : 0;
-  for (const std::optional<OwnTopicFacts>* const own : {&observed.offsets, &observed.transactions}) {
+  for (const std::optional<OwnTopicFacts>* const own : {&observed.offsets, &observed.transactions, &observed.schemas}) {
     if (*own) most = std::max(most, std::min((*own)->replicas.value_or(0), brokers));
   }
   return most;

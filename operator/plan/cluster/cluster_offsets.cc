@@ -1,4 +1,4 @@
-// The replication factors of the topics that store committed offsets and transactions.
+// The replication factors of the topics that store committed offsets, transactions and schemas.
 
 #include "operator/plan/cluster/cluster_offsets.h"
 
@@ -11,9 +11,9 @@ namespace millrace::plan {
 
 int32_t own_topic_replicas(const api::KafkaCluster& cluster, std::string_view topic) {
   int32_t result = desired::replicas_by_default(cluster.replicas);
-  const bool is_offsets = topic == kOffsetsTopic;
-  const auto set =
-      cluster.config.find(is_offsets ? "offsets.topic.replication.factor" : "transaction.state.log.replication.factor");
+  const bool is_like_offsets = topic != kTransactionsTopic;
+  const auto set = cluster.config.find(is_like_offsets ? "offsets.topic.replication.factor"
+                                                       : "transaction.state.log.replication.factor");
   if (set != cluster.config.end()) {
     result = leading_number<int32_t>(set->second).value_or(result);
   }
@@ -27,7 +27,8 @@ void plan_own_topics(const api::KafkaCluster& cluster, const api::KafkaCluster& 
   const bool may_shrink = observed.widest && observed.widest->replicas <= cluster.replicas;
   if (cluster.replicas < now.replicas && !may_shrink) return;
   for (const auto& [name, facts] :
-       {std::pair(kOffsetsTopic, &observed.offsets), std::pair(kTransactionsTopic, &observed.transactions)}) {
+       {std::pair(kOffsetsTopic, &observed.offsets), std::pair(kTransactionsTopic, &observed.transactions),
+        std::pair(kSchemasTopic, &observed.schemas)}) {
     if (!*facts || !(*facts)->places) continue;
     const ReplicaPlaces& places = *(*facts)->places;
     const int32_t wanted = own_topic_replicas(cluster, name);

@@ -163,6 +163,7 @@ std::string_view own_topic_in_the_way(const api::KafkaCluster& cluster, const Cl
   const auto is_wide = [&cluster](const std::optional<OwnTopicFacts>& topic) {
     return topic && (!topic->replicas || *topic->replicas > cluster.replicas);
   };
+  if (is_wide(observed.schemas)) return kSchemasTopic;
   return is_wide(observed.offsets) ? kOffsetsTopic : is_wide(observed.transactions) ? kTransactionsTopic : "";
 }
 

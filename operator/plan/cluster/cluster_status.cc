@@ -8,6 +8,7 @@
 #include "operator/kube/time.h"
 #include "operator/plan/access/cluster_addresses.h"
 #include "operator/plan/access/cluster_console.h"
+#include "operator/plan/access/cluster_registry.h"
 #include "operator/plan/bucket/cluster_backup.h"
 #include "operator/plan/bucket/cluster_object_storage.h"
 #include "operator/plan/bucket/cluster_restore.h"
@@ -100,6 +101,7 @@ Json cluster_status(const api::KafkaCluster& cluster, const ClusterObserved& obs
                           .reason = plan.advice->reason,
                           .since = kube::time_text(plan.advice->since_ms)};
   }
+  status.schema_registry = registry_status(cluster, observed.pods);
   status.balancing = balancing_status(observed.kafka);
   for (const Condition& condition : plan.conditions) {
     if (condition.type != kConsoleReady || condition.status != ConditionStatus::yes) continue;

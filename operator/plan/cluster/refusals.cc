@@ -3,6 +3,7 @@
 #include "broker/base/numbers.h"
 #include "broker/properties/properties.h"
 #include "operator/desired/desired.h"
+#include "operator/plan/access/cluster_registry.h"
 #include "operator/plan/access/cluster_security.h"
 #include "operator/plan/bucket/cluster_object_storage.h"
 #include "operator/plan/cluster_plan.h"
@@ -35,6 +36,7 @@ std::vector<SpecFault> faults(const api::KafkaCluster& cluster, const desired::D
                                          defaults.version + ": leave spec.version empty"});
   }
   add_security_faults(cluster, defaults, result);
+  add_registry_faults(cluster, result);
   add_object_storage_faults(cluster, defaults, result);
   for (const auto& [name, value] : cluster.config) {
     if (desired::is_reserved_property(name)) {

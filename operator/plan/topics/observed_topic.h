@@ -50,7 +50,8 @@ struct TopicObserved {
   bool is_paused = false;        // the cluster has annotation desired::kPaused
   std::optional<admin::DeletedTopic> predecessor{};  // read if needs_predecessor() says so
   std::optional<TopicMirror> mirror{};
-  std::string mirrors_trouble{};  // why it is unknown whether a mirror controls the topic
+  std::string mirrors_trouble{};     // why it is unknown whether a mirror controls the topic
+  bool has_schema_registry = false;  // spec.schemaRegistry of the cluster
 
   const std::string& known_owner() const { return owner && !owner->empty() ? *owner : presumed_owner; }
 };

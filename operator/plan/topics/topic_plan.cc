@@ -34,9 +34,9 @@ Plan waiting(std::string reason, std::string message, std::chrono::milliseconds 
 }
 
 // Topics that Kafka creates for itself, also those that Millrace does not have yet.
-bool is_internal(std::string_view topic) {
+bool is_internal(std::string_view topic, const TopicObserved& observed) {
   return topic == kOffsetsTopic || topic == "__transaction_state" || topic == "__cluster_metadata" ||
-         topic == "__share_group_state";
+         topic == "__share_group_state" || (topic == kSchemasTopic && observed.has_schema_registry);
 }
 
 std::optional<int32_t> last_known(const api::KafkaTopic& topic, std::string_view field) {
@@ -95,7 +95,8 @@ Plan plan_deletion(const api::KafkaTopic& topic, const TopicObserved& observed) 
   // or adopted it just before the object was deleted.
   const bool is_unrecorded = !topic.object.has({"status", "topicId"}) && has_shape(topic, *observed.topic);
   const bool is_own = is_ours(topic, *observed.topic) || is_unrecorded;
-  if (!is_own || is_internal(topic.topic)) return let_go("Retained", "kept, because this KafkaTopic did not create it");
+  if (!is_own || is_internal(topic.topic, observed))
+    return let_go("Retained", "kept, because this KafkaTopic did not create it");
   if (is_protected(topic) && observed.topic->has_records) {
     return let_go("Retained",
                   "kept, because it has records and annotation " + std::string(desired::kProtect) + " is true");
@@ -166,7 +167,7 @@ Plan leave_to_mirror(const api::KafkaTopic& topic, const TopicObserved& observed
 
 Plan plan_unless_paused(const api::KafkaTopic& topic, const TopicObserved& observed) {
   if (topic.is_deleting) return plan_deletion(topic, observed);
-  if (is_internal(topic.topic)) {
+  if (is_internal(topic.topic, observed)) {
     return refused("InternalTopic", "topic " + topic.topic +
                                         " is internal: the brokers create it, and spec.config of the KafkaCluster "
                                         "configures it. Delete this KafkaTopic");

@@ -57,6 +57,7 @@ spec:
     credentials: {type: web-identity, roleARN: "arn:aws:iam::123456789012:role/kafka", stsEndpoint: "https://sts.example.com"}
     backup: {enabled: true, retentionHours: 168}
   restoreFrom: {cluster: shop/orders, time: "2026-12-24T07:00:00Z", allowInconsistent: true, optional: false}
+  schemaRegistry: {listener: plain, port: 8085}
   console:
     listener: plain
     readOnly: true
