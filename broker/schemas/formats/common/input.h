@@ -1,0 +1,28 @@
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+
+#include "broker/base/result.h"
+#include "broker/schemas/formats/schema.h"
+
+// What all formats demand of a text, and how their errors quote it.
+namespace millrace::schemas {
+
+inline constexpr int kJsonDepthMax = 400;         // of arrays and objects
+inline constexpr size_t kFullNameBytesMax = 512;  // of a type of Avro or Protobuf
+
+std::string_view without_byte_order_mark(std::string_view text);
+// Refuses a text that is empty, too long, or not UTF-8.
+Status check_schema_text(std::string_view text);
+
+// A user's text, shortened and without control characters.
+std::string excerpt(std::string_view text, size_t bytes_max = 120);
+std::string in_quotes(std::string_view text);
+
+Error invalid_schema(std::string why);
+// Adds the name of the referenced schema to an error.
+Status within_reference(const Source& source, Status status);
+
+}  // namespace millrace::schemas

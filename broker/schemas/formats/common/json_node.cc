@@ -1,0 +1,178 @@
+#include "broker/schemas/formats/common/json_node.h"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <cmath>
+#include <utility>
+
+#include "broker/base/strings.h"
+#include "broker/schemas/formats/common/json_scanner.h"
+
+namespace millrace::schemas {
+namespace {
+
+void merge_repeated_keys(std::vector<JsonNode>& members) {
+  if (members.size() < 2) return;
+  const std::vector<const JsonNode*> sorted = ordered_members(members, /*sorts_keys=*/true);
+  const auto index = [&](size_t rank) { return static_cast<size_t>(sorted[rank] - members.data()); };
+  std::vector<char> is_repeated;
+  for (size_t first = 0, rank = 1; rank < sorted.size(); ++rank) {
+    if (sorted[rank]->key != sorted[first]->key) {
+      first = rank;
+      continue;
+    }
+    members[index(first)] = std::move(members[index(rank)]);
+    is_repeated.resize(members.size());
+    is_repeated[index(rank)] = 1;
+  }
+  if (is_repeated.empty()) return;
+  std::vector<JsonNode> kept;
+  for (size_t i = 0; i < members.size(); ++i) {
+    if (is_repeated[i] == 0) kept.push_back(std::move(members[i]));
+  }
+  members = std::move(kept);
+}
+
+void read_json_node(JsonScanner& in, JsonNode& node) {
+  using Kind = JsonNode::Kind;
+  const char first = in.peek();
+  if (first == '{') {
+    node.kind = Kind::object;
+    for (bool more = in.enter('}'); more; more = in.next('}')) {
+      node.items.reserve(3);
+      node.items.emplace_back().key = in.key();
+      read_json_node(in, node.items.back());
+    }
+    merge_repeated_keys(node.items);
+  } else if (first == '[') {
+    node.kind = Kind::array;
+    for (bool more = in.enter(']'); more; more = in.next(']')) read_json_node(in, node.items.emplace_back());
+  } else if (first == '"') {
+    node.kind = Kind::string;
+    node.text = in.string();
+  } else {
+    node.kind = first == 'n' ? Kind::null : first == 't' || first == 'f' ? Kind::boolean : Kind::number;
+    node.text = in.literal();
+  }
+}
+
+std::string shortest_digits(double value, std::chars_format format) {
+  std::array<char, 64> digits{};
+  return {digits.data(), std::to_chars(digits.data(), digits.data() + digits.size(), value, format).ptr};
+}
+
+std::string java_double(double value) {
+  const auto with_point = [](const std::string& text) {
+    return text.find('.') == std::string::npos ? text + ".0" : text;
+  };
+  if (value == 0 || (std::abs(value) >= 1e-3 && std::abs(value) < 1e7))
+    return with_point(shortest_digits(value, std::chars_format::fixed));
+  const std::string text = shortest_digits(value, std::chars_format::scientific);
+  const size_t e = text.find('e');
+  return with_point(text.substr(0, e)) + (text[e + 1] == '-' ? "E-" : "E") +
+         text.substr(text.find_first_not_of('0', e + 2));
+}
+
+std::string spelled_number(const std::string& text, JsonStyle::Numbers style) {
+  if (style == JsonStyle::Numbers::as_given) return text;
+  if (text == "-0") return "0";
+  const std::optional<double> value =
+      text.find_first_of(".eE") == std::string::npos ? std::nullopt : finite_double(text);
+  if (!value) return text;
+  constexpr double kPlainMax = 1e21;  // JavaScript prints smaller integers without an exponent.
+  if (style == JsonStyle::Numbers::java || std::trunc(*value) != *value || std::abs(*value) >= kPlainMax)
+    return java_double(*value);
+  return *value == 0 ? "0" : shortest_digits(*value, std::chars_format::fixed);
+}
+
+}  // namespace
+
+bool JsonNode::is_array_of_strings() const {
+  return is_array() && std::all_of(items.begin(), items.end(), [](const JsonNode& item) { return item.is_string(); });
+}
+
+const JsonNode* JsonNode::find(std::string_view name) const {
+  if (!is_object()) return nullptr;
+  for (const JsonNode& member : items) {
+    if (member.key == name) return &member;
+  }
+  return nullptr;
+}
+
+const std::string* JsonNode::find_string(std::string_view name) const {
+  const JsonNode* const member = find(name);
+  return member != nullptr && member->is_string() ? &member->text : nullptr;
+}
+
+Result<JsonNode> parse_json_node(std::string_view text) {
+  JsonScanner in(text);
+  JsonNode root;
+  read_json_node(in, root);
+  TRY(in.finish());
+  return root;
+}
+
+std::optional<double> finite_double(std::string_view text) {
+  double value = 0;
+  const auto [end, failure] = std::from_chars(text.data(), text.data() + text.size(), value);
+  if (failure != std::errc{} || end != text.data() + text.size() || !std::isfinite(value)) return std::nullopt;
+  return value;
+}
+
+std::vector<const JsonNode*> ordered_members(const std::vector<JsonNode>& members, bool sorts_keys) {
+  std::vector<const JsonNode*> ordered(members.size());
+  for (size_t i = 0; i < members.size(); ++i) ordered[i] = &members[i];
+  if (!sorts_keys) return ordered;
+  std::sort(ordered.begin(), ordered.end(), [](const JsonNode* a, const JsonNode* b) {
+    const int order = a->key.compare(b->key);
+    return order != 0 ? order < 0 : a < b;
+  });
+  return ordered;
+}
+
+void append_json_string(std::string_view text, std::string& out) {
+  constexpr std::string_view kEscaped = "\"\\\b\f\n\r\t", kLetters = "\"\\bfnrt";
+  out += '"';
+  for (const char c : text) {
+    if (c != '"' && c != '\\' && static_cast<unsigned char>(c) >= ' ') {
+      out += c;
+    } else if (const size_t at = kEscaped.find(c); at != std::string_view::npos) {
+      out.append("\\").push_back(kLetters[at]);
+    } else {
+      out.append("\\u00").append(to_upper(to_hex({&c, 1})));
+    }
+  }
+  out += '"';
+}
+
+void append_json(const JsonNode& node, JsonStyle style, std::string& out) {
+  if (node.is_string()) return append_json_string(node.text, out);
+  if (!node.is_array() && !node.is_object()) {
+    out += node.is_number() ? spelled_number(node.text, style.numbers) : node.text;
+    return;
+  }
+  out += node.is_object() ? '{' : '[';
+  for (const JsonNode* const item : ordered_members(node.items, style.sorts_keys && node.is_object())) {
+    if (node.is_object()) {
+      append_json_string(item->key, out);
+      out += ':';
+    }
+    append_json(*item, style, out);
+    out += ',';
+  }
+  if (!node.items.empty()) out.pop_back();
+  out += node.is_object() ? '}' : ']';
+}
+
+std::string json_text_of(const JsonNode& node, JsonStyle style) {
+  std::string text;
+  append_json(node, style, text);
+  return text;
+}
+
+std::string canonical_json(const JsonNode& node) {
+  return json_text_of(node, {.numbers = JsonStyle::Numbers::by_value, .sorts_keys = true});
+}
+
+}  // namespace millrace::schemas
