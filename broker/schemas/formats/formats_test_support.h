@@ -23,7 +23,8 @@ inline std::string requoted(std::string text) {
 inline std::string repeated(std::string_view pattern, int count) {
   std::string text;
   for (int i = 0; i < count; ++i) {
-    for (const char c : pattern) text += c == '@' ? std::to_string(i) : c == '+' ? std::to_string(i + 1) : std::string(1, c);
+    for (const char c : pattern)
+      text += c == '@' ? std::to_string(i) : c == '+' ? std::to_string(i + 1) : std::string(1, c);
   }
   return text;
 }
@@ -52,7 +53,8 @@ class FormatTest : public ::testing::Test {
   // Returns "always", "normalized" or "never", and checks what must follow from that.
   std::string equality(const std::string& a, const std::string& b) const {
     const bool is_plain = parsed(a)->identity(false) == parsed(b)->identity(false);
-    if (parsed(a)->identity(true) != parsed(b)->identity(true)) return is_plain ? "only without normalization" : "never";
+    if (parsed(a)->identity(true) != parsed(b)->identity(true))
+      return is_plain ? "only without normalization" : "never";
     EXPECT_EQ(sketch(type_, requoted(a)), sketch(type_, requoted(b))) << a << "\n" << b;
     return is_plain ? "always" : "normalized";
   }
@@ -62,10 +64,13 @@ class FormatTest : public ::testing::Test {
     const auto result = how_.reader_is_new ? compare(after, before, how_, steps) : compare(before, after, how_, steps);
     if (!result) return result.error().context;
     std::string text;
-    for (const Finding& one : *result) text += one.path + (one.is_warning ? " (warning): " : ": ") + one.reason + " " + one.remedy + "\n";
+    for (const Finding& one : *result)
+      text += one.path + (one.is_warning ? " (warning): " : ": ") + one.reason + " " + one.remedy + "\n";
     return text;
   }
-  std::string findings(const std::string& before, const std::string& after) const { return findings(*parsed(before), *parsed(after)); }
+  std::string findings(const std::string& before, const std::string& after) const {
+    return findings(*parsed(before), *parsed(after));
+  }
 
   // The texts stand between `head` and `tail`.
   void expect(const std::string& head, const std::string& tail, std::initializer_list<Change> changes) const {
@@ -79,7 +84,8 @@ class FormatTest : public ::testing::Test {
   }
 
   void expect_refusals(std::initializer_list<std::pair<std::string_view, std::string_view>> cases) const {
-    for (const auto& [text, cause] : cases) EXPECT_THAT(refusal(std::string(text)), HasSubstr(std::string(cause))) << text.substr(0, 200);
+    for (const auto& [text, cause] : cases)
+      EXPECT_THAT(refusal(std::string(text)), HasSubstr(std::string(cause))) << text.substr(0, 200);
   }
 
   const Type type_;

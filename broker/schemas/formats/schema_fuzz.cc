@@ -13,7 +13,8 @@ namespace {
 
 constexpr int64_t kFuzzSteps = 100'000;
 
-void check_same(const Schema& schema, std::string_view text, const std::string& printed, const std::vector<Source>& references, bool normalizes) {
+void check_same(const Schema& schema, std::string_view text, const std::string& printed,
+                const std::vector<Source>& references, bool normalizes) {
   const SchemaPointer again = parse(schema.type(), printed, references, Strictness::stored).value();
   ENSURE(again->identity(normalizes) == schema.identity(normalizes));
   ENSURE(again->identity(true) == schema.identity(true));
@@ -22,7 +23,8 @@ void check_same(const Schema& schema, std::string_view text, const std::string& 
 
 SchemaPointer checked(Type type, std::string_view text, const std::vector<Source>& references) {
   sketch(type, text);
-  const auto stored = parse(type, text, references, Strictness::stored), fresh = parse(type, text, references, Strictness::fresh);
+  const auto stored = parse(type, text, references, Strictness::stored),
+             fresh = parse(type, text, references, Strictness::fresh);
   if (!fresh) ENSURE(is_utf8(fresh.error().context));
   ENSURE(stored.has_value() || !fresh);
   if (!stored) return nullptr;
@@ -54,7 +56,8 @@ void fuzz_schemas(Type type, std::string_view input) {
   if (second == nullptr) return;
   for (const bool flag : {false, true}) {
     int64_t steps = kFuzzSteps;
-    for (const Finding& finding : compare(flag ? *second : *first, flag ? *first : *second, {flag, flag}, steps).value_or({}))
+    for (const Finding& finding :
+         compare(flag ? *second : *first, flag ? *first : *second, {flag, flag}, steps).value_or({}))
       ENSURE(is_utf8(finding.path + finding.reason + finding.remedy) && !finding.remedy.empty());
   }
 }

@@ -1,7 +1,7 @@
 #include <algorithm>
 
-#include "broker/schemas/formats/json/json_checker.h"
 #include "broker/schemas/formats/json/json.h"
+#include "broker/schemas/formats/json/json_checker.h"
 #include "broker/schemas/formats/json/matching.h"
 
 namespace millrace::schemas {

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "broker/schemas/formats/common/checker.h"
-#include "broker/schemas/formats/json/patterns.h"
 #include "broker/schemas/formats/json/json_types.h"
+#include "broker/schemas/formats/json/patterns.h"
 
 namespace millrace::schemas {
 

@@ -63,7 +63,8 @@ class ParsedProtobuf final : public Schema {
     if (!is_descriptor_) TRY(read_proto_text(source.text, file));
     // Compilers resolve all options. Others would be parsed as text whose depth nobody has checked.
     unresolved_ = is_descriptor_ ? take_unresolved_options(file, /*all=*/true) : "";
-    if (strictness == Strictness::fresh && !unresolved_.empty()) return invalid_schema("the descriptor has uninterpreted options");
+    if (strictness == Strictness::fresh && !unresolved_.empty())
+      return invalid_schema("the descriptor has uninterpreted options");
     file.set_name(std::string(source.name));
     const Status imported = drop_missing_imports(file);
     if (strictness == Strictness::fresh) TRY(imported);

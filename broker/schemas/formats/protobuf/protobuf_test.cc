@@ -8,11 +8,15 @@ namespace {
 struct ProtobufFormat : FormatTest {
   ProtobufFormat() : FormatTest(Type::protobuf) {}
 
-  static std::string order(const std::string& body) { return "syntax = 'proto3'; package shop; message Order { " + body + " }"; }
+  static std::string order(const std::string& body) {
+    return "syntax = 'proto3'; package shop; message Order { " + body + " }";
+  }
 };
 
 TEST_F(ProtobufFormat, ATextEqualsItsDescriptorAndThePrintedDescriptor) {
-  for (const char* const text : {R"(syntax = 'proto3'; package a.b; // message Not { int32 here = 1; }
+  for (
+      const char* const text :
+      {R"(syntax = 'proto3'; package a.b; // message Not { int32 here = 1; }
       import 'google/type/money.proto'; import public 'confluent/meta.proto'; option java_package = 'x = 1;';
       message Order {
         map<string, Line> lines = 0x10; message Line { google.type.Money price = 010; }
@@ -21,7 +25,7 @@ TEST_F(ProtobufFormat, ATextEqualsItsDescriptorAndThePrintedDescriptor) {
         enum State { NEW = 0; BAD = -1 [deprecated = true]; reserved 5 to max; } reserved 20 to 30; reserved 'old';
       }
       service Shop { rpc Buy(stream Order) returns (Order.Line); })",
-      R"(message A { required bytes b = 1 [default = '\001']; repeated group G = 2 { optional float f = 3 [default = -inf]; }
+       R"(message A { required bytes b = 1 [default = '\001']; repeated group G = 2 { optional float f = 3 [default = -inf]; }
         extensions 10 to max; } extend A { optional string e = 10; })"}) {
     EXPECT_EQ(parsed(text)->text(false), requoted(text));
     const std::string descriptor = parsed(text)->serialized(), printed = parsed(descriptor)->text(false);
@@ -42,8 +46,10 @@ TEST_F(ProtobufFormat, PrintingKeepsTheIndexesOfMessages) {
 }
 
 TEST_F(ProtobufFormat, EqualityIgnoresSpelling) {
-  EXPECT_EQ(equality(order("Order next_one = 1;"), order("/* c */ .shop.Order next_one=1 [json_name='nextOne'];")), "always");
-  EXPECT_EQ(equality(order("oneof o { bool a = 1; } bool b = 2;"), order("bool b = 2; oneof o { bool a = 1; }")), "always");
+  EXPECT_EQ(equality(order("Order next_one = 1;"), order("/* c */ .shop.Order next_one=1 [json_name='nextOne'];")),
+            "always");
+  EXPECT_EQ(equality(order("oneof o { bool a = 1; } bool b = 2;"), order("bool b = 2; oneof o { bool a = 1; }")),
+            "always");
   EXPECT_EQ(equality(order("bool a = 1; bool b = 2;"), order("bool b = 2; bool a = 1;")), "normalized");
   EXPECT_EQ(equality(order("enum E { A = 0; B = 1; C = 2; }"), order("enum E { A = 0; C = 2; B = 1; }")), "normalized");
   EXPECT_EQ(equality("message A {} message B {}", "message B {} message A {}"), "never");
@@ -56,12 +62,15 @@ TEST_F(ProtobufFormat, MapEntriesMayHaveOtherSpellings) {
   std::string bytes = *tls::from_base64(parsed(text)->serialized());
   for (int i = 0; i < 2; ++i) bytes.at(bytes.find("LabelsEntry")) = 'l';
   EXPECT_EQ(equality(text, tls::to_base64(bytes)), "always");
-  EXPECT_EQ(equality(text, order("repeated LabelsEntry labels = 2; message LabelsEntry { option map_entry = true; string key = 1; string value = 2; }")), "always");
+  EXPECT_EQ(equality(text, order("repeated LabelsEntry labels = 2; message LabelsEntry { option map_entry = true; "
+                                 "string key = 1; string value = 2; }")),
+            "always");
 }
 
 TEST_F(ProtobufFormat, BuiltInFilesMayAlsoBeRegisteredAndReferenced) {
   const std::string stamp = "package google.protobuf; message Timestamp { optional int64 seconds = 1; }";
-  const std::string user = "import 'google/protobuf/timestamp.proto'; message A { optional google.protobuf.Timestamp t = 1; }";
+  const std::string user =
+      "import 'google/protobuf/timestamp.proto'; message A { optional google.protobuf.Timestamp t = 1; }";
   EXPECT_EQ(refusal(stamp), "");
   EXPECT_EQ(protobuf_file(*parsed(user)).dependency(0)->message_type(0)->field_count(), 2);
   references_ = {{"google/protobuf/timestamp.proto", stamp}};
@@ -78,40 +87,59 @@ TEST_F(ProtobufFormat, StoredSchemasMayHaveUnknownOptionsButNoUnknownTypes) {
 }
 
 TEST_F(ProtobufFormat, RefusesInvalidAndExcessiveSchemas) {
-  expect_refusals({{"message A {\n optional int32 a 1; }", "in line 2, column 19"}, {order("Money m = 1;"), "at shop.Order.m: \"Money\" is not defined"},
-      {"edition = '2023';", "editions are not supported"}, {"nonsense", "in line 1"},
-      {repeated("message A{", 40'000) + std::string(40'000, '}'), "more than 64 levels"},
-      {repeated("message A{>", 40'000), "no opening bracket"},
-      {"option (a) = {" + repeated("a<", 40'000), "more than 64 levels"}, {"option (a)" + repeated(".(a)", 40'000), "more than 64 levels"},
-      {"message " + std::string(600, 'A') + " {}", "more than 512 bytes"},
-      {order(repeated("reserved +;", 5001)), "more than 5000"}, {order(repeated("reserved 1;", 5000)), "overlaps"}});
+  expect_refusals({{"message A {\n optional int32 a 1; }", "in line 2, column 19"},
+                   {order("Money m = 1;"), "at shop.Order.m: \"Money\" is not defined"},
+                   {"edition = '2023';", "editions are not supported"},
+                   {"nonsense", "in line 1"},
+                   {repeated("message A{", 40'000) + std::string(40'000, '}'), "more than 64 levels"},
+                   {repeated("message A{>", 40'000), "no opening bracket"},
+                   {"option (a) = {" + repeated("a<", 40'000), "more than 64 levels"},
+                   {"option (a)" + repeated(".(a)", 40'000), "more than 64 levels"},
+                   {"message " + std::string(600, 'A') + " {}", "more than 512 bytes"},
+                   {order(repeated("reserved +;", 5001)), "more than 5000"},
+                   {order(repeated("reserved 1;", 5000)), "overlaps"}});
 }
 
 TEST_F(ProtobufFormat, ComparesFields) {
-  expect("syntax = 'proto3'; package shop; enum E { Z = 0; } message Other {} message Order { ", "}", {
-      {"int32 a = 1; bool b = 2;", "E renamed = 1; string c = 3;"}, {"string a = 1;", "bytes a = 1;"}, {"fixed32 a = 1;", "sfixed32 a = 1;"},
-      {"int32 a = 1;", "sint32 a = 1;", "Order.a: The type of the field 'a' (number 1) is int32 in the old schema and sint32"},
-      {"float a = 1;", "double a = 1;", "a new number"}, {"Order a = 1;", "Other a = 1;", "message shop.Other"}, {"bytes a = 1;", "Other a = 1;", "The type"},
-      {"map<string, int32> a = 1;", "map<string, int64> b = 1;"}, {"map<string, int32> a = 1;", ""},
-      {"map<string, int32> a = 1;", "map<string, string> a = 1;", "Order.a.value: "}, {"map<string, int32> a = 1;", "repeated Other a = 1;", "is map"},
-      {"optional int32 a = 1;", "repeated int32 a = 1;", "Keep the label"}, {"optional string a = 1;", "repeated string a = 1;"},
-      {"repeated int32 a = 1;", "int32 a = 1;", "(warning)"}, {"optional int32 a = 1;", ""},
-      {"bool a = 1;", "oneof o { bool a = 1; bool b = 2; }"}, {"oneof o { bool a = 1; bool b = 2; }", ""},
-      {"oneof o { bool a = 1; bool b = 2; }", "oneof o { bool a = 1; } bool b = 2;"},
-      {"oneof o { bool a = 1; bool b = 2; }", "oneof o { bool a = 1; }", "Order.b: The oneof 'o'"},
-      {"bool a = 1; bool b = 2;", "oneof o { bool a = 1; bool b = 2; }", "together"},
-      {"message Line {}", "", "lacks the message 'Order.Line'"}});
+  expect("syntax = 'proto3'; package shop; enum E { Z = 0; } message Other {} message Order { ", "}",
+         {{"int32 a = 1; bool b = 2;", "E renamed = 1; string c = 3;"},
+          {"string a = 1;", "bytes a = 1;"},
+          {"fixed32 a = 1;", "sfixed32 a = 1;"},
+          {"int32 a = 1;", "sint32 a = 1;",
+           "Order.a: The type of the field 'a' (number 1) is int32 in the old schema and sint32"},
+          {"float a = 1;", "double a = 1;", "a new number"},
+          {"Order a = 1;", "Other a = 1;", "message shop.Other"},
+          {"bytes a = 1;", "Other a = 1;", "The type"},
+          {"map<string, int32> a = 1;", "map<string, int64> b = 1;"},
+          {"map<string, int32> a = 1;", ""},
+          {"map<string, int32> a = 1;", "map<string, string> a = 1;", "Order.a.value: "},
+          {"map<string, int32> a = 1;", "repeated Other a = 1;", "is map"},
+          {"optional int32 a = 1;", "repeated int32 a = 1;", "Keep the label"},
+          {"optional string a = 1;", "repeated string a = 1;"},
+          {"repeated int32 a = 1;", "int32 a = 1;", "(warning)"},
+          {"optional int32 a = 1;", ""},
+          {"bool a = 1;", "oneof o { bool a = 1; bool b = 2; }"},
+          {"oneof o { bool a = 1; bool b = 2; }", ""},
+          {"oneof o { bool a = 1; bool b = 2; }", "oneof o { bool a = 1; } bool b = 2;"},
+          {"oneof o { bool a = 1; bool b = 2; }", "oneof o { bool a = 1; }", "Order.b: The oneof 'o'"},
+          {"bool a = 1; bool b = 2;", "oneof o { bool a = 1; bool b = 2; }", "together"},
+          {"message Line {}", "", "lacks the message 'Order.Line'"}});
 }
 
 TEST_F(ProtobufFormat, ComparesFiles) {
-  expect("", "", {{"message A {} enum E { X = 1; }", "message B {} message A {}"}, {"package a;", "package b;", "Keep the package"},
-      {"message A {}", "message A { required bool a = 1; }", "Make the field optional"}, {"message A { required bool a = 1; }", "message A {}", "Keep the field"}});
+  expect("", "",
+         {{"message A {} enum E { X = 1; }", "message B {} message A {}"},
+          {"package a;", "package b;", "Keep the package"},
+          {"message A {}", "message A { required bool a = 1; }", "Make the field optional"},
+          {"message A { required bool a = 1; }", "message A {}", "Keep the field"}});
 }
 
 TEST_F(ProtobufFormat, FollowsLongChainsOfImportedMessages) {
   const auto schema = [&](const std::string& type) {
-    const std::string chain = repeated("message M@ { optional M+ m = 1; }", 5000) + "message M5000 { optional " + type + " last = 1; }";
-    return parse(type_, "import 'chain.proto'; message A { optional M0 m = 1; }", {{"chain.proto", chain}}, strictness_).value();
+    const std::string chain =
+        repeated("message M@ { optional M+ m = 1; }", 5000) + "message M5000 { optional " + type + " last = 1; }";
+    return parse(type_, "import 'chain.proto'; message A { optional M0 m = 1; }", {{"chain.proto", chain}}, strictness_)
+        .value();
   };
   EXPECT_EQ(findings(*schema("int32"), *schema("int64")), "");
   EXPECT_THAT(findings(*schema("int32"), *schema("string")), HasSubstr(".m.last: The type"));
