@@ -1,5 +1,5 @@
 broker_library(http/server COLD
-  SRCS message.cc server.cc
+  SRCS chunked_body.cc message.cc server.cc
   TESTS message_test.cc server_test.cc
   DEPS io
   TEST_DEPS io/sim)

@@ -22,6 +22,8 @@ std::string_view reason_phrase(int status) {
                                                                   {413, "Payload Too Large"},
                                                                   {414, "URI Too Long"},
                                                                   {415, "Unsupported Media Type"},
+                                                                  {422, "Unprocessable Content"},
+                                                                  {429, "Too Many Requests"},
                                                                   {431, "Request Header Fields Too Large"},
                                                                   {500, "Internal Server Error"},
                                                                   {503, "Service Unavailable"}};
@@ -83,7 +85,11 @@ std::string ServerRequest::header(const std::string& name) const {
 
 std::string ServerRequest::decoded_path() const { return percent_decoded(path, /*is_query=*/false); }
 
-NamedValues ServerRequest::parameters() const {
+NamedValues ServerRequest::parameters() const { return parameters_of(query); }
+
+std::string decoded_segment(std::string_view segment) { return percent_decoded(segment, /*is_query=*/false); }
+
+NamedValues parameters_of(std::string_view query) {
   NamedValues found;
   for (std::string_view value : split(query, '&')) {
     const std::string_view name = take_until(value, "=");
@@ -119,6 +125,7 @@ std::optional<RequestHead> parse_head(std::string_view text) {
   } else if (!is_encoded) {
     head.body_bytes = 0;
   }
+  head.is_chunked = is_encoded && !is_http10 && equal_ignoring_case(request.header("transfer-encoding"), "chunked");
   const std::string connection = request.header("connection");
   head.closes = has_element(connection, "close") || (is_http10 && !has_element(connection, "keep-alive"));
   head.expects_continue = !is_http10 && has_element(request.header("expect"), "100-continue");

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -21,6 +22,7 @@ struct ServerRequest {
   // The names are in lower case. The values of a repeated header are joined with ", ".
   std::map<std::string, std::string> headers;
   std::string body;
+  std::shared_ptr<void> connection{};  // see ServerOptions::attach
 
   std::string header(const std::string& name) const;  // "" if it is absent
   // These functions keep a percent sign that does not begin an escape. In a query, a plus sign stands for a space.
@@ -28,17 +30,23 @@ struct ServerRequest {
   NamedValues parameters() const;
 };
 
+// The same for a part of a path, and for a query.
+std::string decoded_segment(std::string_view segment);
+NamedValues parameters_of(std::string_view query);
+
 struct ServerResponse {
   int status = 200;
   std::string type = "text/plain";
   std::string body{};     // It is not sent for HEAD.
   NamedValues headers{};  // besides Content-Type, Content-Length and Connection; without control characters
+  bool closes = false;    // The connection ends after it.
 };
 
 // A request up to its empty line, and what it says about the rest of the connection.
 struct RequestHead {
   ServerRequest request;
   std::optional<size_t> body_bytes;  // nothing if the body has a Transfer-Encoding
+  bool is_chunked = false;
   bool expects_continue = false;
   bool closes = false;  // The client sends no further request.
 };

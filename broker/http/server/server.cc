@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "broker/base/ensure.h"
+#include "broker/http/server/chunked_body.h"
 
 namespace millrace::http {
 namespace {
@@ -27,6 +28,7 @@ class Server::Connection : public std::enable_shared_from_this<Connection> {
       : server_(server), options_(server.options_), stream_(std::move(stream)) {}
 
   void start() {
+    if (options_.attach) attached_ = options_.attach(stream_);
     place_ = server_.by_activity_.insert(server_.by_activity_.end(), shared_from_this());
     enter(Phase::head, options_.limits.head_timeout);
     if (!options_.prepare) return read();
@@ -38,6 +40,7 @@ class Server::Connection : public std::enable_shared_from_this<Connection> {
     const std::shared_ptr<Connection> self = shared_from_this();
     enter(Phase::closed, std::nullopt);
     stream_->close();
+    reserve(0);
     server_.by_activity_.erase(place_);
   }
 
@@ -73,7 +76,7 @@ class Server::Connection : public std::enable_shared_from_this<Connection> {
   void read() {
     for (int turn = 0; turn < kReadsPerTurn; ++turn) {
       if (phase_ == Phase::head && !take_head()) return;
-      if (phase_ == Phase::body && input_.size() >= body_bytes_) return dispatch();
+      if (phase_ == Phase::body && !take_body()) return;
       std::array<std::byte, kReadBytes> bytes;
       const Result<size_t> got = stream_->read_some(bytes);
       if (!got && got.error().code != Errc::would_block) return close();
@@ -89,48 +92,82 @@ class Server::Connection : public std::enable_shared_from_this<Connection> {
     const size_t limit = options_.limits.head_bytes_max;
     const size_t end = std::string_view(input_).substr(0, limit).find(kHeadEnd, searched_);
     if (end == std::string_view::npos) {
-      if (input_.size() >= limit) return refuse({.status = 431}, After::close);
+      if (input_.size() >= limit) return refuse(refusal(431), After::close);
       searched_ = input_.size() - std::min(input_.size(), kHeadEnd.size() - 1);
       return true;
     }
     std::optional<RequestHead> head = parse_head(std::string_view(input_).substr(0, end));
     input_.erase(0, end + kHeadEnd.size());
     searched_ = 0;
-    if (!head) return refuse({.status = 400}, After::linger);
+    if (!head) return refuse(refusal(400), After::linger);
     omits_body_ = head->request.method == "HEAD";
     if (std::optional<ServerResponse> response = screen(*head)) {
       return refuse(*std::move(response), head->body_bytes == size_t{0} ? After::close : After::linger);
     }
     request_ = std::move(head->request);
-    body_bytes_ = *head->body_bytes;
+    body_bytes_ = head->body_bytes.value_or(0);
+    chunks_ = head->is_chunked ? std::optional(ChunkedBody()) : std::nullopt;
     after_ = head->closes || !options_.limits.keeps_alive ? After::close : After::next_request;
     enter(Phase::body, options_.limits.transfer_timeout);
-    if (!head->expects_continue || input_.size() >= body_bytes_) return true;
+    if (!head->expects_continue || (!chunks_ && input_.size() >= body_bytes_)) return true;
     output_.append(Bytes::copy_of(kContinue));
     write();
     return false;
   }
 
   std::optional<ServerResponse> screen(const RequestHead& head) const {
-    if (head.request.path.size() + head.request.query.size() > kTargetBytesMax) return ServerResponse{.status = 414};
+    if (head.request.path.size() + head.request.query.size() > kTargetBytesMax) return refusal(414);
     if (options_.screen) {
       if (std::optional<ServerResponse> response = options_.screen(head.request)) return response;
     }
-    if (!head.body_bytes) return ServerResponse{.status = 411};
-    if (*head.body_bytes > options_.limits.body_bytes_max) return ServerResponse{.status = 413};
+    if (!head.body_bytes && !head.is_chunked) return refusal(411);
+    if (head.body_bytes.value_or(0) > options_.limits.body_bytes_max) return refusal(413);
     return std::nullopt;
   }
 
   // Returns false, as the result of take_head().
   bool refuse(ServerResponse response, After after) {
     after_ = after;
+    std::string().swap(input_);
+    std::string().swap(request_.body);
     respond(std::move(response));
     return false;
   }
 
+  ServerResponse refusal(int status) const {
+    return options_.explain ? options_.explain(status) : ServerResponse{.status = status};
+  }
+
+  // Sets the size of the body that the connection holds. Returns false if it does not fit.
+  bool reserve(size_t bytes) {
+    size_t& total = server_.large_bodies_bytes_;
+    total -= std::exchange(reserved_bytes_, 0);
+    if (bytes <= kSmallBodyBytes) return true;
+    if (bytes > options_.limits.large_bodies_bytes_max - total) return false;
+    total += reserved_bytes_ = bytes;
+    return true;
+  }
+
+  // Passes the request to the handler if its body is complete. Returns whether it needs more input.
+  bool take_body() {
+    if (!reserve(input_.size() + request_.body.size())) return refuse(refusal(503), After::linger);
+    if (chunks_) {
+      using Progress = ChunkedBody::Progress;
+      const Progress progress = chunks_->take(input_, request_.body, options_.limits.body_bytes_max);
+      if (progress == Progress::incomplete) return true;
+      if (progress != Progress::complete)
+        return refuse(refusal(progress == Progress::too_large ? 413 : 400), After::linger);
+    } else {
+      if (input_.size() < body_bytes_) return true;
+      request_.body = std::exchange(input_, input_.substr(body_bytes_));
+      request_.body.resize(body_bytes_);
+    }
+    dispatch();
+    return false;
+  }
+
   void dispatch() {
-    request_.body = std::exchange(input_, input_.substr(body_bytes_));
-    request_.body.resize(body_bytes_);
+    request_.connection = attached_;
     enter(Phase::handler, std::nullopt);
     const auto reply = [weak = weak_from_this(), loop = options_.loop](ServerResponse response) {
       // It is posted even from the loop itself, so that other clients get their turn between pipelined requests.
@@ -145,6 +182,9 @@ class Server::Connection : public std::enable_shared_from_this<Connection> {
   }
 
   void respond(ServerResponse response) {
+    const bool fits = reserve(response.body.size());
+    if ((response.closes || !fits) && after_ == After::next_request) after_ = After::close;
+    if (!fits) response = refusal(503);
     enter(Phase::response, options_.limits.transfer_timeout);
     note_activity();
     output_.append(Bytes::copy_of(format_head(response, options_.headers, after_ != After::next_request)));
@@ -168,6 +208,7 @@ class Server::Connection : public std::enable_shared_from_this<Connection> {
     if (phase_ == Phase::body) return read();  // The client has been told to continue.
     unsent_ = {};
     std::string().swap(response_body_);
+    reserve(0);
     if (after_ == After::close) {
       discard_input();
       return close();
@@ -190,7 +231,8 @@ class Server::Connection : public std::enable_shared_from_this<Connection> {
 
   Server& server_;
   const ServerOptions& options_;
-  const std::unique_ptr<io::Stream> stream_;
+  std::unique_ptr<io::Stream> stream_;
+  std::shared_ptr<void> attached_;
   Connections::iterator place_;
   Phase phase_ = Phase::head;
   bool is_reused_ = false;
@@ -200,6 +242,8 @@ class Server::Connection : public std::enable_shared_from_this<Connection> {
   size_t searched_ = 0;  // The end of the head does not begin before this position of the input.
   ServerRequest request_;
   size_t body_bytes_ = 0;
+  std::optional<ChunkedBody> chunks_;
+  size_t reserved_bytes_ = 0;
 
   bool omits_body_ = false;
   After after_ = After::close;

@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <list>
 #include <memory>
@@ -21,6 +22,8 @@ struct ServerLimits {
   Duration head_timeout = std::chrono::seconds(90);
   Duration transfer_timeout = std::chrono::seconds(180);  // for a whole body, and again for a whole response
   bool keeps_alive = true;                                // Otherwise a connection carries one request.
+  // Of all requests and responses in progress whose body exceeds Server::kSmallBodyBytes.
+  size_t large_bodies_bytes_max = SIZE_MAX;
 };
 
 // The functions are called on the loop, so they delay all clients while they run. Only `handle` is required.
@@ -38,17 +41,22 @@ struct ServerOptions {
   std::function<std::optional<ServerResponse>(const ServerRequest& request)> screen{};
   // Gets each complete request. It must call `reply` once, on any thread, and has no deadline.
   std::function<void(ServerRequest request, std::function<void(ServerResponse)> reply)> handle{};
+  // Returns the state of a new connection, which each of its requests gets. It may also wrap the stream.
+  std::function<std::shared_ptr<void>(std::unique_ptr<io::Stream>& stream)> attach{};
+  // Returns the response for a request that the server itself refuses. By default that has no body.
+  std::function<ServerResponse(int status)> explain{};
 };
 
 // The HTTP/1.1 server of all programs. A connection has one request in progress at a time. A silent client costs a
 // descriptor but no thread, and a client that misses a deadline is disconnected.
 //
 // The server itself refuses these requests, and then closes the connection:
-//   400   see parse_head()
-//   411   The body has a Transfer-Encoding, such as chunked.
+//   400   see parse_head(), or a malformed chunk
+//   411   The body has a Transfer-Encoding other than chunked.
 //   413   The body exceeds its limit.
 //   414   The path and the query exceed kTargetBytesMax.
 //   431   The head exceeds its limit.
+//   503   Its body or that of its response does not fit beside the other large ones.
 //
 // At the limit of connections, a new one replaces the one that has been idle longest. Those whose handler has not
 // replied are spared, and so are those that are sending a response, unless they exceed a quarter of the limit. Silent
@@ -60,6 +68,7 @@ struct ServerOptions {
 class Server {
  public:
   static constexpr size_t kTargetBytesMax = size_t{8} << 10;
+  static constexpr size_t kSmallBodyBytes = size_t{16} << 10;
 
   // Errors: those of Network::listen.
   static Result<std::unique_ptr<Server>> open(ServerOptions options);
@@ -77,6 +86,7 @@ class Server {
   const ServerOptions options_;
   std::unique_ptr<io::Listener> listener_;
   Connections by_activity_;  // longest idle first; used on the loop
+  size_t large_bodies_bytes_ = 0;
 };
 
 }  // namespace millrace::http

@@ -141,7 +141,7 @@ TEST_P(HttpServerTest, refuses_what_it_does_not_speak_and_closes) {
     std::string request, answer;
     bool is_long = false;
   } cases[] = {{"nonsense\r\n\r\n", "HTTP/1.1 400"},
-               {"POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n1\r\na\r\n0\r\n\r\n", "HTTP/1.1 411"},
+               {"POST / HTTP/1.1\r\nTransfer-Encoding: gzip, chunked\r\n\r\n1\r\na\r\n0\r\n\r\n", "HTTP/1.1 411"},
                {"POST / HTTP/1.1\r\nContent-Length: 100000\r\n\r\n" + std::string(100'000, 'x'), "HTTP/1.1 413"},
                {"GET /" + std::string(Server::kTargetBytesMax, 'x') + " HTTP/1.1\r\n\r\n", "HTTP/1.1 414"},
                {"GET /" + std::string(2 * kLimits.head_bytes_max, 'x'), "HTTP/1.1 431", true},
@@ -162,6 +162,39 @@ TEST_P(HttpServerTest, a_head_and_a_body_may_have_exactly_the_size_of_their_limi
   EXPECT_TRUE(answer_to({head + "ab"}).ends_with("PUT /ab"));
   EXPECT_TRUE(answer_to({"P" + head}).starts_with("HTTP/1.1 431"));
   EXPECT_TRUE(answer_to({"PUT / HTTP/1.1\r\nContent-Length: 3\r\n\r\n"}).starts_with("HTTP/1.1 413"));
+}
+
+const std::string kChunkedHead = "PUT / HTTP/1.1\r\nTransfer-Encoding: Chunked\r\n\r\n";
+
+TEST_P(HttpServerTest, a_chunked_body_may_be_cut_at_any_byte) {
+  const std::string text =
+      kChunkedHead + "2;x=y\r\n\r\n\r\nA\r\n0123456789\r\n0\r\nT: v\r\n\r\nGET /c HTTP/1.1\r\n\r\n";
+  for (size_t cut = kChunkedHead.size(); cut < text.size(); ++cut) {
+    const std::string answer = answer_to({text.substr(0, cut), text.substr(cut)});
+    EXPECT_NE(answer.find("PUT /\r\n0123456789HTTP/1.1 200"), std::string::npos) << cut;
+    EXPECT_TRUE(answer.ends_with("GET /c")) << cut;
+  }
+}
+
+TEST_P(HttpServerTest, refuses_malformed_and_oversized_chunks) {
+  restart({.limits = {.body_bytes_max = 2}});
+  for (const char* body : {"\r\n", "-1\r\n", "0x1\r\n", "1\r\nab\r\n", "1;\na\r\n", "10000000000000000\r\n"})
+    EXPECT_TRUE(answer_to({kChunkedHead + body}).starts_with("HTTP/1.1 400")) << body;
+  for (const char* body : {"2\r\nab\r\n1\r\n", "1\r\na\r\nffffffffffffffff\r\n"})
+    EXPECT_TRUE(answer_to({kChunkedHead + body}).starts_with("HTTP/1.1 413")) << body;
+}
+
+TEST_P(HttpServerTest, large_bodies_share_a_limit_that_small_ones_do_not_need) {
+  restart({.limits = {.body_bytes_max = 30'000, .large_bodies_bytes_max = 30'000}});
+  const std::string request = "PUT / HTTP/1.1\r\nContent-Length: 20000\r\n\r\n" + std::string(20'000, 'x');
+  const auto slow = connect();
+  send(*slow, request.substr(0, request.size() - 1));
+  scheduler_.run_for(seconds(1));
+  EXPECT_TRUE(answer_to({request}).starts_with("HTTP/1.1 503"));
+  EXPECT_EQ(get(*connect(), "/healthz"), "GET /healthz");
+  slow->stream->close();
+  scheduler_.run_for(seconds(1));
+  EXPECT_TRUE(answer_to({request}).starts_with("HTTP/1.1 200"));
 }
 
 const std::string kPipelined =
