@@ -1,8 +1,8 @@
 find_package(nlohmann_json REQUIRED)
 broker_library(security COLD
   SRCS
-    audit.cc audit_topic.cc failed_logins.cc file_watch.cc jaas.cc jwt.cc key_source.cc letter_case.cc oauth.cc plain.cc
-    principal_rules.cc scram.cc security_config.cc settings.cc signing_keys.cc web_page.cc
+    audit.cc audit_topic.cc failed_logins.cc file_watch.cc http_logins.cc jaas.cc jwt.cc key_source.cc letter_case.cc
+    oauth.cc plain.cc principal_rules.cc scram.cc security_config.cc settings.cc signing_keys.cc web_page.cc
   HOT
     access.cc acl_index.cc guard.cc security.cc session.cc
   TESTS

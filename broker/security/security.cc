@@ -85,7 +85,7 @@ Status Security::start() {
 
 void Security::finish() { write_audit(audit_.take(/*is_last=*/true)); }
 
-server::ListenerGuard* Security::guard_of(const std::string& listener) const {
+Guard* Security::guard_of(const std::string& listener) const {
   const auto found =
       std::find_if(guards_.begin(), guards_.end(), [&](const auto& one) { return one->settings().name == listener; });
   return found == guards_.end() ? nullptr : found->get();

@@ -39,7 +39,7 @@ class Security {
   void finish();
 
   // Null if the settings have none.
-  server::ListenerGuard* guard_of(const std::string& listener) const;
+  Guard* guard_of(const std::string& listener) const;
   Authorizer* authorizer() { return authorizer_ ? &*authorizer_ : nullptr; }
   Audit& audit() { return audit_; }
   const KeySource* rpc_keys() const { return rpc_keys_ ? &*rpc_keys_ : nullptr; }
