@@ -10,6 +10,7 @@
 #include "broker/metadata/config/group_properties.h"
 #include "broker/metadata/config/metadata_config.h"
 #include "broker/metadata/config/recovery_config.h"
+#include "broker/metadata/config/schemas_config.h"
 #include "broker/metadata/config/tiering_config.h"
 #include "broker/metadata/config/topic_config.h"
 #include "broker/objects/objects_config.h"
@@ -67,6 +68,7 @@ std::span<const KeyGroup> key_groups() {
                                  KeyGroup{"Consumer groups", coordinator::kCoordinatorConfig},
                                  KeyGroup{"Share groups and streams groups", metadata::group_properties()},
                                  KeyGroup{"Transactions", transactions::kTransactionConfig},
+                                 KeyGroup{"Schema registry", metadata::kSchemasConfig},
                                  KeyGroup{"Client metrics", metadata::client_metrics_properties()}};
   return groups;
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/metadata/config/schemas_config.h"
 #include "broker/metadata/config/tiering_config.h"
 #include "broker/metadata/image/features.h"
 #include "broker/metadata/image/mirrors.h"
@@ -56,6 +57,15 @@ void lift_limits_of_producers(storage::LogConfig& log) {
   log.record_bytes_max = defaults.record_bytes_max;
   log.timestamp_before_ms_max = INT64_MAX;
   log.timestamp_after_ms_max = std::max(log.timestamp_after_ms_max, defaults.timestamp_after_ms_max);
+}
+
+// A lost schema makes records unreadable, and its ID could be given out again.
+void protect_schemas(storage::LogConfig& log) {
+  lift_limits_of_producers(log);
+  log.batch_bytes_max = std::max(log.batch_bytes_max, metadata::kSchemasBatchBytes);
+  log.segment_bytes_max = std::max(log.segment_bytes_max, metadata::kSchemasBatchBytes);
+  log.delete_old = false;
+  log.flush_messages = 1;
 }
 
 void set_tier(storage::LogConfig& log, const ConfigValues& values, const metadata::ClusterImage& image,
@@ -153,6 +163,8 @@ PartitionConfig partition_config(const metadata::ClusterImage& image, const meta
     if (config.log.compact && !config.log.is_tiered()) config.log.retention_bytes = -1;
   }
   if (const metadata::MirroredTopic* const entry = find_mirrored(image, topic.id)) set_mirror(config, *entry);
+  if (is_registry_topic(topic.name, broker)) protect_schemas(config.log);
+  config.validates_schemas = metadata::validates_schemas(topic.config);
   config.first_epoch = first_epoch_of(topic);
   config.may_use_journal = version_level(image) >= metadata::kJournalLevel;
   config.is_backed_up = has_backup(image) && topic.name != metadata::kTransactionsTopic;

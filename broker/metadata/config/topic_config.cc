@@ -5,6 +5,7 @@
 #include "broker/base/numbers.h"
 #include "broker/metadata/config/idle_reasons.h"
 #include "broker/metadata/config/metadata_config.h"
+#include "broker/metadata/config/schemas_config.h"
 #include "broker/metadata/config/tiering_config.h"
 
 namespace millrace::metadata {
@@ -45,6 +46,20 @@ constexpr TopicConfigKey of_older_kafka(TopicConfigKey key) {
 }
 constexpr std::string_view kOneFormat = "the broker stores and sends only the latest record format";
 
+constexpr TopicConfigKey schema_validation(const ValidationKeys& keys, std::string_view doc) {
+  return {.key = one_of(keys.enable, boolean, "false", "", doc), .is_internal = true};
+}
+constexpr TopicConfigKey subject_strategy(const ValidationKeys& keys) {
+  return {
+      .key = one_of(keys.strategy, string, "TopicNameStrategy",
+                    "TopicNameStrategy,RecordNameStrategy,TopicRecordNameStrategy,"
+                    "io.confluent.kafka.serializers.subject.TopicNameStrategy,"
+                    "io.confluent.kafka.serializers.subject.RecordNameStrategy,"
+                    "io.confluent.kafka.serializers.subject.TopicRecordNameStrategy",
+                    "How the validation of schema IDs derives the subject. Use the strategy of the topic's producers."),
+      .is_internal = true};
+}
+
 // Sorted by name, the order in which DescribeConfigs returns them.
 constexpr std::array kTable{
     TopicConfigKey{.key = one_of(kCleanupPolicy, list, "delete", "compact,delete",
@@ -55,6 +70,14 @@ constexpr std::array kTable{
     TopicConfigKey{.key = kLz4LevelKey, .synonyms = {{{kLz4LevelKey.name}}}},
     TopicConfigKey{.key = kCompressionTypeKey, .synonyms = {{{kCompressionTypeKey.name}}}},
     TopicConfigKey{.key = kZstdLevelKey, .synonyms = {{{kZstdLevelKey.name}}}},
+    schema_validation(kValidationKeys[0],
+                      "Whether brokers refuse a record unless its key is null or has the ID of a schema that is "
+                      "registered for the topic."),
+    subject_strategy(kValidationKeys[0]),
+    schema_validation(kValidationKeys[1],
+                      "Whether brokers refuse a record unless its value is null or has the ID of a schema that is "
+                      "registered for the topic."),
+    subject_strategy(kValidationKeys[1]),
     TopicConfigKey{.key = number(kDeleteRetentionMs, int64, "86400000", 0,
                                  "Time in milliseconds for which a compacted topic keeps tombstones. A tombstone is a "
                                  "record without a value, which deletes its key."),

@@ -11,6 +11,7 @@
 #include "broker/metadata/config/min_insync.h"
 #include "broker/metadata/controller/config_level.h"
 #include "broker/metadata/controller/mirror_decisions.h"
+#include "broker/metadata/controller/schema_decisions.h"
 #include "broker/metadata/controller/tier_decisions.h"
 #include "broker/metadata/image/bucket_folder.h"
 #include "broker/metadata/image/earlier_backup.h"
@@ -333,6 +334,7 @@ Decision<AlterConfigsReply> decide(const ClusterImage& image, const AlterConfigs
     const TopicImage* const topic =
         subject.type == ConfigResourceType::topic ? image.find_topic(item.resource.name) : nullptr;
     if (topic != nullptr) TRY(check_mirrored_config(image, *topic, after));
+    if (topic != nullptr) TRY(check_schema_config(topic->name, topic->config, after, context.config));
     if (topic != nullptr) TRY(plan_tiering(image, topic, after, context));
     const ConfigValues& before = *subject.current;
     if (after == before) return ok();

@@ -2,8 +2,10 @@
 #include <set>
 
 #include "broker/metadata/config/metadata_config.h"
+#include "broker/metadata/config/schemas_config.h"
 #include "broker/metadata/controller/recovery_decisions.h"
 #include "broker/metadata/controller/tier_decisions.h"
+#include "broker/metadata/image/mirrors.h"
 #include "broker/metadata/state/controller_state.h"
 #include "broker/metadata/state/decisions.h"
 
@@ -77,6 +79,9 @@ Decision<DeleteTopicsReply> decide_deletion(const ClusterImage& image, const Loa
           Error{Errc::invalid_argument, "topic " + topic->name + " appears more than once in the request"});
     } else if (is_internal_topic(topic->name)) {
       replies.emplace_back(Error{Errc::invalid_topic, topic->name + " is an internal topic and cannot be deleted"});
+    } else if (is_registry_topic(topic->name, context.config) && mirror_role(image, topic->id) != MirrorRole::copy) {
+      replies.emplace_back(
+          Error{Errc::policy_violation, topic->name + " cannot be deleted while the schema registry is on"});
     } else {
       const bool is_kept = add_to_trash(decision.records, image, *topic, loads, context);
       add(decision.records, RemoveTopicRecord{topic->id});

@@ -3,6 +3,7 @@
 
 #include "broker/metadata/config/metadata_config.h"
 #include "broker/metadata/controller/recovery_decisions.h"
+#include "broker/metadata/controller/schema_decisions.h"
 #include "broker/metadata/controller/tier_decisions.h"
 #include "broker/metadata/image/features.h"
 #include "broker/metadata/image/topic_name.h"
@@ -93,11 +94,25 @@ Status check_free(const ClusterImage& image, const std::string& name, const std:
   return Error{Errc::invalid_topic, "'" + name + "' differs from " + std::string(other) + " only in '.' and '_'"};
 }
 
-Result<Plan> plan_topic(const ClusterImage& image, const NewTopic& topic, const DecisionContext& context,
+// Counts registered brokers, and voters that have not registered yet. In a new cluster those register soon, and a topic
+// that is created with too few replicas does not get more later.
+int32_t expected_brokers(const ClusterImage& image, const DecisionContext& context) {
+  const auto registered = std::count_if(image.brokers.begin(), image.brokers.end(),
+                                        [](const auto& each) { return !each.second.decommissioned(); });
+  return static_cast<int32_t>(std::max(static_cast<size_t>(registered), quorum_of(context).voters.size()));
+}
+
+Result<Plan> plan_topic(const ClusterImage& image, NewTopic topic, const DecisionContext& context,
                         const std::set<std::string>& folded_new, uint64_t seed) {
   TRY(check_free(image, topic.name, folded_new));
+  if (is_registry_topic(topic.name, context.config)) {
+    const auto factor =
+        static_cast<int32_t>(effective_broker_int(image, kOffsetsTopicReplicationFactor, context.config));
+    TRY_ASSIGN(topic, shape_registry_topic(topic, std::min(factor, expected_brokers(image, context))));
+  }
   TRY_ASSIGN(ConfigValues config, plan_config(topic));
   TRY(check_topic_config(config));
+  TRY(check_schema_config(topic.name, {}, config, context.config));
   TRY(plan_tiering(image, nullptr, config, context));
   TRY_ASSIGN(std::vector<Replicas> partitions, plan_placement(image, topic, context, seed));
   return Plan{.partitions = std::move(partitions), .config = std::move(config)};
@@ -137,14 +152,6 @@ CreatedTopic as_created(const TopicImage& topic) {
           .partitions = static_cast<int32_t>(topic.partitions.size()),
           .replication_factor = static_cast<int32_t>(topic.partitions.front().replicas.size()),
           .config = topic.config};
-}
-
-// Counts registered brokers, and voters that have not registered yet. In a new cluster those register soon, and a topic
-// that is created with too few replicas does not get more later.
-int32_t expected_brokers(const ClusterImage& image, const DecisionContext& context) {
-  const auto registered = std::count_if(image.brokers.begin(), image.brokers.end(),
-                                        [](const auto& each) { return !each.second.decommissioned(); });
-  return static_cast<int32_t>(std::max(static_cast<size_t>(registered), quorum_of(context).voters.size()));
 }
 
 }  // namespace

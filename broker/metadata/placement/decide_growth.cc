@@ -1,5 +1,6 @@
 #include <set>
 
+#include "broker/metadata/config/schemas_config.h"
 #include "broker/metadata/image/mirrors.h"
 #include "broker/metadata/placement/placement.h"
 #include "broker/metadata/placement/reassignment.h"
@@ -12,7 +13,7 @@ Result<std::vector<Replicas>> plan_growth(const ClusterImage& image, const GrowT
                                           const DecisionContext& context) {
   const TopicImage* topic = image.find_topic(grow.name);
   if (topic == nullptr) return Error{Errc::unknown_topic_or_partition, "topic " + grow.name};
-  if (is_internal_topic(grow.name)) {
+  if (is_internal_topic(grow.name) || is_registry_topic(grow.name, context.config)) {
     return Error{Errc::invalid_partitions,
                  grow.name + ": the number of partitions of an internal topic cannot be changed"};
   }
