@@ -1,0 +1,80 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "broker/schemas/api/routes.h"
+#include "broker/schemas/store/parsed_schemas.h"
+#include "broker/security/access.h"
+
+namespace millrace::schemas {
+
+using security::Operation;
+
+inline constexpr int32_t kLatest = -1;
+inline constexpr std::string_view kGlobalContext = ":.__GLOBAL:";
+
+// One request against one state of the store. It does no I/O, and leaves its changes in `records`.
+struct Call {
+  const Route& route;
+  const security::Access& access;
+  const Store& store;
+  ParsedSchemas* parsed = nullptr;  // null on a network thread
+  std::string_view body{};
+  size_t store_bytes_max = SIZE_MAX;
+  bool only_probes = false;  // A request that would write ends with would_block before its expensive checks.
+
+  std::vector<NewRecord> records{};
+  Operation needed = Operation::write;  // with `changed`, the permission that has allowed the records
+  std::string changed{};                // a subject, or "" for the cluster
+  std::string summary{};                // of the records, for the audit log
+  bool is_guess = false;                // The response might differ if the store had more schemas.
+  Code code = Code::bad_request;        // of the latest fail()
+  int64_t steps_left = kComparisonStepsMax;
+
+  Error fail(Code why, std::string message);
+  Error fail_for_schema(const Error& of_parser);
+  Error no_subject(std::string_view subject);
+  RestResponse response_for(Result<std::string> result) const;
+
+  std::string_view parameter(std::string_view name) const;
+  bool flag(std::string_view name) const;
+  Result<JsonNode> json_body();
+  std::string subject() const { return resolve(route.subject); }
+  std::string resolve(const std::string& subject) const;  // follows an alias
+  Result<int32_t> version();                              // of the path; may be kLatest
+  Result<const Versions::value_type*> find_version(std::string_view subject, int32_t number, bool with_deleted);
+
+  // A field of the config or the mode that applies to a scope; of the kind null if none is set.
+  JsonNode setting(Key::Kind kind, std::string_view scope, std::string_view field) const;
+  std::string level(std::string_view scope) const;
+  std::string mode(std::string_view scope) const;
+  Status check_writable(std::string_view scope);
+  Status check_name(std::string_view scope);
+  Status check_room();  // for `records`
+
+  bool may_list(std::string_view subject) const;
+  bool may_read(std::string_view subject) const;
+  bool may_read(const Entry& entry) const;  // through a subject that has it, or a schema that references it
+  Status require(Operation operation, std::string_view scope);
+  Status require_read(std::string_view subject);
+};
+
+// The ACLs of a subject are those of the topic with its name, without the context and without -key or -value. Contexts
+// and global settings have those of the cluster.
+security::Need need_for(Operation operation, std::string_view scope);
+
+const Versions::value_type* latest_of(const Versions& versions, bool with_deleted = false);
+std::string version_name(std::string_view subject, int32_t version);  // for messages
+// The JSON of a version, with the text in the format that the request names.
+Result<std::string> describe_version(Call& call, std::string_view subject, int32_t number, const Version& version);
+
+// The handlers return the body of their response.
+Handler get_root, get_types, get_contexts, get_subjects, get_versions, get_version, get_version_text, get_referrers;
+Handler get_schemas, get_schema, get_schema_text, get_schema_subjects, get_schema_versions, get_schema_ids;
+Handler register_version, look_up_version, check_compatibility;
+Handler delete_subject, delete_version;
+Handler get_config, put_config, delete_config, get_mode, put_mode, delete_mode;
+
+}  // namespace millrace::schemas

@@ -1,0 +1,49 @@
+#pragma once
+
+#include <array>
+#include <string>
+
+#include "broker/schemas/api/call.h"
+
+namespace millrace::schemas {
+
+// The schema of a request, and the search for a stored one that equals it.
+class Candidate {
+ public:
+  Candidate(Call& call, std::string subject) : call_(call), subject_(std::move(subject)) {}
+
+  // Reads the request and parses its schema. A text that does not parse is no error here, because it may be stored.
+  Status read(const JsonNode& request);
+  Status check_valid();  // by the rules for new schemas
+
+  // The newest equal version of the subject, or null. Metadata and rules count only if the candidate has them.
+  const Versions::value_type* find_version(bool with_deleted);
+  const Entry* find_in_context();
+  bool equals(const Entry& entry) {
+    return has_contract_of(entry, /*is_optional=*/false) && has_schema_of(entry, false);
+  }
+
+  const std::string& subject() const { return subject_; }
+  const Schema& schema() const { return **schema_; }  // after check_valid()
+  Definition printed() const;                         // likewise
+
+  Definition definition;
+
+ private:
+  Status pin_references();
+  bool has_contract_of(const Entry& entry, bool is_optional) const;
+  bool has_schema_of(const Entry& entry, bool normalizes);
+  bool is_expansion_of(const Entry& entry);
+
+  Call& call_;
+  const std::string subject_;
+  bool normalizes_ = false;
+  Result<SchemaPointer> schema_ = Errc::malformed;
+  Status validity_ = ok();
+  uint64_t sketch_ = 0;
+  std::array<std::string, 2> identities_;  // without and with normalization
+  std::array<size_t, 2> hashes_{};
+  int64_t steps_left_ = kComparisonStepsMax / 4;  // The search must not use up the steps of the compatibility check.
+};
+
+}  // namespace millrace::schemas

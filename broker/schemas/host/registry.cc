@@ -1,0 +1,215 @@
+#include "broker/schemas/host/registry.h"
+
+#include <algorithm>
+
+#include "broker/schemas/api/call.h"
+#include "broker/schemas/host/service.h"
+
+namespace millrace::schemas {
+namespace {
+
+// Limits the calls that wait. Those of other brokers have twice as much, so that clients cannot starve them.
+constexpr size_t kWaitingCallsMax = 500, kWaitingBytesMax = size_t{32} << 20;
+constexpr Duration kProducerPatience = std::chrono::seconds(3);
+
+Entries entries_with(const Store& store, const storage::SchemaTag& tag) {
+  if (tag.id == storage::SchemaTag::kGuid) return store.with_guid(tag.guid);
+  return tag.id > INT32_MAX ? Entries() : store.with_id(static_cast<int32_t>(tag.id));
+}
+
+// Any context counts, because deserializers also look for a subject in all of them.
+bool is_true_in(const Store& store, const Claim& claim) {
+  for (const Entry* entry : entries_with(store, claim.tag)) {
+    const std::string subject = std::string(entry->context) + claim.subject;
+    if (!claim.ends_in_record_name && entry->is_used_by(subject)) return true;
+    if (!claim.ends_in_record_name || !entry->record_names) continue;
+    for (const std::string& name : *entry->record_names) {
+      if (entry->is_used_by(subject + name)) return true;
+    }
+  }
+  return false;
+}
+
+}  // namespace
+
+struct Registry::State {
+  using Fail = std::function<void(const Error&)>;
+  struct Waiting {
+    Fail fail;
+    size_t bytes = 0;
+  };
+
+  explicit State(Context given) : context(std::move(given)) {}
+
+  // Starts `work` on the loop, unless too many calls wait. Either its result reaches `done`, or an error `fail`.
+  template <class T>
+  void run(size_t bytes, size_t share, std::function<Task<T>()> work, std::function<void(T)> done, const Fail& fail) {
+    const Result<uint64_t> ticket = admit({fail, bytes}, share);
+    if (!ticket) return fail(ticket.error());
+    context.loop->post([this, ticket = *ticket, work = std::move(work), done = std::move(done)] {
+      if (!is_stopped) tasks.add(finish<T>(ticket, work(), done));
+    });
+  }
+  template <class T>
+  Task<Done> finish(uint64_t ticket, Task<T> work, std::function<void(T)> done) {
+    // The frame stays until the next call, but the locals end here.
+    Task<T> task = std::move(work);
+    const std::function<void(T)> reply = std::exchange(done, nullptr);
+    T result = co_await task;
+    if (release(ticket)) reply(std::move(result));
+    co_return {};
+  }
+
+  Result<uint64_t> admit(Waiting call, size_t share) {
+    MutexLock lock(mutex);
+    if (is_stopped) return Error{Errc::shutting_down, "The broker is stopping."};
+    if (waiting.size() >= share * kWaitingCallsMax || waiting_bytes + call.bytes > share * kWaitingBytesMax)
+      return Error{Errc::overloaded, "Too many requests are waiting for the schema registry."};
+    waiting_bytes += call.bytes;
+    waiting[++last_ticket] = std::move(call);
+    return last_ticket;
+  }
+  bool release(uint64_t ticket) {  // false: stop() has answered the call
+    MutexLock lock(mutex);
+    const auto found = waiting.extract(ticket);
+    if (found) waiting_bytes -= found.mapped().bytes;
+    return !found.empty();
+  }
+
+  std::optional<RestResponse> answer_at_once(const RestRequest& request, const server::RequestContext& client) const {
+    const Route route = route_of(request);
+    if (route.freshness != Freshness::by_id && route.freshness != Freshness::none) return std::nullopt;
+    const security::Access access(*context.services, client);
+    MutexLock lock(service.copy.mutex());
+    Call call{route, access, service.copy.store()};
+    Result<std::string> result = route.handler(call);
+    if (route.freshness == Freshness::by_id && (!result || call.is_guess || !service.copy.is_loaded()))
+      return std::nullopt;
+    return call.response_for(std::move(result));
+  }
+
+  // Parses what the claims need, and returns whether all are true. Error: there was too much to parse at once.
+  Result<bool> examine(const std::vector<Claim>& claims) {
+    LocalCopy& copy = service.copy;
+    int64_t steps_left = kComparisonStepsMax;
+    for (const Claim& claim : claims) {
+      for (const Entry* entry : entries_with(copy.store(), claim.tag)) {
+        if (!claim.ends_in_record_name || entry->record_names) continue;
+        if (steps_left <= 0) return Error{Errc::overloaded, "it is parsing the schemas of the batch"};
+        const Result<SchemaPointer> schema = copy.parsed().of(*entry, steps_left);
+        if (!schema) continue;
+        std::vector<std::string> names = (*schema)->record_names();
+        MutexLock lock(copy.mutex());
+        entry->record_names = std::move(names);
+      }
+    }
+    return copy.is_loaded() &&
+           std::all_of(claims.begin(), claims.end(), [&](const Claim& one) { return is_true_in(copy.store(), one); });
+  }
+  Task<Status> settle(std::vector<Claim> claims) {
+    const TimePoint deadline = context.now() + kProducerPatience;
+    if (examine(claims).value_or(false)) co_return ok();
+    CO_TRY(co_await service.copy.catch_up(deadline));
+    if (examine(claims).value_or(false)) co_return ok();
+    CO_TRY(co_await service.catch_up_for_certain(deadline));
+    CO_TRY(examine(claims));
+    co_return ok();
+  }
+
+  void count(const RestResponse& response) {
+    (response.status == 200 ? succeeded : response.status < 429 ? refused : failed).add();
+  }
+
+  const Context context;
+  Service service{context};
+  Counter succeeded, refused, failed, refused_batches;
+  std::atomic<bool> is_stopped{false}, has_new_image{false};
+  Mutex mutex;  // a leaf
+  std::map<uint64_t, Waiting> waiting GUARDED_BY(mutex);
+  size_t waiting_bytes GUARDED_BY(mutex) = 0;
+  uint64_t last_ticket GUARDED_BY(mutex) = 0;
+  io::TaskSet tasks;
+};
+
+Registry::Registry(Context context) : state_(std::make_unique<State>(std::move(context))) {}
+
+Registry::~Registry() = default;
+
+void Registry::start() {
+  state_->context.loop->post([&state = *state_] { state.tasks.add(state.service.copy.follow()); });
+}
+
+void Registry::note_image() {
+  state_->service.leader.wait_for_append();
+  if (state_->has_new_image.exchange(true)) return;
+  state_->context.loop->post([&state = *state_] {
+    state.has_new_image = false;
+    state.service.drop_calls_to_former_leaders();
+  });
+}
+
+void Registry::stop() {
+  std::map<uint64_t, State::Waiting> waiting;
+  {
+    MutexLock lock(state_->mutex);
+    state_->is_stopped = true;
+    waiting.swap(state_->waiting);
+  }
+  for (const auto& [ticket, call] : waiting) call.fail({Errc::shutting_down, "The broker is stopping."});
+}
+
+void Registry::serve(RestRequest request, const server::RequestContext& client,
+                     std::function<void(RestResponse)> done) {
+  State& state = *state_;
+  const auto reply = [&state, done = std::move(done)](RestResponse response) {
+    state.count(response);
+    done(std::move(response));
+  };
+  if (std::optional<RestResponse> response = state.answer_at_once(request, client)) return reply(*std::move(response));
+  const size_t bytes = request.body.size();
+  state.run<RestResponse>(
+      bytes, 1,
+      [&state, request = std::move(request), client]() mutable {
+        return state.service.serve(std::move(request), client);
+      },
+      reply,
+      [reply](const Error& why) {
+        reply(refusal(why.code == Errc::overloaded ? Code::too_many_requests : Code::no_leader, why.context));
+      });
+}
+
+void Registry::take_step(int8_t step, Bytes body, std::function<void(Result<Bytes>)> done) {
+  const auto work = [&state = *state_, step, body] { return state.service.take_step(static_cast<Step>(step), body); };
+  state_->run<Result<Bytes>>(body.size(), 2, work, done, done);
+}
+
+std::optional<bool> Registry::holds(const Claim& claim) const {
+  const LocalCopy& copy = state_->service.copy;
+  MutexLock lock(copy.mutex());
+  return copy.is_loaded() ? std::optional(is_true_in(copy.store(), claim)) : std::nullopt;
+}
+
+void Registry::settle(std::vector<Claim> claims, std::function<void(Status)> done) {
+  const size_t bytes = claims.size() * sizeof(Claim);
+  state_->run<Status>(
+      bytes, 1, [&state = *state_, claims = std::move(claims)] { return state.settle(claims); }, done, done);
+}
+
+void Registry::count_refused_batch() { state_->refused_batches.add(); }
+
+RegistryMetrics Registry::metrics() const {
+  const LocalCopy& copy = state_->service.copy;
+  MutexLock lock(copy.mutex());
+  return {.is_available = copy.is_available.value() == 1,
+          .schemas = copy.store().schema_count(),
+          .subjects = copy.store().subjects().size(),
+          .bytes = copy.store().bytes(),
+          .bad_records = static_cast<uint64_t>(copy.bad_records.value()),
+          .succeeded = state_->succeeded.value(),
+          .refused = state_->refused.value(),
+          .failed = state_->failed.value(),
+          .changes = state_->service.leader.changes.value(),
+          .refused_batches = state_->refused_batches.value()};
+}
+
+}  // namespace millrace::schemas

@@ -1,0 +1,209 @@
+#include "broker/schemas/host/service.h"
+
+#include "broker/metadata/config/schemas_config.h"
+#include "broker/metadata/image/image_store.h"
+#include "broker/metadata/image/recovery.h"
+#include "broker/metadata/records/field_codec.h"
+#include "broker/schemas/api/call.h"
+#include "broker/security/authorizer.h"
+
+namespace millrace::schemas {
+namespace {
+
+using metadata::decode_value;
+using metadata::encode_value;
+
+constexpr Duration kShortPatience = std::chrono::milliseconds(500);  // if the request can do without the leader
+constexpr Duration kForwardTimeout = std::chrono::seconds(15);
+
+RestResponse unavailable(const Error& why) {
+  return refusal(Code::no_leader, "The schema registry is unavailable: " + why.context);
+}
+
+Result<Bytes> without_body(const Status& status) { return status ? Result<Bytes>(Bytes()) : status.error(); }
+
+Forwarded forwarded_for(RestRequest request, const server::RequestContext& client, const security::Authorizer* acls) {
+  const server::ConnectionInfo& connection = *client.connection;
+  Forwarded forwarded{std::move(request), connection.principal, connection.peer.host, connection.listener,
+                      *client.client_id};
+  if (acls != nullptr && !acls->settings().super_users.contains(connection.principal.user)) {
+    forwarded.principal.acl_rule =
+        acls->settings().is_open_without_acls ? AclRule::open_without_acls : AclRule::closed_without_acls;
+  }
+  return forwarded;
+}
+
+}  // namespace
+
+Service::Service(const Context& context)
+    : copy(context, [this](Position from) { return read(std::move(from)); }),
+      leader(context, copy),
+      context_(context) {}
+
+std::optional<BrokerId> Service::find_leader() const {
+  const metadata::ImagePointer image = context_.services->images->load();
+  const metadata::TopicImage* const topic = image->find_topic(metadata::kSchemasTopic);
+  if (topic == nullptr) return std::nullopt;
+  return topic->partitions.empty() ? kNoBroker : topic->partitions.front().leader;
+}
+
+void Service::drop_calls_to_former_leaders() {
+  const std::optional<BrokerId> current = find_leader();
+  for (const auto& [number, call] : calls_) {
+    if (call.first != current) call.second(Error{Errc::not_leader, "it no longer leads _schemas"});
+  }
+}
+
+Task<Result<Bytes>> Service::ask(std::optional<BrokerId> to, Step step, Bytes body, Duration timeout) {
+  const BrokerId broker = to ? *to : context_.controller();
+  if (broker == kNoBroker) co_return Error{Errc::not_leader, to ? "_schemas has no leader" : "there is no controller"};
+  Result<Bytes> response = Bytes();
+  if (broker == context_.services->broker->self) {
+    Task<Result<Bytes>> taking = take_step(step, std::move(body));
+    response = co_await taking;
+    if (!response) response.error().context = response.error().to_string();
+  } else {
+    Completion<Result<Bytes>> answer;
+    const uint64_t number = ++last_call_;
+    if (to) calls_[number] = {broker, answer.callback(*context_.loop)};
+    context_.call_broker(broker, step, std::move(body), timeout, answer.callback(*context_.loop));
+    response = co_await answer;
+    calls_.erase(number);
+  }
+  if (!response) response.error().context.insert(0, "broker " + std::to_string(broker.value()) + ": ");
+  co_return response;
+}
+
+Task<Result<Chunk>> Service::read(Position from) {
+  const std::optional<BrokerId> to = find_leader();
+  if (to == context_.services->broker->self) co_return leader.read(from);
+  Task<Result<Bytes>> asking = ask(to, to ? Step::read : Step::check_absence, encode_value(from), kStepTimeout);
+  CO_TRY_ASSIGN(const Bytes response, co_await asking);
+  if (to) co_return decode_value<Chunk>(response.view());
+  co_return Chunk{.restarts = !from.log.empty(), .is_last = true, .is_current = context_.services->knows_leaders()};
+}
+
+Task<Status> Service::catch_up_for_certain(TimePoint deadline) {
+  while (const std::optional<BrokerId> to = find_leader()) {
+    Task<Result<Bytes>> asking = ask(to, Step::confirm, Bytes(), kStepTimeout);
+    const Result<Bytes> confirmed = co_await asking;
+    if (confirmed) break;
+    if (context_.now() >= deadline) co_return confirmed.error();
+    co_await context_.sleep(kRetryPause);
+  }
+  Status caught_up = co_await copy.catch_up(deadline);
+  co_return caught_up;
+}
+
+Task<RestResponse> Service::serve(RestRequest request, server::RequestContext client) {
+  const TimePoint deadline = context_.now() + kPatience;
+  const Route route = route_of(request);
+  const security::Access access(*context_.services, client);
+  bool writes = false, is_guess = false;
+  const auto answer = [&] {
+    Call call{route, access, copy.store(), &copy.parsed(), request.body, context_.store_bytes_max, true};
+    Result<std::string> result = route.handler(call);
+    writes = result ? !call.records.empty() : result.error().code == Errc::would_block;
+    is_guess = call.is_guess;
+    return call.response_for(std::move(result));
+  };
+  if (route.freshness == Freshness::none) co_return answer();
+
+  if (route.freshness == Freshness::by_id || route.freshness == Freshness::lasting) {
+    if (route.freshness == Freshness::by_id && copy.is_loaded()) {
+      if (RestResponse known = answer(); known.status == 200 && !is_guess) co_return known;
+    }
+    [[maybe_unused]] const Status tried = co_await copy.catch_up(context_.now() + kShortPatience);
+    if (copy.is_loaded()) {
+      if (RestResponse known = answer(); known.status != 403 && known.status != 404) co_return known;
+    }
+    const Status certain = co_await catch_up_for_certain(deadline);
+    if (!certain) co_return unavailable(certain.error());
+    co_return answer();
+  }
+
+  const Status caught_up = co_await copy.catch_up(deadline);
+  if (!caught_up) co_return unavailable(caught_up.error());
+  RestResponse response = answer();
+  if (!writes) co_return response;
+  Task<RestResponse> forwarding = forward(std::move(request), client, deadline);
+  response = co_await forwarding;
+  co_return response;
+}
+
+Task<RestResponse> Service::forward(RestRequest request, server::RequestContext client, TimePoint deadline) {
+  const bool deletes = request.method == "DELETE";
+  const Bytes body = encode_value(forwarded_for(std::move(request), client, context_.services->authorizer));
+  for (;;) {
+    const std::optional<BrokerId> to = find_leader();
+    Task<Result<Bytes>> asking = ask(to, to ? Step::change : Step::create_topic, to ? body : Bytes(), kForwardTimeout);
+    const Result<Bytes> response = co_await asking;
+    Outcome outcome;
+    if (!to || to == kNoBroker) {
+      outcome = {unavailable(response ? Error{Errc::timed_out, "_schemas is being created"} : response.error()), true};
+    } else if (Result<Outcome> decoded = response ? decode_value<Outcome>(response->view()) : response.error()) {
+      outcome = *std::move(decoded);
+    } else {
+      outcome.response =
+          refusal(Code::forwarding, "The change may or may not have taken effect: " + decoded.error().context);
+    }
+    if (outcome.response.status == 200 && deletes) co_await spread_deletion();
+    // A second deletion of the latest version would delete another one. All other changes can be repeated.
+    const bool repeats = outcome.is_untried || (outcome.response.status == 500 && !deletes);
+    if (!repeats || context_.now() >= deadline) co_return std::move(outcome.response);
+    co_await context_.sleep(kRetryPause);
+  }
+}
+
+// Brokers serve known IDs without asking the leader. One that misses this call notices the deletion at its next read.
+Task<Done> Service::spread_deletion() {
+  const metadata::ImagePointer image = context_.services->images->load();
+  std::vector<Completion<Result<Bytes>>> answers;
+  for (const auto& [id, broker] : image->brokers) {
+    if (!broker.fenced)
+      context_.call_broker(id, Step::catch_up, Bytes(), kShortPatience,
+                           answers.emplace_back().callback(*context_.loop));
+  }
+  for (Completion<Result<Bytes>>& answer : answers) {
+    [[maybe_unused]] const Result<Bytes> told = co_await answer;
+  }
+  co_return {};
+}
+
+Task<Status> Service::ask_local_controller(Step step) {
+  if (awaits_restore(*context_.services->images->load()))
+    co_return Error{Errc::not_leader, "the cluster is being restored"};
+  Completion<Status> answer;
+  const std::function<void(Status)> done = answer.callback(*context_.loop);
+  context_.create_topic(step == Step::check_absence, done);
+  const io::TimerId timer = context_.loop->run_after(kStepTimeout, [done] { done(Errc::timed_out); });
+  Status created = co_await answer;
+  context_.loop->cancel(timer);
+  // The controller checks the name before it looks for enough brokers.
+  if (!created && step == Step::check_absence && created.error().code == Errc::invalid_replication_factor)
+    co_return ok();
+  co_return created;
+}
+
+Task<Result<Bytes>> Service::take_step(Step step, Bytes body) {
+  Status outcome = Errc::unsupported_version;
+  if (step == Step::read) {
+    CO_TRY_ASSIGN(const Position from, decode_value<Position>(body.view()));
+    CO_TRY_ASSIGN(const Chunk chunk, leader.read(from));
+    co_return encode_value(chunk);
+  } else if (step == Step::change) {
+    CO_TRY_ASSIGN(Forwarded forwarded, decode_value<Forwarded>(body.view()));
+    Task<Outcome> changing = leader.change(std::move(forwarded));
+    const Outcome changed = co_await changing;
+    co_return encode_value(changed);
+  } else if (step == Step::confirm) {
+    outcome = co_await leader.confirm();
+  } else if (step == Step::catch_up) {
+    outcome = co_await copy.catch_up(context_.now() + kShortPatience);
+  } else if (step == Step::check_absence || step == Step::create_topic) {
+    outcome = co_await ask_local_controller(step);
+  }
+  co_return without_body(outcome);
+}
+
+}  // namespace millrace::schemas

@@ -1,0 +1,45 @@
+#pragma once
+
+#include <functional>
+#include <map>
+
+#include "broker/schemas/api/routes.h"
+#include "broker/schemas/host/leader.h"
+#include "broker/server/request_context.h"
+
+namespace millrace::schemas {
+
+// Answers the requests that reach one broker: it makes the local copy as fresh as each needs it, and forwards changes
+// to the leader. Used on the loop.
+class Service {
+ public:
+  static constexpr Duration kPatience = std::chrono::seconds(8);  // for a leader
+
+  explicit Service(const Context& context);
+
+  Task<RestResponse> serve(RestRequest request, server::RequestContext client);
+  Task<Result<Bytes>> take_step(Step step, Bytes body);
+  // Afterwards the copy has every change that any broker had acknowledged before this call.
+  Task<Status> catch_up_for_certain(TimePoint deadline);
+  void drop_calls_to_former_leaders();
+
+  LocalCopy copy;
+  Leader leader;
+
+ private:
+  using StepDone = std::function<void(Result<Bytes>)>;
+
+  std::optional<BrokerId> find_leader() const;  // nothing if the topic does not exist
+  // Sends a step to the leader, or to the controller if `to` is nothing.
+  Task<Result<Bytes>> ask(std::optional<BrokerId> to, Step step, Bytes body, Duration timeout);
+  Task<Result<Chunk>> read(Position from);
+  Task<Status> ask_local_controller(Step step);
+  Task<RestResponse> forward(RestRequest request, server::RequestContext client, TimePoint deadline);
+  Task<Done> spread_deletion();
+
+  const Context& context_;
+  std::map<uint64_t, std::pair<BrokerId, StepDone>> calls_;  // to leaders
+  uint64_t last_call_ = 0;
+};
+
+}  // namespace millrace::schemas

@@ -1,0 +1,48 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "broker/base/clock.h"
+#include "broker/schemas/store/entry.h"
+
+// The records of `_schemas`, in Confluent's format. See docs/internals/schemas.md.
+namespace millrace::schemas {
+
+struct Key {
+  enum class Kind : uint8_t { schema, config, mode, delete_subject, clear_subject, noop };
+  Kind kind = Kind::noop;
+  std::string subject{};  // for settings also a context, or "" for the global ones
+  int32_t version = 0;
+
+  std::string text() const;
+};
+
+// The highest ID of a context is the value of a NOOP with this subject in that context. Other registries skip it.
+inline constexpr std::string_view kHighestIdSubject = "__HIGHEST_ID";
+
+struct NewRecord {
+  std::string key;
+  std::optional<std::string> value;
+};
+
+NewRecord version_record(const std::string& subject, int32_t version, const Entry& entry, bool is_deleted);
+
+// A decoded record. All slow work on it is done, so a store can apply it under a lock.
+struct Update {
+  Key key;
+  std::string other_spelling{};  // the bytes of the key, unless they are key.text()
+  std::optional<JsonNode> value{};
+  Entry entry{};  // of a version, without the fields that a store sets
+  Timestamp time = kNoTimestamp;
+};
+
+// Returns nothing for a record that has no meaning here. Error: malformed.
+Result<std::optional<Update>> decode_record(std::string_view key, std::optional<std::string_view> value, int64_t offset,
+                                            Timestamp time);
+// For a version that cannot be decoded, such as one of a custom type: keeps its ID from being given out again.
+std::optional<Update> reserved_id(std::string_view key, std::string_view value);
+
+}  // namespace millrace::schemas

@@ -1,0 +1,204 @@
+#include "broker/schemas/store/store.h"
+
+#include <algorithm>
+
+namespace millrace::schemas {
+namespace {
+
+constexpr size_t kEntryOverhead = 512, kItemOverhead = 192;  // bytes in the nodes of the indexes
+
+uint64_t hash_of_version(std::string_view subject, int32_t version) {
+  return std::hash<std::string_view>{}(subject) + static_cast<uint64_t>(version);
+}
+
+}  // namespace
+
+bool is_in_scope(std::string_view subject, std::string_view scope) {
+  return scope == subject || scope == context_of(subject);
+}
+
+bool Store::apply(Update update) {
+  const Key& key = update.key;
+  if (!update.other_spelling.empty()) {
+    std::pair spelling(key.text(), std::move(update.other_spelling));
+    if (update.value) {
+      spellings_.insert(std::move(spelling));
+    } else {
+      spellings_.erase(spelling);
+    }
+  }
+  switch (key.kind) {
+    case Key::Kind::schema:
+      if (update.value) return put_version(update);
+      remove_version(key.subject, key.version);
+      break;
+    case Key::Kind::config:
+    case Key::Kind::mode:
+      put_setting(update);
+      break;
+    case Key::Kind::delete_subject:
+      if (update.value) delete_subject(key.subject, int_in(*update.value, "version").value_or(INT32_MAX));
+      break;
+    case Key::Kind::clear_subject:
+      if (update.value) clear_deleted(key.subject);
+      break;
+    case Key::Kind::noop:
+      if (update.value) raise_highest_id(context_of(key.subject), int_in(*update.value, "id").value_or(0));
+      break;
+  }
+  return true;
+}
+
+std::string_view Store::raise_highest_id(std::string_view context, int32_t id) {
+  auto& [name, highest] = *highest_ids_.try_emplace(std::string(context), 0).first;
+  highest = std::max(highest, id);
+  return name;
+}
+
+void Store::update_indexes(Entry& entry, bool adds) {
+  const auto update = [&](Index& index, uint64_t value) {
+    if (adds) {
+      index[{value, entry.serial}] = &entry;
+    } else {
+      index.erase({value, entry.serial});
+    }
+  };
+  update(by_id_, static_cast<uint64_t>(entry.id));
+  update(by_guid_, std::hash<Uuid>{}(entry.guid));
+  update(by_sketch_, entry.sketch);
+  for (const Reference& one : entry.definition.references)
+    update(by_reference_, hash_of_version(qualified(entry.context, one.subject), one.version));
+  const size_t size = kEntryOverhead + entry.definition.bytes();
+  bytes_ = adds ? bytes_ + size : bytes_ - size;
+}
+
+bool Store::put_version(Update& update) {
+  const Key& key = update.key;
+  Entry& given = update.entry;
+  given.context = raise_highest_id(context_of(key.subject), given.id);
+  const auto is_given = [&](const Entry& one) {
+    return one.id == given.id && one.guid == given.guid && one.definition.type == given.definition.type;
+  };
+  if (const Version* const old = find(key.subject, key.version); old != nullptr && !is_given(*old->entry))
+    remove_version(key.subject, key.version);
+
+  Entry* entry = nullptr;
+  bool is_taken = false;
+  for (const Entry* one : with_id(given.id)) {
+    if (one->context != given.context) continue;
+    is_taken = true;
+    if (is_given(*one)) entry = &entries_.at(one->serial);
+  }
+  const bool is_conflict = is_taken && entry == nullptr;
+  if (entry == nullptr) {
+    given.serial = ++last_serial_;
+    entry = &entries_.emplace_hint(entries_.end(), last_serial_, std::move(given))->second;
+    update_indexes(*entry, /*adds=*/true);
+  }
+  auto& [subject, versions] = *subjects_.try_emplace(key.subject).first;
+  versions[key.version] = {entry, update.time, scalar_in(*update.value, "deleted") == "true"};
+  if (entry->uses.emplace(subject, key.version).second) bytes_ += kItemOverhead + subject.size();
+  return !is_conflict;
+}
+
+void Store::remove_version(const std::string& subject, int32_t version) {
+  const Version* const found = find(subject, version);
+  if (found == nullptr) return;
+  Entry& entry = *found->entry;
+  entry.uses.erase({subject, version});
+  bytes_ -= kItemOverhead + subject.size();
+  if (entry.uses.empty()) {
+    update_indexes(entry, /*adds=*/false);
+    entries_.erase(uint64_t{entry.serial});
+  }
+  const auto place = subjects_.find(subject);
+  place->second.erase(version);
+  if (place->second.empty()) subjects_.erase(place);
+}
+
+void Store::put_setting(const Update& update) {
+  auto& all = update.key.kind == Key::Kind::mode ? modes_ : configs_;
+  const std::string& scope = update.key.subject;
+  if (const auto old = all.find(scope); old != all.end()) {
+    bytes_ -= kItemOverhead + scope.size() + old->second.size();
+    all.erase(old);
+  }
+  if (update.value) bytes_ += kItemOverhead + scope.size() + (all[scope] = json_text_of(*update.value)).size();
+}
+
+void Store::delete_subject(const std::string& subject, int32_t up_to) {
+  const auto found = subjects_.find(subject);
+  if (found == subjects_.end()) return;
+  for (auto& [number, version] : found->second) version.is_deleted = version.is_deleted || number <= up_to;
+}
+
+void Store::clear_deleted(std::string_view scope) {
+  std::vector<Key> deleted;
+  for (auto at = subjects_.lower_bound(scope); at != subjects_.end() && at->first.starts_with(scope); ++at) {
+    if (!is_in_scope(at->first, scope)) continue;
+    for (const auto& [number, version] : at->second) {
+      if (version.is_deleted) deleted.push_back({Key::Kind::schema, at->first, number});
+    }
+  }
+  for (const Key& key : deleted) remove_version(key.subject, key.version);
+}
+
+const Versions& Store::versions(std::string_view subject) const {
+  static const Versions kNone;
+  const auto found = subjects_.find(subject);
+  return found == subjects_.end() ? kNone : found->second;
+}
+
+const Version* Store::find(std::string_view subject, int32_t version) const {
+  const Versions& all = versions(subject);
+  const auto found = all.find(version);
+  return found == all.end() ? nullptr : &found->second;
+}
+
+int32_t Store::highest_id(std::string_view context) const {
+  const auto found = highest_ids_.find(context);
+  return found == highest_ids_.end() ? 0 : found->second;
+}
+
+const std::string* Store::setting(Key::Kind kind, std::string_view scope) const {
+  const auto& all = kind == Key::Kind::mode ? modes_ : configs_;
+  const auto found = all.find(scope);
+  return found == all.end() ? nullptr : &found->second;
+}
+
+Entries Store::listed(const Index& index, uint64_t value) {
+  Entries found;
+  for (auto at = index.lower_bound({value, 0}); at != index.end() && at->first.first == value; ++at)
+    found.push_back(at->second);
+  return found;
+}
+
+Entries Store::with_id(int32_t id) const { return listed(by_id_, static_cast<uint64_t>(id)); }
+
+Entries Store::with_sketch(uint64_t sketch) const { return listed(by_sketch_, sketch); }
+
+Entries Store::with_guid(const Uuid& guid) const {
+  Entries found = listed(by_guid_, std::hash<Uuid>{}(guid));
+  std::erase_if(found, [&](const Entry* one) { return one->guid != guid; });
+  return found;
+}
+
+Entries Store::referrers(std::string_view subject, int32_t version) const {
+  Entries found = listed(by_reference_, hash_of_version(subject, version));
+  std::erase_if(found, [&](const Entry* entry) {
+    const std::vector<Reference>& all = entry->definition.references;
+    return std::none_of(all.begin(), all.end(), [&](const Reference& one) {
+      return one.version == version && qualified(entry->context, one.subject) == subject;
+    });
+  });
+  return found;
+}
+
+void Store::add_tombstones(const Key& key, std::vector<NewRecord>& records) const {
+  const std::string text = key.text();
+  for (auto at = spellings_.lower_bound({text, ""}); at != spellings_.end() && at->first == text; ++at)
+    records.push_back({at->second, std::nullopt});
+  records.push_back({text, std::nullopt});
+}
+
+}  // namespace millrace::schemas

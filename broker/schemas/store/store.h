@@ -1,0 +1,81 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "broker/schemas/store/records.h"
+
+namespace millrace::schemas {
+
+struct Version {
+  Entry* entry = nullptr;
+  Timestamp time = kNoTimestamp;
+  bool is_deleted = false;
+};
+using Versions = std::map<int32_t, Version>;
+using Subjects = std::map<std::string, Versions, std::less<>>;
+using Entries = std::vector<const Entry*>;
+
+// Whether `subject` belongs to a scope of settings: a subject, a context, or "" for the default context.
+bool is_in_scope(std::string_view subject, std::string_view scope);
+
+// The contents of a registry, as the records of `_schemas` define them. It parses no schema, so it also serves texts
+// that only another registry understands. Not thread-safe. Pointers are valid until the next apply().
+class Store {
+ public:
+  using HighestIds = std::map<std::string, int32_t, std::less<>>;  // by context
+
+  Store() = default;
+  Store(const Store&) = delete;
+  Store& operator=(const Store&) = delete;
+
+  // Returns false if the record gives an ID to a second text. The first one keeps answering for the ID alone.
+  bool apply(Update update);
+
+  const Subjects& subjects() const { return subjects_; }  // Each has a version.
+  const Versions& versions(std::string_view subject) const;
+  const Version* find(std::string_view subject, int32_t version) const;
+  const HighestIds& highest_ids() const { return highest_ids_; }
+  int32_t highest_id(std::string_view context) const;
+  const std::string* setting(Key::Kind kind, std::string_view scope) const;  // the value of a config or a mode
+
+  // These return the entries of all contexts, the oldest first.
+  Entries with_id(int32_t id) const;
+  Entries with_guid(const Uuid& guid) const;
+  Entries with_sketch(uint64_t sketch) const;
+  Entries referrers(std::string_view subject, int32_t version) const;
+
+  // Compaction compares bytes, so a key needs a tombstone for each spelling in the log.
+  void add_tombstones(const Key& key, std::vector<NewRecord>& records) const;
+
+  size_t schema_count() const { return entries_.size(); }
+  size_t bytes() const { return bytes_; }  // an estimate of its memory
+
+ private:
+  using Index = std::map<std::pair<uint64_t, uint64_t>, Entry*>;  // by a number or a hash, and then by serial
+
+  static Entries listed(const Index& index, uint64_t value);
+  void update_indexes(Entry& entry, bool adds);
+  bool put_version(Update& update);
+  void remove_version(const std::string& subject, int32_t version);
+  void put_setting(const Update& update);
+  void delete_subject(const std::string& subject, int32_t up_to);
+  void clear_deleted(std::string_view scope);
+  std::string_view raise_highest_id(std::string_view context, int32_t id);
+
+  Subjects subjects_;
+  std::map<uint64_t, Entry> entries_;  // by serial
+  Index by_id_, by_guid_, by_sketch_, by_reference_;
+  HighestIds highest_ids_;
+  std::map<std::string, std::string, std::less<>> configs_, modes_;
+  std::set<std::pair<std::string, std::string>> spellings_;  // Key::text(), and another spelling
+  uint64_t last_serial_ = 0;
+  size_t bytes_ = 0;
+};
+
+}  // namespace millrace::schemas
