@@ -7,7 +7,7 @@ broker_library(handlers COLD KIND node
     admin/delete_topics.cc admin/describe_client_quotas.cc admin/describe_cluster.cc admin/describe_configs.cc
     admin/describe_log_dirs.cc admin/describe_quorum.cc admin/describe_topic_partitions.cc admin/elect_leaders.cc
     admin/incremental_alter_configs.cc admin/list_config_resources.cc admin/list_partition_reassignments.cc
-    admin/failovers.cc admin/manage_backups.cc admin/manage_mirrors.cc admin/manage_trash.cc
+    admin/call_registry.cc admin/failovers.cc admin/manage_backups.cc admin/manage_mirrors.cc admin/manage_trash.cc
     admin/metadata.cc admin/remove_raft_voter.cc admin/unregister_broker.cc admin/update_features.cc
     groups/consumer_group_describe.cc groups/consumer_group_heartbeat.cc groups/delete_groups.cc
     groups/describe_groups.cc groups/find_coordinator.cc groups/heartbeat.cc groups/join_group.cc groups/leave_group.cc
@@ -46,4 +46,4 @@ broker_library(handlers COLD KIND node
     groups/offset_fetch.cc
     records/follower_fetch_test.cc records/produce.cc
   TEST_DEPS io/sim
-  DEPS backup mirror groups/host queues/host telemetry transactions/host)
+  DEPS backup mirror groups/host queues/host schemas telemetry transactions/host)

@@ -132,6 +132,7 @@ std::span<const Handler> table() {
       Handler{.api = ApiKey::manage_trash, .run = run_manage_trash, .on_controller = true, .is_private = true},
       Handler{.api = ApiKey::manage_backups, .run = run_manage_backups, .on_controller = true, .is_private = true},
       Handler{.api = ApiKey::manage_mirrors, .run = run_manage_mirrors, .on_controller = true, .is_private = true},
+      Handler{.api = ApiKey::call_registry, .run = run_call_registry, .is_private = true},
   };
   return kTable;
 }
@@ -145,6 +146,7 @@ std::span<const Handler> table_for_brokers() {
       serve(ApiKey::backup_step, 0, 0, run_backup_step),
       serve(ApiKey::access_share_state, 0, 0, run_access_share_state),
       serve(ApiKey::mirror_step, 0, 0, run_mirror_step),
+      serve(ApiKey::registry_step, 0, 0, run_registry_step),
   };
   return kTable;
 }

@@ -9,7 +9,9 @@
 #include "broker/app/config/single_node.h"
 #include "broker/base/host_port.h"
 #include "broker/base/numbers.h"
+#include "broker/base/strings.h"
 #include "broker/metadata/config/metadata_config.h"
+#include "broker/metadata/config/schemas_config.h"
 #include "broker/metadata/image/listener.h"
 #include "broker/objects/objects_config.h"
 #include "broker/properties/process_config.h"
@@ -64,7 +66,8 @@ Status add_optional_file(io::FileSystem& fs, const std::string& file, std::vecto
 // An operator writes 0.0.0.0 for all addresses of a pod. Kubernetes may use the pod's IPv6 address.
 void listen_on_all_addresses(Setting& setting) {
   constexpr std::string_view kWritten = "0.0.0.0:", kMeant = "[::]:";
-  const auto keys = {properties::kListeners.name, properties::kRpcListener.name, properties::kHttpListener.name};
+  const auto keys = {properties::kListeners.name, properties::kRpcListener.name, properties::kHttpListener.name,
+                     metadata::kSchemasListener.name};
   if (std::find(keys.begin(), keys.end(), setting.name) == keys.end()) return;
   for (size_t at = 0; (at = setting.value.find(kWritten, at)) != std::string::npos; at += kMeant.size()) {
     setting.value.replace(at, kWritten.size(), kMeant);
@@ -320,6 +323,27 @@ Status read_object_store(NodeConfig& config) {
   return ok();
 }
 
+Status read_schemas(NodeConfig& config) {
+  const std::string address = config_string(config.values, metadata::kSchemasListener);
+  if (address.empty()) return ok();
+  const Result<io::Endpoint> at = parse_endpoint(address);
+  if (!at) return Error{Errc::invalid_config, std::string(metadata::kSchemasListener.name) + ": " + at.error().context};
+  config.schemas = listening(*at);
+  const std::string wanted = config_string(config.values, metadata::kSchemasSecurityListener);
+  int best = 0;
+  for (const server::ListenerOptions& listener : config.listeners) {
+    int rank = equal_ignoring_case(listener.name, wanted) ? 1 : 0;
+    for (const security::ListenerSettings& one : config.security.listeners) {
+      if (wanted.empty() && one.name == listener.name) rank = one.mechanisms.empty() ? 1 : 2;
+    }
+    if (rank > best) config.schemas_security = listener.name;
+    best = std::max(best, rank);
+  }
+  if (wanted.empty() || best > 0) return ok();
+  return Error{Errc::invalid_config,
+               std::string(metadata::kSchemasSecurityListener.name) + ": listeners has no listener named " + wanted};
+}
+
 Status read_all(io::FileSystem& fs, const ConfigSources& sources, NodeConfig& config) {
   Problems problems;
   TRY_ASSIGN(const std::vector<Setting> settings, collect(fs, sources, config, problems));
@@ -341,6 +365,7 @@ Status read_all(io::FileSystem& fs, const ConfigSources& sources, NodeConfig& co
   problems.add(read_object_store(config));
   TRY(problems.outcome());
   TRY(read_security(config));
+  TRY(read_schemas(config));
   config.cluster_id = config_string(config.values, properties::kClusterId);
   config.rack = config_string(config.values, metadata::kRack);
   return ok();

@@ -42,6 +42,8 @@ struct NodeConfig {
   std::vector<server::ListenerOptions> listeners;
   std::vector<metadata::ListenerEndpoint> advertised;  // with the same names; port 0: the listener's own port
   io::Endpoint http;
+  std::optional<io::Endpoint> schemas;      // nothing: the schema registry is off
+  std::string schemas_security;             // the listener whose TLS and logins it uses, or ""
   io::Endpoint rpc;                         // the listening address
   io::Endpoint rpc_advertised;              // port 0: the listener's own port
   std::map<BrokerId, io::Endpoint> voters;  // the initial voters of the quorum; only this broker if none were set

@@ -227,6 +227,7 @@ std::string metrics_page(const MetricSources& sources) {
   add_group_lag(page, sources.lags);
   add_share_groups(page, sources.shares);
   add_mirrors(page, sources.mirrors);
+  add_schemas(page, sources.registry);
   add_client_metrics(page, sources);
   add_transactions(page, *sources.transactions);
   add_raft(page, sources);

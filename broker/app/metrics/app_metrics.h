@@ -19,6 +19,7 @@
 #include "broker/raft/node/node.h"
 #include "broker/replication/partition_types.h"
 #include "broker/replication/replication_metrics.h"
+#include "broker/schemas/host/registry.h"
 #include "broker/server/handler.h"
 #include "broker/server/purgatory.h"
 #include "broker/server/quotas.h"
@@ -85,6 +86,7 @@ struct MetricSources {
   const backup::BackupMetrics* backup = nullptr;         // likewise
   metadata::RecoveryReport recovery{};
   std::vector<mirror::MirrorMetrics> mirrors{};
+  std::optional<schemas::RegistryMetrics> registry{};
 };
 
 // Metrics of the broker's role in the cluster: app_metrics_cluster.cc.
@@ -99,6 +101,8 @@ void add_group_lag(Page& page, const coordinator::GroupLags& lags);
 void add_exporter_groups(Page& page, const coordinator::GroupLags& lags);
 // Mirrors: app_metrics_mirrors.cc.
 void add_mirrors(Page& page, const std::vector<mirror::MirrorMetrics>& mirrors);
+// The schema registry: app_metrics_schemas.cc.
+void add_schemas(Page& page, const std::optional<schemas::RegistryMetrics>& registry);
 // Share groups: app_metrics_queues.cc.
 void add_share_groups(Page& page, const queues::ShareMetrics& metrics);
 

@@ -95,6 +95,7 @@ class Broker final : public control::BrokerLifecycleEvents {
   void open_backups();
   void open_coordinators();
   void open_mirrors();
+  void open_schemas();
   void start_serving();
   void measure_partitions();
 

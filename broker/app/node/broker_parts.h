@@ -113,6 +113,8 @@ struct CoordinatorsPart {
   std::shared_ptr<backup::Backups> backups;  // null without an object store
   std::unique_ptr<server::PeerRequests> mirror_requests;
   std::shared_ptr<mirror::Mirrors> mirrors;
+  std::unique_ptr<server::PeerRequests> schema_requests;
+  std::shared_ptr<millrace::schemas::Registry> schemas;  // null while it is off
 };
 
 }  // namespace millrace::app

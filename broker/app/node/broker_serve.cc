@@ -9,6 +9,7 @@
 #include "broker/handlers/handlers.h"
 #include "broker/mirror/host/mirrors.h"
 #include "broker/queues/host/queues.h"
+#include "broker/schemas/host/registry.h"
 #include "broker/tiering/tiered_storage.h"
 
 namespace millrace::app {
@@ -97,6 +98,7 @@ void Broker::open_partitions(const metadata::ImagePointer& image, metadata::Gone
                                      .incarnation = incarnation_,
                                      .session = session()});
   if (transports_.objects != nullptr) open_tiered_storage();
+  if (loops_.schemas != nullptr) open_schemas();
   open_coordinators();
   if (transports_.objects != nullptr) open_backups();
   open_mirrors();
@@ -163,6 +165,7 @@ void Broker::start_serving() {
   replicas.partitions->start();
   if (replicas.tiered_storage) replicas.tiered_storage->start();
   if (coordinators.backups) coordinators.backups->start();
+  if (coordinators.schemas) coordinators.schemas->start();
   is_serving_.store(true, std::memory_order_release);
   wait_for({});
   loops_.control->post([this] {
@@ -200,6 +203,7 @@ void Broker::apply_to_components(const metadata::ImagePointer& now) {
   coordinators.transactions->apply(now);  // loads quickly; groups may have much to read
   coordinators.groups->apply(now);
   coordinators.mirrors->apply(*now);
+  if (coordinators.schemas) coordinators.schemas->note_image();
   clients.limits.apply(*now, view_, *clients.server);
   clients.listeners.apply(*now, config_, *clients.server);
   clients.purgatory->wake(server::watch_key(&clients.failovers));

@@ -8,6 +8,7 @@
 #include "broker/mirror/host/mirrors.h"
 #include "broker/properties/process_config.h"
 #include "broker/queues/host/queues.h"
+#include "broker/schemas/host/registry.h"
 
 namespace millrace::app {
 namespace {
@@ -60,6 +61,7 @@ void Broker::stop_serving(Done done) {
   if (coordinators.queues) coordinators.queues->stop();
   if (coordinators.backups) coordinators.backups->stop();
   if (coordinators.mirrors) coordinators.mirrors->stop();
+  if (coordinators.schemas) coordinators.schemas->stop();
   if (coordinators.transactions) coordinators.transactions->stop();
   if (coordinators.groups) coordinators.groups->stop();
   clients.server->stop(kStopGrace, std::move(done));
@@ -89,6 +91,7 @@ void Broker::destroy() {
   clients.progress.groups = nullptr;
   clients.progress.transactions = nullptr;
   coordinators.mirrors.reset();
+  coordinators.schemas.reset();
   coordinators.backups.reset();
   coordinators.transactions.reset();
   coordinators.group_lag.reset();

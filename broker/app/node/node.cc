@@ -14,6 +14,7 @@
 #include "broker/app/node/gate.h"
 #include "broker/app/node/node_mirrors.h"
 #include "broker/app/node/node_objects.h"
+#include "broker/app/node/node_schemas.h"
 #include "broker/app/node/peer_network.h"
 #include "broker/control/load_meter.h"
 #include "broker/io/posix/boot_id.h"
@@ -37,6 +38,8 @@ namespace millrace::app {
 
 using io::posix::EpollEventLoop;
 
+constexpr int32_t kRegistryConnectionsMax = 2048;
+
 // A Broker with the threads, sockets and security of a Linux process.
 struct Node::State {
   State(NodeConfig node_config, NodeEvents events)
@@ -53,6 +56,10 @@ struct Node::State {
   Status stop();
 
   const NodeConfig config;
+  const OpenFilesShares open_files =
+      share_open_files(static_cast<uint64_t>(config_int(config.values, storage::kOpenFilesMax)));
+  const int32_t registry_connections =
+      config.schemas ? std::min(open_files.connections / 4, kRegistryConnectionsMax) : 0;
   io::posix::RealClock clock;
   io::posix::KernelRandom random;
   io::posix::PosixFileSystem fs;
@@ -62,6 +69,7 @@ struct Node::State {
   Broker broker;
   NodeSecurity security{config, fs, clock, broker.images};
   std::unique_ptr<EpollEventLoop> quorum_disk, apply, transactions, load, mirrors, uploads, downloads;
+  NodeSchemas registry;
   PeerNetwork peers{broker, security, clock, network};
   BrokerStatus status{
       broker,
@@ -81,7 +89,7 @@ Platform Node::State::platform() {
           .fs = &fs,
           .network = &network,
           .boot_id = io::posix::boot_id(),
-          .open_files = share_open_files(static_cast<uint64_t>(config_int(config.values, storage::kOpenFilesMax))),
+          .open_files = {open_files.files, open_files.connections - registry_connections},
           .open_volume = io::posix::open_volume,
           .log_opening_threads = std::clamp<size_t>(static_cast<size_t>(io::posix::usable_cpus()), 2, 32),
           .use_client_settings = std::bind_front(&NodeMirrors::use_settings, &logins)};
@@ -107,6 +115,7 @@ Status Node::State::open() {
     TRY_ASSIGN(uploads, EpollEventLoop::start("uploads"));
     TRY_ASSIGN(downloads, EpollEventLoop::start("downloads"));
   }
+  TRY(registry.open(broker, network, security.guard_of(config.schemas_security), registry_connections));
   TRY(open_quorum());
   TRY_ASSIGN(
       http,
@@ -164,7 +173,8 @@ Status Node::State::open_quorum() {
               .load = load.get(),
               .mirrors = mirrors.get(),
               .uploads = uploads.get(),
-              .downloads = downloads.get()};
+              .downloads = downloads.get(),
+              .schemas = registry.loop()};
   TRY_ASSIGN(Transports transports, peers.connect(loops));
   if (object_store) transports.objects = &object_store->store();
   TRY(broker.open_quorum(loops, transports, [this](BrokerId peer) { peers.on_other_log(peer); }));
@@ -224,6 +234,7 @@ std::string Node::State::metrics() const {
         journal != nullptr ? journal->is_out_of_use() : config_int(config.values, storage::kJournalBytes) != 0;
     if (!broker.is_stopping()) sources.lags = broker.coordinators.group_lag->measure();
     sources.mirrors = broker.coordinators.mirrors->metrics();
+    if (broker.coordinators.schemas) sources.registry = broker.coordinators.schemas->metrics();
     sources.shares = broker.coordinators.queues->metrics();
     std::vector<PartitionRow> rows;
     for (const auto& partition : partitions.all()) {
@@ -249,6 +260,7 @@ Status Node::State::stop() {
     accepting.reset();
   });
   for (const auto& loop : reactors) loop->stop();
+  registry.stop();
   logins.stop();
   if (mirrors) {
     run_on(*mirrors, [] {});  // closes the connections to other clusters

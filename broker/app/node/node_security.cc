@@ -85,6 +85,10 @@ std::function<std::unique_ptr<io::Stream>(std::unique_ptr<io::Stream>)> NodeSecu
   };
 }
 
+security::Guard* NodeSecurity::guard_of(const std::string& listener) const {
+  return security_ ? security_->guard_of(listener) : nullptr;
+}
+
 void NodeSecurity::write_audit_through(server::PeerChannel& channel) {
   if (!security_ || config_.security.audit_topic.empty()) return;
   loop_->post([this, &channel] {

@@ -16,6 +16,7 @@
 
 namespace millrace::security {
 class AuditTopic;
+class Guard;
 class Security;
 }  // namespace millrace::security
 
@@ -37,6 +38,7 @@ class NodeSecurity {
   void protect(rpc::RpcServerOptions& server) const;
   // For http::ServerOptions::wrap.
   std::function<std::unique_ptr<io::Stream>(std::unique_ptr<io::Stream>)> http_wrapper() const;
+  security::Guard* guard_of(const std::string& listener) const;  // null for PLAINTEXT
   void write_audit_through(server::PeerChannel& channel);
   // Call after the last client has gone, and before the RPC server stops.
   void stop();

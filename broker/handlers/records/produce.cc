@@ -12,9 +12,11 @@
 #include "broker/handlers/records/partition_lookup.h"
 #include "broker/handlers/records/produce_transaction.h"
 #include "broker/handlers/rights.h"
+#include "broker/metadata/config/schemas_config.h"
 #include "broker/metadata/image/features.h"
 #include "broker/metadata/image/image_store.h"
 #include "broker/replication/manager/partition_manager.h"
+#include "broker/schemas/host/record_validation.h"
 #include "broker/server/error_map.h"
 #include "broker/server/purgatory.h"
 #include "broker/server/services.h"
@@ -33,6 +35,7 @@ using PartitionAnswer = decltype(TopicAnswer::partition_responses)::value_type;
 constexpr int16_t kFirstZstdVersion = 7;   // KIP-110
 constexpr int16_t kFirstHintVersion = 10;  // KIP-951
 constexpr std::string_view kAdminClientId = "__admin_client";
+constexpr size_t kDoubtsMax = 10'000;  // unknown schema IDs of one request
 
 // A client may learn of a new partition before this broker opens it. Its records wait for up to this time. After an
 // error, the client would pause and send them again behind later records.
@@ -125,6 +128,11 @@ class Produce {
   bool is_early() const { return !early_.empty(); }
   bool have_arrived() const;
   void append_early(ProduceRequest& request);  // refuses partitions that are still missing
+  // Some batches have schema IDs that this broker does not know. They were not appended yet.
+  std::vector<schemas::Claim> take_doubts() { return std::exchange(doubts_, {}); }
+  bool has_doubts() const { return !doubted_.empty(); }
+  bool is_held() const { return is_held_; }
+  void append_doubted(Status settled);
   void refuse_all(const ProduceRequest& request, ErrorCode code);
   const Access& access() const { return access_; }
   bool is_settled() const { return waiting_.empty(); }
@@ -136,6 +144,10 @@ class Produce {
 
  private:
   void append(protocol::Records& records, const Place& place);
+  // Fails with would_block if it has kept the batch for append_doubted().
+  Result<replication::Appended> append_validated(replication::Partition& partition, const Bytes& batch,
+                                                 const Place& place, std::vector<int32_t>& bad,
+                                                 const replication::TransactionWrite* write);
   PartitionLookup find(const Place& place) const;
   PartitionAnswer& answer(const Place& place) {
     return response_.responses[place.topic].partition_responses[place.index];
@@ -151,7 +163,10 @@ class Produce {
   ProduceResponse response_;
   std::vector<Unacknowledged> waiting_;
   std::vector<Place> early_;
-  bool is_held_ = false;  // this request holds the connection
+  std::vector<std::pair<Place, Bytes>> doubted_;
+  std::vector<schemas::Claim> doubts_;
+  std::optional<Status> settled_;  // the registry's answer to the doubts
+  bool is_held_ = false;           // this request holds the connection
   bool may_hold_ = true;
   std::shared_ptr<ProduceTransaction> transaction_;  // null: the request belongs to none
 };
@@ -192,6 +207,36 @@ void Produce::append_early(ProduceRequest& request) {
   if (std::exchange(is_held_, false)) reply_.go_on(in_vain);
 }
 
+void Produce::append_doubted(Status settled) {
+  may_hold_ = false;
+  settled_ = std::move(settled);
+  for (auto& [place, batch] : std::exchange(doubted_, {})) {
+    protocol::Records records(std::move(batch));
+    append(records, place);
+  }
+  if (std::exchange(is_held_, false)) reply_.go_on(false);
+}
+
+Result<replication::Appended> Produce::append_validated(replication::Partition& partition, const Bytes& batch,
+                                                        const Place& place, std::vector<int32_t>& bad,
+                                                        const replication::TransactionWrite* write) {
+  const metadata::ImagePointer image = services_.images->load();
+  const metadata::TopicImage* const topic = image->find_topic(partition.topic_id());
+  if (topic == nullptr) return Errc::unknown_topic_or_partition;
+  schemas::RecordValidation rule(services_.schemas, *topic, settled_ && *settled_);
+  Result<replication::Appended> appended = partition.append(batch, acks_, &bad, write, &rule);
+  if (appended || appended.error().code != Errc::would_block) return appended;
+  if (settled_ || doubts_.size() >= kDoubtsMax) {
+    // Producers send the batch again after this error, and those behind it must not overtake it.
+    partition.note_refused(protocol::BatchHeader::decode(batch.data()), Errc::not_enough_replicas);
+    const std::string why = settled_ && !*settled_ ? ": " + settled_->error().context : "";
+    return Error{Errc::not_enough_replicas, "the schema registry cannot check the batch now" + why};
+  }
+  doubted_.emplace_back(place, batch);
+  doubts_.insert(doubts_.end(), rule.doubts.begin(), rule.doubts.end());
+  return appended;
+}
+
 void Produce::append(protocol::Records& records, const Place& place) {
   PartitionAnswer& answer = this->answer(place);
   PartitionLookup found = find(place);
@@ -225,6 +270,10 @@ void Produce::append(protocol::Records& records, const Place& place) {
   if (found.partition->is_internal() && !access_.may(on_cluster(Operation::alter))) {
     return fail(answer, ErrorCode::topic_authorization_failed, "writing to internal topics needs ALTER on the cluster");
   }
+  if (services_.schemas != nullptr && found.partition->id().topic == metadata::kSchemasTopic) {
+    return fail(answer, ErrorCode::invalid_topic_exception,
+                "only the brokers' schema registry can write to this topic");
+  }
   if (Refusal refusal = refuse(records, context_.version, transaction_ != nullptr); refusal.code != ErrorCode::none) {
     return fail(answer, refusal.code, std::move(refusal.message));
   }
@@ -241,9 +290,12 @@ void Produce::append(protocol::Records& records, const Place& place) {
     }
     return fail(answer, permit.error);
   }
-  Result<replication::Appended> appended =
-      found.partition->append(std::move(batch), acks_, &bad, transaction_ == nullptr ? nullptr : &permit.write);
+  const replication::TransactionWrite* const write = transaction_ == nullptr ? nullptr : &permit.write;
+  const bool validates = found.partition->validates_schemas();
+  Result<replication::Appended> appended = validates ? append_validated(*found.partition, batch, place, bad, write)
+                                                     : found.partition->append(std::move(batch), acks_, &bad, write);
   if (!appended) {
+    if (validates && appended.error().code == Errc::would_block) return;
     // For a record without a message, clients use the partition's message.
     for (const int32_t index : bad) answer.record_errors.push_back({.batch_index = index});
     is_cut_off_ = is_cut_off_ || found.partition->is_cut_off();
@@ -321,6 +373,20 @@ void Produce::add_leader_hints() {
 // Replies once all appends are acknowledged, or at the deadline.
 void answer_when_settled(Services& services, io::EventLoop& loop, const std::shared_ptr<Produce>& produce,
                          TimePoint deadline) {
+  if (produce->has_doubts()) {
+    produce->hold();
+    if (produce->is_held()) {
+      return services.schemas->settle(produce->take_doubts(),
+                                      [&services, &loop, produce, deadline](const Status& settled) {
+                                        loop.post([&services, &loop, produce, deadline, settled] {
+                                          produce->append_doubted(settled);
+                                          answer_when_settled(services, loop, produce, deadline);
+                                        });
+                                      });
+    }
+    services.schemas->settle(produce->take_doubts(), [](const Status&) {});  // for the producer's next attempt
+    produce->append_doubted(Error{Errc::would_block, "it is catching up"});
+  }
   if (produce->is_settled()) return produce->send();
   services.purgatory->park({.loop = &loop,
                             .ready = [produce] { return produce->settle(); },

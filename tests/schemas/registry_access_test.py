@@ -1,0 +1,67 @@
+"""The schema registry uses the TLS, the logins, the ACLs and the audit log of the Kafka listeners."""
+
+import unittest
+
+from support import Rest, basic, record
+
+import security_test
+from harness import free_ports, until
+from secure import acl
+from security_test import ANNA, AUTHORITY, ISSUERS
+
+
+class Access(security_test.SecureTest):
+    def open(self, changes=None):
+        self.port, = free_ports(1)
+        self.start({"millrace.schemas.listener": f"127.0.0.1:{self.port}", **(changes or {})})
+        self.addCleanup(lambda: self.assertEqual(self.broker.stop(), 0, self.broker.log()))
+
+    def client(self, authorization=None, keys=None):
+        return Rest(self.port, authorization, AUTHORITY, keys)
+
+    def test_passwords_and_tokens_work_until_they_are_revoked(self):
+        self.open()
+        self.admin.set_password("s,a=m", "a:b")
+        sam = self.client(basic("s,a=m", "a:b"))
+        until(lambda: sam.code("GET", "/") == 200, "the user is known")
+        for user, client in {"s,a=m": sam, "paul": self.client(basic("paul", "paul pass")), "olga": self.client("Bearer " + ISSUERS[1].token())}.items():
+            self.assertEqual(client.offer("t-value", '"int"')[1], {"error_code": 40301, "message": f"User:{user} needs WRITE on topic t"})
+        for wrong in (None, basic("paul", "x"), basic("nobody", ""), "Basic ???", "Bearer " + ISSUERS[1].token(aud="other")):
+            self.assertEqual(self.client(wrong).code("GET", "/subjects"), 401, wrong)
+        self.audit(event="login_failed", user="paul", detail="wrong password")
+        self.admin.set_password("s,a=m", "new")
+        until(lambda: sam.code("GET", "/") == 401, "the old password is refused")
+
+    def test_a_client_certificate_names_the_user(self):
+        self.open({"millrace.schemas.security.listener": "mutual"})
+        self.admin.allow(acl("anna", "WRITE", "TOPIC", "t"))
+        until(lambda: self.client(keys=ANNA).offer("t-key", '"int"')[0] == 200, "the ACL applies")
+        self.assertRaises(OSError, self.client(basic("admin", "admin pass")).get, "/")
+
+    def test_a_tenant_reaches_only_its_prefix_and_what_its_schemas_reference(self):
+        self.open()
+        admin, paul = self.client(basic("admin", "admin pass")), self.client(basic("paul", "paul pass"))
+        self.admin.allow(acl("paul", "ALL", "TOPIC", "shop.", prefixed=True), acl("paul", "READ", "TOPIC", "news"))
+        secret, money = admin.offer("bank.t-value", record("Secret"))[1], admin.register("money", record("Money"))
+        admin.register("news-value", '["Money"]', references=[{"name": "Money", "subject": "money", "version": 1}])
+        own = paul.register("shop.t-value", record("Own"))
+        self.assertEqual(paul.get("/subjects"), ["news-value", "shop.t-value"])
+        self.assertEqual([one["subject"] for one in paul.get("/schemas")], ["news-value", "shop.t-value"])
+        self.assertEqual([paul.code("GET", one) for one in (f"/schemas/ids/{money}", "/subjects/money/versions/1", "/config")], [200] * 3)
+        stolen = {"schema": '["Secret"]', "references": [{"name": "Secret", "subject": "bank.t-value", "version": 1}]}
+        for method, target, body in [("GET", f"/schemas/ids/{secret['id']}?subject=shop.t-value", {}), ("GET", f"/schemas/guids/{secret['guid']}", {}),
+                                     ("GET", "/subjects/bank.t-value/versions/1", {}), ("GET", "/subjects/absent/versions/1", {}),
+                                     ("POST", "/subjects/shop.u/versions", stolen), ("POST", "/subjects/news-value/versions", {"schema": '"int"'}),
+                                     ("POST", "/compatibility/subjects/bank.t-value/versions", {"schema": '"int"'}), ("DELETE", "/subjects/news-value", {}),
+                                     ("PUT", "/config/shop.u", {"alias": "bank.t-value"}), ("PUT", "/config", {"compatibility": "NONE"}),
+                                     ("PUT", "/config/:.shop.:", {"compatibility": "NONE"}), ("PUT", "/mode/shop.u", {"mode": "IMPORT"})]:
+            self.assertEqual(paul.code(method, target, **body), 40301, target)
+        paul.ok("PUT", "/config/shop.t-value", compatibility="FULL")
+        paul.purge("shop.t-value")
+        for detail in (f"register version 1 of subject 'shop.t-value' with ID {own}", "FULL", "permanently delete"):
+            self.audit(event="administration", user="paul", resource="shop.t", detail=detail)
+        self.audit(event="denied", user="paul", resource="bank.t")
+
+
+if __name__ == "__main__":
+    unittest.main()
