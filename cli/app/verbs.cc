@@ -11,6 +11,7 @@
 #include "cli/groups/verbs.h"
 #include "cli/mirrors/verbs.h"
 #include "cli/records/verbs.h"
+#include "cli/schemas/verbs.h"
 #include "cli/scripts/kafka_scripts.h"
 #include "cli/topics/verbs.h"
 
@@ -21,6 +22,7 @@ void add_verbs(CLI::App& app, CommandLine& line) {
   add_object_verbs(app, line.objects);
   add_topic_verbs(app, line.cluster);
   add_records_verbs(app, line.cluster);
+  add_schema_verbs(app, line.cluster);
   add_group_verbs(app, line.cluster);
   add_config_verbs(app, line.cluster);
   add_acl_verbs(app, line.cluster);
