@@ -25,6 +25,7 @@ GUIDES = {
     "KafkaUser": "[Security](../guides/security.md#users)",
     "KafkaGroup": "[Groups](../guides/groups.md#groups-as-resources)",
     "KafkaMirror": "[Moving in](../guides/moving-in.md)",
+    "KafkaSchema": "[Managing schemas](../guides/schema-resources.md)",
 }
 STANDARD_FIELDS = ("apiVersion", "kind", "metadata")
 

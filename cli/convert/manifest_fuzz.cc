@@ -10,6 +10,7 @@
 #include "operator/api/kafka_cluster.h"
 #include "operator/api/kafka_group.h"
 #include "operator/api/kafka_mirror.h"
+#include "operator/api/kafka_schema.h"
 #include "operator/api/kafka_topic.h"
 #include "operator/api/kafka_user.h"
 #include "operator/api/manifest.h"
@@ -24,6 +25,7 @@ bool is_taken_by_operator(const kube::Object& object) {
   if (object.kind() == "KafkaCluster") return api::KafkaCluster::from(object).has_value();
   if (object.kind() == "KafkaTopic") return api::KafkaTopic::from(object).has_value();
   if (object.kind() == "KafkaGroup") return api::KafkaGroup::from(object).has_value();
+  if (object.kind() == "KafkaSchema") return api::KafkaSchema::from(object).has_value();
   if (object.kind() == "KafkaMirror") return api::KafkaMirror::from(object).has_value();
   return object.kind() == "KafkaUser" && api::KafkaUser::from(object).has_value();
 }

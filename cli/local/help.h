@@ -25,7 +25,7 @@ the backup and of a restore.
 
   $ millrace local status
   Running in ./millrace-local, operator at http://127.0.0.1:35319/readyz and /metrics
-  Cluster local: ready, bootstrap 127.0.0.1:9092
+  Cluster local: ready, bootstrap 127.0.0.1:9092, schema registry http://127.0.0.1:8081
     BROKER  STATE  PID    KAFKA           RPC             HTTP            RESTARTS
     0       ready  30643  127.0.0.1:9092  127.0.0.1:9091  127.0.0.1:9404  0
 

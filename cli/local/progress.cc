@@ -15,11 +15,12 @@ namespace {
 
 // These reasons last until the manifest or something else outside the operator changes.
 constexpr std::string_view kCannotScaleDown = "CannotScaleDown";  // all other changes to the cluster are still applied
-constexpr std::array<std::string_view, 18> kRefusals{
-    "NotSupported",          "InvalidSpec",    "KafkaRefused",      "PartitionsCannotShrink", "InternalTopic",
-    "TopicExists",           "TopicNameTaken", "ClusterNotFound",   "NamespaceNotAllowed",    "TooFewBrokers",
-    "MissingVoters",         kCannotScaleDown, "GroupNameTaken",    "NameNotAllowed",         "MirrorNameTaken",
-    "InvalidClientSettings", "SecretNotFound", "FeatureLevelTooLow"};
+constexpr std::array<std::string_view, 22> kRefusals{
+    "NotSupported",          "InvalidSpec",     "KafkaRefused",       "PartitionsCannotShrink", "InternalTopic",
+    "TopicExists",           "TopicNameTaken",  "ClusterNotFound",    "NamespaceNotAllowed",    "TooFewBrokers",
+    "MissingVoters",         kCannotScaleDown,  "GroupNameTaken",     "NameNotAllowed",         "MirrorNameTaken",
+    "InvalidClientSettings", "SecretNotFound",  "FeatureLevelTooLow", "Incompatible",           "InvalidSchema",
+    "SubjectTaken",          "RegistryDisabled"};
 
 std::string words_for(const kube::Object& object) { return object.kind() + " " + object.name(); }
 
@@ -77,7 +78,8 @@ bool apply_when_gone(kube::Client& kube, std::vector<api::Manifest>& leaving) {
 }
 
 Status forget_readiness(kube::Client& kube) {
-  for (const std::string_view kind : {"KafkaCluster", "KafkaTopic", "KafkaGroup", "KafkaMirror", "Pod"}) {
+  for (const std::string_view kind :
+       {"KafkaCluster", "KafkaTopic", "KafkaGroup", "KafkaMirror", "KafkaSchema", "Pod"}) {
     TRY_ASSIGN(const std::vector<kube::Object> objects, kube.list(kind, "", {}));
     for (const kube::Object& object : objects) {
       if (!object.has({"status", "conditions"})) continue;

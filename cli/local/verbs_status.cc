@@ -23,7 +23,8 @@ std::string state_of(const BrokerView& broker, bool is_running) {
 void print(World& world, const ClusterView& cluster, bool is_running) {
   world.out << "Cluster " << cluster.title() << ": "
             << (cluster.is_ready ? "ready" : "not ready (" + cluster.reason + ")")
-            << (cluster.bootstrap.empty() ? "" : ", bootstrap " + cluster.bootstrap) << "\n";
+            << (cluster.bootstrap.empty() ? "" : ", bootstrap " + cluster.bootstrap)
+            << (cluster.schema_registry.empty() ? "" : ", schema registry " + cluster.schema_registry) << "\n";
   if (!cluster.is_ready && !cluster.message.empty()) world.out << "  " << printable(cluster.message) << "\n";
   print_scaling(world.out, cluster.scaling, "  ");
   print_recovery(world.out, cluster.recovery, "  ");

@@ -85,6 +85,7 @@ void print_ready(World& world, kube::Client& kube, const StateDir& dir, bool det
     world.out << "\nKafkaCluster " << cluster.title() << " is ready at " << cluster.bootstrap << "\n\n"
               << "  echo hello | kcat -b " << cluster.bootstrap << " -P -t " << topic << "\n"
               << "  kcat -b " << cluster.bootstrap << " -C -t " << topic << " -o beginning -e\n\n";
+    if (!cluster.schema_registry.empty()) world.out << "The schema registry is at " << cluster.schema_registry << "\n";
   }
   const std::string where = data_dir_words(dir.path());
   if (detached) world.out << "For a web console, run `millrace console" << where << "`.\n";

@@ -57,7 +57,7 @@ With `-o json`, it prints a list of `kind`, `namespace`, `name` and `result` (`d
 `deleted`).
 )"},
     VerbHelp{"why", R"(
-The command lists everything that prevents a cluster, its topics or its mirrors from matching their
+The command lists everything that prevents a cluster, its topics, mirrors or schemas from matching their
 specs. The values in the column `RULE` are explained in docs/guides/clusters.md and
 docs/guides/topics.md. It then prints the balancer's state, the autoscaler's recommendation and any
 warnings.

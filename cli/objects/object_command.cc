@@ -53,17 +53,18 @@ void add_resource_verbs(CLI::App& app, ObjectCommand& command) {
   apply_verb->add_option("-f,--file", command.path, "A manifest, or a directory of them")->required();
   add_table_output(apply_verb, command.output);
   CLI::App* const get_verb = add_object_verb(
-      app, command, "get", "List clusters, topics, users, groups, mirrors or brokers", &run_on_objects<get>);
-  get_verb->add_option("kind", command.kind, "clusters, topics, users, groups, mirrors or brokers")->required();
+      app, command, "get", "List clusters, topics, users, groups, mirrors, schemas or brokers", &run_on_objects<get>);
+  get_verb->add_option("kind", command.kind, "clusters, topics, users, groups, mirrors, schemas or brokers")
+      ->required();
   get_verb->add_flag("-A,--all-namespaces", command.has_all_name_spaces, "List the objects of all namespaces");
   add_table_output(get_verb, command.output, /*has_yaml=*/true);
   CLI::App* const describe_verb =
       add_object_verb(app, command, "describe", "Show one object in detail", &run_on_objects<describe>);
-  describe_verb->add_option("kind", command.kind, "cluster, topic, user, group or mirror")->required();
+  describe_verb->add_option("kind", command.kind, "cluster, topic, user, group, mirror or schema")->required();
   describe_verb->add_option("name", command.name)->required();
   add_table_output(describe_verb, command.output, /*has_yaml=*/true);
   CLI::App* const remove_verb = add_object_verb(app, command, "delete", "Delete one object", &run_on_objects<remove>);
-  remove_verb->add_option("kind", command.kind, "cluster, topic, user, group or mirror")->required();
+  remove_verb->add_option("kind", command.kind, "cluster, topic, user, group, mirror or schema")->required();
   remove_verb->add_option("name", command.name)->required();
   add_table_output(remove_verb, command.output);
   CLI::App* const why_verb =

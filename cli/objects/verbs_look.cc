@@ -13,6 +13,8 @@
 #include "cli/output/text.h"
 #include "cli/output/units.h"
 #include "cli/output/views.h"
+#include "operator/api/kafka_group.h"
+#include "operator/api/kafka_schema.h"
 #include "operator/api/kafka_topic.h"
 #include "operator/api/yaml_json.h"
 #include "operator/controller/execute/status.h"
@@ -130,6 +132,19 @@ int get_mirrors(World& world, const ObjectCommand& line, const std::vector<kube:
   return kDone;
 }
 
+int get_schemas(World& world, const ObjectCommand& line, const std::vector<kube::Object>& schemas, bool is_running) {
+  Table table(listed_row(line, "NAMESPACE", {"NAME", "SUBJECT", "CLUSTER", "READY", "REASON", "VERSION", "ID"}));
+  for (const kube::Object& schema : schemas) {
+    const ConditionView ready = listed_readiness(schema, is_running);
+    const api::KafkaSchemaStatus status = api::schema_status_of(schema);
+    table.add(listed_row(line, schema.name_space(),
+                         {schema.name(), api::name_in_kafka(schema), api::cluster_of(schema).name,
+                          yes_no(ready.status == "True"), ready.reason, number(status.version), number(status.id)}));
+  }
+  table.print(world.out);
+  return kDone;
+}
+
 std::string seconds(std::optional<std::chrono::milliseconds> time) {
   if (!time) return "";
   return std::to_string(time->count() / 1000) + "." + std::to_string(time->count() % 1000 / 100) + "s";
@@ -230,18 +245,18 @@ void add_unready(const ObjectCommand& line, const std::vector<kube::Object>& obj
   }
 }
 
-Status add_topics_and_mirrors(const ObjectCommand& line, kube::Client& kube, std::vector<Blocked>& all) {
+Status add_unready_resources(const ObjectCommand& line, kube::Client& kube, std::vector<Blocked>& all) {
   TRY_ASSIGN(const std::vector<kube::Object> topics, visible_topics(kube, line.name_space));
   add_unready(line, topics, all);
-  // The user may see only one namespace or no KafkaMirrors at all, and an older operator lacks their CRD.
-  for (const std::string& name_space : {std::string(), line.name_space}) {
-    const Result<std::vector<kube::Object>> mirrors = kube.list("KafkaMirror", name_space, {});
-    if (mirrors) {
-      add_unready(line, *mirrors, all);
-      break;
+  // The user may see only one namespace or none of these resources, and an older operator lacks their CRDs.
+  for (const char* const kind : {"KafkaMirror", "KafkaSchema"}) {
+    Result<std::vector<kube::Object>> objects = kube.list(kind, "", {});
+    if (!objects && objects.error().code == Errc::permission_denied) objects = kube.list(kind, line.name_space, {});
+    if (objects) {
+      add_unready(line, *objects, all);
+    } else if (objects.error().code != Errc::permission_denied && objects.error().code != Errc::not_found) {
+      return objects.error();
     }
-    if (mirrors.error().code != Errc::permission_denied && mirrors.error().code != Errc::not_found)
-      return mirrors.error();
   }
   return ok();
 }
@@ -256,14 +271,15 @@ int get(World& world, const ObjectCommand& line, kube::Client& kube, bool is_run
   const bool users = kind != nullptr && kind->name == "KafkaUser";
   const bool groups = kind != nullptr && kind->name == "KafkaGroup";
   const bool mirrors = kind != nullptr && kind->name == "KafkaMirror";
-  if (!brokers && !topics && !clusters && !users && !groups && !mirrors) {
-    return unknown_kind(world, line.kind, "clusters, topics, users, groups, mirrors or brokers");
+  const bool schemas = kind != nullptr && kind->name == "KafkaSchema";
+  if (!brokers && !topics && !clusters && !users && !groups && !mirrors && !schemas) {
+    return unknown_kind(world, line.kind, "clusters, topics, users, groups, mirrors, schemas or brokers");
   }
   const std::string name_space = line.has_all_name_spaces ? "" : line.name_space;
   if (!brokers && line.output != Output::table) return print_list(world, line.output, kube, kind->name, name_space);
-  if (users || groups || mirrors) {
+  if (users || groups || mirrors || schemas) {
     const Result<std::vector<kube::Object>> all = kube.list(kind->name, name_space, {});
-    const auto list = users ? get_users : groups ? get_groups : get_mirrors;
+    const auto list = users ? get_users : groups ? get_groups : mirrors ? get_mirrors : get_schemas;
     return all ? list(world, line, *all, is_running) : fail(world, all.error().to_string());
   }
   if (topics) {
@@ -278,7 +294,7 @@ int get(World& world, const ObjectCommand& line, kube::Client& kube, bool is_run
 int describe(World& world, const ObjectCommand& line, kube::Client& kube, bool is_running) {
   const kube::Kind* kind = kube::find_kind(line.kind);
   if (kind == nullptr || !kind->name.starts_with("Kafka"))
-    return unknown_kind(world, line.kind, "cluster, topic, user, group or mirror");
+    return unknown_kind(world, line.kind, "cluster, topic, user, group, mirror or schema");
   const kube::ObjectKey key{std::string(kind->name), line.name_space, line.name};
   const Result<kube::Object> object = kube.get(key);
   if (!object) return fail_to_get(world, line, key, object.error());
@@ -318,7 +334,7 @@ int why(World& world, const ObjectCommand& line, kube::Client& kube, bool is_run
   if (is_running) {
     if (const Status asked = add_quorum(world, line, kube, all); !asked) return fail(world, asked.error().to_string());
     for (Blocked& one : blocks_of(*object, world.clock.wall_ms())) all.push_back(std::move(one));
-    if (const Status listed = add_topics_and_mirrors(line, kube, all); !listed)
+    if (const Status listed = add_unready_resources(line, kube, all); !listed)
       return fail(world, listed.error().to_string());
   }
   if (line.output == Output::json) {

@@ -69,7 +69,7 @@ int fail_to_get(World& world, const ObjectCommand& line, const kube::ObjectKey& 
 int remove(World& world, const ObjectCommand& line, kube::Client& kube, bool is_running) {
   const kube::Kind* kind = kube::find_kind(line.kind);
   if (kind == nullptr || !kind->name.starts_with("Kafka")) {
-    fail(world, "unknown kind " + line.kind + "; use cluster, topic, user, group or mirror");
+    fail(world, "unknown kind " + line.kind + "; use cluster, topic, user, group, mirror or schema");
     return kUsage;
   }
   const kube::ObjectKey key{std::string(kind->name), line.name_space, line.name};

@@ -142,6 +142,7 @@ Result<std::vector<ClusterView>> view_clusters(kube::Client& kube, const std::st
         .name_space = object.name_space(), .name = object.name(), .wanted = object.number_at({"spec", "replicas"}, 1)};
     set_readiness(object, is_running, view.is_ready, view.reason, view.message);
     view.bootstrap = bootstrap_of(object);
+    view.schema_registry = object.text_at({"status", "schemaRegistry", "url"});
     TRY_ASSIGN(const std::vector<plan::PodFacts> pods, controller::observe_pods(kube, view.name_space, view.name));
     for (const plan::PodFacts& pod : pods) {
       const bool ready = is_running && pod.is_ready && !pod.is_deleting;
@@ -200,6 +201,7 @@ Json status_json(const std::vector<ClusterView>& clusters) {
                     {"name", cluster.name},
                     {"ready", cluster.is_ready},
                     {"bootstrap", text_or_null(cluster.bootstrap)},
+                    {"schemaRegistry", text_or_null(cluster.schema_registry)},
                     {"brokers", std::move(brokers)},
                     {"topics", std::move(topics)}});
     add_scaling(cluster.scaling, list.back());

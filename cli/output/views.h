@@ -72,6 +72,7 @@ struct ClusterView {
   std::vector<TopicView> topics;
   ScalingView scaling;  // empty while the local cluster is stopped
   RecoveryView recovery;
+  std::string schema_registry{};  // its URL; "" if it is off
 
   // For people: without the namespace if it is the default one.
   std::string title() const;

@@ -1,4 +1,4 @@
-# Health checks of KafkaCluster, KafkaTopic, KafkaGroup, KafkaMirror and KafkaUser for Argo CD. Merge `data` into the ConfigMap argocd-cm:
+# Health checks of KafkaCluster, KafkaTopic, KafkaGroup, KafkaMirror, KafkaSchema and KafkaUser for Argo CD. Merge `data` into the ConfigMap argocd-cm:
 #
 #   kubectl -n argocd patch configmap argocd-cm --patch-file argocd-health.yaml
 #
@@ -31,3 +31,4 @@ data:
   resource.customizations.health.millrace.dev_KafkaUser: *health
   resource.customizations.health.millrace.dev_KafkaGroup: *health
   resource.customizations.health.millrace.dev_KafkaMirror: *health
+  resource.customizations.health.millrace.dev_KafkaSchema: *health

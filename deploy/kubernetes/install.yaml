@@ -426,7 +426,7 @@ spec:
                 type: array
                 maxItems: 100
                 x-kubernetes-list-type: set
-                description: "Other namespaces whose KafkaTopics and KafkaGroups may refer to this cluster. The value `*` allows all namespaces."
+                description: "Other namespaces whose KafkaTopics, KafkaGroups and KafkaSchemas may refer to this cluster. The value `*` allows all namespaces."
                 items: {type: string, minLength: 1, maxLength: 63}
               userNamespaces:
                 type: array
@@ -441,7 +441,7 @@ spec:
                 description: "Other namespaces whose KafkaMirrors may refer to this cluster. The value `*` allows all namespaces. Such a KafkaMirror copies only the topics and groups that `namespacePrefixes` allows its namespace, and is refused if it has no prefix. It can make the brokers connect to any address that they can reach."
                 items: {type: string, minLength: 1, maxLength: 63}
               namespacePrefixes:
-                description: "Restricts the KafkaTopics, KafkaGroups, KafkaMirrors and KafkaUsers of other namespaces to names that begin with certain prefixes. This applies to the names of topics, groups, dead-letter topics and users, and to the resources in ACLs. If the list is not empty, a namespace that matches no entry cannot use any name. By default, names are not restricted."
+                description: "Restricts the KafkaTopics, KafkaGroups, KafkaMirrors, KafkaSchemas and KafkaUsers of other namespaces to names that begin with certain prefixes. This applies to the names of topics, groups, subjects, dead-letter topics and users, and to the resources in ACLs. If the list is not empty, a namespace that matches no entry cannot use any name. By default, names are not restricted."
                 type: array
                 maxItems: 100
                 x-kubernetes-list-type: map
@@ -958,6 +958,99 @@ spec:
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
+  name: kafkaschemas.millrace.dev
+  annotations:
+    helm.sh/resource-policy: keep
+spec:
+  group: millrace.dev
+  scope: Namespaced
+  names: {kind: KafkaSchema, listKind: KafkaSchemaList, plural: kafkaschemas, singular: kafkaschema, shortNames: [kfs], categories: [millrace]}
+  versions:
+  - name: v1alpha1
+    served: true
+    storage: true
+    subresources:
+      status: {}
+    additionalPrinterColumns:
+    - {name: Cluster, type: string, jsonPath: .spec.clusterRef.name}
+    - {name: Version, type: integer, jsonPath: .status.version}
+    - {name: ID, type: integer, jsonPath: .status.id}
+    - {name: Ready, type: string, jsonPath: '.status.conditions[?(@.type=="Ready")].status'}
+    - {name: Reason, type: string, jsonPath: '.status.conditions[?(@.type=="Ready")].reason'}
+    - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
+    schema:
+      openAPIV3Schema:
+        type: object
+        description: "A KafkaSchema registers a schema under a subject of the cluster's schema registry. Each change of the schema adds a version."
+        required: [spec]
+        properties:
+          apiVersion: {type: string}
+          kind: {type: string}
+          metadata: {type: object}
+          spec:
+            description: "Desired state of the subject."
+            type: object
+            required: [clusterRef, schema]
+            x-kubernetes-validations:
+            - {rule: "has(self.subject) == has(oldSelf.subject) && (!has(self.subject) || self.subject == oldSelf.subject)", message: "subject cannot change: create a new KafkaSchema"}
+            properties:
+              clusterRef:
+                description: "KafkaCluster whose registry has the subject. It needs `spec.schemaRegistry`."
+                type: object
+                required: [name]
+                x-kubernetes-validations:
+                - {rule: "self.name == oldSelf.name", message: "clusterRef.name cannot change: create a new KafkaSchema"}
+                - {rule: "has(self.__namespace__) == has(oldSelf.__namespace__) && (!has(self.__namespace__) || self.__namespace__ == oldSelf.__namespace__)", message: "clusterRef.namespace cannot change: create a new KafkaSchema"}
+                properties:
+                  name: {type: string, minLength: 1, maxLength: 253, description: "Name of the KafkaCluster."}
+                  namespace: {type: string, minLength: 1, maxLength: 63, description: "Namespace of the KafkaCluster. Defaults to the namespace of the KafkaSchema. A cluster in another namespace must allow the KafkaSchema's namespace in `spec.topicNamespaces`."}
+              subject: {type: string, minLength: 1, maxLength: 512, pattern: '^(:[.][-._a-zA-Z0-9]+:)?[^:]', description: "Name of the subject. Defaults to `metadata.name`. Serializers use `TOPIC-key` and `TOPIC-value` by default. Write `:.CONTEXT:NAME` for a subject in another context."}
+              type: {type: string, enum: [AVRO, PROTOBUF, JSON], default: AVRO, description: "Format of the schema. `JSON` stands for JSON Schema."}
+              schema: {type: string, minLength: 1, maxLength: 1048576, description: "Text of the schema."}
+              references:
+                description: "Registered schemas that this schema uses. The operator waits until they exist."
+                type: array
+                maxItems: 100
+                items:
+                  type: object
+                  required: [name, subject]
+                  properties:
+                    name: {type: string, minLength: 1, maxLength: 1024, description: "Full name of the Avro type, path of the Protobuf import, or value of `$ref`."}
+                    subject: {type: string, minLength: 1, maxLength: 512, pattern: '^(:[.][-._a-zA-Z0-9]*:)?[^:]', description: "Subject of the referenced schema. It is in the context of this resource's subject, unless it names another one."}
+                    version: {type: integer, format: int32, minimum: 1, maximum: 2147483647, description: "Version of the referenced schema. By default, the reference follows the latest version, so a new version there adds one here too."}
+              compatibility: {type: string, enum: [BACKWARD, BACKWARD_TRANSITIVE, FORWARD, FORWARD_TRANSITIVE, FULL, FULL_TRANSITIVE, NONE], description: "Compatibility level of the subject. The operator sets it before it registers the schema. If you remove the field, the subject returns to the registry's defaults."}
+              normalize: {type: boolean, default: false, description: "Whether the registry normalizes the schema. Set it if your serializers have `normalize.schemas=true`."}
+              deletionPolicy: {type: string, enum: [Delete, Retain], default: Retain, description: "What happens to the subject when you delete the KafkaSchema.\n- `Retain` keeps the subject.\n- `Delete` soft-deletes all its versions. Existing records stay readable."}
+          status:
+            description: "Observed state of the subject."
+            type: object
+            default: {observedGeneration: -1}  # tells GitOps tools that the operator has not seen the object yet
+            properties:
+              observedGeneration: {type: integer, format: int64, description: "The `metadata.generation` that this status describes. It is -1 until the operator has seen the resource."}
+              conditions:
+                description: "Conditions of the subject. Each has the following meaning when it is true.\n- `Ready`: The schema is a version of the subject. The reason is `NotLatest` if the subject has a later version.\n- `Reconciling`: The schema is not registered yet. The reason says what the operator is waiting for.\n- `Stalled`: The schema cannot be registered until you intervene. If it is incompatible, the message names the fields and the remedies."
+                type: array
+                x-kubernetes-list-type: map
+                x-kubernetes-list-map-keys: [type]
+                items:
+                  type: object
+                  required: [type, status]
+                  properties:
+                    type: {type: string, description: "Type of the condition."}
+                    status: {type: string, enum: ["True", "False", Unknown], description: "Whether the condition holds."}
+                    reason: {type: string, description: "Machine-readable reason for the condition's status, in CamelCase."}
+                    message: {type: string, description: "Human-readable explanation of the condition's status, and of what to do about it."}
+                    lastTransitionTime: {type: string, format: date-time, description: "Time when the condition's status last changed."}
+                    observedGeneration: {type: integer, format: int64, description: "The `metadata.generation` that the condition describes."}
+              subject: {type: string, description: "Name of the subject. It is present only while this resource manages the subject."}
+              id: {type: integer, format: int32, description: "ID of the last schema of this resource that the registry accepted."}
+              version: {type: integer, format: int32, description: "Version of that schema in the subject."}
+              latestVersion: {type: integer, format: int32, description: "Latest version of the subject. It is present while the resource is ready."}
+              compatibility: {type: string, description: "Compatibility level that the operator has set from `spec.compatibility`."}
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
   name: kafkatopics.millrace.dev
   annotations:
     helm.sh/resource-policy: keep
@@ -1195,7 +1288,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
 rules:
 - apiGroups: [millrace.dev]
-  resources: [kafkaclusters, kafkaclusters/scale, kafkatopics, kafkausers, kafkagroups, kafkamirrors]
+  resources: [kafkaclusters, kafkaclusters/scale, kafkatopics, kafkausers, kafkagroups, kafkamirrors, kafkaschemas]
   verbs: [get, list, watch, create, update, patch, delete, deletecollection]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -1208,7 +1301,7 @@ metadata:
     app.kubernetes.io/version: 0.1.0
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
-- {apiGroups: [millrace.dev], resources: [kafkaclusters, kafkaclusters/scale, kafkatopics, kafkausers, kafkagroups, kafkamirrors], verbs: [get, list, watch]}
+- {apiGroups: [millrace.dev], resources: [kafkaclusters, kafkaclusters/scale, kafkatopics, kafkausers, kafkagroups, kafkamirrors, kafkaschemas], verbs: [get, list, watch]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -1231,6 +1324,8 @@ rules:
   - {apiGroups: [millrace.dev], resources: [kafkagroups/status], verbs: [update]}
   - {apiGroups: [millrace.dev], resources: [kafkamirrors], verbs: [get, list, watch, update]}
   - {apiGroups: [millrace.dev], resources: [kafkamirrors/status], verbs: [update]}
+  - {apiGroups: [millrace.dev], resources: [kafkaschemas], verbs: [get, list, watch, update]}
+  - {apiGroups: [millrace.dev], resources: [kafkaschemas/status], verbs: [update]}
   - {apiGroups: [""], resources: [secrets], verbs: [get, create, patch, delete]}
   - {apiGroups: [""], resources: [namespaces], verbs: [get]}
   - {apiGroups: [apps], resources: [statefulsets], verbs: [get, list, watch, create, patch, delete]}
@@ -1264,7 +1359,7 @@ metadata:
 rules:
 - {apiGroups: [""], resources: [nodes], verbs: [get, list]}
 - {apiGroups: [""], resources: [persistentvolumes], verbs: [get]}
-- {apiGroups: [apiextensions.k8s.io], resources: [customresourcedefinitions], verbs: [get], resourceNames: [kafkatopics.millrace.dev, kafkausers.millrace.dev, kafkagroups.millrace.dev, kafkamirrors.millrace.dev]}
+- {apiGroups: [apiextensions.k8s.io], resources: [customresourcedefinitions], verbs: [get], resourceNames: [kafkatopics.millrace.dev, kafkausers.millrace.dev, kafkagroups.millrace.dev, kafkamirrors.millrace.dev, kafkaschemas.millrace.dev]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

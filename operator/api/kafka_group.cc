@@ -16,7 +16,9 @@ Result<KafkaGroup> KafkaGroup::from(const kube::Object& given) {
 }
 
 std::string name_in_kafka(const kube::Object& object) {
-  const std::string given = object.text_at({"spec", object.kind() == "KafkaGroup" ? "groupName" : "topicName"});
+  const std::string kind = object.kind();
+  const char* const field = kind == "KafkaGroup" ? "groupName" : kind == "KafkaSchema" ? "subject" : "topicName";
+  const std::string given = object.text_at({"spec", field});
   return given.empty() ? object.name() : given;
 }
 

@@ -50,7 +50,7 @@ struct KafkaGroup : KafkaGroupSpec {
   static Result<KafkaGroup> from(const kube::Object& object);
 };
 
-// The name of the topic or group that a KafkaTopic or KafkaGroup describes. The object may be invalid.
+// The name of the topic, group or subject that a resource describes. The object may be invalid.
 std::string name_in_kafka(const kube::Object& object);
 
 }  // namespace millrace::api

@@ -23,9 +23,9 @@ std::vector<Problem> problems_of(const kube::Object& object) {
   }
   std::vector<Problem> problems = name_problems(object);
   if (problems.empty() && object.kind() != "KafkaCluster" && object.kind() != "KafkaTopic" &&
-      object.kind() != "KafkaGroup" && object.kind() != "KafkaMirror") {
-    problems.push_back(
-        {"/kind", "is " + object.kind() + "; it must be KafkaCluster, KafkaTopic, KafkaGroup or KafkaMirror"});
+      object.kind() != "KafkaGroup" && object.kind() != "KafkaMirror" && object.kind() != "KafkaSchema") {
+    problems.push_back({"/kind", "is " + object.kind() +
+                                     "; it must be KafkaCluster, KafkaTopic, KafkaGroup, KafkaMirror or KafkaSchema"});
   }
   for (Problem& problem : schema_problems(object)) problems.push_back(std::move(problem));
   if (problems.empty()) problems = rule_problems(object, nullptr);
@@ -111,7 +111,9 @@ Status check_manifests_together(const std::vector<Manifest>& manifests) {
                                                place(first->second->file, first->second->line)};
     }
     if (object.kind() == "KafkaCluster" || object.kind() == "KafkaMirror") continue;
-    const char* const noun = object.kind() == "KafkaGroup" ? "group" : "topic";
+    const char* const noun = object.kind() == "KafkaGroup"    ? "group"
+                             : object.kind() == "KafkaSchema" ? "subject"
+                                                              : "topic";
     const std::string subject = std::string(noun) + " " + name_in_kafka(object);
     const auto [other, is_alone] = subjects.emplace(cluster_of(object).to_string() + "/" + subject, &manifest);
     if (!is_alone) {

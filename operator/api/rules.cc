@@ -120,7 +120,7 @@ void check_same_cluster(const kube::Object& after, const kube::Object& before, s
   }
 }
 
-// A KafkaTopic or KafkaGroup describes the same topic or group for as long as it exists.
+// A resource describes the same topic, group or subject for as long as it exists.
 void check_same_subject(const kube::Object& after, const kube::Object* before, const char* name_field,
                         std::vector<Problem>& problems) {
   if (before == nullptr) return;
@@ -170,6 +170,7 @@ std::vector<Problem> rule_problems(const kube::Object& after, const kube::Object
   if (after.kind() == "KafkaCluster") check_cluster(after, before, problems);
   if (after.kind() == "KafkaTopic") check_topic(after, before, problems);
   if (after.kind() == "KafkaGroup") check_same_subject(after, before, "groupName", problems);
+  if (after.kind() == "KafkaSchema") check_same_subject(after, before, "subject", problems);
   if (after.kind() == "KafkaCluster" || after.kind() == "KafkaTopic" || after.kind() == "KafkaGroup") {
     check_config(after, "config", problems);
   }

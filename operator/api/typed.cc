@@ -115,15 +115,19 @@ void read_members(const Json& spec, Spec& into) {
 }
 
 template <class Part>
-std::optional<Part> status_part(const kube::Object& object, const char* name) {
-  if (!object.has({"status", name})) return std::nullopt;
+std::optional<Part> read_status(const Json& status) {
   Part part;
   try {
-    read_members(object.json()["status"][name], part);
+    read_members(status, part);
   } catch (const Json::type_error&) {  // unlike the specification, the status has not been validated
     return std::nullopt;
   }
   return part;
+}
+
+template <class Part>
+std::optional<Part> status_part(const kube::Object& object, const char* name) {
+  return object.has({"status", name}) ? read_status<Part>(object.json()["status"][name]) : std::nullopt;
 }
 
 }  // namespace
@@ -133,11 +137,13 @@ void read_spec(const Json& spec, KafkaTopicSpec& into) { read_members(spec, into
 void read_spec(const Json& spec, KafkaUserSpec& into) { read_members(spec, into); }
 void read_spec(const Json& spec, KafkaGroupSpec& into) { read_members(spec, into); }
 void read_spec(const Json& spec, KafkaMirrorSpec& into) { read_members(spec, into); }
+void read_spec(const Json& spec, KafkaSchemaSpec& into) { read_members(spec, into); }
 Json to_json(const KafkaClusterStatus& status) { return written(status); }
 Json to_json(const KafkaTopicStatus& status) { return written(status); }
 Json to_json(const KafkaUserStatus& status) { return written(status); }
 Json to_json(const KafkaGroupStatus& status) { return written(status); }
 Json to_json(const KafkaMirrorStatus& status) { return written(status); }
+Json to_json(const KafkaSchemaStatus& status) { return written(status); }
 Json to_json(const LoadStatus& load) { return written(load); }
 Json to_json(const NetworkPeer& peer) { return written(peer); }
 Json to_json(const Condition& condition) { return written(condition); }
@@ -152,6 +158,9 @@ std::optional<RestoreStatus> restore_status_of(const kube::Object& cluster) {
 }
 std::optional<PromotionStatus> promotion_status_of(const kube::Object& mirror) {
   return status_part<PromotionStatus>(mirror, "promotion");
+}
+KafkaSchemaStatus schema_status_of(const kube::Object& schema) {
+  return read_status<KafkaSchemaStatus>(schema.json().value("status", Json())).value_or(KafkaSchemaStatus());
 }
 
 }  // namespace millrace::api

@@ -7,6 +7,7 @@
 #include "operator/api/kafka_cluster.h"
 #include "operator/api/kafka_group.h"
 #include "operator/api/kafka_mirror.h"
+#include "operator/api/kafka_schema.h"
 #include "operator/api/kafka_topic.h"
 #include "operator/api/kafka_user.h"
 #include "operator/api/schema.h"
@@ -20,6 +21,7 @@ void read_spec(const kube::Json& spec, KafkaTopicSpec& into);
 void read_spec(const kube::Json& spec, KafkaUserSpec& into);
 void read_spec(const kube::Json& spec, KafkaGroupSpec& into);
 void read_spec(const kube::Json& spec, KafkaMirrorSpec& into);
+void read_spec(const kube::Json& spec, KafkaSchemaSpec& into);
 
 kube::Json to_json(const NetworkPeer& peer);
 

@@ -130,6 +130,8 @@ TEST(Typed, structs_and_schemas_have_the_same_fields_of_the_same_types) {
   EXPECT_EQ(differences<KafkaGroupStatus>("KafkaGroup", "status"), Words{});
   EXPECT_EQ(differences<KafkaMirrorSpec>("KafkaMirror", "spec"), Words{});
   EXPECT_EQ(differences<KafkaMirrorStatus>("KafkaMirror", "status"), Words{});
+  EXPECT_EQ(differences<KafkaSchemaSpec>("KafkaSchema", "spec"), Words{});
+  EXPECT_EQ(differences<KafkaSchemaStatus>("KafkaSchema", "status"), Words{});
 }
 
 TEST(Typed, a_difference_in_either_direction_is_named) {

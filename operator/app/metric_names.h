@@ -33,9 +33,10 @@ inline constexpr MetricName kResources{"millrace_operator_resources",
 inline constexpr MetricName kOmittedResources{"millrace_operator_omitted_resources",
                                               "Resources that have no series of their own, because their kind has more "
                                               "than 1,000. Those that are ready are omitted first."};
-inline constexpr MetricName kResourceCondition{"millrace_operator_resource_condition",
-                                               "A condition of a KafkaCluster, KafkaTopic, KafkaGroup, KafkaMirror or "
-                                               "KafkaUser, as labels. The value is always 1."};
+inline constexpr MetricName kResourceCondition{
+    "millrace_operator_resource_condition",
+    "A condition of a KafkaCluster, KafkaTopic, KafkaGroup, KafkaMirror, KafkaSchema or "
+    "KafkaUser, as labels. The value is always 1."};
 inline constexpr MetricName kDesiredBrokers{"millrace_cluster_desired_brokers",
                                             "Brokers that a KafkaCluster specifies."};
 inline constexpr MetricName kReadyBrokers{"millrace_cluster_ready_brokers", "Ready brokers of a KafkaCluster."};

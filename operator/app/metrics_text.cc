@@ -68,6 +68,7 @@ std::string metrics_text(const controller::ControllerMetrics& metrics, Duration 
   add_passes(passes, "KafkaUser", metrics.user_passes, metrics.user_failures, metrics.user_invalid);
   add_passes(passes, "KafkaGroup", metrics.group_passes, metrics.group_failures, metrics.group_invalid);
   add_passes(passes, "KafkaMirror", metrics.mirror_passes, metrics.mirror_failures, metrics.mirror_invalid);
+  add_passes(passes, "KafkaSchema", metrics.schema_passes, metrics.schema_failures, metrics.schema_invalid);
   MetricFamily duration = family(kReconcileSeconds, MetricType::Histogram);
   duration.metric.push_back(histogram(metrics.pass_duration));
   MetricFamily dropped = family(kQueueDropped, MetricType::Counter);

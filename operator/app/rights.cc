@@ -20,6 +20,8 @@ const std::vector<Right>& rights() {
       {"millrace.dev", "kafkagroups/status", {"update"}, false, true},
       {"millrace.dev", "kafkamirrors", {"get", "list", "watch", "update"}, false, true},
       {"millrace.dev", "kafkamirrors/status", {"update"}, false, true},
+      {"millrace.dev", "kafkaschemas", {"get", "list", "watch", "update"}, false, true},
+      {"millrace.dev", "kafkaschemas/status", {"update"}, false, true},
       // With the admission plug-in OwnerReferencesPermissionEnforcement, a change of owners needs `delete`.
       {"", "secrets", {"get", "create", "patch", "delete"}, false, true},
       // A Role can grant this for its own namespace.

@@ -32,11 +32,16 @@ Json console_service(const api::KafkaCluster& cluster) {
 }
 
 // Kubernetes lets the operator grant only rights that it has itself.
-Json console_role() {
-  return Json::parse(R"({"rules": [
+Json console_role(const std::set<std::string>& denied_kinds) {
+  Json role = Json::parse(R"({"rules": [
     {"apiGroups": ["millrace.dev"], "resources": ["kafkaclusters", "kafkatopics", "kafkausers"], "verbs": ["get", "list"]},
     {"apiGroups": [""], "resources": ["pods"], "verbs": ["get", "list"]},
     {"apiGroups": ["events.k8s.io"], "resources": ["events"], "verbs": ["get", "list"]}]})");
+  for (const char* const kind : kConsoleOptionalKinds) {
+    if (!denied_kinds.contains(kind))
+      role["rules"][0]["resources"].push_back(std::string(kube::find_kind(kind)->plural));
+  }
+  return role;
 }
 
 Json console_binding(const api::KafkaCluster& cluster) {
@@ -88,11 +93,11 @@ std::vector<std::string> console_hosts(const api::KafkaCluster& cluster) {
 }
 
 std::vector<kube::Object> console_objects(const api::KafkaCluster& cluster, const Defaults& defaults,
-                                          const SecretData& files) {
+                                          const SecretData& files, const std::set<std::string>& denied_kinds) {
   return {console_object(cluster, "Service", console_service(cluster)),
           console_object(cluster, "Secret", secret(Json::object(), files).json()),
           console_object(cluster, "ServiceAccount", Json::object()),
-          console_object(cluster, "Role", console_role()),
+          console_object(cluster, "Role", console_role(denied_kinds)),
           console_object(cluster, "RoleBinding", console_binding(cluster)),
           console_object(cluster, "Deployment", console_deployment(cluster, defaults, files))};
 }

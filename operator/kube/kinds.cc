@@ -15,6 +15,7 @@ constexpr std::array kKinds{
     Kind{"KafkaUser", "millrace.dev/v1alpha1", "kafkausers", "kfu"},
     Kind{"KafkaGroup", "millrace.dev/v1alpha1", "kafkagroups", "kfg"},
     Kind{"KafkaMirror", "millrace.dev/v1alpha1", "kafkamirrors", "kfm"},
+    Kind{"KafkaSchema", "millrace.dev/v1alpha1", "kafkaschemas", "kfs"},
     Kind{"StatefulSet", "apps/v1", "statefulsets", "sts"},
     Kind{"Pod", "v1", "pods", "po"},
     Kind{"Service", "v1", "services", "svc"},

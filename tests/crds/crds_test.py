@@ -37,13 +37,13 @@ class Crds(unittest.TestCase):
         return done
 
     def tearDown(self):
-        self.kubectl("delete", "kafkaclusters,kafkatopics,kafkagroups,kafkamirrors", "--all")
+        self.kubectl("delete", "kafkaclusters,kafkatopics,kafkagroups,kafkamirrors,kafkaschemas", "--all")
 
     def apply(self, document, check=True):
         return self.kubectl("apply", "--validate=strict", "-f", "-", text=document, check=check)
 
     def test_the_definitions_are_structural_and_nothing_in_them_is_unknown(self):
-        for name in ("kafkaclusters", "kafkatopics", "kafkagroups", "kafkamirrors"):
+        for name in ("kafkaclusters", "kafkatopics", "kafkagroups", "kafkamirrors", "kafkaschemas"):
             self.kubectl("apply", "--dry-run=server", "--validate=strict", "-f", TOP / f"crds/{name}.yaml")
             conditions = self.kubectl("get", "crd", f"{name}.millrace.dev", "-o", "jsonpath={.status.conditions[*].type}").stdout
             self.assertNotIn("NonStructuralSchema", conditions)

@@ -39,7 +39,7 @@ class Services(unittest.TestCase):
         state = tempfile.TemporaryDirectory(prefix="millrace-services-")
         cls.addClassCleanup(state.cleanup)
         cls.environment = dict(os.environ, KUBECONFIG=str(cls.enterClassContext(api_server())))
-        # The operator must work without the definitions of KafkaUser, KafkaGroup and KafkaMirror.
+        # The operator must work without the definitions of KafkaUser, KafkaGroup, KafkaMirror and KafkaSchema.
         cls.kubectl("apply", "-f", TOP / "crds/kafkaclusters.yaml", "-f", TOP / "crds/kafkatopics.yaml")
         cls.kubectl("wait", "--for=condition=Established", "--timeout=30s", "crd/kafkaclusters.millrace.dev", "crd/kafkatopics.millrace.dev")
         cls.log = open(os.path.join(state.name, "operator.log"), "w+")

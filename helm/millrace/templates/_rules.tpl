@@ -12,6 +12,8 @@
 - {apiGroups: [millrace.dev], resources: [kafkagroups/status], verbs: [update]}
 - {apiGroups: [millrace.dev], resources: [kafkamirrors], verbs: [get, list, watch, update]}
 - {apiGroups: [millrace.dev], resources: [kafkamirrors/status], verbs: [update]}
+- {apiGroups: [millrace.dev], resources: [kafkaschemas], verbs: [get, list, watch, update]}
+- {apiGroups: [millrace.dev], resources: [kafkaschemas/status], verbs: [update]}
 - {apiGroups: [""], resources: [secrets], verbs: [get, create, patch, delete]}
 - {apiGroups: [""], resources: [namespaces], verbs: [get]}
 - {apiGroups: [apps], resources: [statefulsets], verbs: [get, list, watch, create, patch, delete]}

@@ -67,6 +67,10 @@ Result<plan::ConsoleObserved> observe_console(const ConsolePass& pass, const api
   if (!cluster.console) return observed;
   const Result<api::ListenerSpec> listener = desired::console_listener(cluster);
   if (!listener) return observed;
+  for (const char* const kind : desired::kConsoleOptionalKinds) {
+    const Result<kube::Object> any = pass.kube.get({kind, cluster.name_space, desired::console_name(cluster)});
+    if (!any && any.error().code == Errc::permission_denied) observed.objects.missing_kinds.insert(kind);
+  }
   TRY_ASSIGN(const desired::ConsoleSources sources, read_console_sources(pass, cluster, observed.objects.owned));
   TRY_ASSIGN(observed.files, desired::console_files(cluster, *listener, sources, observed.problems));
   TRY_ASSIGN(const std::vector<kube::Object> pods,

@@ -38,6 +38,13 @@ struct ConsolePassTest : ReconcilerTest {
   }
 };
 
+TEST_F(ConsolePassTest, its_role_has_only_the_kinds_that_the_operator_may_read) {
+  api_->forbid_get("KafkaSchema");
+  change("{}");
+  EXPECT_EQ(all("Role").at(0).json()["rules"][0]["resources"].dump(),
+            R"(["kafkaclusters","kafkatopics","kafkausers","kafkagroups"])");
+}
+
 TEST_F(ConsolePassTest, a_console_comes_changes_and_goes) {
   EXPECT_EQ(change("{}"), "PodNotReady");
   EXPECT_EQ(objects(), desired::kConsoleKinds.size());

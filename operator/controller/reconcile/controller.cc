@@ -61,6 +61,7 @@ PassCounters counters_of(ControllerMetrics& metrics, std::string_view kind) {
   if (kind == "KafkaUser") return {metrics.user_passes, metrics.user_failures, metrics.user_invalid};
   if (kind == "KafkaGroup") return {metrics.group_passes, metrics.group_failures, metrics.group_invalid};
   if (kind == "KafkaMirror") return {metrics.mirror_passes, metrics.mirror_failures, metrics.mirror_invalid};
+  if (kind == "KafkaSchema") return {metrics.schema_passes, metrics.schema_failures, metrics.schema_invalid};
   return {metrics.topic_passes, metrics.topic_failures, metrics.topic_invalid};
 }
 
@@ -111,7 +112,7 @@ Status Controller::watch_all() {
   for (const std::string& name_space : name_spaces_) {
     for (const std::string_view kind : kWatchedKinds) watches_.push_back({std::string(kind), name_space});
     // An installation that manages its own definitions and rights may lack those for these kinds.
-    for (const std::string_view kind : {"KafkaUser", "KafkaGroup", "KafkaMirror"}) {
+    for (const std::string_view kind : {"KafkaUser", "KafkaGroup", "KafkaMirror", "KafkaSchema"}) {
       if (options_.defaults.is_local && kind == "KafkaUser") continue;
       // The first pass over a KafkaTopic must know the KafkaMirrors, which their watch may report later.
       const bool is_mirror = kind == "KafkaMirror";
@@ -169,6 +170,7 @@ void Controller::on_event(const Watched& watched, const kube::WatchEvent& event)
   if (watched.kind == "KafkaCluster") return on_cluster(event);
   if (watched.kind == "KafkaUser") return on_dependent(event);
   if (watched.kind == "KafkaGroup") return on_indexed(reconciler_.groups(), event);
+  if (watched.kind == "KafkaSchema") return on_indexed(reconciler_.schemas(), event);
   if (watched.kind == "KafkaMirror") return on_mirror(event);
   const std::string cluster = event.object.label(desired::kClusterLabel);
   if (cluster.empty()) return;

@@ -53,8 +53,12 @@ std::vector<kube::ObjectKey> ResourceStatuses::keys(std::string_view kind, std::
 }
 
 StatusSummary ResourceStatuses::summary(size_t resources_max) const {
-  StatusSummary result{
-      .counts = {{"KafkaCluster", {}}, {"KafkaTopic", {}}, {"KafkaUser", {}}, {"KafkaGroup", {}}, {"KafkaMirror", {}}}};
+  StatusSummary result{.counts = {{"KafkaCluster", {}},
+                                  {"KafkaTopic", {}},
+                                  {"KafkaUser", {}},
+                                  {"KafkaGroup", {}},
+                                  {"KafkaMirror", {}},
+                                  {"KafkaSchema", {}}}};
   const MutexLock lock(mutex_);
   for (const bool is_ready : {false, true}) {
     for (const auto& [key, conditions] : conditions_) {

@@ -1,7 +1,6 @@
 #include "operator/controller/reconcile/group_pass.h"
 
 #include <nlohmann/json.hpp>
-#include <tuple>
 
 #include "broker/base/strings.h"
 #include "broker/metadata/config/group_config.h"
@@ -10,6 +9,7 @@
 #include "operator/controller/execute/events.h"
 #include "operator/controller/execute/spec_errors.h"
 #include "operator/controller/execute/status.h"
+#include "operator/controller/observe/rivals.h"
 #include "operator/desired/names.h"
 #include "operator/plan/cluster_plan.h"
 #include "operator/plan/managed_config.h"
@@ -43,7 +43,7 @@ class GroupPass {
       return stand_back("NameNotAllowed", "the group cannot have the name " + group_.group + ": " + why);
     }
     TRY_ASSIGN(const std::optional<kube::Object> rival, first_rival(Duration::max()));
-    if (rival && rank(*rival) < rank(object_)) {
+    if (rival && has_precedence(*rival, object_)) {
       return stand_back("GroupNameTaken", "group " + group_.group + " already belongs to " + rival->key().to_string() +
                                               ". Delete one of the two KafkaGroups; the group keeps its progress");
     }
@@ -80,10 +80,6 @@ class GroupPass {
   static constexpr const char* kLettersKey = "errors.deadletterqueue.topic.name";
   static constexpr std::chrono::milliseconds kRetry{2'000};  // for a cluster that does not answer
 
-  static bool is_manager(const kube::Object& object) { return object.has({"status", "groupName"}); }
-  static std::tuple<bool, std::string, std::string> rank(const kube::Object& object) {
-    return {!is_manager(object), object.text_at({"metadata", "creationTimestamp"}), object.uid()};
-  }
   bool is_cluster_gone() const {
     return cluster_.state == plan::ClusterState::absent || cluster_.state == plan::ClusterState::deleting;
   }
@@ -101,13 +97,7 @@ class GroupPass {
     if (!cluster_.prefixes.empty() || group_.name_space == group_.cluster.name_space) return why_refused(topic);
     if (cluster_.state != plan::ClusterState::reachable) return Error{Errc::connection_refused, cluster_.trouble};
     TRY_ASSIGN(const LentKafka kafka, context_.clients.of(group_.cluster, cluster_.bootstrap));
-    const Result<std::optional<std::string>> recorded = kafka->describe_owner(topic);
-    if (!recorded) {
-      const Errc code = recorded.error().code;
-      if (code == Errc::unknown_topic_or_partition || code == Errc::invalid_topic) return std::string();
-      return recorded.error();
-    }
-    const std::string owner = recorded->value_or("");
+    TRY_ASSIGN(const std::string owner, owner_of_topic(*kafka, topic));
     const bool is_open = owner.empty() || owner == group_.name_space || owner == group_.cluster.name_space;
     return is_open ? std::string() : "it belongs to namespace " + owner;
   }
@@ -143,18 +133,7 @@ class GroupPass {
   // Returns the other KafkaGroup that manages the group, or else the oldest other one that describes it.
   Result<std::optional<kube::Object>> first_rival(Duration list_age_max) {
     TRY(list_where_needed(kube_, context_.index, context_.scope, list_age_max));
-    context_.index.put(object_);
-    std::optional<kube::Object> first;
-    for (const kube::ObjectKey& key : context_.index.claims_like(object_)) {
-      if (key == object_.key() || !may_describe(key.name_space)) continue;
-      const Result<kube::Object> found = kube_.get(key);
-      if (!found && found.error().code != Errc::not_found) return found.error();
-      if (!found || found->is_deleting()) continue;
-      if (api::cluster_of(*found) != group_.cluster || api::name_in_kafka(*found) != group_.group) continue;
-      if (!first || is_manager(*found)) first = *found;
-      if (is_manager(*found)) break;
-    }
-    return first;
+    return find_rival(kube_, context_.index, object_, [this](const std::string& one) { return may_describe(one); });
   }
 
   Next configure(const admin::Config& wanted) {

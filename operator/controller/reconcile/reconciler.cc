@@ -14,6 +14,7 @@
 #include "operator/controller/reconcile/console_pass.h"
 #include "operator/controller/reconcile/group_pass.h"
 #include "operator/controller/reconcile/mirror_pass.h"
+#include "operator/controller/reconcile/schema_pass.h"
 #include "operator/controller/reconcile/user_pass.h"
 #include "operator/desired/keys.h"
 #include "operator/desired/names.h"
@@ -118,6 +119,7 @@ Result<Outcome> Reconciler::reconcile(const kube::ObjectKey& key) {
     }
     if (key.kind == "KafkaTopic") topics_.forget(key.name_space, key.name, "");
     if (key.kind == "KafkaGroup") groups_.forget(key.name_space, key.name, "");
+    if (key.kind == "KafkaSchema") schemas_.forget(key.name_space, key.name, "");
     if (key.kind == "KafkaMirror") {
       mirrors_.forget(key);
       mirror_memory_.forget(key);
@@ -130,6 +132,14 @@ Result<Outcome> Reconciler::reconcile(const kube::ObjectKey& key) {
     if (!group) return refuse_spec(*object, group.error());
     TRY_ASSIGN(const TopicScope scope, scope_of(group->cluster));
     TRY_ASSIGN(const auto next, reconcile_group({kube_, clients_, groups_, scope, clock_.wall_ms()}, *group));
+    return Outcome{.check_again = next};
+  }
+  if (key.kind == "KafkaSchema") {
+    const Result<api::KafkaSchema> schema = api::KafkaSchema::from(*object);
+    if (!schema) return refuse_spec(*object, schema.error());
+    TRY_ASSIGN(const TopicScope scope, scope_of(schema->cluster));
+    const SchemaPassContext context{kube_, clients_, schemas_, mirrors_, scope, clock_.wall_ms()};
+    TRY_ASSIGN(const auto next, reconcile_schema(context, *schema));
     return Outcome{.check_again = next};
   }
   if (key.kind == "KafkaMirror") {

@@ -81,7 +81,8 @@ Plan plan_console(const api::KafkaCluster& cluster, const ConsoleObserved& obser
     remove_console(cluster, observed.objects, plan);
     plan.conditions.push_back(*refusal);
   } else {
-    const std::vector<kube::Object> wanted = desired::console_objects(cluster, defaults, observed.files);
+    const std::vector<kube::Object> wanted =
+        desired::console_objects(cluster, defaults, observed.files, observed.objects.missing_kinds);
     for (const kube::Object& object : wanted) {
       if (!is_there(object, observed.objects)) plan.steps.emplace_back(ApplyObject{object});
     }
