@@ -2,8 +2,8 @@ broker_library(schemas/formats COLD
   PARTS common avro json protobuf
   SRCS
     avro/avro.cc avro/avro_parser.cc avro/avro_printer.cc avro/defaults.cc common/input.cc json/json.cc
-    json/json_parser.cc json/patterns.cc json/resolver.cc protobuf/built_in.cc protobuf/options.cc protobuf/protobuf.cc
-    protobuf/protobuf_parser.cc protobuf/protobuf_printer.cc schema.cc
+    json/json_parser.cc json/patterns.cc json/resolver.cc protobuf/built_in.cc protobuf/limits.cc protobuf/options.cc
+    protobuf/protobuf.cc protobuf/protobuf_parser.cc protobuf/protobuf_printer.cc schema.cc
   HOT
     avro/compatibility.cc avro/sketch.cc avro/types.cc common/checker.cc common/hashes.cc common/json_node.cc
     common/json_scanner.cc json/compatibility.cc json/constraints.cc json/content.cc json/json_types.cc json/matching.cc

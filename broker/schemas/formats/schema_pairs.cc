@@ -17,8 +17,10 @@ Result<std::string> judge_pair(const std::vector<JsonNode>& words) {
   TRY_ASSIGN(const SchemaPointer writer, parse(type, words.at(2).text, references, Strictness::fresh));
   int64_t steps = kComparisonStepsMax;
   TRY_ASSIGN(const std::vector<Finding> findings, compare(*reader, *writer, {}, steps));
-  const bool is_equal = sketch(type, words[1].text) == sketch(type, words[2].text) && reader->identity(false) == writer->identity(false);
-  std::string line = findings.empty() || findings[0].is_warning ? R"({"verdict":"compatible")" : R"({"verdict":"incompatible")";
+  const bool is_equal =
+      sketch(type, words[1].text) == sketch(type, words[2].text) && reader->identity(false) == writer->identity(false);
+  std::string line =
+      findings.empty() || findings[0].is_warning ? R"({"verdict":"compatible")" : R"({"verdict":"incompatible")";
   line += is_equal ? R"(,"equal":true)" : R"(,"equal":false)";
   append_json_string(reader->text(false), line += R"(,"reader":)");
   append_json_string(writer->text(false), line += R"(,"writer":)");

@@ -5,6 +5,7 @@
 #include <google/protobuf/io/coded_stream.h>
 #include <google/protobuf/text_format.h>
 
+#include "broker/base/strings.h"
 #include "broker/schemas/formats/protobuf/protobuf_parser.h"
 
 namespace millrace::schemas {
@@ -13,6 +14,8 @@ std::vector<std::string> ProtoOptionPrinter::assignments(const pb::Message& opti
   if (options.ByteSizeLong() == 0) return {};
   const pb::LogSilencer silence;
   const std::string bytes = options.SerializePartialAsString();
+  constexpr size_t kEncodedBytesMax = 16 << 10;
+  if (bytes.size() > kEncodedBytesMax || printed_bytes_ > kSourcesBytesMax) return {to_hex(bytes)};
   const pb::Descriptor* const type = built_in_protos().FindMessageTypeByName(options.GetDescriptor()->full_name());
   const std::unique_ptr<pb::Message> known(factory_.GetPrototype(type)->New());
   pb::io::CodedInputStream input(reinterpret_cast<const uint8_t*>(bytes.data()), static_cast<int>(bytes.size()));
@@ -33,6 +36,7 @@ std::vector<std::string> ProtoOptionPrinter::assignments(const pb::Message& opti
       printer.PrintFieldValueToString(shown, field, field->is_repeated() ? i : -1, &value);
       if (field->message_type() != nullptr) value.insert(0, "{ ").append("}");
       result.push_back(name + value);
+      printed_bytes_ += result.back().size();
     }
   }
   return result;

@@ -14,12 +14,14 @@ class ProtoOptionPrinter {
  public:
   explicit ProtoOptionPrinter(const pb::DescriptorPool& pool) : pool_(pool) {}
 
-  // Returns "NAME = VALUE" for each option that the pool declares.
+  // Returns "NAME = VALUE" for each option that the pool declares. Names can make that a thousand times as long as
+  // the encoded options, so very large ones are returned in hexadecimal.
   std::vector<std::string> assignments(const pb::Message& options);
 
  private:
   const pb::DescriptorPool& pool_;
   pb::DynamicMessageFactory factory_;
+  size_t printed_bytes_ = 0;
 };
 
 // Removes the options that still have to be looked up from a part of a descriptor, and returns their bytes. Without

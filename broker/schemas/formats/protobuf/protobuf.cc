@@ -5,6 +5,7 @@
 
 #include "broker/base/strings.h"
 #include "broker/schemas/formats/common/input.h"
+#include "broker/schemas/formats/protobuf/limits.h"
 #include "broker/schemas/formats/protobuf/options.h"
 #include "broker/schemas/formats/protobuf/protobuf_parser.h"
 #include "broker/schemas/formats/protobuf/protobuf_printer.h"
@@ -66,6 +67,7 @@ class ParsedProtobuf final : public Schema {
     if (strictness == Strictness::fresh && !unresolved_.empty())
       return invalid_schema("the descriptor has uninterpreted options");
     file.set_name(std::string(source.name));
+    TRY(limits_.add(file));
     const Status imported = drop_missing_imports(file);
     if (strictness == Strictness::fresh) TRY(imported);
     Result<const pb::FileDescriptor*> built = build_proto_file(file, pool);
@@ -116,6 +118,7 @@ class ParsedProtobuf final : public Schema {
 
   pb::DescriptorPool imports_{&built_in_protos()};
   pb::DescriptorPool pool_{&imports_};
+  ProtoFileLimits limits_;
   std::string given_;
   // These describe the file that was added last.
   const pb::FileDescriptor* file_ = nullptr;

@@ -1,9 +1,7 @@
 #include "broker/schemas/formats/protobuf/protobuf_parser.h"
 
-#include <algorithm>
 #include <exception>
 #include <map>
-#include <utility>
 
 #include <google/protobuf/compiler/parser.h>
 #include <google/protobuf/io/tokenizer.h>
@@ -11,6 +9,7 @@
 
 #include "broker/base/strings.h"
 #include "broker/schemas/formats/common/input.h"
+#include "broker/schemas/formats/protobuf/limits.h"
 #include "broker/tls/base64.h"
 
 namespace millrace::schemas {
@@ -41,31 +40,21 @@ class ProtoErrors final : public pb::io::ErrorCollector, public pb::DescriptorPo
   std::string first_;
 };
 
-// The library recurses without a limit, over brackets and over the parts of an option's name.
+Error no_editions() { return invalid_schema("editions are not supported; use the syntax proto2 or proto3"); }
+
 Status check_proto_tokens(std::string_view text) {
-  constexpr int kDepthMax = 64;
+  if (text.find('\n') == std::string_view::npos && text.find('\r', text.find("//")) != std::string_view::npos)
+    return invalid_schema(
+        "the lines end with carriage returns alone, so a comment never ends; save it with line feeds");
   ProtoErrors errors;
   pb::io::ArrayInputStream stream(text.data(), static_cast<int>(text.size()));
   pb::io::Tokenizer tokens(&stream, &errors);
-  std::string open;
-  int dots = 0;
+  ProtoTextLimits limits;
   for (bool is_first = true; errors.empty() && tokens.Next(); is_first = false) {
     const pb::io::Tokenizer::Token& token = tokens.current();
-    const auto fail = [&](const std::string& why) { errors.add(token.line, token.column, why); };
-    if (is_first && token.text == "edition") fail("editions are not supported; use the syntax proto2 or proto3");
-    if (token.type != pb::io::Tokenizer::TYPE_SYMBOL) continue;
-    const char symbol = token.text[0];
-    if (symbol != '(' && symbol != ')') dots = symbol == '.' ? dots + 1 : 0;
-    if (symbol == '{' || symbol == '<' || symbol == '[') open += symbol == '{' ? '}' : symbol == '<' ? '>' : ']';
-    if (symbol == '}' || symbol == '>' || symbol == ']') {
-      if (open.ends_with(symbol)) {
-        open.pop_back();
-      } else {
-        fail("this " + in_quotes(token.text) + " matches no opening bracket");
-      }
-    }
-    if (open.size() > kDepthMax || dots > kDepthMax)
-      fail("the schema is nested more than " + std::to_string(kDepthMax) + " levels deep");
+    if (is_first && token.text == "edition") return no_editions();
+    if (const Status added = limits.add(token.text); !added)
+      errors.add(token.line, token.column, added.error().context);
   }
   if (errors.empty()) return ok();
   Error error = errors.first();
@@ -92,62 +81,6 @@ void rename_map_entries(pb::DescriptorProto& message) {
     field.mutable_type_name()->replace(begin, std::string::npos, name);
   }
 }
-
-// Refuses what would cost the library quadratic time or memory.
-class ProtoLimits {
- public:
-  Status check(const pb::FileDescriptorProto& file) {
-    TRY(check_name(file.package(), 0));
-    for (const auto& service : file.service()) TRY(check_name(service.name(), file.package().size()));
-    for (const auto& type : file.enum_type()) TRY(check(type, file.package().size()));
-    for (const auto& type : file.message_type()) TRY(check(type, file.package().size()));
-    return ok();
-  }
-
- private:
-  using Ranges = std::vector<std::pair<int64_t, int64_t>>;  // without their ends
-
-  static Status check_name(const std::string& name, size_t scope_bytes) {
-    if (scope_bytes + name.size() < kFullNameBytesMax) return ok();
-    return invalid_schema("the full name of " + in_quotes(name) + " has more than " +
-                          std::to_string(kFullNameBytesMax) + " bytes");
-  }
-
-  Status check(const pb::DescriptorProto& message, size_t scope_bytes) {
-    TRY(check_name(message.name(), scope_bytes));
-    scope_bytes += 1 + message.name().size();
-    for (const auto& type : message.enum_type()) TRY(check(type, scope_bytes));
-    for (const auto& type : message.nested_type()) TRY(check(type, scope_bytes));
-    Ranges ranges;
-    for (const auto& range : message.reserved_range()) ranges.emplace_back(range.start(), range.end());
-    for (const auto& range : message.extension_range()) ranges.emplace_back(range.start(), range.end());
-    return check_ranges(message.name(), ranges);
-  }
-
-  Status check(const pb::EnumDescriptorProto& type, size_t scope_bytes) {
-    TRY(check_name(type.name(), scope_bytes));
-    Ranges ranges;
-    for (const auto& range : type.reserved_range()) ranges.emplace_back(range.start(), int64_t{range.end()} + 1);
-    return check_ranges(type.name(), ranges);
-  }
-
-  Status check_ranges(const std::string& name, Ranges& ranges) {
-    constexpr size_t kRangesMax = 5000;
-    ranges_ += ranges.size();
-    if (ranges_ > kRangesMax)
-      return Error{Errc::message_too_large,
-                   "the schema has more than " + std::to_string(kRangesMax) + " reserved and extension ranges"};
-    std::sort(ranges.begin(), ranges.end());
-    for (size_t i = 0; i < ranges.size(); ++i) {
-      if (ranges[i].first < ranges[i].second && (i == 0 || ranges[i - 1].second <= ranges[i].first)) continue;
-      return invalid_schema("at " + excerpt(name) + ": the range from " + std::to_string(ranges[i].first) +
-                            " is empty or overlaps another one");
-    }
-    return ok();
-  }
-
-  size_t ranges_ = 0;
-};
 
 }  // namespace
 
@@ -185,8 +118,7 @@ Status read_proto_text(std::string_view text, pb::FileDescriptorProto& file) {
 }
 
 Result<const pb::FileDescriptor*> build_proto_file(pb::FileDescriptorProto& file, pb::DescriptorPool& pool) {
-  if (file.syntax() == "editions") return invalid_schema("editions are not supported; use the syntax proto2 or proto3");
-  TRY(ProtoLimits().check(file));
+  if (file.syntax() == "editions") return no_editions();
   file.clear_source_code_info();
   for (pb::DescriptorProto& message : *file.mutable_message_type()) rename_map_entries(message);
   const pb::LogSilencer silence;

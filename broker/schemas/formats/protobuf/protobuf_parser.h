@@ -13,7 +13,7 @@ bool read_proto_descriptor(std::string_view text, pb::FileDescriptorProto& file)
 // Parses the text of a .proto file. The names of types and options stay unresolved.
 Status read_proto_text(std::string_view text, pb::FileDescriptorProto& file);
 
-// Checks the limits, repairs what other programs spell differently, and adds the file to the pool.
+// Repairs what other programs spell differently, and adds the file to the pool. It must be within ProtoFileLimits.
 Result<const pb::FileDescriptor*> build_proto_file(pb::FileDescriptorProto& file, pb::DescriptorPool& pool);
 
 // The files that a schema may import without a reference.

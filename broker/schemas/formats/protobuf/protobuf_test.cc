@@ -90,6 +90,7 @@ TEST_F(ProtobufFormat, RefusesInvalidAndExcessiveSchemas) {
   expect_refusals({{"message A {\n optional int32 a 1; }", "in line 2, column 19"},
                    {order("Money m = 1;"), "at shop.Order.m: \"Money\" is not defined"},
                    {"edition = '2023';", "editions are not supported"},
+                   {"// a\rmessage A {}", "carriage returns"},
                    {"nonsense", "in line 1"},
                    {repeated("message A{", 40'000) + std::string(40'000, '}'), "more than 64 levels"},
                    {repeated("message A{>", 40'000), "no opening bracket"},
@@ -98,6 +99,24 @@ TEST_F(ProtobufFormat, RefusesInvalidAndExcessiveSchemas) {
                    {"message " + std::string(600, 'A') + " {}", "more than 512 bytes"},
                    {order(repeated("reserved +;", 5001)), "more than 5000"},
                    {order(repeated("reserved 1;", 5000)), "overlaps"}});
+}
+
+TEST_F(ProtobufFormat, CustomOptionsHaveLimits) {
+  const std::string head =
+      "import 'google/protobuf/descriptor.proto'; extend google.protobuf.FileOptions { optional M0 o = 5000; }";
+  const auto chain = [&](int length) {
+    return head + repeated("message M@ { optional M+ m = 1; }", length) + "message M" + std::to_string(length) +
+           " {} option (o) = {};";
+  };
+  EXPECT_THAT(parsed(chain(4999))->identity(false), HasSubstr("option (o) = { };"));
+  expect_refusals(
+      {{chain(5000), "more than 5000 messages"},
+       {head + "message M0 {" + repeated("optional bool f@ = +;", 1001) + "}", "more than 1000 fields"},
+       {repeated("option (o).f@ = 1;", 501), "more than 500 options"},
+       {"option (o) = {" + repeated("m {}", 501), "more than 500 nested values"},
+       {"option (o) = { [a/M0] {} };", "type URL"},
+       {"message A { extensions " + repeated("+,", 2000) + "9999 [(o) = '" + std::string(2000, 'x') + "']; }",
+        "the options of ranges"}});
 }
 
 TEST_F(ProtobufFormat, ComparesFields) {
