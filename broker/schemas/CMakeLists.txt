@@ -5,6 +5,7 @@ broker_library(schemas COLD
     api/call.cc api/candidate.cc api/contracts.cc api/deletion.cc api/queries.cc api/registration.cc api/routes.cc
     api/settings.cc
     host/http_port.cc host/leader.cc host/local_copy.cc host/record_validation.cc host/registry.cc host/service.cc
+  TESTS api/history_test.cc
   DEPS schemas/formats http/server replication security)
 # GCC warns of local types in coroutine frames, because a batch includes the sources as if they were headers.
 target_compile_options(broker_schemas PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
