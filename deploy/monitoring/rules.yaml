@@ -208,6 +208,14 @@ spec:
       labels: {severity: warning}
       annotations:
         summary: 'Share group {{ $labels.group }} of cluster {{ $labels.namespace }}/{{ $labels.millrace_dev_cluster }} is at the limit of waiting records on topic {{ $labels.topic }}'
+  - name: millrace-schemas
+    rules:
+    - alert: MillraceSchemaRegistryUnavailable
+      expr: min by (namespace, millrace_dev_cluster) (millrace_schemas_available) == 0
+      for: 5m
+      labels: {severity: critical}
+      annotations:
+        summary: 'The schema registry of cluster {{ $labels.namespace }}/{{ $labels.millrace_dev_cluster }} is unavailable on some brokers'
   - name: millrace-mirrors
     rules:
     # Only the controller reports these gauges, so max lets an alert outlast a change of the controller.

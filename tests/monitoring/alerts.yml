@@ -737,6 +737,20 @@ tests:
         summary: 'Mirror distant of cluster shop/orders cannot reach its source'
   - {alertname: MillraceMirrorLags, eval_time: 20m}
 
+- name: the schema registry of one broker stays unavailable
+  interval: 1m
+  input_series:
+  - {series: 'millrace_schemas_available{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0"}', values: 1x10}
+  - {series: 'millrace_schemas_available{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-1"}', values: 1 0x9}
+  alert_rule_test:
+  - {alertname: MillraceSchemaRegistryUnavailable, eval_time: 4m}
+  - alertname: MillraceSchemaRegistryUnavailable
+    eval_time: 7m
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: shop, millrace_dev_cluster: orders}
+      exp_annotations:
+        summary: 'The schema registry of cluster shop/orders is unavailable on some brokers'
+
 - name: a mirror skips a topic, and a producer stays at the source after a promotion
   interval: 1m
   input_series:
