@@ -6,6 +6,8 @@ target_include_directories(templates PRIVATE ${CMAKE_SOURCE_DIR})
 target_compile_options(templates PRIVATE -O2)
 if(millrace_is_dev)
   link_libraries(templates)
+  # The linker keeps the first copy of an inline function, and options come before a program's unoptimized objects.
+  add_link_options($<TARGET_OBJECTS:templates>)
   # CMake would mark the project's precompiled headers as system headers. Clang would then hide their warnings, and not
   # notice an edit during the build, so ccache would store a stale object.
   set(CMAKE_PCH_PROLOGUE "")
