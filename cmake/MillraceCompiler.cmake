@@ -64,7 +64,8 @@ if(MILLRACE_FUZZ)
 endif()
 
 # With huge pages for their heap, the compilers are a tenth faster.
-set(millrace_launcher env GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864)
+set(millrace_huge_heap GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864)
+set(millrace_launcher env ${millrace_huge_heap})
 set(CMAKE_CXX_COMPILER_LAUNCHER ${millrace_launcher})
 
 # With these settings, ccache finds units that use a precompiled header, also those of other checkouts.

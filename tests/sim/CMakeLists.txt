@@ -33,18 +33,22 @@ add_test(NAME sim.seeds COMMAND cluster_sim --seed 4 --seeds 3)
 add_test(NAME sim.same_seed_same_run COMMAND cluster_sim --seeds 1 --twice)
 set_tests_properties(sim.seeds sim.same_seed_same_run PROPERTIES LABELS sim TIMEOUT 900 COST 100 FIXTURES_REQUIRED test_programs)
 millrace_check(simulation cluster_sim cluster_sim)
-# The other seeds up to 15 are slow tests, because the release build simulates much faster.
-add_test(NAME sim.seeds_more COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --seed 7 --seeds 9)
-add_test(NAME sim.same_seed_same_run_more COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --seed 2 --seeds 2 --twice)
-# The balancer's seeds take as long as the three other scenarios together, so two cores share them.
-add_test(NAME sim.balancer COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --balancer --seeds 3)
-add_test(NAME sim.balancer_more COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --balancer --seed 4 --seeds 3)
-add_test(NAME sim.tiers COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --tiers --settings --seeds 4)
-add_test(NAME sim.queues COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --queues --seeds 4)
-add_test(NAME sim.backup COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --backup --seeds 2)
-add_test(NAME sim.mirror COMMAND nice -n 19 $<TARGET_FILE:cluster_sim> --mirror --seed 8)
-set_tests_properties(sim.seeds_more sim.same_seed_same_run_more sim.balancer sim.balancer_more sim.tiers sim.queues sim.backup
-  sim.mirror PROPERTIES LABELS "sim;slow" TIMEOUT 100000 COST 2 FIXTURES_REQUIRED slow_test_programs)
+# The other seeds up to 15 and the scenarios are slow, because the release build simulates much faster. As one test, they
+# take a single slot of ctest, and use the time for which other tests wait. The longest come first.
+add_test(NAME sim.scenarios COMMAND ${Python3_EXECUTABLE} -B ${PROJECT_SOURCE_DIR}/tests/lint/scenarios.py $<TARGET_FILE:cluster_sim>
+  "--balancer --seeds 3"
+  "--balancer --seed 4 --seeds 3"
+  "--seed 7 --seeds 9"
+  "--tiers --settings --seeds 4"
+  "--backup --seeds 2"
+  "--queues --seeds 4"
+  "--seed 2 --seeds 2 --twice"
+  "--mirror --seed 8")
+# ctest starts the deepest dependencies first. Without DEPENDS, build.slow would overtake the two tests that run alone.
+set_tests_properties(sim.scenarios PROPERTIES LABELS "sim;slow" TIMEOUT 100000 RESOURCE_LOCK compiler COST 4000
+  FIXTURES_REQUIRED slow_test_programs DEPENDS "build;kubernetes.large;kubernetes.lifecycle")
+set_tests_properties(sim.seeds sim.same_seed_same_run sim.scenarios PROPERTIES
+  ENVIRONMENT ${millrace_huge_heap}:glibc.malloc.tcache_count=1000)
 
 # Checks that the bugs of `./dev mutants` still fit the source.
 add_test(NAME sim.mutants_apply COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/mutants/prove.py --check)
