@@ -68,7 +68,24 @@ With `-o json`, it prints the fields of `transaction find-hanging`, and `result`
 
 inline constexpr std::array kClusterHelp{
     VerbHelp{"cluster", R"(
-The operator does these tasks for the clusters that it manages.
+The operator changes the feature levels, voters and brokers of the clusters that it manages.
+)"},
+    VerbHelp{"cluster health", R"(
+A cluster is healthy if all its brokers answer, it has a controller, and every partition has a
+leader and all its replicas in sync. Replicas that a reassignment is adding do not count. The
+command exits with code 1 if the cluster is not healthy, so a script can wait between restarts:
+
+  $ millrace cluster health --wait 5m
+
+It examines only the topics that you may `Describe`, and names any other check that it had to omit.
+
+With `-o json`, it prints `healthy`, `clusterId`, `controller`, `topics`, `partitions`, `brokers`,
+`problems` and `unchecked`.
+
+- A broker has `id`, `state` (`up`, `down` or `unreachable`), `address`, `rack`, `leaders` and
+  `replicas`.
+- A problem has `kind`, `message` and `partitions`. The kinds are `brokerDown`, `brokerUnreachable`,
+  `noController`, `withoutLeader`, `belowMinInSync` and `notInSync`.
 )"},
     VerbHelp{"cluster features", R"(
 With `-o json`, the command prints a list of `name`, `level`, `min` and `max`.

@@ -8,6 +8,7 @@ namespace millrace::cli {
 void add_reassign_verbs(CLI::App& app, ClusterCommand& command);
 void add_transaction_verbs(CLI::App& app, ClusterCommand& command);
 void add_cluster_verbs(CLI::App& app, ClusterCommand& command);
-void add_backup_verbs(CLI::App& app, ClusterCommand& command);  // also `restore`
+void add_health_verb(CLI::App& cluster, ClusterCommand& command);  // part of add_cluster_verbs()
+void add_backup_verbs(CLI::App& app, ClusterCommand& command);     // also `restore`
 
 }  // namespace millrace::cli

@@ -154,7 +154,8 @@ Status run_cluster_unregister(Session& session, const ClusterVerbOptions& option
 
 void add_cluster_verbs(CLI::App& app, ClusterCommand& command) {
   CLI::App* const family =
-      add_parent_verb(app, "cluster", "Show and change feature levels, voters and registered brokers");
+      add_parent_verb(app, "cluster", "Check a cluster's health, and manage its feature levels, voters and brokers");
+  add_health_verb(*family, command);
   const auto options = std::make_shared<ClusterVerbOptions>();
   add_admin_verb(*family, command, options, "features", "Show feature levels, and those that the brokers support",
                  &run_cluster_features);

@@ -48,6 +48,23 @@ address.
 
 With `-o json`, it prints a list of `name` and `result` (`changed`).
 )"},
+    VerbHelp{"topic trim", R"(
+The command deletes the records before a position in each partition, and keeps the topic. It does
+not ask for confirmation, and the trash does not keep the records. You need the permission `Delete`
+on the topic.
+
+  $ millrace topic trim orders --before 7d --dry-run
+  $ millrace topic trim orders --before 1200 --partition 0
+
+`BEFORE` and `AFTER` are the partition's first offsets. `DELETED` and `LEFT` count offsets, which
+include transaction markers. A time keeps the first record that is not older, and all that follow it.
+
+The command refuses an offset beyond the end, a time in the future, an internal topic, and a topic
+whose `cleanup.policy` is only `compact`. If a partition fails, it prints those that it has trimmed,
+and stops.
+
+With `-o json`, it prints a list of `topic`, `partition`, `before`, `after` and `end`.
+)"},
     VerbHelp{"topic delete", R"(
 If the cluster has a trash, `millrace topic undelete` brings a deleted topic back, and the command
 says for how long. It warns if a KafkaTopic manages the topic, unless you name the cluster by its

@@ -13,6 +13,7 @@
 #include "cli/topics/topic_view.h"
 #include "cli/topics/verbs.h"
 #include "cli/topics/verbs_trash.h"
+#include "cli/topics/verbs_trim.h"
 
 namespace millrace::cli {
 
@@ -190,6 +191,7 @@ void add_topic_verbs(CLI::App& app, ClusterCommand& command) {
   alters->add_option("--unset", options->unset, "Remove a key of the configuration, so that its default applies")
       ->type_name("KEY")
       ->allow_extra_args(false);
+  add_trim_verb(*topic, command);
   CLI::App* const deletes = add("delete", "Delete topics and their records", &remove);
   names(deletes);
   deletes->add_flag("--if-exists", options->if_exists, "Succeed if a topic does not exist");
