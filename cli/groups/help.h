@@ -9,7 +9,12 @@ namespace millrace::cli {
 
 inline constexpr std::array kGroupHelp{
     VerbHelp{"group list", R"(
-With `-o json`, the command prints a list of `group`, `state`, `type` and `coordinator`.
+`LAG` is the number of records that a group has not consumed, or the backlog of a share group. It is
+empty for a group without offsets. It ends in `+` if the lag of some partitions is unknown, and is `?`
+if none could be read. The command stops measuring after 30 seconds, and `--quiet` measures nothing.
+
+With `-o json`, it prints a list of `group`, `state`, `type`, `coordinator`, `lag` (`null` if it is
+unknown) and `lagPartial`.
 )"},
     VerbHelp{"group describe", R"(
 `LAG` is the number of records that the group has not consumed, `LAG-BYTES` is their size in the
@@ -31,8 +36,8 @@ A partition has no values until the share group first fetches from it, and the t
 with `at least`. The command warns if the dead-letter topic is missing, is not enabled, or lacks the
 required prefix. It also warns if a topic's `retention.ms` is less than the group's longest delay.
 
-With `-o json`, it prints the fields of `group list`, and `strategy`, `epoch`, `members` and
-`partitions`.
+With `-o json`, it prints `group`, `state`, `type`, `coordinator`, `strategy`, `epoch`, `members`
+and `partitions`.
 
 - A partition has `topic`, `partition`, `committed`, `end`, `lag`, `caughtUp`, `lagBytes`,
   `lagSeconds`, `member` and `nextMember`. `caughtUp` is also true if only transaction markers or
@@ -57,7 +62,14 @@ With `--topic`, a reset creates a group that does not exist.
 With `-o json`, it prints a list of `topic`, `partition`, `before` and `after`.
 )"},
     VerbHelp{"group delete-offsets", R"(
-Afterwards, `share.auto.offset.reset` decides again where the group starts in those topics.
+Use this when a group no longer reads a topic, so that its lag stops growing. A consumer group may
+stay active if none of its members subscribes to the topic. A share group must have no members, and
+its offsets can be deleted only for whole topics.
+
+  $ millrace group delete-offsets billing --topic refunds --topic orders:0,2
+
+If the group reads those partitions again, `auto.offset.reset` or `share.auto.offset.reset` decides
+where it starts.
 
 With `-o json`, it prints a list of `group`, `topic` and `result` (`deleted`).
 )"},

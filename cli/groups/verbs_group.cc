@@ -8,8 +8,10 @@
 #include "broker/base/strings.h"
 #include "broker/kafka_client/groups/share_offsets.h"
 #include "cli/base/cli11.h"
+#include "cli/groups/group_lags.h"
 #include "cli/groups/group_view.h"
 #include "cli/groups/help.h"
+#include "cli/groups/offset_deletion.h"
 #include "cli/groups/verbs.h"
 #include "cli/groups/verbs_redrive.h"
 #include "cli/output/outcomes.h"
@@ -42,21 +44,22 @@ int list(Session& session, const GroupOptions& options) {
   const Result<std::vector<kafka_client::GroupSummary>> groups = kafka_client::list_groups(session.cluster());
   if (!groups) return fail(session, groups.error());
   std::ostream& out = session.world().out;
+  if (options.names_only) {
+    for (const kafka_client::GroupSummary& group : *groups) out << printable(group.id) << "\n";
+    return kDone;
+  }
+  const std::vector<GroupLag> lags = measure_group_lags(session.cluster(), *groups, std::chrono::seconds(30));
   json all = json::array();
-  Table table({"GROUP", "STATE", "COORDINATOR", "TYPE"});
-  for (const kafka_client::GroupSummary& group : *groups) {
-    if (options.names_only) out << printable(group.id) << "\n";
-    all.push_back(group_json(group));
-    table.add({group.id, group.state, std::to_string(group.coordinator.value()), group.type});
+  Table table({"GROUP", "STATE", "COORDINATOR", "TYPE", "LAG"});
+  for (size_t i = 0; i < lags.size(); ++i) {
+    const kafka_client::GroupSummary& group = (*groups)[i];
+    const GroupLag& lag = lags[i];
+    all.emplace_back(group_json(group)).update({{"lag", json_for(lag.records)}, {"lagPartial", lag.is_partial}});
+    std::string cell = lag.records ? std::to_string(*lag.records) : "";
+    if (lag.is_partial) cell += lag.records ? '+' : '?';
+    table.add({group.id, group.state, std::to_string(group.coordinator.value()), group.type, cell});
   }
-  if (options.names_only) return kDone;
-  if (session.is_json()) {
-    print_json(out, all);
-  } else if (table.empty()) {
-    out << "There are no groups.\n";
-  } else {
-    table.print(out);
-  }
+  print_listing(session, all, table, "There are no groups.");
   return kDone;
 }
 
@@ -241,11 +244,23 @@ int reset(Session& session, const GroupOptions& options) {
 
 Status delete_group_offsets(Session& session, const GroupOptions& options) {
   const std::string& group = options.names.front();
-  TRY(kafka_client::require_share_group(session.cluster(), group));
+  TRY_ASSIGN(const auto found, kafka_client::describe_group(session.cluster(), group));
+  std::vector<TopicChoice> choices;
+  for (const std::string& text : options.topics) {
+    const Result<TopicChoice> choice = parse_topic_choice(text);
+    if (!choice) return misuse(choice.error().context);
+    if (found.is_share() && !choice->partitions.empty())
+      return misuse("the offsets of a share group can be deleted only for whole topics");
+    choices.push_back(*choice);
+  }
+  if (!found.is_share()) TRY(resolve_committed(session, group, choices));
   Outcomes outcomes(session.world().out, session.is_json());
-  for (const std::string& topic : options.topics) {
-    TRY(kafka_client::delete_share_offsets(session.cluster(), group, topic));
-    outcomes.add("offsets of topic " + topic + " deleted", {{"group", group}, {"topic", topic}, {"result", "deleted"}});
+  for (size_t i = 0; i < choices.size(); ++i) {
+    const std::string& topic = choices[i].topic;
+    TRY(found.is_share() ? kafka_client::delete_share_offsets(session.cluster(), group, topic)
+                         : delete_committed(session, group, choices[i]));
+    outcomes.add("offsets of topic " + options.topics[i] + " deleted",
+                 {{"group", group}, {"topic", topic}, {"result", "deleted"}});
   }
   return ok();
 }
@@ -319,7 +334,7 @@ void add_group_verbs(CLI::App& app, ClusterCommand& command) {
     add_json_option(verb, command);
     return verb;
   };
-  CLI::App* const lists = add("list", "List groups and their states", &list);
+  CLI::App* const lists = add("list", "List groups with their states and lag", &list);
   lists->add_flag("-q,--quiet", options->names_only, "Print names only");
   CLI::App* const describes = add("describe", "Show members, offsets and lag", &describe);
   describes->add_option("names", options->names, "Names of groups")->required()->type_name("GROUP");
@@ -340,13 +355,13 @@ void add_group_verbs(CLI::App& app, ClusterCommand& command) {
   resets->add_flag("--dry-run", options->dry_run, "Only show the new offsets");
   resets->add_flag("--create", options->creates, "Create the group even if another one has a similar name");
   resets->add_flag("--share", options->is_share, "Create the group as a share group if it does not exist");
-  CLI::App* const forgets = add_admin_verb(*group, command, options, "delete-offsets",
-                                           "Delete the progress of a share group without active members in some topics",
-                                           &delete_group_offsets);
-  forgets->add_option("name", options->names, "Name of the share group")->required()->expected(1)->type_name("GROUP");
-  forgets->add_option("-t,--topic", options->topics, "Name of a topic. Repeat it for several topics")
+  CLI::App* const forgets =
+      add_admin_verb(*group, command, options, "delete-offsets",
+                     "Delete a group's offsets in topics that it no longer reads", &delete_group_offsets);
+  forgets->add_option("name", options->names, "Name of the group")->required()->expected(1)->type_name("GROUP");
+  forgets->add_option("-t,--topic", options->topics, "A topic, or some of its partitions. Repeat it for several topics")
       ->required()
-      ->type_name("TOPIC")
+      ->type_name("TOPIC[:N,…]")
       ->allow_extra_args(false);
   add_redrive_verb(*group, command);
   CLI::App* const deletes = add("delete", "Delete groups without active members, and their offsets", &remove);

@@ -40,7 +40,7 @@ constexpr std::array kGroupsOptions{
     KafkaOption{"by-duration", Kind::refused, "`millrace group reset-offsets --to 15m`"},
     KafkaOption{"from-file", Kind::refused, "--to-offset"},
     KafkaOption{"export", Kind::refused, "`millrace group reset-offsets --dry-run -o json`"},
-    KafkaOption{"delete-offsets", Kind::refused, "--delete"},
+    KafkaOption{"delete-offsets", Kind::refused, "`millrace group delete-offsets`"},
     KafkaOption{"type", Kind::refused, "--list"}};
 
 // Columns as wide as Kafka's script makes them; the last column has no width.
