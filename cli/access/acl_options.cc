@@ -25,6 +25,14 @@ Status check_acl_operation(kafka_client::AclResource type, kafka_client::AclOper
                 " or All");
 }
 
+std::vector<std::string> role_operations(kafka_client::AclResource type, bool is_producer, bool is_consumer) {
+  using Type = kafka_client::AclResource;
+  std::vector<std::string> operations;
+  if (is_consumer && (type == Type::topic || type == Type::group)) operations.emplace_back("Read");
+  if (is_producer && (type == Type::topic || type == Type::transactional_id)) operations.emplace_back("Write");
+  return operations;  // Both imply Describe.
+}
+
 void warn_of_unmatched_acls(Session& session, const std::vector<kafka_client::Acl>& acls) {
   const auto fits_topic = [](unsigned char c) { return std::isalnum(c) != 0 || c == '.' || c == '_' || c == '-'; };
   std::set<std::string> warnings;

@@ -23,6 +23,11 @@ The command warns of a principal whose type is not `User`, and of a name that no
   $ millrace acl add --principal User:anna --operation Read Write --topic orders- --prefixed
   $ millrace acl add --principal User:anna --operation Read --group billing
 
+`--producer` and `--consumer` add all ACLs that such a client needs, and `--prefixed` then applies to
+each name. They do not let the client create topics.
+
+  $ millrace acl add --principal User:anna --consumer --topic orders --group billing
+
 With `-o json`, it prints the fields of `acl list`, and `result`.
 )"},
     VerbHelp{"acl remove", R"(

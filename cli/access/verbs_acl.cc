@@ -30,6 +30,8 @@ struct AclVerbOptions {
   std::map<AclResource, std::string> names;
   bool is_cluster = false;
   bool is_prefixed = false;
+  bool is_producer = false;
+  bool is_consumer = false;
   bool denies = false;
   bool if_exists = false;
 
@@ -52,10 +54,9 @@ Result<std::pair<AclResource, std::string>> chosen_acl_resource(const AclVerbOpt
 }
 
 // One ACL for each operation.
-Result<std::vector<Acl>> chosen_acls(const AclVerbOptions& options) {
-  TRY_ASSIGN(const auto resource, chosen_acl_resource(options, true));
-  std::vector<Acl> acls;
-  for (const std::string& word : options.operations) {
+Status append_acls(const AclVerbOptions& options, const std::pair<AclResource, std::string>& resource,
+                   const std::vector<std::string>& operations, std::vector<Acl>& acls) {
+  for (const std::string& word : operations) {
     TRY_ASSIGN(const auto operation, parse_acl_operation(word));
     const Acl acl{.type = resource.first,
                   .is_prefix = options.is_prefixed,
@@ -66,7 +67,23 @@ Result<std::vector<Acl>> chosen_acls(const AclVerbOptions& options) {
                   .allows = !options.denies};
     if (std::find(acls.begin(), acls.end(), acl) == acls.end()) acls.push_back(acl);
   }
-  if (acls.empty()) return misuse("--operation needs a value");
+  return ok();
+}
+
+Result<std::vector<Acl>> chosen_acls(const AclVerbOptions& options) {
+  std::vector<Acl> acls;
+  if (!options.is_producer && !options.is_consumer) {
+    TRY_ASSIGN(const auto resource, chosen_acl_resource(options, true));
+    TRY(append_acls(options, resource, options.operations, acls));
+    if (acls.empty()) return misuse("--operation is required");
+    return acls;
+  }
+  for (const auto& [type, name] : options.names) {
+    if (name.empty()) continue;
+    const std::vector<std::string> operations = role_operations(type, options.is_producer, options.is_consumer);
+    if (operations.empty()) return misuse("this role needs no permission on a " + acl_word(type));
+    TRY(append_acls(options, {type, name}, operations, acls));
+  }
   return acls;
 }
 
@@ -133,8 +150,9 @@ Status run_acl_add(Session& session, const AclVerbOptions& options) {
     return misuse("'" + first.name + "' would match no topic; use --prefixed without the *, or only --topic '*'");
   }
   warn_of_unmatched_acls(session, acls);
-  TRY_ASSIGN(const auto before,
-             kafka_client::list_acls(session.cluster(), acl::resource_filter(first.type, first.name, first.pattern())));
+  kafka_client::AclFilter filter = acl::resource_filter();
+  filter.principal = first.principal;
+  TRY_ASSIGN(const auto before, kafka_client::list_acls(session.cluster(), filter));
   TRY(kafka_client::create_acls(session.cluster(), acls));  // all of them, because `before` may be stale
   Outcomes outcomes(session.world().out, session.is_json());
   for (const Acl& acl : acls)
@@ -192,7 +210,7 @@ void add_acl_verbs(CLI::App& app, ClusterCommand& command) {
     verb->add_option("--operation", options->operations, "Such as Read, Write, Describe or All")
         ->type_name("OPERATION")
         ->delimiter(',')
-        ->required(verb != lists);
+        ->required(verb == checks);
     auto& names = options->names;
     add_text_option(verb, "-t,--topic", names[AclResource::topic], "TOPIC", "The resource is this topic");
     add_text_option(verb, "-g,--group", names[AclResource::group], "GROUP", "The resource is this consumer group");
@@ -207,6 +225,14 @@ void add_acl_verbs(CLI::App& app, ClusterCommand& command) {
     if (verb == checks) continue;
     verb->add_flag("--prefixed", options->is_prefixed, "The resource's name is a prefix");
     verb->add_flag("--deny", options->denies, "The ACL denies the operation");
+    if (verb == lists) continue;
+    for (CLI::Option* const role :
+         {verb->add_flag("--producer", options->is_producer,
+                         "Instead of --operation: Write on the topic and any transactional id"),
+          verb->add_flag("--consumer", options->is_consumer, "Instead of --operation: Read on the topic and the group")
+              ->needs("--group")}) {
+      role->needs("--topic")->excludes("--operation", "--deny", "--cluster-resource");
+    }
   }
   removes->add_flag("--if-exists", options->if_exists, "Succeed if an ACL does not exist");
   add_help(app, kAclHelp);
