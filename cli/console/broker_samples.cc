@@ -16,6 +16,17 @@ double leading_number(std::string_view text, double fallback) {
   return std::isfinite(value) ? value : fallback;
 }
 
+// The value of a series' first label.
+std::string first_label(std::string_view line) {
+  std::string value;
+  for (size_t i = std::min(line.find('"'), line.size()) + 1; i + 1 < line.size() && line[i] != '"'; ++i) {
+    const bool is_escaped = line[i] == '\\';
+    if (is_escaped) ++i;
+    value += is_escaped && line[i] == 'n' ? '\n' : line[i];
+  }
+  return value;
+}
+
 }  // namespace
 
 nlohmann::json sample_of(std::string_view metrics) {
@@ -34,6 +45,7 @@ nlohmann::json sample_of(std::string_view metrics) {
   constexpr std::string_view kBucket = R"(millrace_server_request_seconds_bucket{api="Produce",le=")";
   std::map<std::string, double> totals;
   for (const auto& [metric, field] : fields) totals[field] = 0;
+  std::string slowest_group;
   nlohmann::json buckets = nlohmann::json::array();
   for (const std::string_view line : split(metrics, '\n')) {
     const double value = leading_number(line.substr(line.rfind(' ') + 1), 0);
@@ -42,11 +54,13 @@ nlohmann::json sample_of(std::string_view metrics) {
       buckets.push_back({bound < 0 ? nlohmann::json() : nlohmann::json(bound), value});
     } else if (const auto field = fields.find(line.substr(0, line.find_first_of("{ "))); field != fields.end()) {
       double& total = totals[field->second];
+      if (field->second == "lagSeconds" && value > total) slowest_group = first_label(line);
       total = field->second == "lagSeconds" ? std::max(total, value) : total + value;
     }
   }
   nlohmann::json sample = totals;
   sample["produceSeconds"] = std::move(buckets);
+  sample["slowestGroup"] = slowest_group;
   return sample;
 }
 

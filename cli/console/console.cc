@@ -122,7 +122,8 @@ Reply Console::log_in(const Call& call) {
 Reply Console::route(const Call& call, Worker& worker) {
   static const std::map<std::string, PageResult (*)(Session&, const console::Arguments&)> kKafkaPages{
       {"overview", overview_page}, {"topics", topics_page},          {"topic-details", topic_details},
-      {"groups", groups_page},     {"group-details", group_details}, {"certificates", certificates_page}};
+      {"groups", groups_page},     {"group-details", group_details}, {"certificates", certificates_page},
+      {"broker", broker_page},     {"settings", settings_page}};
   constexpr std::string_view kActions = "actions/";
   Session& session = *worker.session;
   if (call.name == "session") return reply_of(describe_session(worker));
@@ -179,13 +180,17 @@ Result<nlohmann::json> Console::act(const std::string& name, const Call& call, W
 // Null if no manifest owns what the action changes. If that is unknown, the action fails.
 Result<nlohmann::json> Console::manifest_for(const std::string& action, const console::Arguments& given,
                                              Session& session) {
+  if (operator_ && action.starts_with("broker-")) {
+    return Error{Errc::permission_denied, "a KafkaCluster configures these brokers; change its spec.config"};
+  }
   const std::optional<Ownership> subject = possible_owner(action, given);
   if (!operator_ || !subject) return Json();
   const Status access = check_operator_access(session);
   if (!access) {  // The answer must not reveal that a topic or user exists.
-    if (subject->kind != "KafkaTopic" || access.error().code != Errc::permission_denied) return access.error();
+    if (subject->kind == "KafkaUser" || access.error().code != Errc::permission_denied) return access.error();
     if (action == "topic-create") return Json();
-    TRY(session.cluster().view_existing({subject->name}));
+    if (subject->kind == "KafkaTopic") TRY(session.cluster().view_existing({subject->name}));
+    if (subject->kind == "KafkaGroup") TRY(settings_page(session, given));
   }
   TRY_ASSIGN(const auto owner, operator_->owner_of(subject->kind, subject->name, !given.has("preview")));
   if (!owner) return Json();
@@ -202,8 +207,10 @@ Result<nlohmann::json> Console::ask_operator(const Call& call, Session& session)
   if (call.name == "metrics") return operator_->metrics();
   if (call.name == "slow") return operator_->slow_requests();
   if (call.name == "plan") return operator_->plan(call.arguments);
-  if (call.name == "topic-owners") return operator_->topic_owners(call.arguments);
-  if (call.name == "user-owners") return operator_->user_owners();
+  if (call.name == "topic-owners") return operator_->named_owners("KafkaTopic", call.arguments);
+  if (call.name == "schema-owners") return operator_->named_owners("KafkaSchema", call.arguments);
+  if (call.name == "group-owners") return operator_->all_owners("KafkaGroup");
+  if (call.name == "user-owners") return operator_->all_owners("KafkaUser");
   return Error{Errc::not_found, "there is no such page"};
 }
 

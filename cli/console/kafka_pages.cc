@@ -1,9 +1,11 @@
 #include "cli/console/kafka_pages.h"
 
-#include "broker/base/host_port.h"
-#include "broker/base/strings.h"
 #include "broker/kafka_client/features.h"
+#include "broker/kafka_client/records/offsets.h"
 #include "broker/protocol/messages/describe_cluster.h"
+#include "cli/cluster/health.h"
+#include "cli/console/paging.h"
+#include "cli/groups/group_lags.h"
 #include "cli/groups/group_view.h"
 #include "cli/topics/topic_view.h"
 
@@ -14,19 +16,30 @@ namespace {
 using console::Arguments;
 using nlohmann::json;
 
-constexpr size_t kPageRows = 25;
+std::map<std::string, int64_t> topic_sizes(Session& session, const std::vector<admin::TopicDescription>& topics) {
+  std::vector<kafka_client::TopicPartition> partitions;
+  for (const auto& topic : topics) {
+    for (const auto& partition : topic.partitions) partitions.push_back({topic.name, partition.index});
+  }
+  std::map<std::string, int64_t> sizes;
+  for (const auto& [partition, bytes] : kafka_client::sizes_of(session.cluster(), partitions))
+    sizes[partition.topic] += bytes;
+  return sizes;
+}
 
-// A page beyond the end stands for the last one, because rows can disappear while a page is open.
-template <class Row>
-PageResult one_page(std::vector<Row> all, std::string Row::*name, json (*row_json)(const Row&),
-                    const Arguments& given) {
-  const std::string search = to_lower(trim(given.text("search")));
-  std::erase_if(all, [&](const Row& row) { return to_lower(row.*name).find(search) == std::string::npos; });
-  TRY_ASSIGN(size_t page, given.number("page"));
-  page = std::min(page, (std::max<size_t>(all.size(), 1) - 1) / kPageRows);
-  json rows = json::array();
-  for (size_t i = page * kPageRows; i < all.size() && rows.size() < kPageRows; ++i) rows.push_back(row_json(all[i]));
-  return json{{"total", all.size()}, {"page", page}, {"rows", std::move(rows)}};
+// One partition without a leader is worse than any number that are under-replicated.
+int64_t health_rank(const json& topic) {
+  return (topic.at("withoutLeader").get<int64_t>() << 32) + topic.at("notInSync").get<int64_t>();
+}
+
+Result<bool> is_assigned_to(Session& session, const std::string& group, const std::string& topic) {
+  TRY_ASSIGN(const auto found, kafka_client::describe_group(session.cluster(), group));
+  for (const auto& member : found.members) {
+    for (const auto& partition : member.partitions) {
+      if (partition.topic == topic) return true;
+    }
+  }
+  return false;
 }
 
 Result<std::vector<std::string>> requested_names(const Arguments& given) {
@@ -42,30 +55,20 @@ Result<std::vector<std::string>> requested_names(const Arguments& given) {
 
 PageResult overview_page(Session& session, const Arguments&) {
   TRY_ASSIGN(const kafka_client::ClusterView seen, session.cluster().view(std::nullopt));
-  struct Share {
-    const admin::BrokerDescription* up = nullptr;
-    int leaders = 0, partitions = 0;
-  };
-  std::map<BrokerId, Share> shares;
-  for (const auto& broker : seen.brokers.brokers) shares[broker.id].up = &broker;
   int topics = 0, partitions = 0, without_leader = 0, not_in_sync = 0;
   for (const auto& topic : seen.topics) {
     topics += topic.is_internal ? 0 : 1;
     for (const auto& partition : topic.partitions) {
       ++partitions;
-      ++(partition.leader == kNoBroker ? without_leader : shares[partition.leader].leaders);
+      if (partition.leader == kNoBroker) ++without_leader;
       if (partition.leader != kNoBroker && partition.in_sync.size() < partition.replicas.size()) ++not_in_sync;
-      for (const BrokerId id : partition.replicas) ++shares[id].partitions;
     }
   }
   json brokers = json::array();
-  for (const auto& [id, share] : shares) {
-    brokers.push_back({{"id", id.value()},
-                       {"up", share.up != nullptr},
-                       {"leaders", share.leaders},
-                       {"partitions", share.partitions}});
-    if (share.up != nullptr)
-      brokers.back().update({{"rack", share.up->rack}, {"kafka", host_port(share.up->host, share.up->port)}});
+  for (const auto& [id, one] : brokers_in(seen)) {
+    const bool is_up = one.state == "up";
+    brokers.push_back({{"id", id.value()}, {"up", is_up}, {"leaders", one.leaders}, {"partitions", one.replicas}});
+    if (is_up) brokers.back().update({{"rack", one.rack}, {"kafka", one.address}});
   }
   return json{{"clusterId", seen.cluster_id}, {"brokers", std::move(brokers)},   {"topics", topics},
               {"partitions", partitions},     {"withoutLeader", without_leader}, {"notInSync", not_in_sync}};
@@ -75,12 +78,48 @@ PageResult topics_page(Session& session, const Arguments& given) {
   TRY_ASSIGN(kafka_client::ClusterView seen, session.cluster().view(std::nullopt));
   if (!given.flag("internal")) std::erase_if(seen.topics, [](const auto& one) { return one.is_internal; });
   if (given.flag("unhealthy")) std::erase_if(seen.topics, [](const auto& one) { return health_of(one) == "ok"; });
-  return one_page<admin::TopicDescription>(std::move(seen.topics), &admin::TopicDescription::name, summary_json, given);
+  const std::string column = sorted_column(given);
+  std::map<std::string, int64_t> sizes;
+  if (column == "size") sizes = topic_sizes(session, seen.topics);
+  std::vector<ListedRow> rows;
+  for (const auto& topic : seen.topics) {
+    ListedRow row{rows.size(), topic.name};
+    if (column == "partitions" || column == "replicas") row.number = summary_json(topic).at(column).get<int64_t>();
+    if (column == "health") row.number = health_rank(summary_json(topic));
+    if (sizes.contains(topic.name)) row.number = sizes.at(topic.name);
+    rows.push_back(row);
+  }
+  return one_page(std::move(rows), given, [&](size_t i) { return summary_json(seen.topics[i]); });
 }
 
 PageResult groups_page(Session& session, const Arguments& given) {
-  TRY_ASSIGN(auto groups, kafka_client::list_groups(session.cluster()));
-  return one_page<kafka_client::GroupSummary>(std::move(groups), &kafka_client::GroupSummary::id, group_json, given);
+  constexpr Duration kSurveyMax = std::chrono::seconds(5);
+  TRY_ASSIGN(const auto groups, kafka_client::list_groups(session.cluster()));
+  const std::string column = sorted_column(given), topic = given.text("topic");
+  const Clock& clock = session.world().clock;
+  const TimePoint deadline = clock.now() + kSurveyMax;
+  std::vector<GroupLag> lags(groups.size());
+  if (column == "lag" || !topic.empty()) lags = measure_group_lags(session.cluster(), groups, kSurveyMax, topic);
+  bool is_partial = false;
+  std::vector<ListedRow> rows;
+  for (size_t i = 0; i < groups.size(); ++i) {
+    const kafka_client::GroupSummary& group = groups[i];
+    is_partial |= lags[i].is_partial && !lags[i].has_partitions;
+    if (!topic.empty() && !lags[i].has_partitions) {  // It may read the topic without committing.
+      if (group.state == "Empty") continue;
+      const Result<bool> reads =
+          clock.now() < deadline ? is_assigned_to(session, group.id, topic) : Result<bool>(Errc::timed_out);
+      is_partial |= !reads.has_value();
+      if (!reads.has_value() || !*reads) continue;
+    }
+    rows.push_back({i, group.id});
+    if (column == "state") rows.back().text = group.state;
+    if (column == "type") rows.back().text = group.type;
+    if (column == "lag") rows.back().number = lags[i].records;
+  }
+  PageResult page = one_page(std::move(rows), given, [&](size_t i) { return group_json(groups[i]); });
+  if (page) (*page)["partial"] = is_partial;
+  return page;
 }
 
 PageResult topic_details(Session& session, const Arguments& given) {

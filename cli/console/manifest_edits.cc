@@ -1,6 +1,7 @@
 #include "cli/console/manifest_edits.h"
 
 #include "broker/base/strings.h"
+#include "cli/access/acl_options.h"
 #include "cli/session/settings.h"
 #include "operator/api/schema.h"
 #include "operator/api/yaml_json.h"
@@ -13,16 +14,8 @@ using console::Arguments;
 using kube::Json;
 
 // The functions below change a specification, and return whether the object owns a part of what has changed.
-Result<bool> edit_topic(const kube::Object& owner, const Arguments& given, Json& spec) {
+Result<bool> edit_config(const kube::Object& owner, const Arguments& given, Json& spec) {
   bool is_owned = false;
-  for (const char* field : {"partitions", "replicas"}) {
-    if (!given.has(field)) continue;
-    TRY_ASSIGN(spec[field], given.number(field));
-    is_owned = true;
-  }
-  if (spec.value("partitions", int64_t{0}) < owner.number_at({"spec", "partitions"})) {
-    return Error{Errc::invalid_argument, "the number of partitions cannot be reduced"};
-  }
   const Json former = owner.json().value(Json::json_pointer("/status/configKeys"), Json::array());
   Json config = spec.value("config", Json::object());
   TRY_ASSIGN(const auto changes, changes_of(given.list("set"), given.list("unset")));
@@ -33,6 +26,20 @@ Result<bool> edit_topic(const kube::Object& owner, const Arguments& given, Json&
   spec.erase("config");
   if (!config.empty()) spec["config"] = std::move(config);
   return is_owned;
+}
+
+Result<bool> edit_topic(const kube::Object& owner, const Arguments& given, Json& spec) {
+  bool is_owned = false;
+  for (const char* field : {"partitions", "replicas"}) {
+    if (!given.has(field)) continue;
+    TRY_ASSIGN(spec[field], given.number(field));
+    is_owned = true;
+  }
+  if (spec.value("partitions", int64_t{0}) < owner.number_at({"spec", "partitions"})) {
+    return Error{Errc::invalid_argument, "the number of partitions cannot be reduced"};
+  }
+  TRY_ASSIGN(const bool owns_property, edit_config(owner, given, spec));
+  return is_owned || owns_property;
 }
 
 Result<bool> edit_quotas(const Arguments& given, Json& spec) {
@@ -92,6 +99,28 @@ bool edit_acls(bool is_added, const Arguments& given, Json& spec) {
   return is_owned;
 }
 
+bool grant_role(const Arguments& given, Json& spec) {
+  using Type = kafka_client::AclResource;
+  bool is_owned = false;
+  for (const auto& [option, type] :
+       {std::pair("topic", Type::topic), {"group", Type::group}, {"transactional-id", Type::transactional_id}}) {
+    Arguments rule;
+    rule.add(option, given.text(option));
+    rule.add("prefixed", given.text("prefixed"));
+    for (const std::string& operation : role_operations(type, given.flag("producer"), given.flag("consumer")))
+      rule.add("operation", operation);
+    is_owned |= edit_acls(/*is_added=*/true, rule, spec);
+  }
+  return is_owned;
+}
+
+Result<bool> edit_spec(const kube::Object& owner, const std::string& action, const Arguments& given, Json& spec) {
+  if (action == "topic-alter") return edit_topic(owner, given, spec);
+  if (action.starts_with("group-")) return edit_config(owner, given, spec);
+  if (action.starts_with("quota-")) return edit_quotas(given, spec);
+  return action == "acl-grant" ? grant_role(given, spec) : edit_acls(action == "acl-add", given, spec);
+}
+
 // Annotations are left out, because they contain copies of earlier manifests.
 Json manifest_of(const kube::Object& object) {
   Json metadata{{"name", object.name()}, {"namespace", object.name_space()}};
@@ -109,7 +138,8 @@ std::optional<Ownership> possible_owner(const std::string& action, const Argumen
   if (action == "topic-create" || action == "topic-alter" || action == "topic-delete")
     return Ownership{"KafkaTopic", given.text("name")};
   if (action == "user-set" || action == "user-delete") return Ownership{"KafkaUser", given.text("name")};
-  if (action == "acl-add" || action == "acl-remove") {
+  if (action == "group-set" || action == "group-unset") return Ownership{"KafkaGroup", given.text("group")};
+  if (action == "acl-add" || action == "acl-grant" || action == "acl-remove") {
     const std::string principal = given.text("principal");
     return Ownership{"KafkaUser", principal.substr(principal.starts_with(kUser) ? kUser.size() : 0)};
   }
@@ -135,10 +165,7 @@ Result<Json> edited_manifest(const kube::Object& owner, const std::string& actio
     return result;
   }
   Json& spec = manifest["spec"];
-  TRY_ASSIGN(const bool is_owned, action == "topic-alter" ? edit_topic(owner, given, spec)
-                                  : action.starts_with("quota-")
-                                      ? edit_quotas(given, spec)
-                                      : Result<bool>(edit_acls(action == "acl-add", given, spec)));
+  TRY_ASSIGN(const bool is_owned, edit_spec(owner, action, given, spec));
   if (!is_owned) return Json();
   TRY(api::check_object(api::with_defaults(kube::Object(manifest)), &owner));
   result["advice"] = "Make this change in your manifest, and apply it.";

@@ -5,10 +5,10 @@
 #include "cli/console/server/arguments.h"
 #include "operator/kube/object.h"
 
-// Turns an action on something that a KafkaTopic or KafkaUser owns into a change of that manifest. No I/O.
+// Turns an action on something that a custom resource owns into a change of that manifest. No I/O.
 namespace millrace::cli {
 
-// The kind of object that could own what an action changes, and the name of its topic or user.
+// The kind of object that could own what an action changes, and the name of that in Kafka.
 struct Ownership {
   std::string kind;
   std::string name;

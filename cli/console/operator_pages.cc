@@ -55,7 +55,9 @@ OperatorPages::OperatorPages(const Clock& clock, Target target, bool is_in_pod)
       metrics_(clock),
       slow_(clock),
       topics_(clock),
-      users_(clock) {}
+      users_(clock),
+      groups_(clock),
+      schemas_(clock) {}
 
 Result<Json> OperatorPages::status() {
   const Result<kube::Object> cluster = target_.objects->get(key_);
@@ -141,8 +143,11 @@ Result<Json> OperatorPages::plan(const console::Arguments& given) {
 }
 
 Result<std::shared_ptr<const Owners>> OperatorPages::owners(const std::string& kind, bool must_be_current) {
-  auto found =
-      (kind == "KafkaTopic" ? topics_ : users_).get([&] { return list_owners(target_, kind); }, must_be_current);
+  console::Cached<Owners>* cache = &topics_;
+  if (kind == "KafkaUser") cache = &users_;
+  if (kind == "KafkaGroup") cache = &groups_;
+  if (kind == "KafkaSchema") cache = &schemas_;
+  auto found = cache->get([&] { return list_owners(target_, kind); }, must_be_current);
   if (found) return found;
   return Error{Errc::io, "the console cannot tell what the " + kind + " resources own: " + found.error().to_string()};
 }
@@ -153,8 +158,8 @@ Result<std::optional<kube::Object>> OperatorPages::owner_of(const std::string& k
   return all->contains(name) ? std::optional(kube::Object(Json::parse(all->at(name)))) : std::nullopt;
 }
 
-Result<Json> OperatorPages::topic_owners(const console::Arguments& given) {
-  TRY_ASSIGN(const auto all, owners("KafkaTopic"));
+Result<Json> OperatorPages::named_owners(const std::string& kind, const console::Arguments& given) {
+  TRY_ASSIGN(const auto all, owners(kind));
   Json rows = Json::array();
   for (const std::string& name : given.list("names")) {
     if (all->contains(name)) rows.push_back(owner_json(name, all->at(name)));
@@ -162,8 +167,8 @@ Result<Json> OperatorPages::topic_owners(const console::Arguments& given) {
   return rows;
 }
 
-Result<Json> OperatorPages::user_owners() {
-  TRY_ASSIGN(const auto all, owners("KafkaUser"));
+Result<Json> OperatorPages::all_owners(const std::string& kind) {
+  TRY_ASSIGN(const auto all, owners(kind));
   Json rows = Json::array();
   for (const auto& [name, text] : *all) rows.emplace_back(owner_json(name, text))["spec"].erase("acls");
   return rows;

@@ -18,11 +18,11 @@ class OperatorPages {
   Result<kube::Json> metrics();
   Result<kube::Json> slow_requests();
   Result<kube::Json> plan(const console::Arguments& given);
-  // The KafkaTopics of the topics `names`, and all KafkaUsers.
-  Result<kube::Json> topic_owners(const console::Arguments& given);
-  Result<kube::Json> user_owners();
+  // The resources of a kind that own `names`, and all of them.
+  Result<kube::Json> named_owners(const std::string& kind, const console::Arguments& given);
+  Result<kube::Json> all_owners(const std::string& kind);
 
-  // The KafkaTopic or KafkaUser of a topic or user, if it has one.
+  // The resource of a topic, user, group or subject, if it has one.
   Result<std::optional<kube::Object>> owner_of(const std::string& kind, const std::string& name, bool must_be_current);
 
  private:
@@ -39,7 +39,7 @@ class OperatorPages {
   const kube::ObjectKey key_;
   const bool is_in_pod_;
   console::Cached<kube::Json> metrics_, slow_;
-  console::Cached<Owners> topics_, users_;
+  console::Cached<Owners> topics_, users_, groups_, schemas_;
 };
 
 }  // namespace millrace::cli

@@ -11,19 +11,22 @@ namespace millrace::cli {
 
 Result<Owners> list_owners(const Target& target, const std::string& kind) {
   const kube::ObjectKey key{"KafkaCluster", target.name_space, target.cluster_name};
-  const bool is_topic = kind == "KafkaTopic";
+  const char* name_field = "topicName";
+  if (kind == "KafkaUser") name_field = "username";
+  if (kind == "KafkaGroup") name_field = "groupName";
+  if (kind == "KafkaSchema") name_field = "subject";
   TRY_ASSIGN(const kube::Object cluster, target.objects->get(key));
-  auto name_spaces =
-      cluster.json().at("spec").value(is_topic ? "topicNamespaces" : "userNamespaces", std::set<std::string>());
+  auto name_spaces = cluster.json().at("spec").value(kind == "KafkaUser" ? "userNamespaces" : "topicNamespaces",
+                                                     std::set<std::string>());
   name_spaces.insert(key.name_space);
   if (name_spaces.contains("*")) name_spaces = {""};
   Owners found;
   const auto add = [&](const kube::Object& object) {
     if (api::cluster_of(object) != key) return;
-    const std::string given = object.text_at({"spec", is_topic ? "topicName" : "username"});
+    const std::string given = object.text_at({"spec", name_field});
     std::string& place = found[given.empty() ? object.name() : given];
     // Of several objects for one name, only the owner has this status.
-    if (!place.empty() && !object.has({"status", is_topic ? "topicId" : "username"})) return;
+    if (!place.empty() && !object.has({"status", kind == "KafkaTopic" ? "topicId" : name_field})) return;
     kube::Json kept = object.json();
     for (const char* field : {"annotations", "managedFields"}) kept["metadata"].erase(field);
     place = kept.dump();

@@ -7,7 +7,8 @@
 
 namespace millrace::cli {
 
-// The JSON of KafkaTopics or KafkaUsers, by their names in Kafka. As text, they take less memory.
+// The JSON of KafkaTopics, KafkaUsers, KafkaGroups or KafkaSchemas, by their names in Kafka. As text, they take less
+// memory.
 using Owners = std::map<std::string, std::string>;
 
 // `target` must have objects.

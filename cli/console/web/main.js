@@ -5,8 +5,10 @@ import { h, update } from "./lib/dom.js";
 import { useMetrics } from "./lib/history.js";
 import { badge, button, empty, loaded } from "./lib/parts.js";
 import { href, route } from "./lib/route.js";
-import { call, forgetToken, redraw, start, token } from "./lib/store.js";
+import { call, redraw, start } from "./lib/store.js";
+import { askOtherTabs, forgetToken, isAwaitingToken, token } from "./lib/token.js";
 import { access } from "./pages/access.js";
+import { brokers } from "./pages/brokers.js";
 import { diagnosis } from "./pages/diagnosis.js";
 import { groups } from "./pages/groups.js";
 import { login } from "./pages/login.js";
@@ -19,6 +21,7 @@ import { topics } from "./pages/topics.js";
 /** @type {[title: string, render: (view: Values, session: Session) => Child, icon: string][]} */
 const PAGES = [
   ["Overview", overview, "M4 4h6v9H4zM14 4h6v4h-6zM14 12h6v8h-6zM4 17h6v3H4z"],
+  ["Brokers", brokers, "M6 3h12v18H6zM9 7h6M9 11h6M12 17h.01"],
   ["Scaling", scaling, "M3 19h5v-5h5V9h4V5h4"],
   ["Topics", topics, "M4 5h16v5H4zM4 14h16v5H4zM9 5v5M14 14v5"],
   ["Records", records, "M4 6h1M9 6h11M4 12h1M9 12h8M4 18h1M9 18h10"],
@@ -53,7 +56,9 @@ function frame(session) {
     ([, render]) => (session.operator || render !== scaling) && (session.millrace || render !== mirrors),
   );
   const current = pages.find(([title]) => title.toLowerCase() === page);
-  document.title = `${current?.[0] ?? "Not found"} · ${session.cluster} · Millrace`;
+  document.title = [view.name ?? view.topic ?? view.id, current?.[0] ?? "Not found", session.cluster, "Millrace"]
+    .filter(Boolean)
+    .join(" · ");
   const content = current ? current[1](view, session) : empty("There is no such page.");
   if (session.operator) useMetrics(); // The plots keep growing while other pages are open.
   return h(
@@ -107,6 +112,8 @@ addEventListener("hashchange", () => {
   focusPage();
   redraw();
 });
+takeToken();
+askOtherTabs(redraw);
 start(() => {
   takeToken();
   document.documentElement.dataset.theme = theme();
@@ -115,6 +122,6 @@ start(() => {
     /** @type {Element} */ (document.getElementById("app")),
     session?.data
       ? frame(session.data)
-      : h("main.entrance", {}, brand("Console"), session ? loaded(session, () => null) : login()),
+      : h("main.entrance", {}, brand("Console"), session ? loaded(session, () => null) : !isAwaitingToken() && login()),
   );
 });

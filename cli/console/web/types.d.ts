@@ -4,7 +4,15 @@ type Child = Node | string | number | false | null | undefined | Child[];
 type Values = Record<string, string>;
 type Arguments = Record<string, string | string[]>;
 type Point = [time: number, value: number | null];
-type Column<Row> = [title: string, cell: (row: Row) => Child, style?: "number" | "text" | "key" | "fill"];
+type SortKey = string | number | null | undefined;
+/** Without `sortKey`, a column is sorted by its text. */
+type Column<Row> = [
+  title: string,
+  cell: (row: Row) => Child,
+  style?: "" | "number" | "text" | "prose" | "key" | "fill",
+  sortKey?: (row: Row) => SortKey,
+];
+type Header = (title: string, style: string) => Element | null;
 interface Resource<T> {
   data?: T;
   error?: string;
@@ -24,6 +32,10 @@ interface Field {
   type?: string;
   required?: boolean;
   wide?: boolean;
+  help?: string;
+  rows?: number;
+  suggestions?: string[];
+  when?: (values: Values) => boolean;
   choices?: (string | [value: string, label: string])[];
 }
 interface ManifestChange {
@@ -56,6 +68,13 @@ interface Broker {
   rack?: string;
   kafka?: string;
 }
+interface Disk {
+  path: string;
+  logBytes: number;
+  totalBytes: number;
+  freeBytes: number;
+  problem: string;
+}
 interface Health {
   withoutLeader: number;
   notInSync: number;
@@ -78,6 +97,7 @@ interface Sample {
   sentBytes: number;
   lag: number;
   lagSeconds: number;
+  slowestGroup: string;
   cpuRatio: number;
   receivedBytesPerSecond: number;
   sentBytesPerSecond: number;
@@ -183,7 +203,9 @@ interface Partition {
 interface Setting {
   key: string;
   value: string | null;
-  from: string;
+  source: number;
+  help: string;
+  boolean: boolean;
   readOnly: boolean;
   secret: boolean;
 }
@@ -302,7 +324,10 @@ interface Api {
   "topic-details": Topic<Partition[]>[];
   "topic-owners": Owner[];
   "user-owners": Owner[];
-  "groups": Paged<GroupSummary>;
+  "group-owners": Owner[];
+  "broker": Paged<Place & { role: string; bytes: number | null }> & { disks: Disk[]; problem: string };
+  "settings": Setting[];
+  "groups": Paged<GroupSummary> & { partial: boolean };
   "group-details": Group[];
   "certificates": { use: string; subject: string; expires: number }[];
   "records": {
@@ -315,7 +340,7 @@ interface Api {
     problem?: string;
   };
   "record": KafkaRecord;
-  "actions/config-describe": Outcome<Setting[]>;
+  "actions/topic-trim-preview": Outcome<(Place & { before: string; after: string; end: string })[]>;
   "actions/topic-trash": Outcome<{ name: string; id: string; partitions: number; deleted: string; expires: string }[]>;
   "actions/group-reset-preview": Outcome<(Place & { before: string | null; after: string })[]>;
   "actions/group-redrive-preview": Outcome<{

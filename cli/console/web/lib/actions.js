@@ -1,22 +1,27 @@
 // Dialogs for changes. Each shows the equivalent command, or the changed manifest if one owns the subject.
 
 import { h, update } from "./dom.js";
-import { afterTyping, field, onSubmit, valuesOf } from "./forms.js";
-import { button, copyable, notice } from "./parts.js";
+import { afterTyping, applicableFields, onSubmit, valuesOf } from "./forms.js";
+import { plural } from "./format.js";
+import { button, copyable, notice, table } from "./parts.js";
 import { call, messageOf, refresh, use } from "./store.js";
+import { toast } from "./toast.js";
 
 /**
  * @typedef {object} Action
  * @property {string} name the server's name for it
  * @property {string} title
  * @property {string} [warning] marks an action that destroys something
+ * @property {string} [help]
+ * @property {string | ((values: Values, result: any) => string)} [confirmation] says what was done
  * @property {Field[]} [fields]
  * @property {(values: Values) => Arguments} given
  * @property {(given: Arguments) => Promise<() => Child>} [preview]
- * @property {(values: Values) => unknown} [done]
+ * @property {(values: Values, result: any) => unknown} [done]
  */
 
-const RETRY_MS = 3000;
+const RETRY_MS = 3000,
+  PREVIEW_ROWS_MAX = 200;
 
 export const useSession = () => use("session", {}, 30000);
 
@@ -58,6 +63,13 @@ function manifestChange({ object, advice, before, after }) {
 /** @param {string[]} warnings */
 export const warningNotices = warnings => warnings.map(text => notice(`Warning: ${text}`, "warn"));
 
+/** @type {<Row>(partitions: Row[], whenEmpty: string, columns: Column<Row>[]) => Child} */
+export const previewTable = (partitions, whenEmpty, columns) => [
+  h("div.preview", {}, table(partitions.slice(0, PREVIEW_ROWS_MAX), whenEmpty, columns)),
+  partitions.length > PREVIEW_ROWS_MAX &&
+    h("p.muted", {}, `… and ${plural(partitions.length - PREVIEW_ROWS_MAX, "further partition")}.`),
+];
+
 /** @type {(title: string, warnings: string[]) => void} */
 function showWarnings(title, warnings) {
   const { show, close } = openDialog(title);
@@ -68,7 +80,10 @@ function showWarnings(title, warnings) {
  * @param {string} verb
  * @param {Action} action
  */
-function openAction(verb, { name, title, warning, fields = [], given, preview, done }) {
+function openAction(
+  verb,
+  { name, title, warning, help, confirmation = "The change was made", fields = [], given, preview, done },
+) {
   const { dialog, show, close } = openDialog(title);
   /** @type {(() => Child) | null} */
   let explanation = null;
@@ -84,8 +99,9 @@ function openAction(verb, { name, title, warning, fields = [], given, preview, d
       h(
         "form.stack",
         { onsubmit: onSubmit(submit), oninput: edited },
+        help && h("p.muted", {}, help),
         warning && !isOwned && notice(warning, "warn"),
-        fields.length > 0 && h("div.fields", {}, fields.map(field)),
+        fields.length > 0 && h("div.fields", {}, applicableFields(fields, valuesOf(dialog.querySelector("form")))),
         explanation?.(),
         (refusal || error) && notice(refusal || error),
         h(
@@ -108,6 +124,10 @@ function openAction(verb, { name, title, warning, fields = [], given, preview, d
 
   async function explain() {
     const edit = edits;
+    if (preview && dialog.querySelector("form :invalid")) {
+      [error, explanation] = ["", () => h("p.muted", {}, "Complete the fields to see what will happen.")];
+      return render();
+    }
     try {
       const values = given(valuesOf(dialog.querySelector("form")));
       const { command, manifest } = await call(`actions/${name}`, { ...values, preview: "true" });
@@ -129,12 +149,13 @@ function openAction(verb, { name, title, warning, fields = [], given, preview, d
     isRunning = true;
     render();
     try {
-      const { manifest, warnings } = await call(`actions/${name}`, given(values));
+      const { manifest, warnings, result } = await call(`actions/${name}`, given(values));
       if (!manifest) {
         close();
         refresh();
-        done?.(values);
+        done?.(values, result);
         if (warnings?.length) showWarnings(title, warnings);
+        else toast(typeof confirmation === "string" ? confirmation : confirmation(values, result));
         return;
       }
       [explanation, isOwned, isReady] = [() => manifestChange(manifest), true, false];

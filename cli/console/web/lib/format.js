@@ -11,6 +11,12 @@ const rounded = value => String(value >= 100 ? Math.round(value) : Number(value.
 export const count = value =>
   value == null ? UNKNOWN : (typeof value === "string" ? BigInt(value) : Math.round(value)).toLocaleString("en");
 
+/**
+ * Offsets have no separators, because people copy them.
+ * @param {string | null} value
+ */
+export const exact = value => value ?? UNKNOWN;
+
 /** @type {(amount: number, noun: string) => string} */
 export const plural = (amount, noun) => `${count(amount)} ${noun}${amount === 1 ? "" : "s"}`;
 

@@ -4,7 +4,7 @@ import { adjust, route } from "./route.js";
 const TYPING_PAUSE_MS = 250;
 
 /** @param {Field} description */
-export function field({ name, label, value = "", hint, type, required, wide, choices }) {
+export function field({ name, label, value = "", hint, type, required, wide, choices, help, rows = 3, suggestions }) {
   const options = choices?.map(one => (typeof one === "string" ? [one, one] : one));
   const shared = { name, required, placeholder: hint, spellcheck: "false", autocomplete: "off" };
   const control = options
@@ -14,9 +14,31 @@ export function field({ name, label, value = "", hint, type, required, wide, cho
         options.map(([key, text]) => h("option", { value: key, selected: key === value }, text)),
       )
     : type === "lines"
-      ? h("textarea", { ...shared, rows: 3 }, value)
-      : h("input", { ...shared, type, value, step: 1 });
-  return h(wide || type === "lines" ? "label.wide" : "label", {}, h("span", {}, label), control);
+      ? h("textarea", { ...shared, rows }, value)
+      : h("input", { ...shared, type, value, step: 1, list: suggestions && `${name}-suggestions` });
+  return h(
+    wide || type === "lines" ? "label.wide" : "label",
+    {},
+    h("span", {}, label),
+    control,
+    help && h("small.help", {}, help),
+    suggestions &&
+      h(
+        "datalist",
+        { id: `${name}-suggestions` },
+        suggestions.map(one => h("option", { value: one })),
+      ),
+  );
+}
+
+/**
+ * The fields that apply to the values so far. The others leave gaps, so that each control keeps its element.
+ * @type {(fields: Field[], entered: Values) => Child}
+ */
+export function applicableFields(fields, entered) {
+  const defaults = fields.map(({ name, value, choices }) => [name, value || (choices?.flat()[0] ?? "")]);
+  const values = { ...Object.fromEntries(defaults), ...entered };
+  return fields.map(one => (one.when?.(values) ?? true) && field(one));
 }
 
 /**

@@ -4,7 +4,8 @@ import { highest, sum } from "./format.js";
 import { use } from "./store.js";
 
 const KEPT_MS = 15 * 60000,
-  SERIES_MAX = 500;
+  SERIES_MAX = 500,
+  TRACKED_BROKERS_MAX = 24;
 
 /** @type {Map<string, Point[]>} */
 const series = new Map();
@@ -95,12 +96,18 @@ function measure(before, { brokers, problems }) {
 /** @type {Metrics | undefined} */
 let previous;
 
-/** The brokers' latest samples. Their totals join the history. */
-export function useMetrics() {
+/** The brokers' latest samples, which join the history. In a large cluster, only `shownBroker` has its own series. */
+export function useMetrics(shownBroker = "") {
   const metrics = use("metrics", {}, 2000),
     { data } = metrics;
   if (data && data.timestamp !== previous?.timestamp) {
     for (const [name, value] of Object.entries(measure(previous, data))) track(name, data.timestamp, value);
+    for (const one of data.brokers) {
+      if (data.brokers.length > TRACKED_BROKERS_MAX && String(one.id) !== shownBroker) continue;
+      const own = measure(previous, { ...data, brokers: [one] });
+      for (const name of ["received", "sent", "p50", "p99", "cpu"])
+        track(`broker ${one.id} ${name}`, data.timestamp, own[name]);
+    }
     previous = data;
   }
   return metrics;

@@ -4,7 +4,8 @@ import { h } from "./dom.js";
 import { count, plural, sentence } from "./format.js";
 import { adjust, href, route } from "./route.js";
 
-const PAGE_ROWS = 25;
+export const PAGE_ROWS = 25;
+const COPIED_MS = 2000;
 
 /** @type {(title: Child, subtitle: Child, ...actions: Child[]) => Element} */
 export const heading = (title, subtitle, ...actions) =>
@@ -37,6 +38,16 @@ export const facts = entries =>
 /** @param {Record<string, Child>} entries */
 export const figures = entries => h("dl.card.figures", {}, facts(entries));
 
+/** @type {(text: string, pressed: Element) => Promise<unknown>} */
+const copy = (text, pressed) =>
+  navigator.clipboard.writeText(text).then(
+    () => {
+      pressed.textContent = "Copied";
+      setTimeout(() => pressed.textContent === "Copied" && (pressed.textContent = "Copy"), COPIED_MS);
+    },
+    () => prompt("Copy this text:", text),
+  );
+
 /** @type {(title: string, text: string, shown?: Child) => Element} */
 export const copyable = (title, text, shown = text) =>
   h(
@@ -46,7 +57,11 @@ export const copyable = (title, text, shown = text) =>
       "div.row.apart",
       {},
       h("h3", {}, title),
-      button("Copy", () => navigator.clipboard.writeText(text).catch(() => prompt("Copy this text:", text))),
+      h(
+        "button",
+        { type: "button", onclick: event => copy(text, /** @type {Element} */ (event.currentTarget)) },
+        "Copy",
+      ),
     ),
     h("pre", { tabindex: 0 }, shown),
   );
@@ -56,6 +71,9 @@ export function healthBadge({ withoutLeader, notInSync }) {
   if (withoutLeader) return badge(`${count(withoutLeader)} without a leader`, "bad");
   return notInSync ? badge(`${count(notInSync)} under-replicated`, "warn") : badge("Healthy", "good");
 }
+
+/** @param {Owner} [owner] */
+export const ownerProblem = owner => owner && !owner.ready && owner.message && notice(owner.message, "warn");
 
 /** @param {Problem[]} problems */
 export const brokerProblems = problems =>
@@ -84,8 +102,9 @@ export const loaded = ({ data, error, isRefused }, render) => [
  * @param {string} whenEmpty
  * @param {Column<Row>[]} columns
  * @param {(row: Row) => string} [keyOf] identifies a row if the text of its first cell does not
+ * @param {Header} [header] may replace the cell with a column's title
  */
-export const table = (rows, whenEmpty, columns, keyOf) =>
+export const table = (rows, whenEmpty, columns, keyOf, header) =>
   rows.length === 0
     ? empty(whenEmpty)
     : h(
@@ -100,7 +119,9 @@ export const table = (rows, whenEmpty, columns, keyOf) =>
             h(
               "tr",
               {},
-              columns.map(([title, , style = ""]) => h(`th.${style}`, { scope: "col" }, title)),
+              columns.map(
+                ([title, , style = ""]) => header?.(title, style) ?? h(`th.${style}`, { scope: "col" }, title),
+              ),
             ),
           ),
           h(
@@ -124,20 +145,6 @@ export const pager = ({ total, page, rows }, parameter = "page") =>
     button("Previous", () => adjust({ [parameter]: String(page - 1) }), "", page === 0),
     button("Next", () => adjust({ [parameter]: String(page + 1) }), "", (page + 1) * PAGE_ROWS >= total),
   );
-
-/**
- * A table that shows one page of its rows. `parameter` is the name of the page's number in the URL.
- * @template Row
- * @param {Row[]} all
- * @param {string} whenEmpty
- * @param {Column<Row>[]} columns
- * @param {(row: Row) => string} [keyOf]
- */
-export function longTable(all, whenEmpty, columns, parameter = "page", keyOf = undefined) {
-  const page = Math.max(0, Math.min(parseInt(route().view[parameter]) || 0, Math.ceil(all.length / PAGE_ROWS) - 1));
-  const rows = all.slice(page * PAGE_ROWS, (page + 1) * PAGE_ROWS);
-  return [table(rows, whenEmpty, columns, keyOf), pager({ total: all.length, page, rows }, parameter)];
-}
 
 /**
  * @param {Record<string, false | (() => Child)>} contents by title; false leaves a tab out

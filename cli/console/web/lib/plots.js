@@ -70,8 +70,9 @@ export const legendEntry = (name, index, value) =>
  * @param {(value: number | null | undefined) => string} format
  * @param {Record<string, Point[]>} series
  * @param {number} [target]
+ * @param {Child} [remark] follows the legend
  */
-export function plot(title, format, series, target) {
+export function plot(title, format, series, target, remark) {
   const all = Object.values(series).flat();
   const end = highest(all.map(([at]) => at)) ?? Date.now(),
     begin = Math.min(end - SPAN_MS_MIN, all[0]?.[0] ?? end);
@@ -87,6 +88,7 @@ export function plot(title, format, series, target) {
         legendEntry(name, index, format(points.filter(([at]) => at <= shownTime).at(-1)?.[1])),
       ),
       target && h("span.muted", {}, `┄ Target ${format(target)}`),
+      pointer === null && remark,
     ),
     h(
       "figure.plot",

@@ -1,14 +1,16 @@
 // Talks to the server. A page names the data that it needs while it renders, and is rendered again when that arrives.
 
+import { forgetToken, token } from "./token.js";
+
 const REQUEST_MS_MAX = 60000,
   RETRY_MS = 3000;
 
-/** @type {Map<string, Resource<unknown> & {used: boolean, busy: boolean, due: number, load: () => void}>} */
+/** @typedef {{list: string, used: boolean, busy: boolean, due: number, load: () => void}} Polling */
+
+/** @type {Map<string, Resource<unknown> & Polling>} */
 const resources = new Map();
 let draw = () => {};
 let isDrawPending = false;
-
-export const token = () => sessionStorage.getItem("token");
 
 /** @param {unknown} error */
 export const messageOf = error => (error instanceof Error ? error.message : String(error));
@@ -18,12 +20,6 @@ export const messageOf = error => (error instanceof Error ? error.message : Stri
  * @param {unknown} error
  */
 export const isRefusal = error => error instanceof Error && error.name === "Refusal";
-
-/** Reloads the page, so that nothing of the former user stays in it. */
-export function forgetToken() {
-  sessionStorage.removeItem("token");
-  location.reload();
-}
 
 /**
  * @param {string} name
@@ -63,7 +59,10 @@ export const call = async (name, given = {}) => (await request(name, given)).jso
  */
 export function use(name, given = {}, intervalMs = 3000) {
   const key = JSON.stringify([name, given]);
-  const resource = resources.get(key) ?? { time: 0, used: true, busy: false, due: 0, load };
+  // A list stays visible until it arrives in another order, so that its header keeps the focus.
+  const list = JSON.stringify([name, { ...given, sort: undefined, page: undefined }]);
+  const earlier = () => [...resources.values()].find(one => one.list === list)?.data;
+  const resource = resources.get(key) ?? { list, data: earlier(), time: 0, used: true, busy: false, due: 0, load };
   async function load() {
     const began = Date.now();
     Object.assign(resource, { busy: true, due: Infinity });
@@ -90,6 +89,7 @@ function loadDue() {
 /** Requests all data again, after a change. */
 export function refresh() {
   for (const one of resources.values()) one.due = 0;
+  redraw();
 }
 
 export function redraw() {

@@ -2,9 +2,11 @@ import { actionButton } from "../lib/actions.js";
 import { h } from "../lib/dom.js";
 import { UNKNOWN, byteRate, seconds, time } from "../lib/format.js";
 import { SEARCH, filters, matchesSearch } from "../lib/forms.js";
-import { badge, card, heading, link, loaded, longTable, notice, tabs } from "../lib/parts.js";
+import { badge, card, heading, link, loaded, notice, tabs } from "../lib/parts.js";
 import { call, use } from "../lib/store.js";
-import { acls, addAclButton, permissionCheck } from "./acls.js";
+import { longTable } from "../lib/tables.js";
+import { inOwnUnit, unitsOf } from "../lib/units.js";
+import { acls, addAclButton, grantButton, permissionCheck } from "./acls.js";
 
 const EXPIRY_WARNING_SECONDS = 30 * 86400;
 const QUOTAS = [
@@ -28,6 +30,7 @@ const passwordButton = (verb, name) =>
   actionButton(verb, {
     name: "user-set",
     title: "Set the password of a user",
+    confirmation: values => `Set the password of ${values.name}`,
     given: values => values,
     preview: warnOfExistingUser,
     fields: [
@@ -79,10 +82,12 @@ const users = owners =>
               h(
                 "div.row.end",
                 {},
+                grantButton(name),
                 passwordButton("Set password", name),
                 actionButton("Delete", {
                   name: "user-delete",
                   title: `Delete ${name}`,
+                  confirmation: `Deleted the user ${name}`,
                   warning: "The user can no longer log in with a password. Its ACLs and quotas stay.",
                   given: () => ({ name }),
                 }),
@@ -103,13 +108,24 @@ const quotaButton = () =>
   actionButton("Set quota", {
     name: "quota-set",
     title: "Set a quota",
+    confirmation: "Set the quota",
     fields: [
       { name: "type", label: "Applies to", choices: Object.entries(ENTITIES) },
       { name: "name", label: "Name", hint: "The default for all" },
       { name: "key", label: "Quota", choices: QUOTAS },
       { name: "limit", label: "Limit", type: "number", required: true },
+      {
+        name: "unit",
+        label: "Unit",
+        value: "bytes/s",
+        choices: unitsOf(QUOTAS[0]).map(([name]) => name),
+        when: ({ key }) => key.endsWith("byte_rate"),
+      },
     ],
-    given: ({ type, name, key, limit }) => ({ ...entityArguments({ [type]: name || null }), set: `${key}=${limit}` }),
+    given: ({ type, name, key, limit, unit }) => ({
+      ...entityArguments({ [type]: name || null }),
+      set: `${key}=${inOwnUnit(limit, unit, unitsOf(key))}`,
+    }),
   });
 
 const quotas = () =>
@@ -132,13 +148,19 @@ const quotas = () =>
             "text",
           ],
           ["Quota", one => h("code", {}, one.key)],
-          ["Limit", one => (one.key.endsWith("byte_rate") ? byteRate(one.limit) : one.limit), "number"],
+          [
+            "Limit",
+            one => (one.key.endsWith("byte_rate") ? byteRate(one.limit) : one.limit),
+            "number",
+            one => one.limit,
+          ],
           [
             "",
             ({ entity, key }) =>
               actionButton("Remove", {
                 name: "quota-unset",
                 title: `Remove ${key}`,
+                confirmation: "Removed the quota",
                 given: () => ({ ...entityArguments(entity), unset: key }),
               }),
             "number",
@@ -172,7 +194,7 @@ const certificates = owners =>
           ["Subject", one => one.subject, "text"],
           ["Used as", one => one.use],
           ["Expires", one => time(one.expires)],
-          ["Time left", one => expiry((one.expires - Date.now()) / 1000)],
+          ["Time left", one => expiry((one.expires - Date.now()) / 1000), "", one => one.expires],
         ],
       );
     }),
@@ -180,7 +202,14 @@ const certificates = owners =>
 
 /** @type {(view: Values, session: Session) => Child} */
 export const access = (view, session) => [
-  heading("Access", "Who can log in, and what they may do", passwordButton("Add user"), addAclButton(), quotaButton()),
+  heading(
+    "Access",
+    "Who can log in, and what they may do",
+    passwordButton("Add user"),
+    grantButton(),
+    addAclButton(),
+    quotaButton(),
+  ),
   tabs({
     "Users": () => users(useOwners(session)),
     "ACLs": acls,

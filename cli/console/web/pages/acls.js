@@ -1,8 +1,9 @@
 import { actionButton } from "../lib/actions.js";
 import { sentence } from "../lib/format.js";
 import { SEARCH, filters, matchesSearch } from "../lib/forms.js";
-import { badge, card, copyable, loaded, longTable, notice } from "../lib/parts.js";
+import { badge, card, copyable, loaded, notice } from "../lib/parts.js";
 import { use } from "../lib/store.js";
+import { longTable } from "../lib/tables.js";
 
 /**
  * The command's option for each type of resource.
@@ -40,9 +41,12 @@ const aclFields = operations => [
   { name: "host", label: "Client address", hint: "Any" },
 ];
 
+/** @param {string} user */
+const principalOf = user => user && (user.includes(":") ? user : `User:${user}`);
+
 /** @type {(acl: Acl | Values) => Arguments} */
 const aclArguments = ({ principal, operation, host, resourceType, resourceName, patternType, permission }) => ({
-  principal: principal && (principal.includes(":") ? principal : `User:${principal}`),
+  principal: principalOf(principal),
   operation,
   host,
   [RESOURCES[resourceType]]: resourceType === "Cluster" ? "true" : resourceName,
@@ -64,12 +68,49 @@ export const addAclButton = () =>
   actionButton("Add ACL", {
     name: "acl-add",
     title: "Add an ACL",
+    confirmation: "Added the ACL",
     given: aclArguments,
     fields: [
       ...aclFields([...OPERATIONS, "All"]),
       { name: "patternType", label: "Pattern", choices: ["Literal", "Prefixed"] },
       { name: "permission", label: "Permission", choices: ["Allow", "Deny"] },
     ],
+  });
+
+/** @param {string} [user] */
+export const grantButton = user =>
+  actionButton("Grant access", {
+    name: "acl-grant",
+    title: "Let a user produce or consume",
+    help: "A producer gets Write on the topic and on its transactional ID. A consumer gets Read on the topic and on its group. Both may then describe the topic and use its schemas, but not create topics.",
+    confirmation: ({ principal, topic }) => `Granted ${principal} access to ${topic}`,
+    fields: [
+      { name: "principal", label: "User", value: user, required: true },
+      { name: "role", label: "Role", choices: ["Producer", "Consumer", "Producer and consumer"] },
+      { name: "topic", label: "Topic", required: true },
+      {
+        name: "prefixed",
+        label: "Match",
+        choices: [
+          ["", "Exactly these names"],
+          ["true", "All names that begin like these"],
+        ],
+      },
+      { name: "group", label: "Group", required: true, when: ({ role }) => role !== "Producer" },
+      {
+        name: "transactional-id",
+        label: "Transactional ID",
+        hint: "No transactions",
+        when: ({ role }) => role !== "Consumer",
+      },
+    ],
+    given: ({ role, principal, topic, ...rest }) => ({
+      ...rest,
+      topic: topic.trim(),
+      principal: principalOf(principal),
+      producer: String(role !== "Consumer"),
+      consumer: String(role !== "Producer"),
+    }),
   });
 
 export const acls = () =>
@@ -88,6 +129,7 @@ export const acls = () =>
               actionButton("Remove", {
                 name: "acl-remove",
                 title: "Remove an ACL",
+                confirmation: "Removed the ACL",
                 warning: `This changes the permissions of ${one.principal} at once.`,
                 given: () => aclArguments(one),
               }),

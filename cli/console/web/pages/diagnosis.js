@@ -1,9 +1,10 @@
 import { actionButton } from "../lib/actions.js";
 import { h } from "../lib/dom.js";
-import { age, count, highest, place, seconds, time } from "../lib/format.js";
-import { badge, brokerProblems, card, heading, loaded, longTable, notice, tabs } from "../lib/parts.js";
+import { age, highest, place, seconds, time } from "../lib/format.js";
+import { badge, brokerProblems, card, heading, loaded, notice, tabs } from "../lib/parts.js";
 import { bar, legendEntry } from "../lib/plots.js";
 import { use } from "../lib/store.js";
+import { longTable, numeric } from "../lib/tables.js";
 
 const STAGES = ["receive", "handle", "wait", "queue", "send"];
 
@@ -14,11 +15,15 @@ const stages = ({ stagesMs }, longestMs) =>
     ...STAGES.map(stage => stagesMs[stage] / longestMs),
   );
 
-const slowRequests = () =>
+/** @param {number} [broker] the only one to show */
+export const slowRequests = broker =>
   card(
     "The slowest requests of the last minutes",
     loaded(use("slow", {}, 5000), ({ brokers, problems }) => {
-      const requests = brokers.flatMap(one => one.requests).sort((a, b) => b.delayMs - a.delayMs);
+      const requests = brokers
+        .flatMap(one => one.requests)
+        .filter(one => one.broker === (broker ?? one.broker))
+        .sort((a, b) => b.delayMs - a.delayMs);
       const longestMs = highest(requests.map(one => one.delayMs)) ?? 0;
       return [
         brokerProblems(problems),
@@ -28,7 +33,7 @@ const slowRequests = () =>
           STAGES.map((stage, index) => legendEntry(stage, index)),
         ),
         longTable(requests, "The brokers have had no requests in the last minutes.", [
-          ["Age", one => age(one.timestamp)],
+          ["Age", one => age(one.timestamp), "", one => -one.timestamp],
           ["Broker", one => one.broker, "number"],
           [
             "Request",
@@ -41,8 +46,8 @@ const slowRequests = () =>
           ],
           ["Client", one => h("span.clip", { title: `${one.client} at ${one.address}` }, one.client), "key"],
           ["User", one => h("span.clip", {}, one.user), "key"],
-          ["Delay", one => seconds(one.delayMs / 1000), "number"],
-          ["Stages", one => stages(one, Math.max(longestMs, one.totalMs)), "fill"],
+          numeric("Delay", one => one.delayMs / 1000, seconds),
+          ["Stages", one => stages(one, Math.max(longestMs, one.totalMs)), "fill", one => one.totalMs],
         ]),
       ];
     }),
@@ -55,8 +60,8 @@ const transactions = () => [
       longTable(result, "No transaction is open.", [
         ["Transactional ID", one => one.transactionalId, "text"],
         ["State", one => badge(one.state, "accent")],
-        ["Open for", one => age(one.startTime), "number"],
-        ["Timeout", one => seconds(one.timeoutMs / 1000), "number"],
+        ["Open for", one => age(one.startTime), "number", one => one.startTime && -one.startTime],
+        numeric("Timeout", one => one.timeoutMs / 1000, seconds),
         ["Partitions", one => one.partitions.map(place).join(", "), "text"],
       ]),
     ),
@@ -84,6 +89,7 @@ const transactions = () => [
               actionButton("Abort", {
                 name: "transaction-abort",
                 title: `Abort the transaction in ${place(one)}`,
+                confirmation: "Aborted the transaction",
                 warning: "Consumers that read committed records will never see its records.",
                 given: () => ({
                   "topic": one.topic,
@@ -107,10 +113,15 @@ const restorePoints = () =>
       longTable(result, "The bucket has no backup yet.", [
         ["Backup", one => [one.name, " ", one.own && badge("This cluster", "accent")], "text"],
         ["ID", one => h("code", {}, one.id)],
-        ["Restore points", one => count(one.points), "number"],
+        numeric("Restore points", one => one.points),
         ["First", one => time(one.firstRecoverableTime)],
         ["Last", one => time(one.lastRecoverableTime)],
-        ["Age", one => age(one.lastRecoverableTime), "number"],
+        [
+          "Age",
+          one => age(one.lastRecoverableTime),
+          "number",
+          one => one.lastRecoverableTime && -Date.parse(one.lastRecoverableTime),
+        ],
       ]),
     ),
   );

@@ -1,124 +1,13 @@
-import { actionButton, warningNotices } from "../lib/actions.js";
 import { h } from "../lib/dom.js";
-import { UNKNOWN, bytes, count, highest, place, plural, seconds, sum } from "../lib/format.js";
-import { SEARCH, filters } from "../lib/forms.js";
-import { track } from "../lib/history.js";
-import { badge, card, heading, link, loaded, longTable, notice, pager, table } from "../lib/parts.js";
-import { plot, sparkline } from "../lib/plots.js";
-import { href } from "../lib/route.js";
-import { call, use } from "../lib/store.js";
-
-const PREVIEW_ROWS_MAX = 200;
-const DEAD_LETTER_TOPIC = "errors.deadletterqueue.topic.name";
-
-/** @param {GroupSummary} group */
-const stateBadge = ({ state }) => badge(state, state === "Stable" ? "good" : state === "Empty" ? "muted" : "warn");
-
-/** @param {GroupPartition} partition */
-const lagOf = partition => (partition.caughtUp ? 0 : partition.lag);
-
-/** @param {GroupPartition} partition */
-const isBeyondEnd = ({ committed, end }) => committed !== null && end !== null && BigInt(committed) > BigInt(end);
-
-/**
- * @param {Resource<Group[]>} details
- * @param {string} name
- */
-function measureGroup({ data, time }, name) {
-  const found = data?.find(one => one.group === name),
-    partitions = found?.partitions ?? [];
-  const isPartial = partitions.some(one => one.committed !== null && (one.lag === null || isBeyondEnd(one)));
-  return {
-    members: found?.members?.length,
-    lag: track(`lag ${name}`, time, isPartial ? null : sum(partitions.map(lagOf))),
-    delay: track(`delay ${name}`, time, isPartial ? null : highest(partitions.map(one => one.lagSeconds))),
-  };
-}
-
-/** @param {Arguments} given */
-async function resetPreview(given) {
-  const { result, warnings } = await call("actions/group-reset-preview", given);
-  return () => [
-    warningNotices(warnings ?? []),
-    table(result.slice(0, PREVIEW_ROWS_MAX), "There are no offsets to reset.", [
-      ["Partition", place, "text"],
-      ["Before", one => one.before ?? UNKNOWN, "number"],
-      ["After", one => one.after, "number"],
-      ["Change", one => count(one.before && String(BigInt(one.after) - BigInt(one.before))), "number"],
-    ]),
-    result.length > PREVIEW_ROWS_MAX &&
-      h("p.muted", {}, `… and ${plural(result.length - PREVIEW_ROWS_MAX, "further partition")}.`),
-  ];
-}
-
-/** @param {Arguments} given */
-async function redrivePreview(given) {
-  const { partitions, skipped, remaining } = (await call("actions/group-redrive-preview", given)).result;
-  return () => [
-    table(partitions, "Found no dead letters to send back.", [
-      ["Partition", place, "text"],
-      ["Records", one => count(one.records), "number"],
-    ]),
-    skipped > 0 && h("p.muted", {}, `This skips ${plural(skipped, "invalid dead letter")}.`),
-    remaining > 0 &&
-      h("p.muted", {}, `This leaves ${plural(remaining, "record")} of the dead-letter topic for the next redrive.`),
-  ];
-}
-
-/** @param {Group} group */
-const groupButtons = ({ group: name, config }) => [
-  actionButton(
-    "Delete",
-    {
-      name: "group-delete",
-      title: `Delete ${name}`,
-      warning: "This deletes the group's offsets.",
-      given: () => ({ name }),
-      done: () => location.assign(href("groups")),
-    },
-    "bad",
-  ),
-  Boolean(config?.[DEAD_LETTER_TOPIC]) &&
-    actionButton("Redrive", {
-      name: "group-redrive",
-      title: `Redrive the dead letters of ${name}`,
-      preview: redrivePreview,
-      warning:
-        "This appends the records to their source topics. Every group that consumes those topics will receive them again.",
-      fields: [
-        {
-          name: "skip-invalid",
-          label: "If a dead letter cannot be sent back",
-          choices: [
-            ["", "Stop"],
-            ["true", "Skip it"],
-          ],
-          wide: true,
-        },
-      ],
-      given: values => ({ ...values, name }),
-    }),
-  actionButton(
-    "Reset offsets",
-    {
-      name: "group-reset",
-      title: `Reset the offsets of ${name}`,
-      preview: resetPreview,
-      fields: [
-        {
-          name: "to",
-          label: "To: beginning, end, an offset, a time such as 2026-12-24T07:00:00Z, or 15m ago as 15m",
-          value: "beginning",
-          required: true,
-          wide: true,
-        },
-        { name: "topic", label: "Only this topic", hint: "All topics, orders, or orders:0,2", wide: true },
-      ],
-      given: ({ to, topic }) => ({ name, to: to.trim(), topic: topic.trim() }),
-    },
-    "primary",
-  ),
-];
+import { UNKNOWN, bytes, count, exact, place, seconds } from "../lib/format.js";
+import { SEARCH, filters, matchesSearch } from "../lib/forms.js";
+import { badge, card, heading, link, loaded, notice, ownerProblem, tabs } from "../lib/parts.js";
+import { plot } from "../lib/plots.js";
+import { use } from "../lib/store.js";
+import { longTable, numeric } from "../lib/tables.js";
+import { groupButtons } from "./group_actions.js";
+import { groupList, isBeyondEnd, lagOf, measureGroup, stateBadge } from "./group_list.js";
+import { settings } from "./settings.js";
 
 /** @param {GroupPartition} one */
 const recordsLink = one =>
@@ -150,32 +39,18 @@ const membersCard = (members, columns) =>
   );
 
 /** @param {Group} group */
-const shareGroup = ({ members, partitions, config = {} }) => [
+const shareGroup = ({ members, partitions }) => [
   card(
     "Partitions",
     longTable(partitions, "The group has not subscribed to a topic.", [
       ["Partition", recordsLink, "text"],
-      ["Start offset", one => one.committed ?? UNKNOWN, "number"],
-      ["End", one => one.end ?? UNKNOWN, "number"],
-      ["Backlog", one => count(lagOf(one)), "number"],
-      ["Oldest unfinished record", one => seconds(one.lagSeconds), "number"],
+      numeric("Start offset", one => one.committed, exact),
+      numeric("End", one => one.end, exact),
+      numeric("Backlog", lagOf),
+      numeric("Oldest unfinished record", one => one.lagSeconds, seconds),
     ]),
   ),
   membersCard(members, [["Assignment", one => listed(one.partitions?.map(place)), "text"]]),
-  card(
-    "Configuration",
-    table(Object.entries(config), "The configuration is not available.", [
-      ["Property", ([key]) => h("code", {}, key)],
-      [
-        "Value",
-        ([key, value]) =>
-          key === DEAD_LETTER_TOPIC && value
-            ? link(value, "records", { topic: value })
-            : h("code", {}, value || UNKNOWN),
-        "text",
-      ],
-    ]),
-  ),
 ];
 
 /** @param {Group} group */
@@ -190,11 +65,12 @@ function assignments({ type, members, partitions }) {
           "Committed",
           one => [isBeyondEnd(one) && badge("Beyond the end", "warn"), ` ${one.committed ?? UNKNOWN}`],
           "number",
+          one => one.committed,
         ],
-        ["End", one => one.end ?? UNKNOWN, "number"],
-        ["Lag", one => count(lagOf(one)), "number"],
-        ["Lag in bytes", one => bytes(one.caughtUp ? 0 : one.lagBytes), "number"],
-        ["Lag in time", one => seconds(one.lagSeconds), "number"],
+        numeric("End", one => one.end, exact),
+        numeric("Lag", lagOf),
+        numeric("Lag in bytes", one => (one.caughtUp ? 0 : one.lagBytes), bytes),
+        numeric("Lag in time", one => one.lagSeconds, seconds),
         ["Client", one => [clientOf(one.member), one.nextMember && ` → ${clientOf(one.nextMember)}`], "text"],
       ]),
     ),
@@ -211,80 +87,110 @@ function assignments({ type, members, partitions }) {
   ];
 }
 
-/** @type {(name: string, session: Session) => Child} */
-function group(name, session) {
+/** @type {(found: Group, details: Resource<Group[]>, session: Session) => Child} */
+function progress(found, details, session) {
+  const { lag, delay } = measureGroup(details, found.group);
+  const plots =
+    found.type === "share"
+      ? [
+          plot("Backlog", count, { "Unfinished records": lag }),
+          plot("Age", seconds, { "Oldest unfinished record": delay }),
+        ]
+      : [
+          plot("Lag", count, { "Offsets behind": lag }),
+          plot("Lag in time", seconds, { "Oldest unread record": delay }),
+        ];
+  return [
+    h("div.grid", {}, session.millrace ? plots : plots[0]),
+    found.type === "share" ? shareGroup(found) : assignments(found),
+  ];
+}
+
+/**
+ * Hides the properties of other types of groups.
+ * @type {(type: string | undefined, key: string) => boolean}
+ */
+function appliesTo(type, key) {
+  const family = key.startsWith("errors.") ? "share" : /\b(consumer|share|streams)\./.exec(key)?.[1];
+  return !type || !family || family === (type === "classic" ? "consumer" : type);
+}
+
+/** @type {(name: string, session: Session, owner?: Owner) => Child} */
+function group(name, session, owner) {
   const details = use("group-details", { names: name }, 2000),
     known = details.data?.find(one => !one.message);
-  const { lag, delay } = measureGroup(details, name);
   return [
     heading(
       [link("Groups", "groups"), " / ", name],
-      known && [
-        stateBadge(known),
-        ` ${known.type} protocol`,
-        known.strategy && ` · ${known.strategy} assignor`,
-        ` · coordinated by broker ${known.coordinator}`,
+      [
+        known && [
+          stateBadge(known),
+          ` ${known.type} protocol`,
+          known.strategy && ` · ${known.strategy} assignor`,
+          known.coordinator >= 0 && [
+            " · coordinated by ",
+            link(`broker ${known.coordinator}`, "brokers", { id: String(known.coordinator) }),
+          ],
+          owner && " · ",
+        ],
+        owner && `Managed by ${owner.object}`,
       ],
       known && groupButtons(known),
     ),
-    loaded(details, ([found]) =>
-      found.message
-        ? notice(found.message)
-        : found.type === "share"
-          ? [
-              found.warnings?.map(warning => notice(warning, "warn")),
-              h(
-                "div.grid",
-                {},
-                plot("Backlog", count, { "Unfinished records": lag }),
-                session.millrace && plot("Age", seconds, { "Oldest unfinished record": delay }),
-              ),
-              shareGroup(found),
-            ]
-          : [
-              h(
-                "div.grid",
-                {},
-                plot("Lag", count, { "Offsets behind": lag }),
-                session.millrace && plot("Lag in time", seconds, { "Oldest unread record": delay }),
-              ),
-              assignments(found),
-            ],
+    ownerProblem(owner),
+    known?.warnings?.map(warning => notice(warning, "warn")),
+    tabs(
+      {
+        Progress: () =>
+          loaded(details, ([found]) => (found.message ? notice(found.message) : progress(found, details, session))),
+        Configuration: () => settings("group", name, { owner, applies: key => appliesTo(known?.type, key) }),
+      },
+      { name },
     ),
   ];
 }
 
+/**
+ * A KafkaGroup can exist before its group does.
+ * @param {Owner[]} owners
+ */
+const resources = owners =>
+  longTable(
+    owners.filter(one => matchesSearch(one.name)),
+    "No KafkaGroups were found.",
+    [
+      ["Group", ({ name }) => link(name, "groups", { name, tab: "configuration" }), "text"],
+      ["Resource", one => one.object],
+      [
+        "State",
+        one => (one.ready ? badge("Ready", "good") : [badge("Not ready", "warn"), h("small.help", {}, one.message)]),
+        "text",
+      ],
+      [
+        "Configuration",
+        one =>
+          Object.entries(one.spec.config ?? {}).map(([key, value]) => h("div", {}, h("code", {}, `${key}=${value}`))),
+        "text",
+      ],
+    ],
+  );
+
 /** @type {(view: Values, session: Session) => Child} */
-export function groups({ name, search, page }, session) {
-  if (name) return group(name, session);
+export function groups({ name }, session) {
+  const owners = session.operator ? use("group-owners", {}, 10000) : null;
+  if (name)
+    return group(
+      name,
+      session,
+      owners?.data?.find(one => one.name === name),
+    );
   return [
     heading("Groups", "Consumer, share and streams groups, and how far they are behind"),
-    card(
-      "",
-      filters([SEARCH]),
-      loaded(use("groups", { search, page }), paged => {
-        const details = use("group-details", { names: paged.rows.map(one => one.group) });
-        return [
-          table(
-            paged.rows.map(one => ({ ...one, ...measureGroup(details, one.group) })),
-            search ? "No group matches." : "There are no groups yet.",
-            [
-              [
-                "Group",
-                one => (one.group ? link(one.group, "groups", { name: one.group }) : badge("Empty name")),
-                "text",
-              ],
-              ["State", stateBadge],
-              ["Protocol", one => one.type],
-              ["Members", one => count(one.members), "number"],
-              ["Lag", one => count(one.lag.at(-1)?.[1]), "number"],
-              ["Lag in time", one => seconds(one.delay.at(-1)?.[1]), "number"],
-              ["Trend", one => sparkline(one.lag)],
-            ],
-          ),
-          pager(paged),
-        ];
-      }),
-    ),
+    owners
+      ? tabs({
+          Groups: () => groupList("", owners.data),
+          KafkaGroups: () => card("", filters([SEARCH]), loaded(owners, resources)),
+        })
+      : groupList(""),
   ];
 }

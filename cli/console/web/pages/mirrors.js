@@ -2,9 +2,10 @@ import { actionButton } from "../lib/actions.js";
 import { h } from "../lib/dom.js";
 import { UNKNOWN, byteRate, bytes, count, percent, plural, seconds, sum, time } from "../lib/format.js";
 import { track } from "../lib/history.js";
-import { badge, card, figures, heading, link, loaded, longTable, notice } from "../lib/parts.js";
+import { badge, card, figures, heading, link, loaded, notice } from "../lib/parts.js";
 import { bar, plot } from "../lib/plots.js";
 import { use } from "../lib/store.js";
+import { longTable, numeric } from "../lib/tables.js";
 
 const NAMES_SHOWN_MAX = 5;
 /** @type {Values} */
@@ -66,16 +67,23 @@ const mirrorButtons = ({ name, state }) => [
     actionButton("Pause", {
       name: "mirror-pause",
       title: `Pause ${name}`,
+      confirmation: `Paused the mirror ${name}`,
       warning: "During a pause, the source's retention can delete records before they are copied.",
       given: () => ({ name }),
     }),
   (state === "Paused" || state === "Halted") &&
-    actionButton("Resume", { name: "mirror-resume", title: `Resume ${name}`, given: () => ({ name }) }),
+    actionButton("Resume", {
+      name: "mirror-resume",
+      title: `Resume ${name}`,
+      confirmation: `Resumed the mirror ${name}`,
+      given: () => ({ name }),
+    }),
   actionButton(
     "Promote",
     {
       name: "mirror-promote",
       title: `Promote the topics of ${name}`,
+      confirmation: "Promoted the topics",
       warning:
         "This ends the copy and makes the topics writable. Stop their producers first, because it is refused while the source grows.",
       fields: [
@@ -173,11 +181,11 @@ function details(mirror, at) {
       longTable(topics, "The mirror has no topics.", [
         ["Topic", one => link(one.name, "topics", { name: one.name }), "text"],
         ["State", one => [stateBadge(one), one.promotedMs >= 0 && ` ${time(one.promotedMs)}`]],
-        ["Partitions", one => count(one.partitionCount), "number"],
-        ["Size", one => bytes(known(one.sizeBytes)), "number"],
+        numeric("Partitions", one => one.partitionCount),
+        numeric("Size", one => known(one.sizeBytes), bytes),
         ["Progress", one => progress(one, known(one.sizeBytes))],
-        ["Lag", one => seconds(inSeconds(one.lagMs)), "number"],
-        ["Records behind", one => count(known(one.lagRecords)), "number"],
+        numeric("Lag", one => inSeconds(one.lagMs), seconds),
+        numeric("Records behind", one => known(one.lagRecords)),
       ]),
     ),
     card(
@@ -225,10 +233,10 @@ export function mirrors({ name }) {
           ["Mirror", one => link(one.name, "mirrors", { name: one.name }), "text"],
           ["Source", sourceOf, "text"],
           ["State", stateBadge],
-          ["Topics", one => count(one.topics.length), "number"],
+          numeric("Topics", one => one.topics.length),
           ["Progress", one => progress(one, copiedBytes(one))],
-          ["Lag", one => seconds(inSeconds(one.lagMs)), "number"],
-          ["Time left", timeLeft, "number"],
+          numeric("Lag", one => inSeconds(one.lagMs), seconds),
+          ["Time left", timeLeft, "number", one => known(one.timeLeftMs)],
         ]),
       ),
     ),

@@ -1,9 +1,10 @@
 import { h } from "../lib/dom.js";
 import { age, byteRate, bytes, count, percent, plural, seconds, sentence, sum } from "../lib/format.js";
 import { pointsOf, useMetrics } from "../lib/history.js";
-import { badge, brokerProblems, card, facts, figures, heading, loaded, notice, table } from "../lib/parts.js";
+import { badge, brokerProblems, card, facts, figures, heading, link, loaded, notice, table } from "../lib/parts.js";
 import { bar, plot } from "../lib/plots.js";
 import { use } from "../lib/store.js";
+import { laggingGroups } from "./group_list.js";
 
 /** @type {(cluster: Overview, brokers: Broker[], operator?: Operator) => Element} */
 function health({ withoutLeader, notInSync }, brokers, operator) {
@@ -42,7 +43,7 @@ const crashes = operator =>
  * stops changing, so a broker that is not ready and does not answer counts as down, too.
  * @type {(cluster: Overview, operator?: Operator, metrics?: Metrics) => Broker[]}
  */
-function allBrokers(cluster, operator, metrics) {
+export function allBrokers(cluster, operator, metrics) {
   const isLost = (/** @type {number} */ id) =>
     metrics?.problems.some(one => one.id === id) &&
     operator?.cluster.status.brokers?.some(one => one.id === id && !one.ready);
@@ -55,17 +56,24 @@ function allBrokers(cluster, operator, metrics) {
   return [...brokers.values()].sort((a, b) => a.id - b.id);
 }
 
+/** @param {Broker} broker */
+export const brokerLink = ({ id }) => link(`Broker ${id}`, "brokers", { id: String(id) });
+
+/** @param {Broker} broker */
+export const upBadge = ({ up }) => (up ? badge("Up", "good") : badge("Down", "bad"));
+
+/** @param {Metrics} [metrics] */
+function slowestGroup(metrics) {
+  const name = [...(metrics?.brokers ?? [])].sort((a, b) => b.lagSeconds - a.lagSeconds)[0]?.slowestGroup;
+  return name && !metrics?.problems.length && h("span.clip", {}, link(name, "groups", { name }));
+}
+
 /** @type {(broker: Broker, sample?: Sample) => Element} */
 const brokerTile = (broker, sample) =>
   h(
     "div.stack.broker",
     {},
-    h(
-      "div.row.apart",
-      {},
-      h("strong", {}, `Broker ${broker.id}`),
-      broker.up ? badge("Up", "good") : badge("Down", "bad"),
-    ),
+    h("div.row.apart", {}, brokerLink(broker), upBadge(broker)),
     h("small.clip.muted", { title: broker.kafka }, broker.kafka),
     sample && h("div", {}, h("h3", {}, `CPU ${percent(sample.cpuRatio * 100)}`), bar("CPU usage", sample.cpuRatio)),
     h(
@@ -101,7 +109,7 @@ const racks = (brokers, metrics) =>
 
 /** @type {Column<ClusterEvent>[]} */
 export const EVENT_COLUMNS = [
-  ["Age", one => age(one.time)],
+  ["Age", one => age(one.time), "", one => -Date.parse(one.time)],
   ["Event", one => badge(one.reason, one.type === "Warning" ? "warn" : "muted")],
   ["Message", one => sentence(one.message), "text"],
 ];
@@ -165,10 +173,16 @@ export function overview(view, session) {
         {},
         plot("Throughput", byteRate, { Produced: pointsOf("received"), Consumed: pointsOf("sent") }),
         plot("Produce latency", seconds, { Median: pointsOf("p50"), p99: pointsOf("p99") }),
-        plot("Consumer lag", seconds, { "Slowest group": pointsOf("lagSeconds") }),
+        plot(
+          "Consumer lag",
+          seconds,
+          { "Slowest group": pointsOf("lagSeconds") },
+          undefined,
+          slowestGroup(metrics.data),
+        ),
       ),
     ],
     brokers.length > 0 && card("Brokers", racks(brokers, metrics?.data)),
-    operator && card("Operator", loaded(operator, activity)),
+    operator ? card("Operator", loaded(operator, activity)) : cluster.data && laggingGroups(),
   ];
 }

@@ -14,9 +14,10 @@ import {
 } from "../lib/format.js";
 import { filters } from "../lib/forms.js";
 import { pointsOf } from "../lib/history.js";
-import { badge, card, figures, heading, loaded, longTable, notice, table } from "../lib/parts.js";
+import { badge, card, figures, heading, loaded, notice, table } from "../lib/parts.js";
 import { bar, plot } from "../lib/plots.js";
 import { use } from "../lib/store.js";
+import { longTable } from "../lib/tables.js";
 import { EVENT_COLUMNS } from "./overview.js";
 
 /**

@@ -1,34 +1,15 @@
-import { actionButton } from "../lib/actions.js";
+import { actionButton, previewTable } from "../lib/actions.js";
 import { h } from "../lib/dom.js";
-import { UNKNOWN, bytes, count, highest, sum } from "../lib/format.js";
-import { SEARCH, filters, matchesSearch } from "../lib/forms.js";
+import { UNKNOWN, bytes, count, exact, highest, place, sum } from "../lib/format.js";
 import { ratesOf, track } from "../lib/history.js";
-import {
-  badge,
-  button,
-  card,
-  figures,
-  heading,
-  healthBadge,
-  link,
-  loaded,
-  longTable,
-  notice,
-  table,
-  tabs,
-} from "../lib/parts.js";
+import { badge, card, figures, heading, healthBadge, link, loaded, notice, ownerProblem, tabs } from "../lib/parts.js";
 import { bar, legendEntry } from "../lib/plots.js";
+import { positionFields, positionOf } from "../lib/positions.js";
 import { href } from "../lib/route.js";
-import { use } from "../lib/store.js";
-
-/** @type {Values} */
-const SOURCES = {
-  "topic": "This topic",
-  "broker": "Broker",
-  "all-brokers": "All brokers",
-  "file": "Broker's file",
-  "default": "Default",
-};
+import { call, use } from "../lib/store.js";
+import { longTable, numeric } from "../lib/tables.js";
+import { groupList } from "./group_list.js";
+import { settings } from "./settings.js";
 
 /**
  * @type {(details: Resource<Api["topic-details"]>, name: string) =>
@@ -53,7 +34,10 @@ const partitionTable = (name, partitions, largest) =>
     "",
     longTable(partitions, "The topic has no partitions.", [
       ["Partition", one => link(one.partition, "records", { topic: name, partition: String(one.partition) })],
-      ["Leader", one => one.leader ?? badge("None", "bad")],
+      [
+        "Leader",
+        one => (one.leader === null ? badge("None", "bad") : link(one.leader, "brokers", { id: String(one.leader) })),
+      ],
       [
         "Replicas",
         one =>
@@ -63,67 +47,54 @@ const partitionTable = (name, partitions, largest) =>
             one.replicas.map(id => (one.inSync.includes(id) ? badge(id) : badge(`${id} out of sync`, "warn"))),
           ),
       ],
-      ["First offset", one => one.begin ?? UNKNOWN, "number"],
-      ["End offset", one => one.end ?? UNKNOWN, "number"],
-      ["Local size", one => bytes(one.bytes), "number"],
-      ["Tiered size", one => bytes(one.tieredBytes), "number"],
+      numeric("First offset", one => one.begin, exact),
+      numeric("End offset", one => one.end, exact),
+      numeric("Local size", one => one.bytes, bytes),
+      numeric("Tiered size", one => one.tieredBytes, bytes),
       [
         "Relative size",
         one =>
           bar("Size relative to the largest partition", (one.bytes ?? 0) / largest, (one.tieredBytes ?? 0) / largest),
+        "",
+        sizeOf,
       ],
     ]),
     partitions.some(one => one.tieredBytes) &&
       h("div.row.end.legend", {}, legendEntry("On disk", 0), legendEntry("Only in the object store", 1)),
   );
 
-/** @type {(name: string, setting: Setting) => Child} */
-const settingButtons = (name, { key, value, from }) =>
-  h(
-    "div.row.end",
-    {},
-    from === "topic" &&
-      actionButton("Reset", {
-        name: "topic-alter",
-        title: `Reset ${key} to its default`,
-        given: () => ({ name, unset: key }),
-      }),
-    actionButton("Edit", {
-      name: "topic-alter",
-      title: `Edit ${key}`,
-      fields: [{ name: "value", label: "Value", value: value ?? "" }],
-      given: values => ({ name, set: `${key}=${values.value.trim()}` }),
-    }),
-  );
-
-/** @type {(name: string, owner?: Owner) => Child} */
-function configuration(name, owner) {
-  const owned = [...Object.keys(owner?.spec.config ?? {}), ...(owner?.status.configKeys ?? [])];
-  const rank = (/** @type {Setting} */ one) => Object.keys(SOURCES).indexOf(one.from);
-  return card(
-    "",
-    filters([SEARCH]),
-    loaded(use("actions/config-describe", { topic: name }), ({ result }) =>
-      table(
-        result.filter(one => matchesSearch(one.key)).sort((a, b) => rank(a) - rank(b)),
-        "No property matches.",
-        [
-          ["Property", one => h("code", {}, one.key)],
-          ["Value", one => (one.secret ? badge("Secret") : h("code", {}, one.value)), "text"],
-          [
-            "Source",
-            one =>
-              badge(
-                owned.includes(one.key) ? "Manifest" : (SOURCES[one.from] ?? one.from),
-                one.from === "topic" ? "accent" : "muted",
-              ),
-          ],
-          ["", one => !one.readOnly && settingButtons(name, one)],
-        ],
-      ),
-    ),
-  );
+/** @param {Arguments} given */
+async function trimPreview(given) {
+  const { result } = await call("actions/topic-trim-preview", given);
+  return () =>
+    previewTable(result, "", [
+      ["Partition", place, "text"],
+      ["New first offset", one => one.after, "number"],
+      ["Deleted", one => count(String(BigInt(one.after) - BigInt(one.before))), "number"],
+      ["Left", one => count(String(BigInt(one.end) - BigInt(one.after))), "number"],
+    ]);
 }
+
+/** @type {(name: string, id: string) => Child} */
+const trimButton = (name, id) =>
+  actionButton("Trim", {
+    name: "topic-trim",
+    title: `Delete old records of ${name}`,
+    warning: "You cannot undo this, and groups that have not read these records will miss them.",
+    confirmation: `Trimmed the topic ${name}`,
+    preview: trimPreview,
+    fields: [
+      ...positionFields("Delete", [
+        ["age", "Records older than an age"],
+        ["time", "Records before a date and time"],
+        ["offset", "Records before an offset"],
+        ["last", "All but the last records"],
+        ["end", "All records"],
+      ]),
+      { name: "partition", label: "Only these partitions", hint: "All, or a list such as 0,2", wide: true },
+    ],
+    given: values => ({ name, id, before: positionOf(values), partition: values.partition.trim() }),
+  });
 
 /** @type {(found: Topic<Partition[]>, session: Session) => Child} */
 const topicButtons = ({ name, id, partitions, replicas }, session) => [
@@ -132,15 +103,18 @@ const topicButtons = ({ name, id, partitions, replicas }, session) => [
     {
       name: "topic-delete",
       title: `Delete ${name}`,
+      confirmation: `Deleted the topic ${name}`,
       given: () => ({ name, id }),
       done: () => location.assign(href("topics")),
       warning: `This deletes the topic and all of its records. ${session.millrace ? "You can undelete it only if the cluster has a trash." : "You cannot undo it."}`,
     },
     "bad",
   ),
+  trimButton(name, id),
   actionButton("Resize", {
     name: "topic-alter",
     title: `Resize ${name}`,
+    confirmation: `Resized the topic ${name}`,
     given: values => ({ ...values, name }),
     fields: [
       {
@@ -152,7 +126,7 @@ const topicButtons = ({ name, id, partitions, replicas }, session) => [
       { name: "replicas", label: "Replicas", type: "number", hint: String(replicas) },
     ],
   }),
-  button("Browse records", () => location.assign(href("records", { topic: name })), "primary"),
+  h("a.button.primary", { href: href("records", { topic: name }) }, "Browse records"),
 ];
 
 /** @type {(name: string, session: Session) => Child} */
@@ -166,7 +140,7 @@ export function topic(name, session) {
       known && [healthBadge(known), owner && ` Managed by ${owner.object}`],
       known && topicButtons(known, session),
     ),
-    owner && !owner.ready && owner.message && notice(owner.message, "warn"),
+    ownerProblem(owner),
     loaded(details, ([{ message, partitions, replicas }]) => {
       if (message) return notice(message);
       const { local, tiered, rates } = measureTopic(details, name);
@@ -184,7 +158,8 @@ export function topic(name, session) {
         tabs(
           {
             Partitions: () => partitionTable(name, partitions, largest),
-            Configuration: () => configuration(name, owner),
+            Consumers: () => groupList(name),
+            Configuration: () => settings("topic", name, { owner }),
           },
           { name },
         ),

@@ -1,10 +1,11 @@
 import { actionButton } from "../lib/actions.js";
-import { bytes, count, time } from "../lib/format.js";
+import { bytes, time } from "../lib/format.js";
 import { SEARCH, filters, linesOf } from "../lib/forms.js";
-import { badge, card, heading, healthBadge, link, loaded, longTable, pager, table, tabs } from "../lib/parts.js";
+import { badge, card, heading, healthBadge, link, loaded, tabs } from "../lib/parts.js";
 import { sparkline } from "../lib/plots.js";
 import { href } from "../lib/route.js";
 import { use } from "../lib/store.js";
+import { listArguments, longTable, numeric, pagedTable } from "../lib/tables.js";
 import { measureTopic, topic } from "./topic.js";
 
 const createButton = () =>
@@ -13,6 +14,7 @@ const createButton = () =>
     {
       name: "topic-create",
       title: "Create a topic",
+      confirmation: ({ name }) => `Created the topic ${name}`,
       fields: [
         { name: "name", label: "Name", required: true, wide: true },
         { name: "partitions", label: "Partitions", type: "number", hint: "The cluster's default" },
@@ -40,8 +42,18 @@ function listing(paged, view, session) {
   const details = use("topic-details", { names }),
     owners = session.operator ? use("topic-owners", { names }, 30000).data : [];
   const rows = paged.rows.map(one => ({ ...one, ...measureTopic(details, one.name) }));
-  return [
-    table(rows, view.search || view.show ? "No topic matches." : "There are no topics yet.", [
+  const sortable = {
+    "Topic": "name",
+    "Health": "health",
+    "Partitions": "partitions",
+    "Replicas": "replicas",
+    "Local size": "size",
+  };
+  return pagedTable(
+    { ...paged, rows },
+    view.search || view.show ? "No topic matches." : "There are no topics yet.",
+    sortable,
+    [
       [
         "Topic",
         ({ name }) => [
@@ -52,15 +64,14 @@ function listing(paged, view, session) {
         "text",
       ],
       ["Health", healthBadge],
-      ["Partitions", one => count(one.partitions), "number"],
+      numeric("Partitions", one => one.partitions),
       ["Replicas", one => one.replicas, "number"],
-      ["Local size", one => bytes(one.local), "number"],
-      ["Tiered size", one => bytes(one.tiered), "number"],
-      ["Records/s", one => count(one.rates.at(-1)?.[1]), "number"],
+      numeric("Local size", one => one.local, bytes),
+      numeric("Tiered size", one => one.tiered, bytes),
+      numeric("Records/s", one => one.rates.at(-1)?.[1]),
       ["Trend", one => sparkline(one.rates)],
-    ]),
-    pager(paged),
-  ];
+    ],
+  );
 }
 
 const trash = () =>
@@ -69,7 +80,7 @@ const trash = () =>
     loaded(use("actions/topic-trash"), ({ result }) =>
       longTable(result, "The trash is empty.", [
         ["Topic", one => one.name, "text"],
-        ["Partitions", one => count(one.partitions), "number"],
+        numeric("Partitions", one => one.partitions),
         ["Deleted", one => time(one.deleted)],
         ["Expires", one => time(one.expires)],
         [
@@ -78,6 +89,7 @@ const trash = () =>
             actionButton("Undelete", {
               name: "topic-undelete",
               title: `Undelete ${one.name}`,
+              confirmation: `Undeleted the topic ${one.name}`,
               fields: [
                 { name: "as", label: "New name", hint: one.name },
                 {
@@ -101,8 +113,7 @@ const trash = () =>
 export function topics(view, session) {
   if (view.name) return topic(view.name, session);
   const given = {
-    search: view.search,
-    page: view.page,
+    ...listArguments(),
     internal: String(Boolean(view.show)),
     unhealthy: String(view.show === "unhealthy"),
   };
