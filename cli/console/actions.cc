@@ -9,6 +9,8 @@
 #include "cli/groups/verbs.h"
 #include "cli/mirrors/verbs.h"
 #include "cli/records/record_text.h"
+#include "cli/schemas/schema_verb.h"
+#include "cli/schemas/verbs.h"
 #include "cli/session/admin_verb.h"
 #include "cli/topics/verbs.h"
 
@@ -47,6 +49,12 @@ std::vector<Action> all_actions() {
        {},
        {"skip-invalid"}},
       {"group-redrive", changes, {"group", "redrive", "--limit=10000"}, "name", {}, {"skip-invalid"}},
+      {"schema-check", reads, {"schema", "check"}, "", {"subject", "type", "reference", "text"}},
+      {"schema-register", changes, {"schema", "register"}, "", {"subject", "type", "reference", "text"}},
+      {"schema-diff", reads, {"schema", "diff"}, "name", {"from", "to"}},
+      {"schema-delete", changes, {"schema", "delete"}, "name", {"version"}, {"permanent"}},
+      {"schema-level", reads, {"schema", "compatibility"}, "name"},
+      {"schema-set-level", changes, {"schema", "compatibility"}, "name", {"set"}, {"global", "unset"}},
       {"acl-list", reads, {"acl", "list"}},
       {"acl-check", reads, {"acl", "check"}, "", acl, {"cluster-resource"}},
       {"acl-add", changes, {"acl", "add"}, "", acl, acl_flags},
@@ -137,11 +145,11 @@ Status check_arguments(const Action& action, const console::Arguments& given) {
   known.insert(action.flags.begin(), action.flags.end());
   for (const auto& [name, values] : given.all()) {
     if (name.empty() || !known.contains(name)) return Error{Errc::invalid_argument, "there is no argument " + name};
-    if (values.size() > 1 && name != "set" && name != "unset") {
+    if (values.size() > 1 && name != "set" && name != "unset" && name != "reference") {
       return Error{Errc::invalid_argument, name + " takes one value"};
     }
     for (const std::string& value : values) {
-      if (value.size() > kValueBytesMax && name != "record")
+      if (value.size() > kValueBytesMax && name != "record" && name != "text")
         return Error{Errc::invalid_argument, name + " is longer than 32,767 bytes"};
     }
   }
@@ -172,16 +180,19 @@ std::string command_text(const Action& action, const console::Arguments& given, 
   console::Arguments shown;
   for (const auto& [name, values] : given.all()) {
     if (name == "password" || name == "record") continue;  // The verbs read these from standard input.
+    if (name == "text") continue;
     for (const std::string& value : values) shown.add(name, value);
   }
   std::string text = "millrace " + join(action.words, " ") + where;
   for (const std::string& word : parameter_words(action, shown)) {
     if (word != "--" || needs_separator) text.append(" ").append(shell_word(word));
   }
+  if (given.has("text")) text += " FILE";
   return given.has("record") ? text + " <<< " + shell_word(given.text("record")) : text;
 }
 
-Result<nlohmann::json> run_action(Worker& worker, const Action& action, const console::Arguments& given) {
+Result<nlohmann::json> run_action(Worker& worker, const Action& action, const console::Arguments& given,
+                                  const std::vector<std::string>& own_options) {
   if (action.name == "records-produce") return produce_given(*worker.session, given);
   if (action.name == "user-set" && !given.has("password")) return Error{Errc::invalid_argument, "enter a password"};
   ClusterCommand command;
@@ -189,10 +200,11 @@ Result<nlohmann::json> run_action(Worker& worker, const Action& action, const co
   app.require_subcommand(1);
   for (const auto add :
        {add_topic_verbs, add_group_verbs, add_config_verbs, add_acl_verbs, add_user_verbs, add_quota_verbs,
-        add_reassign_verbs, add_transaction_verbs, add_backup_verbs, add_mirror_verbs}) {
+        add_reassign_verbs, add_transaction_verbs, add_backup_verbs, add_mirror_verbs, add_schema_verbs}) {
     add(app, command);
   }
   std::vector<std::string> words = parameter_words(action, given);
+  words.insert(words.begin(), own_options.begin(), own_options.end());
   words.insert(words.begin(), action.words.begin(), action.words.end());
   try {
     parse_literally(app, std::move(words));
@@ -202,7 +214,7 @@ Result<nlohmann::json> run_action(Worker& worker, const Action& action, const co
   TRY(check_literal(*app.get_subcommand(action.words[0])->get_subcommand(action.words[1]), action, given));
   const int code = command.run(*worker.session);
   const std::string output = std::exchange(worker.out, {}).str(), errors = std::exchange(worker.err, {}).str();
-  if (code == kDone)
+  if (code == kDone || (code == kIncompatible && action.name == "schema-check"))
     return nlohmann::json{{"result", nlohmann::json::parse(output)}, {"warnings", warnings_in(errors)}};
   constexpr std::string_view kPrefix = "millrace: ";
   constexpr size_t kProblemBytesMax = 2000;

@@ -29,7 +29,8 @@ std::string shell_word(std::string_view text);
 // The equivalent command, without passwords. `where` has the options that name the cluster, each after a space.
 std::string command_text(const Action& action, const console::Arguments& given, const std::string& where);
 // Runs the verb, and returns what it prints with `-o json` as `result`, and its `warnings`. Errors have the verb's
-// message.
-Result<nlohmann::json> run_action(Worker& worker, const Action& action, const console::Arguments& given);
+// message. `own_options` come from the console's command line.
+Result<nlohmann::json> run_action(Worker& worker, const Action& action, const console::Arguments& given,
+                                  const std::vector<std::string>& own_options);
 
 }  // namespace millrace::cli

@@ -3,11 +3,13 @@
 #include <malloc.h>
 
 #include "broker/base/strings.h"
+#include "broker/schemas/client/subjects.h"
 #include "broker/tls/crypto.h"
 #include "cli/browse/browse.h"
 #include "cli/console/actions.h"
 #include "cli/console/kafka_pages.h"
 #include "cli/console/manifest_edits.h"
+#include "cli/console/schema_pages.h"
 #include "cli/console/server/guard.h"
 
 namespace millrace::cli {
@@ -130,6 +132,8 @@ Reply Console::route(const Call& call, Worker& worker) {
   if (call.name.starts_with(kActions)) return reply_of(act(call.name.substr(kActions.size()), call, worker));
   if (reads_records(call)) return read_records(call, session);
   if (kKafkaPages.contains(call.name)) return reply_of(kKafkaPages.at(call.name)(session, call.arguments));
+  if (call.name == "subjects" || call.name == "subject" || call.name == "schema")
+    return reply_of(read_schemas(call, session));
   return reply_of(ask_operator(call, session));
 }
 
@@ -147,6 +151,28 @@ Status Console::check_operator_access(Session& session) const {
   return options_.has_login ? check_describe_cluster(session) : ok();
 }
 
+Result<nlohmann::json> Console::read_schemas(const Call& call, Session& session) {
+  if (shares_registry()) TRY(check_describe_cluster(session));
+  TRY_ASSIGN(const schema_client::Client registry, registry_of(session, options_.registry_choice));
+  const auto read = call.name == "subjects" ? subjects_page : call.name == "subject" ? subject_page : schema_page;
+  PageResult page = read(session, registry, call.arguments);
+  if (!page) return registry_error(page.error());
+  return page;
+}
+
+// The options that name the registry for a verb, if the user may run it.
+Result<std::vector<std::string>> Console::registry_options(bool is_change, Session& session) const {
+  if (shares_registry() && is_change) {
+    return Error{Errc::permission_denied, "a console with logins does not change an external schema registry"};
+  }
+  if (shares_registry()) TRY(check_describe_cluster(session));
+  const RegistryChoice& choice = options_.registry_choice;
+  std::vector<std::string> words;
+  if (!choice.url.empty()) words.push_back("--schema-registry=" + choice.url);
+  if (!choice.settings_file.empty()) words.push_back("--schema-registry-config=" + choice.settings_file);
+  return words;
+}
+
 // With a KafkaCluster this needs no broker, so the page can explain why all of them are down.
 Result<nlohmann::json> Console::describe_session(Worker& worker) {
   TRY_ASSIGN(const bool has_extensions, operator_ ? Result<bool>(true) : is_millrace(*worker.session));
@@ -155,6 +181,7 @@ Result<nlohmann::json> Console::describe_session(Worker& worker) {
   return Json{{"cluster", operator_ ? options_.target.cluster_name : options_.target.bootstrap},
               {"user", worker.account->user},
               {"readOnly", options_.is_read_only},
+              {"sharedRegistry", shares_registry()},
               {"millrace", has_extensions},
               {"operator", access.has_value()},
               {"version", version_words()}};
@@ -168,11 +195,17 @@ Result<nlohmann::json> Console::act(const std::string& name, const Call& call, W
     if (!call.is_post) return Error{Errc::permission_denied, "a change needs a POST request"};
   }
   TRY(check_arguments(*action, call.arguments));
+  std::vector<std::string> own_options;
+  if (name.starts_with("schema-")) {
+    TRY_ASSIGN(own_options, registry_options(action->effect == Action::Effect::changes, *worker.session));
+  }
+  std::string where = options_.where;
+  for (const std::string& word : own_options) where.append(" ").append(shell_word(word));
   TRY_ASSIGN(Json manifest, manifest_for(name, call.arguments, *worker.session));
   if (!manifest.is_null()) return Json{{"manifest", std::move(manifest)}};
-  Json outcome{{"command", options_.launcher + command_text(*action, call.arguments, options_.where)}};
+  Json outcome{{"command", options_.launcher + command_text(*action, call.arguments, where)}};
   if (call.arguments.has("preview")) return outcome;
-  TRY_ASSIGN(Json done, run_action(worker, *action, call.arguments));
+  TRY_ASSIGN(Json done, run_action(worker, *action, call.arguments, own_options));
   done.update(outcome);
   return done;
 }
@@ -185,12 +218,18 @@ Result<nlohmann::json> Console::manifest_for(const std::string& action, const co
   }
   const std::optional<Ownership> subject = possible_owner(action, given);
   if (!operator_ || !subject) return Json();
+  if (subject->kind == "KafkaSchema" && !options_.registry_choice.url.empty()) return Json();
   const Status access = check_operator_access(session);
   if (!access) {  // The answer must not reveal that a topic or user exists.
     if (subject->kind == "KafkaUser" || access.error().code != Errc::permission_denied) return access.error();
     if (action == "topic-create") return Json();
     if (subject->kind == "KafkaTopic") TRY(session.cluster().view_existing({subject->name}));
     if (subject->kind == "KafkaGroup") TRY(settings_page(session, given));
+    if (subject->kind == "KafkaSchema") {
+      TRY_ASSIGN(const schema_client::Client registry, registry_of(session, options_.registry_choice));
+      const auto versions = schema_client::read_versions(registry, subject->name);
+      if (!versions && versions.error().code != Errc::not_found) return versions.error();
+    }
   }
   TRY_ASSIGN(const auto owner, operator_->owner_of(subject->kind, subject->name, !given.has("preview")));
   if (!owner) return Json();

@@ -4,6 +4,7 @@
 #include "cli/console/accounts.h"
 #include "cli/console/operator_pages.h"
 #include "cli/console/server/web_server.h"
+#include "cli/session/registry_choice.h"
 
 namespace millrace::cli {
 
@@ -13,6 +14,7 @@ struct ConsoleOptions {
   std::string launcher{};  // "kubectl " if equivalent commands use the plugin
   std::string where{};     // the options that name the cluster in equivalent commands; see where_of()
   bool has_login = false;  // Otherwise the token in the link stands for the target's identity.
+  RegistryChoice registry_choice{};
   bool is_read_only = false;
   bool is_in_pod = false;
   std::shared_ptr<browse::Registry> registry{};
@@ -43,6 +45,10 @@ class Console final : private console::Backend {
   Result<Json> act(const std::string& name, const console::Call& call, Worker& worker);
   Result<Json> manifest_for(const std::string& action, const console::Arguments& given, Session& session);
   Result<Json> ask_operator(const console::Call& call, Session& session);
+  Result<Json> read_schemas(const console::Call& call, Session& session);
+  // An external registry sees the console's credentials, so it cannot tell the logins apart.
+  bool shares_registry() const { return options_.has_login && !options_.registry_choice.url.empty(); }
+  Result<std::vector<std::string>> registry_options(bool is_change, Session& session) const;
   Status check_operator_access(Session& session) const;
 
   const ConsoleOptions options_;

@@ -18,10 +18,14 @@ std::string manifest_after(const char* action, const char* arguments) {
     "metadata":{"name":"a","namespace":"n"},
     "spec":{"clusterRef":{"name":"c"},"authentication":[{"type":"scram-sha-512"}],"quotas":{"producerByteRate":5},
             "acls":[{"resource":{"type":"topic","name":"t"},"operations":["Read","DescribeConfigs"]}]}})";
+  constexpr const char* kSchema = R"({"apiVersion":"millrace.dev/v1alpha1","kind":"KafkaSchema",
+    "metadata":{"name":"a","namespace":"n"},"status":{"version":2},
+    "spec":{"clusterRef":{"name":"c"},"schema":"{}","compatibility":"FULL"}})";
   const console::Arguments given = *console::Arguments::parse(arguments);
   const std::optional<Ownership> subject = possible_owner(action, given);
   if (!subject || subject->name != "a") return "direct";
-  const kube::Object owner = api::with_defaults(*kube::Object::parse(subject->kind == "KafkaTopic" ? kTopic : kUser));
+  const char* const text = subject->kind == "KafkaTopic" ? kTopic : subject->kind == "KafkaUser" ? kUser : kSchema;
+  const kube::Object owner = api::with_defaults(*kube::Object::parse(text));
   const Result<kube::Json> edited = edited_manifest(owner, action, given);
   if (!edited) return "error: " + edited.error().context;
   return edited->is_null() ? "direct" : edited->at("after").get<std::string>();
@@ -54,11 +58,24 @@ TEST(ManifestEdits, AUserOwnsItsPasswordAndTheAclsAndQuotasThatItNames) {
               AllOf(HasSubstr("kind: KafkaUser"), Not(HasSubstr("sesame"))));
 }
 
+TEST(ManifestEdits, ARoleAddsARuleForEachResource) {
+  EXPECT_THAT(manifest_after("acl-grant", R"({"principal":"a","consumer":"true","topic":"u","group":"g"})"),
+              AllOf(HasSubstr("name: u"), HasSubstr("type: group"), Not(HasSubstr("Write"))));
+}
+
+TEST(ManifestEdits, ASchemaOwnsItsTextItsLevelAndItsOwnVersion) {
+  EXPECT_THAT(manifest_after("schema-register", R"({"subject":"a","type":"json","text":"true","reference":"r=s@3"})"),
+              AllOf(HasSubstr("type: JSON"), HasSubstr("version: 3")));
+  EXPECT_THAT(manifest_after("schema-set-level", R"({"name":"a","set":"NONE"})"), HasSubstr("compatibility: NONE"));
+  EXPECT_EQ(manifest_after("schema-delete", R"({"name":"a","version":"1"})"), "direct");
+  EXPECT_EQ(manifest_after("schema-delete", R"({"name":"a","version":"2"})"), "");
+}
+
 TEST(BrokerSamples, AddUpSeriesWhateverTheirLabelsContain) {
   const nlohmann::json sample = sample_of(R"(# HELP millrace_log_bytes 9
 millrace_topic_sent_bytes_total{topic="a"} 1e3
 millrace_topic_sent_bytes_total{topic="b"} 24
-millrace_group_lag_seconds{group="} 99 {"} 7
+millrace_group_lag_seconds{group="} 99 \"\n{"} 7
 millrace_group_lag_seconds{group="b"} 2
 millrace_load_cpu_ratio NaN
 millrace_server_request_seconds_bucket{api="Fetch",le="0.5"} 1
@@ -67,6 +84,7 @@ millrace_server_request_seconds_bucket{api="Produce",le="+Inf"} 4
 )");
   EXPECT_EQ(sample["sentBytes"], 1024);
   EXPECT_EQ(sample["lagSeconds"], 7);
+  EXPECT_EQ(sample["slowestGroup"], "} 99 \"\n{");
   EXPECT_EQ(sample["logBytes"], 0);
   EXPECT_EQ(sample["cpuRatio"], 0);
   EXPECT_EQ(sample["produceSeconds"], nlohmann::json::parse("[[0.5,3],[null,4]]"));

@@ -2,6 +2,7 @@
 
 #include "broker/base/strings.h"
 #include "cli/access/acl_options.h"
+#include "cli/schemas/schema_files.h"
 #include "cli/session/settings.h"
 #include "operator/api/schema.h"
 #include "operator/api/yaml_json.h"
@@ -114,8 +115,27 @@ bool grant_role(const Arguments& given, Json& spec) {
   return is_owned;
 }
 
+Result<bool> edit_schema(const Arguments& given, Json& spec) {
+  spec.update({{"type", to_upper(given.text("type"))}, {"schema", given.text("text")}});
+  spec.erase("references");
+  for (const std::string& word : given.list("reference")) {
+    TRY_ASSIGN(const schema_client::Reference one, parse_schema_reference(word));
+    spec["references"].push_back({{"name", one.name}, {"subject", one.subject}});
+    if (one.version != schema_client::kLatest) spec["references"].back()["version"] = one.version;
+  }
+  return true;
+}
+
+bool edit_level(const Arguments& given, Json& spec) {
+  const bool is_owned = spec.erase("compatibility") > 0;
+  if (given.has("set")) spec["compatibility"] = given.text("set");
+  return is_owned;
+}
+
 Result<bool> edit_spec(const kube::Object& owner, const std::string& action, const Arguments& given, Json& spec) {
   if (action == "topic-alter") return edit_topic(owner, given, spec);
+  if (action == "schema-register") return edit_schema(given, spec);
+  if (action == "schema-set-level") return edit_level(given, spec);
   if (action.starts_with("group-")) return edit_config(owner, given, spec);
   if (action.starts_with("quota-")) return edit_quotas(given, spec);
   return action == "acl-grant" ? grant_role(given, spec) : edit_acls(action == "acl-add", given, spec);
@@ -138,6 +158,9 @@ std::optional<Ownership> possible_owner(const std::string& action, const Argumen
   if (action == "topic-create" || action == "topic-alter" || action == "topic-delete")
     return Ownership{"KafkaTopic", given.text("name")};
   if (action == "user-set" || action == "user-delete") return Ownership{"KafkaUser", given.text("name")};
+  if (action == "schema-register") return Ownership{"KafkaSchema", given.text("subject")};
+  if ((action == "schema-delete" || action == "schema-set-level") && given.has("name"))
+    return Ownership{"KafkaSchema", given.text("name")};
   if (action == "group-set" || action == "group-unset") return Ownership{"KafkaGroup", given.text("group")};
   if (action == "acl-add" || action == "acl-grant" || action == "acl-remove") {
     const std::string principal = given.text("principal");
@@ -149,6 +172,9 @@ std::optional<Ownership> possible_owner(const std::string& action, const Argumen
 }
 
 Result<Json> edited_manifest(const kube::Object& owner, const std::string& action, const Arguments& given) {
+  TRY_ASSIGN(const uint32_t version, given.number("version"));
+  if (version > 0 && version != owner.number_at({"status", "version"}))
+    return Json();  // A KafkaSchema owns one version.
   Json manifest = manifest_of(owner);
   Json result{{"object", owner.key().to_string()}, {"before", api::to_yaml(manifest)}, {"after", ""}};
   if (action.ends_with("-delete")) {

@@ -51,6 +51,7 @@ Result<std::unique_ptr<Console>> start_console(Session& session, const ConsoleFl
   if (!flags.key.empty()) {
     TRY_ASSIGN(options.web.keys, console_keys(world, flags));
   }
+  options.registry_choice = {flags.registry, flags.registry_settings};
   if (!flags.registry.empty()) {
     TRY_ASSIGN(options.registry, open_registry(world, flags));
   }

@@ -11,23 +11,6 @@
 namespace millrace::cli {
 namespace {
 
-Result<schema_client::Reference> parse_schema_reference(const std::string& text) {
-  const size_t equals = text.find('='), at = text.rfind('@');
-  schema_client::Reference reference;
-  if (equals != std::string::npos) {
-    const bool has_version = at != std::string::npos && at > equals;
-    reference.name = text.substr(0, equals);
-    reference.subject = text.substr(equals + 1, has_version ? at - equals - 1 : std::string::npos);
-    if (has_version && text.substr(at + 1) != "latest") {
-      reference.version = std::max(parse_number<int32_t>(text.substr(at + 1)).value_or(0), 0);
-    }
-  }
-  if (reference.name.empty() || reference.subject.empty() || reference.version == 0) {
-    return misuse("--reference takes NAME=SUBJECT or NAME=SUBJECT@VERSION, not '" + text + "'");
-  }
-  return reference;
-}
-
 // The type that the end of a file's name stands for, or "". Removes that end from the name.
 std::string take_schema_extension(std::string& name) {
   using Extension = std::pair<std::string_view, const char*>;
@@ -61,6 +44,23 @@ Result<SchemaFile> read_schema_file(Clock& clock, const std::string& argument, S
 }
 
 }  // namespace
+
+Result<schema_client::Reference> parse_schema_reference(const std::string& text) {
+  const size_t equals = text.find('='), at = text.rfind('@');
+  schema_client::Reference reference;
+  if (equals != std::string::npos) {
+    const bool has_version = at != std::string::npos && at > equals;
+    reference.name = text.substr(0, equals);
+    reference.subject = text.substr(equals + 1, has_version ? at - equals - 1 : std::string::npos);
+    if (has_version && text.substr(at + 1) != "latest") {
+      reference.version = std::max(parse_number<int32_t>(text.substr(at + 1)).value_or(0), 0);
+    }
+  }
+  if (reference.name.empty() || reference.subject.empty() || reference.version == 0) {
+    return misuse("--reference takes NAME=SUBJECT or NAME=SUBJECT@VERSION, not '" + text + "'");
+  }
+  return reference;
+}
 
 Result<std::string> read_schema_text(Clock& clock, const std::string& path) {
   constexpr size_t kFileBytesMax = size_t{1} << 20;

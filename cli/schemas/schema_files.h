@@ -14,6 +14,7 @@ struct SchemaFile {
   schema_client::Definition schema;
 };
 
+Result<schema_client::Reference> parse_schema_reference(const std::string& text);  // NAME=SUBJECT[@VERSION]
 Result<std::string> read_schema_text(Clock& clock, const std::string& path);
 Result<std::vector<SchemaFile>> read_schema_files(Clock& clock, const SchemaFlags& flags);
 

@@ -25,7 +25,9 @@ COUNT, BATCH, ROUNDS = 10_000, 500, 5
 # What each page shows once it has its figures.
 PAGES = {"overview": "is healthy", "scaling": "The balancer would|leader move", "topics": r"topic-00000\s+Healthy\s+1\s+1\s+0 B",
          "topics?name=topic-05000": "First offset", "records?topic=values-1000": "50 records shown", "groups": r"group-00000\s+Empty\s+classic\s+0\s+0",
-         "groups?name=group-05000": "Committed", "access": "No users", "diagnosis": "Stages", "diagnosis?tab=transactions": "No hanging"}
+         "groups?name=group-05000": "Committed", "access": "No users", "diagnosis": "Stages", "diagnosis?tab=transactions": "No hanging",
+         "topics?sort=-size": "values-100", "groups?sort=-lag": "group-00000", "topics?name=topic-05000&tab=consumers": "group-05000",
+         "brokers?id=0": r"-\d+\s+Leader"}
 SHOWN_AFTER_MS = """const [pattern, done] = arguments;
 (function look() { new RegExp(pattern).test(document.body.innerText) ? done(performance.now()) : setTimeout(look, 10); })();"""
 

@@ -1,6 +1,8 @@
 """Drives the console with Debian's Chromium. Controls are found by their visible text, and operated with the keyboard."""
 
+import contextlib
 import json
+import os
 import pathlib
 import shutil
 import tempfile
@@ -15,7 +17,6 @@ try:
     from selenium.common.exceptions import ElementNotInteractableException, StaleElementReferenceException
     from selenium.webdriver.chrome.service import Service
     from selenium.webdriver.common.keys import Keys
-    from selenium.webdriver.support.select import Select
 except ImportError:
     skip("Selenium is missing: install the Debian package python3-selenium")
 
@@ -24,11 +25,13 @@ SCOPE = "(document.querySelector('dialog[open]') ?? document.body)"
 FIND = f"""const [selector, text, row] = arguments;
 return [...{SCOPE}.querySelectorAll(selector)].find(one =>
   !one.disabled && one.textContent.split(/[:,.] | [(]/)[0] === text && (!row || one.closest('tr')?.textContent.includes(row)));"""
+PASTE = "arguments[0].value = arguments[1]; arguments[0].dispatchEvent(new Event('input', {bubbles: true}))"
+TYPED_CHARACTERS_MAX = 20
 
 
 class Browser:
-    def __init__(self, link):
-        self.origin, self.downloads = link.partition("/#")[0].rstrip("/"), pathlib.Path(tempfile.mkdtemp(prefix="millrace-downloads-"))
+    def __init__(self, link=None):
+        self.origin, self.downloads = None, pathlib.Path(tempfile.mkdtemp(prefix="millrace-downloads-"))
         options = webdriver.ChromeOptions()
         options.binary_location = shutil.which("chromium")
         options.accept_insecure_certs = True
@@ -40,20 +43,31 @@ class Browser:
         options.set_capability("goog:loggingPrefs", {"browser": "ALL", "performance": "ALL"})
         self.driver = webdriver.Chrome(service=Service(shutil.which("chromedriver")), options=options)
         self.resize(1360, 900)
+        if link:
+            self.visit(link)
+
+    def visit(self, link):
+        self.origin = link.partition("/#")[0].rstrip("/")
         self.driver.get(link)
 
     def close(self):
-        """Fails if there was a script error, a violation of the content security policy, or a request to another origin."""
         try:
-            errors = [one for one in self.driver.get_log("browser")
-                      if one["level"] == "SEVERE" and not (one["source"] == "network" and "/api/" in one["message"])]
-            events = [json.loads(one["message"])["message"] for one in self.driver.get_log("performance")]
+            if self.origin:
+                self.leave()
         finally:
             self.driver.quit()
             shutil.rmtree(self.downloads)
+
+    def leave(self):
+        """Fails if there was a script error, a violation of the content security policy, or a request to another origin."""
+        origin, self.origin = self.origin, None
+        self.driver.get("about:blank")
+        errors = [one for one in self.driver.get_log("browser")
+                  if one["level"] == "SEVERE" and not (one["source"] == "network" and "/api/" in one["message"])]
+        events = [json.loads(one["message"])["message"] for one in self.driver.get_log("performance")]
         urls = {one["params"]["request"]["url"] for one in events
-                if one["method"] == "Network.requestWillBeSent" and one["params"]["documentURL"].startswith(self.origin)}
-        foreign = [url for url in urls if not url.startswith((self.origin + "/", "data:"))]  # Chromium draws its date field with a data URL.
+                if one["method"] == "Network.requestWillBeSent" and one["params"]["documentURL"].startswith(origin)}
+        foreign = [url for url in urls if not url.startswith((origin + "/", "data:"))]  # Chromium draws its date field with a data URL.
         assert urls and not errors and not foreign, (errors, foreign)
 
     def resize(self, width, height):
@@ -63,10 +77,10 @@ class Browser:
         return self.driver.execute_script(f"return {expression}")
 
     def text(self):
-        return " ".join(self.evaluate(f"{SCOPE}.innerText").split())
+        return " ".join(self.evaluate(f"{SCOPE}?.innerText ?? ''").split())
 
     def wait(self, condition, what):
-        return until(condition, lambda: f"{what}; the page says: {self.text()[:1500]}")
+        return until(condition, lambda: f"{what}; the page says: {self.text()[:1500]}", pause_seconds=0.1)
 
     def shows(self, *texts):
         self.wait(lambda: all(map(self.text().__contains__, texts)), f"the page shows {texts}")
@@ -100,21 +114,41 @@ class Browser:
         def enter(label, value):
             control = label.find_element("xpath", "following-sibling::*")
             if control.tag_name == "select":
-                index = [option.text for option in Select(control).options].index(value)
+                index = self.driver.execute_script("return [...arguments[0].options].map(one => one.text)", control).index(value)
                 control.send_keys(Keys.HOME, Keys.DOWN * index)
+            elif len(value) > TYPED_CHARACTERS_MAX or control.get_dom_attribute("type") == "datetime-local":
+                self.driver.execute_script(PASTE, control, value)
             else:
                 control.send_keys(Keys.CONTROL, "a", Keys.NULL, value or Keys.BACKSPACE)
 
         for name, value in values.items():
             self.operate("label > span", name, "", lambda label, value=value: enter(label, value))
 
-    def act(self, verb, values, command, row=""):
+    def act(self, verb, values, command, row="", photo=None):
         """Opens a dialog, fills it in, checks the equivalent command, and confirms."""
         self.press(verb, row)
         self.fill(values)
         self.shows("Equivalent command", command)
+        if photo:
+            self.photograph(photo)
+        self.evaluate("document.querySelector('.toast').replaceChildren()")
         self.press("Save" if verb == "Edit" else verb)
-        self.wait(lambda: not self.evaluate("!!document.querySelector('dialog')"), "the dialog closes")
+        self.wait(lambda: self.evaluate("!document.querySelector('dialog') && document.querySelector('.toast').textContent"), "the action is confirmed")
+
+    @contextlib.contextmanager
+    def new_tab(self, text):
+        """Opens a link as Ctrl and a click do, which gives the tab an empty sessionStorage."""
+        first = self.driver.current_window_handle
+        self.operate("a", text, "", lambda found: found.send_keys(Keys.CONTROL, Keys.ENTER))
+        self.driver.switch_to.window(self.wait(lambda: set(self.driver.window_handles) - {first}, "a tab opens").pop())
+        try:
+            yield
+        finally:
+            self.driver.close()
+            self.driver.switch_to.window(first)
+
+    def first_column(self):
+        return self.evaluate("[...document.querySelectorAll('main td:first-child')].map(cell => cell.textContent.trim())")
 
     def downloaded(self, name):
         path = self.downloads / name
@@ -122,12 +156,13 @@ class Browser:
         return path.read_bytes()
 
     def photograph(self, name):
-        """Saves screenshots for a review by eye, and checks that the page fits each width."""
+        """Checks that the page fits each width. Except in CI, it also saves screenshots for a review by eye."""
         SCREENSHOTS.mkdir(exist_ok=True)
         self.lacks("Loading…")
         for variant, theme, width in (("narrow", "light", 390), ("dark", "dark", 1360), ("light", "light", 1360)):
-            self.driver.execute_cdp_cmd("Emulation.setEmulatedMedia", {"features": [{"name": "prefers-color-scheme", "value": theme}]})
             self.resize(width, 900)
-            self.wait(lambda theme=theme: self.evaluate("document.documentElement.dataset.theme") == theme, f"the theme is {theme}")
-            self.driver.save_screenshot(str(SCREENSHOTS / f"{name}-{variant}.png"))
+            if os.environ.get("CI") != "true":
+                self.driver.execute_cdp_cmd("Emulation.setEmulatedMedia", {"features": [{"name": "prefers-color-scheme", "value": theme}]})
+                self.wait(lambda theme=theme: self.evaluate("document.documentElement.dataset.theme") == theme, f"the theme is {theme}")
+                self.driver.save_screenshot(str(SCREENSHOTS / f"{name}-{variant}.png"))
             assert self.evaluate("document.documentElement.scrollWidth") <= width, f"{name} is wider than {width} pixels"

@@ -9,10 +9,12 @@ import unittest
 from console import Console
 from console_test_support import MARKUP, SecuredBroker
 from harness import BINARIES, WAIT_SECONDS_MAX, run, until
+from mock_registry import MockRegistry
 from secure import Client, acl, new_file
 
 CHANGES = ("topic-create topic-alter topic-delete topic-undelete records-produce group-reset group-delete acl-add acl-remove user-set user-delete "
-           "group-redrive quota-set quota-unset transaction-abort mirror-pause mirror-resume mirror-promote")
+           "group-redrive quota-set quota-unset transaction-abort mirror-pause mirror-resume mirror-promote "
+           "topic-trim group-delete-offsets group-set group-unset broker-set broker-unset acl-grant schema-register schema-delete schema-set-level")
 
 
 class Interface(SecuredBroker):
@@ -87,6 +89,57 @@ class Interface(SecuredBroker):
         rows = until(lambda: console.post("/api/records", {"topic": "late"})["records"], "a page has records")
         self.assertEqual({row["partition"] for row in rows}, {1})
 
+    def test_lists_are_sorted_across_their_pages(self):
+        console = self.console()
+        run(BINARIES / "millrace", "topic", "create", *(f"sorted-{n:02}" for n in range(27)), "-b", self.broker.bootstrap)
+        run(BINARIES / "millrace", "records", "produce", "sorted-26", "-b", self.broker.bootstrap, input=b"x\n" * 12)
+        for group, topic, offset in (("1", "sorted-26", "3"), ("2", "sorted-26", "0"), ("3", "sorted-00", "0")):
+            console.post("/api/actions/group-reset", {"name": f"sorted-{group}", "to": offset, "topic": topic})
+
+        def names(path, field, **given):
+            return [row[field].removeprefix("sorted-") for row in console.post(f"/api/{path}", {"search": "sorted-", **given})["rows"]]
+
+        self.assertEqual(names("topics", "name", sort="-size")[:2], ["26", "00"])
+        self.assertEqual(names("topics", "name", sort="-name", page="1"), ["01", "00"])
+        self.assertEqual(names("groups", "group", sort="lag"), ["3", "1", "2"])
+        self.assertEqual(names("groups", "group", sort="-lag", topic="sorted-26"), ["2", "1"])
+        self.assertEqual(names("broker", "topic", sort="-size", broker=str(console.post("/api/overview")["brokers"][0]["id"]))[0], "26")
+
+    def test_a_property_of_a_broker_is_changed_and_reset(self):
+        console = self.console()
+        broker = {"broker": str(console.post("/api/overview")["brokers"][0]["id"])}
+        for action, given, value in (("set", "log.retention.bytes=9999999", "9999999"), ("unset", "log.retention.bytes", "-1")):
+            console.post(f"/api/actions/broker-{action}", {**broker, action: given})
+            until(lambda value=value: ("log.retention.bytes", value) in [(row["key"], row["value"]) for row in console.post("/api/settings", broker)], value)
+
+    def test_a_schema_is_used_by_the_topics_of_its_referrers(self):
+        console, common = self.console(), "shop/money.proto"
+        console.post("/api/actions/topic-create", {"name": "priced-eu"})
+        for subject, text, references in ((common, "message Money {}", []),
+                                          ("priced-eu-shop.Item", 'import "m.proto"; message Item { Money price = 1; }', [f"m.proto={common}@1"])):
+            console.post("/api/actions/schema-register", {"subject": subject, "type": "protobuf", "text": f'syntax = "proto3"; {text}', "reference": references})
+        found = console.post("/api/subject", {"name": common})
+        uses = console.post("/api/schema", {"id": str(found["id"]), "name": common, "version": "1"})["uses"]
+        self.assertEqual([(one.get("topic"), one["references"]) for one in uses], [(None, False), ("priced-eu", True)])
+        self.assertEqual(console.post("/api/schema", {"id": found["guid"]})["uses"], uses[:1])
+        console.post("/api/schema", {"id": "1/subjects"}, 400)
+        console.post("/api/actions/schema-delete", {"name": "priced-eu-shop.Item"})
+        self.assertEqual(console.post("/api/subjects", {"deleted": "true"})["rows"], [{"subject": "priced-eu-shop.Item", "topic": "priced-eu"}])
+        self.assertEqual(console.post("/api/subject", {"name": "priced-eu-shop.Item"})["liveVersions"], [])
+
+    def test_logins_do_not_get_the_rights_of_the_console_in_an_external_registry(self):
+        registry = MockRegistry()
+        self.addCleanup(registry.stop)
+        number = str(registry.register("outside-value", {"schema": '"int"'})["id"])
+        console = self.console_with_login("--schema-registry", registry.url)
+        for user, status in (("guest", 403), ("admin", 200)):
+            with Client(self.broker.bootstrap) as admin:
+                admin.set_password(user, "secret")
+            console.token = until(lambda user=user: console.post("/api/login", {"username": user, "password": "secret"}, None).get("token"), "a login")
+            console.post("/api/schema", {"id": number}, status)
+            console.post("/api/actions/schema-diff", {"name": "outside-value", "from": "1", "to": "1"}, status)
+            console.post("/api/actions/schema-delete", {"name": "outside-value"}, 403)
+
     def test_unsafe_options_are_refused(self):
         sasl = ("--login", "--command-config", new_file("security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN"))
         for options, words in ((("--listen", "0.0.0.0:0", *self.tls_options), "--login"), (("--listen", "0.0.0.0:0", *sasl), "--tls-key"),
@@ -107,10 +160,13 @@ class Interface(SecuredBroker):
             tokens[user] = console.token = until(lambda user=user: console.post("/api/login", {"username": user, "password": password}, None).get("token"),
                                                  "a login")
             console.post("/api/actions/topic-create", {"name": user})
+            console.post("/api/actions/schema-register", {"subject": f"{user}-value", "type": "avro", "text": '"int"'})
         for user, other in (("red", "blue"), ("blue", "red")):
             console.token = tokens[user]
             until(lambda user=user: self.topics(console, "") == [user], f"{user} sees only its topic")
             console.post("/api/records", {"topic": other}, 403)
+            self.assertEqual([row["subject"] for row in console.post("/api/subjects")["rows"]], [f"{user}-value"])
+            console.post("/api/subject", {"name": f"{other}-value"}, 403)
             self.assertIn("not authorized", console.post("/api/actions/topic-delete", {"name": other}, 409)["message"])
         console.post("/api/logout")
         console.post("/api/topics", status=401)

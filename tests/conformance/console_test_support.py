@@ -3,6 +3,7 @@
 import unittest
 
 from console import Console
+from harness import free_ports
 from secure import AUTHORIZER, Keys, new_file, secure_broker
 
 MARKUP = "<img src=x onerror='alert(1)'>&amp;\"\x1b[31m\u202e$(false)"
@@ -19,7 +20,8 @@ class SecuredBroker(unittest.TestCase):
             "authorizer_class_name": AUTHORIZER, "super_users": "User:ANONYMOUS;User:admin", "sasl_enabled_mechanisms": "SCRAM-SHA-512",
             "ssl_keystore_location": keys.store, "ssl_keystore_type": "PEM", "transaction_partition_verification_enable": "false",
             "offsets_topic_num_partitions": 1, "transaction_state_log_num_partitions": 1, "auto_create_topics_enable": "false",
-            "message_max_bytes": 11 << 20, "group_initial_rebalance_delay_ms": 0, "millrace_trash_disk_percent": 100})
+            "message_max_bytes": 11 << 20, "group_initial_rebalance_delay_ms": 0, "millrace_trash_disk_percent": 100,
+            "millrace_schemas_listener": f"127.0.0.1:{free_ports(1)[0]}"})
         cls.addClassCleanup(cls.broker.remove)
         cls.broker.start()
 

@@ -108,6 +108,20 @@ class AdminTest(unittest.TestCase):
         self.text("acl", "remove", *write, "--topic", "pay-eu", "--deny")
         self.becomes(lambda: self.rows("acl", "list", "--principal", "bob"), [row])
 
+    def test_the_roles_have_the_acls_that_producers_and_consumers_need(self):
+        self.create("roles")
+        roles = ("--principal", "bob", "--topic", "roles", "--producer", "--consumer", "--group", "roles", "--transactional-id", "roles")
+        for mistake in (roles[:6], (*roles, "--deny"), (*roles[:5], "--group", "roles"), roles[:4]):
+            self.text("acl", "add", *mistake, code=USAGE)
+        self.assertEqual([(row["resourceType"], row["operation"]) for row in self.rows("acl", "add", *roles)],
+                         [("Topic", "Read"), ("Topic", "Write"), ("Group", "Read"), ("TransactionalId", "Write")])
+        self.becomes(lambda: self.attempt("records", "produce", "roles", user="bob", input=b"x\n").returncode, DONE)
+        self.becomes(lambda: self.attempt("records", "consume", "roles", "--group", "roles", user="bob").stdout, b"x\n")
+        self.text("acl", "remove", *roles)
+
+    def test_health_names_what_a_user_may_not_check(self):
+        self.assertIn("Not checked: the metadata quorum", self.text("cluster", "health", "--wait", "60", user="bob"))
+
     def test_acl_check_agrees_with_the_broker(self):
         topics, operations = ("logs-a", "logs-b", "other"), ("READ", "WRITE", "DESCRIBE", "DESCRIBE_CONFIGS", "ALTER")
         for topic in topics:
@@ -341,6 +355,27 @@ class MembershipTest(unittest.TestCase):
                 return [one["BrokerId"] for one in client.ask("DescribeCluster", 2, IncludeFencedBrokers=True)["Brokers"]] == [0]
 
         until(is_unregistered, lambda: f"the broker is gone: {self.last}")
+
+    def test_health_names_a_stopped_broker_and_its_partitions_and_a_missing_controller(self):
+        cluster = Cluster(2, 1, min_insync_replicas=1)
+        self.addCleanup(cluster.remove)
+        first, second = cluster.start().brokers
+
+        def problems(broker, *options):
+            self.last = run(BINARIES / "millrace", "cluster", "health", *options, "-b", broker.bootstrap, "-o", "json", check=False)
+            found = {one["kind"]: [place["topic"] for place in one["partitions"]] for one in json.loads(self.last.stdout)["problems"]}
+            self.assertEqual(self.last.returncode, FAILED if found else DONE)
+            return found
+
+        for topic in (("single", "-r", 1, "-p", 2), ("loose", "-r", 2, "-p", 1), ("strict", "-r", 2, "-p", 1, "--set", "min.insync.replicas=2")):
+            run(BINARIES / "millrace", "topic", "create", *topic, "-b", first.bootstrap)
+        second.stop()
+        until(lambda: problems(first) == {"brokerDown": [], "withoutLeader": ["single"], "belowMinInSync": ["strict"], "notInSync": ["loose"]},
+              lambda: f"the problems are named: {self.last}")
+        second.start()
+        self.assertEqual(problems(first, "--wait", "60s"), {})
+        first.kill()
+        self.assertIn("noController", problems(second))
 
     def test_a_voter_stays_if_the_quorum_needs_it_because_another_has_just_died(self):
         cluster = Cluster(3, 3)

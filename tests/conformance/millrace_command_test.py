@@ -46,6 +46,24 @@ class Topics(Command):
         self.millrace("topic", "delete", topic)
         until(lambda: topic not in self.millrace("topic", "list", "-q").decode().splitlines(), "the topic is gone")
 
+    def test_a_trim_deletes_only_the_records_before_a_position_that_exists(self):
+        topic = self.create("--partitions", "2", "--set", "retention.ms=-1")
+        records = (json.dumps({"value": f"{partition}{day}", "partition": partition, "timestamp": day * 86_400_000}) for partition in (0, 1) for day in range(4))
+        self.millrace("records", "produce", topic, "-i", "json", input="\n".join(records).encode())
+
+        def left_after(*options, code=DONE):
+            self.millrace("topic", "trim", topic, "--before", *options, code=code)
+            return " ".join(sorted(self.values(topic)))
+
+        for mistake in (["2"], ["5", "-p", "0"], ["end", "-p", "0,2"], ["end", "-p", ""], ["2200-01-01"], ["1969-12-31T23:59:59.999Z"], [""]):
+            self.millrace("topic", "trim", topic, "--before", *mistake, code=USAGE)
+        self.millrace("topic", "trim", topic, "--before", "end", "--id", "other", code=FAILED)
+        self.assertEqual(left_after("end", "--dry-run"), "00 01 02 03 10 11 12 13")
+        self.assertEqual(left_after("1970-01-02"), "01 02 03 11 12 13")
+        self.assertEqual(left_after("3", "-p", "1"), "01 02 03 13")
+        self.assertEqual(left_after("-2"), "02 03 13")
+        self.assertEqual(left_after("end"), "")
+
     def test_blank_lines_are_skipped_in_a_file_with_keys(self):
         topic = self.create()
         self.millrace("records", "produce", topic, "--key-separator", "\\t", input=b"a\t1\r\n \r\n\t\r\nb\t2\r\n\r\n")
@@ -256,6 +274,23 @@ class Groups(Command):
             if count > 0:
                 until_members(count)
 
+    def test_the_list_has_the_lag_until_the_offsets_are_deleted(self):
+        topic = group = self.create("--partitions", "2")
+        for partition, count in (("0", 3), ("1", 5)):
+            self.millrace("records", "produce", topic, "-p", partition, input=b"x\n" * count)
+        self.millrace("group", "reset-offsets", group, "--topic", topic, "--to", "1")
+
+        def lag():
+            return {row["group"]: row["lag"] for row in json.loads(self.millrace("group", "list", "-o", "json"))}.get(group)
+
+        self.assertRegex(self.millrace("group", "list").decode(), rf"{group} +Empty +\d+ +classic +6\n")
+        self.millrace("group", "delete-offsets", group, "-t", topic, "-t", "unread", code=FAILED)
+        self.assertEqual(lag(), 6)
+        self.millrace("group", "delete-offsets", group, "-t", f"{topic}:1")
+        self.assertEqual(lag(), 2)
+        self.millrace("group", "delete-offsets", group, "-t", topic)
+        self.assertIsNone(lag())
+
     def test_a_name_in_brackets_is_one_name(self):
         topic, names = self.create(), {"billing", "audit", "[billing,audit]"}
         for name in names:
@@ -308,6 +343,9 @@ class Groups(Command):
         self.millrace(*reset, "--to", "beginning", code=FAILED)
         self.assertIn("active members", self.errors)
         self.millrace("group", "delete", self.name(), code=FAILED)
+        until(lambda: b"Stable" in self.millrace("group", "describe", self.name()), "the member has subscribed")
+        self.millrace("group", "delete-offsets", self.name(), "-t", topic, code=FAILED)
+        self.assertIn("members subscribe to the topic", self.errors)
         member.send_signal(signal.SIGINT)
         self.assertEqual(member.wait(20), DONE)
         # Apache Kafka gives a new group three seconds before it notices that the only member has left.

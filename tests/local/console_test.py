@@ -24,6 +24,7 @@ def manifests(endpoint):
             "autoscaling": {"minReplicas": 3, "maxReplicas": 6, "networkCapacity": "10M"},
             "objectStorage": {"bucket": BUCKET, "endpoint": endpoint, "region": REGION, "credentials": {"type": "environment"}},
             "config": {"log.retention.check.interval.ms": 1000, "offsets.topic.num.partitions": 3}}),
+        ("KafkaGroup", "billing", {**owned, "config": {"consumer.session.timeout.ms": 50000}}),
         ("KafkaTopic", "orders", {**owned, "partitions": 3, "replicas": 3,
                                   "config": {"retention.ms": 7000000, "segment.bytes": 1 << 20, "local.retention.ms": 1}})]
     return "\n---\n".join(json.dumps({"apiVersion": "millrace.dev/v1alpha1", "kind": kind, "metadata": {"name": name}, "spec": spec}) for kind, name,
@@ -65,10 +66,10 @@ class LocalConsole(unittest.TestCase):
     def test_an_edit_of_what_a_manifest_owns_changes_only_the_manifest(self):
         page = self.page
         page.open("topics", name="orders", tab="configuration")
-        page.shows("retention.ms 7000000 Manifest")
+        page.shows("7000000 about 117 min Manifest")
         page.photograph("configuration")
         page.press("Edit", "7000000")
-        page.fill({"Value": "8000000\n"})
+        page.fill({"Value": "8000\n"})
         page.shows("KafkaTopic default/orders owns this", "- retention.ms: 7000000", "8000000")
         page.photograph("manifest")
         page.evaluate("navigator.clipboard.writeText = async text => { window.copied = text; }")
@@ -78,10 +79,17 @@ class LocalConsole(unittest.TestCase):
         page.shows("Remove it from your manifests")
         page.press("Close")
         page.act("Edit", {"Value": "2222222"}, "--set=max.message.bytes=2222222", row="max.message.bytes")
-        page.shows("max.message.bytes 2222222 This topic", "retention.ms 7000000 Manifest")
+        page.shows("2222222 about 2.12 MiB This topic", "7000000 about 117 min Manifest")
         (self.folder / "orders.yaml").write_text(page.evaluate("window.copied"))
         self.millrace("apply", "-f", self.folder / "orders.yaml")
-        page.shows("retention.ms 8000000 Manifest", "max.message.bytes 2222222 This topic")
+        page.shows("8000000 about 2 h Manifest", "2222222 about 2.12 MiB This topic")
+        page.open("groups", tab="kafkagroups")
+        page.shows("billing KafkaGroup default/billing Ready")
+        page.photograph("kafkagroups")
+        page.press("billing")
+        page.press("Reset", "50000")
+        page.shows("KafkaGroup default/billing owns this", "- consumer.session.timeout.ms: 50000")
+        page.press("Close")
 
     def test_load_tiers_plans_and_diagnosis_are_shown(self):
         page = self.page
@@ -105,9 +113,24 @@ class LocalConsole(unittest.TestCase):
         page.evaluate("scrollTo(0, document.body.scrollHeight)")
         page.photograph("plan")
         page.press("Overview")
-        self.matches(r"The cluster is healthy.*Produced [\d.]+ .iB/s.*p99 [\d.]+ m?s.*Slowest group [1-9]")
+        self.matches(r"The cluster is healthy.*Produced [\d.]+ .iB/s.*p99 [\d.]+ m?s.*Slowest group [1-9][\d.]* \w+ billing")
         page.photograph("overview")
         self.assertNotIn("token", page.driver.current_url)
+        page.press("Brokers")
+        self.matches(r"Broker 2 Up .*\d%")
+        page.photograph("brokers")
+        page.press("Broker 1")
+        self.matches(r"Usage \d+%.*orders-\d Follower [\d.]+ .iB")
+        page.photograph("broker")
+        page.press("Configuration")
+        page.fill({"Search": "log.retention.check"})
+        page.shows("1000 1 second")
+        self.assertNotIn("Edit", page.text())
+        page.press("Disks")
+        self.matches(r"Volume used .*\d%")
+        page.photograph("disks")
+        page.press("Schemas")
+        page.shows("The cluster runs no schema registry")
 
     def test_the_page_names_a_broker_that_hangs_and_recovers_after_its_death(self):
         self.page.open("overview")

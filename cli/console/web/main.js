@@ -16,6 +16,7 @@ import { mirrors } from "./pages/mirrors.js";
 import { overview } from "./pages/overview.js";
 import { records } from "./pages/records.js";
 import { scaling } from "./pages/scaling.js";
+import { schemas } from "./pages/schemas.js";
 import { topics } from "./pages/topics.js";
 
 /** @type {[title: string, render: (view: Values, session: Session) => Child, icon: string][]} */
@@ -25,6 +26,7 @@ const PAGES = [
   ["Scaling", scaling, "M3 19h5v-5h5V9h4V5h4"],
   ["Topics", topics, "M4 5h16v5H4zM4 14h16v5H4zM9 5v5M14 14v5"],
   ["Records", records, "M4 6h1M9 6h11M4 12h1M9 12h8M4 18h1M9 18h10"],
+  ["Schemas", schemas, "M9 4H7v6l-3 2 3 2v6h2M15 4h2v6l3 2-3 2v6h-2"],
   ["Groups", groups, "M3 12h7M10 5v14M10 5h5M10 19h5M15 3h5v5h-5zM15 16h5v5h-5z"],
   ["Mirrors", mirrors, "M3 5h5v14H3zM16 5h5v14h-5zM10 12h4M12 10l2 2-2 2"],
   ["Access", access, "M5 11h14v9H5zM8 11V8a4 4 0 0 1 8 0v3"],

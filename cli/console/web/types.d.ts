@@ -56,6 +56,8 @@ interface Session {
   cluster: string;
   user: string;
   readOnly: boolean;
+  /** Whether all logins use the console's own credentials for the schema registry. */
+  sharedRegistry: boolean;
   millrace: boolean;
   operator: boolean;
   version: string;
@@ -258,6 +260,26 @@ interface GroupMember {
   partitions?: Place[];
   tasks?: { active: string[]; standby: string[]; warmup: string[] };
 }
+interface Schema {
+  id: number;
+  guid: string;
+  type: string;
+  schema: string;
+  references: { name: string; subject: string; version: number }[];
+}
+interface Subject extends Schema {
+  version: number;
+  versions: number[];
+  liveVersions: number[];
+}
+interface Level {
+  compatibility: string;
+  inherited: boolean;
+}
+interface ChangedLine {
+  change: " " | "-" | "+";
+  text: string;
+}
 interface Acl {
   principal: string;
   host: string;
@@ -324,6 +346,20 @@ interface Api {
   "topic-details": Topic<Partition[]>[];
   "topic-owners": Owner[];
   "user-owners": Owner[];
+  "schema-owners": Owner[];
+  "subjects": Paged<{
+    subject: string;
+    topic?: string;
+    version?: number;
+    id?: number;
+    type?: string;
+    compatibility?: string;
+  }> & { off?: boolean };
+  "subject": Subject;
+  "schema": Schema & {
+    uses: { subject: string; version: number; topic?: string; references: boolean }[];
+    partial: boolean;
+  };
   "group-owners": Owner[];
   "broker": Paged<Place & { role: string; bytes: number | null }> & { disks: Disk[]; problem: string };
   "settings": Setting[];
@@ -350,6 +386,9 @@ interface Api {
   }>;
   "actions/mirror-list": Outcome<Mirror[]>;
   "actions/mirror-status": Outcome<Mirror>;
+  "actions/schema-check": Outcome<{ compatible: boolean; version: number | null; messages: string[] }[]>;
+  "actions/schema-diff": Outcome<{ equal: boolean; lines: ChangedLine[] }>;
+  "actions/schema-level": Outcome<Level>;
   "actions/acl-list": Outcome<Acl[]>;
   "actions/acl-check": Outcome<{ allowed: boolean; reason: string; unknown?: string[]; acls: Acl[] }>;
   "actions/user-list": Outcome<{ name: string; mechanisms: { mechanism: string }[] }[]>;

@@ -77,7 +77,7 @@ function showWarnings(title, warnings) {
 }
 
 /**
- * @param {string} verb
+ * @param {string} verb "" for a dialog that only previews
  * @param {Action} action
  */
 function openAction(
@@ -107,8 +107,10 @@ function openAction(
         h(
           "div.row.end",
           {},
-          button(isOwned ? "Close" : "Cancel", close),
-          !isOwned && h(warning ? "button.primary.bad" : "button.primary", { disabled: !isReady || isRunning }, verb),
+          button(isOwned || !verb ? "Close" : "Cancel", close),
+          !isOwned &&
+            verb &&
+            h(warning ? "button.primary.bad" : "button.primary", { disabled: !isReady || isRunning }, verb),
         ),
       ),
     );
@@ -134,7 +136,12 @@ function openAction(
       const effect = await preview?.(values);
       if (edit !== edits) return;
       explanation = () =>
-        manifest ? manifestChange(manifest) : h("div.stack", {}, effect?.(), copyable("Equivalent command", command));
+        h(
+          "div.stack",
+          {},
+          (!manifest || name === "schema-register") && effect?.(),
+          manifest ? manifestChange(manifest) : copyable("Equivalent command", command),
+        );
       [error, isOwned, isReady] = ["", Boolean(manifest), !manifest];
     } catch (failure) {
       if (edit === edits) [error, explanation] = [messageOf(failure), null];
@@ -145,7 +152,7 @@ function openAction(
 
   /** @param {Values} values */
   async function submit(values) {
-    if (!isReady || isRunning) return;
+    if (!isReady || isRunning || !verb) return;
     isRunning = true;
     render();
     try {
@@ -169,6 +176,9 @@ function openAction(
   render();
   explain();
 }
+
+/** @type {(text: string, action: Action) => Child} */
+export const previewButton = (text, action) => button(text, () => openAction("", action));
 
 /**
  * A button that opens an action's dialog. A read-only console has none.

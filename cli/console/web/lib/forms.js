@@ -81,7 +81,8 @@ export function afterTyping(action) {
 }
 
 /**
- * Fields whose values are part of the URL. Without a button, they apply while the user types.
+ * Fields whose values are part of the URL. Without a button, they apply while the user types. A field's own value
+ * overrides the URL's.
  * @param {Field[]} fields
  */
 export function filters(fields, buttonText = "") {
@@ -96,7 +97,7 @@ export function filters(fields, buttonText = "") {
   return h(
     "form.fields",
     { onsubmit: onSubmit(apply), oninput: !buttonText && oninput },
-    fields.map(one => field({ ...one, value: typed[one.name] ?? route().view[one.name] })),
+    fields.map(one => field({ ...one, value: typed[one.name] ?? one.value ?? route().view[one.name] })),
     buttonText && h("button.primary", {}, buttonText),
   );
 }

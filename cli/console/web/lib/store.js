@@ -3,7 +3,8 @@
 import { forgetToken, token } from "./token.js";
 
 const REQUEST_MS_MAX = 60000,
-  RETRY_MS = 3000;
+  RETRY_MS = 3000,
+  SPREAD_MS = 800;
 
 /** @typedef {{list: string, used: boolean, busy: boolean, due: number, load: () => void}} Polling */
 
@@ -86,10 +87,11 @@ function loadDue() {
   for (const one of resources.values()) if (!one.busy && one.due <= Date.now() && !document.hidden) one.load();
 }
 
-/** Requests all data again, after a change. */
+/** Requests all data again after a change, and once more when it should have reached all brokers. */
 export function refresh() {
-  for (const one of resources.values()) one.due = 0;
-  redraw();
+  const expire = () => resources.forEach(one => (one.due = 0));
+  expire();
+  setTimeout(expire, SPREAD_MS);
 }
 
 export function redraw() {

@@ -30,7 +30,10 @@ export function forgetToken() {
 function isCurrent(offered) {
   const abort = new AbortController();
   setTimeout(() => abort.abort(), CHECK_MS_MAX);
-  return fetch("api/session", { headers: { Authorization: `Bearer ${offered}` }, signal: abort.signal }).then(({ status }) => status !== 401, () => true);
+  return fetch("api/session", { headers: { Authorization: `Bearer ${offered}` }, signal: abort.signal }).then(
+    ({ status }) => status !== 401,
+    () => true,
+  );
 }
 
 // Tabs can have different users. The link was opened from the one that was used last.

@@ -9,6 +9,7 @@ import { href } from "../lib/route.js";
 import { call, use } from "../lib/store.js";
 import { longTable, numeric } from "../lib/tables.js";
 import { groupList } from "./group_list.js";
+import { topicSchemas } from "./schemas.js";
 import { settings } from "./settings.js";
 
 /**
@@ -159,6 +160,7 @@ export function topic(name, session) {
           {
             Partitions: () => partitionTable(name, partitions, largest),
             Consumers: () => groupList(name),
+            Schemas: () => topicSchemas(name),
             Configuration: () => settings("topic", name, { owner }),
           },
           { name },
