@@ -34,3 +34,8 @@ target_link_libraries(bench_decisions PRIVATE broker_metadata)
 # Prints what a check of ACLs costs: bench_acls
 add_executable(bench_acls EXCLUDE_FROM_ALL acls.cc)
 target_link_libraries(bench_acls PRIVATE broker_security broker_io_posix)
+
+# The minimal server of ./dev bench --schemas.
+add_executable(http_floor EXCLUDE_FROM_ALL http_floor.cc)
+target_link_libraries(http_floor PRIVATE broker_http_server broker_io_posix)
+set_target_properties(http_floor PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)

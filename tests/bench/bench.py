@@ -7,6 +7,7 @@ usage: bench.py BIN_DIRECTORY [--rounds N] [--only PART,...] [--bootstrap HOST:P
        bench.py BIN_DIRECTORY --costs [--rounds N] [--work TEXT]
        bench.py BIN_DIRECTORY --tiers [--rounds N] [--work TEXT] [--retained-mb SMALL LARGE] [--rate-mb N] [--seconds N] [--objects FEW MANY]
        bench.py BIN_DIRECTORY --mirror [--rounds N] [--work TEXT] [--backlog-mb N] [--round-trip-ms N] [--seconds N] [--promoted-partitions N]
+       bench.py BIN_DIRECTORY --schemas [--rounds N] [--work TEXT] [--schema-count N] [--versions N] [--run-seconds N]
 
 The parts start, memory, latency, throughput, image, cluster, partitions, upkeep and reactions measure Millrace alone. The
 parts transactions, overhead, joining and tls also start Apache Kafka and measure both. A reaction that takes longer than
@@ -35,6 +36,9 @@ million objects, and disk space for five times the large size, or 50 GB by defau
 --mirror copies from Apache Kafka with a mirror and with MirrorMaker 2, and writes build/mirror.json. Its rows are backlog
 (direct or delayed, uncompressed or lz4), default buffers, memory, lag (direct or delayed) and promotion. It runs one round
 by default. It needs root for its network namespaces, and free memory and disk space for four times the backlog.
+
+--schemas measures the schema registry, and writes build/schemas.json. Its rows are look-up, start, failover, registration
+(for each format and two levels) and produce (100 or 1000 bytes, uncompressed or lz4).
 
 --work selects the rows or curves whose names contain TEXT. Except with --tiers and the part scaling, `|` separates several
 texts. `--only partitions --work 20,000` runs only the largest number of partitions.
@@ -260,6 +264,10 @@ def main():
     parser.add_argument("--backlog-mb", type=int, default=2000, help="stored size of each topic that --mirror copies")
     parser.add_argument("--round-trip-ms", type=float, default=80, help="of the delayed link of --mirror")
     parser.add_argument("--promoted-partitions", type=int, default=1000, help="partitions in the row promotion of --mirror")
+    parser.add_argument("--schemas", action="store_true")
+    parser.add_argument("--schema-count", type=int, default=100_000, help="schemas in the rows start and failover of --schemas")
+    parser.add_argument("--versions", type=int, default=1000, help="earlier versions in the rows registration of --schemas")
+    parser.add_argument("--run-seconds", type=float, default=0.5, help="length of each run in the rows look-up and produce of --schemas")
     parser.add_argument("--work", default="", metavar="TEXT")
     arguments = parser.parse_args()
     if arguments.rounds is None:
@@ -273,6 +281,10 @@ def main():
         return write("tiers.json", tiers.measured(arguments))
     if arguments.mirror:
         return write("mirror.json", mirrors.measured(arguments))
+    if arguments.schemas:
+        sys.path.append(str(TESTS / "schemas"))
+        import schemas  # The import restarts the program with the newer clients.
+        return write("schemas.json", schemas.measured(arguments))
     if arguments.costs:
         return costs.print_tables(arguments.rounds, arguments.work)
     if arguments.versus or arguments.curves:

@@ -5,7 +5,6 @@ import contextlib
 import functools
 import pathlib
 import signal
-import statistics
 import sys
 import time
 from collections.abc import Callable, Iterator
@@ -20,7 +19,7 @@ import mirror_source
 from messages import ERRORS, Connection
 from mirror_copiers import CONNECT, Mirror, MirrorMaker, run_mirror
 from mirror_source import DEFAULT_SEND_BUFFER_BYTES, PARTITIONS, RECORD_BYTES, WAIT_SECONDS_MAX, Backlog, Source, end_offsets
-from programs import anonymous_mib, cpu_seconds, is_wanted, paced, warm_memory
+from programs import anonymous_mib, cpu_seconds, is_wanted, paced, print_rounds, warm_memory
 from wire import batch
 
 Figures = dict[str, float]
@@ -239,11 +238,5 @@ def measured(arguments: argparse.Namespace) -> dict[str, dict[str, list[float]]]
         for name in ("tcp_congestion_control", "tcp_wmem", "tcp_rmem"):
             print(name, *pathlib.Path("/proc/sys/net/ipv4", name).read_text().split(), flush=True)
         for name in wanted:
-            print(f"\n{name}", flush=True)
-            begin = time.monotonic()
-            rounds = [ROWS[name](rows) for _ in range(arguments.rounds)]
-            results[name] = {figure: [one[figure] for one in rounds] for figure in rounds[0]}
-            for figure, values in results[name].items():
-                print(f"  {figure:54} {statistics.median(values):10.2f}" + (f"   {min(values):.2f} to {max(values):.2f}" if values[1:] else ""))
-            print(f"  The row took {time.monotonic() - begin:.0f} s.", flush=True)
+            results[name] = print_rounds(name, (ROWS[name](rows) for _ in range(arguments.rounds)))
     return results

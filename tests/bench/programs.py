@@ -4,7 +4,9 @@ import json
 import os
 import pathlib
 import resource
+import statistics
 import tempfile
+import time
 from collections.abc import Iterable
 
 import harness
@@ -55,7 +57,19 @@ def is_wanted(name: str, wanted: str) -> bool:
     return any(text in name for text in wanted.split("|"))
 
 
-def requests(mode: str, address: str, seconds: int, connections: int, frames: Iterable[bytes]) -> dict[str, float]:
+def print_rounds(name: str, pending: Iterable[dict[str, float]]) -> dict[str, list[float]]:
+    """Runs the rounds of a row, prints the median and the range of each figure, and returns all values."""
+    print(f"\n{name}", flush=True)
+    begin = time.monotonic()
+    rounds = list(pending)
+    figures = {figure: [one[figure] for one in rounds] for figure in rounds[0]}
+    for figure, values in figures.items():
+        print(f"  {figure:54} {statistics.median(values):10.2f}" + (f"   {min(values):.2f} to {max(values):.2f}" if values[1:] else ""))
+    print(f"  The row took {time.monotonic() - begin:.0f} s.", flush=True)
+    return figures
+
+
+def requests(mode: str, address: str, seconds: float, connections: int, frames: Iterable[bytes]) -> dict[str, float]:
     """See requests.cc."""
     _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))

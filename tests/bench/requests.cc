@@ -6,6 +6,8 @@
 //   requests handshakes PORT SECONDS CONNECTIONS FILE
 //     opens all connections at once, with TLS. Each sends the first request of FILE, and reads the response. The
 //     certificate is not verified, so that the broker's work counts rather than the client's
+//   requests http PORT SECONDS CONNECTIONS FILE
+//     is like repeat with HTTP requests, whose sizes in FILE are not sent. Each response must have status 200
 
 #include <algorithm>
 #include <array>
@@ -18,6 +20,7 @@
 #include <iterator>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include <arpa/inet.h>
@@ -47,6 +50,16 @@ size_t frame_bytes(std::string_view bytes) {
   return whole <= bytes.size() ? whole : 0;
 }
 
+bool is_whole_http_response(const std::string& bytes) {
+  constexpr std::string_view kEnd = "\r\n\r\n";
+  constexpr std::string_view kLength = "Content-Length: ";
+  const size_t end = bytes.find(kEnd);
+  if (end == std::string::npos) return false;
+  const size_t length = bytes.find(kLength);
+  require(bytes.starts_with("HTTP/1.1 200") && length < end, "a response lacks status 200 or its length");
+  return bytes.size() >= end + kEnd.size() + std::strtoul(&bytes[length + kLength.size()], nullptr, 10);
+}
+
 std::vector<std::string> requests_in(const char* path) {
   std::ifstream file(path, std::ios::binary);
   const std::string all(std::istreambuf_iterator<char>(file), {});
@@ -68,9 +81,9 @@ struct Connection {
 
 class Client {
  public:
-  Client(uint16_t port, size_t connections, std::vector<std::string> requests, bool has_tls)
-      : requests_(std::move(requests)), connections_(connections) {
-    SSL_CTX* const context = has_tls ? SSL_CTX_new(TLS_client_method()) : nullptr;
+  Client(uint16_t port, size_t connections, std::vector<std::string> requests, std::string_view mode)
+      : requests_(std::move(requests)), is_http_(mode == "http"), connections_(connections) {
+    SSL_CTX* const context = mode == "handshakes" ? SSL_CTX_new(TLS_client_method()) : nullptr;
     // OpenSSL's and Java's default. A machine may prefer another group, and P-384 costs several times as much.
     require(context == nullptr || SSL_CTX_set1_groups_list(context, "X25519") == 1, "OpenSSL lacks X25519");
     for (size_t i = 0; i < connections; ++i) {
@@ -144,7 +157,8 @@ class Client {
   }
 
   void send(Connection& connection) {
-    const std::string& request = requests_[connection.next % requests_.size()];
+    std::string_view request = requests_[connection.next % requests_.size()];
+    if (is_http_) request.remove_prefix(sizeof(uint32_t));
     connection.next += connections_.size();
     connection.sent_at = Clock::now();
     const ssize_t sent = connection.tls == nullptr
@@ -161,13 +175,16 @@ class Client {
     if (got < 0 && errno == EAGAIN) return false;
     require(got > 0, "the broker has closed a connection");
     connection.received.append(bytes.data(), static_cast<size_t>(got));
-    if (frame_bytes(connection.received) == 0) return connection.tls != nullptr && receive(connection);
+    const bool is_whole =
+        is_http_ ? is_whole_http_response(connection.received) : frame_bytes(connection.received) != 0;
+    if (!is_whole) return connection.tls != nullptr && receive(connection);
     connection.received.clear();
     times_us_.push_back(std::chrono::duration<double, std::micro>(Clock::now() - connection.sent_at).count());
     return true;
   }
 
   const std::vector<std::string> requests_;
+  const bool is_http_;
   const int epoll_ = epoll_create1(0);
   Clock::time_point begin_ = Clock::now();
   std::vector<Connection> connections_;
@@ -178,13 +195,13 @@ class Client {
 
 int main(int argc, char** argv) {
   const std::string mode = argc == 6 ? argv[1] : "";
-  if (mode != "repeat" && mode != "handshakes") {
-    std::fprintf(stderr, "usage: requests repeat|handshakes PORT SECONDS CONNECTIONS FILE\n");
+  if (mode != "repeat" && mode != "handshakes" && mode != "http") {
+    std::fprintf(stderr, "usage: requests repeat|handshakes|http PORT SECONDS CONNECTIONS FILE\n");
     return 2;
   }
-  const std::chrono::seconds time(std::stoi(argv[3]));
-  Client client(static_cast<uint16_t>(std::stoi(argv[2])), std::stoul(argv[4]), requests_in(argv[5]), mode != "repeat");
-  mode == "repeat" ? client.repeat(time) : client.shake_hands(time);
+  const auto time = std::chrono::duration_cast<Clock::duration>(std::chrono::duration<double>(std::stod(argv[3])));
+  Client client(static_cast<uint16_t>(std::stoi(argv[2])), std::stoul(argv[4]), requests_in(argv[5]), mode);
+  mode == "handshakes" ? client.shake_hands(time) : client.repeat(time);
   client.report();
   return 0;
 }
