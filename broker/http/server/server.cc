@@ -138,12 +138,20 @@ class Server::Connection : public std::enable_shared_from_this<Connection> {
     return options_.explain ? options_.explain(status) : ServerResponse{.status = status};
   }
 
-  // Sets the size of the body that the connection holds. Returns false if it does not fit.
+  // Sets the size of the body that the connection holds. Unfinished requests make room for it, because a client needs
+  // no login to send those. Returns false if it still does not fit.
   bool reserve(size_t bytes) {
     size_t& total = server_.large_bodies_bytes_;
     total -= std::exchange(reserved_bytes_, 0);
     if (bytes <= kSmallBodyBytes) return true;
-    if (bytes > options_.limits.large_bodies_bytes_max - total) return false;
+    while (bytes > options_.limits.large_bodies_bytes_max - total) {
+      Connections& all = server_.by_activity_;
+      const auto slowest = std::find_if(all.begin(), all.end(), [](const auto& one) {
+        return one->phase_ == Phase::body && one->reserved_bytes_ > 0;
+      });
+      if (slowest == all.end()) return false;
+      (*slowest)->close();
+    }
     total += reserved_bytes_ = bytes;
     return true;
   }

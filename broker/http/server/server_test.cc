@@ -190,11 +190,13 @@ TEST_P(HttpServerTest, large_bodies_share_a_limit_that_small_ones_do_not_need) {
   const auto slow = connect();
   send(*slow, request.substr(0, request.size() - 1));
   scheduler_.run_for(seconds(1));
+  EXPECT_TRUE(answer_to({request}).starts_with("HTTP/1.1 200"));
+  EXPECT_TRUE(slow->ended);
+  const auto handled = connect();
+  send(*handled, "PUT /slow" + request.substr(request.find(" HTTP")));
+  EXPECT_TRUE(scheduler_.run_until([&] { return !waiting_.empty(); }));
   EXPECT_TRUE(answer_to({request}).starts_with("HTTP/1.1 503"));
   EXPECT_EQ(get(*connect(), "/healthz"), "GET /healthz");
-  slow->stream->close();
-  scheduler_.run_for(seconds(1));
-  EXPECT_TRUE(answer_to({request}).starts_with("HTTP/1.1 200"));
 }
 
 const std::string kPipelined =
