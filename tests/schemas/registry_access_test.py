@@ -56,6 +56,11 @@ class Access(security_test.SecureTest):
                                      ("PUT", "/config/shop.u", {"alias": "bank.t-value"}), ("PUT", "/config", {"compatibility": "NONE"}),
                                      ("PUT", "/config/:.shop.:", {"compatibility": "NONE"}), ("PUT", "/mode/shop.u", {"mode": "IMPORT"})]:
             self.assertEqual(paul.code(method, target, **body), 40301, target)
+        self.assertEqual(paul.offer(":.new:shop.t-value", '"int"')[0], 40301)
+        admin.ok("PUT", "/config/:.new:", compatibility="FULL")
+        self.assertEqual(paul.register(":.new:shop.t-value", '"int"'), 1)
+        admin.register("bank.p", "message M {} // confidential", schemaType="PROTOBUF")
+        self.assertEqual(paul.offer("shop.p", "message M {}", schemaType="PROTOBUF")[1]["schema"], "message M {}")
         paul.ok("PUT", "/config/shop.t-value", compatibility="FULL")
         paul.purge("shop.t-value")
         for detail in (f"register version 1 of subject 'shop.t-value' with ID {own}", "FULL", "permanently delete"):

@@ -63,6 +63,12 @@ class Topic(RegistryTest):
         self.assertEqual([self.rest.code("GET", f"/schemas/ids/{i}") for i in (1, 2, 3)], [200, 200, 40403])
         self.assertEqual((self.rest.get("/subjects"), self.rest.register("next", '"bytes"')), ([], 4))
 
+    def test_removals_of_another_registry_get_the_records_that_compaction_needs(self):
+        cleared = foreign("a", 9, '"int"', deleted=True)
+        self.take_over([cleared, {"key": '{"keytype":"CLEAR_SUBJECT","subject":"a","magic":0}', "value": "{}"}], {"cleanup.policy": "compact"})
+        wanted = {(cleared["key"].encode(), None), (b'{"keytype":"NOOP","subject":"__HIGHEST_ID","magic":0}', b'{"id":9}')}
+        until(lambda: wanted <= set(self.kafka.read("_schemas")), "the tombstone and the highest ID are written", 20)
+
     def test_the_topic_is_protected_only_while_the_registry_is_on(self):
         self.start(num_partitions=3, message_max_bytes=200)
         self.assertEqual(self.kafka.create("_schemas", {"cleanup.policy": "delete"}), "INVALID_CONFIG")

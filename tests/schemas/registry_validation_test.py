@@ -42,6 +42,15 @@ class Validation(RegistryTest):
             for strategy, number in ids.items():
                 self.assertEqual(self.kafka.produce(topic, [{"key": tagged(number), "value": "x"}]), None if strategy == topic else "INVALID_RECORD")
 
+    def test_many_alternating_types_and_an_alias_pass(self):
+        self.start()
+        ids = [self.rest.register(f"R{i}", record(f"R{i}")) for i in range(33)]
+        self.kafka.create("many", {**VALUES, "confluent.value.subject.name.strategy": "RecordNameStrategy"})
+        self.assertIsNone(self.kafka.produce("many", [{"value": tagged(one)} for one in [ids[0], ids[32]] * 600 + ids], {"linger.ms": 1000}))
+        self.kafka.create("t", VALUES)
+        self.rest.ok("PUT", "/config/t-value", alias="R0")
+        self.assertIsNone(self.kafka.produce("t", [{"value": tagged(ids[0])}]))
+
     def test_new_ids_pass_at_once_and_in_order_on_every_broker_also_in_a_transaction(self):
         self.prepare_cluster(transaction_state_log_num_partitions=1)
         kafka = Kafka(self.cluster.start().bootstrap)

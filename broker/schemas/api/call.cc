@@ -11,7 +11,6 @@ namespace millrace::schemas {
 namespace {
 
 constexpr size_t kMessageBytesMax = size_t{16} << 10;
-constexpr size_t kSubjectBytesMax = 1024;
 constexpr size_t kContextsMax = 1000;
 constexpr size_t kQuickUsesMax = 100;  // that a network thread checks against the ACLs
 
@@ -61,19 +60,12 @@ Result<JsonNode> Call::json_body() {
   return json;
 }
 
-std::string Call::resolve(const std::string& subject) const {
-  const std::string* const config = unqualified(subject).empty() ? nullptr : store.setting(Key::Kind::config, subject);
-  if (config == nullptr || config->find("\"alias\"") == std::string::npos) return subject;
-  const JsonNode fields = object_of(*config);
-  const std::string_view alias = scalar_in(fields, "alias");
-  return alias.empty() ? subject : qualified(context_of(subject), alias);
-}
-
 Result<int32_t> Call::version() {
   if (equal_ignoring_case(route.version, "latest")) return kLatest;
   const int32_t number = parse_number<int32_t>(route.version).value_or(0);
   if (number > 0 || number == kLatest) return number;
-  return fail(Code::invalid_version, "'" + route.version + "' is not a version. Use 1 to 2147483647, or \"latest\".");
+  return fail(Code::invalid_version, "The specified version '" + route.version +
+                                         "' is not a valid version id. Use 1 to 2147483647, or \"latest\".");
 }
 
 const Versions::value_type* latest_of(const Versions& versions, bool with_deleted) {
@@ -137,7 +129,12 @@ Status Call::check_name(std::string_view scope) {
   if (name == "__GLOBAL" || name == "__EMPTY" || name.starts_with(":*:") ||
       (context == kGlobalContext && !name.empty()))
     return fail(Code::invalid_subject, "The name '" + std::string(scope) + "' is reserved.");
-  if (!context.empty() && !store.highest_ids().contains(context) && store.highest_ids().size() >= kContextsMax)
+  if (context.empty() || store.highest_ids().contains(context)) return ok();
+  // A context lasts for ever, and the settings of the default context do not apply to it.
+  const bool is_prepared = store.setting(Key::Kind::config, context) || store.setting(Key::Kind::mode, context);
+  if (const auto denial = is_prepared ? std::nullopt : access.deny(need_for(Operation::alter_configs, "")))
+    return fail(Code::forbidden, denial->message + " to create the context " + std::string(context));
+  if (store.highest_ids().size() >= kContextsMax)
     return fail(Code::invalid_subject, "A registry can have at most " + std::to_string(kContextsMax) + " contexts.");
   return ok();
 }

@@ -13,6 +13,7 @@ namespace millrace::schemas {
 using security::Operation;
 
 inline constexpr int32_t kLatest = -1;
+inline constexpr size_t kSubjectBytesMax = 1024;  // also of the name of a reference
 inline constexpr std::string_view kGlobalContext = ":.__GLOBAL:";
 
 // One request against one state of the store. It does no I/O, and leaves its changes in `records`.
@@ -41,9 +42,8 @@ struct Call {
   std::string_view parameter(std::string_view name) const;
   bool flag(std::string_view name) const;
   Result<JsonNode> json_body();
-  std::string subject() const { return resolve(route.subject); }
-  std::string resolve(const std::string& subject) const;  // follows an alias
-  Result<int32_t> version();                              // of the path; may be kLatest
+  std::string subject() const { return store.resolve(route.subject); }
+  Result<int32_t> version();  // of the path; may be kLatest
   Result<const Versions::value_type*> find_version(std::string_view subject, int32_t number, bool with_deleted);
 
   // A field of the config or the mode that applies to a scope; of the kind null if none is set.

@@ -20,6 +20,10 @@ size_t identity_hash(const std::string& identity) { return std::hash<std::string
 // A reference makes its target readable for the readers of the new schema, so its author must be able to read it.
 Status Candidate::pin_references() {
   for (Reference& reference : definition.references) {
+    if (std::max(reference.name.size(), reference.subject.size()) > kSubjectBytesMax) {
+      return call_.fail(Code::schema_too_large, "The name and the subject of a reference can each have at most " +
+                                                    std::to_string(kSubjectBytesMax) + " bytes.");
+    }
     const std::string target = qualified(context_of(subject_), reference.subject);
     if (!call_.may_read(target)) {
       const Entries referrers = call_.store.referrers(target, reference.version);
@@ -76,9 +80,11 @@ Definition Candidate::printed() const {
   return result;
 }
 
-bool Candidate::has_contract_of(const Entry& entry, bool is_optional) const {
+bool Candidate::has_contract_of(const Entry& entry, bool is_optional) {
   const auto matches = [&](const std::string& own, const std::string& stored) {
-    return (is_optional && own.empty()) || is_same_contract(own, stored);
+    if ((is_optional && own.empty()) || own == stored) return true;
+    steps_left_ -= static_cast<int64_t>(own.size() + stored.size());
+    return steps_left_ > 0 && is_same_contract(own, stored);
   };
   return matches(definition.metadata, entry.definition.metadata) &&
          matches(definition.rule_set, entry.definition.rule_set);
@@ -123,16 +129,21 @@ const Versions::value_type* Candidate::find_version(bool with_deleted) {
 }
 
 const Entry* Candidate::find_in_context() {
+  const Definition own = printed();
   const std::string_view context = context_of(subject_);
   // An ID that another registry has given to several texts must not spread.
   const auto is_unambiguous = [&](const Entry& entry) {
     const Entries all = call_.store.with_id(entry.id);
     return std::count_if(all.begin(), all.end(), [&](const Entry* one) { return one->context == context; }) == 1;
   };
-  for (const Entries& entries : {call_.store.with_guid(guid_of(printed())), call_.store.with_sketch(sketch_)}) {
+  // An equal Protobuf schema can have other comments, which its ID would reveal.
+  const auto may_share = [&](const Entry& entry) {
+    return definition.type != Type::protobuf || entry.definition.text == own.text || call_.may_read(entry);
+  };
+  for (const Entries& entries : {call_.store.with_guid(guid_of(own)), call_.store.with_sketch(sketch_)}) {
     for (const Entry* one : entries) {
       if (one->context == context && has_schema_of(*one, normalizes_) && has_contract_of(*one, /*is_optional=*/false) &&
-          is_unambiguous(*one))
+          is_unambiguous(*one) && may_share(*one))
         return one;
     }
   }

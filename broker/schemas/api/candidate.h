@@ -14,6 +14,7 @@ class Candidate {
 
   // Reads the request and parses its schema. A text that does not parse is no error here, because it may be stored.
   Status read(const JsonNode& request);
+  bool is_parsed() const { return schema_.has_value(); }
   Status check_valid();  // by the rules for new schemas
 
   // The newest equal version of the subject, or null. Metadata and rules count only if the candidate has them.
@@ -31,7 +32,7 @@ class Candidate {
 
  private:
   Status pin_references();
-  bool has_contract_of(const Entry& entry, bool is_optional) const;
+  bool has_contract_of(const Entry& entry, bool is_optional);
   bool has_schema_of(const Entry& entry, bool normalizes);
   bool is_expansion_of(const Entry& entry);
 

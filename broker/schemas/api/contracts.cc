@@ -58,7 +58,7 @@ bool is_same_contract(std::string_view one, std::string_view other) {
     drop_empty_members(node);
     return canonical_json(node);
   };
-  return one == other || canonical(one) == canonical(other);
+  return canonical(one) == canonical(other);
 }
 
 void complete_contract(const Call& call, std::string_view subject, Definition& definition) {

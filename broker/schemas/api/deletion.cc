@@ -33,8 +33,7 @@ Status check_unreferenced(Call& call, const std::string& subject, int32_t number
 
 void remove_for_good(Call& call, const std::string& subject, const std::vector<int32_t>& numbers) {
   const std::string_view context = context_of(subject);
-  call.records.push_back({Key{Key::Kind::noop, qualified(context, kHighestIdSubject)}.text(),
-                          JsonObject().number("id", call.store.highest_id(context)).finish()});
+  call.records.push_back(highest_id_record(context, call.store.highest_id(context)));
   for (auto at = numbers.rbegin(); at != numbers.rend(); ++at)
     call.store.add_tombstones({Key::Kind::schema, subject, *at}, call.records);
   if (numbers.size() < call.store.versions(subject).size() || unqualified(subject).empty()) return;

@@ -64,6 +64,8 @@ std::string_view context_name(std::string_view prefix) {
 }
 
 Result<std::string> formatted_text(Call& call, const Entry& entry) {
+  constexpr size_t kQuickBytesMax = size_t{64} << 10;  // A network thread holds the mutex that Produce needs.
+  if (call.parsed == nullptr && entry.definition.bytes() > kQuickBytesMax) return Errc::would_block;
   if (entry.definition.type != Type::protobuf || call.parameter("format") != "serialized") return entry.definition.text;
   if (call.parsed == nullptr) return Errc::would_block;
   const Result<SchemaPointer> schema = call.parsed->of(entry, call.steps_left);
@@ -74,7 +76,7 @@ Result<std::string> formatted_text(Call& call, const Entry& entry) {
 // An unqualified subject is tried in the default context, and then in the others. After that the ID alone counts.
 const Entry* entry_with_id(Call& call) {
   const Entries entries = call.store.with_id(parse_number<int32_t>(call.route.id).value_or(-1));
-  const std::string subject = call.resolve(qualified(call.route.context, call.parameter("subject")));
+  const std::string subject = call.store.resolve(qualified(call.route.context, call.parameter("subject")));
   const std::string_view context = context_of(subject);
   if (!unqualified(subject).empty()) {
     for (const Entry* one : entries) {
@@ -239,7 +241,10 @@ Result<std::string> get_schema(Call& call) {
   out.text("guid", guid_text(entry->guid));
   // Clients resolve the references in the context of this subject.
   const std::string subject = qualified(entry->context, call.parameter("subject"));
-  if (entry->is_used_by(subject) && call.may_list(subject)) out.text("subject", subject);
+  if (entry->is_used_by(subject) && call.may_list(subject)) {
+    const int32_t version = std::prev(entry->uses.upper_bound({subject, INT32_MAX}))->second;
+    out.text("subject", subject).number("version", version).number("id", entry->id);
+  }
   if (call.flag("fetchMaxId")) out.number("maxId", call.store.highest_id(entry->context));
   write_definition(entry->definition, text, out);
   call.is_guess = call.is_guess || call.flag("fetchMaxId");

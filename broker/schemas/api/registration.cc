@@ -212,6 +212,7 @@ Result<std::string> look_up_version(Call& call) {
   TRY_ASSIGN(const JsonNode request, call.json_body());
   TRY(candidate.read(request));
   const auto* const found = candidate.find_version(call.flag("deleted"));
+  if (found == nullptr && !candidate.is_parsed()) TRY(candidate.check_valid());
   if (found == nullptr) return call.fail(Code::no_schema, "Schema not found");
   return describe_version(call, candidate.subject(), found->first, found->second);
 }

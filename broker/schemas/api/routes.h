@@ -17,8 +17,8 @@ enum class Freshness : uint8_t {
   none,     // The response does not depend on the store.
   by_id,    // Any broker that has the schema answers at once. A refusal needs a confirmed leader.
   lasting,  // The same, but a broker first tries to catch up.
-  current,  // The broker must catch up.
-  change,   // The leader decides, unless nothing changes.
+  current,  // The broker must catch up. A missing subject or version needs a confirmed leader.
+  change,   // The leader decides. If nothing changes, it is only confirmed.
 };
 
 // A request's handler, and the decoded parts of its path.
@@ -29,6 +29,8 @@ struct Route {
   std::string subject{};  // qualified; the context if the path has no subject
   std::string version{}, id{}, guid{};
   http::NamedValues parameters{};
+
+  bool may_be_stale() const { return freshness == Freshness::by_id || freshness == Freshness::lasting; }
 };
 
 Route route_of(const RestRequest& request);

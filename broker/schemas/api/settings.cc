@@ -36,7 +36,8 @@ Result<JsonNode> checked_setting(Call& call, const SettingField& field, JsonNode
     value.text = to_upper(value.text);
     const std::vector<std::string> choices = split_list(field.choices);
     if (std::find(choices.begin(), choices.end(), value.text) == choices.end())
-      return call.fail(code, "\"" + value.key + "\" must be one of " + std::string(field.choices) + ".");
+      return call.fail(code, (field.name == kLevelField ? "Invalid compatibility level: \"" : "\"") + value.key +
+                                 "\" must be one of " + std::string(field.choices) + ".");
   }
   if (value.kind != field.kind) return call.fail(code, "\"" + value.key + "\" has the wrong JSON type.");
   value.key = field.name;
@@ -76,7 +77,13 @@ Status store_setting(Call& call, Key::Kind kind, const JsonNode& value) {
   call.summary = "set " + setting_name(kind, scope) + " to " + json;
   call.records.push_back({Key{kind, scope}.text(), json});
   // A full registry must be able to leave READONLY mode, so that schemas can be deleted.
-  return old != nullptr && kind == Key::Kind::mode ? ok() : call.check_room();
+  if (old != nullptr && kind == Key::Kind::mode) return ok();
+  // No list shows the settings of absent subjects, so they must not take the room of schemas.
+  if (!scope.empty() && call.store.versions(scope).empty() && call.store.settings_bytes() > call.store_bytes_max / 4) {
+    return call.fail(Code::not_permitted,
+                     "Settings take a quarter of millrace.schemas.max.bytes. Register a schema in this subject first.");
+  }
+  return call.check_room();
 }
 
 Status remove_setting(Call& call, Key::Kind kind) {

@@ -16,6 +16,8 @@ namespace {
 constexpr size_t kChunkBytes = size_t{1} << 20;
 constexpr Duration kCommitTimeout = std::chrono::seconds(8);
 constexpr Duration kMarkerPause = std::chrono::milliseconds(50);  // limits the records that unknown IDs cause
+constexpr Duration kMarkerBurst = 200 * kMarkerPause;
+constexpr Duration kCompleteEvery = std::chrono::seconds(1);
 
 Offset end_of_batches(const Bytes& batches, Offset end) {
   for (size_t at = 0; batches.size() - at >= protocol::kBatchHeaderBytes;) {
@@ -135,16 +137,17 @@ Task<Status> Leader::commit(Led led, std::vector<NewRecord> records, Offset at) 
 }
 
 // Metadata can lag, but a replaced leader cannot commit. One append confirms all calls that came before it.
-Task<Status> Leader::confirm() {
+Task<Status> Leader::confirm(bool only_if_writable) {
   CO_TRY_ASSIGN(const Led led, find());
   if (led.is_read_only || !led.partition->is_replicated()) co_return ok();
+  if (only_if_writable && led.partition->summary().is_under_min_isr) co_return ok();
   const uint64_t before = appends_;
   const TimePoint deadline = context_.now() + kStepTimeout;
   co_await context_.sleep(next_marker_at_ - context_.now());
   co_await turn_.acquire();
   Status confirmed = committed_append_ > before ? ok() : Status(Errc::timed_out);
   if (!confirmed && context_.now() < deadline) {
-    next_marker_at_ = context_.now() + kMarkerPause;
+    next_marker_at_ = std::max(next_marker_at_, context_.now() - kMarkerBurst) + kMarkerPause;
     std::vector<NewRecord> marker(1);
     marker.front().key = Key().text();
     Task<Status> committing = commit(led, std::move(marker), kNoOffset);
@@ -152,6 +155,25 @@ Task<Status> Leader::confirm() {
   }
   turn_.release();
   co_return confirmed;
+}
+
+Task<Done> Leader::complete_log() {
+  for (Offset complete_at = kNoOffset;;) {
+    co_await context_.sleep(copy_.is_loaded() ? kCompleteEvery : kRetryPause);
+    if (copy_.position().next == complete_at) continue;
+    co_await turn_.acquire();
+    const Result<Led> led = find();
+    if (led && !led->is_read_only && led->partition->summary().leads && led->log == copy_.position().log) {
+      std::vector<NewRecord> records = copy_.store().missing_records();
+      if (records.empty()) {
+        complete_at = copy_.position().next;
+      } else {
+        Task<Status> committing = commit(*led, std::move(records), copy_.position().next);
+        [[maybe_unused]] const Status tried = co_await committing;
+      }
+    }
+    turn_.release();
+  }
 }
 
 Task<Outcome> Leader::change(Forwarded forwarded) {

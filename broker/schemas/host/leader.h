@@ -21,8 +21,9 @@ class Leader {
 
   Result<Chunk> read(const Position& from) const;
   // Succeeds if no other broker had become the leader before this call.
-  Task<Status> confirm();
+  Task<Status> confirm(bool only_if_writable);
   Task<Outcome> change(Forwarded forwarded);
+  Task<Done> complete_log();  // keeps writing Store::missing_records(), and does not end
 
   // Call it after each image, on any thread. The broker then cannot lose and regain the leadership between the check of
   // the log's end and an append.

@@ -12,12 +12,13 @@
 namespace millrace::schemas {
 
 enum class Step : int8_t {
-  read,           // to the leader: Position, and a Chunk in response
-  confirm,        // to the leader, which responds once it has proved that it still is
-  change,         // to the leader: Forwarded, and an Outcome in response
-  catch_up,       // to any broker, after a deletion
-  check_absence,  // to the controller, which fails if `_schemas` exists
-  create_topic,   // to the controller
+  read,                 // to the leader: Position, and a Chunk in response
+  confirm,              // to the leader, which responds once it has proved that it still is
+  change,               // to the leader: Forwarded, and an Outcome in response
+  catch_up,             // to any broker, after a deletion
+  check_absence,        // to the controller, which fails if `_schemas` exists
+  create_topic,         // to the controller
+  confirm_if_writable,  // like confirm, but a leader with too few in-sync replicas relies on its metadata
 };
 
 // How far a broker has read `_schemas`. Only the leader interprets it.

@@ -33,7 +33,8 @@ void RecordValidation::see(storage::RecordSide side, const SchemaTag& tag, int32
     const std::optional<bool> holds = registry_->holds(one.claim);
     if (holds == true) return;
     if (!is_settled_ || !holds) {
-      if (doubts.size() < kDoubtsMax) doubts.push_back(one.claim);
+      if (doubts.size() < kDoubtsMax && one.doubted.emplace(tag.id, is_guid ? tag.guid : Uuid()).second)
+        doubts.push_back(one.claim);
       return;
     }
   }

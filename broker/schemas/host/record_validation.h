@@ -1,7 +1,9 @@
 #pragma once
 
 #include <array>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "broker/metadata/image/cluster_image.h"
@@ -31,6 +33,7 @@ class RecordValidation final : public storage::SchemaRule {
     bool is_covered = false;
     Claim claim;
     std::array<storage::SchemaTag, 32> seen{};  // by hash, so that a batch with several types asks once for each
+    std::set<std::pair<int64_t, Uuid>> doubted;
   };
 
   Registry* const registry_;

@@ -8,7 +8,8 @@
 namespace millrace::schemas {
 namespace {
 
-// Limits the calls that wait. Those of other brokers have twice as much, so that clients cannot starve them.
+// Limits the calls that wait. The requests of deserializers have twice as much, and those of other brokers three times,
+// so that other calls cannot starve them.
 constexpr size_t kWaitingCallsMax = 500, kWaitingBytesMax = size_t{32} << 20;
 constexpr Duration kProducerPatience = std::chrono::seconds(3);
 
@@ -17,17 +18,30 @@ Entries entries_with(const Store& store, const storage::SchemaTag& tag) {
   return tag.id > INT32_MAX ? Entries() : store.with_id(static_cast<int32_t>(tag.id));
 }
 
-// Any context counts, because deserializers also look for a subject in all of them.
-bool is_true_in(const Store& store, const Claim& claim) {
-  for (const Entry* entry : entries_with(store, claim.tag)) {
-    const std::string subject = std::string(entry->context) + claim.subject;
-    if (!claim.ends_in_record_name && entry->is_used_by(subject)) return true;
-    if (!claim.ends_in_record_name || !entry->record_names) continue;
-    for (const std::string& name : *entry->record_names) {
-      if (entry->is_used_by(subject + name)) return true;
-    }
+bool has_record_subject(const Entry& entry, const std::string& prefix) {
+  for (auto at = entry.uses.lower_bound({prefix, 0}); at != entry.uses.end() && at->first.starts_with(prefix); ++at) {
+    const size_t name = std::hash<std::string_view>{}(at->first.substr(prefix.size()));
+    if (std::binary_search(entry.record_names->begin(), entry.record_names->end(), name)) return true;
   }
   return false;
+}
+
+// Any context counts, because deserializers also look for a subject in all of them.
+std::optional<bool> is_true_in(const Store& store, const Claim& claim) {
+  std::optional<bool> otherwise = false;
+  for (const Entry* entry : entries_with(store, claim.tag)) {
+    const std::string subject = std::string(entry->context) + claim.subject;
+    if (!claim.ends_in_record_name) {
+      if (entry->is_used_by(subject) || entry->is_used_by(store.resolve(subject)) ||
+          entry->is_used_by(store.resolve(claim.subject)))
+        return true;
+    } else if (!entry->record_names) {
+      otherwise.reset();
+    } else if (has_record_subject(*entry, subject)) {
+      return true;
+    }
+  }
+  return otherwise;
 }
 
 }  // namespace
@@ -76,8 +90,7 @@ struct Registry::State {
     return !found.empty();
   }
 
-  std::optional<RestResponse> answer_at_once(const RestRequest& request, const server::RequestContext& client) const {
-    const Route route = route_of(request);
+  std::optional<RestResponse> answer_at_once(const Route& route, const server::RequestContext& client) const {
     if (route.freshness != Freshness::by_id && route.freshness != Freshness::none) return std::nullopt;
     const security::Access access(*context.services, client);
     MutexLock lock(service.copy.mutex());
@@ -94,24 +107,26 @@ struct Registry::State {
     int64_t steps_left = kComparisonStepsMax;
     for (const Claim& claim : claims) {
       for (const Entry* entry : entries_with(copy.store(), claim.tag)) {
-        if (!claim.ends_in_record_name || entry->record_names) continue;
+        if (!claim.ends_in_record_name || (entry->record_names && !entry->record_names->empty())) continue;
         if (steps_left <= 0) return Error{Errc::overloaded, "it is parsing the schemas of the batch"};
         const Result<SchemaPointer> schema = copy.parsed().of(*entry, steps_left);
-        if (!schema) continue;
-        std::vector<std::string> names = (*schema)->record_names();
+        std::vector<size_t> names;
+        for (const std::string& name : schema ? (*schema)->record_names() : std::vector<std::string>())
+          names.push_back(std::hash<std::string_view>{}(name));
+        std::sort(names.begin(), names.end());
         MutexLock lock(copy.mutex());
         entry->record_names = std::move(names);
       }
     }
-    return copy.is_loaded() &&
-           std::all_of(claims.begin(), claims.end(), [&](const Claim& one) { return is_true_in(copy.store(), one); });
+    return copy.is_loaded() && std::all_of(claims.begin(), claims.end(),
+                                           [&](const Claim& one) { return is_true_in(copy.store(), one) == true; });
   }
   Task<Status> settle(std::vector<Claim> claims) {
     const TimePoint deadline = context.now() + kProducerPatience;
     if (examine(claims).value_or(false)) co_return ok();
     CO_TRY(co_await service.copy.catch_up(deadline));
     if (examine(claims).value_or(false)) co_return ok();
-    CO_TRY(co_await service.catch_up_for_certain(deadline));
+    CO_TRY(co_await service.catch_up_for_certain(Step::confirm, deadline));
     CO_TRY(examine(claims));
     co_return ok();
   }
@@ -136,7 +151,10 @@ Registry::Registry(Context context) : state_(std::make_unique<State>(std::move(c
 Registry::~Registry() = default;
 
 void Registry::start() {
-  state_->context.loop->post([&state = *state_] { state.tasks.add(state.service.copy.follow()); });
+  state_->context.loop->post([&state = *state_] {
+    state.tasks.add(state.service.copy.follow());
+    state.tasks.add(state.service.leader.complete_log());
+  });
 }
 
 void Registry::note_image() {
@@ -165,10 +183,11 @@ void Registry::serve(RestRequest request, const server::RequestContext& client,
     state.count(response);
     done(std::move(response));
   };
-  if (std::optional<RestResponse> response = state.answer_at_once(request, client)) return reply(*std::move(response));
+  const Route route = route_of(request);
+  if (std::optional<RestResponse> response = state.answer_at_once(route, client)) return reply(*std::move(response));
   const size_t bytes = request.body.size();
   state.run<RestResponse>(
-      bytes, 1,
+      bytes, route.may_be_stale() ? 2 : 1,
       [&state, request = std::move(request), client]() mutable {
         return state.service.serve(std::move(request), client);
       },
@@ -180,13 +199,13 @@ void Registry::serve(RestRequest request, const server::RequestContext& client,
 
 void Registry::take_step(int8_t step, Bytes body, std::function<void(Result<Bytes>)> done) {
   const auto work = [&state = *state_, step, body] { return state.service.take_step(static_cast<Step>(step), body); };
-  state_->run<Result<Bytes>>(body.size(), 2, work, done, done);
+  state_->run<Result<Bytes>>(body.size(), 3, work, done, done);
 }
 
 std::optional<bool> Registry::holds(const Claim& claim) const {
   const LocalCopy& copy = state_->service.copy;
   MutexLock lock(copy.mutex());
-  return copy.is_loaded() ? std::optional(is_true_in(copy.store(), claim)) : std::nullopt;
+  return copy.is_loaded() ? is_true_in(copy.store(), claim) : std::nullopt;
 }
 
 void Registry::settle(std::vector<Claim> claims, std::function<void(Status)> done) {

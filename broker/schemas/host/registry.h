@@ -50,7 +50,8 @@ class Registry {
   void serve(RestRequest request, const server::RequestContext& client, std::function<void(RestResponse)> done);
   void take_step(int8_t step, Bytes body, std::function<void(Result<Bytes>)> done);
 
-  // Does not wait. "No" is certain only after settle() has succeeded for the claim. Returns nothing during a load.
+  // Does not wait. "No" is certain only after settle() has succeeded for the claim. Returns nothing during a load, and
+  // for a schema that settle() has yet to parse.
   std::optional<bool> holds(const Claim& claim) const;
   void settle(std::vector<Claim> claims, std::function<void(Status)> done);
   void count_refused_batch();

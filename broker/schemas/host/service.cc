@@ -83,9 +83,9 @@ Task<Result<Chunk>> Service::read(Position from) {
   co_return Chunk{.restarts = !from.log.empty(), .is_last = true, .is_current = context_.services->knows_leaders()};
 }
 
-Task<Status> Service::catch_up_for_certain(TimePoint deadline) {
+Task<Status> Service::catch_up_for_certain(Step confirmation, TimePoint deadline) {
   while (const std::optional<BrokerId> to = find_leader()) {
-    Task<Result<Bytes>> asking = ask(to, Step::confirm, Bytes(), kStepTimeout);
+    Task<Result<Bytes>> asking = ask(to, confirmation, Bytes(), kStepTimeout);
     const Result<Bytes> confirmed = co_await asking;
     if (confirmed) break;
     if (context_.now() >= deadline) co_return confirmed.error();
@@ -99,25 +99,29 @@ Task<RestResponse> Service::serve(RestRequest request, server::RequestContext cl
   const TimePoint deadline = context_.now() + kPatience;
   const Route route = route_of(request);
   const security::Access access(*context_.services, client);
-  bool writes = false, is_guess = false;
+  bool writes = false, is_guess = false, lacks_version = false;
   const auto answer = [&] {
     Call call{route, access, copy.store(), &copy.parsed(), request.body, context_.store_bytes_max, true};
     Result<std::string> result = route.handler(call);
     writes = result ? !call.records.empty() : result.error().code == Errc::would_block;
     is_guess = call.is_guess;
+    lacks_version = !result && (call.code == Code::no_subject || call.code == Code::no_version);
     return call.response_for(std::move(result));
   };
   if (route.freshness == Freshness::none) co_return answer();
 
-  if (route.freshness == Freshness::by_id || route.freshness == Freshness::lasting) {
+  if (route.may_be_stale()) {
     if (route.freshness == Freshness::by_id && copy.is_loaded()) {
       if (RestResponse known = answer(); known.status == 200 && !is_guess) co_return known;
     }
-    [[maybe_unused]] const Status tried = co_await copy.catch_up(context_.now() + kShortPatience);
+    const Status tried = co_await copy.catch_up(context_.now() + kShortPatience);
     if (copy.is_loaded()) {
-      if (RestResponse known = answer(); known.status != 403 && known.status != 404) co_return known;
+      RestResponse known = answer();
+      // The ID may also belong to a new schema of another context.
+      const bool is_doubtful = is_guess && (!tried || copy.store().highest_ids().size() > 1);
+      if (known.status != 403 && known.status != 404 && !is_doubtful) co_return known;
     }
-    const Status certain = co_await catch_up_for_certain(deadline);
+    const Status certain = co_await catch_up_for_certain(Step::confirm, deadline);
     if (!certain) co_return unavailable(certain.error());
     co_return answer();
   }
@@ -125,6 +129,11 @@ Task<RestResponse> Service::serve(RestRequest request, server::RequestContext cl
   const Status caught_up = co_await copy.catch_up(deadline);
   if (!caught_up) co_return unavailable(caught_up.error());
   RestResponse response = answer();
+  if (lacks_version || (route.freshness == Freshness::change && !writes && response.status != 403)) {
+    const Status certain = co_await catch_up_for_certain(Step::confirm_if_writable, deadline);
+    if (!certain) co_return unavailable(certain.error());
+    response = answer();
+  }
   if (!writes) co_return response;
   Task<RestResponse> forwarding = forward(std::move(request), client, deadline);
   response = co_await forwarding;
@@ -134,6 +143,7 @@ Task<RestResponse> Service::serve(RestRequest request, server::RequestContext cl
 Task<RestResponse> Service::forward(RestRequest request, server::RequestContext client, TimePoint deadline) {
   const bool deletes = request.method == "DELETE";
   const Bytes body = encode_value(forwarded_for(std::move(request), client, context_.services->authorizer));
+  std::optional<RestResponse> uncertain;  // of an attempt that may still take effect
   for (;;) {
     const std::optional<BrokerId> to = find_leader();
     Task<Result<Bytes>> asking = ask(to, to ? Step::change : Step::create_topic, to ? body : Bytes(), kForwardTimeout);
@@ -150,7 +160,9 @@ Task<RestResponse> Service::forward(RestRequest request, server::RequestContext 
     if (outcome.response.status == 200 && deletes) co_await spread_deletion();
     // A second deletion of the latest version would delete another one. All other changes can be repeated.
     const bool repeats = outcome.is_untried || (outcome.response.status == 500 && !deletes);
-    if (!repeats || context_.now() >= deadline) co_return std::move(outcome.response);
+    if (!repeats) co_return std::move(outcome.response);
+    if (!outcome.is_untried) uncertain = outcome.response;
+    if (context_.now() >= deadline) co_return uncertain.value_or(outcome.response);
     co_await context_.sleep(kRetryPause);
   }
 }
@@ -179,9 +191,10 @@ Task<Status> Service::ask_local_controller(Step step) {
   const io::TimerId timer = context_.loop->run_after(kStepTimeout, [done] { done(Errc::timed_out); });
   Status created = co_await answer;
   context_.loop->cancel(timer);
-  // The controller checks the name before it looks for enough brokers.
-  if (!created && step == Step::check_absence && created.error().code == Errc::invalid_replication_factor)
-    co_return ok();
+  // The controller looks for the topic before it looks for a similar name and for enough brokers.
+  const bool is_absent = created || created.error().code == Errc::invalid_topic ||
+                         created.error().code == Errc::invalid_replication_factor;
+  if (step == Step::check_absence && is_absent) co_return ok();
   co_return created;
 }
 
@@ -196,8 +209,8 @@ Task<Result<Bytes>> Service::take_step(Step step, Bytes body) {
     Task<Outcome> changing = leader.change(std::move(forwarded));
     const Outcome changed = co_await changing;
     co_return encode_value(changed);
-  } else if (step == Step::confirm) {
-    outcome = co_await leader.confirm();
+  } else if (step == Step::confirm || step == Step::confirm_if_writable) {
+    outcome = co_await leader.confirm(step == Step::confirm_if_writable);
   } else if (step == Step::catch_up) {
     outcome = co_await copy.catch_up(context_.now() + kShortPatience);
   } else if (step == Step::check_absence || step == Step::create_topic) {

@@ -20,7 +20,7 @@ class Service {
   Task<RestResponse> serve(RestRequest request, server::RequestContext client);
   Task<Result<Bytes>> take_step(Step step, Bytes body);
   // Afterwards the copy has every change that any broker had acknowledged before this call.
-  Task<Status> catch_up_for_certain(TimePoint deadline);
+  Task<Status> catch_up_for_certain(Step confirmation, TimePoint deadline);
   void drop_calls_to_former_leaders();
 
   LocalCopy copy;

@@ -59,8 +59,8 @@ struct Entry {
   std::string_view context;
   std::set<Use> uses;
   // Results of parsing, which are kept once they were needed.
-  mutable std::array<size_t, 2> identity_hashes{};  // without and with normalization; 0: not known
-  mutable std::optional<std::vector<std::string>> record_names;
+  mutable std::array<size_t, 2> identity_hashes{};          // without and with normalization; 0: not known
+  mutable std::optional<std::vector<size_t>> record_names;  // their hashes, sorted
 
   bool is_used_by(std::string_view subject) const;
 };

@@ -32,6 +32,10 @@ std::string Key::text() const {
   return out.number("magic", kind == Kind::schema ? 1 : 0).finish();
 }
 
+NewRecord highest_id_record(std::string_view context, int32_t id) {
+  return {Key{Key::Kind::noop, qualified(context, kHighestIdSubject)}.text(), JsonObject().number("id", id).finish()};
+}
+
 NewRecord version_record(const std::string& subject, int32_t version, const Entry& entry, bool is_deleted) {
   JsonObject value;
   value.text("subject", subject).number("version", version).number("id", entry.id);

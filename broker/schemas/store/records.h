@@ -28,6 +28,7 @@ struct NewRecord {
   std::optional<std::string> value;
 };
 
+NewRecord highest_id_record(std::string_view context, int32_t id);
 NewRecord version_record(const std::string& subject, int32_t version, const Entry& entry, bool is_deleted);
 
 // A decoded record. All slow work on it is done, so a store can apply it under a lock.

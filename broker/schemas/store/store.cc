@@ -7,10 +7,6 @@ namespace {
 
 constexpr size_t kEntryOverhead = 512, kItemOverhead = 192;  // bytes in the nodes of the indexes
 
-uint64_t hash_of_version(std::string_view subject, int32_t version) {
-  return std::hash<std::string_view>{}(subject) + static_cast<uint64_t>(version);
-}
-
 }  // namespace
 
 bool is_in_scope(std::string_view subject, std::string_view scope) {
@@ -27,8 +23,11 @@ bool Store::apply(Update update) {
       spellings_.erase(spelling);
     }
   }
+  if (key.kind == Key::Kind::noop && update.value && unqualified(key.subject) == kHighestIdSubject)
+    recorded_ids_[std::string(context_of(key.subject))] = int_in(*update.value, "id").value_or(0);
   switch (key.kind) {
     case Key::Kind::schema:
+      if (!cleared_.empty()) cleared_.erase({key.subject, key.version});
       if (update.value) return put_version(update);
       remove_version(key.subject, key.version);
       break;
@@ -66,9 +65,15 @@ void Store::update_indexes(Entry& entry, bool adds) {
   update(by_id_, static_cast<uint64_t>(entry.id));
   update(by_guid_, std::hash<Uuid>{}(entry.guid));
   update(by_sketch_, entry.sketch);
-  for (const Reference& one : entry.definition.references)
-    update(by_reference_, hash_of_version(qualified(entry.context, one.subject), one.version));
-  const size_t size = kEntryOverhead + entry.definition.bytes();
+  for (const Reference& one : entry.definition.references) {
+    const std::tuple place(qualified(entry.context, one.subject), one.version, entry.serial);
+    if (adds) {
+      by_reference_[place] = &entry;
+    } else {
+      by_reference_.erase(place);
+    }
+  }
+  const size_t size = kEntryOverhead + entry.definition.bytes() + kItemOverhead * entry.definition.references.size();
   bytes_ = adds ? bytes_ + size : bytes_ - size;
 }
 
@@ -120,10 +125,10 @@ void Store::put_setting(const Update& update) {
   auto& all = update.key.kind == Key::Kind::mode ? modes_ : configs_;
   const std::string& scope = update.key.subject;
   if (const auto old = all.find(scope); old != all.end()) {
-    bytes_ -= kItemOverhead + scope.size() + old->second.size();
+    settings_bytes_ -= kItemOverhead + scope.size() + old->second.size();
     all.erase(old);
   }
-  if (update.value) bytes_ += kItemOverhead + scope.size() + (all[scope] = json_text_of(*update.value)).size();
+  if (update.value) settings_bytes_ += kItemOverhead + scope.size() + (all[scope] = json_text_of(*update.value)).size();
 }
 
 void Store::delete_subject(const std::string& subject, int32_t up_to) {
@@ -140,7 +145,10 @@ void Store::clear_deleted(std::string_view scope) {
       if (version.is_deleted) deleted.push_back({Key::Kind::schema, at->first, number});
     }
   }
-  for (const Key& key : deleted) remove_version(key.subject, key.version);
+  for (const Key& key : deleted) {
+    remove_version(key.subject, key.version);
+    cleared_.emplace(key.subject, key.version);
+  }
 }
 
 const Versions& Store::versions(std::string_view subject) const {
@@ -184,13 +192,10 @@ Entries Store::with_guid(const Uuid& guid) const {
 }
 
 Entries Store::referrers(std::string_view subject, int32_t version) const {
-  Entries found = listed(by_reference_, hash_of_version(subject, version));
-  std::erase_if(found, [&](const Entry* entry) {
-    const std::vector<Reference>& all = entry->definition.references;
-    return std::none_of(all.begin(), all.end(), [&](const Reference& one) {
-      return one.version == version && qualified(entry->context, one.subject) == subject;
-    });
-  });
+  Entries found;
+  const auto end = by_reference_.lower_bound({std::string(subject), version, UINT64_MAX});
+  for (auto at = by_reference_.lower_bound({std::string(subject), version, 0}); at != end; ++at)
+    found.push_back(at->second);
   return found;
 }
 
@@ -199,6 +204,29 @@ void Store::add_tombstones(const Key& key, std::vector<NewRecord>& records) cons
   for (auto at = spellings_.lower_bound({text, ""}); at != spellings_.end() && at->first == text; ++at)
     records.push_back({at->second, std::nullopt});
   records.push_back({text, std::nullopt});
+}
+
+std::string Store::resolve(const std::string& subject) const {
+  const std::string* const config = unqualified(subject).empty() ? nullptr : setting(Key::Kind::config, subject);
+  if (config == nullptr || config->find("\"alias\"") == std::string::npos) return subject;
+  const JsonNode fields = object_of(*config);
+  const std::string_view alias = scalar_in(fields, "alias");
+  return alias.empty() ? subject : qualified(context_of(subject), alias);
+}
+
+std::vector<NewRecord> Store::missing_records() const {
+  constexpr size_t kRecordsMax = 2000;
+  std::vector<NewRecord> records;
+  for (const auto& highest : highest_ids_) {
+    const auto recorded = recorded_ids_.find(highest.first);
+    if (recorded != recorded_ids_.end() && recorded->second >= highest.second) continue;
+    const Entries holders = with_id(highest.second);
+    if (std::none_of(holders.begin(), holders.end(), [&](const Entry* one) { return one->context == highest.first; }))
+      records.push_back(highest_id_record(highest.first, highest.second));
+  }
+  for (auto at = cleared_.begin(); at != cleared_.end() && records.size() < kRecordsMax; ++at)
+    add_tombstones({Key::Kind::schema, at->first, at->second}, records);
+  return records;
 }
 
 }  // namespace millrace::schemas

@@ -5,6 +5,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -44,6 +45,8 @@ class Store {
   int32_t highest_id(std::string_view context) const;
   const std::string* setting(Key::Kind kind, std::string_view scope) const;  // the value of a config or a mode
 
+  std::string resolve(const std::string& subject) const;  // follows an alias
+
   // These return the entries of all contexts, the oldest first.
   Entries with_id(int32_t id) const;
   Entries with_guid(const Uuid& guid) const;
@@ -52,9 +55,12 @@ class Store {
 
   // Compaction compares bytes, so a key needs a tombstone for each spelling in the log.
   void add_tombstones(const Key& key, std::vector<NewRecord>& records) const;
+  // The records that another registry has not written, and without which compaction would change the store.
+  std::vector<NewRecord> missing_records() const;
 
   size_t schema_count() const { return entries_.size(); }
-  size_t bytes() const { return bytes_; }  // an estimate of its memory
+  size_t bytes() const { return bytes_ + settings_bytes_; }  // an estimate of its memory
+  size_t settings_bytes() const { return settings_bytes_; }
 
  private:
   using Index = std::map<std::pair<uint64_t, uint64_t>, Entry*>;  // by a number or a hash, and then by serial
@@ -70,12 +76,15 @@ class Store {
 
   Subjects subjects_;
   std::map<uint64_t, Entry> entries_;  // by serial
-  Index by_id_, by_guid_, by_sketch_, by_reference_;
+  Index by_id_, by_guid_, by_sketch_;
+  std::map<std::tuple<std::string, int32_t, uint64_t>, const Entry*> by_reference_;  // by target and serial
   HighestIds highest_ids_;
   std::map<std::string, std::string, std::less<>> configs_, modes_;
   std::set<std::pair<std::string, std::string>> spellings_;  // Key::text(), and another spelling
   uint64_t last_serial_ = 0;
-  size_t bytes_ = 0;
+  size_t bytes_ = 0, settings_bytes_ = 0;
+  HighestIds recorded_ids_;                            // those that have a record of their own
+  std::set<std::pair<std::string, int32_t>> cleared_;  // versions that were removed without a tombstone
 };
 
 }  // namespace millrace::schemas
