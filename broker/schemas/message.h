@@ -50,6 +50,7 @@ enum class Code : uint16_t {
   referenced = 42206,
   invalid_subject = 42208,
   schema_too_large = 42209,
+  context_not_empty = 42211,
   storage = 50001,
   timeout = 50002,
   forwarding = 50003,

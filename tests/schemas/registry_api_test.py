@@ -137,6 +137,8 @@ class Api(RegistryTest):
         self.rest.ok("PUT", "/config", compatibility="FULL")
         self.rest.ok("PUT", "/config/:.__GLOBAL:", compatibility="NONE")
         self.assertEqual([self.rest.get(f"/config/{one}?defaultToGlobal=true")["compatibilityLevel"] for one in ("a", ":.eu:order")], ["FULL", "NONE"])
+        self.assertEqual(self.rest.get("/contexts?contextPrefix=.e"), [".eu"])
+        self.assertEqual([self.rest.code("DELETE", f"/contexts/{one}") for one in (".eu", ".empty")], [42211, 200])
         self.rest.ok("PUT", "/config/cash", alias=":.eu:money")
         self.assertEqual(self.rest.get("/subjects/cash/versions/1")["subject"], ":.eu:money")
 

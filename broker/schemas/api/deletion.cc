@@ -93,4 +93,14 @@ Result<std::string> delete_version(Call& call) {
   return std::to_string(number);
 }
 
+// An empty context is not listed, and only its highest ID remains. So there is nothing to write.
+Result<std::string> delete_context(Call& call) {
+  const std::string& context = call.route.context;
+  TRY(call.require(Operation::alter_configs, ""));
+  if (context.empty()) return call.fail(Code::not_permitted, "The default context cannot be deleted.");
+  const auto first = call.store.subjects().lower_bound(context);
+  if (first == call.store.subjects().end() || !first->first.starts_with(context)) return std::string("{}");
+  return call.fail(Code::context_not_empty, "The context has subjects. Delete them permanently first.");
+}
+
 }  // namespace millrace::schemas

@@ -156,13 +156,14 @@ Result<std::string> get_types(Call& /*call*/) { return std::string(R"(["JSON","P
 
 Result<std::string> get_contexts(Call& call) {
   ListPage page(call);
-  page.add(json_string("."));
+  const std::string_view prefix = call.parameter("contextPrefix");
+  if (context_name("").starts_with(prefix)) page.add(json_string("."));
   std::string_view previous;
   for (const auto& [subject, versions] : call.store.subjects()) {
     const std::string_view context = context_of(subject);
     if (context.empty() || context == previous || !call.may_list(subject)) continue;
     previous = context;
-    page.add(json_string(context_name(context)));
+    if (context_name(context).starts_with(prefix)) page.add(json_string(context_name(context)));
   }
   return page.finish();
 }

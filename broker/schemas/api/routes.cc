@@ -51,6 +51,7 @@ constexpr auto kRoutes = std::to_array<RouteRow>({
     {"DELETE", {"mode"}, delete_mode, Freshness::change},
     {"DELETE", {"mode", "S"}, delete_mode, Freshness::change},
     {"GET", {"contexts"}, get_contexts, Freshness::current},
+    {"DELETE", {}, delete_context, Freshness::current},  // after the prefix /contexts/NAME
     {"GET", {}, get_root, Freshness::none},
 });
 
