@@ -1,4 +1,4 @@
-"""Runs the suites that are too slow for ./dev test. Each file NAME_test.py of this folder and of tests/mirror/suites is one."""
+"""Runs the suites that are too slow for ./dev test. Each file NAME_test.py in a folder tests/*/suites is one."""
 
 import argparse
 import ast
@@ -12,9 +12,9 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path.append(str(HERE.parent))
 from harness import SKIPPED  # noqa: E402
 
-MIRROR = HERE.parents[1] / "mirror"
-SUITES = {file.name.removesuffix("_test.py"): file for folder in (HERE, MIRROR / "suites") for file in sorted(folder.glob("*_test.py"))}
-ENVIRONMENT = {**os.environ, "PYTHONPATH": f"{HERE.parent}{os.pathsep}{MIRROR}"}
+FOLDERS = [HERE.parents[1] / name for name in ("conformance", "mirror", "schemas")]
+SUITES = {file.name.removesuffix("_test.py"): file for folder in FOLDERS for file in sorted(folder.glob("suites/*_test.py"))}
+ENVIRONMENT = {**os.environ, "PYTHONPATH": os.pathsep.join(map(str, FOLDERS))}
 
 
 def main():
