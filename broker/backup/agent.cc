@@ -31,7 +31,7 @@ Task<Result<RoundResponse>> Agent::serve(Step step, RoundRequest request) {
   const uint64_t round = request.round;
   if (step == Step::prepare) {
     work_ = std::make_shared<Work>();
-    work_->request = std::move(request);
+    work_->request = std::exchange(request, {});
   }
   const std::shared_ptr<Work> work = work_;
   if (work == nullptr || work->request.round != round || (!work->is_prepared && step != Step::prepare) ||
@@ -44,7 +44,7 @@ Task<Result<RoundResponse>> Agent::serve(Step step, RoundRequest request) {
   } else if (step == Step::hold) {
     co_await hold(*work);
   } else if (step == Step::cut_offsets || step == Step::cut_records) {
-    cut(*work, step == Step::cut_offsets);
+    cut(*work, step == Step::cut_offsets, request);
   } else if (step == Step::release) {
     for (const auto& gate : work->gates) {
       if (!gate->release(round))
@@ -158,9 +158,10 @@ Task<Done> Agent::hold(Work& work) {
   co_return {};
 }
 
-void Agent::cut(Work& work, bool of_offsets) {
+void Agent::cut(Work& work, bool of_offsets, const RoundRequest& request) {
   for (PartitionPlan& plan : work.plans) {
     if (plan.partition->is_internal() != of_offsets) continue;
+    if (!request.partitions.empty() && !request.partitions.contains(plan.id)) continue;
     if (const Status extended = plan.extend(); !extended) note(work, plan.id, message_of(extended.error()));
     plan.load_small_ranges(work.memory_budget);
   }

@@ -53,7 +53,8 @@ class Agent {
   // Closes the gates, and waits until no commit marker is under way. They open again after kHoldMax at the latest.
   Task<Done> hold(Work& work);
   // Extends the plans of __consumer_offsets, or all others, to their high watermarks. It does not wait.
-  void cut(Work& work, bool of_offsets);
+  // A request that names partitions applies only to those.
+  void cut(Work& work, bool of_offsets, const RoundRequest& request);
   // Waits for all puts, and sets `uploaded`. If that is a success, the bucket has all that the response names.
   Task<Done> upload(Work& work);
   // Begins at most one rewrite, preferably of an archive that has deleted keys.

@@ -50,7 +50,10 @@ class BackupTest : public tiering::TieringTest {
     Context context{context_, &storage_->identity(), &storage_->collector(), &backup_metrics_, 4096};
     context.call_broker = [this](BrokerId, Step step, Bytes body, Duration, auto done) {
       if (before_step_) before_step_(step);
-      backups_->take_step(static_cast<int8_t>(step), std::move(body), std::move(done));
+      backups_->take_step(static_cast<int8_t>(step), std::move(body), [this, step, done](Result<Bytes> response) {
+        if (after_step_) after_step_(step);
+        done(std::move(response));
+      });
     };
     context.change_metadata = [this](const metadata::ChangeRecovery& command, const auto& done) {
       done(change(command));
@@ -143,7 +146,7 @@ class BackupTest : public tiering::TieringTest {
   }
 
   Uuid plain_;
-  std::function<void(Step)> before_step_;
+  std::function<void(Step)> before_step_, after_step_;
   std::vector<std::shared_ptr<transactions::CommitGate>> gates_;
   BackupMetrics backup_metrics_;
   std::unique_ptr<Backups> backups_;

@@ -12,7 +12,7 @@ enum class Step : int8_t {
   prepare,      // takes hold of the records that are committed so far
   hold,         // delays new commit markers, and waits for those under way
   cut_offsets,  // fixes the ends of __consumer_offsets
-  cut_records,  // fixes the ends of all other partitions
+  cut_records,  // fixes the ends of all other partitions, or again of those in the request
   release,
   upload,    // is repeated until it has finished
   download,  // The request is the ID of a restore, and the response a DownloadProgress.
@@ -28,7 +28,7 @@ struct RoundRequest {
   };
 
   uint64_t round = 0;
-  // Only for the first step:
+  // Only for the first step, and `partitions` also for cut_records:
   Uuid backup{};
   Timestamp time = 0;
   Offset metadata_offset{};

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/base/printable.h"
+#include "broker/metadata/config/schemas_config.h"
 
 namespace millrace::backup {
 
@@ -85,12 +86,28 @@ Task<bool> Round::take(Step step) {
 
 Timestamp Round::median_time() const { return *std::next(clocks_.begin(), (std::ssize(clocks_) - 1) / 2); }
 
+// A schema is committed before a record has its ID, so the later end covers all records of the point. A broker of an
+// earlier release extends all its partitions, which is harmless while the commit markers are held back. If the topic is
+// newer than the round, confirm() notices it.
+Task<Done> Round::cut_schemas() {
+  const metadata::TopicImage* const topic = image_->find_topic(metadata::kSchemasTopic);
+  const BrokerId leader = topic == nullptr ? kNoBroker : topic->partitions.front().leader;
+  if (!brokers_.contains(leader)) co_return {};
+  RoundRequest request{.round = id_};
+  request.partitions[{topic->id, PartitionIndex{0}}].epoch = topic->partitions.front().leader_epoch;
+  Completion<Result<Bytes>> pending = context_.call(leader, Step::cut_records, encode_value(request));
+  const Result<Bytes> body = co_await pending;  // The response to the upload repeats any inconsistency.
+  if (!body) note(name_of(leader) + ": " + message_of(body.error()));
+  co_return {};
+}
+
 Task<Done> Round::cut() {
   // Commits are not delayed for a point that cannot be consistent any more.
   const bool holds = point_.inconsistency.empty() && image_->find_topic(metadata::kTransactionsTopic) != nullptr;
   if (holds) co_await take(Step::hold);
   if (point_.inconsistency.empty()) co_await take(Step::cut_offsets);
   if (point_.inconsistency.empty()) co_await take(Step::cut_records);
+  co_await cut_schemas();
   if (holds) co_await take(Step::release);
   co_return {};
 }

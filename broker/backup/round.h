@@ -20,7 +20,7 @@ class Round {
   Task<bool> prepare(const std::string& probe_key);
   Timestamp median_time() const;  // of the clocks of the controller and the brokers during prepare()
   // Notes the ends of all partitions while commit markers are held back, and releases those again. If the point is
-  // inconsistent already, the ends stay those of prepare().
+  // inconsistent already, the ends stay those of prepare(), except for that of `_schemas`.
   Task<Done> cut();
   // `now` must include a change that was committed after cut(). It proves that no deposed leader has taken part.
   void confirm(const metadata::ClusterImage& now);
@@ -32,6 +32,7 @@ class Round {
   void assign(const metadata::TopicImage& topic, PartitionBackups& kept);
   // Takes one step on all brokers, and drops those that fail. Returns whether any has work.
   Task<bool> take(Step step);
+  Task<Done> cut_schemas();
   void note(const std::string& inconsistency);
 
   const Context& context_;

@@ -52,6 +52,38 @@ TEST_F(BackupTest, the_ends_of_group_offsets_are_noted_before_those_of_records) 
   EXPECT_EQ(cuts[1], Step::cut_records);
 }
 
+// When the leader of `_schemas` has noted its ends, a slower broker can still take in a record with a new schema.
+TEST_F(BackupTest, a_point_has_the_schemas_that_are_registered_while_the_ends_are_noted) {
+  create("_schemas", 1);
+  publish_all();
+  trickle(1);
+  Timestamp time = 0;
+  after_step_ = [&](Step step) {
+    if (step != Step::cut_records || time != 0) return;
+    time = machine_.clock.wall_ms();
+    append("_schemas", {value_at(0)});
+    append("plain", {value_at(2)});
+  };
+  trickle(1);
+  ASSERT_EQ(restore("_schemas", "schemas", time) + restore("plain", "records", time), "");
+  EXPECT_EQ(all_of("schemas"), values(0, 1));
+  EXPECT_EQ(all_of("records"), values(0, 2));
+}
+
+TEST_F(BackupTest, a_restore_avoids_the_point_during_which_the_first_schema_was_registered) {
+  trickle(1);
+  Timestamp time = 0;
+  before_step_ = [&](Step step) {
+    if (step != Step::cut_records || time != 0) return;
+    time = machine_.clock.wall_ms();
+    create("_schemas", 1);
+    publish_all();
+  };
+  trickle(1);
+  ASSERT_EQ(restore("plain", "records", time), "");
+  EXPECT_EQ(all_of("records"), values(0, 1));
+}
+
 TEST_F(BackupTest, an_election_during_a_round_makes_its_point_inconsistent) {
   before_step_ = [this](Step step) {
     if (step == Step::cut_records) elect("plain");
