@@ -22,7 +22,7 @@ broker_library(app COLD KIND node
   APART
     metrics/app_metrics_strimzi.cc node/node.cc
   TEST_DEPS io/sim
-  DEPS handlers forwarding rpc http/server io/posix client_settings
+  DEPS handlers forwarding rpc http/server io/posix client_settings schemas/importer
   LIBS nlohmann_json::nlohmann_json prometheus-cpp::core yaml-cpp
   TEST_LIBS PkgConfig::httplib)
 

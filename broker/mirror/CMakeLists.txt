@@ -7,7 +7,7 @@ broker_library(mirror COLD KIND node
     copy/partition_copy.cc copy/partition_copy_batches.cc
     control/admin.cc control/driver.cc control/follow_access.cc control/follow_groups.cc control/follow_topics.cc
     control/promotion.cc control/promotion_forced.cc control/promotion_planned.cc control/standby.cc control/status.cc
-    control/truncation.cc control/verification.cc control/watch.cc
+    control/follow_schemas.cc control/promotion_schemas.cc control/truncation.cc control/verification.cc control/watch.cc
     host/mirrors.cc
   TESTS spec_test.cc copy/partition_copy_test.cc source/fetch_stream_test.cc source/source_test.cc
   DEPS tiering groups kafka_client

@@ -13,6 +13,7 @@
 #include "broker/metadata/image/image_store.h"
 #include "broker/metadata/records/field_codec.h"
 #include "broker/mirror/messages.h"
+#include "broker/mirror/schema_import.h"
 
 namespace millrace::coordinator {
 class GroupCoordinator;
@@ -52,7 +53,8 @@ struct Context {
   coordinator::GroupCoordinator* groups = nullptr;
   metadata::BrokerConfigView config;
   std::string data_directory;
-  UseSettings use_settings;  // empty: only sources without TLS and login can be reached
+  UseSettings use_settings;             // empty: only sources without TLS and login can be reached
+  OpenSchemaImport open_schema_import;  // empty while the schema registry is off
 
   std::function<bool()> is_controller;
   std::function<void(metadata::ChangeMirrors, std::function<void(Status)>)> change_metadata;  // on this broker

@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "broker/base/numbers.h"
+#include "broker/base/url.h"
+#include "broker/metadata/config/schemas_config.h"
 #include "broker/metadata/config/topic_config.h"
 #include "broker/protocol/mirror_api.h"
 
@@ -76,6 +78,24 @@ Result<std::vector<io::Endpoint>> parse_addresses(const std::string& list) {
   return bad_property(keys::kSource, "it needs 1 to " + std::to_string(kAddressesMax) + " addresses");
 }
 
+Status read_schema_source(PropertyReader& reader, Spec& spec) {
+  constexpr size_t kContextBytesMax = 100;
+  const bool has_context = reader.has(keys::kSchemasContext);
+  if (!reader.has(keys::kSchemasUrl))
+    return has_context ? bad_property(keys::kSchemasContext, "it needs schemas.url") : ok();
+  if (spec.tenant_prefixes) return Error{Errc::invalid_config, "the mirror of a tenant cannot import schemas"};
+  spec.schemas_url = reader.text(keys::kSchemasUrl);
+  if (const Result<Url> url = parse_url(spec.schemas_url); !url)
+    return bad_property(keys::kSchemasUrl, "it " + url.error().context);
+  const std::string& context = spec.schemas_context = reader.text(keys::kSchemasContext);
+  if (has_context && (context.empty() || context.size() > kContextBytesMax || context.front() == '_' ||
+                      !is_alphanumeric(context, "-_")))
+    return bad_property(
+        keys::kSchemasContext,
+        "it has 1 to 100 letters, digits, hyphens and underscores, and does not begin with an underscore");
+  return ok();
+}
+
 }  // namespace
 
 Result<Selection> Selection::parse(const std::vector<std::string>& names, std::string_view pattern,
@@ -114,16 +134,19 @@ Result<Spec> Spec::parse(const ConfigValues& properties) {
   for (const auto& [name, value] : reader.with_prefix(keys::kTopicSettingPrefix)) {
     TRY_ASSIGN(spec.topic_settings[name], metadata::normalize_topic_config(name, value));
   }
+  TRY(read_schema_source(reader, spec));
   TRY(reader.check_all_read());
   return spec;
 }
 
 bool Spec::may_see(std::string_view name) const {
+  if (tenant_prefixes && name == metadata::kSchemasTopic) return false;  // It has the schemas of all tenants.
   return !tenant_prefixes || std::any_of(tenant_prefixes->begin(), tenant_prefixes->end(),
                                          [&](const std::string& prefix) { return name.starts_with(prefix); });
 }
 
 bool Spec::has_topic(std::string_view name) const {
+  if (name == metadata::kSchemasTopic && !schemas_url.empty()) return false;
   const bool is_reserved = name.starts_with("__") && (tenant_prefixes || !topics.names.contains(name));
   return !is_reserved && !metadata::is_internal_topic(name) && may_see(name) && topics.has(name);
 }

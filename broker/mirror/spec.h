@@ -35,6 +35,7 @@ struct Spec {
   bool copies_quotas = false;
   ConfigValues principals;  // beginnings, and what replaces them
   ConfigValues topic_settings;
+  std::string schemas_url, schemas_context;
 
   // Error: invalid_config, with a complete message.
   static Result<Spec> parse(const ConfigValues& properties);

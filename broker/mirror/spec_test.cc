@@ -22,6 +22,21 @@ TEST(Spec, a_pattern_selects_no_reserved_topic_but_a_name_does) {
   EXPECT_FALSE(spec->has_group("g"));
 }
 
+TEST(Spec, a_tenant_brings_no_schemas) {
+  const Result<Spec> spec = spec_with({{"tenant.prefixes", "_"}, {"topics.names", "_schemas"}});
+  EXPECT_TRUE(spec->has_topic("_own"));
+  EXPECT_FALSE(spec->has_topic("_schemas"));
+  EXPECT_FALSE(spec_with({{"tenant.prefixes", "a"}, {"schemas.url", "http://a"}}));
+}
+
+TEST(Spec, an_import_of_schemas_replaces_their_topic) {
+  EXPECT_FALSE(spec_with({{"schemas.url", "http://a"}, {"schemas.context", "old"}})->has_topic("_schemas"));
+  for (const char* url : {"", "a:1", "http://user:secret@a"}) EXPECT_FALSE(spec_with({{"schemas.url", url}})) << url;
+  for (const char* context : {"", "a:b", "a.b", "__GLOBAL"})
+    EXPECT_FALSE(spec_with({{"schemas.url", "http://a"}, {"schemas.context", context}})) << context;
+  EXPECT_FALSE(spec_with({{"schemas.context", "old"}}));
+}
+
 TEST(Spec, a_tenant_reaches_only_its_prefixes) {
   const Result<Spec> spec =
       spec_with({{"tenant.prefixes", "a-,b-"}, {"groups.pattern", ".*"}, {"topics.names", "c-1"}});

@@ -44,6 +44,10 @@ inline constexpr std::string_view kPrincipalPrefix = "principal.";
 // topic.NAME=VALUE gives the copies a setting, whatever the source has. One that mirrors do not copy, such as
 // min.insync.replicas, applies only to new copies.
 inline constexpr std::string_view kTopicSettingPrefix = "topic.";
+// The URL of the source's schema registry. The mirror then imports the schemas, and does not copy `_schemas`.
+inline constexpr std::string_view kSchemasUrl = "schemas.url";
+// With NAME, the source's default context becomes .NAME, and its context .OTHER becomes .NAME.OTHER.
+inline constexpr std::string_view kSchemasContext = "schemas.context";
 }  // namespace mirror_property
 
 namespace mirror_state {

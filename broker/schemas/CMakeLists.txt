@@ -3,8 +3,9 @@ broker_library(schemas COLD
   SRCS
     store/entry.cc store/json_fields.cc store/parsed_schemas.cc store/records.cc store/store.cc
     api/call.cc api/candidate.cc api/contracts.cc api/deletion.cc api/queries.cc api/registration.cc api/routes.cc
-    api/settings.cc
+    api/mirroring.cc api/settings.cc
     host/http_port.cc host/leader.cc host/local_copy.cc host/record_validation.cc host/registry.cc host/service.cc
+    host/takeover.cc
   TESTS api/history_test.cc
   DEPS schemas/formats http/server replication security)
 # GCC warns of local types in coroutine frames, because a batch includes the sources as if they were headers.

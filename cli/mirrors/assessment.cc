@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "broker/metadata/config/schemas_config.h"
 #include "cli/mirrors/mirror_client.h"
 #include "cli/mirrors/mirror_view.h"
 #include "cli/output/units.h"
@@ -49,6 +50,11 @@ void assess_selection(const MirrorDefinition& definition, const SourceSurvey& so
   } else if (source.groups == 0) {
     result.warnings.emplace_back("No consumer group is selected.");
   }
+  if (source.has_schemas_topic && !brings_schemas(definition, source))
+    result.warnings.emplace_back(
+        "The source has the topic _schemas. To bring its schemas, select it or use --schemas-url.");
+  if (!source.registry_problem.empty())
+    result.problems.push_back("The source's schema registry fails at " + source.registry_problem + ".");
   name_topics(result.problems, source, "Records in a format before Kafka 0.11 cannot be copied, and are in",
               ". Wait until they have expired, or delete them.",
               [](const SurveyedTopic& one) { return one.old_partitions > 0; });
@@ -119,6 +125,12 @@ void assess_target(const SourceSurvey& source, const TargetSurvey& target, Mirro
 }
 
 }  // namespace
+
+bool brings_schemas(const MirrorDefinition& definition, const SourceSurvey& source) {
+  return !definition.schemas_url.empty() ||
+         std::any_of(source.topics.begin(), source.topics.end(),
+                     [](const SurveyedTopic& one) { return one.name == metadata::kSchemasTopic; });
+}
 
 MirrorAssessment assess_mirror(const MirrorDefinition& definition, const SourceSurvey& source,
                                const std::optional<TargetSurvey>& target) {

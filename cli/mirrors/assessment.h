@@ -27,6 +27,7 @@ struct MirrorAssessment {
   double disk_bytes() const { return bytes * replication_factor; }
 };
 
+bool brings_schemas(const MirrorDefinition& definition, const SourceSurvey& source);
 MirrorAssessment assess_mirror(const MirrorDefinition& definition, const SourceSurvey& source,
                                const std::optional<TargetSurvey>& target);
 

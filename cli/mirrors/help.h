@@ -51,6 +51,10 @@ are created later, but no topic whose name begins with two underscores.
   $ millrace mirror create old --source kafka-1:9092 --topics '.*' --groups '.*'
   $ millrace mirror create old --source kafka-1:9093 --source-config old.properties --topics 'shop\..*'
 
+If the source's schema registry has the topic `_schemas`, select it like any other. Otherwise use
+`--schemas-url`, and put the registry's login into `--source-config`, as `basic.auth.user.info` or
+`bearer.auth.token`. In both cases the schemas keep their IDs.
+
 To change a mirror or its password, repeat the whole command with `--replace`. Topics that are
 already copied stay in the mirror.
 

@@ -1,5 +1,6 @@
 #include "cli/mirrors/mirror_options.h"
 
+#include "broker/client_settings/registry_settings.h"
 #include "broker/protocol/mirror_api.h"
 #include "cli/base/cli11.h"
 #include "cli/base/quantities.h"
@@ -38,6 +39,12 @@ void add_mirror_definition(CLI::App* verb, MirrorDefinition& definition) {
                    "Give all copies this setting, whatever the source has. Can be repeated")
       ->type_name("KEY=VALUE")
       ->allow_extra_args(false);
+  CLI::Option* const registry =
+      add_text_option(verb, "--schemas-url", definition.schemas_url, "URL",
+                      "Import the schemas of this registry, instead of copying the topic _schemas");
+  add_text_option(verb, "--schemas-context", definition.schemas_context, "NAME",
+                  "Import them into this context. Default: the contexts that they have")
+      ->needs(registry);
 }
 
 Result<ConfigValues> mirror_properties(const MirrorDefinition& definition) {
@@ -51,6 +58,8 @@ Result<ConfigValues> mirror_properties(const MirrorDefinition& definition) {
   set(keys::kExcludedTopics, definition.excluded_topics);
   set(keys::kGroups, definition.groups);
   set(keys::kExcludedGroups, definition.excluded_groups);
+  set(keys::kSchemasUrl, definition.schemas_url);
+  set(keys::kSchemasContext, definition.schemas_context);
   if (definition.bytes_per_second > 0) set(keys::kBytesPerSecond, std::to_string(definition.bytes_per_second));
   if (definition.replication_factor > 0) set(keys::kReplicationFactor, std::to_string(definition.replication_factor));
   if (definition.copies_acls) set(keys::kCopiesAcls, "true");
@@ -76,6 +85,13 @@ Result<Target> mirror_source(World& world, const MirrorDefinition& definition) {
     return misuse("--source: " + addresses.error().context);
   if (!definition.source_config.empty()) source.settings_files = {definition.source_config};
   return find_target(world, source);
+}
+
+Result<ConfigValues> mirror_client_settings(World& world, const MirrorDefinition& definition, const Target& source) {
+  TRY_ASSIGN(ConfigValues settings, client_settings::portable(world.fs, source.settings));
+  if (!definition.schemas_url.empty())
+    TRY(client_settings::keep_registry_settings(world.fs, source.settings, settings));
+  return settings;
 }
 
 }  // namespace millrace::cli

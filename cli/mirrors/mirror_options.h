@@ -22,6 +22,7 @@ struct MirrorDefinition {
   bool copies_quotas = false;
   std::vector<std::string> principals;      // FROM=>TO
   std::vector<std::string> topic_settings;  // KEY=VALUE
+  std::string schemas_url, schemas_context;
 };
 
 void add_mirror_definition(CLI::App* verb, MirrorDefinition& definition);
@@ -32,5 +33,7 @@ void add_mirror_definition(CLI::App* verb, MirrorDefinition& definition);
 Result<ConfigValues> mirror_properties(const MirrorDefinition& definition);
 // The source's addresses, and the settings of its properties file.
 Result<Target> mirror_source(World& world, const MirrorDefinition& definition);
+// The settings of the source that the brokers need.
+Result<ConfigValues> mirror_client_settings(World& world, const MirrorDefinition& definition, const Target& source);
 
 }  // namespace millrace::cli

@@ -195,6 +195,8 @@ Table mirror_table(const std::vector<MirrorStatus>& mirrors) {
 
 void print_mirror(std::ostream& out, const MirrorStatus& mirror) {
   print_mirror_summary(out, mirror);
+  if (const std::string url = property_of(mirror, protocol::mirror_property::kSchemasUrl); !url.empty())
+    out << "Schemas:   from " << printable(url) << "\n";
   Table table({"TOPIC", "STATE", "PARTITIONS", "SIZE", "PROGRESS", "LAG", "LAG-RECORDS", "PROMOTED"});
   std::vector<std::string> problems = mirror.problems, forgotten, notes;
   std::map<std::string, std::vector<std::string>> topics_without;  // by setting

@@ -40,6 +40,8 @@ nlohmann::json mirror_spec(const std::string& name, const std::string& cluster_n
   if (definition.replication_factor > 0) spec["replicationFactor"] = definition.replication_factor;
   if (definition.copies_acls) spec["acls"] = true;
   if (definition.copies_quotas) spec["quotas"] = true;
+  if (!definition.schemas_url.empty()) spec["source"]["schemaRegistry"]["url"] = definition.schemas_url;
+  if (!definition.schemas_context.empty()) spec["source"]["schemaRegistry"]["intoContext"] = definition.schemas_context;
   for (const std::string& rule : definition.principals) {
     const size_t arrow = rule.find("=>");
     if (arrow == std::string::npos) continue;
@@ -88,6 +90,7 @@ std::string proposed_manifests(const std::string& name, const std::string& clust
       propose_cluster(source, definition.replication_factor > 0 ? definition.replication_factor : kUsualReplicas);
   nlohmann::json cluster;
   cluster["replicas"] = size.brokers;
+  if (brings_schemas(definition, source)) cluster["schemaRegistry"] = nlohmann::json::object();
   cluster["storage"]["type"] = "persistent-claim";
   cluster["storage"]["size"] = std::to_string(size.disk_gib) + "Gi";
   cluster["resources"]["requests"]["cpu"] = std::to_string(size.millicores) + "m";

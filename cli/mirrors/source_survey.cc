@@ -9,6 +9,7 @@
 #include "broker/kafka_client/error_words.h"
 #include "broker/kafka_client/features.h"
 #include "broker/metadata/config/mirrored_config.h"
+#include "broker/metadata/config/schemas_config.h"
 #include "broker/protocol/error_code.h"
 #include "broker/protocol/messages/describe_groups.h"
 #include "broker/protocol/messages/describe_log_dirs.h"
@@ -200,6 +201,7 @@ Result<SourceSurvey> survey_source(kafka_client::Cluster& source, const NameFilt
   TRY_ASSIGN(const kafka_client::ClusterView seen, source.view(std::nullopt));
   SourceSurvey survey{.cluster_id = seen.cluster_id, .brokers = static_cast<int32_t>(seen.brokers.brokers.size())};
   for (const admin::TopicDescription& topic : seen.topics) {
+    if (topic.name == metadata::kSchemasTopic) survey.has_schemas_topic = true;
     if (has_topic(topic.name))
       survey.topics.push_back({.name = topic.name, .id = topic.id, .partitions = topic.partition_count()});
   }

@@ -42,6 +42,8 @@ struct SourceSurvey {
   int32_t groups = 0;
   std::vector<std::string> denied_groups{};
   double read_bytes_per_second = 0;  // from one broker over one connection; 0: there was nothing to read
+  bool has_schemas_topic = false;    // whether it is selected or not
+  std::string registry_problem{};
 };
 
 struct TargetSurvey {

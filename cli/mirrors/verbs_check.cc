@@ -6,8 +6,11 @@
 #include <nlohmann/json.hpp>
 #include <ostream>
 
+#include "broker/client_settings/registry_settings.h"
 #include "broker/machine/shards/pattern.h"
+#include "broker/metadata/config/schemas_config.h"
 #include "broker/metadata/config/topic_config.h"
+#include "broker/schemas/client/transports.h"
 #include "cli/base/cli11.h"
 #include "cli/base/quantities.h"
 #include "cli/mirrors/assessment.h"
@@ -48,16 +51,35 @@ Status check_mirror_definition(World& world, const MirrorDefinition& definition,
   return ok();
 }
 
+// Returns why the source's registry cannot be read, or "".
+Result<std::string> try_source_registry(World& world, const std::string& url, const Target& source) {
+  if (url.empty()) return std::string();
+  ConfigValues settings;
+  TRY(client_settings::keep_registry_settings(world.fs, source.settings, settings));
+  TRY_ASSIGN(const schema_client::Client client,
+             schema_client::over_http(world.fs, {url, {settings.begin(), settings.end()}}));
+  for (const char* target : {"/subjects?limit=1", "/config"}) {
+    if (const auto response = client.get(target); !response)
+      return std::string(target) + ": " + response.error().context;
+  }
+  return std::string();
+}
+
 Result<SourceSurvey> connect_and_survey(World& world, const MirrorCheckOptions& options) {
   const MirrorDefinition& definition = options.definition;
   TRY_ASSIGN(const NameFilter matches, name_filter(definition.topics, definition.excluded_topics));
   TRY_ASSIGN(const NameFilter has_group, name_filter(definition.groups, definition.excluded_groups));
   TRY_ASSIGN(Target target, mirror_source(world, definition));
   TRY(check_mirror_definition(world, definition, target));
+  TRY_ASSIGN(std::string registry_problem, try_source_registry(world, definition.schemas_url, target));
   TRY_ASSIGN(const std::unique_ptr<Session> source, Session::open(world, {}, std::move(target)));
-  const auto has_topic = [&](const std::string& name) { return !name.starts_with("__") && matches(name); };
+  const auto has_topic = [&](const std::string& name) {
+    return !name.starts_with("__") && matches(name) &&
+           (name != metadata::kSchemasTopic || definition.schemas_url.empty());
+  };
   Result<SourceSurvey> survey = survey_source(source->cluster(), has_topic, has_group, options.window);
   if (!survey) return Error{survey.error().code, "the source: " + survey.error().context};
+  survey->registry_problem = std::move(registry_problem);
   return survey;
 }
 

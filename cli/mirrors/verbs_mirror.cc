@@ -6,7 +6,6 @@
 #include <unistd.h>
 
 #include "broker/base/strings.h"
-#include "broker/client_settings/client_settings.h"
 #include "cli/base/cli11.h"
 #include "cli/base/quantities.h"
 #include "cli/mirrors/help.h"
@@ -45,7 +44,7 @@ Status create_mirror(Session& session, const MirrorOptions& options) {
   World& world = session.world();
   TRY_ASSIGN(const ConfigValues properties, mirror_properties(options.definition));
   TRY_ASSIGN(const Target source, mirror_source(world, options.definition));
-  TRY_ASSIGN(const ConfigValues settings, client_settings::portable(world.fs, source.settings));
+  TRY_ASSIGN(const ConfigValues settings, mirror_client_settings(world, options.definition, source));
   MirrorRequest request = options.request;
   for (const auto& [name, value] : properties) request.properties.push_back({name, value});
   for (const auto& [name, value] : settings) request.settings.push_back({name, value});

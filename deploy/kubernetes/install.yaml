@@ -864,6 +864,13 @@ spec:
                     type: object
                     description: "Client settings that are not secret, such as `security.protocol` and `sasl.mechanism`. They override those from the Secrets."
                     additionalProperties: {type: string}
+                  schemaRegistry:
+                    description: "Schema registry whose schemas are imported with the same IDs, instead of copying the topic `_schemas`. The KafkaCluster needs `spec.schemaRegistry`, and must be in the KafkaMirror's namespace. Put the login into the properties file of `secretRef`, as `basic.auth.user.info` or `bearer.auth.token`, and the stores as `schema.registry.ssl.*`."
+                    type: object
+                    required: [url]
+                    properties:
+                      url: {type: string, maxLength: 2048, pattern: '^https?://[^@,? ]+$', description: "URL of the registry, without a login."}
+                      intoContext: {type: string, maxLength: 100, pattern: '^[a-zA-Z0-9-][a-zA-Z0-9_-]*$', description: "Context that receives the schemas, without its leading period. Use it if the cluster has schemas of its own. By default, the schemas keep their contexts."}
               topics:
                 description: "Topics to copy. A topic is selected if it is among `names` or matches `pattern`, unless it matches `exclude`. New topics of the source are picked up. A topic that has been copied stays in the mirror when it is no longer selected."
                 type: object

@@ -20,17 +20,28 @@ void visit_fields(Visitor& visit, S& reference) {
   visit("name", name), visit("key", key);
 }
 
+struct MirroredRegistry {
+  std::string url;
+  std::string into_context;
+};
+template <class Visitor, SameBut<MirroredRegistry> S>
+void visit_fields(Visitor& visit, S& registry) {
+  auto& [url, into_context] = registry;
+  visit("url", url), visit("intoContext", into_context);
+}
+
 struct MirrorSource {
   std::string bootstrap_servers;
   std::optional<MirrorSecretRef> secret_ref;
   std::optional<MirrorSecretRef> ca_secret_ref;
   Config config;
+  std::optional<MirroredRegistry> schema_registry;
 };
 template <class Visitor, SameBut<MirrorSource> S>
 void visit_fields(Visitor& visit, S& source) {
-  auto& [bootstrap_servers, secret_ref, ca_secret_ref, config] = source;
+  auto& [bootstrap_servers, secret_ref, ca_secret_ref, config, schema_registry] = source;
   visit("bootstrapServers", bootstrap_servers), visit("secretRef", secret_ref), visit("caSecretRef", ca_secret_ref);
-  visit("config", config);
+  visit("config", config), visit("schemaRegistry", schema_registry);
 }
 
 struct NameSelection {

@@ -1,24 +1,32 @@
-"""A KafkaMirror on the local backend copies a topic from another broker, and promotes it."""
+"""A KafkaMirror on the local backend copies a topic and its schema from another broker, and promotes it."""
 
 import json
 import pathlib
 import sys
 import tempfile
 import unittest
+import urllib.request
 from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "conformance"))
-from harness import BINARIES, Broker, run, until
+from harness import BINARIES, Broker, free_ports, run, until
 
 
 def millrace(*words: object, text: str = "") -> str:
     return str(run(BINARIES / "millrace", *words, input=text.encode()).stdout.decode())
 
 
+def rest(url: str, **body: str) -> Any:
+    request = urllib.request.Request(url, json.dumps(body).encode() if body else None, {"Content-Type": "application/json"})
+    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=60) as response:
+        return json.load(response)
+
+
 class Mirror(unittest.TestCase):
     def setUp(self) -> None:
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="millrace-mirror-")))
-        self.source = Broker()
+        self.registry = f"127.0.0.1:{free_ports(1)[0]}"
+        self.source = Broker(millrace_schemas_listener=self.registry)
         self.addCleanup(self.source.remove)
         self.source.start()
 
@@ -27,8 +35,9 @@ class Mirror(unittest.TestCase):
 
     def manifests(self, **more: Any) -> str:
         cluster = {"clusterRef": {"name": "shop"}}
-        resources = [("KafkaCluster", "shop", {}),
-                     ("KafkaMirror", "old", {**cluster, "source": {"bootstrapServers": self.source.bootstrap}, "topics": {"pattern": "ord.*"}, **more}),
+        source = {"bootstrapServers": self.source.bootstrap, "schemaRegistry": {"url": f"http://{self.registry}", "intoContext": "old"}}
+        resources = [("KafkaCluster", "shop", {"schemaRegistry": {}}),
+                     ("KafkaMirror", "old", {**cluster, "source": source, "topics": {"pattern": "ord.*"}, **more}),
                      ("KafkaTopic", "orders", {**cluster, "partitions": 1})]
         path = self.folder / "shop.yaml"
         path.write_text("\n---\n".join(json.dumps({"apiVersion": "millrace.dev/v1alpha1", "kind": kind, "metadata": {"name": name}, "spec": spec})
@@ -58,10 +67,12 @@ class Mirror(unittest.TestCase):
         self.local("apply", "-f", self.manifests())
         until(lambda: self.status().get("state") == "Copying", self.status, pause_seconds=0.2)
 
+        rest(f"http://{self.registry}/subjects/orders-value/versions", schema='"string"')
         self.local("apply", "-f", self.manifests(promotion={"id": 1}))
         until(lambda: self.status().get("promotion", {}).get("phase") == "Completed", self.status, pause_seconds=0.2)
         self.local("records", "produce", "orders", text="d\n")
         self.assertEqual(self.records(), ["a", "b", "c", "d"])
+        self.assertEqual(rest(self.status("cluster", "shop")["schemaRegistry"]["url"] + "/subjects"), [":.old:orders-value"])
 
 
 if __name__ == "__main__":

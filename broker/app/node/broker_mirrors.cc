@@ -21,6 +21,7 @@ void Broker::open_mirrors() {
   context.config = view_;
   context.data_directory = config_.data_dir;
   context.use_settings = platform_.use_client_settings;
+  if (coordinators.schemas) context.open_schema_import = platform_.open_schema_import;
   context.is_controller = [this] { return quorum.member->host().is_active(); };
   context.change_metadata = [this](metadata::ChangeMirrors command, std::function<void(Status)> done) {
     const std::shared_ptr<metadata::LocalController> controller = quorum.member->host().controller();

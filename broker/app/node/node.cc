@@ -92,7 +92,10 @@ Platform Node::State::platform() {
           .open_files = {open_files.files, open_files.connections - registry_connections},
           .open_volume = io::posix::open_volume,
           .log_opening_threads = std::clamp<size_t>(static_cast<size_t>(io::posix::usable_cpus()), 2, 32),
-          .use_client_settings = std::bind_front(&NodeMirrors::use_settings, &logins)};
+          .use_client_settings = std::bind_front(&NodeMirrors::use_settings, &logins),
+          .open_schema_import = [this](const mirror::SchemaSource& source) {
+            return logins.open_schema_import(*broker.coordinators.schemas, source);
+          }};
 }
 
 NodeEvents Node::State::opening_the_gate(NodeEvents events) {

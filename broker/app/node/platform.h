@@ -13,6 +13,7 @@
 #include "broker/io/random.h"
 #include "broker/io/volume.h"
 #include "broker/metadata/image/cluster_image.h"
+#include "broker/mirror/schema_import.h"
 #include "broker/objects/object_store.h"
 #include "broker/raft/node/node.h"
 #include "broker/replication/links/peer_transport.h"
@@ -43,6 +44,7 @@ struct Platform {
   std::optional<uint64_t> backup_object_bytes{};  // replaces the default of backup::Context
   // See mirror::UseSettings. May be empty.
   std::function<Status(const ConfigValues&, bool is_tenant, kafka_client::Transport&)> use_client_settings{};
+  mirror::OpenSchemaImport open_schema_import{};  // may be empty
   // Called on the apply loop right after the broker has acted on an image. May be empty.
   std::function<void(const metadata::ImagePointer&)> on_image{};
 };

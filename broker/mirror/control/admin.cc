@@ -119,6 +119,9 @@ Task<Status> Admin::put(const Request& request, std::string listener) {
   next.properties = values_of(request.properties);
   const ConfigValues settings = values_of(request.settings);
   CO_TRY_ASSIGN(const AccessPointer access, settings_.make_access(next, settings));
+  if (!access->spec.schemas_url.empty()) {
+    CO_TRY(open_import(context_, next.name, access->spec, settings));
+  }
   for (const MirroredTopic* const entry : topics_of(*image, request.name)) {
     if (!access->spec.may_see(entry->name) && image->find_topic(entry->id) != nullptr)
       co_return Error{Errc::policy_violation, "mirror " + request.name + " has topics outside the tenant's prefixes"};
@@ -145,6 +148,9 @@ Task<Status> Admin::put(const Request& request, std::string listener) {
     return values;
   };
   if (before && selection(*before) != selection(next)) next.is_finished = false;
+  if (before && !access->spec.schemas_url.empty() &&
+      !before->properties.contains(protocol::mirror_property::kSchemasUrl))
+    next.is_finished = false;
   if (next == before) co_return ok();
   CO_TRY(co_await context_.set_mirror(std::move(before), std::move(next)));
   find(request.name, true);

@@ -37,6 +37,7 @@ Driver::Driver(const Context& context, SettingsStore& settings, std::string mirr
   loops_.add(follow_source());
   loops_.add(follow_offsets());
   loops_.add(maintain());
+  loops_.add(follow_schemas(*watch_));
 }
 
 // A large source gets a pause that is several times as long as the round has taken.

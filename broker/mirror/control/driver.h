@@ -6,7 +6,7 @@
 
 namespace millrace::mirror {
 
-// Runs the recurring tasks of one mirror while this broker is the controller. Each of its three loops has its own
+// Runs the recurring tasks of one mirror while this broker is the controller. Each of its loops has its own
 // connections, so that a slow source delays neither the work within this cluster nor the requests of users.
 class Driver {
  public:

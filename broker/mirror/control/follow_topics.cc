@@ -4,6 +4,7 @@
 
 #include "broker/base/numbers.h"
 #include "broker/metadata/config/mirrored_config.h"
+#include "broker/metadata/config/schemas_config.h"
 #include "broker/mirror/control/tasks.h"
 #include "broker/protocol/messages/describe_configs.h"
 
@@ -61,7 +62,10 @@ Result<ConfigValues> config_of(Watch& watch, const Spec& spec,
   hold_tombstone_life(watch, result.resource_name, defaults, config.values);
   // A compacted topic can be tiered only with a policy of its own.
   const auto policy = defaults.find(metadata::topic_config::kCleanupPolicy);
-  if (config.values.contains(metadata::topic_config::kRemoteStorageEnable)) config.values.insert(*policy);
+  if (config.values.contains(metadata::topic_config::kRemoteStorageEnable) ||
+      is_registry_topic(result.resource_name, watch.context.config))
+    config.values.insert(*policy);
+  fit_to_registry(watch.context, result.resource_name, config.values, left_out);
   return std::move(config.values);
 }
 
@@ -165,7 +169,11 @@ Plan plan(const Watch& watch, const Spec& spec, const metadata::ClusterImage& im
     if (here == nullptr || result.is_finished) continue;
     if (here->id == topic.id && find_mirrored(image, here->id) == nullptr) result.twins.push_back(name);
     if (here->id != topic.id)
-      result.skipped[name] = "this cluster has another topic of that name; delete it, or exclude it from the mirror";
+      result.skipped[name] =
+          is_registry_topic(name, watch.context.config)
+              ? "this cluster's schema registry has its own topic; import the source's schemas with --schemas-url and "
+                "--schemas-context, or exclude the topic from the mirror"
+              : "this cluster has another topic of that name; delete it, or exclude it from the mirror";
   }
   return result;
 }

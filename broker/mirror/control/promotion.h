@@ -66,6 +66,13 @@ class Promotion {
   Task<Status> reach_final_ends();
   Task<Done> take_back();
 
+  // promotion_schemas.cc. The source must have had `ends` before these calls.
+  Task<Status> bring_schemas(const Ends& ends);
+  Task<Status> import_last_schemas(const Ends& ends, Duration patience);
+  Task<Status> wait_for_schemas_topic();
+  Task<Done> try_to_bring_schemas();
+  void warn_of_schemas();
+
   // promotion_forced.cc
   Task<Result<Ends>> ask_once_more();
   Task<Status> force();

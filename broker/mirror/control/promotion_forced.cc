@@ -28,6 +28,7 @@ Task<Status> Promotion::force() {
         "No topic is a copy here, so nothing has changed. If the other cluster was promoted later than this one, it "
         "takes over when it returns, and the records that only this cluster has are saved and truncated.");
   }
+  co_await try_to_bring_schemas();
   if (topics_.empty()) co_return ok();
   const std::optional<Result<Ends>> asked = co_await within(*context_.loop, std::chrono::seconds(3), ask_once_more());
   const bool is_reachable = asked && asked->has_value();

@@ -32,7 +32,13 @@ Task<Status> Promotion::plan() {
   if (!seen)
     co_return Error{Errc::io, "The source cannot be asked, so only --force can promote: " + message_of(seen.error())};
   CO_TRY(select());
-  if (is_blocked() || topics_.empty()) co_return ok();
+  if (is_blocked()) co_return ok();
+  // The producers must not pause for a switch that is known to fail, or for the first import.
+  if (topics_.empty() || watch_.schema_passes.ended == 0 || !watch_.schema_passes.outcome) {
+    const Ends unknown;
+    CO_TRY(co_await import_last_schemas(unknown, kPatience));
+  }
+  if (topics_.empty()) co_return ok();
   CO_TRY(co_await wait_for_copies(nullptr));
   if (!is_blocked() && watch_.source_has_mirrors && !request_.keeps_source) {
     CO_TRY(co_await make_source_read_only());
@@ -225,6 +231,7 @@ Task<Status> Promotion::reach_final_ends() {
     co_await name_open_transactions(&stable, &ends);
     co_return is_blocked() ? ok() : Errc::conflict;
   }
+  CO_TRY(co_await bring_schemas(ends));
   CO_TRY(co_await copy_last_offsets());
   const Status access = co_await follow_access(watch_, source_);
   if (!access && access.error().code != Errc::conflict) response_.warnings.push_back(message_of(access.error()));

@@ -20,6 +20,15 @@ Task<Done> name_applications(Watch& watch, Source& source, const SourceView& vie
 // follow_access.cc: ACLs and quotas.
 Task<Status> follow_access(Watch& watch, Source& source);
 
+// follow_schemas.cc: imports schemas whenever the mirror asks for it. The task does not end.
+Task<Done> follow_schemas(Watch& watch);
+bool imports_schemas(const Mirror* mirror);  // also while it is paused
+Result<std::unique_ptr<SchemaImport>> open_import(const Context& context, const std::string& mirror, const Spec& spec,
+                                                  const ConfigValues& settings);
+// Adapts the settings of a copy to this cluster's schema registry, and explains the changes in `left_out`.
+void fit_to_registry(const Context& context, std::string_view topic, ConfigValues& config,
+                     std::vector<std::string>& left_out);
+
 // promotion.cc
 Task<Result<Response>> promote(Watch& watch, Request request);
 // Removes all topics from the mirror, so that they become ordinary topics. It does not contact the source.

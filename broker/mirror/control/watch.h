@@ -47,6 +47,17 @@ struct SourceGroup {
   }
 };
 
+// The passes of an import of schemas, which are numbered from 1.
+struct SchemaPasses {
+  uint64_t begun = 0, ended = 0;
+  Status outcome = ok();  // of `ended`
+  uint64_t wanted = 0;    // A promotion waits for this one.
+  // The source's ends, if a promotion has given up waiting. While they stay the same, the next attempt needs no new
+  // pass.
+  std::optional<std::map<Uuid, std::vector<Offset>>> wanted_for;
+  TimePoint awaited_at{};
+};
+
 // What the controller's broker knows of a mirror besides the metadata. A new controller learns all of it again. Tasks
 // of the mirror share it without locks; every change of the metadata names the state that it expects.
 struct Watch {
@@ -85,6 +96,7 @@ struct Watch {
   std::map<std::string, SourceGroup> groups;
   uint64_t final_group_copies = 0;
   bool is_promoting = false;
+  SchemaPasses schema_passes;
 };
 
 inline constexpr const char* kCopyingOffsets = "copying offsets";  // a task in Watch::problems

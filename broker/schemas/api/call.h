@@ -75,6 +75,7 @@ Handler get_root, get_types, get_contexts, get_subjects, get_versions, get_versi
 Handler get_schemas, get_schema, get_schema_text, get_schema_subjects, get_schema_versions, get_schema_ids;
 Handler register_version, look_up_version, check_compatibility;
 Handler delete_subject, delete_version, delete_context;
+Handler copy_from_mirror;
 Handler get_config, put_config, delete_config, get_mode, put_mode, delete_mode;
 
 }  // namespace millrace::schemas

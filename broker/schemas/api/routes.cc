@@ -52,6 +52,7 @@ constexpr auto kRoutes = std::to_array<RouteRow>({
     {"DELETE", {"mode", "S"}, delete_mode, Freshness::change},
     {"GET", {"contexts"}, get_contexts, Freshness::current},
     {"DELETE", {}, delete_context, Freshness::current},  // after the prefix /contexts/NAME
+    {"POST", {"millrace", "mirrored"}, copy_from_mirror, Freshness::change},
     {"GET", {}, get_root, Freshness::none},
 });
 

@@ -8,6 +8,7 @@
 #include "broker/protocol/record_batch.h"
 #include "broker/replication/manager/partition_manager.h"
 #include "broker/schemas/api/call.h"
+#include "broker/schemas/host/takeover.h"
 #include "broker/server/purgatory.h"
 
 namespace millrace::schemas {
@@ -57,6 +58,7 @@ Result<Leader::Led> Leader::find() const {
   if (topic->partitions.size() != 1) return Error{Errc::invalid_partitions, "_schemas must have one partition"};
   if (is_being_restored(*topic)) return Error{Errc::not_leader, "_schemas is being restored"};
   led.log = topic->id.to_string();
+  led.first_epoch = first_epoch_of(*topic);
   // A mirror can replace committed records with others of the same leader epoch.
   if (const metadata::MirroredTopic* const entry = find_mirrored(*image, topic->id)) {
     led.is_read_only = entry->role() != metadata::MirrorRole::none;
@@ -199,12 +201,21 @@ Task<Outcome> Leader::change_in_turn(const Forwarded& forwarded, TimePoint deadl
   if (!offsets) co_return failed_write(offsets.error());
   if (led->log != copy_.position().log || offsets->log_end != copy_.position().next)
     co_return failed_write({Errc::timed_out, "earlier records are not committed"});
+  if (std::vector<NewRecord> gap = takeover_records(copy_.store(), led->first_epoch); !gap.empty()) {
+    Task<Status> skipping = commit(*led, std::move(gap), offsets->log_end);
+    const Status skipped = co_await skipping;
+    // The caller repeats the request.
+    co_return failed_write(
+        {Errc::would_block, skipped ? "the registry has just taken over" : skipped.error().to_string()});
+  }
 
   const Route route = route_of(forwarded.request);
   const security::Access access = access_of(*context_.services, forwarded);
   Call call{route, access, copy_.store(), &copy_.parsed(), forwarded.request.body, context_.store_bytes_max};
   Outcome outcome{call.response_for(route.handler(call))};
   if (outcome.response.status != 200 || call.records.empty()) co_return outcome;
+  if (const std::string why = objection_of_mirrors(*context_.services->images->load(), call, forwarded); !why.empty())
+    co_return Outcome{refusal(Code::not_permitted, why)};
   if (led->partition->summary().is_under_min_isr) co_return failed_write({Errc::not_enough_replicas, ""});
   if (const auto denial = access.begin_change(need_for(call.needed, call.changed), call.summary))
     co_return failed_write({Errc::overloaded, denial->message});

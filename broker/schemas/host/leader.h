@@ -36,6 +36,7 @@ class Leader {
     std::shared_ptr<replication::Partition> partition;
     std::string log;  // see Position
     bool is_read_only = false;
+    LeaderEpoch first_epoch{0};
   };
 
   Result<Led> find() const;

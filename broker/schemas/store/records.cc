@@ -32,6 +32,8 @@ std::string Key::text() const {
   return out.number("magic", kind == Kind::schema ? 1 : 0).finish();
 }
 
+int32_t id_after_gap(int32_t id, int32_t gap) { return id + std::min(gap, (INT32_MAX - id) / 2); }
+
 NewRecord highest_id_record(std::string_view context, int32_t id) {
   return {Key{Key::Kind::noop, qualified(context, kHighestIdSubject)}.text(), JsonObject().number("id", id).finish()};
 }
@@ -57,7 +59,8 @@ Result<std::optional<Update>> decode_record(std::string_view key, std::optional<
                         int_in(fields, "version").value_or(0)},
                 .time = time};
   const bool is_version = update.key.kind == Key::Kind::schema;
-  if (update.key.kind == Key::Kind::noop && unqualified(update.key.subject) != kHighestIdSubject)
+  if (update.key.kind == Key::Kind::noop && unqualified(update.key.subject) != kHighestIdSubject &&
+      update.key.subject != kTakeoverSubject)
     return std::optional<Update>();
   if (is_version && update.key.version < 1) return Error{Errc::malformed, "it has no valid version"};
   if (update.key.text() != key) update.other_spelling = key;

@@ -22,6 +22,11 @@ struct Key {
 
 // The highest ID of a context is the value of a NOOP with this subject in that context. Other registries skip it.
 inline constexpr std::string_view kHighestIdSubject = "__HIGHEST_ID";
+// A NOOP with this subject has the topic's first epoch at the last takeover, and an ID up to which all contexts skip.
+inline constexpr std::string_view kTakeoverSubject = "__TAKEOVER";
+// The IDs that are left to another registry with the same history, which may have given out more than is known here.
+inline constexpr int32_t kSkippedIds = 100'000;
+int32_t id_after_gap(int32_t id, int32_t gap);  // It skips at most half of the remaining IDs.
 
 struct NewRecord {
   std::string key;

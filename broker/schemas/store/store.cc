@@ -42,6 +42,10 @@ bool Store::apply(Update update) {
       if (update.value) clear_deleted(key.subject);
       break;
     case Key::Kind::noop:
+      if (update.value && key.subject == kTakeoverSubject) {
+        takeover_ = {int_in(*update.value, "epoch").value_or(0),
+                     std::max(takeover_.id, int_in(*update.value, "id").value_or(0))};
+      }
       if (update.value) raise_highest_id(context_of(key.subject), int_in(*update.value, "id").value_or(0));
       break;
   }
@@ -165,7 +169,7 @@ const Version* Store::find(std::string_view subject, int32_t version) const {
 
 int32_t Store::highest_id(std::string_view context) const {
   const auto found = highest_ids_.find(context);
-  return found == highest_ids_.end() ? 0 : found->second;
+  return std::max(takeover_.id, found == highest_ids_.end() ? 0 : found->second);
 }
 
 const std::string* Store::setting(Key::Kind kind, std::string_view scope) const {

@@ -30,6 +30,9 @@ bool is_in_scope(std::string_view subject, std::string_view scope);
 class Store {
  public:
   using HighestIds = std::map<std::string, int32_t, std::less<>>;  // by context
+  struct Takeover {
+    int32_t epoch = 0, id = 0;  // see kTakeoverSubject
+  };
 
   Store() = default;
   Store(const Store&) = delete;
@@ -43,6 +46,7 @@ class Store {
   const Version* find(std::string_view subject, int32_t version) const;
   const HighestIds& highest_ids() const { return highest_ids_; }
   int32_t highest_id(std::string_view context) const;
+  const Takeover& takeover() const { return takeover_; }
   const std::string* setting(Key::Kind kind, std::string_view scope) const;  // the value of a config or a mode
 
   std::string resolve(const std::string& subject) const;  // follows an alias
@@ -79,6 +83,7 @@ class Store {
   Index by_id_, by_guid_, by_sketch_;
   std::map<std::tuple<std::string, int32_t, uint64_t>, const Entry*> by_reference_;  // by target and serial
   HighestIds highest_ids_;
+  Takeover takeover_;
   std::map<std::string, std::string, std::less<>> configs_, modes_;
   std::set<std::pair<std::string, std::string>> spellings_;  // Key::text(), and another spelling
   uint64_t last_serial_ = 0;

@@ -6,6 +6,7 @@
 
 #include "broker/base/strings.h"
 #include "broker/client_settings/client_settings.h"
+#include "broker/metadata/config/schemas_config.h"
 #include "broker/protocol/mirror_api.h"
 
 namespace millrace::plan {
@@ -16,6 +17,9 @@ namespace property = protocol::mirror_property;
 Status check_tenant(const api::KafkaMirror& mirror, const std::vector<api::NamespacePrefixes>& prefixes) {
   if (mirror.acls || mirror.quotas) {
     return Error{Errc::invalid_config, "only a KafkaMirror in the cluster's namespace may copy ACLs or quotas"};
+  }
+  if (mirror.source.schema_registry) {
+    return Error{Errc::invalid_config, "only a KafkaMirror in the cluster's namespace may import schemas"};
   }
   for (const api::NameSelection* selection : {&mirror.topics, &mirror.groups}) {
     for (const std::string& name : selection->names) {
@@ -65,6 +69,10 @@ Result<ConfigValues> mirror_properties(const api::KafkaMirror& mirror,
   set(property::kExcludedGroups, mirror.groups.exclude);
   if (mirror.bytes_per_second) set(property::kBytesPerSecond, std::to_string(*mirror.bytes_per_second));
   if (mirror.replication_factor) set(property::kReplicationFactor, std::to_string(*mirror.replication_factor));
+  if (const auto& registry = mirror.source.schema_registry) {
+    set(property::kSchemasUrl, registry->url);
+    set(property::kSchemasContext, registry->into_context);
+  }
   if (mirror.acls) set(property::kCopiesAcls, "true");
   if (mirror.quotas) set(property::kCopiesQuotas, "true");
   for (const api::PrincipalMapping& one : mirror.principals) {
@@ -89,6 +97,10 @@ bool selects_topic(const ConfigValues& properties, const std::string& topic) {
   const auto is_prefix = [&](const std::string& prefix) { return topic.starts_with(prefix); };
   if (properties.contains(property::kTenantPrefixes) &&
       std::ranges::none_of(list(property::kTenantPrefixes), is_prefix)) {
+    return false;
+  }
+  if (topic == metadata::kSchemasTopic &&
+      (properties.contains(property::kTenantPrefixes) || properties.contains(property::kSchemasUrl))) {
     return false;
   }
   const bool is_named = std::ranges::count(list(property::kTopicNames), topic) > 0;

@@ -7,6 +7,7 @@
 
 #include "broker/base/strings.h"
 #include "broker/client_settings/client_settings.h"
+#include "broker/client_settings/registry_settings.h"
 
 namespace millrace::plan {
 namespace {
@@ -126,8 +127,11 @@ Result<ConfigValues> mirror_settings(const api::MirrorSource& source, const desi
   }
   using client_settings::Stores;
   SecretFiles files(secret);
+  ConfigValues of_registry;
+  if (source.schema_registry && !is_tenant) TRY(client_settings::keep_registry_settings(files, settings, of_registry));
   TRY_ASSIGN(settings,
              client_settings::portable(files, settings, is_tenant ? Stores::unencrypted_pem : Stores::also_jks));
+  settings.merge(of_registry);
   // The token comes from the Secret. The brokers would prefer a file of their own with this path.
   if (settings.contains(client_settings::kInlineToken)) settings.erase("sasl.oauthbearer.token.endpoint.url");
   return settings;

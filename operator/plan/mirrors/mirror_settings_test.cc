@@ -35,6 +35,17 @@ TEST_F(MirrorSettings, paths_name_keys_of_the_secret_and_never_files_of_the_oper
   EXPECT_THAT(mirror_settings(source_, secret, {}).error().context, HasSubstr("has no key mirror_settings_test.cc"));
 }
 
+TEST_F(MirrorSettings, the_login_of_a_registry_is_sent_only_for_an_import) {
+  const desired::SecretData secret{
+      {"client.properties", "basic.auth.user.info=a:b\nschema.registry.ssl.truststore.location=/a/ca.pem\n"},
+      {"ca.pem", ca_.get("ca.crt")}};
+  EXPECT_EQ(mirror_settings(source_, secret, {}).value(), ConfigValues());
+  source_.schema_registry = {"https://registry", ""};
+  EXPECT_EQ(mirror_settings(source_, secret, {}).value(),
+            (ConfigValues{{"schema.registry.basic.auth.user.info", "a:b"},
+                          {"schema.registry.ssl.truststore.certificates", ca_.get("ca.crt")}}));
+}
+
 TEST_F(MirrorSettings, the_stores_of_a_tenant_are_not_decrypted) {
   const desired::SecretData secret{{"client.properties", "security.protocol=SSL\nssl.truststore.location=ca.p12\n"},
                                    {"ca.p12", "binary"},

@@ -8,6 +8,7 @@ spec:
     secretRef: {name: mover, key: admin.properties}
     caSecretRef: {name: old-cluster-ca-cert, key: ca.crt}
     config: {sasl.mechanism: PLAIN}
+    schemaRegistry: {url: "https://old-registry:8081", intoContext: old}
   topics: {names: [payments], pattern: 'shop\..*', exclude: '.*\.tmp'}
   groups: {names: ["Shop/Workers: Köln"], pattern: 'shop\..*', exclude: 'console-.*'}
   bytesPerSecond: 52428800
