@@ -44,26 +44,24 @@ struct SchemaCheck {
 };
 
 Result<SchemaCheck> check_schema_file(const SchemaVerb& verb, SchemaFile& file) {
-  const auto invalid = [](std::vector<std::string> why) {
-    return SchemaCheck{"invalid", "not a valid schema", {false, std::move(why)}};
+  const auto failed = [](const Error& error) -> Result<SchemaCheck> {
+    if (error.code != Errc::invalid_argument && error.code != Errc::not_found) return error;
+    return SchemaCheck{"invalid", "not a valid schema", {false, {error.context}}};
   };
   const auto found = find_registered(verb, file);
-  if (!found) {
-    const Error& error = found.error();
-    if (error.code != Errc::invalid_argument && error.code != Errc::not_found) return error;
-    return invalid({error.context});
-  }
+  if (!found) return failed(found.error());
   if (const auto& same = *found) {
     return SchemaCheck{"unchanged", "equal to " + version_title(file, same->version), {true, {}}, same->version};
   }
   const auto versions = schema_client::read_versions(verb.registry, file.subject);
   if (!versions && versions.error().code != Errc::not_found) return versions.error();
-  TRY_ASSIGN(const schema_client::Verdict verdict,
-             schema_client::check_schema(verb.registry, file.subject, file.schema, verb.flags.normalizes));
-  if (!versions && !verdict.is_compatible) return invalid(verdict.messages);
-  if (!versions) return SchemaCheck{"new", "valid; subject " + file.subject + " does not exist yet", verdict};
-  const std::string result = verdict.is_compatible ? "compatible" : "incompatible";
-  return SchemaCheck{result, result + " with subject " + file.subject, verdict};
+  const auto verdict = schema_client::check_schema(verb.registry, file.subject, file.schema, verb.flags.normalizes);
+  if (!verdict && verdict.error().code == Errc::not_found) return verdict.error();
+  if (!verdict) return failed(verdict.error());
+  if (!verdict->is_compatible)
+    return SchemaCheck{"incompatible", "incompatible with subject " + file.subject, *verdict};
+  if (!versions) return SchemaCheck{"new", "valid; subject " + file.subject + " does not exist yet", *verdict};
+  return SchemaCheck{"compatible", "compatible with subject " + file.subject, *verdict};
 }
 
 Status register_schema_file(const SchemaVerb& verb, SchemaFile& file, Outcomes& outcomes) {

@@ -114,6 +114,11 @@ Result<Verdict> check_schema(const Client& client, std::string_view subject, con
   TRY_ASSIGN(const Json json, post_schema(client, "/compatibility" + path + "?verbose=true", schema, normalizes));
   const Json& answer = member_of(json, "is_compatible");
   if (!answer.is_boolean()) return unexpected_reply();
+  if (answer == false) {
+    // With `verbose`, an invalid schema looks like an incompatible one.
+    const Result<Json> terse = post_schema(client, "/compatibility" + path, schema, normalizes);
+    if (!terse) return terse.error();
+  }
   Verdict verdict{answer.get<bool>(), {}};
   for (const Json& one : member_of(json, "messages")) {
     if (one.is_string()) verdict.messages.push_back(one.get<std::string>());

@@ -52,7 +52,7 @@ Result<std::optional<Entry>> find_version(const Client& client, std::string_view
 // Returns the new version, or the one that equals the schema. Its `version` is 0 if an older registry does not tell it.
 Result<Entry> register_version(const Client& client, std::string_view subject, const Definition& schema,
                                bool normalizes);
-// Compares with the versions that the subject's level names, or with one. An invalid schema is not compatible.
+// Compares with the versions that the subject's level names, or with one. An invalid schema is an error.
 Result<Verdict> check_schema(const Client& client, std::string_view subject, const Definition& schema, bool normalizes,
                              std::optional<int32_t> version = std::nullopt);
 
