@@ -6,5 +6,6 @@ metadata:
 spec:
   replicas: 3
   storage: {type: persistent-claim, size: 10Gi}
+  schemaRegistry: {}
   listeners:
   - {name: plain, port: 9092, type: internal}
