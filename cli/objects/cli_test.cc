@@ -52,7 +52,7 @@ TEST_F(CliTest, status_json_has_the_shape_that_scripts_rely_on) {
       status_json(*view_clusters(*store_, "default", true)).dump(),
       R"({"clusters":[{"bootstrap":"127.0.0.1:40001","brokers":[{"http":"127.0.0.1:40002","id":0,"kafka":"127.0.0.1:40001",)"
       R"("pid":77,"ready":true,"rpc":"127.0.0.1:40003"}],"name":"local","namespace":"default","ready":true,)"
-      R"("topics":[{"name":"invoices","partitions":null,"ready":false,"replicas":null}]}]})");
+      R"("schemaRegistry":null,"topics":[{"name":"invoices","partitions":null,"ready":false,"replicas":null}]}]})");
 }
 
 TEST_F(CliTest, clusters_of_all_namespaces_are_seen_each_with_its_own_topics) {

@@ -656,6 +656,7 @@ class ThreeBrokers(LocalCluster):
         run("kcat", "-b", self.status()["bootstrap"], "-P", "-t", "payments", input=b"kept\n")
         run("kcat", "-b", self.status()["bootstrap"], "-X", "auto.offset.reset=earliest", "-c", "1", "-G", "group", "payments")
         self.assertTrue(self.in_sync("__consumer_offsets", replicas=1))
+        self.millrace("schema", "register", "--subject=kept", "--type=json", "--text={}", "--data-dir", self.data)
         cluster_id = self.cluster()["status"]["clusterId"]
         self.edit("cluster.yaml", "replicas: 1", "replicas: 3")
         self.millrace("apply", "-f", os.path.join(self.manifests, "cluster.yaml"), "--data-dir", self.data)
@@ -672,6 +673,7 @@ class ThreeBrokers(LocalCluster):
         self.wait_for("the topic", lambda: (self.topic("wide") or {}).get("ready"))
         self.wait_for("what groups have committed is on all of them", lambda: self.in_sync("__consumer_offsets"))
         self.replicate_topics(1, 3)
+        self.wait_for("schemas are on all of them", lambda: self.in_sync("_schemas"))
         self.wait_for("topics are on all of them", lambda: self.in_sync("payments") and self.topic("payments")["replicas"] == 3)
 
         self.replicate_topics(3, 1)
@@ -682,6 +684,7 @@ class ThreeBrokers(LocalCluster):
         self.assertTrue(self.in_sync("__consumer_offsets", replicas=1))
         read = run("kcat", "-b", self.status()["bootstrap"], "-C", "-t", "payments", "-o", "beginning", "-e", "-q").stdout
         self.assertEqual(read, b"kept\nmore\n")
+        self.assertEqual(self.millrace("schema", "get", "kept", "--data-dir", self.data).stdout, b"{}\n")
 
 
 if __name__ == "__main__":

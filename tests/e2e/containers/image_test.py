@@ -3,6 +3,7 @@
 import pathlib
 import tempfile
 import unittest
+import urllib.request
 
 from containers import ContainerTest, docker
 from engine import IMAGE
@@ -71,6 +72,14 @@ class Image(ContainerTest):
     def test_any_user_and_a_read_only_root_file_system_work(self):
         self.serving("--user", "12345:6789")
         self.serving("--read-only", "--cap-drop", "ALL")
+
+    def test_one_variable_turns_on_the_schema_registry(self):
+        [port] = free_ports(1)
+        self.serving("-p", f"127.0.0.1:{port}:8081", "-e", "KAFKA_MILLRACE_SCHEMAS_LISTENER=:8081")
+        request = urllib.request.Request(f"http://127.0.0.1:{port}/subjects/a/versions", b'{"schemaType": "JSON", "schema": "{}"}',
+                                         {"Content-Type": "application/json"})
+        with urllib.request.urlopen(request, timeout=30) as response:
+            self.assertIn(b'"id":1', response.read())
 
     def test_64_mib_of_memory_are_enough(self):
         self.serving("--memory", "64m")

@@ -1,4 +1,4 @@
-"""spec.console in a namespace that enforces the restricted Pod Security Standard."""
+"""spec.console and spec.schemaRegistry in a namespace that enforces the restricted Pod Security Standard."""
 
 import base64
 import http.client
@@ -25,7 +25,7 @@ def resource(kind, name, **spec):
 
 
 def cluster(**more):
-    resource("KafkaCluster", "shop", listeners=[LISTENER], authorization={"enabled": True, "superUsers": ["admin"]}, **more)
+    resource("KafkaCluster", "shop", listeners=[LISTENER], authorization={"enabled": True, "superUsers": ["admin"]}, schemaRegistry={}, **more)
 
 
 def secret(name, key):
@@ -33,7 +33,7 @@ def secret(name, key):
 
 
 def explain():
-    return (kubectl("-n", NAMESPACE, "describe", "kafkaclusters,kafkausers,kafkatopics,kafkagroups,pods", check=False)
+    return (kubectl("-n", NAMESPACE, "describe", "kafkaclusters,kafkausers,kafkatopics,kafkagroups,kafkaschemas,pods", check=False)
             + kubectl("-n", NAMESPACE, "logs", "deploy/shop-console", "--tail=20", check=False)
             + kubectl("-n", "millrace", "logs", "deploy/millrace", "--tail=20", check=False))
 
@@ -62,19 +62,20 @@ def console_objects():
 
 
 class Browser:
-    """Reaches the console through a node port, and verifies its certificate with the cluster's CA."""
+    """Reaches a Service through a node port, and verifies its certificate with the cluster's CA."""
 
-    def __init__(self):
+    def __init__(self, service="shop-console", host=HOST):
+        self.host = host
         self.node = get("pod", "shop-kafka-0", NAMESPACE)["status"]["hostIP"]
-        self.port = get("service", "shop-console", NAMESPACE)["spec"]["ports"][0]["nodePort"]
+        self.port = get("service", service, NAMESPACE)["spec"]["ports"][0]["nodePort"]
         self.tls = ssl.create_default_context(cadata=secret("shop-cluster-ca-cert", "ca.crt"))
-        self.headers = {"Origin": f"https://{HOST}:{self.port}", "Content-Type": "application/json"}
+        self.headers = {"Origin": f"https://{host}:{self.port}", "Content-Type": "application/json"}
 
     def send(self, path, body):
         try:
-            with socket.create_connection((self.node, self.port), 5) as plain, self.tls.wrap_socket(plain, server_hostname=HOST) as secure:
+            with socket.create_connection((self.node, self.port), 5) as plain, self.tls.wrap_socket(plain, server_hostname=self.host) as secure:
                 secure.settimeout(REQUEST_SECONDS_MAX)
-                connection = http.client.HTTPConnection(HOST, self.port)
+                connection = http.client.HTTPConnection(self.host, self.port)
                 connection.sock = secure
                 connection.request("POST" if body else "GET", path, body and json.dumps(body), self.headers)
                 response = connection.getresponse()
@@ -121,6 +122,7 @@ class Console(unittest.TestCase):
         self.check_administrator()
         self.check_others()
         self.check_from_a_laptop()
+        self.check_schema_registry(status["schemaRegistry"]["url"])
         for right in ("get", "secrets"), ("patch", "kafkaclusters"):
             answer = kubectl("-n", NAMESPACE, "auth", "can-i", *right, f"--as=system:serviceaccount:{NAMESPACE}:shop-console", check=False)
             self.assertEqual(answer.strip(), "no", right)
@@ -156,6 +158,23 @@ class Console(unittest.TestCase):
         self.assertEqual((status, list(answer)), (403, ["message"]))  # She may not see the manifest.
         existing, missing = (anna.ask("/api/actions/user-delete", {"name": name, "preview": "true"}) for name in ("admin", "nobody"))
         self.assertEqual(existing, missing)
+
+    def check_schema_registry(self, url):
+        host = "shop-kafka-schemas.console.svc"
+        self.assertEqual(url, f"https://{host}:8081")
+        for subject in "orders-value", "salaries-value":
+            resource("KafkaSchema", subject, clusterRef={"name": "shop"}, schema='"string"', deletionPolicy="Delete")
+            self.assertEqual(settle("kafkaschema", subject)["status"]["version"], 1)
+        inside = get("service", "shop-kafka-schemas", NAMESPACE)["spec"]
+        apply({"apiVersion": "v1", "kind": "Service", "metadata": {"name": "schemas", "namespace": NAMESPACE},
+               "spec": {"type": "NodePort", "selector": inside["selector"], "ports": inside["ports"]}})
+        anna = Browser("schemas", host)
+        anna.headers = {}
+        self.assertEqual(anna.ask("/subjects")[0], 401)
+        anna.headers["Authorization"] = "Basic " + base64.b64encode(f"anna:{secret('anna-kafka', 'password')}".encode()).decode()
+        self.assertEqual(anna.ask("/subjects"), (200, ["orders-value"]))
+        kubectl("-n", NAMESPACE, "delete", "kafkaschema", "orders-value", f"--timeout={SECONDS_MAX}s")
+        self.assertEqual(anna.ask("/subjects"), (200, []))
 
     def check_from_a_laptop(self):
         laptop = console.Console("--context", kubectl("config", "current-context").strip(), "-n", NAMESPACE, "--as-user", "admin")
