@@ -2,8 +2,8 @@
 #include <map>
 
 #include "broker/base/printable.h"
-#include "cli/browse/avro_reader.h"
 #include "cli/browse/members.h"
+#include "cli/browse/serde/avro_reader.h"
 
 namespace millrace::browse {
 namespace {

@@ -9,7 +9,7 @@
 #include "broker/base/printable.h"
 #include "broker/protocol/varint.h"
 #include "broker/tls/base64.h"
-#include "cli/browse/protobuf_reader.h"
+#include "cli/browse/serde/protobuf_reader.h"
 
 namespace millrace::browse {
 namespace {

@@ -1,4 +1,4 @@
-#include "cli/browse/protobuf_reader.h"
+#include "cli/browse/serde/protobuf_reader.h"
 
 #include <algorithm>
 #include <bit>

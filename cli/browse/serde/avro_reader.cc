@@ -1,4 +1,4 @@
-#include "cli/browse/avro_reader.h"
+#include "cli/browse/serde/avro_reader.h"
 
 #include <algorithm>
 #include <cstring>
