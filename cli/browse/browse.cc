@@ -1,11 +1,13 @@
 #include "cli/browse/browse.h"
 
+#include "cli/browse/key_partitions.h"
 #include "cli/browse/lanes.h"
 #include "cli/browse/scan.h"
 
 namespace millrace::browse {
 namespace {
 
+constexpr size_t kSingleLineBytesMax = size_t{24} << 20;
 constexpr Duration kIdleTailWait = std::chrono::milliseconds(300);
 
 nlohmann::json answer_of(const std::string& topic, const Page& page, const Cursor& cursor, const Notes& notes) {
@@ -58,8 +60,13 @@ Status with_record(kafka_client::Cluster& cluster, const Query& query, const std
 }  // namespace
 
 Result<nlohmann::json> read_records(kafka_client::Cluster& cluster, Registry* registry, const nlohmann::json& query) {
-  TRY_ASSIGN(const Query parsed, Query::parse(query));
+  TRY_ASSIGN(Query parsed, Query::parse(query));
   TRY_ASSIGN(TopicSource source, TopicSource::open(cluster, parsed.topic));
+  KeyPartitions of_key;
+  if (!parsed.exact_key.empty()) {
+    of_key = key_partitions(source, registry, parsed.topic, parsed.key_format, parsed.exact_key);
+    parsed.partitions = of_key.partitions;
+  }
   TRY_ASSIGN(Cursor cursor, cursor_for(parsed, source));
   Notes notes;
   place_lanes(cursor, source, notes);
@@ -81,15 +88,23 @@ Result<nlohmann::json> read_records(kafka_client::Cluster& cluster, Registry* re
   }
   nlohmann::json answer = answer_of(parsed.topic, page, cursor, notes);
   if (source.failure_count() > 0) answer["problem"] = source.failure().context;  // This note is transient.
+  if (!of_key.note.empty()) answer["keySearch"] = {{"narrowed", !of_key.partitions.empty()}, {"note", of_key.note}};
   return answer;
 }
 
 Result<nlohmann::json> read_record(kafka_client::Cluster& cluster, Registry* registry, const nlohmann::json& query) {
   TRY_ASSIGN(const Query parsed, Query::parse(query));
-  Decoder decoder(registry, parsed.key_format, parsed.value_format);
+  Decoder decoder(registry, parsed.topic, parsed.key_format, parsed.value_format);
   Row row;
-  TRY(with_record(cluster, parsed,
-                  [&](const Record& record) { row = make_row(*parsed.partitions.begin(), record, decoder, kInFull); }));
+  TRY(with_record(cluster, parsed, [&](const Record& record) {
+    const int32_t partition = *parsed.partitions.begin();
+    row = parsed.detail == Detail::line
+              ? make_line_row(partition, record, decoder, kSingleLineBytesMax)
+              : make_row(partition, record, decoder, parsed.detail == Detail::complete ? kComplete : kInFull);
+  }));
+  if (parsed.detail == Detail::line && row.line.empty())
+    return Error{Errc::invalid_argument,
+                 "The record has more than 24 MiB as JSON. Read it with millrace records consume."};
   return json_of(parsed.topic, row);
 }
 
@@ -101,6 +116,27 @@ Result<std::string> read_raw(kafka_client::Cluster& cluster, const nlohmann::jso
     if (const auto& bytes = bytes_of(record.view, parsed.part)) raw = std::string(as_text(*bytes));
   }));
   return raw;
+}
+
+Result<nlohmann::json> describe_encoding(Registry& registry, const nlohmann::json& query) {
+  constexpr size_t kExampleBytesMax = size_t{16} << 10, kTypesMax = 100;
+  TRY_ASSIGN(const Query parsed, Query::parse(query));
+  const std::string subject = subject_of(parsed.topic, parsed.part);
+  const Result<Registry::Version> latest = registry.version_of(subject, Registry::kLatest);
+  if (!latest && is_absence(latest.error())) return nlohmann::json();
+  TRY(latest);
+  TRY_ASSIGN(const std::shared_ptr<const Schema> schema, registry.find({latest->id}, subject));
+  std::vector<std::string> names = schema->types();
+  names.resize(std::clamp<size_t>(names.size(), 1, kTypesMax));
+  nlohmann::json types = nlohmann::json::array();
+  for (const std::string& name : names) {
+    std::string example;
+    JsonWriter out(example, kExampleBytesMax);
+    schema->write_example(name, out);
+    types.push_back({{"name", name}, {"example", is_json(example) ? example : ""}});
+  }
+  return nlohmann::json{
+      {"subject", subject}, {"version", latest->number}, {"format", schema->format()}, {"types", std::move(types)}};
 }
 
 }  // namespace millrace::browse

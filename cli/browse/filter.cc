@@ -4,6 +4,7 @@
 
 #include <re2/re2.h>
 
+#include "cli/browse/encoder.h"
 #include "cli/browse/field_filter.h"
 #include "cli/browse/json_text.h"
 
@@ -30,6 +31,51 @@ Filter substring_filter(const std::string& match, bool only_key) {
            });
   };
 }
+
+// Compares a key that has a schema by its meaning, so that neither the layout nor a missing default matters.
+class ExactKeyFilter {
+ public:
+  explicit ExactKeyFilter(const std::string& match) : match_(match), from_hex_(plain_key(match, Format::hex)) {}
+
+  bool operator()(const protocol::RecordView& record, Decoder& decoder, Notes& notes) {
+    const std::optional<Decoded> key = decoder.examine(record, Side::key, notes);
+    if (!key) return false;
+    if (!key->frame) return key->json == (decoder.format_of(Side::key) == Format::hex ? from_hex_ : match_);
+    if (const std::string type = key->type(); key->schema != schema_ || type != type_) {
+      schema_ = key->schema;
+      type_ = type;
+      json_ = wanted_json(notes);
+      canonical_ = canonical_of(json_);
+    }
+    // Only the entries of a map can have another order in what the binary decoders write.
+    if (key->format != "json-schema" && key->json.size() != json_.size()) return false;
+    return key->json == json_ || (!canonical_.empty() && canonical_of(key->json) == canonical_);
+  }
+
+ private:
+  static std::string canonical_of(std::string_view json) {
+    const Result<JsonValue> value = parse_json(json);
+    return value ? canonical_json(*value) : "";
+  }
+
+  std::string wanted_json(Notes& notes) const {
+    const Result<Encoded> encoded = encode_text(*schema_, match_, type_);
+    if (!encoded) {
+      if (schema_->format() != "json-schema")
+        notes.add(sentence("The key does not fit the schema of some records", encoded.error().context));
+      return match_;
+    }
+    std::string json;
+    JsonWriter out(json, kSearchedBytesMax);
+    const Payload payload{encoded->bytes, encoded->indexes};
+    return schema_->type_of(payload) == type_ && schema_->write(payload, out) ? json : "";
+  }
+
+  std::string match_, from_hex_;
+  // The wanted key in the schema and type of the last record.
+  std::shared_ptr<const Schema> schema_;
+  std::string type_, json_, canonical_;
+};
 
 Filter header_filter(const std::string& match) {
   return [match, equals = match.find('=')](const protocol::RecordView& record, Decoder&, Notes&) {
@@ -61,12 +107,13 @@ Result<Filter> regex_filter(const std::string& match) {
 
 Result<Filter> make_filter(const std::string& kind, const std::string& match) {
   const bool is_substring = kind.empty() || kind == "text" || kind == "key";
-  if (!is_substring && kind != "header" && kind != "regex" && kind != "field") {
-    return Error{Errc::invalid_argument, "The filter must be text, key, header, regex or field."};
+  if (!is_substring && kind != "exact" && kind != "header" && kind != "regex" && kind != "field") {
+    return Error{Errc::invalid_argument, "The filter must be text, key, exact, header, regex or field."};
   }
   if (match.size() > kMatchBytesMax) return Error{Errc::invalid_argument, "The filter is longer than 4 KiB."};
   if (match.empty()) return Filter();
   if (is_substring) return substring_filter(match, kind == "key");
+  if (kind == "exact") return Filter(ExactKeyFilter(match));
   if (kind == "header") return header_filter(match);
   return kind == "regex" ? regex_filter(match) : field_filter(match);
 }

@@ -6,7 +6,7 @@ namespace millrace::browse {
 namespace {
 
 bool field_matches(const std::string& match) {
-  Decoder decoder(nullptr, Format::automatic, Format::automatic);
+  Decoder decoder(nullptr, "t", Format::automatic, Format::automatic);
   Notes notes;
   const BytesView value = as_bytes(R"({"id": 9223372036854775807, "a": {"b": [{"c": -0.050}, "x y", null]},
                                       "d.\u0065": "\ud83d\ude00", "text": "10", "zero": -0})");

@@ -1,9 +1,12 @@
 #include "cli/browse/json_text.h"
 
 #include <algorithm>
+#include <bit>
+#include <charconv>
 #include <cstdint>
 #include <tuple>
 
+#include "broker/base/crc32c.h"
 #include "broker/base/numbers.h"
 #include "broker/base/printable.h"
 #include "broker/base/strings.h"
@@ -12,6 +15,7 @@ namespace millrace::browse {
 namespace {
 
 constexpr int kJsonDepthMax = 200;
+constexpr size_t kJsonValuesMax = 1'000'000;
 constexpr std::string_view kEscapeLetters = "\"\\/bfnrt", kEscapedCharacters = "\"\\/\b\f\n\r\t";
 constexpr size_t kUnitBytes = 6;  // of an escaped UTF-16 code unit
 
@@ -20,16 +24,23 @@ std::optional<uint16_t> escaped_unit(std::string_view text) {
   return parse_number<uint16_t>(text.substr(2, kUnitBytes - 2), 16);
 }
 
+// The finalizer of SplitMix64.
+uint64_t scrambled(uint64_t bits) {
+  bits = (bits ^ bits >> 30) * 0xbf58476d1ce4e5b9;
+  bits = (bits ^ bits >> 27) * 0x94d049bb133111eb;
+  return bits ^ bits >> 31;
+}
+
 // Each method consumes what it is named after, and returns whether that was there.
 class JsonReader {
  public:
   explicit JsonReader(std::string_view text) : rest_(text) {}
   std::string_view rest() const { return rest_; }
 
-  std::optional<std::string_view> value_text() {
+  std::optional<std::string_view> value_text(int depth = 0) {
     blanks();
     const std::string_view begin = rest_;
-    if (!value(0)) return std::nullopt;
+    if (!value(depth)) return std::nullopt;
     return begin.substr(0, begin.size() - rest_.size());
   }
 
@@ -50,6 +61,44 @@ class JsonReader {
       if (!value(0) || !token(',')) return false;
     }
     return true;
+  }
+
+  // Only for valid text. Fails when no values are left.
+  bool tree(JsonValue& into, size_t& values_left) {
+    if (values_left-- == 0) return false;
+    blanks();
+    const std::string_view begin = rest_;
+    if (const bool is_object = letter('{'); is_object || letter('[')) {
+      for (; !token(is_object ? '}' : ']'); token(',')) {
+        JsonValue& item = into.items.emplace_back();
+        if (is_object) item.name = unquote_json(*value_text());
+        token(':');
+        if (!tree(item, values_left)) return false;
+      }
+    } else {
+      value(0);
+    }
+    into.text = begin.substr(0, begin.size() - rest_.size());
+    return true;
+  }
+
+  // Only for valid text.
+  uint64_t hash() {
+    blanks();
+    uint64_t sum = scrambled(static_cast<uint8_t>(rest_.front()));
+    if (const bool is_object = letter('{'); is_object || letter('[')) {
+      for (uint64_t index = 0; !token(is_object ? '}' : ']'); token(',')) {
+        const uint64_t place = is_object ? hash() : ++index;
+        token(':');
+        sum += scrambled(scrambled(place) + hash());
+      }
+      return sum;
+    }
+    const std::string_view text = *value_text();
+    if (text.starts_with('"')) return sum + crc32c(as_bytes(unquote_json(text)));
+    double real = 0;
+    if (std::from_chars(text.data(), text.data() + text.size(), real).ec != std::errc{}) return crc32c(as_bytes(text));
+    return real == 0 ? 0 : std::bit_cast<uint64_t>(real);
   }
 
   bool number() {
@@ -120,12 +169,7 @@ class JsonReader {
   std::string_view rest_;
 };
 
-// The number sign * 0.digits * 10^exponent. The digits neither begin nor end with 0.
-struct ExactNumber {
-  int sign = 0;
-  int64_t exponent = 0;
-  std::string digits;
-};
+}  // namespace
 
 ExactNumber exact_number(std::string_view text) {
   ExactNumber number{.sign = text.starts_with('-') ? -1 : 1};
@@ -143,11 +187,58 @@ ExactNumber exact_number(std::string_view text) {
   return number;
 }
 
-}  // namespace
+std::string JsonValue::content() const { return is_string() ? unquote_json(text) : std::string(text); }
 
-bool is_json(std::string_view text) {
+const JsonValue* JsonValue::find(std::string_view member) const {
+  if (!is_object()) return nullptr;
+  for (const JsonValue& item : items) {
+    if (item.name == member) return &item;
+  }
+  return nullptr;
+}
+
+Result<JsonValue> parse_json(std::string_view text) {
   JsonReader reader(text);
-  return reader.value_text() && trim(reader.rest()).empty();
+  if (!reader.value_text() || !trim(reader.rest()).empty()) {
+    if (!is_utf8(text)) return Error{Errc::invalid_argument, "it is not valid UTF-8"};
+    if (trim(reader.rest()).empty()) return Error{Errc::invalid_argument, "the JSON ends too early"};
+    return Error{Errc::invalid_argument, "it is not valid JSON at '" + printable(reader.rest().substr(0, 20)) + "'"};
+  }
+  JsonValue root;
+  size_t values_left = kJsonValuesMax;
+  if (JsonReader(text).tree(root, values_left)) return root;
+  return Error{Errc::invalid_argument, "it has more than a million values"};
+}
+
+std::string canonical_json(const JsonValue& value) {
+  const auto sized = [](const std::string& text) { return std::to_string(text.size()) + '"' + text; };
+  if (value.is_string()) return sized(value.content());
+  if (value.is_number()) {
+    const ExactNumber number = exact_number(value.text);
+    return (number.sign < 0 ? "-." : ".") + number.digits + "e" + std::to_string(number.exponent);
+  }
+  std::vector<std::string> parts;
+  for (const JsonValue& item : value.items) parts.push_back(sized(item.name) + canonical_json(item));
+  if (value.is_object()) std::sort(parts.begin(), parts.end());
+  return value.text.front() + join(parts, ",") + value.text.back();
+}
+
+std::string json_checksum(std::string_view text) { return std::to_string(scrambled(JsonReader(text).hash()) >> 16); }
+
+std::string compact_json(std::string_view text) {
+  std::string compact;
+  while (!(text = trim_start(text)).empty()) {
+    const std::string_view piece = text.starts_with('"') ? JsonReader(text).value_text().value_or(text)
+                                                         : text.substr(0, text.find_first_of("\" \t\r\n"));
+    compact += piece;
+    text.remove_prefix(piece.size());
+  }
+  return compact;
+}
+
+bool is_json(std::string_view text, int depth) {
+  JsonReader reader(text);
+  return reader.value_text(depth) && trim(reader.rest()).empty();
 }
 
 bool is_json_number(std::string_view text) {

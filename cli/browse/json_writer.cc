@@ -25,7 +25,7 @@ void JsonWriter::string(std::string_view text) {
     }
     raw(text.substr(0, plain));
     if (plain == text.size()) break;
-    constexpr std::string_view kCharacters = "\"\\\n\r\t", kEscapes = R"(\"\\\n\r\t)";
+    constexpr std::string_view kCharacters = "\"\\\n\r\t\b\f", kEscapes = R"(\"\\\n\r\t\b\f)";
     if (const size_t known = kCharacters.find(text[plain]); known != std::string_view::npos) {
       raw(kEscapes.substr(2 * known, 2));
     } else if (static_cast<uint8_t>(text[plain]) < 0x20) {
@@ -37,6 +37,12 @@ void JsonWriter::string(std::string_view text) {
     text.remove_prefix(plain + 1);
   }
   raw("\"");
+}
+
+std::string quote_json(std::string_view text) {
+  std::string quoted;
+  JsonWriter(quoted).string(text);
+  return quoted;
 }
 
 void JsonWriter::base64(std::string_view bytes) {

@@ -3,6 +3,7 @@
 #include <array>
 #include <charconv>
 #include <cmath>
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -14,8 +15,9 @@ inline constexpr std::string_view kReplacementCharacter = "\xef\xbf\xbd";
 class JsonWriter {
  public:
   // Replaces the content of `into`, which must outlive the writer.
-  JsonWriter(std::string& into, size_t bytes_max) : text_(into), bytes_max_(bytes_max) { text_.clear(); }
+  JsonWriter(std::string& into, size_t bytes_max = SIZE_MAX / 2) : text_(into), bytes_max_(bytes_max) { text_.clear(); }
 
+  size_t bytes_max() const { return bytes_max_; }
   bool is_cut() const { return is_cut_; }
 
   void raw(std::string_view text);
@@ -38,5 +40,7 @@ class JsonWriter {
   const size_t bytes_max_;
   bool is_cut_ = false;
 };
+
+std::string quote_json(std::string_view text);
 
 }  // namespace millrace::browse

@@ -45,7 +45,7 @@ Status read_choice(const nlohmann::json& object, const char* name, const std::ve
 
 Result<Query> Query::parse(const nlohmann::json& object) {
   for (const char* const name : {"topic", "order", "partition", "offset", "time", "cursor", "limit", "filter", "match",
-                                 "keyFormat", "valueFormat", "part"}) {
+                                 "keyFormat", "valueFormat", "part", "detail", "scope"}) {
     if (!member_of(object, name).is_string() && !member_of(object, name).is_null()) return must_be(name, "a string");
   }
   Query query;
@@ -53,8 +53,9 @@ Result<Query> Query::parse(const nlohmann::json& object) {
   if (query.topic.empty() || query.topic.size() > kTopicNameBytesMax || !is_alphanumeric(query.topic, "._-")) {
     return must_be("topic", "a name of 1 to 249 letters, digits, periods, underscores and hyphens");
   }
-  const std::vector<std::string_view> formats{"auto", "json", "text", "hex", "schema"};
+  const std::vector<std::string_view> formats(kFormatNames.begin(), kFormatNames.end());
   TRY(read_choice(object, "order", {"newest", "oldest", "tail"}, query.order));
+  TRY(read_choice(object, "detail", {"usual", "complete", "line"}, query.detail));
   TRY(read_choice(object, "keyFormat", formats, query.key_format));
   TRY(read_choice(object, "valueFormat", formats, query.value_format));
   TRY(read_choice(object, "part", {std::string_view("key"), "value"}, query.part));
@@ -74,6 +75,10 @@ Result<Query> Query::parse(const nlohmann::json& object) {
     if (query.cursor->order != query.order) return must_be("order", "the same as on the previous page");
   }
   TRY_ASSIGN(query.filter, make_filter(string_of(object, "filter"), string_of(object, "match")));
+  if (string_of(object, "filter") == "exact" && string_of(object, "scope") != "all" && query.partitions.empty() &&
+      query.order != Order::tail && !query.cursor) {
+    query.exact_key = string_of(object, "match");
+  }
   return query;
 }
 

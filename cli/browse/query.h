@@ -10,6 +10,8 @@
 
 namespace millrace::browse {
 
+enum class Detail : uint8_t { usual, complete, line };
+
 // The members of all queries in browse.h.
 struct Query {
   std::string topic;
@@ -19,6 +21,8 @@ struct Query {
   std::optional<Cursor> cursor;
   size_t limit = 50;
   Filter filter;
+  std::string exact_key;  // "" unless the search may leave out the partitions of other keys
+  Detail detail = Detail::usual;
   Format key_format = Format::automatic, value_format = Format::automatic;
   Side part = Side::value;
 

@@ -1,12 +1,14 @@
 #include "cli/browse/registry.h"
 
 #include <algorithm>
+#include <map>
+#include <nlohmann/json.hpp>
 #include <set>
 
 #include "broker/base/mutex.h"
-#include "cli/browse/members.h"
+#include "broker/base/url.h"
+#include "broker/schemas/client/subjects.h"
 #include "cli/browse/notes.h"
-#include "cli/browse/registry_client.h"
 #include "cli/browse/schema.h"
 
 namespace millrace::browse {
@@ -14,103 +16,132 @@ namespace {
 
 using FoundSchema = Result<std::shared_ptr<const Schema>>;
 
-// Loads one schema with its references. Errors are those of RegistryClient.
+// Loads one schema with its references. Errors are those of schema_client::Client.
 class SchemaLoader {
  public:
-  SchemaLoader(RegistryClient& client, const Clock& clock)
+  SchemaLoader(const schema_client::Client& client, const Clock& clock)
       : client_(client), clock_(clock), end_(clock.now() + kTimeMax) {}
 
-  FoundSchema load(const SchemaId& id) {
+  FoundSchema load(const SchemaId& id, const std::string& subject) {
     const std::string path = (id.guid.empty() ? "/schemas/ids/" : "/schemas/guids/") + id.to_string();
-    TRY_ASSIGN(nlohmann::json document, client_.get(path));
-    const std::string type = string_of(document, "schemaType");
-    if (type == "JSON") return json_schema();
-    is_protobuf_ = type == "PROTOBUF";
-    if (!is_protobuf_ && !type.empty() && type != "AVRO") return Error{Errc::malformed, "its type is not supported"};
-    if (is_protobuf_) {
-      // The formats depend on the type, so the first request names none.
-      TRY_ASSIGN(document, client_.get(path + "?format=serialized"));
-    }
-    TRY(add("schema " + id.to_string(), document));
-    return is_protobuf_ ? protobuf_schema(sources_) : avro_schema(sources_);
+    std::string target = subject.empty() || !id.guid.empty() ? path : path + "?subject=" + percent_encoded(subject);
+    Result<Entry> entry = get(target);
+    if (!entry && target != path &&
+        (entry.error().code == Errc::not_found || entry.error().code == Errc::permission_denied))
+      entry = get(target = path);
+    TRY(entry);
+    const std::optional<schemas::Type> type = schemas::type_named(entry->schema.type);
+    if (!type) return Error{Errc::malformed, "its type is not supported"};
+    // The formats depend on the type, so the first request names none.
+    is_protobuf_ = type == schemas::Type::protobuf;
+    if (is_protobuf_) entry = get(target);
+    TRY(entry);
+    Result<schemas::SchemaPointer> parsed = parse(*type, *entry);
+    if (type == schemas::Type::json && (parsed || !is_outage(parsed.error()))) return json_schema(std::move(parsed));
+    TRY(parsed);
+    return is_protobuf_ ? protobuf_schema(*parsed) : avro_schema(*parsed);
   }
 
   size_t bytes() const { return bytes_; }
 
  private:
-  static constexpr Duration kTimeMax = std::chrono::seconds(5);
-  static constexpr size_t kReferencesMax = 100;
+  using Entry = schema_client::Entry;
+  static constexpr Duration kTimeMax = std::chrono::seconds(20);
 
-  // Empties the document, so that a chain of references does not keep all of them in memory.
-  Status add(const std::string& name, nlohmann::json& document) {
-    std::string text = string_of(document, "schema");
-    if (text.empty()) return Error{Errc::malformed, "the response contains no schema"};
-    bytes_ += text.size();
-    std::vector<std::pair<std::string, std::string>> references;
-    for (const nlohmann::json& reference : member_of(document, "references")) {
-      const nlohmann::json& version = member_of(reference, "version");
-      if (!version.is_number_integer()) return Error{Errc::malformed, "a reference has no version"};
-      const auto& [other, path] = references.emplace_back(
-          string_of(reference, "name"), "/subjects/" + percent_encoded(string_of(reference, "subject")) + "/versions/" +
-                                            std::to_string(version.get<int64_t>()) + "?deleted=true" +
-                                            (is_protobuf_ ? "&format=serialized" : ""));
-      bytes_ += other.size() + path.size();
-    }
-    document = nullptr;
-    if (bytes_ > kSchemaBytesMax) return Error{Errc::malformed, "it is too large"};
-    for (const auto& [other, path] : references) {
-      if (!seen_.insert(other).second) continue;
-      if (seen_.size() > kReferencesMax) return Error{Errc::malformed, "it has too many references"};
+  Result<Entry> get(std::string target) const {
+    if (is_protobuf_) target.append(target.find('?') == std::string::npos ? "?" : "&").append("format=serialized");
+    TRY_ASSIGN(const nlohmann::json document, client_.get(target));
+    return schema_client::entry_of(document);
+  }
+
+  Result<schemas::SchemaPointer> parse(schemas::Type type, const Entry& entry) {
+    TRY(add_references(entry));
+    std::vector<schemas::Source> sources;
+    for (const auto& [name, text] : references_) sources.push_back({name, text});
+    return schemas::parse(type, entry.schema.text, sources, schemas::Strictness::stored);
+  }
+
+  Status add_references(const Entry& entry) {
+    bytes_ += entry.schema.text.size();
+    for (const auto& reference : entry.schema.references)
+      bytes_ += sizeof reference + reference.name.size() + reference.subject.size();
+    if (bytes_ > schemas::kSourcesBytesMax) return Error{Errc::malformed, "it is too large"};
+    const std::string context =
+        entry.subject.substr(0, entry.subject.starts_with(":.") ? entry.subject.find(':', 1) + 1 : 0);
+    for (const auto& [name, subject, version] : entry.schema.references) {
+      if (!seen_.insert(name).second) continue;
+      if (seen_.size() > schemas::kReferencesMax) return Error{Errc::malformed, "it has too many references"};
       if (clock_.now() > end_) return Error{Errc::timed_out, "its references take too long"};
-      Result<nlohmann::json> found = client_.get(path);
+      Result<Entry> found =
+          get(schema_client::version_path(subject.starts_with(":.") ? subject : context + subject, version) +
+              "?deleted=true");
       if (!found && found.error().code == Errc::not_found) return Error{Errc::malformed, "a reference does not exist"};
-      if (!found) return found.error();
-      TRY(add(other, *found));
+      TRY(found);
+      TRY(add_references(*found));
+      references_.emplace_back(name, std::move(found->schema.text));
     }
-    sources_.push_back({name, std::move(text)});
     return ok();
   }
 
-  RegistryClient& client_;
+  const schema_client::Client& client_;
   const Clock& clock_;
   const TimePoint end_;
   bool is_protobuf_ = false;
   std::set<std::string> seen_;
-  std::vector<SchemaSource> sources_;
+  std::vector<std::pair<std::string, std::string>> references_;
   size_t bytes_ = 0;
 };
 
 class CachingRegistry final : public Registry {
  public:
-  CachingRegistry(std::unique_ptr<RegistryClient> client, const Clock& clock)
-      : clock_(clock), client_(std::move(client)) {}
+  CachingRegistry(schema_client::Client client, const Clock& clock) : clock_(clock), client_(std::move(client)) {}
 
-  FoundSchema find(const SchemaId& id) override {
-    if (auto known = cached(id)) return std::move(*known);
+  FoundSchema find(const SchemaId& id, const std::string& subject) override {
+    const std::string key = id.to_string() + " " + subject;
+    if (auto known = cached(key)) return std::move(*known);
     const MutexLock lock(loading_);
-    if (auto known = cached(id)) return std::move(*known);
+    if (auto known = cached(key)) return std::move(*known);
+    TRY(check_up());
     const TimePoint now = clock_.now();
-    if (now < down_until_) return Error{Errc::io, down_reason_};
-    if (failures_paid_at_ >= now + kFailureBurst * kFailureCost) {
+    // Binary keys must not use up the requests for the schemas of values.
+    TimePoint& paid_at = subject.ends_with("-key") ? key_failures_paid_at_ : failures_paid_at_;
+    if (paid_at >= now + kFailureBurst * kFailureCost) {
       return Error{Errc::overloaded, "The schema registry was not asked, because too many schema IDs were unknown."};
     }
-    SchemaLoader loader(*client_, clock_);
-    FoundSchema found = loader.load(id);
-    if (!found && found.error().code == Errc::io) {
-      down_until_ = clock_.now() + kDownTime;
-      down_reason_ = sentence("The schema registry is unavailable", found.error().context);
-      return Error{Errc::io, down_reason_};
-    }
+    SchemaLoader loader(client_, clock_);
+    FoundSchema found = loader.load(id, subject);
     if (!found) {
-      failures_paid_at_ = std::max(failures_paid_at_, now) + kFailureCost;
-      found.error().context =
-          sentence("Schema " + id.to_string() + " cannot be loaded from the registry", found.error().context);
+      found = failure("Schema " + id.to_string(), found.error());
+      if (!check_up() || found.error().code == Errc::shutting_down) return found;
+      paid_at = std::max(paid_at, now) + kFailureCost;
     }
-    keep(id, found, found ? loader.bytes() : 0);
+    keep(key, found, found ? loader.bytes() : 0);
     return found;
   }
 
+  Result<Version> version_of(const std::string& subject, int32_t number) override {
+    const MutexLock lock(loading_);
+    TRY(check_up());
+    const auto entry = schema_client::read_version(client_, subject, number, /*with_deleted=*/number != kLatest);
+    if (!entry) return failure("Subject " + printable(subject), entry.error());
+    return Version{entry->version, entry->id};
+  }
+
  private:
+  Status check_up() const REQUIRES(loading_) { return clock_.now() < down_until_ ? down_reason_ : ok(); }
+
+  Error failure(const std::string& what, const Error& why) REQUIRES(loading_) {
+    constexpr size_t kReasonBytesMax = 500;
+    const std::string reason =
+        why.code == Errc::not_found ? "it does not exist" : why.context.substr(0, kReasonBytesMax);
+    if (why.code != Errc::io && why.code != Errc::unsupported_version)
+      return {why.code, sentence(what + " cannot be loaded from the registry", reason)};
+    down_until_ = why.code == Errc::io ? clock_.now() + kDownTime : TimePoint::max();
+    down_reason_ =
+        why.code == Errc::io ? Error{Errc::io, sentence("The schema registry is unavailable", reason)} : no_registry();
+    return down_reason_.error();
+  }
+
   // Binary data may look like any number of IDs. So failed look-ups are limited to 10 a second.
   static constexpr Duration kFailureCost = std::chrono::milliseconds(100);
   static constexpr int kFailureBurst = 50;
@@ -125,9 +156,9 @@ class CachingRegistry final : public Registry {
     uint64_t last_use = 0;
   };
 
-  std::optional<FoundSchema> cached(const SchemaId& id) EXCLUDES(mutex_) {
+  std::optional<FoundSchema> cached(const std::string& key) EXCLUDES(mutex_) {
     const MutexLock lock(mutex_);
-    const auto place = cache_.find(id);
+    const auto place = cache_.find(key);
     if (place == cache_.end()) return std::nullopt;
     Entry& entry = place->second;
     if (!entry.found && clock_.now() - entry.loaded_at > kFailureLife) return std::nullopt;
@@ -135,12 +166,12 @@ class CachingRegistry final : public Registry {
     return entry.found;
   }
 
-  void keep(const SchemaId& id, const FoundSchema& found, size_t bytes) EXCLUDES(mutex_) {
+  void keep(const std::string& key, const FoundSchema& found, size_t bytes) EXCLUDES(mutex_) {
     const MutexLock lock(mutex_);
-    cache_.insert_or_assign(id, Entry{found, bytes + kEntryBytes, clock_.now(), ++uses_});
+    cache_.insert_or_assign(key, Entry{found, bytes + kEntryBytes, clock_.now(), ++uses_});
     size_t total = 0;
     for (const auto& [other, entry] : cache_) total += entry.bytes;
-    while (total > kCacheBytesMax) {
+    while (total > kCacheBytesMax && cache_.size() > 2 /* a key's and a value's */) {
       const auto oldest = std::ranges::min_element(cache_, {}, [](const auto& one) { return one.second.last_use; });
       total -= oldest->second.bytes;
       cache_.erase(oldest);
@@ -149,22 +180,20 @@ class CachingRegistry final : public Registry {
 
   const Clock& clock_;
   Mutex loading_;  // Taken before mutex_, and held during requests.
-  const std::unique_ptr<RegistryClient> client_ PT_GUARDED_BY(loading_);
+  const schema_client::Client client_ GUARDED_BY(loading_);
   TimePoint failures_paid_at_ GUARDED_BY(loading_) = TimePoint::min();
+  TimePoint key_failures_paid_at_ GUARDED_BY(loading_) = TimePoint::min();
   TimePoint down_until_ GUARDED_BY(loading_) = TimePoint::min();
-  std::string down_reason_ GUARDED_BY(loading_);
+  Status down_reason_ GUARDED_BY(loading_) = ok();
   Mutex mutex_;
-  std::map<SchemaId, Entry> cache_ GUARDED_BY(mutex_);
+  std::map<std::string, Entry> cache_ GUARDED_BY(mutex_);
   uint64_t uses_ GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace
 
-Result<std::unique_ptr<Registry>> Registry::open(io::FileSystem& files, Clock& clock, const std::string& url,
-                                                 const std::map<std::string, std::string>& settings,
-                                                 Duration request_timeout) {
-  TRY_ASSIGN(auto client, RegistryClient::open(files, url, settings, request_timeout));
-  return std::unique_ptr<Registry>(std::make_unique<CachingRegistry>(std::move(client), clock));
+std::unique_ptr<Registry> Registry::over(schema_client::Client client, const Clock& clock) {
+  return std::make_unique<CachingRegistry>(std::move(client), clock);
 }
 
 }  // namespace millrace::browse

@@ -5,6 +5,7 @@
 #include "broker/io/sim/sim_clock.h"
 #include "broker/io/sim/sim_file_system.h"
 #include "broker/objects/s3/server_test_support.h"
+#include "broker/schemas/client/transports.h"
 #include "broker/tls/context.h"
 #include "broker/tls/keys_test_support.h"
 #include "cli/browse/schema.h"
@@ -16,30 +17,32 @@ constexpr std::chrono::seconds kRegistryPatience{120};
 
 class RegistryTest : public testing::Test {
  protected:
+  Result<std::unique_ptr<Registry>> open_url(const std::string& url,
+                                             const std::map<std::string, std::string>& settings) {
+    TRY_ASSIGN(auto client, schema_client::over_http(files_, {url, settings, kRegistryPatience}));
+    return Registry::over(std::move(client), clock_);
+  }
   Result<std::unique_ptr<Registry>> open(const std::map<std::string, std::string>& settings = {}) {
-    return Registry::open(files_, clock_, server_.url().origin() + "/base/", settings, kRegistryPatience);
+    return open_url(server_.url().origin() + "/base/", settings);
   }
 
   io::sim::SimFileSystem files_;
   io::sim::SimClock clock_;
   std::atomic<int> status_ = 200;
-  std::atomic<bool> has_references_ = false;
   std::atomic<size_t> padding_ = 0;
-  objects::ScriptedServer server_{[this](size_t count, const httplib::Request&, httplib::Response& response) {
-    const std::string reference = R"({"subject": "s", "version": 1, "name": ")" + std::to_string(count) + "\"}";
+  objects::ScriptedServer server_{[this](size_t, const httplib::Request&, httplib::Response& response) {
     response.status = status_;
     response.set_header("Location", "/elsewhere");
-    response.body = R"({"schema": "\"long\")" + std::string(padding_, ' ') + R"(", "references": [)" +
-                    (has_references_ ? reference : "") + "]}";
+    response.body = R"({"schema": "\"long\")" + std::string(padding_, ' ') + "\"}";
   }};
 };
 
 TEST_F(RegistryTest, schemas_are_cached_until_the_cache_is_full) {
   const auto registry = *open({{"schema.registry.basic.auth.user.info", "a:b"}});
   padding_ = 400'000;
-  for (const int32_t id : {1, 2, 1, 3, 1}) EXPECT_TRUE(registry->find({id}));
+  for (const int32_t id : {1, 2, 1, 3, 1}) EXPECT_TRUE(registry->find({id}, ""));
   ASSERT_EQ(server_.requests().size(), 3U);
-  EXPECT_TRUE(registry->find({2}));
+  EXPECT_TRUE(registry->find({2}, ""));
   EXPECT_EQ(server_.requests().size(), 4U);
   EXPECT_EQ(server_.requests()[0].path, "/base/schemas/ids/1");
   EXPECT_EQ(server_.requests()[0].get_header_value("Authorization"), "Basic YTpi");
@@ -50,26 +53,31 @@ TEST_F(RegistryTest, failures_cause_few_requests_and_are_forgotten) {
     const auto registry = *open({{"bearer.auth.token", "t"}});
     const size_t before = server_.requests().size();
     status_ = status;
-    for (int32_t i = 0; i < 400; ++i) EXPECT_FALSE(registry->find({1 + i / 2}));
+    for (int32_t i = 0; i < 400; ++i) EXPECT_FALSE(registry->find({1 + i / 2}, ""));
     EXPECT_EQ(server_.requests().size() - before, requests) << status;
     status_ = 200;
     clock_.advance(std::chrono::minutes(1));
-    EXPECT_TRUE(registry->find({1}));
+    EXPECT_TRUE(registry->find({1}, ""));
   }
   EXPECT_EQ(server_.requests()[0].get_header_value("Authorization"), "Bearer t");
 }
 
 TEST_F(RegistryTest, references_are_bounded) {
-  has_references_ = true;
-  EXPECT_TRUE((*open())->find({1}).error().context.ends_with("too many references."));
+  int count = 0;
+  const schema_client::Client endless([&count](const schema_client::Call&) -> Result<schema_client::Reply> {
+    return schema_client::Reply{200,
+                                R"({"schema": "\"long\"", "references": [{"subject": "s", "version": 1, "name": ")" +
+                                    std::to_string(++count) + "\"}]}"};
+  });
+  EXPECT_TRUE(Registry::over(endless, clock_)->find({1}, "").error().context.ends_with("too many references."));
 }
 
 TEST_F(RegistryTest, wrong_settings_are_refused) {
   EXPECT_FALSE(open({{"bearer.auth.token", "a\r\nb: c"}}));
   EXPECT_FALSE(open({{"basic.auth.user.info", "a"}}));
   EXPECT_FALSE(open({{"bearer.auth.credentials.source", "OAUTHBEARER"}}));
-  EXPECT_FALSE(Registry::open(files_, clock_, "127.0.0.1", {}));
-  EXPECT_FALSE(Registry::open(files_, clock_, "https://127.0.0.1", {{"ssl.truststore.location", "/missing"}}));
+  EXPECT_FALSE(open_url("127.0.0.1", {}));
+  EXPECT_FALSE(open_url("https://127.0.0.1", {{"ssl.truststore.location", "/missing"}}));
 }
 
 TEST_F(RegistryTest, tls_uses_the_truststore_and_the_keystore) {
@@ -81,18 +89,17 @@ TEST_F(RegistryTest, tls_uses_the_truststore_and_the_keystore) {
                             SSL_CTX_get_cert_store(keys));
   server.set_read_timeout(kRegistryPatience);
   server.set_keep_alive_timeout(kRegistryPatience.count());
-  server.Get(".*",
-             [](const httplib::Request&, httplib::Response& response) { response.body = R"({"schemaType": "JSON"})"; });
+  server.Get(".*", [](const httplib::Request&, httplib::Response& response) {
+    response.body = R"({"schemaType": "JSON", "schema": "{}"})";
+  });
   const std::string url = "https://127.0.0.1:" + std::to_string(server.bind_to_any_port("127.0.0.1"));
   std::thread thread([&] { server.listen_after_bind(); });
   while (!server.is_running()) std::this_thread::yield();
   const auto works = [&](const std::string& trusted, const tls::KeyPair& own) {
-    const auto registry = *Registry::open(files_, clock_, url,
-                                          {{"ssl.truststore.certificates", trusted},
-                                           {"ssl.keystore.key", own.key},
-                                           {"ssl.keystore.certificate.chain", own.chain}},
-                                          kRegistryPatience);
-    return registry->find({1}).has_value();
+    const auto registry = *open_url(url, {{"ssl.truststore.certificates", trusted},
+                                          {"ssl.keystore.key", own.key},
+                                          {"ssl.keystore.certificate.chain", own.chain}});
+    return registry->find({1}, "").has_value();
   };
   EXPECT_TRUE(works(authority.chain, user));
   EXPECT_FALSE(works(authority.chain, {}));

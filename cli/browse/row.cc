@@ -2,6 +2,8 @@
 
 #include <nlohmann/json.hpp>
 
+#include "cli/browse/record_line.h"
+
 namespace millrace::browse {
 namespace {
 
@@ -11,6 +13,7 @@ nlohmann::json json_of_part(const std::optional<Part>& part) {
       {"format", part->format}, {"text", part->text}, {"bytes", part->bytes}, {"truncated", part->is_truncated}};
   if (const auto& id = part->schema)
     made["schemaId"] = id->guid.empty() ? nlohmann::json(id->number) : nlohmann::json(id->guid);
+  if (!part->type.empty()) made["type"] = part->type;
   if (!part->problem.empty()) made["problem"] = part->problem;
   return made;
 }
@@ -36,6 +39,13 @@ Row make_row(int32_t partition, const Record& record, Decoder& decoder, const Ro
   return row;
 }
 
+Row make_line_row(int32_t partition, const Record& record, Decoder& decoder, size_t bytes_max) {
+  Row row{partition, record.offset, record.timestamp, record.is_aborted};
+  if (record.view.value.value_or(BytesView()).size() > bytes_max) return row;
+  row.line = record_line(partition, record, decoder, bytes_max);
+  return row;
+}
+
 nlohmann::json json_of(const std::string& topic, const Row& row) {
   nlohmann::json headers = nlohmann::json::array();
   for (const auto& [name, value] : row.headers) headers.push_back({{"name", name}, {"value", json_of_part(value)}});
@@ -47,6 +57,7 @@ nlohmann::json json_of(const std::string& topic, const Row& row) {
                       {"key", json_of_part(row.key)},
                       {"value", json_of_part(row.value)},
                       {"headers", std::move(headers)}};
+  if (!row.line.empty()) made["line"] = row.line;
   if (row.omitted_headers > 0) made["omittedHeaders"] = row.omitted_headers;
   return made;
 }

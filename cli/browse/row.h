@@ -10,7 +10,8 @@ struct RowLimits {
   size_t text_bytes;  // of each part; all headers together get about twice as much
   size_t headers;
 };
-inline constexpr RowLimits kPreview{size_t{2} << 10, 32}, kInFull{size_t{256} << 10, 1000};
+inline constexpr RowLimits kPreview{size_t{2} << 10, 32}, kInFull{size_t{256} << 10, 1000},
+    kComplete{kWholeBytesMax, 100'000};
 
 // A record for people.
 struct Row {
@@ -21,9 +22,12 @@ struct Row {
   std::optional<Part> key{}, value{};
   std::vector<std::pair<std::string, std::optional<Part>>> headers{};
   size_t omitted_headers = 0;
+  std::string line{};  // see record_line()
 };
 
 Row make_row(int32_t partition, const Record& record, Decoder& decoder, const RowLimits& limits);
+// A row that has only its place, and its line unless that is longer than `bytes_max`.
+Row make_line_row(int32_t partition, const Record& record, Decoder& decoder, size_t bytes_max);
 // browse.h describes the result.
 nlohmann::json json_of(const std::string& topic, const Row& row);
 

@@ -9,6 +9,7 @@ constexpr Duration kPageTime = std::chrono::seconds(2), kTailTime = std::chrono:
 constexpr Duration kResponseTime = std::chrono::milliseconds(200);  // to use a response that comes late
 constexpr size_t kPageBytesMax = size_t{64} << 20;
 constexpr size_t kBytesBetweenClocks = size_t{16} << 10;
+constexpr size_t kLineBytesMax = size_t{32} << 10;
 constexpr size_t kFetchPartitionsMax = 128;
 constexpr int64_t kResponseKibMax = 4000, kWindowKibMin = 64, kWindowKibMax = 1024;
 constexpr int64_t kGrowth = 4;
@@ -36,8 +37,7 @@ class Scan {
         query_(query),
         notes_(notes),
         is_backward_(cursor.order == Order::newest),
-        has_registry_(registry != nullptr),
-        decoder_(registry, query.key_format, query.value_format) {
+        decoder_(registry, query.topic, query.key_format, query.value_format) {
     for (Lane& lane : cursor.lanes) runners_.push_back({lane});
   }
 
@@ -223,14 +223,16 @@ class Scan {
       }
       if (matches_.size() == query_.limit) displace_last();
       runner.matched = lane.rank;
-      matches_.emplace(lane.rank, Match{&runner, make_row(lane.partition, record, decoder_, kPreview),
-                                        record.offset >= source_.bounds(lane.partition).stable});
+      Row row = query_.detail == Detail::line ? make_line_row(lane.partition, record, decoder_, kLineBytesMax)
+                                              : make_row(lane.partition, record, decoder_, kPreview);
+      matches_.emplace(lane.rank,
+                       Match{&runner, std::move(row), record.offset >= source_.bounds(lane.partition).stable});
     }
     pass(lane, record.offset, record.offset + 1);
-    // The clock is slower than the search of a small record. With a registry, however, any record can take long.
+    // The clock is slower than the search of a small record. With a schema, however, any record can take long.
     unclocked_bytes_ +=
         1 + record.view.key.value_or(BytesView()).size() + record.view.value.value_or(BytesView()).size();
-    if (!has_registry_ && unclocked_bytes_ < kBytesBetweenClocks) return true;
+    if (!decoder_.has_met_schema() && unclocked_bytes_ < kBytesBetweenClocks) return true;
     unclocked_bytes_ = 0;
     return source_.clock().now() < stop_at_;
   }
@@ -251,7 +253,6 @@ class Scan {
   const Query& query_;
   Notes& notes_;
   const bool is_backward_;
-  const bool has_registry_;
   Decoder decoder_;
   BatchReader reader_;
   std::vector<Runner> runners_;

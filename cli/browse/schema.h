@@ -9,11 +9,14 @@
 #include <vector>
 
 #include "broker/base/result.h"
+#include "broker/schemas/formats/schema.h"
+#include "cli/browse/json_text.h"
 #include "cli/browse/json_writer.h"
 
 namespace millrace::browse {
 
-inline constexpr int kNestingMax = 64;  // of schemas and of decoded values
+inline constexpr int kNestingMax = 100;  // of decoded values
+inline constexpr int kExampleDepthMax = 6;
 
 struct SchemaId {
   int32_t number = 0;
@@ -29,28 +32,34 @@ struct Payload {
   std::optional<std::string_view> in_header{};  // the rest of the header, if the ID is in one
 };
 
-// Decodes keys and values. Immutable and thread-safe. The errors in this file are malformed, with a clause as context.
+struct Encoded {
+  std::string indexes{};  // of the Protobuf message; they follow the ID of the schema
+  std::string bytes{};
+};
+
+// Converts keys and values to and from JSON, as docs/guides/records.md describes. Immutable and thread-safe. The
+// context of an error is a clause.
 class Schema {
  public:
   virtual ~Schema() = default;
   virtual std::string_view format() const = 0;
-  // Stops without an error when the output is cut.
+  // Stops without an error when the output is cut. Error: malformed.
   virtual Status write(const Payload& payload, JsonWriter& out) const = 0;
+  // The full name of the payload's Avro type or Protobuf message, or "".
+  virtual std::string type_of(const Payload& /*payload*/) const { return {}; }
+  // The Protobuf messages, or the branches of an Avro schema that is a union.
+  virtual std::vector<std::string> types() const { return {}; }
+  // Whether `type` has to accompany its JSON, because encode() would otherwise choose another one.
+  virtual bool needs_name(std::string_view /*type*/) const { return false; }
+  // `type` is one of types(), or "". Error: invalid_argument, which names the field.
+  virtual Result<Encoded> encode(const JsonValue& value, const std::string& type) const = 0;
+  // Writes a value for people to fill in.
+  virtual void write_example(const std::string& type, JsonWriter& out) const = 0;
 };
 
-struct SchemaSource {
-  std::string name;  // by which other sources refer to it
-  std::string text;
-};
-
-// The last source is the schema itself. Each source may refer to earlier ones.
-//
-// Avro: a union appears as its value, a decimal as a number, and other bytes as base64.
-Result<std::shared_ptr<const Schema>> avro_schema(const std::vector<SchemaSource>& sources);
-// Protobuf: a source is a FileDescriptorProto in base64. Fields appear under their declared names,
-// unknown ones under their numbers, and bytes as base64. Scalars without presence appear even if they are zero.
-Result<std::shared_ptr<const Schema>> protobuf_schema(const std::vector<SchemaSource>& sources);
-// JSON Schema: the payload is JSON already, and is not validated against the schema.
-std::shared_ptr<const Schema> json_schema();
+std::shared_ptr<const Schema> avro_schema(schemas::SchemaPointer parsed);
+std::shared_ptr<const Schema> protobuf_schema(schemas::SchemaPointer parsed);
+// Decoding does not need the parsed schema, so only encode() reports its error.
+std::shared_ptr<const Schema> json_schema(Result<schemas::SchemaPointer> parsed);
 
 }  // namespace millrace::browse

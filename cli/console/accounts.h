@@ -4,6 +4,7 @@
 #include <set>
 #include <sstream>
 
+#include "cli/browse/registry.h"
 #include "cli/console/server/sharing.h"
 #include "cli/session/session.h"
 
@@ -24,6 +25,8 @@ struct Worker {
   std::ostringstream out, err;
   World world;
   std::unique_ptr<Session> session;
+  // For records. The cache of the built-in registry belongs to this login, and ends with the session.
+  std::shared_ptr<browse::Registry> registry;
 };
 
 // The console's tokens, and the connections of each. Connections are never shared between logins. Thread-safe.

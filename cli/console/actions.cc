@@ -119,11 +119,14 @@ nlohmann::json warnings_in(std::string_view errors) {
 }
 
 // The verb would read the record from standard input.
-Result<nlohmann::json> produce_given(Session& session, const console::Arguments& given) {
-  TRY_ASSIGN(kafka_client::NewRecord record, parse_record(given.text("record"), {.format = RecordFormat::json}));
-  record.number = 1;
+Result<nlohmann::json> produce_given(Worker& worker, const console::Arguments& given) {
+  Session& session = *worker.session;
   TRY_ASSIGN(const auto producer,
              kafka_client::Producer::open(session.cluster(), {.topic = given.text("name")}, session.world().random));
+  browse::Encoder encoder(*worker.registry, given.text("name"));
+  TRY_ASSIGN(kafka_client::NewRecord record,
+             parse_record(given.text("record"), {.format = RecordFormat::json, .encoder = &encoder}));
+  record.number = 1;
   TRY(producer->add(record));
   TRY(producer->flush());
   return nlohmann::json{{"result", {{"topic", given.text("name")}, {"records", producer->acknowledged()}}}};
@@ -193,7 +196,7 @@ std::string command_text(const Action& action, const console::Arguments& given, 
 
 Result<nlohmann::json> run_action(Worker& worker, const Action& action, const console::Arguments& given,
                                   const std::vector<std::string>& own_options) {
-  if (action.name == "records-produce") return produce_given(*worker.session, given);
+  if (action.name == "records-produce") return produce_given(worker, given);
   if (action.name == "user-set" && !given.has("password")) return Error{Errc::invalid_argument, "enter a password"};
   ClusterCommand command;
   CLI::App app;

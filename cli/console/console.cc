@@ -102,6 +102,11 @@ Reply Console::answer(const Call& call) {
       return console::refusal(401, broker.error().context);
     }
   }
+  if (auto& registry = (*worker)->registry; !registry) {
+    registry = options_.registry ? options_.registry
+                                 : browse::Registry::over(schema_client::over_kafka((*worker)->session->cluster()),
+                                                          (*worker)->world.clock);
+  }
   Reply reply = route(call, **worker);
   accounts_.give_back(*std::move(worker));
   return reply;
@@ -130,18 +135,24 @@ Reply Console::route(const Call& call, Worker& worker) {
   Session& session = *worker.session;
   if (call.name == "session") return reply_of(describe_session(worker));
   if (call.name.starts_with(kActions)) return reply_of(act(call.name.substr(kActions.size()), call, worker));
-  if (reads_records(call)) return read_records(call, session);
+  if (reads_records(call) || call.name == "record/encoding") return read_records(call, worker);
   if (kKafkaPages.contains(call.name)) return reply_of(kKafkaPages.at(call.name)(session, call.arguments));
   if (call.name == "subjects" || call.name == "subject" || call.name == "schema")
     return reply_of(read_schemas(call, session));
   return reply_of(ask_operator(call, session));
 }
 
-Reply Console::read_records(const Call& call, Session& session) {
+Reply Console::read_records(const Call& call, Worker& worker) {
+  Session& session = *worker.session;
   Json query = Json::object();
   for (const auto& [name, values] : call.arguments.all()) query[name] = values.front();
-  if (call.name == "records") return reply_of(browse::read_records(session.cluster(), options_.registry.get(), query));
-  if (call.name == "record") return reply_of(browse::read_record(session.cluster(), options_.registry.get(), query));
+  if (call.name == "records") return reply_of(browse::read_records(session.cluster(), worker.registry.get(), query));
+  if (call.name == "record") return reply_of(browse::read_record(session.cluster(), worker.registry.get(), query));
+  if (call.name == "record/encoding") {
+    // An external registry does not know the user, so the brokers decide whose topic this is.
+    const auto seen = session.cluster().view_existing({call.arguments.text("topic")});
+    return reply_of(seen ? browse::describe_encoding(*worker.registry, query) : seen.error());
+  }
   Result<std::string> bytes = browse::read_raw(session.cluster(), query);
   return bytes ? Reply{.body = *std::move(bytes), .is_download = true} : reply_of(bytes.error());
 }
@@ -196,10 +207,11 @@ Result<nlohmann::json> Console::act(const std::string& name, const Call& call, W
   }
   TRY(check_arguments(*action, call.arguments));
   std::vector<std::string> own_options;
-  if (name.starts_with("schema-")) {
+  if (name.starts_with("schema-") || (name == "records-produce" && !shares_registry())) {
     TRY_ASSIGN(own_options, registry_options(action->effect == Action::Effect::changes, *worker.session));
   }
   std::string where = options_.where;
+  if (name == "records-produce" && shares_registry()) where += " --schema-registry URL";
   for (const std::string& word : own_options) where.append(" ").append(shell_word(word));
   TRY_ASSIGN(Json manifest, manifest_for(name, call.arguments, *worker.session));
   if (!manifest.is_null()) return Json{{"manifest", std::move(manifest)}};

@@ -14,10 +14,10 @@ struct ConsoleOptions {
   std::string launcher{};  // "kubectl " if equivalent commands use the plugin
   std::string where{};     // the options that name the cluster in equivalent commands; see where_of()
   bool has_login = false;  // Otherwise the token in the link stands for the target's identity.
-  RegistryChoice registry_choice{};
   bool is_read_only = false;
   bool is_in_pod = false;
-  std::shared_ptr<browse::Registry> registry{};
+  RegistryChoice registry_choice{};
+  std::shared_ptr<browse::Registry> registry{};  // the one with that URL; all logins share its credentials
 };
 
 std::string where_of(const ClusterCommand& command);
@@ -40,7 +40,7 @@ class Console final : private console::Backend {
   console::Reply answer(const console::Call& call) override;
   console::Reply log_in(const console::Call& call);
   console::Reply route(const console::Call& call, Worker& worker);
-  console::Reply read_records(const console::Call& call, Session& session);
+  console::Reply read_records(const console::Call& call, Worker& worker);
   Result<Json> describe_session(Worker& worker);
   Result<Json> act(const std::string& name, const console::Call& call, Worker& worker);
   Result<Json> manifest_for(const std::string& action, const console::Arguments& given, Session& session);

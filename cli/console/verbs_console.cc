@@ -15,7 +15,7 @@ namespace {
 struct ConsoleFlags {
   ConsoleOptions options;
   std::string listen = "127.0.0.1:0";
-  std::string certificate, key, in_cluster, registry, registry_settings;
+  std::string certificate, key, in_cluster;
 };
 
 Result<std::string> read_option_file(World& world, const std::string& path) {
@@ -33,12 +33,11 @@ Result<tls::KeyPair> console_keys(World& world, const ConsoleFlags& flags) {
 }
 
 Result<std::unique_ptr<browse::Registry>> open_registry(World& world, const ConsoleFlags& flags) {
-  ClientSettings settings;
-  if (!flags.registry_settings.empty()) {
-    TRY_ASSIGN(const std::string text, read_option_file(world, flags.registry_settings));
-    TRY(add_settings(flags.registry_settings, text, settings));
-  }
-  return browse::Registry::open(world.fs, world.clock, flags.registry, {settings.begin(), settings.end()});
+  TRY_ASSIGN(schema_client::HttpOptions http, http_options_of(world, flags.options.registry_choice));
+  http.request_timeout = std::chrono::seconds(3);
+  http.reply_bytes_max = size_t{4} << 20;
+  TRY_ASSIGN(schema_client::Client client, schema_client::over_http(world.fs, http));
+  return browse::Registry::over(std::move(client), world.clock);
 }
 
 Result<std::unique_ptr<Console>> start_console(Session& session, const ConsoleFlags& flags) {
@@ -51,8 +50,7 @@ Result<std::unique_ptr<Console>> start_console(Session& session, const ConsoleFl
   if (!flags.key.empty()) {
     TRY_ASSIGN(options.web.keys, console_keys(world, flags));
   }
-  options.registry_choice = {flags.registry, flags.registry_settings};
-  if (!flags.registry.empty()) {
+  if (!options.registry_choice.url.empty()) {
     TRY_ASSIGN(options.registry, open_registry(world, flags));
   }
   options.target = session.target();
@@ -113,10 +111,7 @@ void add_console_verb(CLI::App& app, ClusterCommand& command) {
   chain->needs(option("--tls-key", "FILE", flags->key, "The PEM key of that certificate")->needs(chain));
   option("--allow-host", "NAME", flags->options.web.hosts,
          "A host name by which browsers reach the console. Repeat it for several names");
-  CLI::Option* const registry =
-      option("--schema-registry", "URL", flags->registry, "Decode records with this schema registry");
-  option("--schema-registry-config", "FILE", flags->registry_settings, "Client properties for the schema registry")
-      ->needs(registry);
+  add_registry_options(verb, flags->options.registry_choice);
   option("--in-cluster", "NAMESPACE/NAME", flags->in_cluster,
          "In a pod: read this KafkaCluster with the pod's service account");
   add_help(app, kConsoleHelp);

@@ -15,6 +15,7 @@ namespace {
 constexpr Duration kPatience = std::chrono::milliseconds(500);
 constexpr Duration kCommitInterval = std::chrono::seconds(5);
 constexpr Duration kTopicsInterval = std::chrono::seconds(10);  // between looks for new partitions
+constexpr Timestamp kLateRecordsMs = 1000;                      // from a record's timestamp to its arrival
 
 class Consumption {
  public:
@@ -87,27 +88,58 @@ class Consumption {
       const std::vector<kafka_client::TopicPartition>& partitions, const kafka_client::Positions& committed) {
     TRY_ASSIGN(const auto bounds, bounds_of(session_.cluster(), partitions, request_.isolation));
     TRY_ASSIGN(const kafka_client::Positions begins, offsets_at(session_.cluster(), request_.from, bounds));
+    const Position until = request_.until && !request_.follows ? *request_.until : Position{Position::Kind::end};
+    TRY_ASSIGN(const kafka_client::Positions ends, offsets_at(session_.cluster(), until, bounds));
+    stops_.clear();
     std::map<kafka_client::TopicPartition, kafka_client::Fetcher::Range> result;
     for (const auto& [partition, begin] : begins) {
       const auto known = committed.find(partition);
       const Offset first = new_.contains(partition) ? bounds.at(partition).begin : begin;
       result[partition] = {.begin = known == committed.end() ? first : known->second, .end = std::nullopt};
-      if (!request_.follows) result[partition].end = bounds.at(partition).end;
+      if (!request_.follows) result[partition].end = ends.at(partition);
     }
     return result;
   }
 
   bool has_enough() const { return request_.count && output_.added() >= *request_.count; }
 
+  bool waits_for_time() const { return request_.follows && request_.until; }
+
+  // A partition stops at its first record from the time `until` on.
+  bool is_after_stop(const kafka_client::ReadRecord& record) {
+    if (!waits_for_time()) return false;
+    const auto stop = stops_.find(record.partition);
+    if (stop != stops_.end() && record.offset >= stop->second) return true;
+    if (record.timestamp < request_.until->value) return false;
+    stops_.insert_or_assign(record.partition, record.offset);
+    return true;
+  }
+
+  // Once that time has come, the other partitions stop at their current ends.
+  Result<bool> has_stopped(const kafka_client::Fetcher& fetcher) {
+    if (!waits_for_time() || session_.world().clock.wall_ms() < request_.until->value + kLateRecordsMs) return false;
+    const kafka_client::Positions positions = fetcher.positions();
+    std::vector<kafka_client::TopicPartition> open;
+    for (const auto& [partition, position] : positions) {
+      if (!stops_.contains(partition)) open.push_back(partition);
+    }
+    TRY_ASSIGN(const auto bounds, bounds_of(session_.cluster(), open, request_.isolation));
+    for (const auto& [partition, within] : bounds) stops_.emplace(partition, within.end);
+    return std::all_of(positions.begin(), positions.end(),
+                       [&](const auto& one) { return one.second >= stops_.at(one.first); });
+  }
+
   // Reads once. Returns whether to go on.
   Result<bool> read_some(kafka_client::Fetcher& fetcher) {
     // A member of a group may have no partition for the time being.
     if (has_enough() || (!request_.follows && fetcher.is_at_end())) return false;
     if (session_.is_interrupted()) return Error{Errc::shutting_down, ""};  // also while records never stop
+    TRY_ASSIGN(const bool is_over, has_stopped(fetcher));
+    if (is_over) return false;
     const Duration patience = request_.idle ? std::min(kPatience, *request_.idle) : kPatience;
     if (!last_record_at_) last_record_at_ = session_.world().clock.now();
     TRY_ASSIGN(const bool had_records, fetcher.read(patience, [this](const kafka_client::ReadRecord& record) {
-      output_.add(record);
+      if (!is_after_stop(record)) output_.add(record);
       return !has_enough() && (!output_.is_full() || write());
     }));
     for (const std::string& gap : fetcher.take_gaps()) session_.world().err << "millrace: " << gap << std::endl;
@@ -179,7 +211,9 @@ class Consumption {
   }
 
   Status commit(kafka_client::Member& member, const kafka_client::Fetcher& fetcher) {
-    TRY(member.commit(fetcher.positions()));
+    kafka_client::Positions positions = fetcher.positions();
+    for (const auto& [partition, stop] : stops_) positions[partition] = std::min(positions[partition], stop);
+    TRY(member.commit(positions));
     if (member.was_commit_late()) {
       session_.world().err << "millrace: group " << printable(request_.group)
                            << " has distributed its partitions anew before the last records were committed; they "
@@ -200,6 +234,7 @@ class Consumption {
   const ConsumeRequest& request_;
   RecordOutput output_;
   kafka_client::Member* member_ = nullptr;  // while it reads for a group
+  kafka_client::Positions stops_;           // while it follows until a time
   bool is_idle_ = false;
   std::optional<TimePoint> last_record_at_;
   std::set<kafka_client::TopicPartition> known_;  // partitions of the topics

@@ -16,6 +16,8 @@ struct ConsumeRequest {
   std::vector<int32_t> partitions;  // empty: all
   // Without a group: where to begin. With a group: where to begin in partitions without a committed offset.
   Position from;
+  // The first position that is not read. With `follows`, it must be a time.
+  std::optional<Position> until;
   std::string group;              // "": none
   std::optional<int64_t> count;   // stop after so many records
   bool follows = false;           // wait for new records; otherwise stop at the current end
@@ -29,7 +31,8 @@ struct ConsumeOutcome {
   std::optional<Error> error;  // nothing if it did what was requested, or was interrupted
 };
 
-using AppendRecord = std::function<void(std::string& out, const kafka_client::ReadRecord& record)>;
+// Returns whether it has appended the record. An error ends the reading, and the record is not committed.
+using AppendRecord = std::function<Result<bool>(std::string& out, const kafka_client::ReadRecord& record)>;
 
 // "read_uncommitted" or "read_committed"
 std::optional<kafka_client::Isolation> isolation_named(std::string_view name);

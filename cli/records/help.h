@@ -18,6 +18,12 @@ Lines can end in LF or CRLF. A UTF-8 byte order mark at the start is skipped, an
 rejected. For a tab between key and value, use `--key-separator '\t'`. Blank lines are skipped if
 there is a separator, and in JSON input.
 
+If the schema registry has the subject `TOPIC-value` or `TOPIC-key`, the command encodes JSON with its
+latest schema, and stops at a line that does not fit. Hex, Base64, and data that has a schema ID
+already are written as they are. docs/guides/records.md describes the JSON of each type.
+
+  $ echo '{"id": 7, "placed": "2026-12-24T07:00:00Z"}' | millrace records produce orders
+
 The command writes each record exactly once, even if the partition's leader changes meanwhile. If
 the broker rejects a record, the error message gives its line number.
 
@@ -39,6 +45,17 @@ committed offsets.
 The JSON format includes every part of a record. A key or value that is not valid UTF-8 is
 Base64-encoded, and appears as `keyBase64` or `valueBase64`. A `null` value is a tombstone, which
 deletes its key from a compacted topic.
+
+Avro, Protobuf and JSON Schema data is decoded with the schema registry. The JSON format then has the
+decoded `value` as well as the original bytes in `valueBase64`. docs/guides/records.md has the
+details.
+
+A record must pass all filters, and `--count` counts the printed records. With `--group`, the command
+also commits the records that a filter leaves out. `--key` reads only the key's partition if samples
+of the topic show which one that is.
+
+  $ millrace records consume orders --from 2h --until 1h --where 'total > 100'
+  $ millrace records consume orders --key 42 --key-format long
 
 With `--share-group`, the command accepts each record after it has written the record to standard
 output. By default, a new group starts at the end of the topic. Without `--follow`, the command

@@ -68,8 +68,7 @@ class Production {
     }
     lines_.end();
     if (!request_.is_one) return add_lines();
-    kafka_client::NewRecord record = request_.defaults;
-    record.value = lines_.take_rest();
+    TRY_ASSIGN(kafka_client::NewRecord record, request_.parse(lines_.take_rest()));
     record.number = 1;
     return producer_->add(record);
   }
@@ -79,6 +78,7 @@ class Production {
       TRY_ASSIGN(const std::optional<std::string_view> line, lines_.next());
       if (!line) return ok();
       Result<kafka_client::NewRecord> record = request_.parse(*line);
+      if (!record && record.error().code == Errc::shutting_down) return record.error();
       if (!record && request_.skips_blank && line->find_first_not_of(" \t\r") == std::string_view::npos) continue;
       if (!record) {
         return Error{Errc::invalid_argument, "line " + std::to_string(lines_.number()) + ": " + record.error().context};

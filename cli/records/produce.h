@@ -13,10 +13,9 @@ namespace millrace::cli {
 struct ProduceRequest {
   kafka_client::ProducerOptions producer;
   std::string file;          // "": standard input
-  bool is_one = false;       // the whole input is the value of one record
+  bool is_one = false;       // the whole input is passed to `parse`
   bool skips_blank = false;  // lines of only spaces and tabs, unless they are valid records
   std::function<Result<kafka_client::NewRecord>(std::string_view line)> parse;
-  kafka_client::NewRecord defaults;  // for `is_one`
 };
 struct ProduceOutcome {
   int64_t records = 0;         // acknowledged by the brokers

@@ -14,11 +14,13 @@ constexpr Duration kBlockedOutputInterval = std::chrono::milliseconds(200);
 }  // namespace
 
 void RecordOutput::add(const kafka_client::ReadRecord& record) {
-  append_(text_, record);
-  ++added_;
+  if (refusal_) return;
+  const Result<bool> appended = append_(text_, record);
+  if (!appended) refusal_ = appended.error();
+  if (appended && *appended) ++added_;
 }
 
-bool RecordOutput::is_full() const { return text_.size() >= kOutputBytes; }
+bool RecordOutput::is_full() const { return refusal_ || text_.size() >= kOutputBytes; }
 
 int RecordOutput::write_text() {
   errno = 0;
@@ -37,6 +39,7 @@ Status RecordOutput::write(const std::function<void()>& while_blocked) {
   if (world_.out) {
     written_ = added_;
     meter_.show(written_);
+    if (refusal_) status_ = *refusal_;
   } else {
     has_reader_gone_ = failure == EPIPE;
     status_ = Error{Errc::io, "standard output cannot be written; is the disk full?"};

@@ -31,6 +31,7 @@ class RecordOutput {
   Meter meter_;
   std::string text_;
   Status status_ = ok();
+  std::optional<Error> refusal_;  // of `append_`; write() reports it after the earlier records
   bool has_reader_gone_ = false;
   int64_t added_ = 0;
   int64_t written_ = 0;

@@ -1,11 +1,10 @@
 #include "cli/records/record_text.h"
 
-#include <algorithm>
-#include <array>
 #include <nlohmann/json.hpp>
 
 #include "broker/base/strings.h"
 #include "broker/tls/base64.h"
+#include "cli/browse/record_line.h"
 #include "cli/output/text.h"
 #include "operator/kube/time.h"
 
@@ -16,7 +15,6 @@ using kafka_client::NewRecord;
 namespace {
 
 using nlohmann::json;
-using nlohmann::ordered_json;
 
 constexpr const char* kBase64Suffix = "Base64";  // "valueBase64" has bytes that are not UTF-8
 
@@ -71,21 +69,76 @@ Status read_headers(const json& headers, NewRecord& record) {
   return ok();
 }
 
+Status encode_side(std::string_view text, browse::Side side, const browse::Encoding& how, const ParseRules& rules,
+                   NewRecord& record) {
+  return rules.encoder == nullptr ? ok() : rules.encoder->encode(text, side, how, record);
+}
+
+bool names_schema_type(const std::string& format) {
+  return format == "avro" || format == "protobuf" || format == "json-schema";
+}
+
+std::string member_text(const json& object, const std::string& name) {
+  const auto found = object.find(name);
+  return found == object.end() || found->is_null() ? ""
+         : found->is_string()                      ? found->get<std::string>()
+                                                   : found->dump();
+}
+
+// Completes `how` from members such as valueFormat.
+Result<browse::Encoding> encoding_in(const json& object, const std::string& name, browse::Encoding how) {
+  const std::string format = member_text(object, name + "Format"), id = member_text(object, name + "SchemaId");
+  if (how.format == browse::Format::automatic && !format.empty()) {
+    const auto named = names_schema_type(format) ? browse::Format::schema : browse::format_named(format);
+    if (!named || named == browse::Format::hex)
+      return bad(name + "Format must be auto, text, schema, short, int, long, float or double");
+    how.format = *named;
+  }
+  if (!how.id && !id.empty()) {
+    how.id = browse::parse_schema_id(id);
+    if (!how.id) return bad(name + "SchemaId is neither a positive number nor a GUID");
+  }
+  if (how.type.empty()) how.type = member_text(object, name + "Type");
+  return how;
+}
+
+// It takes decoded values from the line itself, because the parsed object has rounded their numbers.
+Status read_side(std::string_view line, json& object, browse::Side side, const ParseRules& rules, NewRecord& record) {
+  const std::string name = browse::name_of(side), checksum = member_text(object, name + "Checksum");
+  const browse::Encoding& given = side == browse::Side::key ? rules.key : rules.value;
+  const std::optional<std::string_view> exact = browse::find_json(line, {name});
+  if (exact && !checksum.empty()) {
+    const bool has_other_schema = (given.id || !given.subject.empty()) && *exact != "null";
+    if (has_other_schema || browse::json_checksum(*exact) != checksum) object.erase(name + kBase64Suffix);
+  }
+  std::optional<std::string>& part = side == browse::Side::key ? record.key : record.value;
+  TRY_ASSIGN(part, member(object, name, part));
+  if (!part || object.contains(name + kBase64Suffix)) return ok();
+  TRY_ASSIGN(browse::Encoding how, encoding_in(object, name, given));
+  how.is_json = exact && (!exact->starts_with('"') || names_schema_type(member_text(object, name + "Format")));
+  how.is_copy = exact && !how.is_json && object.contains("offset");
+  return encode_side(how.is_json ? *exact : std::string_view(*part), side, how, rules, record);
+}
+
+bool is_record_member(std::string_view name) {
+  if (!name.starts_with("key") && !name.starts_with("value"))
+    return name == "topic" || name == "partition" || name == "offset" || name == "timestamp" || name == "headers";
+  name.remove_prefix(name.starts_with("key") ? 3 : 5);
+  return name.empty() || name == kBase64Suffix || name == "Format" || name == "SchemaId" || name == "Type" ||
+         name == "Checksum";
+}
+
 Result<NewRecord> parse_json(std::string_view line, const ParseRules& rules) {
-  const json object = json::parse(line, nullptr, /*allow_exceptions=*/false);
+  json object = json::parse(line, nullptr, /*allow_exceptions=*/false);
   if (!object.is_object()) return bad("it is not a JSON object such as {\"key\": \"a\", \"value\": \"b\"}");
   for (const auto& [name, value] : object.items()) {
-    constexpr std::array kKnown{"topic", "partition", "offset", "timestamp",  "headers",
-                                "key",   "keyBase64", "value",  "valueBase64"};
-    if (std::find(kKnown.begin(), kKnown.end(), name) == kKnown.end()) {
+    if (!is_record_member(name)) {
       return bad("'" + printable(name) +
                  "' is not a member of records; they have key, value, headers, partition and "
                  "timestamp");
     }
   }
   NewRecord record = rules.defaults;
-  TRY_ASSIGN(record.key, member(object, "key", rules.defaults.key));
-  TRY_ASSIGN(record.value, member(object, "value", std::nullopt));
   if (const auto partition = object.find("partition"); partition != object.end() && !rules.ignores_partitions) {
     const int64_t index = partition->is_number_integer() ? partition->get<int64_t>() : -1;
     if (index < 0 || index > INT32_MAX) return bad("partition is not the number of a partition");
@@ -98,37 +151,48 @@ Result<NewRecord> parse_json(std::string_view line, const ParseRules& rules) {
     record.timestamp = time->get<int64_t>();
   }
   if (const auto headers = object.find("headers"); headers != object.end()) TRY(read_headers(*headers, record));
+  for (const browse::Side side : {browse::Side::key, browse::Side::value})
+    TRY(read_side(line, object, side, rules, record));
   return record;
 }
 
-// Sets `name`, or `nameBase64` for bytes that are not UTF-8.
-void set(ordered_json& object, const std::string& name, std::optional<BytesView> bytes) {
-  if (!bytes) {
-    object[name] = nullptr;
-  } else if (is_utf8(as_text(*bytes))) {
-    object[name] = as_text(*bytes);
-  } else {
-    object[name + kBase64Suffix] = tls::to_base64(as_text(*bytes));
+// Removes the key and the separator from the line.
+Status take_key(std::string_view& line, const ParseRules& rules, NewRecord& record) {
+  const std::string& separator = *rules.key_separator;
+  size_t at = line.find(separator);
+  if (at == std::string_view::npos)
+    return bad("it has no key, because '" + printable(separator) + "' does not occur in it");
+  TRY_ASSIGN(record.key, decode(line.substr(0, at), rules.format));
+  const Status encoded =
+      rules.format == RecordFormat::text ? encode_side(*record.key, browse::Side::key, rules.key, rules, record) : ok();
+  if (!encoded && at == 0 && encoded.error().code == Errc::invalid_argument) {
+    record.key.reset();  // as `records consume` prints it
+  } else if (!encoded) {
+    // The separator may also occur within the JSON of the key.
+    at = line.find(separator, browse::find_json(line, {}).value_or("").size());
+    if (at == std::string_view::npos) return encoded.error();
+    TRY(encode_side(line.substr(0, at), browse::Side::key, rules.key, rules, record));
   }
+  line.remove_prefix(at + separator.size());
+  return ok();
 }
 
-void append_json(std::string& out, const kafka_client::ReadRecord& record) {
-  ordered_json object{{"topic", record.partition.topic},
-                      {"partition", record.partition.index.value()},
-                      {"offset", record.offset.value()},
-                      {"timestamp", record.timestamp}};
-  if (!record.headers.empty()) {
-    ordered_json headers = ordered_json::array();
-    for (const protocol::RecordHeader& header : record.headers) {
-      ordered_json& made = headers.emplace_back(ordered_json{{"name", as_text(header.name)}});
-      set(made, "value", header.value);
-    }
-    object["headers"] = std::move(headers);
+void append_side(std::string& out, const protocol::RecordView& record, browse::Side side, browse::Decoder& decoder,
+                 const PrintRules& rules) {
+  const std::string_view bytes = as_text(browse::bytes_of(record, side).value_or(BytesView()));
+  if (rules.format != RecordFormat::text) {
+    out += encode(bytes, rules.format);
+  } else if (const std::optional<browse::Decoded> decoded = decoder.whole(record, side)) {
+    std::string text(decoded->json);
+    if (const std::string type = decoded->type();
+        decoded->schema && decoded->schema->needs_name(type) && text.starts_with('{'))
+      text.insert(1, R"("@type":)" + browse::quote_json(type) + (text == "{}" ? "" : ","));
+    out += printable_json(std::move(text));
+  } else if (side == browse::Side::key || rules.is_terminal) {
+    out += printable(bytes);
+  } else {
+    out += bytes;
   }
-  set(object, "key", record.key);
-  set(object, "value", record.value);
-  out += printable_json(object.dump(-1, ' ', false, ordered_json::error_handler_t::replace));
-  out += '\n';
 }
 
 // With milliseconds: "2026-12-24T07:18:04.123Z".
@@ -138,12 +202,12 @@ std::string time_words(Timestamp time) {
 }
 
 // "a=1,b=2"
-std::string header_words(const std::vector<protocol::RecordHeader>& headers) {
+std::string header_words(const protocol::RecordView& record) {
   std::string words;
-  for (const protocol::RecordHeader& header : headers) {
-    words += (words.empty() ? "" : ",") + printable(as_text(header.name)) + "=";
-    if (header.value) words += printable(as_text(*header.value));
-  }
+  browse::any_header(record, [&words](std::string_view name, std::optional<std::string_view> value) {
+    words += (words.empty() ? "" : ",") + printable(name) + "=" + printable(value.value_or(""));
+    return false;
+  });
   return words;
 }
 
@@ -161,39 +225,32 @@ Result<NewRecord> parse_record(std::string_view line, const ParseRules& rules) {
   if (rules.format == RecordFormat::json) return parse_json(line, rules);
   NewRecord record = rules.defaults;
   if (rules.key_separator) {
-    const size_t at = line.find(*rules.key_separator);
-    if (at == std::string_view::npos) {
-      return bad("it has no key, because '" + printable(*rules.key_separator) + "' does not occur in it");
-    }
-    TRY_ASSIGN(record.key, decode(line.substr(0, at), rules.format));
-    line.remove_prefix(at + rules.key_separator->size());
+    TRY(take_key(line, rules, record));
+  } else if (record.key) {
+    TRY(encode_side(*record.key, browse::Side::key, rules.key, rules, record));
   }
   TRY_ASSIGN(record.value, decode(line, rules.format));
+  if (rules.format == RecordFormat::text) TRY(encode_side(line, browse::Side::value, rules.value, rules, record));
   return record;
 }
 
-void append_record(std::string& out, const kafka_client::ReadRecord& record, const PrintRules& rules) {
-  if (rules.format == RecordFormat::json) return append_json(out, record);
+void append_record(std::string& out, int32_t partition, const browse::Record& record, browse::Decoder& decoder,
+                   const PrintRules& rules) {
+  if (rules.format == RecordFormat::json) {
+    out.append(printable_json(browse::record_line(partition, record, decoder))).append("\n");
+    return;
+  }
   const auto add = [&out](const std::string& field) { out.append(field).append("\t"); };
-  if (rules.with_topic) add(record.partition.topic);
-  if (rules.with_partition) add(std::to_string(record.partition.index.value()));
-  if (rules.with_offset) add(std::to_string(record.offset.value()));
+  if (rules.with_topic) add(decoder.topic());
+  if (rules.with_partition) add(std::to_string(partition));
+  if (rules.with_offset) add(std::to_string(record.offset));
   if (rules.with_time) add(time_words(record.timestamp));
-  if (rules.with_headers) add(header_words(record.headers));
+  if (rules.with_headers) add(header_words(record.view));
   if (rules.with_key) {
-    const std::string key = record.key ? encode(as_text(*record.key), rules.format) : "";
-    add(rules.format == RecordFormat::text ? printable(key) : key);
+    append_side(out, record.view, browse::Side::key, decoder, rules);
+    out += '\t';
   }
-  if (record.value) {
-    const std::string_view value = as_text(*record.value);
-    if (rules.format != RecordFormat::text) {
-      out += encode(value, rules.format);
-    } else if (rules.is_terminal) {
-      out += printable(value);
-    } else {
-      out += value;
-    }
-  }
+  append_side(out, record.view, browse::Side::value, decoder, rules);
   out += '\n';
 }
 

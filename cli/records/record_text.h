@@ -6,8 +6,9 @@
 #include <utility>
 #include <vector>
 
-#include "broker/kafka_client/records/fetcher.h"
 #include "broker/kafka_client/records/producer.h"
+#include "cli/browse/decoder.h"
+#include "cli/browse/encoder.h"
 
 // Records as text, for `records produce` and `records consume`. docs/reference/cli.md describes the formats.
 namespace millrace::cli {
@@ -19,9 +20,11 @@ struct ParseRules {
   RecordFormat format = RecordFormat::text;
   std::optional<std::string> key_separator;  // the key is before the first occurrence on a line
   bool ignores_partitions = false;           // of JSON records
+  browse::Encoder* encoder = nullptr;        // null: nothing is encoded
+  browse::Encoding key{}, value{};           // They take precedence over what a JSON record says.
   kafka_client::NewRecord defaults;          // for what a line does not say
 };
-// The record of a line. Error: invalid_argument; the message says what is wrong with the line.
+// The record of a line. The message of an error says what is wrong with the line, or with the schema registry.
 Result<kafka_client::NewRecord> parse_record(std::string_view line, const ParseRules& rules);
 
 // What stands before the value on a line, in this order and separated by tabs.
@@ -35,7 +38,8 @@ struct PrintRules {
   bool with_key = false;
   bool is_terminal = false;  // control characters in values are escaped
 };
-// Appends the record and a line end.
-void append_record(std::string& out, const kafka_client::ReadRecord& record, const PrintRules& rules);
+// Appends the record and a line end. The formats hex and base64 show the bytes without decoding them.
+void append_record(std::string& out, int32_t partition, const browse::Record& record, browse::Decoder& decoder,
+                   const PrintRules& rules);
 
 }  // namespace millrace::cli

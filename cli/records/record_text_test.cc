@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "cli/base/line_reader.h"
+#include "cli/records/record_printer.h"
 #include "cli/session/position.h"
 
 namespace millrace::cli {
@@ -64,7 +65,8 @@ class RecordTextTest : public testing::Test {
  protected:
   std::string text(const PrintRules& rules) const {
     std::string out;
-    append_record(out, record_, rules);
+    RecordPrinter printer(nullptr, {.rules = rules}, nullptr);
+    EXPECT_TRUE(*printer.append(out, record_));
     return out;
   }
 

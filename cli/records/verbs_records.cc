@@ -6,19 +6,62 @@
 
 #include "cli/base/cli11.h"
 #include "cli/base/quantities.h"
+#include "cli/browse/key_partitions.h"
 #include "cli/records/help.h"
 #include "cli/records/produce.h"
-#include "cli/records/record_text.h"
+#include "cli/records/record_printer.h"
 #include "cli/records/share_consume.h"
 #include "cli/records/verbs.h"
 #include "cli/session/admin_verb.h"
+#include "cli/session/registry_choice.h"
 #include "operator/kube/time.h"
 
 namespace millrace::cli {
 
 namespace {
 
+Result<std::unique_ptr<browse::Registry>> record_schemas(Session& session, const RegistryChoice& choice) {
+  TRY_ASSIGN(schema_client::Client client, registry_of(session, choice));
+  return browse::Registry::over(std::move(client), session.world().clock);
+}
+
+void add_format_options(CLI::App* verb, browse::Format& key, browse::Format& value, const char* raw_help) {
+  CLI::Option* const raw = verb->add_flag(
+      "--raw", [&key, &value](int64_t) { key = value = browse::Format::text; }, raw_help);
+  for (browse::Format* const format : {&key, &value}) {
+    const std::string side = format == &key ? "key" : "value";
+    verb->add_option_function<std::string>(
+            "--" + side + "-format", [format](const std::string& name) { *format = *browse::format_named(name); },
+            "How " + side + "s are serialized: auto, text, schema, short, int, long, float or double. Default: auto")
+        ->type_name("FORMAT")
+        ->check(CLI::IsMember({"auto", "text", "schema", "short", "int", "long", "float", "double"}).description(""))
+        ->excludes(raw);
+  }
+}
+
+void add_encoding_options(CLI::App* verb, const std::string& side, browse::Encoding& how) {
+  CLI::Option* const subject =
+      add_text_option(verb, "--" + side + "-subject", how.subject, "SUBJECT",
+                      "Encode " + side + "s with this subject's latest schema. Default: TOPIC-" + side)
+          ->excludes("--raw");
+  const std::string id = "--" + side + "-schema-id";
+  verb->add_option_function<std::string>(
+          id,
+          [&how, id](const std::string& text) {
+            how.id = browse::parse_schema_id(text);
+            if (!how.id) throw CLI::ValidationError(id, "write a positive number or a GUID");
+          },
+          "Encode " + side + "s with this schema instead")
+      ->type_name("ID")
+      ->excludes(subject)
+      ->excludes("--raw");
+  add_text_option(verb, "--" + side + "-type", how.type, "NAME",
+                  "The Protobuf message, or the branch of an Avro union, of " + side + "s")
+      ->excludes("--raw");
+}
+
 struct ProduceOptions {
+  RegistryChoice registry;
   ProduceRequest request;
   ParseRules rules;
   std::vector<std::string> headers;
@@ -55,9 +98,21 @@ int produce(Session& session, const ProduceOptions& options) {
   }
   if (options.partition >= 0) defaults.partition = PartitionIndex(options.partition);
   request.skips_blank = true;
-  request.defaults = defaults;
+  if (request.is_one) {
+    rules.format = RecordFormat::text;
+    rules.key_separator.reset();
+  }
+  const auto registry = record_schemas(session, options.registry);
+  if (!registry) return usage_error(session, registry.error());
+  browse::Encoder encoder(**registry, request.producer.topic);
+  rules.encoder = &encoder;
   request.parse = [&rules](std::string_view line) { return parse_record(line, rules); };
   const ProduceOutcome outcome = produce(session, request);
+  if (!encoder.bypassed().empty()) {
+    print_warning(session, "records without a schema were copied as they are, although the subject " +
+                               encoder.bypassed() +
+                               " exists; --key-format schema and --value-format schema encode such records");
+  }
   errno = 0;
   if (session.is_json()) {
     session.world().out << nlohmann::json{{"topic", request.producer.topic}, {"records", outcome.records}}.dump()
@@ -71,8 +126,11 @@ int produce(Session& session, const ProduceOptions& options) {
 
 struct ConsumeOptions {
   ConsumeRequest request;
-  std::string from;
-  PrintRules rules;
+  std::string from, until;
+  RegistryChoice registry;
+  RecordPrinter::Options print;
+  std::vector<std::pair<std::string, std::string>> filters;  // see browse::make_filter()
+  bool reads_all_partitions = false;
   std::vector<std::string> fields;
   int64_t idle_ms = -1;
   std::string share_group;
@@ -91,20 +149,57 @@ void choose_fields(const std::vector<std::string>& fields, PrintRules& rules) {
   rules.with_key = has("key");
 }
 
+Status choose_range(const ConsumeOptions& options, Timestamp now, ConsumeRequest& request) {
+  if (!options.from.empty()) {
+    TRY_ASSIGN(request.from, parse_position(options.from, now));
+    if (request.from.kind == Position::Kind::end) request.follows = true;
+  }
+  if (options.until.empty()) return ok();
+  TRY_ASSIGN(const Position until, parse_position(options.until, now));
+  const bool is_time = until.kind == Position::Kind::time;
+  if (request.follows && !is_time)
+    return Error{Errc::invalid_argument, "while it waits for new records, --until takes only a time"};
+  if (until.kind == request.from.kind && (is_time || until.kind == Position::Kind::offset) &&
+      until.value < request.from.value)
+    return Error{Errc::invalid_argument, "--until is before --from"};
+  if (until.value <= now) request.follows = false;
+  request.until = until;
+  return ok();
+}
+
+void narrow_to_key(Session& session, browse::Registry& registry, browse::Format format, const std::string& key,
+                   ConsumeRequest& request) {
+  if (request.topics.size() != 1 || !request.partitions.empty() || !request.group.empty() || request.follows) return;
+  const auto source = browse::TopicSource::open(session.cluster(), request.topics[0]);
+  if (!source) return;  // The reading retries, or reports the error.
+  const browse::KeyPartitions found = browse::key_partitions(*source, &registry, request.topics[0], format, key);
+  request.partitions.assign(found.partitions.begin(), found.partitions.end());
+  if (found.note.empty()) return;
+  session.world().err << "millrace: " << found.note
+                      << (found.partitions.empty() ? "" : " --all-partitions also reads the others.") << std::endl;
+}
+
 int consume(Session& session, const ConsumeOptions& options) {
   ConsumeRequest request = options.request;
-  if (!options.from.empty()) {
-    const Result<Position> from = parse_position(options.from, session.world().clock.wall_ms());
-    if (!from) return usage_error(session, from.error());
-    request.from = *from;
-    if (from->kind == Position::Kind::end) request.follows = true;
-  }
+  if (const Status range = choose_range(options, session.world().clock.wall_ms(), request); !range)
+    return usage_error(session, range.error());
   if (options.idle_ms >= 0) request.idle = std::chrono::milliseconds(options.idle_ms);
-  PrintRules rules = options.rules;
-  choose_fields(options.fields, rules);
-  rules.is_terminal = session.world().is_terminal;
-  const AppendRecord append = [&rules](std::string& out, const kafka_client::ReadRecord& record) {
-    append_record(out, record, rules);
+  const auto registry = record_schemas(session, options.registry);
+  if (!registry) return usage_error(session, registry.error());
+  RecordPrinter::Options print = options.print;
+  choose_fields(options.fields, print.rules);
+  print.rules.is_terminal = session.world().is_terminal;
+  for (const auto& [kind, match] : options.filters) {
+    const Result<browse::Filter> filter =
+        match.empty() ? Error{Errc::invalid_argument, "a filter is empty"} : browse::make_filter(kind, match);
+    if (!filter) return usage_error(session, filter.error());
+    print.filters.push_back(*filter);
+    if (kind == "exact" && !options.reads_all_partitions) narrow_to_key(session, **registry, print.key, match, request);
+  }
+  RecordPrinter printer(registry->get(), std::move(print),
+                        [&session](const std::string& text) { print_warning(session, text); });
+  const AppendRecord append = [&printer](std::string& out, const kafka_client::ReadRecord& record) {
+    return printer.append(out, record);
   };
   const bool is_shared = !options.share_group.empty();
   if (is_shared) request.group = options.share_group;
@@ -152,7 +247,28 @@ void add_produce(CLI::App& records, ClusterCommand& command) {
   verb->add_flag(
       "--leader-only", [&request](int64_t) { request.producer.waits_for_all_replicas = false; },
       "Wait for the leader only, not for all in-sync replicas");
+  add_format_options(verb, options->rules.key.format, options->rules.value.format,
+                     "Write keys and values as they are, even if the topic has a schema");
+  add_encoding_options(verb, "key", options->rules.key);
+  add_encoding_options(verb, "value", options->rules.value);
+  add_registry_options(verb, options->registry);
   add_json_option(verb, command);
+}
+
+void add_filter_options(CLI::App* verb, ConsumeOptions& options) {
+  const auto add = [&](const char* name, const char* kind, const char* type, const char* help) {
+    return verb
+        ->add_option_function<std::string>(
+            name, [&options, kind](const std::string& match) { options.filters.emplace_back(kind, match); }, help)
+        ->type_name(type);
+  };
+  CLI::Option* const key = add("-k,--key", "exact", "KEY", "Only records with exactly this key");
+  verb->add_flag("--all-partitions", options.reads_all_partitions, "Look for the key in all partitions")->needs(key);
+  add("-H,--header", "header", "NAME[=VALUE]", "Only records with this header");
+  add("--contains", "text", "TEXT", "Only records with this text in the key, the value or a header");
+  add("--regex", "regex", "RE2", "Only records whose key or value matches this regular expression");
+  add("--where", "field", "CONDITION",
+      "Only records whose value meets a condition, such as 'total > 10 and state = paid'");
 }
 
 void add_consume(CLI::App& records, ClusterCommand& command) {
@@ -167,6 +283,8 @@ void add_consume(CLI::App& records, ClusterCommand& command) {
           "Where to begin: beginning, end, an offset, -N for the last N records of each partition, a time such as "
           "2026-12-24T07:00:00Z, or 15m for 15 minutes ago. Default: beginning")
       ->type_name("POSITION");
+  add_text_option(verb, "--until", options->until, "POSITION",
+                  "Stop each partition before this time or offset, which is written as for --from");
   verb->add_flag("--follow", request.follows, "Wait for new records until Ctrl-C");
   verb->add_option("-n,--count", request.count, "Stop after this number of records")
       ->check(CLI::Range(int64_t{1}, INT64_MAX).description(""));
@@ -179,10 +297,11 @@ void add_consume(CLI::App& records, ClusterCommand& command) {
              "--isolation-level", [&request](const std::string& name) { request.isolation = *isolation_named(name); },
              "Whether to leave out records of transactions that are open or were aborted. Default: read_uncommitted"),
          {"read_uncommitted", "read_committed"});
-  one_of(verb->add_option_function<std::string>(
-             "-o,--output", [options](const std::string& name) { options->rules.format = *record_format_of(name); },
-             "Format of records, one on a line. Default: text"),
-         {"text", "json", "hex", "base64"});
+  one_of(
+      verb->add_option_function<std::string>(
+          "-o,--output", [options](const std::string& name) { options->print.rules.format = *record_format_of(name); },
+          "Format of records, one on a line. Default: text"),
+      {"text", "json", "hex", "base64"});
   verb->add_option("-w,--with", options->fields,
                    "Fields before the value: topic, partition, offset, time, headers, key")
       ->type_name("FIELD[,…]")
@@ -192,9 +311,14 @@ void add_consume(CLI::App& records, ClusterCommand& command) {
   add_time_option(verb, "--idle-timeout", "Fail if no record arrives for this time, such as 500ms or 30s",
                   {.bare = std::chrono::milliseconds(1)},
                   [options](std::chrono::milliseconds time) { options->idle_ms = time.count(); });
+  add_filter_options(verb, *options);
+  add_format_options(verb, options->print.key, options->print.value, "Print keys and values without decoding them");
+  add_registry_options(verb, options->registry);
   CLI::Option* const shared = add_text_option(verb, "--share-group", options->share_group, "GROUP",
                                               "Read as a member of this share group, and accept the printed records");
   shared->excludes("--group", "--from", "--partition", "--isolation-level");
+  for (const char* const other : {"--until", "--key", "--header", "--contains", "--regex", "--where"})
+    shared->excludes(other);
   verb->add_option("--max-records", options->share.records_max,
                    "Fetch at most this number of a share group's records at a time. Default: 500")
       ->check(CLI::Range(1, 10'000).description(""))

@@ -268,9 +268,11 @@ int run_consumer(Session& session, const KafkaOptions& options) {
   const Result<ConsumeRequest> request = request_of(session, options, session.settings());
   if (!request) return usage_error(session, request.error());
   const Formatter formatter(*format);
-  const ConsumeOutcome outcome = consume(
-      session, *request,
-      [&formatter](std::string& out, const kafka_client::ReadRecord& record) { formatter.append(out, record); });
+  const ConsumeOutcome outcome =
+      consume(session, *request, [&formatter](std::string& out, const kafka_client::ReadRecord& record) {
+        formatter.append(out, record);
+        return true;
+      });
   session.world().err << "Processed a total of " << outcome.records << " messages" << std::endl;
   return outcome.error ? fail(session, *outcome.error) : kDone;
 }

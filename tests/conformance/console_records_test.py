@@ -263,7 +263,7 @@ class Records(BrokerTest):
         for side in ("key", "value"):
             parts = [row[side] for row in self.read(order="oldest")]
             self.assertEqual([(part["format"], json.loads(part["text"], parse_float=decimal.Decimal)) for part in parts],
-                             [("avro", priced), ("protobuf", dated), ("json-schema", order)] * 2)
+                             [("avro", priced), ("protobuf", {**order, "at": "1970-01-01T00:00:05Z", "month": "MARCH"}), ("json-schema", order)] * 2)
         self.assertEqual(len(self.read(filter="field", match="cities[0].name = Zürich")), 6)
         self.assertEqual(len(self.read(filter="key", match=str(LARGEST))), 6)
         self.assertEqual(self.record(0, valueFormat="hex")["value"]["text"], records[0]["value"].hex())

@@ -65,6 +65,8 @@ class MockRegistry:
                 return self.register(subject, body)
             case ["subjects", subject] if body:
                 return self._find(subject=subject, schema=body["schema"])
+            case ["subjects", subject, "versions", "latest"]:
+                found = next((one for one in reversed(self._schemas) if one["subject"] == subject), None)
             case ["subjects", subject, "versions", version]:
                 found = self._find(subject=subject, version=version)
             case ["schemas", "ids", number]:

@@ -1,55 +1,26 @@
 #include "cli/browse/serde/avro_reader.h"
 
-#include <algorithm>
 #include <cstring>
 
 #include "broker/protocol/varint.h"
+#include "cli/browse/serde/decimals.h"
+#include "cli/browse/serde/uuid_text.h"
 
-namespace millrace::browse {
+namespace millrace::browse::avro {
 namespace {
-
-constexpr size_t kDecimalBytesMax = 64;  // the conversion takes quadratic time
-
-// `bytes` is a big-endian integer in two's complement, and is not empty.
-std::string decimal_text(std::string_view bytes, size_t scale) {
-  std::vector<uint8_t> magnitude(bytes.begin(), bytes.end());
-  const bool is_negative = magnitude.front() >= 0x80;
-  if (is_negative) {
-    for (uint8_t& byte : magnitude) byte = static_cast<uint8_t>(~byte);
-    for (auto byte = magnitude.rbegin(); byte != magnitude.rend(); ++byte) {
-      if (++*byte != 0) break;
-    }
-  }
-  std::string text;
-  for (size_t digits = 0; digits <= scale || std::ranges::max(magnitude) > 0; ++digits) {
-    if (digits == scale && scale > 0) text += '.';
-    unsigned remainder = 0;
-    for (uint8_t& byte : magnitude) {
-      remainder = remainder * 256 + byte;
-      byte = static_cast<uint8_t>(remainder / 10);
-      remainder %= 10;
-    }
-    text += static_cast<char>('0' + remainder);
-  }
-  if (is_negative) text += '-';
-  std::reverse(text.begin(), text.end());
-  return text;
-}
 
 // An item may take no input, but each one writes output. So the limit of the output also limits the items.
 class AvroReader {
  public:
   AvroReader(std::string_view bytes, JsonWriter& out) : bytes_(bytes), out_(out) {}
 
-  Status read(const AvroType& type) {
+  Status read(const Type& type) {
     value(type, 0);
     if (at_ < bytes_.size()) fail("bytes follow the value");
     return problem_ == nullptr ? ok() : Error{Errc::malformed, problem_};
   }
 
  private:
-  using Kind = AvroType::Kind;
-
   bool goes_on() const { return problem_ == nullptr && !out_.is_cut(); }
   void fail(const char* why) {
     if (goes_on()) problem_ = why;
@@ -77,12 +48,48 @@ class AvroReader {
     return number;
   }
 
-  void binary(const AvroType& type, std::string_view bytes) {
-    if (!type.scale || bytes.empty() || bytes.size() > kDecimalBytesMax) return out_.base64(bytes);
-    out_.raw(decimal_text(bytes, *type.scale));
+  void whole_number(const Type& type) {
+    const int64_t number = integer();
+    if (type.kind == Kind::int32 && number != static_cast<int32_t>(number)) return fail("an int is out of range");
+    const std::optional<TimeUnit> unit = time_unit(type);
+    const std::optional<std::string> time = unit ? moment_text(unit->moment_of(number), unit->form) : std::nullopt;
+    time ? out_.string(*time) : out_.number(number);
   }
 
-  void blocks(const AvroType& type, int depth) {
+  void binary(const Type& type, std::string_view bytes) {
+    if (!goes_on()) return;
+    const Binary form = binary_form(type);
+    if (form == Binary::plain) return out_.base64(bytes);
+    if (form == Binary::uuid) return out_.string(uuid_text(bytes));
+    AvroReader inner(bytes, out_);
+    if (form == Binary::duration) {
+      out_.raw("{");
+      for (const std::string_view part : kDurationParts) {
+        out_.member(part);
+        out_.number(inner.little_endian<uint32_t>());
+      }
+      return out_.raw("}");
+    }
+    const std::string_view unscaled = form == Binary::decimal ? bytes : inner.take(inner.natural());
+    const size_t scale = form == Binary::decimal ? static_cast<size_t>(type.scale) : inner.natural();
+    if (inner.goes_on() && is_decimal(unscaled, scale)) return out_.raw(decimal_text(unscaled, scale));
+    out_.raw(R"({"base64":)");
+    out_.base64(bytes);
+    out_.raw("}");
+  }
+
+  void choice(const Type& type, int depth) {
+    const size_t index = natural();
+    if (index >= type.children.size()) return fail("a union has no such branch");
+    const Type& branch = *type.children[index];
+    if (branch.kind == Kind::null || !names_branches(type)) return value(branch, depth + 1);
+    out_.raw("{");
+    out_.member(branch.label());
+    value(branch, depth + 1);
+    out_.raw("}");
+  }
+
+  void blocks(const Type& type, int depth) {
     const bool is_map = type.kind == Kind::map;
     out_.raw(is_map ? "{" : "[");
     for (int64_t count = integer(); count != 0 && goes_on(); count = integer()) {
@@ -95,7 +102,7 @@ class AvroReader {
     out_.raw(is_map ? "}" : "]");
   }
 
-  void value(const AvroType& type, int depth) {
+  void value(const Type& type, int depth) {
     if (depth > kNestingMax) return fail("it is nested too deeply");
     switch (type.kind) {
       case Kind::null:
@@ -104,8 +111,9 @@ class AvroReader {
         const auto byte = little_endian<uint8_t>();
         return byte > 1 ? fail("a boolean is neither 0 nor 1") : out_.raw(byte == 1 ? "true" : "false");
       }
-      case Kind::integer:
-        return out_.number(integer());
+      case Kind::int32:
+      case Kind::int64:
+        return whole_number(type);
       case Kind::float32:
         return out_.number(little_endian<float>());
       case Kind::float64:
@@ -113,26 +121,23 @@ class AvroReader {
       case Kind::bytes:
         return binary(type, take(natural()));
       case Kind::fixed:
-        return binary(type, take(type.size));
+        return binary(type, take(static_cast<size_t>(type.size)));
       case Kind::string:
         return out_.string(take(natural()));
       case Kind::enumeration: {
         const size_t index = natural();
-        return index < type.names.size() ? out_.string(type.names[index]) : fail("an enum has no such symbol");
+        return index < type.symbols.size() ? out_.string(type.symbols[index]) : fail("an enum has no such symbol");
       }
-      case Kind::choice: {
-        const size_t index = natural();
-        return index < type.children.size() ? value(*type.children[index], depth + 1)
-                                            : fail("a union has no such branch");
-      }
+      case Kind::choice:
+        return choice(type, depth);
       case Kind::array:
       case Kind::map:
         return blocks(type, depth);
       case Kind::record:
         out_.raw("{");
-        for (size_t i = 0; i < type.children.size() && goes_on(); ++i) {
-          out_.member(type.names[i]);
-          value(*type.children[i], depth + 1);
+        for (size_t i = 0; i < type.fields.size() && goes_on(); ++i) {
+          out_.member(type.fields[i].name);
+          value(*type.fields[i].type, depth + 1);
         }
         return out_.raw("}");
     }
@@ -146,8 +151,10 @@ class AvroReader {
 
 }  // namespace
 
-Status write_avro(const AvroType& type, std::string_view bytes, JsonWriter& out) {
-  return AvroReader(bytes, out).read(type);
+Status decode(const Type& type, std::string_view bytes, JsonWriter& out) {
+  if (!is_bare(type)) return AvroReader(bytes, out).read(type);
+  out.base64(bytes);
+  return ok();
 }
 
-}  // namespace millrace::browse
+}  // namespace millrace::browse::avro

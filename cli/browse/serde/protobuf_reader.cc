@@ -5,27 +5,25 @@
 #include <cstring>
 #include <span>
 
-#include <google/protobuf/descriptor.h>
+#include "cli/browse/serde/decimals.h"
+#include "cli/browse/serde/protobuf_types.h"
+#include "cli/browse/serde/times.h"
 
-namespace millrace::browse {
+namespace millrace::browse::proto {
 namespace {
 
 class ProtobufReader {
  public:
-  using Type = google::protobuf::Descriptor;
+  ProtobufReader(const Type& root, JsonWriter& out) : root_(root), out_(out) {}
 
-  explicit ProtobufReader(JsonWriter& out) : out_(out) {}
-
-  Status read(const Type& type, std::string_view bytes) {
+  Status read(std::string_view bytes) {
     const Item whole{.wire = kSized, .bytes = bytes};
-    message(type, {&whole, 1}, 0);
+    message(root_, {&whole, 1}, 0);
     return problem_ == nullptr ? ok() : Error{Errc::malformed, problem_};
   }
 
  private:
-  using Field = google::protobuf::FieldDescriptor;
   static constexpr size_t kItemsMax = size_t{1} << 17;
-  static constexpr uint8_t kVarint = 0, kFixed64 = 1, kSized = 2, kGroup = 3, kGroupEnd = 4, kFixed32 = 5;
 
   // One occurrence of a field. The default stands for zero or empty.
   struct Item {
@@ -33,29 +31,9 @@ class ProtobufReader {
     uint8_t wire = kVarint;
     uint64_t bits = 0;
     std::string_view bytes{};
+    size_t place = 0;  // later occurrences have higher ones
   };
   using Items = std::span<const Item>;
-
-  static uint8_t wire_of(const Field& field) {
-    switch (field.type()) {
-      case Field::TYPE_DOUBLE:
-      case Field::TYPE_FIXED64:
-      case Field::TYPE_SFIXED64:
-        return kFixed64;
-      case Field::TYPE_FLOAT:
-      case Field::TYPE_FIXED32:
-      case Field::TYPE_SFIXED32:
-        return kFixed32;
-      case Field::TYPE_STRING:
-      case Field::TYPE_BYTES:
-      case Field::TYPE_MESSAGE:
-        return kSized;
-      case Field::TYPE_GROUP:
-        return kGroup;
-      default:
-        return kVarint;
-    }
-  }
 
   static Items numbered(Items sorted, int number) {
     const std::span found(std::ranges::lower_bound(sorted, number, {}, &Item::number),
@@ -93,9 +71,9 @@ class ProtobufReader {
 
   Item take_item(std::string_view& rest, int depth) {
     if (depth > kNestingMax) fail("it is nested too deeply");
-    if (++items_ > kItemsMax) fail("it has too many fields to be shown");
+    if (++items_ > std::max(kItemsMax, out_.bytes_max() / sizeof(Item))) fail("it has too many fields to be shown");
     const uint64_t tag = take_bits(rest, kVarint);
-    Item item{.number = static_cast<int>(tag >> 3), .wire = static_cast<uint8_t>(tag & 7)};
+    Item item{.number = static_cast<int>(tag >> 3), .wire = static_cast<uint8_t>(tag & 7), .place = items_};
     if (tag > UINT32_MAX || item.number == 0 || item.wire > kFixed32) fail("a field has an invalid tag");
     if (item.wire == kSized) {
       item.bytes = take(rest, take_bits(rest, kVarint));
@@ -122,9 +100,10 @@ class ProtobufReader {
   }
 
   void single(const Field& field, Items items, int depth) {
-    const Item last = items.empty() ? Item{.wire = wire_of(field)} : items.back();
-    // A field whose type comes from a missing import looks like a message, even if it is an enum.
-    if (last.wire != wire_of(field)) return untyped(last);
+    const Item last = items.empty() ? Item{} : items.back();
+    for (const Item& item : items) {
+      if (item.wire != wire_of(field)) return fail("a field has another type than the schema says");
+    }
     uint64_t bits = last.bits;
     if (field.type() == Field::TYPE_SINT32 || field.type() == Field::TYPE_SINT64) bits = (bits >> 1) ^ (0 - (bits & 1));
     switch (field.cpp_type()) {
@@ -144,8 +123,7 @@ class ProtobufReader {
         return out_.raw(bits != 0 ? "true" : "false");
       case Field::CPPTYPE_ENUM: {
         const auto* const symbol = field.enum_type()->FindValueByNumber(static_cast<int32_t>(bits));
-        const bool is_known = symbol != nullptr && symbol->name() != "PLACEHOLDER_VALUE";  // of a missing import
-        return is_known ? out_.string(symbol->name()) : out_.number(static_cast<int32_t>(bits));
+        return symbol != nullptr ? out_.string(symbol->name()) : out_.number(static_cast<int32_t>(bits));
       }
       case Field::CPPTYPE_STRING:
         return field.type() == Field::TYPE_BYTES ? out_.base64(last.bytes) : out_.string(last.bytes);
@@ -155,7 +133,12 @@ class ProtobufReader {
   }
 
   void untyped(const Item& item) {
-    item.wire == kSized || item.wire == kGroup ? out_.base64(item.bytes) : out_.number(item.bits);
+    if (item.wire == kVarint) return out_.number(item.bits);
+    if (item.wire == kSized) return out_.base64(item.bytes);
+    out_.raw("{");
+    out_.member(item.wire == kGroup ? "group" : item.wire == kFixed32 ? "fixed32" : "fixed64");
+    item.wire == kGroup ? out_.base64(item.bytes) : out_.number(item.bits);
+    out_.raw("}");
   }
 
   void repeated(const Field& field, Items items, int depth) {
@@ -210,26 +193,98 @@ class ProtobufReader {
     }
   }
 
-  void message(const Type& type, Items pieces, int depth) {
-    const std::vector<Item> items = sorted_items(pieces, depth);
-    out_.raw("{");
+  void whole_field(const Field& field, Items own, int depth) {
+    if (field.is_map()) return map(*field.message_type(), own, depth);
+    field.is_repeated() ? repeated(field, own, depth) : single(field, own, depth);
+  }
+
+  static Item last_of(Items items, int number) {
+    const Items own = numbered(items, number);
+    return own.empty() ? Item{} : own.back();
+  }
+
+  // Of the members of a oneof, the last one on the wire counts.
+  static bool is_replaced(const Field& field, Items items) {
+    const auto* const oneof = field.containing_oneof();
+    const size_t own = oneof == nullptr ? 0 : last_of(items, field.number()).place;
+    for (int i = 0; oneof != nullptr && i < oneof->field_count(); ++i) {
+      if (last_of(items, oneof->field(i)->number()).place > own) return true;
+    }
+    return false;
+  }
+
+  void members(const Type& type, Items items, int depth) {
     for (int i = 0; i < type.field_count() && goes_on(); ++i) {
       const Field& field = *type.field(i);
       const Items own = numbered(items, field.number());
-      if (own.empty() && field.has_presence()) continue;
+      if (own.empty() ? field.has_presence() : is_replaced(field, items)) continue;
       out_.member(field.name());
-      if (field.is_map()) {
-        map(*field.message_type(), own, depth);
-      } else if (field.is_repeated()) {
-        repeated(field, own, depth);
-      } else {
-        single(field, own, depth);
-      }
+      whole_field(field, own, depth);
     }
     unknown_fields(type, items);
+  }
+
+  void any(std::string_view url, const Type& packed, const Item& content, int depth) {
+    out_.raw("{");
+    out_.member(kTypeMember);
+    out_.string(url);
+    if (known_as(packed) == Known::none) {
+      members(packed, sorted_items({&content, 1}, depth + 1), depth + 1);
+    } else {
+      out_.member("value");
+      message(packed, {&content, 1}, depth + 1);
+    }
     out_.raw("}");
   }
 
+  static std::optional<std::string> duration_text(Moment span) {
+    const int64_t sign = span.seconds < 0 || span.nanos < 0 ? -1 : 1;
+    if (span.seconds < -kDurationSecondsMax || span.seconds > kDurationSecondsMax || span.seconds * sign < 0 ||
+        span.nanos * sign < 0 || span.nanos * sign >= kNanosPerSecond) {
+      return std::nullopt;
+    }
+    return std::string(sign < 0 ? "-" : "") + std::to_string(span.seconds * sign) + fraction_text(span.nanos * sign) +
+           "s";
+  }
+
+  // Returns false if the content does not fit the special form.
+  bool special(Known known, const Type& type, Items items, int depth) {
+    for (const Item& item : items) {
+      const Field* const field = type.FindFieldByNumber(item.number);
+      if (field == nullptr || item.wire != wire_of(*field)) return false;
+    }
+    const Item first = last_of(items, 1), second = last_of(items, 2);
+    if (known == Known::wrapper) {
+      whole_field(*type.field(0), items, depth);
+    } else if (known == Known::value) {
+      const int kind = items.empty() ? 1 : std::ranges::max(items, {}, &Item::place).number;
+      kind == 1 ? out_.raw("null") : single(*type.FindFieldByNumber(kind), numbered(items, kind), depth);
+    } else if (known == Known::any) {
+      const Type* const packed = packed_type(root_, first.bytes);
+      if (packed == nullptr) return false;
+      any(first.bytes, *packed, second, depth);
+    } else if (known == Known::decimal) {
+      if (!is_decimal(first.bytes, last_of(items, 3).bits)) return false;
+      out_.raw(decimal_text(first.bytes, last_of(items, 3).bits));
+    } else {
+      const Moment moment{static_cast<int64_t>(first.bits), static_cast<int32_t>(second.bits)};
+      const auto text = known == Known::duration ? duration_text(moment) : moment_text(moment, TimeForm::utc);
+      if (!text) return false;
+      out_.string(*text);
+    }
+    return true;
+  }
+
+  void message(const Type& type, Items pieces, int depth) {
+    if (depth > kNestingMax) return fail("it is nested too deeply");
+    const std::vector<Item> items = sorted_items(pieces, depth);
+    if (const Known known = known_as(type); known != Known::none && special(known, type, items, depth)) return;
+    out_.raw("{");
+    members(type, items, depth);
+    out_.raw("}");
+  }
+
+  const Type& root_;
   JsonWriter& out_;
   size_t items_ = 0;
   const char* problem_ = nullptr;
@@ -237,8 +292,8 @@ class ProtobufReader {
 
 }  // namespace
 
-Status write_protobuf(const google::protobuf::Descriptor& type, std::string_view bytes, JsonWriter& out) {
-  return ProtobufReader(out).read(type, bytes);
+Status decode(const google::protobuf::Descriptor& type, std::string_view bytes, JsonWriter& out) {
+  return ProtobufReader(type, out).read(bytes);
 }
 
-}  // namespace millrace::browse
+}  // namespace millrace::browse::proto

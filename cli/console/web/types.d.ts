@@ -217,6 +217,7 @@ interface Part {
   bytes: number;
   truncated: boolean;
   schemaId?: number | string;
+  type?: string;
   problem?: string;
 }
 interface KafkaRecord extends Place {
@@ -227,6 +228,13 @@ interface KafkaRecord extends Place {
   value: Part | null;
   headers: { name: string; value: Part | null }[];
   omittedHeaders?: number;
+  line?: string;
+}
+interface Encoding {
+  subject: string;
+  version: number;
+  format: string;
+  types: { name: string; example: string }[];
 }
 interface GroupSummary {
   group: string;
@@ -374,9 +382,11 @@ interface Api {
     progress: number;
     notes: string[];
     problem?: string;
+    keySearch?: { narrowed: boolean; note: string };
   };
   "record": KafkaRecord;
   "actions/topic-trim-preview": Outcome<(Place & { before: string; after: string; end: string })[]>;
+  "record/encoding": Encoding | null;
   "actions/topic-trash": Outcome<{ name: string; id: string; partitions: number; deleted: string; expires: string }[]>;
   "actions/group-reset-preview": Outcome<(Place & { before: string | null; after: string })[]>;
   "actions/group-redrive-preview": Outcome<{

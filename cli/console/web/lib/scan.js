@@ -9,7 +9,7 @@ const PAGE_RECORDS = 50,
   RETRY_MS = 2000;
 
 /** @param {number} ms */
-const pause = ms => new Promise(resolve => setTimeout(resolve, ms));
+export const pause = ms => new Promise(resolve => setTimeout(resolve, ms));
 
 export class Scan {
   /** @param {Values} query */
@@ -22,6 +22,8 @@ export class Scan {
     this.notes = [];
     /** @type {string | null} */
     this.cursor = "";
+    /** @type {Api["records"]["keySearch"]} */
+    this.keySearch = undefined;
     this.error = "";
     this.progress = 0;
     this.scannedRecords = 0;
@@ -61,7 +63,8 @@ export class Scan {
   }
 
   /** @param {Api["records"]} answer */
-  add({ records, cursor, progress, notes, problem, scannedRecords, scannedBytes }) {
+  add({ records, cursor, progress, notes, problem, scannedRecords, scannedBytes, keySearch }) {
+    this.keySearch ??= keySearch;
     const all = this.isTail ? [...records].reverse().concat(this.records) : this.records.concat(records);
     this.records = this.isTail ? all.slice(0, RECORDS_MAX) : all.slice(-RECORDS_MAX);
     if (all.length > RECORDS_MAX) notes.push("The list keeps the 1,000 records that were read last.");

@@ -1,17 +1,21 @@
-import { actionButton } from "../lib/actions.js";
-import { download, h } from "../lib/dom.js";
+import { h } from "../lib/dom.js";
 import { bytes, count, percent, plural, time } from "../lib/format.js";
-import { SEARCH, filters, linesOf } from "../lib/forms.js";
+import { SEARCH, filters } from "../lib/forms.js";
 import { badge, button, card, heading, link, loaded, notice, pager, table } from "../lib/parts.js";
 import { bar } from "../lib/plots.js";
+import { adjust } from "../lib/route.js";
 import { Scan } from "../lib/scan.js";
 import { redraw, use } from "../lib/store.js";
-import { FORMAT_FIELDS, openRecord, partPreview } from "./record.js";
+import { recordLink, showRecord } from "./record.js";
+import { downloadList, exportAll } from "./record_downloads.js";
+import { FORMAT_FIELDS, partPreview } from "./record_parts.js";
+import { produceButton } from "./record_produce.js";
 
 /** @type {Values} */
 const HINTS = {
   text: "Part of a key, value or header",
   key: "Part of a key",
+  exact: 'The whole key, such as order-7, 42 or {"id": 7}',
   header: "name or name=value",
   regex: "^order-\\d+$",
   field: "order.items[0].price > 100",
@@ -28,7 +32,7 @@ function discardScan() {
 addEventListener("hashchange", discardScan);
 
 /** @param {Values} view */
-function scanOf({ topic, order, partition, offset, time: localTime, filter, match, keyFormat, valueFormat }) {
+function scanOf({ topic, order, partition, offset, time: localTime, filter, match, scope, keyFormat, valueFormat }) {
   const start = order === "tail" ? null : { offset, time: localTime && String(new Date(localTime).getTime()) };
   const query = {
     topic,
@@ -39,6 +43,7 @@ function scanOf({ topic, order, partition, offset, time: localTime, filter, matc
     ...start,
     filter: match && (filter ?? "text"),
     match,
+    scope,
   };
   if (!current || JSON.stringify(query) !== JSON.stringify(current.query)) {
     current?.stop();
@@ -64,50 +69,6 @@ function retryDecoding({ records: rows, query: { topic, keyFormat, valueFormat }
   redraw();
 }
 
-/**
- * A record in the format of `millrace records produce -i json`.
- * @param {Values} values
- */
-function recordText({ key, value, kind, partition, headers }) {
-  const pairs = linesOf(headers)
-    .map(line => line.split(/=(.*)/))
-    .map(([name, text]) => ({ name, value: text ?? null }));
-  return JSON.stringify({
-    key: key || undefined,
-    [kind === "base64" ? "valueBase64" : "value"]: kind === "null" ? null : value,
-    partition: partition ? Number(partition) : undefined,
-    headers: pairs.length ? pairs : undefined,
-  });
-}
-
-/** @param {string} name */
-const produceButton = name =>
-  actionButton(
-    "Produce",
-    {
-      name: "records-produce",
-      title: `Produce a record to ${name}`,
-      fields: [
-        { name: "key", label: "Key", hint: "null", wide: true },
-        { name: "value", label: "Value", type: "lines" },
-        {
-          name: "kind",
-          label: "The value is",
-          choices: [
-            ["", "Text or JSON"],
-            ["base64", "Base64"],
-            ["null", "null (a tombstone)"],
-          ],
-        },
-        { name: "partition", label: "Partition", type: "number", hint: "Chosen by the key" },
-        { name: "headers", label: "Headers, one on each line", type: "lines", hint: "name=value" },
-      ],
-      given: values => ({ name, record: recordText(values) }),
-      done: () => current?.isTail || discardScan(),
-    },
-    "primary",
-  );
-
 /** @param {Values} view */
 const controls = view =>
   card(
@@ -128,6 +89,7 @@ const controls = view =>
         choices: [
           ["", "Text"],
           ["key", "Key"],
+          ["exact", "Exact key"],
           ["header", "Header"],
           ["regex", "Regular expression (RE2)"],
           ["field", "JSON field"],
@@ -173,15 +135,18 @@ function progress(scan) {
         {},
         cursor !== null && (running ? button("Stop", () => scan.stop()) : button("Continue", () => scan.resume())),
         button("Reload", discardScan),
-        button(
-          "Download list",
-          () => download(new Blob(scan.records.map(one => `${JSON.stringify(one)}\n`)), `${scan.query.topic}.jsonl`),
-          "",
-          !scan.records.length,
-        ),
+        button("Download list", () => downloadList(scan), "", !scan.records.length),
+        !isTail && button("Export all", () => exportAll(scan.query), "", !scan.records.length),
       ),
     ),
     running && !isTail && bar("Progress", scan.progress),
+    scan.keySearch &&
+      h(
+        "div.row.apart",
+        {},
+        h("p.muted", {}, scan.keySearch.note),
+        scan.keySearch.narrowed && button("Search all partitions", () => adjust({ scope: "all" })),
+      ),
   ];
 }
 
@@ -206,6 +171,7 @@ export function records(view) {
   if (!view.topic) return chooser(view);
   const scan = scanOf(view);
   retryDecoding(scan);
+  showRecord(view, scan);
   const whenEmpty = scan.running
     ? scan.isTail && scan.cursor
       ? "Waiting for new records…"
@@ -215,7 +181,7 @@ export function records(view) {
     heading(
       [link("Records", "records"), " / ", view.topic],
       link("Partitions and configuration", "topics", { name: view.topic }),
-      produceButton(view.topic),
+      produceButton(view.topic, () => current?.isTail || discardScan()),
     ),
     controls(view),
     card(
@@ -229,11 +195,11 @@ export function records(view) {
         [
           ["Time", one => time(one.timestamp)],
           ["Partition", one => one.partition, "number"],
-          ["Offset", one => [one.aborted && badge("aborted", "warn"), ` ${one.offset}`], "number"],
+          ["Offset", one => [one.aborted && badge("aborted", "warn"), " ", recordLink(one, view)], "number"],
           ["Key", one => partPreview(one.key), "key"],
-          ["Value", one => partPreview(one.value, "tombstone"), "fill"],
+          ["Value", one => partPreview(one.value, "tombstone", true), "fill"],
           ["Size", one => bytes(one.value?.bytes), "number"],
-          ["", one => button("Open", () => openRecord(one, view))],
+          ["", one => button("Open", () => adjust({ record: `${one.partition}:${one.offset}` }))],
         ],
         one => `${one.partition} ${one.offset}`,
       ),
