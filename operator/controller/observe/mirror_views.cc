@@ -74,13 +74,19 @@ std::shared_ptr<const MirrorViews::View> MirrorViews::view_of(const kube::Object
   return found == views_.end() ? nullptr : found->second;
 }
 
+std::shared_ptr<const MirrorViews::View> MirrorViews::fresh_view_of(admin::Client& kafka,
+                                                                    const kube::ObjectKey& cluster) {
+  std::shared_ptr<const View> view = view_of(cluster);
+  if (!view || clock_.now() >= view->expires_at) {
+    static_cast<void>(list(kafka, cluster));  // the view has the error
+    view = view_of(cluster);
+  }
+  return view;
+}
+
 void MirrorViews::observe(admin::Client& kafka, const ClusterView& cluster, const api::KafkaTopic& topic,
                           plan::TopicObserved& observed) {
-  std::shared_ptr<const View> view = view_of(topic.cluster);
-  if (!view || clock_.now() >= view->expires_at) {
-    static_cast<void>(list(kafka, topic.cluster));  // the view has the error
-    view = view_of(topic.cluster);
-  }
+  const std::shared_ptr<const View> view = fresh_view_of(kafka, topic.cluster);
   observed.mirrors_trouble = view ? view->trouble : "the operator has too many clusters";
   if (!view) return;
   if (const auto found = view->topics.find(topic.topic); found != view->topics.end()) {
@@ -113,6 +119,20 @@ std::string MirrorViews::coming_mirror(const View& view, const ClusterView& clus
     if (listed == view.mirrors.end() || !plan::selects_topic(listed->second.properties, topic.topic)) {
       return resource->mirror;
     }
+  }
+  return {};
+}
+
+std::string MirrorViews::coming_import(admin::Client& kafka, const kube::ObjectKey& cluster) {
+  const std::shared_ptr<const View> view = fresh_view_of(kafka, cluster);
+  const MutexLock lock(mutex_);
+  for (const auto& [key, resource] : resources_) {
+    if (resource->cluster != cluster || key.name_space != cluster.name_space || !resource->source.schema_registry)
+      continue;
+    const bool is_listed =
+        view && view->mirrors.contains(resource->mirror) &&
+        view->mirrors.at(resource->mirror).properties.contains(protocol::mirror_property::kSchemasUrl);
+    if (!is_listed) return resource->mirror;
   }
   return {};
 }

@@ -35,6 +35,8 @@ class MirrorViews {
   // Sets `mirror` or `mirrors_trouble` in `observed`, which has the other facts already.
   void observe(admin::Client& kafka, const ClusterView& cluster, const api::KafkaTopic& topic,
                plan::TopicObserved& observed);
+  // The name of a KafkaMirror that imports schemas, if the brokers may not know that yet; otherwise "".
+  std::string coming_import(admin::Client& kafka, const kube::ObjectKey& cluster);
 
  private:
   struct Listed {
@@ -48,6 +50,7 @@ class MirrorViews {
     std::map<std::string, plan::TopicMirror> topics{};  // without those that mirrors have given up
   };
   std::shared_ptr<const View> view_of(const kube::ObjectKey& cluster) const;
+  std::shared_ptr<const View> fresh_view_of(admin::Client& kafka, const kube::ObjectKey& cluster);
   // The name of a mirror that may be about to create the topic; "" if there is none.
   std::string coming_mirror(const View& view, const ClusterView& cluster, const api::KafkaTopic& topic) const;
 

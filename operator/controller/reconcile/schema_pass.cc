@@ -161,6 +161,9 @@ class SchemaPass {
       return waiting("ClusterPaused", "the subject stays as it is while annotation " + std::string(desired::kPaused) +
                                           " of KafkaCluster " + schema_.cluster.name + " is true");
     }
+    // A new schema would take an ID of the source. The brokers prevent that once they have the mirror.
+    if (const std::string mirror = context_.mirrors.coming_import(*kafka_, schema_.cluster); !mirror.empty())
+      return waiting("WaitingForMirror", "mirror " + mirror + " is about to import the schemas of its source");
     // The first write creates the registry's topic, and a mirror could then no longer copy that of its source.
     api::KafkaTopic topic;
     topic.cluster = schema_.cluster;

@@ -184,6 +184,20 @@ TEST_F(SchemaPassTest, a_standby_waits_until_its_mirror_has_brought_the_schema) 
   EXPECT_EQ(registry_.writes, 0);
 }
 
+TEST_F(SchemaPassTest, no_id_is_taken_before_the_brokers_know_an_importing_mirror) {
+  apply(
+      "apiVersion: millrace.dev/v1alpha1\nkind: KafkaMirror\nmetadata: {name: old}\n"
+      "spec: {clusterRef: {name: orders}, topics: {names: [a]},\n"
+      "  source: {bootstrapServers: 'a:1', schemaRegistry: {url: 'http://a'}}}\n");
+  registry_.refusal = 42205;
+  EXPECT_EQ(put("a", "schema: one"), "RegistryReadOnly");
+  registry_.refusal = 0;
+  reconciler_->mirrors().put(all("KafkaMirror").at(0));
+  EXPECT_TRUE(reconciler_->reconcile({"KafkaSchema", "default", "a"}));
+  EXPECT_EQ(state("KafkaSchema", "a"), "WaitingForMirror");
+  EXPECT_EQ(registry_.writes, 0);
+}
+
 TEST_F(SchemaPassTest, prefixes_apply_to_subjects_contexts_and_references) {
   EXPECT_EQ(put("all", "subject: __GLOBAL, schema: one, compatibility: NONE"), "NameNotAllowed");
   name_space_ = "shop";
