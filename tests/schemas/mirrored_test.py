@@ -101,6 +101,11 @@ class FromTheTopic(Moves):
         register(east.start())
         self.assertEqual(given[9:], [(context, number + 1) for context, number in given[6:9]])
 
+    def test_the_first_id_is_not_reused_if_no_schema_was_copied(self):
+        east, west = self.site(), self.site()
+        disaster(self.link(east, west), lambda: east.rest.register("east", record("East")))
+        self.assertGreater(west.rest.register("west", record("West")), 1)
+
     def test_schemas_that_stay_behind_are_reported(self):
         east, west = self.site(), self.site()
         fill(east.rest)
@@ -137,6 +142,15 @@ class FromTheTopic(Moves):
 
 
 class ThroughTheApi(Moves):
+    def test_a_promoted_import_does_not_start_again(self):
+        east, west = self.site(), self.site()
+        fill(east.rest)
+        mirror = self.link(east, west, "--schemas-url", east.rest.url)
+        mirror("promote", "--wait")
+        self.assertIn("were promoted", mirror.create("--replace", "--topics", "orders|more", "--schemas-url", east.rest.url, fails=True))
+        mirror.create("--replace", "--topics", "orders|more")
+        west.rest.register("west", record("West"))
+
     def test_the_import_follows_the_source_until_the_whole_mirror_is_promoted(self):
         east, west = self.site(), self.site()
         fill(east.rest)

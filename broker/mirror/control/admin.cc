@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <list>
 
+#include "broker/metadata/config/schemas_config.h"
 #include "broker/metadata/image/features.h"
 #include "broker/metadata/image/level_in_use.h"
 #include "broker/metadata/image/topic_name.h"
@@ -57,6 +58,18 @@ Task<Result<std::string>> cluster_at(const Context& context, AccessPointer acces
   const bool is_wrong = view.error().code == Errc::permission_denied || view.error().code == Errc::cluster_mismatch;
   co_return Error{is_wrong ? Errc::invalid_config : Errc::timed_out,
                   "the brokers cannot use the source: " + message_of(view.error())};
+}
+
+Status check_start_of_import(const metadata::ClusterImage& image, const Mirror* before, const Mirror& next) {
+  if (!imports_schemas(&next) || imports_schemas(before)) return ok();
+  if (before != nullptr && before->properties.contains(protocol::mirror_property::kSchemasUrl)) {
+    return Error{Errc::policy_violation,
+                 "the schemas were promoted, and another import would undo the changes since then. Remove the URL of "
+                 "the source's registry from the mirror"};
+  }
+  const metadata::TopicImage* const topic = image.find_topic(metadata::kSchemasTopic);
+  if (topic == nullptr || mirror_role(image, topic->id) == metadata::MirrorRole::none) return ok();
+  return Error{Errc::policy_violation, "schemas cannot be imported while a mirror copies _schemas"};
 }
 
 }  // namespace
@@ -152,6 +165,7 @@ Task<Status> Admin::put(const Request& request, std::string listener) {
       !before->properties.contains(protocol::mirror_property::kSchemasUrl))
     next.is_finished = false;
   if (next == before) co_return ok();
+  CO_TRY(check_start_of_import(*image, before ? &*before : nullptr, next));
   CO_TRY(co_await context_.set_mirror(std::move(before), std::move(next)));
   find(request.name, true);
   co_return ok();
@@ -171,6 +185,7 @@ Task<Status> Admin::set_paused(Watch& watch, const Request& request, Response& r
       forgotten.push_back({*entry, std::nullopt});
   }
   if (!forgotten.empty()) next.is_finished = false;
+  CO_TRY(check_start_of_import(*image, &mirror, next));
   const bool truncates = !next.is_paused && request.truncates;
   if (next != mirror) {
     CO_TRY(co_await context_.set_mirror(mirror, std::move(next)));

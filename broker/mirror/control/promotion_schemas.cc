@@ -85,7 +85,11 @@ void Promotion::warn_of_schemas() {
   const char* warning = nullptr;
   if (imports_schemas(mirror)) {
     if (!is_for_all()) warning = "Register new schemas at the source until you promote the whole mirror.";
-  } else if (is_copy && (entry->mirror != watch_.name || !selection_.has(entry->name))) {
+  } else if (is_copy && entry->mirror != watch_.name) {
+    warning =
+        "Another mirror copies _schemas, and records lack their schemas until it has caught up. The schema registry "
+        "stays read-only until you promote _schemas.";
+  } else if (is_copy && !selection_.has(entry->name)) {
     warning = "The schema registry stays read-only until you promote _schemas.";
   } else if (is_copy && std::any_of(all.begin(), all.end(), stays)) {
     warning = "Schemas are no longer copied, so the producers that remain at the source must register new ones here.";

@@ -287,6 +287,8 @@ Task<Result<std::string>> take_hand_over(const Context& context, const Request& 
   if (const Mirror* const mirror = find_mirror(*now, name); follows && mirror != nullptr && mirror->is_finished) {
     Mirror next = *mirror;
     next.is_finished = false;
+    // The import has ended, and must not resume over a registry that has changed since.
+    std::erase_if(next.properties, [](const auto& each) { return each.first.starts_with("schemas."); });
     CO_TRY(co_await context.set_mirror(*mirror, std::move(next)));
   }
   for (TopicStep& step : steps) {

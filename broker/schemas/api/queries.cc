@@ -82,10 +82,10 @@ const Entry* entry_with_id(Call& call) {
     for (const Entry* one : entries) {
       if (one->is_used_by(subject)) return one;
     }
-    call.is_guess = context.empty();
     for (const Entry* one : entries) {
       if (context.empty() && one->is_used_by(qualified(one->context, subject))) return one;
     }
+    call.is_guess = context.empty();
   }
   for (const Entry* one : entries) {
     if (one->context == context) return one;

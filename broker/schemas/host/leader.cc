@@ -201,7 +201,9 @@ Task<Outcome> Leader::change_in_turn(const Forwarded& forwarded, TimePoint deadl
   if (!offsets) co_return failed_write(offsets.error());
   if (led->log != copy_.position().log || offsets->log_end != copy_.position().next)
     co_return failed_write({Errc::timed_out, "earlier records are not committed"});
-  if (std::vector<NewRecord> gap = takeover_records(copy_.store(), led->first_epoch); !gap.empty()) {
+  if (std::vector<NewRecord> gap =
+          takeover_records(*context_.services->images->load(), copy_.store(), led->first_epoch);
+      !gap.empty()) {
     Task<Status> skipping = commit(*led, std::move(gap), offsets->log_end);
     const Status skipped = co_await skipping;
     // The caller repeats the request.

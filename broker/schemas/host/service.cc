@@ -114,14 +114,16 @@ Task<RestResponse> Service::serve(RestRequest request, server::RequestContext cl
     if (route.freshness == Freshness::by_id && copy.is_loaded()) {
       if (RestResponse known = answer(); known.status == 200 && !is_guess) co_return known;
     }
+    Step confirmation = Step::confirm;
     const Status tried = co_await copy.catch_up(context_.now() + kShortPatience);
     if (copy.is_loaded()) {
       RestResponse known = answer();
       // The ID may also belong to a new schema of another context.
       const bool is_doubtful = is_guess && (!tried || copy.store().highest_ids().size() > 1);
       if (known.status != 403 && known.status != 404 && !is_doubtful) co_return known;
+      if (known.status == 200) confirmation = Step::confirm_if_writable;
     }
-    const Status certain = co_await catch_up_for_certain(Step::confirm, deadline);
+    const Status certain = co_await catch_up_for_certain(confirmation, deadline);
     if (!certain) co_return unavailable(certain.error());
     co_return answer();
   }

@@ -4,6 +4,7 @@
 
 #include "broker/metadata/commands/mirror_commands.h"
 #include "broker/metadata/image/mirrors.h"
+#include "broker/metadata/image/recovery.h"
 #include "broker/protocol/mirror_api.h"
 
 namespace millrace::schemas {
@@ -19,13 +20,31 @@ bool imports_into(const metadata::Mirror& mirror, std::string_view context) {
                                      context.starts_with(":." + name->second + "."));
 }
 
+// Whether the cluster continues another one whose registry has not arrived here.
+bool lacks_inherited_schemas(const metadata::ClusterImage& image, const Store& store) {
+  if (store.takeover().id > 0 || store.highest_id("") >= kSkippedIds) return false;
+  const bool is_new = store.highest_ids().empty();
+  for (const auto& [id, entry] : mirrors_of(image).topics) {
+    const metadata::Mirror* const mirror = entry->was_forced ? find_mirror(image, entry->mirror) : nullptr;
+    if (mirror != nullptr && (is_new || mirror->properties.contains(protocol::mirror_property::kSchemasUrl)))
+      return true;
+  }
+  if (!is_new) return false;
+  for (const auto& [name, topic] : image.topics()) {
+    if (first_epoch_of(*topic).value() > 0 && mirror_role(image, topic->id) == metadata::MirrorRole::none) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
-std::vector<NewRecord> takeover_records(const Store& store, LeaderEpoch first_epoch) {
+std::vector<NewRecord> takeover_records(const metadata::ClusterImage& image, const Store& store,
+                                        LeaderEpoch first_epoch) {
   constexpr int64_t kTakeoversMax = 100;
   const Store::Takeover& last = store.takeover();
   std::vector<NewRecord> records;
-  if (first_epoch.value() <= 0 || first_epoch.value() == last.epoch) return records;
+  if (first_epoch.value() <= 0 ? !lacks_inherited_schemas(image, store) : first_epoch.value() == last.epoch)
+    return records;
   // The epochs also count takeovers whose records have not arrived here. Each has given out the IDs after its own gap.
   const int64_t takeovers = (int64_t{first_epoch.value()} - last.epoch) / metadata::kPromotionEpochStep;
   const int32_t gap = kSkippedIds * static_cast<int32_t>(std::clamp<int64_t>(takeovers, 1, kTakeoversMax));
