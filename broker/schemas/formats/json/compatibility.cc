@@ -98,7 +98,11 @@ void JsonChecker::check_branches(const Question& question) {
     remove_matching(needy, offered, fit, [this](size_t steps) { return spend(steps); });
   }
   for (size_t i = 0; i < needy.size() && refuse(); ++i) {
-    if (i < offered.size()) {
+    // The matching may have used the writer's plain part elsewhere, but people compare the two plain parts.
+    const JsonType& first = *question.writer.children[0];
+    if (is_all && needy[i]->whole != nullptr && first.whole != nullptr && !accepts(about(*needy[i], first))) {
+      demand(about(*needy[i], first));
+    } else if (i < offered.size()) {
       demand(about(*needy[i], *offered[i]));
     } else if (is_all) {
       refuse_keyword("allOf", /*writer_has_it=*/true);

@@ -38,9 +38,10 @@ void JsonChecker::check_items(const Question& question) {
       demand(item, positions_.emplace_front("[" + std::to_string(i) + "]"));
     }
   }
+  check_exemptions(question, Keyword::unevaluated_items);
 }
 
-JsonChecker::Match JsonChecker::match(const std::string& pattern, const std::string& name) {
+JsonChecker::Match JsonChecker::match(std::string_view pattern, std::string_view name) {
   size_t steps = steps_for(pattern);
   const Match result = patterns_.match(pattern, name, steps);
   spend(steps);
@@ -71,11 +72,11 @@ void JsonChecker::check_properties(const Question& question) {
     if (order >= 0) ++w;
   }
   check_other_properties(question);
-  check_evaluated_properties(question);
+  check_exemptions(question, Keyword::unevaluated_properties);
 }
 
 // Only the reader lists the property.
-void JsonChecker::check_added_property(const Question& question, const std::string& name, const JsonType& type) {
+void JsonChecker::check_added_property(const Question& question, std::string_view name, const JsonType& type) {
   const JsonConstraint& patterns = question.writer.get(Keyword::pattern_properties);
   const JsonType* covering = nullptr;
   for (size_t i = 0; i < patterns.names.size() && spend(1); ++i) {
@@ -97,7 +98,7 @@ void JsonChecker::check_added_property(const Question& question, const std::stri
 }
 
 // Only the writer lists the property.
-void JsonChecker::check_dropped_property(const Question& question, const std::string& name, const JsonType& type) {
+void JsonChecker::check_dropped_property(const Question& question, std::string_view name, const JsonType& type) {
   if (check_reader_patterns(question, name, type)) return;
   const Question property = question.inside(other_properties(question.reader), type);
   if (property.reader.kinds != 0) return demand(property, name);
@@ -109,7 +110,7 @@ void JsonChecker::check_dropped_property(const Question& question, const std::st
 }
 
 // Applies the reader's patterns to a property of the writer. Returns whether one of them covers it.
-bool JsonChecker::check_reader_patterns(const Question& question, const std::string& name, const JsonType& type) {
+bool JsonChecker::check_reader_patterns(const Question& question, std::string_view name, const JsonType& type) {
   const JsonConstraint& patterns = question.reader.get(Keyword::pattern_properties);
   bool is_covered = false;
   for (size_t i = 0; i < patterns.names.size() && spend(steps_for(patterns.names[i])); ++i) {
@@ -147,36 +148,85 @@ void JsonChecker::check_other_properties(const Question& question) {
            "Keep 'additionalProperties' and 'unevaluatedProperties' as they were.");
 }
 
-// The lists of properties in a type's combinators, if its `unevaluatedProperties` exempts them.
-std::vector<const JsonConstraint*> JsonChecker::properties_beside(const JsonType& type) {
-  if (type.whole == nullptr || type.find(Keyword::unevaluated_properties) == nullptr ||
-      type.find(Keyword::additional_properties) != nullptr)
-    return {};
-  std::vector<const JsonConstraint*> lists;
-  std::vector<const JsonType*> queue{type.whole};
-  std::set<const JsonType*> seen{type.whole, &type};
-  for (size_t i = 0; i < queue.size() && spend(4 * queue[i]->children.size()); ++i) {
-    if (const JsonConstraint* const list = queue[i]->find(Keyword::properties)) lists.push_back(list);
-    for (const JsonType* const child : queue[i]->children) {
-      if (child->form != Form::negation && seen.insert(child).second) queue.push_back(child);
+// What a type's `unevaluatedItems` or `unevaluatedProperties` exempts beyond the type's own lists, in sorted order.
+std::vector<JsonChecker::Exemption> JsonChecker::exemptions(const JsonType& type, Keyword unevaluated) {
+  const Keyword additional =
+      unevaluated == Keyword::unevaluated_items ? Keyword::items : Keyword::additional_properties;
+  if (type.find(unevaluated) == nullptr || type.find(additional) != nullptr) return {};
+  std::vector<Exemption> found;
+  std::vector<const JsonType*> queue{type.whole != nullptr ? type.whole : &type};
+  std::set<const JsonType*> seen{queue[0]};
+  const auto visit = [&](const std::vector<const JsonType*>& parts) {
+    for (const JsonType* const part : parts) {
+      if (spend(4) && part->form != Form::negation && seen.insert(part).second) queue.push_back(part);
+    }
+  };
+  for (size_t next = 0; next < queue.size(); ++next) {
+    const JsonType& part = *queue[next];
+    visit(part.children);
+    for (const JsonConstraint& one : part.constraints) {
+      if (constrained_kinds(one.keyword) != constrained_kinds(unevaluated) || one.keyword == Keyword::property_names)
+        continue;
+      if (one.keyword == Keyword::dependencies) {
+        visit(one.schemas);
+      } else if (&part != &type || one.keyword == Keyword::contains) {
+        for (size_t i = 0; i < one.schemas.size(); ++i)
+          found.push_back({one.keyword, one.names.empty() ? std::string_view() : one.names[i],
+                           one.names.empty() ? i : 0, one.schemas[i]});
+      }
     }
   }
-  return lists;
+  for (const Exemption& one : found) spend(8 * steps_for(one.name));
+  std::sort(found.begin(), found.end());
+  return found;
 }
 
-void JsonChecker::check_evaluated_properties(const Question& question) {
-  const std::vector<const JsonConstraint*> read = properties_beside(question.reader);
-  for (const JsonConstraint* const list : properties_beside(question.writer)) {
-    for (size_t i = 0; i < list->names.size() && spend((2 + read.size()) * steps_for(list->names[i])); ++i) {
-      const std::string& name = list->names[i];
-      if (question.writer.get(Keyword::properties).has(name)) continue;
-      if (const JsonType* const listed = question.reader.get(Keyword::properties).schema_of(name)) {
-        demand(question.inside(*listed, *list->schemas[i]), name);
-      } else if (std::none_of(read.begin(), read.end(), [&](const JsonConstraint* one) { return one->has(name); })) {
-        check_dropped_property(question, name, *list->schemas[i]);
-      } else {
-        check_reader_patterns(question, name, *list->schemas[i]);
-      }
+// The reader must make each exemption of the writer too, or accept the values that it lets through.
+void JsonChecker::check_exemptions(const Question& question, Keyword unevaluated) {
+  const std::vector<Exemption> read = exemptions(question.reader, unevaluated);
+  const JsonType& rest =
+      unevaluated == Keyword::unevaluated_items ? other_items(question.reader) : other_properties(question.reader);
+  auto next = read.begin();
+  for (const Exemption& written : exemptions(question.writer, unevaluated)) {
+    if (!spend(1)) return;
+    next = std::lower_bound(next, read.end(), written);
+    const bool is_kept = next != read.end() && !(written < *next);
+    if (is_kept) ++next;
+    if (written.keyword == Keyword::properties) {
+      check_exempt_property(question, written, is_kept);
+    } else if (!is_kept && !accepts(question.inside(rest, *written.type)) && refuse()) {
+      report("",
+             "only " + the_writer() + " exempts values from " + in_quotes(json_keyword(unevaluated)) + " with " +
+                 in_quotes(json_keyword(written.keyword)) + ".",
+             "Keep both keywords as they were.");
+    } else {
+      check_new_lists(question, written);
+    }
+  }
+}
+
+void JsonChecker::check_exempt_property(const Question& question, const Exemption& written, bool is_kept) {
+  const std::string_view name = written.name;
+  if (question.writer.get(Keyword::properties).has(name)) return;
+  const JsonType* const listed = question.reader.get(Keyword::properties).schema_of(name);
+  if (listed == nullptr && !is_kept) return check_dropped_property(question, name, *written.type);
+  if (listed != nullptr) demand(question.inside(*listed, *written.type), name);
+  check_reader_patterns(question, name, *written.type);
+}
+
+// An exempt value may be at any position, or have any name, that only the reader lists.
+void JsonChecker::check_new_lists(const Question& question, const Exemption& written) {
+  for (const Keyword keyword : {Keyword::prefix_items, Keyword::properties, Keyword::pattern_properties}) {
+    if (constrained_kinds(keyword) != constrained_kinds(written.keyword)) continue;
+    const JsonConstraint &list = question.reader.get(keyword), &known = question.writer.get(keyword);
+    for (size_t i = 0; i < list.schemas.size(); ++i) {
+      const std::string_view name = list.names.empty() ? "[]" : std::string_view(list.names[i]);
+      if (!spend(2 * steps_for(name))) return;
+      if (list.names.empty() ? i < known.schemas.size() : known.has(name)) continue;
+      if (keyword == Keyword::properties && written.keyword == Keyword::pattern_properties &&
+          match(written.name, name) == Match::no)
+        continue;
+      demand(question.inside(*list.schemas[i], *written.type), name);
     }
   }
 }

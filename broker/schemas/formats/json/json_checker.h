@@ -3,6 +3,7 @@
 #include <forward_list>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <vector>
 
 #include "broker/schemas/formats/common/checker.h"
@@ -41,6 +42,18 @@ class JsonChecker final : public Checker {
   using Form = JsonType::Form;
   using Match = PropertyPatterns::Match;
 
+  // A schema that evaluates members or elements, so that an `unevaluated` keyword does not apply to them.
+  struct Exemption {
+    Keyword keyword;
+    std::string_view name;  // of a property or pattern
+    size_t position;        // in a tuple
+    const JsonType* type;
+
+    bool operator<(const Exemption& other) const {
+      return std::tie(keyword, name, position) < std::tie(other.keyword, other.name, other.position);
+    }
+  };
+
   // Combinators, in compatibility.cc
   void examine(const Pair& pair) override;
   bool accepts(const Question& question);
@@ -62,13 +75,15 @@ class JsonChecker final : public Checker {
   // Their elements and members, in content.cc
   void check_items(const Question& question);
   void check_properties(const Question& question);
-  void check_added_property(const Question& question, const std::string& name, const JsonType& type);
-  void check_dropped_property(const Question& question, const std::string& name, const JsonType& type);
-  bool check_reader_patterns(const Question& question, const std::string& name, const JsonType& type);
+  void check_added_property(const Question& question, std::string_view name, const JsonType& type);
+  void check_dropped_property(const Question& question, std::string_view name, const JsonType& type);
+  bool check_reader_patterns(const Question& question, std::string_view name, const JsonType& type);
   void check_other_properties(const Question& question);
-  void check_evaluated_properties(const Question& question);
-  std::vector<const JsonConstraint*> properties_beside(const JsonType& type);
-  Match match(const std::string& pattern, const std::string& name);
+  std::vector<Exemption> exemptions(const JsonType& type, Keyword unevaluated);
+  void check_exemptions(const Question& question, Keyword unevaluated);
+  void check_exempt_property(const Question& question, const Exemption& written, bool is_kept);
+  void check_new_lists(const Question& question, const Exemption& written);
+  Match match(std::string_view pattern, std::string_view name);
 
   PropertyPatterns patterns_;
   std::forward_list<std::string> positions_;  // steps of paths, such as "[2]"

@@ -96,6 +96,16 @@ TEST_F(JsonFormat, ComparesProperties) {
            "'unevaluatedProperties':false,'allOf':[{}]", "$.a: "}});
 }
 
+TEST_F(JsonFormat, OtherKeywordsExemptValuesFromUnevaluatedOnes) {
+  expect("{'unevaluatedItems':false,'unevaluatedProperties':false,", "}",
+         {{"'contains':{}", "'title':''", "exempts values from 'unevaluatedItems' with 'contains'"},
+          {"'contains':{}", "'contains':{},'prefixItems':[{'type':'null'}]", "$[]: The type"},
+          {"'allOf':[{'prefixItems':[{},{}]}]", "'allOf':[{'prefixItems':[{}]}]", "with 'prefixItems'"},
+          {"'dependentSchemas':{'a':{'properties':{'a':{}}}}", "'title':''", "$.a: "},
+          {"'allOf':[{'patternProperties':{'^x':{}}}]",
+           "'allOf':[{'patternProperties':{'^x':{}}}],'properties':{'a':{'type':'null'}}"}});
+}
+
 TEST_F(JsonFormat, LeniencyAllowsOnlyAddingAndDropping) {
   how_.is_lenient = true;
   expect("{", "}",
