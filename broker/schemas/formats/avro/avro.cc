@@ -43,7 +43,9 @@ Status check_printed_avro(const AvroGraph& graph) {
   if (printed.size() > kTextBytesMax)
     return Error{Errc::message_too_large,
                  "the printed schema has more than " + std::to_string(kTextBytesMax) + " bytes"};
-  if (!graph.has_forward_references || parse_json_node(printed)) return ok();
+  NameBudget names;
+  names.add_text(printed.size());
+  if (!graph.has_forward_references || parse_json_node(printed)) return names.spend(graph.own_name_bytes);
   return invalid_schema("the schema is nested more than " + std::to_string(kJsonDepthMax) +
                         " levels deep when each type is defined at its first use");
 }

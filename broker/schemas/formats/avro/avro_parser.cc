@@ -58,6 +58,8 @@ class AvroParser {
 
   Status add(std::string_view text, Strictness strictness) {
     is_strict_ = strictness == Strictness::fresh;
+    names_.add_text(text.size());
+    graph_.own_name_bytes = 0;
     for (; referenced_ < graph_.types.size(); ++referenced_) graph_.types[referenced_]->is_referenced = true;
     TRY_ASSIGN(const JsonNode document, parse_json_node(text));
     TRY_ASSIGN(graph_.root, type_of(document, ""));
@@ -85,6 +87,11 @@ class AvroParser {
     if (!is_strict_ || is_avro_name(name)) return ok();
     return invalid("the name " + in_quotes(name) +
                    " must have only letters, digits and '_', and not begin with a digit");
+  }
+
+  Status count_name(size_t bytes) {
+    graph_.own_name_bytes += bytes;
+    return names_.spend(bytes);
   }
 
   AvroType& make(Kind kind) {
@@ -119,6 +126,7 @@ class AvroParser {
     auto found = named_.find(full_name);
     if (found == named_.end()) found = named_.find(name);
     if (found != named_.end()) return found->second;
+    TRY(count_name(full_name.size()));
     AvroType& type = make(Kind::record);
     type.name = full_name;
     named_[type.name] = &type;
@@ -157,6 +165,7 @@ class AvroParser {
     for (const std::string_view part : split(name, '.')) TRY(check_name(part));
     if (avro_kind(name).value_or(kind) <= Kind::string)
       return invalid(in_quotes(name) + " is the name of a primitive type");
+    TRY(count_name(name.size()));
     const auto earlier = named_.find(name);
     if (undefined_.erase(name) > 0) {
       earlier->second->kind = kind;
@@ -196,14 +205,14 @@ class AvroParser {
   }
 
   // The aliases of a field have no `space`.
-  Status read_aliases(const JsonNode& node, std::optional<std::string_view> space,
-                      std::vector<std::string>& into) const {
+  Status read_aliases(const JsonNode& node, std::optional<std::string_view> space, std::vector<std::string>& into) {
     const JsonNode* const aliases = node.find("aliases");
     if (aliases == nullptr) return ok();
     if (!aliases->is_array_of_strings()) return is_strict_ ? invalid("\"aliases\" must be an array of strings") : ok();
     std::set<std::string> seen;
     for (const JsonNode& alias : aliases->items) {
       const auto [name, is_new] = seen.insert(space ? avro_full_name(alias.text, *space) : alias.text);
+      TRY(count_name(name->size()));
       if (is_new) into.push_back(*name);
     }
     return ok();
@@ -250,7 +259,7 @@ class AvroParser {
     return index_members(type, type.fields.size());
   }
 
-  Status read_field_attributes(const JsonNode& node, AvroField& field) const {
+  Status read_field_attributes(const JsonNode& node, AvroField& field) {
     for (const JsonNode& member : node.items) {
       const std::string_view key = member.key;
       if (key == "default") {
@@ -295,6 +304,7 @@ class AvroParser {
   size_t referenced_ = 0;  // how many of its types come from earlier texts
   bool is_strict_ = false;
   Place place_;
+  NameBudget names_;
   std::map<std::string_view, AvroType*> named_;
   std::map<std::string_view, Place> undefined_;  // with the first use of each
 };

@@ -11,6 +11,7 @@ namespace millrace::schemas {
 struct AvroGraph {
   const AvroType* root = nullptr;
   std::vector<std::unique_ptr<AvroType>> types;  // without the simplest ones, which all schemas share
+  size_t own_name_bytes = 0;                     // of full names and aliases, without those of referenced types
   bool has_forward_references = false;
 };
 

@@ -77,7 +77,8 @@ class AvroPrinter {
     if (style_.normalizes) std::sort(names.begin(), names.end());
     for (std::string& name : names) {
       // Java drops this dot, and so moves the alias into the type's namespace.
-      if (!space.empty()) name = avro_namespace(name).empty() ? "." + name : std::string(shortened(name, space));
+      if (!space.empty() && avro_namespace(name).empty()) name.insert(0, ".");
+      if (!space.empty()) name = std::string(shortened(name, space));
     }
     if (!names.empty()) list("aliases", names);
   }

@@ -157,7 +157,10 @@ TEST_F(AvroFormat, LimitsAreEnforced) {
   const std::string twins =
       "{'name':'a','type':['Order',{'type':'record','name':'Twin','fields':[{'name':'a','type':['Order','Twin']}]}],'"
       "default':";
-  expect_refusals({{deep, "more than 400 levels"},
+  expect_refusals({{"{'type':'fixed','size':1,'name':'" + std::string(490, 'p') + ".F','aliases':[" +
+                        repeated("'a@',", 500) + "'a']}",
+                    "16 times"},
+                   {deep, "more than 400 levels"},
                    {std::string(kTextBytesMax + 1, ' '), "the limit is 1048576"},
                    {order(twins + repeated("{'a':", 60) + "1" + std::string(61, '}')), "2000000 steps"}});
   steps_ = 3;

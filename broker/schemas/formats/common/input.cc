@@ -26,6 +26,14 @@ Status check_schema_text(std::string_view text) {
   return ok();
 }
 
+Status NameBudget::spend(size_t bytes) {
+  if (bytes > left_)
+    return Error{Errc::message_too_large, "the full names are more than " + std::to_string(kFactor) +
+                                              " times as long as the text; shorten the namespace or package"};
+  left_ -= bytes;
+  return ok();
+}
+
 std::string excerpt(std::string_view text, size_t bytes_max) {
   return printable(text.substr(0, bytes_max)) + (text.size() > bytes_max ? "..." : "");
 }

@@ -17,6 +17,17 @@ std::string_view without_byte_order_mark(std::string_view text);
 // Refuses a text that is empty, too long, or not UTF-8.
 Status check_schema_text(std::string_view text);
 
+// Each full name repeats its namespace. This keeps their memory in proportion to the texts.
+class NameBudget {
+ public:
+  void add_text(size_t bytes) { left_ += kSpareBytes + kFactor * bytes; }
+  Status spend(size_t bytes);
+
+ private:
+  static constexpr size_t kFactor = 16, kSpareBytes = size_t{16} << 10;
+  size_t left_ = 0;
+};
+
 // A user's text, shortened and without control characters.
 std::string excerpt(std::string_view text, size_t bytes_max = 120);
 std::string in_quotes(std::string_view text);

@@ -15,12 +15,6 @@ Status at_most(size_t count, size_t limit, const char* subject, const char* unit
 
 Status check_proto_depth(size_t depth) { return at_most(depth, kProtoDepthMax, "the schema is nested", "levels deep"); }
 
-Status check_proto_name(const std::string& name, size_t scope_bytes) {
-  if (scope_bytes + name.size() <= kFullNameBytesMax) return ok();
-  return invalid_schema("the full name of " + in_quotes(name) + " has more than " + std::to_string(kFullNameBytesMax) +
-                        " bytes");
-}
-
 }  // namespace
 
 Status ProtoTextLimits::add(std::string_view token) {
@@ -81,13 +75,14 @@ Status ProtoTextLimits::open(char closing, bool begins_value) {
   return check_proto_depth(blocks_.size() - 1);
 }
 
-Status ProtoFileLimits::add(const pb::FileDescriptorProto& file) {
+Status ProtoFileLimits::add(const pb::FileDescriptorProto& file, size_t text_bytes) {
+  names_.add_text(text_bytes);
   const std::string& package = file.package();
-  TRY(check_proto_name(file.name(), 0));
-  TRY(check_proto_name(package, 0));
+  TRY(add_name(file.name(), 0));
+  TRY(add_name(package, 0));
   TRY(check_proto_depth(static_cast<size_t>(std::count(package.begin(), package.end(), '.'))));
   const size_t scope_bytes = package.empty() ? 0 : package.size() + 1;
-  for (const auto& service : file.service()) TRY(check_proto_name(service.name(), scope_bytes));
+  for (const auto& service : file.service()) TRY(add_name(service.name(), scope_bytes));
   for (const auto& field : file.extension()) TRY(add(field, scope_bytes));
   for (const auto& type : file.enum_type()) TRY(add(type, scope_bytes));
   for (const auto& type : file.message_type()) TRY(add(type, scope_bytes));
@@ -103,11 +98,11 @@ Status ProtoFileLimits::add(const pb::FileDescriptorProto& file) {
 
 Status ProtoFileLimits::add(const pb::FieldDescriptorProto& field, size_t scope_bytes) {
   if (field.has_type_name() && field.extendee().ends_with("Options")) has_structured_options_ = true;
-  return check_proto_name(field.name(), scope_bytes);
+  return add_name(field.name(), scope_bytes);
 }
 
 Status ProtoFileLimits::add(const pb::DescriptorProto& message, size_t scope_bytes) {
-  TRY(check_proto_name(message.name(), scope_bytes));
+  TRY(add_name(message.name(), scope_bytes));
   if (message.name() == "protobuf") has_structured_options_ = true;  // like the package google.protobuf
   scope_bytes += message.name().size() + 1;
   ++messages_;
@@ -123,11 +118,17 @@ Status ProtoFileLimits::add(const pb::DescriptorProto& message, size_t scope_byt
 }
 
 Status ProtoFileLimits::add(const pb::EnumDescriptorProto& type, size_t scope_bytes) {
-  TRY(check_proto_name(type.name(), scope_bytes));
-  for (const auto& value : type.value()) TRY(check_proto_name(value.name(), scope_bytes));
+  TRY(add_name(type.name(), scope_bytes));
+  for (const auto& value : type.value()) TRY(add_name(value.name(), scope_bytes));
   Ranges ranges;
   for (const auto& range : type.reserved_range()) ranges.emplace_back(range.start(), int64_t{range.end()} + 1);
   return add_ranges(type.name(), ranges);
+}
+
+Status ProtoFileLimits::add_name(const std::string& name, size_t scope_bytes) {
+  if (scope_bytes + name.size() <= kFullNameBytesMax) return names_.spend(scope_bytes + name.size());
+  return invalid_schema("the full name of " + in_quotes(name) + " has more than " + std::to_string(kFullNameBytesMax) +
+                        " bytes");
 }
 
 Status ProtoFileLimits::add_ranges(const std::string& owner, Ranges& ranges) {

@@ -9,6 +9,7 @@
 
 #include <google/protobuf/descriptor.pb.h>
 
+#include "broker/schemas/formats/common/input.h"
 #include "broker/schemas/formats/protobuf/file.h"
 
 // The Protobuf library trusts its input. These checks refuse what would overflow its stack, or cost it quadratic time
@@ -41,7 +42,7 @@ class ProtoTextLimits {
 // Gets each file of a schema before the pool does.
 class ProtoFileLimits {
  public:
-  Status add(const pb::FileDescriptorProto& file);
+  Status add(const pb::FileDescriptorProto& file, size_t text_bytes);
 
  private:
   using Ranges = std::vector<std::pair<int64_t, int64_t>>;  // without their ends
@@ -49,8 +50,10 @@ class ProtoFileLimits {
   Status add(const pb::DescriptorProto& message, size_t scope_bytes);
   Status add(const pb::EnumDescriptorProto& type, size_t scope_bytes);
   Status add(const pb::FieldDescriptorProto& field, size_t scope_bytes);
+  Status add_name(const std::string& name, size_t scope_bytes);
   Status add_ranges(const std::string& owner, Ranges& ranges);
 
+  NameBudget names_;
   size_t ranges_ = 0;
   size_t messages_ = 0;
   size_t most_fields_ = 0;

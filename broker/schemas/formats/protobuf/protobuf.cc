@@ -67,7 +67,7 @@ class ParsedProtobuf final : public Schema {
     if (strictness == Strictness::fresh && !unresolved_.empty())
       return invalid_schema("the descriptor has uninterpreted options");
     file.set_name(std::string(source.name));
-    TRY(limits_.add(file));
+    TRY(limits_.add(file, source.text.size()));
     const Status imported = drop_missing_imports(file);
     if (strictness == Strictness::fresh) TRY(imported);
     Result<const pb::FileDescriptor*> built = build_proto_file(file, pool);
@@ -106,6 +106,7 @@ class ParsedProtobuf final : public Schema {
     pb::FileDescriptorProto copy;
     if (printed.size() > kTextBytesMax || !read_proto_text(printed, copy)) return false;
     copy.set_name(file_->name());
+    if (!ProtoFileLimits().add(copy, printed.size())) return false;
     pb::DescriptorPool pool(&imports_);
     const Result<const pb::FileDescriptor*> again = build_proto_file(copy, pool);
     if (!again || print_proto(**again, {normalizes, true}) != identity(normalizes)) return false;

@@ -91,6 +91,7 @@ TEST_F(ProtobufFormat, RefusesInvalidAndExcessiveSchemas) {
                    {order("Money m = 1;"), "at shop.Order.m: \"Money\" is not defined"},
                    {"edition = '2023';", "editions are not supported"},
                    {"// a\rmessage A {}", "carriage returns"},
+                   {"package " + std::string(490, 'p') + ";" + repeated("message M@{}", 500), "16 times"},
                    {"nonsense", "in line 1"},
                    {repeated("message A{", 40'000) + std::string(40'000, '}'), "more than 64 levels"},
                    {repeated("message A{>", 40'000), "no opening bracket"},

@@ -9,8 +9,10 @@ DEFAULTS: dict[str, list[Any]] = {
     "bytes": ["\u00ff\u0001"], "string": ["", 'a"\n😀'], "array": [[]], "map": [{}], "fixed": ["ab"], "enum": ["A"],
 }
 PRIMITIVES = list(DEFAULTS)[:8]
-LOGICAL = [{"type": "int", "logicalType": "date"}, {"type": "long", "logicalType": "timestamp-millis"}, {"type": "string", "logicalType": "uuid"},
-           {"type": "bytes", "logicalType": "decimal", "precision": 9, "scale": 2}]
+LOGICAL: list[dict[str, Any]] = [
+    {"type": "int", "logicalType": "date"}, {"type": "long", "logicalType": "timestamp-millis"}, {"type": "string", "logicalType": "uuid"},
+    {"type": "bytes", "logicalType": "decimal", "precision": 9, "scale": 2},
+]
 SPACES = ["", "a", "a.b"]
 
 
