@@ -2,7 +2,7 @@ cli_library(browse KIND operator
   PARTS serde
   SRCS
     serde/avro_schema.cc serde/json_schema.cc serde/json_validator.cc serde/protobuf_schema.cc
-    browse.cc cursor.cc encoder.cc key_partitions.cc lanes.cc query.cc registry.cc row.cc topic_source.cc
+    browse.cc cursor.cc encoder.cc key_partitions.cc lanes.cc query.cc registry.cc rounding.cc row.cc topic_source.cc
   HOT
     serde/avro_reader.cc serde/avro_types.cc serde/avro_writer.cc serde/decimals.cc serde/json_input.cc
     serde/protobuf_reader.cc serde/protobuf_types.cc serde/protobuf_writer.cc serde/times.cc

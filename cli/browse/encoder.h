@@ -27,6 +27,11 @@ struct Encoding {
 Result<Encoded> encode_text(const Schema& schema, std::string_view text, const std::string& type,
                             bool is_strict = false);
 
+// The schema ID of one side of a record, if that side has these bytes.
+std::optional<Framed> frame_in(const kafka_client::NewRecord& record, Side side, std::string_view bytes);
+// The error for data that still has its old schema ID, although the user has asked for a schema.
+Error already_encoded(Side side, const SchemaId& id);
+
 // Encodes the records of one topic. It asks only once for the latest version of a subject.
 class Encoder {
  public:
@@ -35,16 +40,24 @@ class Encoder {
   // Sets one side of the record, unless the text needs no encoding. The ID goes into a header if the record has that
   // header, or if it is a GUID. Errors have complete messages; the code is invalid_argument if the text does not fit.
   Status encode(std::string_view text, Side side, const Encoding& how, kafka_client::NewRecord& record);
+  // Returns the JSON of stored data, or "" if this registry cannot decode it.
+  std::string decoded(const Framed& stored, Side side);
   // A subject whose schema a copy has not used, or "".
   const std::string& bypassed() const { return bypassed_; }
 
  private:
+  struct Choice {
+    SchemaId id;
+    std::string subject;
+  };
+
+  Result<Choice> latest_of(const std::string& subject, bool is_named);
   // Returns nothing if the text needs no schema.
-  Result<std::optional<SchemaId>> choose(const std::string& subject, const Encoding& how, bool has_id);
+  Result<std::optional<Choice>> choose(Side side, const Encoding& how, const std::optional<Framed>& frame);
 
   Registry& registry_;
   const std::string topic_;
-  std::map<std::string, Result<Registry::Version>> latest_;
+  std::map<std::string, Result<Choice>> latest_;
   std::string bypassed_;
 };
 

@@ -16,6 +16,11 @@ namespace {
 
 using FoundSchema = Result<std::shared_ptr<const Schema>>;
 
+// Such as ":.old:", or "" for the default context.
+std::string context_prefix(const std::string& subject) {
+  return subject.substr(0, subject.starts_with(":.") ? subject.find(':', 1) + 1 : 0);
+}
+
 // Loads one schema with its references. Errors are those of schema_client::Client.
 class SchemaLoader {
  public:
@@ -66,8 +71,7 @@ class SchemaLoader {
     for (const auto& reference : entry.schema.references)
       bytes_ += sizeof reference + reference.name.size() + reference.subject.size();
     if (bytes_ > schemas::kSourcesBytesMax) return Error{Errc::malformed, "it is too large"};
-    const std::string context =
-        entry.subject.substr(0, entry.subject.starts_with(":.") ? entry.subject.find(':', 1) + 1 : 0);
+    const std::string context = context_prefix(entry.subject);
     for (const auto& [name, subject, version] : entry.schema.references) {
       if (!seen_.insert(name).second) continue;
       if (seen_.size() > schemas::kReferencesMax) return Error{Errc::malformed, "it has too many references"};
@@ -94,7 +98,8 @@ class SchemaLoader {
 
 class CachingRegistry final : public Registry {
  public:
-  CachingRegistry(schema_client::Client client, const Clock& clock) : clock_(clock), client_(std::move(client)) {}
+  CachingRegistry(schema_client::Client client, const Clock& clock, bool is_built_in)
+      : clock_(clock), is_built_in_(is_built_in), client_(std::move(client)) {}
 
   FoundSchema find(const SchemaId& id, const std::string& subject) override {
     const std::string key = id.to_string() + " " + subject;
@@ -127,7 +132,53 @@ class CachingRegistry final : public Registry {
     return Version{entry->version, entry->id};
   }
 
+  Result<std::string> locate(const std::string& subject) override {
+    const MutexLock lock(loading_);
+    TRY(check_up());
+    Result<std::string> found = search(subject);
+    if (!found) return failure("Subject " + printable(subject), found.error());
+    return found;
+  }
+
  private:
+  // The subjects with this name in all contexts.
+  Result<std::vector<std::string>> namesakes(const std::string& subject, bool with_deleted) const REQUIRES(loading_) {
+    const Result<nlohmann::json> listed = client_.get("/subjects?subjectPrefix=" + percent_encoded(":*:" + subject) +
+                                                      (with_deleted ? "&deleted=true" : ""));
+    std::vector<std::string> names;
+    if (!listed && !is_built_in_ && !is_outage(listed.error())) return names;  // It may not offer such lists.
+    TRY(listed);
+    for (const nlohmann::json& one : *listed) {
+      const std::string name = one.is_string() ? one.get<std::string>() : "";
+      if (name.substr(context_prefix(name).size()) == subject) names.push_back(name);
+    }
+    return names;
+  }
+
+  Result<std::string> search(const std::string& subject) const REQUIRES(loading_) {
+    // A 404 costs the built-in registry a replicated write, so its lists are preferred. They do not show aliases.
+    bool is_listed = is_built_in_;
+    if (is_built_in_) {
+      const Result<nlohmann::json> config =
+          client_.get("/config/" + percent_encoded(subject) + "?defaultToGlobal=true");
+      if (!config && config.error().code != Errc::permission_denied) return config.error();
+      is_listed = config && !config->contains("alias");
+    }
+    if (!is_listed) {
+      const auto entry = schema_client::read_version(client_, subject, kLatest);
+      if (entry) return subject;
+      if (entry.error().code != Errc::not_found) return entry.error();
+    }
+    TRY_ASSIGN(const std::vector<std::string> all, namesakes(subject, /*with_deleted=*/true));
+    if (all.empty()) return Errc::not_found;
+    TRY_ASSIGN(const std::vector<std::string> live, namesakes(subject, /*with_deleted=*/false));
+    if (std::find(live.begin(), live.end(), subject) != live.end()) return subject;
+    // Readers would resolve an ID among the soft-deleted versions too.
+    if (live.size() == 1 && all.size() == 1) return live[0];
+    if (live.empty() || all.size() == 1) return Error{Errc::conflict, "it is soft-deleted"};
+    return Error{Errc::conflict, "it is in several contexts, as " + printable(all[0]) + " and " + printable(all[1])};
+  }
+
   Status check_up() const REQUIRES(loading_) { return clock_.now() < down_until_ ? down_reason_ : ok(); }
 
   Error failure(const std::string& what, const Error& why) REQUIRES(loading_) {
@@ -179,6 +230,7 @@ class CachingRegistry final : public Registry {
   }
 
   const Clock& clock_;
+  const bool is_built_in_;
   Mutex loading_;  // Taken before mutex_, and held during requests.
   const schema_client::Client client_ GUARDED_BY(loading_);
   TimePoint failures_paid_at_ GUARDED_BY(loading_) = TimePoint::min();
@@ -192,8 +244,8 @@ class CachingRegistry final : public Registry {
 
 }  // namespace
 
-std::unique_ptr<Registry> Registry::over(schema_client::Client client, const Clock& clock) {
-  return std::make_unique<CachingRegistry>(std::move(client), clock);
+std::unique_ptr<Registry> Registry::over(schema_client::Client client, const Clock& clock, bool is_built_in) {
+  return std::make_unique<CachingRegistry>(std::move(client), clock, is_built_in);
 }
 
 }  // namespace millrace::browse

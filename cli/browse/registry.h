@@ -25,13 +25,16 @@ class Registry {
   };
 
   // Sends no request. The clock must outlive the registry.
-  static std::unique_ptr<Registry> over(schema_client::Client client, const Clock& clock);
+  static std::unique_ptr<Registry> over(schema_client::Client client, const Clock& clock, bool is_built_in = false);
   virtual ~Registry() = default;
 
   // The subject may be "". It lets the registry choose between contexts, which have their own IDs.
   virtual Result<std::shared_ptr<const Schema>> find(const SchemaId& id, const std::string& subject) = 0;
   // This is not cached.
   virtual Result<Version> version_of(const std::string& subject, int32_t number) = 0;
+  // Returns the subject if it exists, or else its only namesake in another context. The error is conflict if there are
+  // several, or only soft-deleted ones. This is not cached.
+  virtual Result<std::string> locate(const std::string& subject) = 0;
 };
 
 inline Error no_registry() {

@@ -105,7 +105,7 @@ Reply Console::answer(const Call& call) {
   if (auto& registry = (*worker)->registry; !registry) {
     registry = options_.registry ? options_.registry
                                  : browse::Registry::over(schema_client::over_kafka((*worker)->session->cluster()),
-                                                          (*worker)->world.clock);
+                                                          (*worker)->world.clock, /*is_built_in=*/true);
   }
   Reply reply = route(call, **worker);
   accounts_.give_back(*std::move(worker));

@@ -5,6 +5,7 @@
 #include "broker/base/strings.h"
 #include "broker/tls/base64.h"
 #include "cli/browse/record_line.h"
+#include "cli/browse/rounding.h"
 #include "cli/output/text.h"
 #include "operator/kube/time.h"
 
@@ -102,19 +103,44 @@ Result<browse::Encoding> encoding_in(const json& object, const std::string& name
   return how;
 }
 
+// `decoded` counts only if it matches the checksum, because the record may have come from another registry.
+Result<std::string> with_stored_digits(std::string_view text, std::string_view decoded, const std::string& checksum,
+                                       const std::string& name) {
+  const bool is_original = browse::is_json(decoded) && browse::json_checksum(decoded) == checksum;
+  if (text == decoded || (!is_original && browse::json_checksum(text) == checksum)) return std::string(text);
+  Result<std::string> restored = browse::undo_rounding(text, is_original ? decoded : std::string_view());
+  if (!restored)
+    return bad(restored.error().context + "; if the " + name + " is right, remove " + name + kBase64Suffix);
+  return restored;
+}
+
 // It takes decoded values from the line itself, because the parsed object has rounded their numbers.
 Status read_side(std::string_view line, json& object, browse::Side side, const ParseRules& rules, NewRecord& record) {
   const std::string name = browse::name_of(side), checksum = member_text(object, name + "Checksum");
   const browse::Encoding& given = side == browse::Side::key ? rules.key : rules.value;
-  const std::optional<std::string_view> exact = browse::find_json(line, {name});
-  if (exact && !checksum.empty()) {
-    const bool has_other_schema = (given.id || !given.subject.empty()) && *exact != "null";
-    if (has_other_schema || browse::json_checksum(*exact) != checksum) object.erase(name + kBase64Suffix);
-  }
+  std::optional<std::string_view> exact = browse::find_json(line, {name});
   std::optional<std::string>& part = side == browse::Side::key ? record.key : record.value;
   TRY_ASSIGN(part, member(object, name, part));
-  if (!part || object.contains(name + kBase64Suffix)) return ok();
+  if (!part) return ok();
   TRY_ASSIGN(browse::Encoding how, encoding_in(object, name, given));
+  std::string restored;
+  if (object.contains(name + kBase64Suffix)) {
+    const std::optional<browse::Framed> stored = browse::frame_in(record, side, *part);
+    const bool has_other_schema = !how.subject.empty() || (how.id && stored && how.id != stored->id);
+    if (!exact || checksum.empty())
+      return stored && has_other_schema ? Status(browse::already_encoded(side, stored->id)) : ok();
+    const bool is_edited = browse::json_checksum(*exact) != checksum;
+    if (!is_edited && !has_other_schema && !given.id) return ok();
+    if (stored && rules.encoder != nullptr) {
+      TRY_ASSIGN(restored, with_stored_digits(*exact, rules.encoder->decoded(*stored, side), checksum, name));
+      exact = restored;
+    }
+    object.erase(name + kBase64Suffix);
+    if (is_edited || *exact != "null") {  // A null that was decoded is not a tombstone.
+      TRY_ASSIGN(part, member(object, name, std::nullopt));
+    }
+    if (!part) return ok();
+  }
   how.is_json = exact && (!exact->starts_with('"') || names_schema_type(member_text(object, name + "Format")));
   how.is_copy = exact && !how.is_json && object.contains("offset");
   return encode_side(how.is_json ? *exact : std::string_view(*part), side, how, rules, record);

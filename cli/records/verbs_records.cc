@@ -22,7 +22,7 @@ namespace {
 
 Result<std::unique_ptr<browse::Registry>> record_schemas(Session& session, const RegistryChoice& choice) {
   TRY_ASSIGN(schema_client::Client client, registry_of(session, choice));
-  return browse::Registry::over(std::move(client), session.world().clock);
+  return browse::Registry::over(std::move(client), session.world().clock, /*is_built_in=*/choice.url.empty());
 }
 
 void add_format_options(CLI::App* verb, browse::Format& key, browse::Format& value, const char* raw_help) {

@@ -14,7 +14,7 @@ from mock_registry import MockRegistry
 use_newer_clients()
 try:
     from confluent_kafka import Producer
-    from confluent_kafka.schema_registry import Schema, SchemaRegistryClient, header_schema_id_serializer
+    from confluent_kafka.schema_registry import Schema, SchemaReference, SchemaRegistryClient, header_schema_id_serializer
     from confluent_kafka.schema_registry.avro import AvroSerializer
     from confluent_kafka.schema_registry.json_schema import JSONSerializer
     from confluent_kafka.schema_registry.protobuf import ProtobufSerializer
@@ -190,6 +190,70 @@ class Records(BrokerTest):
         for value in ({"id": 1, "total": float(LARGEST)}, {"id": 2, "total": 3}, None):
             self.produce(json.dumps({**line, "value": value}), "-i", "json")
         self.assertEqual(self.consume("--from", 1), f'{{"total":{LARGEST},"id":1}}\n{{"total":3,"id":2}}\n\n')
+
+    def check_refused(self, reason, text, *options):
+        before = self.stored()
+        self.produce(text, *options, check=False)
+        self.assertIn(reason, self.errors)
+        self.assertNotEqual(self.code, 0)
+        self.assertEqual(self.stored(), before)
+
+    def test_an_edit_keeps_the_digits_that_a_tool_has_rounded(self):
+        self.register("value", record_of("Order", id="long", parts={"type": "array", "items": "long"}, n="int"))
+        big, rounded = 1234567890123456789, 1234567890123456800
+        value = {"id": big, "parts": [big + 1, big + 2], "n": 0}
+        self.produce(json.dumps(value))
+        line = json.loads(self.consume("-o", "json"))
+        for edited in ({"n": 1, "id": rounded, "parts": [rounded] * 2}, {**value, "n": 2, "id": big + 3}):
+            self.produce(json.dumps({**line, "value": edited}), "-i", "json")
+        self.assertEqual(list(map(json.loads, self.consume("--from", 1).split())), [{**value, "n": 1}, {**value, "n": 2, "id": big + 3}])
+        self.check_refused("may have been rounded", json.dumps({**line, "value": {**value, "parts": [rounded]}}), "-i", "json")
+
+    def test_only_decoded_input_gets_another_schema(self):
+        self.register("value", "string")
+        self.produce("a\n" + "b" * 100)  # The length of the second value is not valid UTF-8.
+        other = self.register("other", ["null", "string"])
+        for raw in self.consume("-o", "json", "--raw").splitlines():
+            for option in (("--value-subject", f"{self.topic}-other"), ("--value-schema-id", other)):
+                self.check_refused("already encoded", raw, "-i", "json", *option)
+        self.produce(json.dumps({**json.loads(self.consume("-o", "json", "--count", 1)), "valueSchemaId": other}), "-i", "json")
+        self.assertEqual(self.stored()[2][-1], f"00{other:08x}020261")
+
+    def test_json_is_encoded_with_the_schema_in_its_header(self):
+        tag = self.register("other", record_of("Order", n="int")).to_bytes(5, "big").decode()
+        self.produce(json.dumps({"value": {"n": 1}, "headers": {"__value_schema_id": tag}}), "-i", "json")
+        self.assertEqual((self.stored()[0][-1], self.consume()), ("02", '{"n":1}\n'))
+
+    def test_numbers_in_unions(self):
+        self.register("key", ["null", "string"])
+        self.register("value", ["double", "long"])
+        self.produce("123:9007199254740993\ntrue:0.5", "-K", ":")
+        self.assertEqual(self.consume("--with", "key"), '"123"\t{"long":9007199254740993}\n"true"\t{"double":0.5}\n')
+
+    def test_a_subject_with_references_in_another_context(self):
+        self.registry.register_schema("money", Schema(json.dumps(record_of("Money", other="string")), "AVRO"))
+        self.registry.register_schema(":.old:money", Schema(json.dumps(record_of("Money", cents="int")), "AVRO"))
+        order = Schema(json.dumps(record_of("Order", price="Money")), "AVRO", [SchemaReference("Money", "money", 1)])
+        number = self.registry.register_schema(f":.old:{self.topic}-value", order)
+        self.register("value-value", "int")
+        text = '{"price":{"cents":1}}\n'
+        self.produce(text)
+        self.assertEqual((self.stored()[0][-1], self.consume()), (f"00{number:08x}02", text))
+        self.registry.register_schema(f":.older:{self.topic}-value", Schema('"int"', "AVRO"))
+        self.check_refused("several contexts", text)
+
+    def test_a_soft_deleted_subject_stops_plain_text(self):
+        self.register("value", "int")
+        self.registry.delete_subject(f"{self.topic}-value")
+        self.check_refused("soft-deleted", "1")
+        self.produce("1", "--raw")
+        self.assertEqual(self.stored()[0][-1], "31")
+
+    def test_an_alias_leads_to_the_schema(self):
+        number = self.register("other", "int")
+        self.registry._rest_client.put(f"config/{self.topic}-value", {"alias": f"{self.topic}-other"})
+        self.produce("1")
+        self.assertEqual(self.stored()[0][-1], f"00{number:08x}02")
 
     def test_an_unavailable_registry_stops_encoding_and_filters_but_not_copies(self):
         external = MockRegistry()

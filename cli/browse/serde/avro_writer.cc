@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "broker/base/numbers.h"
 #include "cli/browse/serde/json_input.h"
 #include "cli/browse/serde/uuid_text.h"
 
@@ -178,11 +179,15 @@ class AvroWriter {
 
   // A scalar takes the first branch that it fits. But a string stays a string, and a number loses no digits.
   bool has_better(const Type& type, Kind kind, const JsonValue& value) const {
+    const bool is_real = kind == Kind::float32 || kind == Kind::float64;
     const bool is_text = value.is_string() && kind != Kind::string && kind != Kind::enumeration;
     for (const Type* const other : type.children) {
       if (is_in_default_) break;
       if (is_text && other->kind == Kind::string && other->logical_type.empty()) return true;
       if (kind == Kind::float32 && other->kind == Kind::float64) return true;
+      if (!is_real || !other->logical_type.empty()) continue;
+      if (other->kind == Kind::int32 && parse_number<int32_t>(value.content()).has_value()) return true;
+      if (other->kind == Kind::int64 && parse_number<int64_t>(value.content()).has_value()) return true;
     }
     return false;
   }
