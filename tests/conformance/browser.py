@@ -131,7 +131,6 @@ class Browser:
         self.shows("Equivalent command", command)
         if photo:
             self.photograph(photo)
-        self.evaluate("document.querySelector('.toast').replaceChildren()")
         self.press("Save" if verb == "Edit" else verb)
         self.wait(lambda: self.evaluate("!document.querySelector('dialog') && document.querySelector('.toast').textContent"), "the action is confirmed")
 

@@ -34,7 +34,6 @@ interface Field {
   wide?: boolean;
   help?: string;
   rows?: number;
-  suggestions?: string[];
   when?: (values: Values) => boolean;
   choices?: (string | [value: string, label: string])[];
 }

@@ -5,7 +5,7 @@ import { afterTyping, applicableFields, onSubmit, valuesOf } from "./forms.js";
 import { plural } from "./format.js";
 import { button, copyable, notice, table } from "./parts.js";
 import { call, messageOf, refresh, use } from "./store.js";
-import { toast } from "./toast.js";
+import { dismissToast, toast } from "./toast.js";
 
 /**
  * @typedef {object} Action
@@ -30,6 +30,7 @@ export function openDialog(title) {
   const dialog = /** @type {HTMLDialogElement} */ (
     h("dialog", { "aria-label": title, "onclose": () => dialog.remove() })
   );
+  dismissToast();
   document.body.append(dialog);
   const show = (/** @type {Child} */ content) => {
     update(dialog, h("div.stack", {}, h("h2", {}, title), content));
@@ -126,8 +127,10 @@ function openAction(
 
   async function explain() {
     const edit = edits;
-    if (preview && dialog.querySelector("form :invalid")) {
-      [error, explanation] = ["", () => h("p.muted", {}, "Complete the fields to see what will happen.")];
+    const invalid = /** @type {HTMLInputElement | null} */ (dialog.querySelector("form :invalid"));
+    if (preview && invalid) {
+      const advice = invalid.value ? invalid.validationMessage : "Complete the fields to see what will happen.";
+      [error, explanation] = ["", () => h("p.muted", {}, advice)];
       return render();
     }
     try {

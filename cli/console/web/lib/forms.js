@@ -4,7 +4,7 @@ import { adjust, route } from "./route.js";
 const TYPING_PAUSE_MS = 250;
 
 /** @param {Field} description */
-export function field({ name, label, value = "", hint, type, required, wide, choices, help, rows = 3, suggestions }) {
+export function field({ name, label, value = "", hint, type, required, wide, choices, help, rows = 3 }) {
   const options = choices?.map(one => (typeof one === "string" ? [one, one] : one));
   const shared = { name, required, placeholder: hint, spellcheck: "false", autocomplete: "off" };
   const control = options
@@ -15,19 +15,13 @@ export function field({ name, label, value = "", hint, type, required, wide, cho
       )
     : type === "lines"
       ? h("textarea", { ...shared, rows }, value)
-      : h("input", { ...shared, type, value, step: 1, list: suggestions && `${name}-suggestions` });
+      : h("input", { ...shared, type, value, step: 1 });
   return h(
     wide || type === "lines" ? "label.wide" : "label",
     {},
     h("span", {}, label),
     control,
     help && h("small.help", {}, help),
-    suggestions &&
-      h(
-        "datalist",
-        { id: `${name}-suggestions` },
-        suggestions.map(one => h("option", { value: one })),
-      ),
   );
 }
 

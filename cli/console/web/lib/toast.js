@@ -6,6 +6,8 @@ const SHOWN_MS = 6000;
 // Screen readers announce only the changes of a region that already exists.
 const region = document.body.appendChild(h("div.toast", { role: "status" }));
 
+export const dismissToast = () => region.replaceChildren();
+
 /**
  * Confirms an action for a few seconds, also across a change of the page.
  * @param {string} text

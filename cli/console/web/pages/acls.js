@@ -92,8 +92,8 @@ export const grantButton = user =>
         name: "prefixed",
         label: "Match",
         choices: [
-          ["", "Exactly these names"],
-          ["true", "All names that begin like these"],
+          ["", "Exact names"],
+          ["true", "Prefixes"],
         ],
       },
       { name: "group", label: "Group", required: true, when: ({ role }) => role !== "Producer" },

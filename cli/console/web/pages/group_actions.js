@@ -60,7 +60,7 @@ export const groupButtons = ({ group: name, type, config, partitions }) => [
     },
     "bad",
   ),
-  partitions.length > 0 &&
+  partitions.some(one => one.committed !== null) &&
     actionButton("Delete offsets", {
       name: "group-delete-offsets",
       title: `Delete offsets of ${name}`,

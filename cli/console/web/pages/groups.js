@@ -7,7 +7,7 @@ import { use } from "../lib/store.js";
 import { longTable, numeric } from "../lib/tables.js";
 import { groupButtons } from "./group_actions.js";
 import { groupList, isBeyondEnd, lagOf, measureGroup, stateBadge } from "./group_list.js";
-import { settings } from "./settings.js";
+import { DEAD_LETTER_TOPIC, settings } from "./settings.js";
 
 /** @param {GroupPartition} one */
 const recordsLink = one =>
@@ -130,6 +130,10 @@ function group(name, session, owner) {
           known.coordinator >= 0 && [
             " · coordinated by ",
             link(`broker ${known.coordinator}`, "brokers", { id: String(known.coordinator) }),
+          ],
+          known.config?.[DEAD_LETTER_TOPIC] && [
+            " · ",
+            link("dead letters", "records", { topic: known.config[DEAD_LETTER_TOPIC] }),
           ],
           owner && " · ",
         ],

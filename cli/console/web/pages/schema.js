@@ -35,7 +35,12 @@ function definition(found, name) {
   const text = schemaText(found),
     context = /^:\.[^:]*:/.exec(name)?.[0] ?? "";
   return [
-    h("section.card.tall", {}, copyable(found.guid ? `GUID ${found.guid}` : "Schema", text, highlighted(text))),
+    h(
+      "section.card.tall",
+      {},
+      copyable("Definition", text, highlighted(text)),
+      found.guid && h("small.help", {}, `GUID ${found.guid}`),
+    ),
     found.references.length > 0 &&
       card(
         "References",

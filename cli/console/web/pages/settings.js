@@ -42,11 +42,13 @@ function valueFields({ key, value, boolean }) {
   const units = unitsOf(key),
     { amount, unit } = inLargestUnit(value ?? "", units);
   const known = boolean ? ["true", "false"] : CHOICES.get(key.replace(/^log\./, ""));
+  // Someone who replaces -1 with 7 does not mean to keep 7 ms of records.
+  const offered = key.includes("retention.") && !(Number(amount) > 0) ? (key.endsWith("bytes") ? "GiB" : "days") : unit;
   const field = { name: "value", label: "Value", value: amount };
   if (known) return [{ ...field, choices: [...new Set([amount, ...known])] }];
   return units.length === 0
     ? [field]
-    : [field, { name: "unit", label: "Unit", value: unit, choices: units.map(([name]) => name) }];
+    : [field, { name: "unit", label: "Unit", value: offered, choices: units.map(([name]) => name) }];
 }
 
 /** @type {(kind: keyof OWN_SOURCES, name: string, setting: Setting) => Child} */
