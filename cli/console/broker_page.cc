@@ -101,6 +101,10 @@ PageResult settings_page(Session& session, const console::Arguments& given) {
   kafka_client::add_resource(request, resource);
   TRY_ASSIGN(const auto response, broker->call(request));
   if (response.results.empty()) return kafka_client::unanswered(resource.to_string());
+  if (resource.type == Type::group &&
+      kafka_client::is_code(response.results.front().error_code, protocol::ErrorCode::invalid_request)) {
+    return Error{Errc::not_found, "these brokers have no configurations for groups"};
+  }
   TRY(kafka_client::accepted(response.results.front(), "the configuration of " + resource.to_string()));
   json rows = json::array();
   for (const auto& one : response.results.front().configs) {

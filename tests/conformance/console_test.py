@@ -117,7 +117,8 @@ class Interface(SecuredBroker):
         console.post("/api/actions/topic-create", {"name": "priced-eu"})
         for subject, text, references in ((common, "message Money {}", []),
                                           ("priced-eu-shop.Item", 'import "m.proto"; message Item { Money price = 1; }', [f"m.proto={common}@1"])):
-            console.post("/api/actions/schema-register", {"subject": subject, "type": "protobuf", "text": f'syntax = "proto3"; {text}', "reference": references})
+            console.post("/api/actions/schema-register",
+                         {"subject": subject, "type": "protobuf", "text": f'syntax = "proto3"; {text}', "reference": references})
         found = console.post("/api/subject", {"name": common})
         uses = console.post("/api/schema", {"id": str(found["id"]), "name": common, "version": "1"})["uses"]
         self.assertEqual([(one.get("topic"), one["references"]) for one in uses], [(None, False), ("priced-eu", True)])

@@ -15,15 +15,18 @@ from browser import Browser
 from harness import BINARIES, run, until
 from minio import BUCKET, REGION, Minio
 
+ORDER = 'syntax = "proto3";\n\n// A paid order.\nmessage Order {\n  repeated string items = 1;\n}\n'
+
 
 def manifests(endpoint):
     owned = {"clusterRef": {"name": "shop"}}
     resources = [
         ("KafkaCluster", "shop", {
-            "replicas": 3, "storage": {"type": "persistent-claim", "size": "1Gi"},
+            "replicas": 3, "schemaRegistry": {}, "storage": {"type": "persistent-claim", "size": "1Gi"},
             "autoscaling": {"minReplicas": 3, "maxReplicas": 6, "networkCapacity": "10M"},
             "objectStorage": {"bucket": BUCKET, "endpoint": endpoint, "region": REGION, "credentials": {"type": "environment"}},
             "config": {"log.retention.check.interval.ms": 1000, "offsets.topic.num.partitions": 3}}),
+        ("KafkaSchema", "orders-value", {**owned, "type": "PROTOBUF", "schema": ORDER}),
         ("KafkaGroup", "billing", {**owned, "config": {"consumer.session.timeout.ms": 50000}}),
         ("KafkaTopic", "orders", {**owned, "partitions": 3, "replicas": 3,
                                   "config": {"retention.ms": 7000000, "segment.bytes": 1 << 20, "local.retention.ms": 1}})]
@@ -90,6 +93,15 @@ class LocalConsole(unittest.TestCase):
         page.press("Reset", "50000")
         page.shows("KafkaGroup default/billing owns this", "- consumer.session.timeout.ms: 50000")
         page.press("Close")
+        page.open("schemas", name="orders-value")
+        page.shows("Managed by KafkaSchema default/orders-value", "repeated string items = 1;")
+        page.photograph("protobuf")
+        page.press("Add version")
+        page.fill({"Schema": ORDER.replace("}", "  int64 cents = 2;\n}")})
+        page.shows("valid and compatible", "KafkaSchema default/orders-value owns this", "int64 cents = 2;")
+        page.evaluate("document.querySelector('dialog').scrollTo(0, 1000)")
+        page.photograph("schema-manifest")
+        page.press("Close")
 
     def test_load_tiers_plans_and_diagnosis_are_shown(self):
         page = self.page
@@ -113,7 +125,7 @@ class LocalConsole(unittest.TestCase):
         page.evaluate("scrollTo(0, document.body.scrollHeight)")
         page.photograph("plan")
         page.press("Overview")
-        self.matches(r"The cluster is healthy.*Produced [\d.]+ .iB/s.*p99 [\d.]+ m?s.*Slowest group [1-9][\d.]* \w+ billing")
+        self.matches(r"The cluster is healthy.*Produced [\d.]+ .iB/s.*p99 [\d.]+ m?s.*Slowest group [1-9][\d.]* \w+ now billing")
         page.photograph("overview")
         self.assertNotIn("token", page.driver.current_url)
         page.press("Brokers")
@@ -129,8 +141,6 @@ class LocalConsole(unittest.TestCase):
         page.press("Disks")
         self.matches(r"Volume used .*\d%")
         page.photograph("disks")
-        page.press("Schemas")
-        page.shows("The cluster runs no schema registry")
 
     def test_the_page_names_a_broker_that_hangs_and_recovers_after_its_death(self):
         self.page.open("overview")

@@ -88,7 +88,7 @@ export function plot(title, format, series, target, remark) {
         legendEntry(name, index, format(points.filter(([at]) => at <= shownTime).at(-1)?.[1])),
       ),
       target && h("span.muted", {}, `┄ Target ${format(target)}`),
-      pointer === null && remark,
+      remark,
     ),
     h(
       "figure.plot",

@@ -16,6 +16,9 @@ const ROLE_TONES = { "Leader": "accent", "Out of sync": "warn", "Offline": "bad"
 /** @param {Disk} disk */
 const usedShare = ({ totalBytes, freeBytes }) => (totalBytes > 0 ? 1 - freeBytes / totalBytes : null);
 
+/** @param {number | null} share */
+const usageBar = share => (share === null ? UNKNOWN : h("div.row", {}, percent(share * 100), bar("Used", share)));
+
 /** @param {Disk} disk */
 const freeOf = ({ freeBytes }) => (freeBytes < 0 ? null : freeBytes);
 
@@ -35,9 +38,7 @@ const disks = ({ disks, problem }) =>
         ["Directory", one => [h("code", {}, one.path), one.problem && notice(one.problem)], "text"],
         numeric("Logs", one => one.logBytes, bytes),
         numeric("Free", freeOf, bytes),
-        numeric("Volume used", usedShare, share =>
-          share === null ? UNKNOWN : h("div.row", {}, percent(share * 100), bar("Used", share)),
-        ),
+        ["Volume used", one => usageBar(usedShare(one)), "", usedShare],
       ]);
 
 /** @param {string} id */
@@ -53,8 +54,8 @@ function load(id) {
 }
 
 /** @type {(found: Broker, view: Values, session: Session, operator?: Operator) => Child} */
-function broker(found, { id, tab = "replicas" }, session, operator) {
-  const details = use("broker", { broker: id, ...(tab === "replicas" && listArguments()) }, 5000);
+function broker(found, { id, tab = "overview" }, session, operator) {
+  const details = use("broker", { broker: id, ...(tab === "overview" && listArguments()) }, 5000);
   const crash = operator?.cluster.status.brokers?.find(one => one.id === found.id)?.lastCrash;
   return [
     crash && notice(`This broker crashed ${age(crash.time)} ago: ${crash.cause}`, "warn"),
@@ -64,10 +65,12 @@ function broker(found, { id, tab = "replicas" }, session, operator) {
       "Logs": bytes(sum(details.data?.disks.map(one => one.logBytes) ?? [])),
       "Free space": bytes(sum(details.data?.disks.map(freeOf) ?? [])),
     }),
-    session.operator && load(id),
     tabs(
       {
-        "Replicas": () => card("", filters([SEARCH]), loaded(details, replicas)),
+        "Overview": () => [
+          session.operator && load(id),
+          card("Replicas", filters([SEARCH]), loaded(details, replicas)),
+        ],
         "Configuration": () => [
           session.operator && h("p.muted", {}, "To change these properties, edit spec.config of the KafkaCluster."),
           settings("broker", id, { isFixed: session.operator }),

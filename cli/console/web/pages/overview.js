@@ -65,7 +65,7 @@ export const upBadge = ({ up }) => (up ? badge("Up", "good") : badge("Down", "ba
 /** @param {Metrics} [metrics] */
 function slowestGroup(metrics) {
   const name = [...(metrics?.brokers ?? [])].sort((a, b) => b.lagSeconds - a.lagSeconds)[0]?.slowestGroup;
-  return name && !metrics?.problems.length && h("span.clip", {}, link(name, "groups", { name }));
+  return name && !metrics?.problems.length && h("span.clip.muted", {}, "now ", link(name, "groups", { name }));
 }
 
 /** @type {(broker: Broker, sample?: Sample) => Element} */
