@@ -131,17 +131,29 @@ std::vector<const JsonNode*> ordered_members(const std::vector<JsonNode>& member
   return ordered;
 }
 
+// A schema inside a JSON string has an escape every few bytes, so appending to `out` for each would be slow.
 void append_json_string(std::string_view text, std::string& out) {
-  constexpr std::string_view kEscaped = "\"\\\b\f\n\r\t", kLetters = "\"\\bfnrt";
+  constexpr std::string_view kControls = "\b\f\n\r\t", kLetters = "bfnrt", kDigits = "0123456789ABCDEF";
+  constexpr size_t kPieceBytes = 2048, kEscapeBytesMax = 6;
+  std::array<char, kPieceBytes * kEscapeBytesMax> piece;
   out += '"';
-  for (const char c : text) {
-    if (c != '"' && c != '\\' && static_cast<unsigned char>(c) >= ' ') {
-      out += c;
-    } else if (const size_t at = kEscaped.find(c); at != std::string_view::npos) {
-      out.append("\\").push_back(kLetters[at]);
-    } else {
-      out.append("\\u00").append(to_upper(to_hex({&c, 1})));
+  for (size_t begin = 0; begin < text.size(); begin += kPieceBytes) {
+    char* end = piece.data();
+    for (const char c : text.substr(begin, kPieceBytes)) {
+      const auto byte = static_cast<unsigned char>(c);
+      *end = '\\';  // stays only if the end moves past it
+      if (byte >= ' ') [[likely]] {
+        end += int{c == '"'} + int{c == '\\'};
+        *end++ = c;
+      } else if (const size_t at = kControls.find(c); at != std::string_view::npos) {
+        end = std::copy_n(&kLetters[at], 1, end + 1);
+      } else {
+        end = std::copy_n("u00", 3, end + 1);
+        *end++ = kDigits[byte / 16U];
+        *end++ = kDigits[byte % 16U];
+      }
     }
+    out.append(piece.data(), static_cast<size_t>(end - piece.data()));
   }
   out += '"';
 }

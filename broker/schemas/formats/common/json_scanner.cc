@@ -1,6 +1,7 @@
 #include "broker/schemas/formats/common/json_scanner.h"
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 
 #include "broker/base/numbers.h"
@@ -8,6 +9,27 @@
 #include "broker/schemas/formats/common/input.h"
 
 namespace millrace::schemas {
+namespace {
+
+// Appends some plain characters and escaped quotes, of which a schema inside a string has many. Returns the bytes read.
+size_t append_with_quotes(std::string_view text, std::string& out) {
+  std::array<char, 2048> piece;
+  text = text.substr(0, piece.size());
+  size_t read = 0, written = 0;
+  for (; read + 1 < text.size(); ++read) {
+    const char c = text[read];
+    if (c == '\\' && text[read + 1] == '"') {
+      ++read;
+    } else if (c == '\\' || c == '"' || static_cast<unsigned char>(c) < ' ') {
+      break;
+    }
+    piece[written++] = text[read];
+  }
+  out.append(piece.data(), written);
+  return read;
+}
+
+}  // namespace
 
 void JsonScanner::fail(const std::string& why) {
   if (error_.empty()) {
@@ -93,6 +115,7 @@ std::string_view JsonScanner::string() {
   unescaped_ = plain;
   while (take('\\')) {
     unescape();
+    at_ += append_with_quotes(text_.substr(at_), unescaped_);
     unescaped_ += plain_characters();
   }
   if (!take('"')) fail("expected the end of the string");
