@@ -28,6 +28,7 @@ Version = tuple[str, int, int]  # the format, the subject's number and the versi
 VERSIONS_OF_A_SUBJECT = 5
 LOOKED_UP_SCHEMAS, LOOKUP_CONNECTIONS, PRODUCE_CONNECTIONS = 3000, 32, 8
 LATER_REGISTRATIONS = 5
+PREPARATION_SECONDS = 2
 PRELOADED_AT_ONCE = 20_000
 POLL_SECONDS = 0.005
 WARM_BYTES_PER_SECOND = 2e9
@@ -194,7 +195,10 @@ def registrations(kind: str, level: str, arguments: argparse.Namespace) -> Itera
         assert str(code).startswith("409"), f"a conflict with the first version gets {answer}"
         while True:
             restart(broker, count)
-            yield {"earlier versions": count, "first after a restart, ms": register_ms(),
+            at_once = register_ms()
+            restart(broker, count)
+            time.sleep(PREPARATION_SECONDS)
+            yield {"earlier versions": count, "right after a restart, ms": at_once, f"first, {PREPARATION_SECONDS} s after a restart, ms": register_ms(),
                    "later ones, ms": statistics.median(register_ms() for _ in range(LATER_REGISTRATIONS))}
 
 

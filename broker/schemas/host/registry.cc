@@ -154,6 +154,7 @@ void Registry::start() {
   state_->context.loop->post([&state = *state_] {
     state.tasks.add(state.service.copy.follow());
     state.tasks.add(state.service.leader.complete_log());
+    state.tasks.add(state.service.prepare_checks());
   });
 }
 

@@ -33,6 +33,21 @@ Forwarded forwarded_for(RestRequest request, const server::RequestContext& clien
   return forwarded;
 }
 
+std::vector<Key> versions_of_long_checks(const Store& store) {
+  constexpr size_t kLongCheckVersions = 200, kListedMax = 10'000;
+  const Route route;
+  const security::Access access;
+  const Call call{route, access, store};
+  std::vector<Key> found;
+  for (const auto& [subject, versions] : store.subjects()) {
+    if (versions.size() < kLongCheckVersions || !call.level(subject).ends_with("_TRANSITIVE")) continue;
+    for (const auto& [number, version] : versions) {
+      if (!version.is_deleted && found.size() < kListedMax) found.push_back({Key::Kind::schema, subject, number});
+    }
+  }
+  return found;
+}
+
 }  // namespace
 
 Service::Service(const Context& context)
@@ -51,6 +66,22 @@ void Service::drop_calls_to_former_leaders() {
   const std::optional<BrokerId> current = find_leader();
   for (const auto& [number, call] : calls_) {
     if (call.first != current) call.second(Error{Errc::not_leader, "it no longer leads _schemas"});
+  }
+}
+
+Task<Done> Service::prepare_checks() {
+  constexpr Duration kLookEvery = std::chrono::seconds(1), kPrepareEvery = std::chrono::minutes(1);
+  for (;;) {
+    co_await context_.sleep(kLookEvery);
+    if (!copy.is_loaded() || find_leader() != context_.services->broker->self) continue;
+    const std::vector<Key> keys = versions_of_long_checks(copy.store());
+    int64_t steps_left = kComparisonStepsMax / 4;
+    for (const Key& key : keys) {
+      if (const Version* const version = copy.store().find(key.subject, key.version))
+        copy.parsed().prepare(*version->entry, steps_left);
+      co_await context_.sleep(Duration::zero());
+    }
+    co_await context_.sleep(kPrepareEvery);
   }
 }
 

@@ -22,6 +22,8 @@ class Service {
   // Afterwards the copy has every change that any broker had acknowledged before this call.
   Task<Status> catch_up_for_certain(Step confirmation, TimePoint deadline);
   void drop_calls_to_former_leaders();
+  // On the leader, keeps the versions parsed with which a long transitive check would compare. Does not end.
+  Task<Done> prepare_checks();
 
   LocalCopy copy;
   Leader leader;

@@ -7,6 +7,7 @@ namespace {
 
 constexpr size_t kBytesOfAStep = 4;
 constexpr size_t kParsingOverheadBytes = 1024;
+constexpr size_t kProtobufWeight = 4;  // Its descriptors take much more memory than the other formats.
 
 // Lists the sources of a schema, each after those that it uses. The first source with a name counts.
 struct SourceList {
@@ -56,12 +57,17 @@ Result<SchemaPointer> ParsedSchemas::of(const Entry& entry, int64_t& steps_left)
   const int64_t before = steps_left;
   TRY_ASSIGN(SchemaPointer schema, of(entry.definition, entry.context, Strictness::stored, steps_left));
   // A full cache keeps what it has, because a transitive check would otherwise replace each schema before its next use.
-  const size_t bytes = static_cast<size_t>(before - steps_left) * kBytesOfAStep;
+  const size_t bytes = static_cast<size_t>(before - steps_left) * kBytesOfAStep *
+                       (entry.definition.type == Type::protobuf ? kProtobufWeight : 1);
   if (kept_bytes_ + bytes <= kKeptBytesMax) {
     kept_[entry.serial] = {schema, bytes};
     kept_bytes_ += bytes;
   }
   return schema;
+}
+
+void ParsedSchemas::prepare(const Entry& entry, int64_t& steps_left) {
+  if (kept_.contains(entry.serial) || kept_bytes_ < kKeptBytesMax / 4 * 3) static_cast<void>(of(entry, steps_left));
 }
 
 void ParsedSchemas::drop_unused() {

@@ -19,7 +19,8 @@ class ParsedSchemas {
   Result<SchemaPointer> of(const Entry& entry, int64_t& steps_left);
   Result<SchemaPointer> of(const Definition& definition, std::string_view context, Strictness strictness,
                            int64_t& steps_left) const;
-  void drop_unused();  // those that were not needed since the previous call
+  void drop_unused();                                     // those that were not needed since the previous call
+  void prepare(const Entry& entry, int64_t& steps_left);  // like of(), but leaves room for the needs of requests
 
  private:
   struct Kept {
