@@ -95,7 +95,7 @@ bool Candidate::has_schema_of(const Entry& entry, bool normalizes) {
   if (stored.type != definition.type) return false;
   const bool has_references = stored.references == definition.references;
   if (has_references && stored.text == definition.text) return true;
-  if (!schema_ || entry.sketch != sketch_) return false;
+  if (!schema_ || entry.sketch() != sketch_) return false;
   if (!has_references && (!normalizes || sorted_references(stored) != sorted_references(definition))) return false;
   size_t& hash = entry.identity_hashes[size_t{normalizes}];
   if (hash != 0 && hash != hashes_[size_t{normalizes}]) return false;

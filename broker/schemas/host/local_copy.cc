@@ -9,6 +9,7 @@ constexpr Duration kFollowEvery = std::chrono::seconds(1);
 constexpr Duration kWarnAfter = std::chrono::seconds(15);
 constexpr Duration kKeepParsedFor = std::chrono::minutes(5);
 constexpr int64_t kReportedRecordsMax = 20;
+constexpr size_t kSketchesAtOnce = 500;
 
 }  // namespace
 
@@ -46,6 +47,7 @@ Task<Done> LocalCopy::follow() {
     }
     // The waiters resume first, because the next chunk might empty the copy.
     co_await context_.sleep(outcome ? Duration::zero() : kRetryPause);
+    while (waiters_.empty() && !store().index_sketches(kSketchesAtOnce)) co_await context_.sleep(Duration::zero());
     if (!waiters_.empty()) continue;
     Completion<Done> woken;
     wake_ = woken.callback(*context_.loop);

@@ -136,6 +136,11 @@ std::optional<Uuid> parse_guid(std::string_view text) {
   return guid_from_bytes(from_hex(digits).value_or(""));
 }
 
+uint64_t Entry::sketch() const {
+  if (!known_sketch) known_sketch = schemas::sketch(definition.type, definition.text);
+  return *known_sketch;
+}
+
 bool Entry::is_used_by(std::string_view subject) const {
   const auto found = uses.lower_bound({subject, 0});
   return found != uses.end() && found->first == subject;

@@ -55,13 +55,14 @@ struct Entry {
   int32_t id = 0;
   Uuid guid;
   uint64_t serial = 0;  // unique in its store
-  uint64_t sketch = 0;
   std::string_view context;
   std::set<Use> uses;
   // Results of parsing, which are kept once they were needed.
+  mutable std::optional<uint64_t> known_sketch;
   mutable std::array<size_t, 2> identity_hashes{};          // without and with normalization; 0: not known
   mutable std::optional<std::vector<size_t>> record_names;  // their hashes, sorted
 
+  uint64_t sketch() const;
   bool is_used_by(std::string_view subject) const;
 };
 

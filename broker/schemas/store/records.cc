@@ -18,7 +18,6 @@ Status read_entry(const JsonNode& value, Entry& entry) {
   if (entry.id < 0) return Error{Errc::malformed, "it has no valid ID"};
   const std::optional<Uuid> stored = guid_from_bytes(tls::from_base64(scalar_in(value, "md5")).value_or(""));
   entry.guid = stored ? *stored : guid_of(entry.definition);
-  entry.sketch = sketch(entry.definition.type, entry.definition.text);
   return ok();
 }
 

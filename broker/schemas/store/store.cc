@@ -61,14 +61,14 @@ std::string_view Store::raise_highest_id(std::string_view context, int32_t id) {
 void Store::update_indexes(Entry& entry, bool adds) {
   const auto update = [&](Index& index, uint64_t value) {
     if (adds) {
-      index[{value, entry.serial}] = &entry;
+      index.emplace_hint(index.end(), std::pair(value, entry.serial), &entry);  // IDs usually ascend
     } else {
       index.erase({value, entry.serial});
     }
   };
   update(by_id_, static_cast<uint64_t>(entry.id));
   update(by_guid_, std::hash<Uuid>{}(entry.guid));
-  update(by_sketch_, entry.sketch);
+  if (entry.serial <= sketched_serial_) update(by_sketch_, entry.sketch());
   for (const Reference& one : entry.definition.references) {
     const std::tuple place(qualified(entry.context, one.subject), one.version, entry.serial);
     if (adds) {
@@ -187,7 +187,19 @@ Entries Store::listed(const Index& index, uint64_t value) {
 
 Entries Store::with_id(int32_t id) const { return listed(by_id_, static_cast<uint64_t>(id)); }
 
-Entries Store::with_sketch(uint64_t sketch) const { return listed(by_sketch_, sketch); }
+Entries Store::with_sketch(uint64_t sketch) const {
+  index_sketches(SIZE_MAX);
+  return listed(by_sketch_, sketch);
+}
+
+bool Store::index_sketches(size_t count) const {
+  auto at = entries_.upper_bound(sketched_serial_);
+  for (; at != entries_.end() && count > 0; ++at, --count) {
+    sketched_serial_ = at->first;
+    by_sketch_[{at->second.sketch(), at->first}] = &at->second;
+  }
+  return at == entries_.end();
+}
 
 Entries Store::with_guid(const Uuid& guid) const {
   Entries found = listed(by_guid_, std::hash<Uuid>{}(guid));

@@ -57,6 +57,10 @@ class Store {
   Entries with_sketch(uint64_t sketch) const;
   Entries referrers(std::string_view subject, int32_t version) const;
 
+  // Only registrations need the index of sketches, so a load leaves it out. This function adds some entries, and
+  // returns whether it is complete. Call it and with_sketch(), which adds the rest, only on the thread of apply().
+  bool index_sketches(size_t count) const;
+
   // Compaction compares bytes, so a key needs a tombstone for each spelling in the log.
   void add_tombstones(const Key& key, std::vector<NewRecord>& records) const;
   // The records that another registry has not written, and without which compaction would change the store.
@@ -67,7 +71,7 @@ class Store {
   size_t settings_bytes() const { return settings_bytes_; }
 
  private:
-  using Index = std::map<std::pair<uint64_t, uint64_t>, Entry*>;  // by a number or a hash, and then by serial
+  using Index = std::map<std::pair<uint64_t, uint64_t>, const Entry*>;  // by a number or a hash, and then by serial
 
   static Entries listed(const Index& index, uint64_t value);
   void update_indexes(Entry& entry, bool adds);
@@ -80,7 +84,9 @@ class Store {
 
   Subjects subjects_;
   std::map<uint64_t, Entry> entries_;  // by serial
-  Index by_id_, by_guid_, by_sketch_;
+  Index by_id_, by_guid_;
+  mutable Index by_sketch_;
+  mutable uint64_t sketched_serial_ = 0;
   std::map<std::tuple<std::string, int32_t, uint64_t>, const Entry*> by_reference_;  // by target and serial
   HighestIds highest_ids_;
   Takeover takeover_;
