@@ -82,8 +82,8 @@ int print_registered(Session& session, const schema_client::Entry& entry, const 
 Result<int> print_schema_with_id(const SchemaVerb& verb) {
   const std::string path = "/schemas/ids/" + std::to_string(verb.flags.id);
   const std::string query = verb.flags.subject.empty() ? "" : "?subject=" + percent_encoded(verb.flags.subject);
-  TRY_ASSIGN(const Json json, verb.registry.get(path + query));
-  TRY_ASSIGN(schema_client::Entry entry, schema_client::entry_of(json));
+  TRY_ASSIGN(const Json response, verb.registry.get(path + query));
+  TRY_ASSIGN(schema_client::Entry entry, schema_client::entry_of(response));
   entry.id = verb.flags.id;
   const Result<Json> found = verb.registry.get(path + "/versions" + query);
   if (!found && found.error().code != Errc::not_found) return found.error();

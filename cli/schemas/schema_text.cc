@@ -14,13 +14,13 @@ namespace millrace::cli {
 namespace {
 
 // Keeps the order of members and the spelling of numbers. Returns nothing if the valid JSON is nested too deeply.
-std::optional<std::string> with_member_lines(std::string_view json) {
+std::optional<std::string> with_member_lines(std::string_view source) {
   constexpr size_t kIndentsMax = 64;
   std::string text;
   size_t depth = 0;
   char last = ' ';
-  for (size_t i = 0; i < json.size(); ++i) {
-    const char c = json[i];
+  for (size_t i = 0; i < source.size(); ++i) {
+    const char c = source[i];
     if (kWhitespace.find(c) != std::string_view::npos) continue;
     const bool has_opened = last == '{' || last == '[', closes = c == '}' || c == ']';
     if (has_opened && ++depth > kIndentsMax) return std::nullopt;
@@ -28,9 +28,9 @@ std::optional<std::string> with_member_lines(std::string_view json) {
     if (has_opened != closes || last == ',') text.append("\n").append(2 * depth, ' ');
     const size_t begin = i;
     if (c == '"') {
-      for (++i; json[i] != '"'; ++i) i += json[i] == '\\' ? 1U : 0U;
+      for (++i; source[i] != '"'; ++i) i += source[i] == '\\' ? 1U : 0U;
     }
-    text.append(json.substr(begin, i + 1 - begin)).append(c == ':' ? " " : "");
+    text.append(source.substr(begin, i + 1 - begin)).append(c == ':' ? " " : "");
     last = c;
   }
   return text;
