@@ -67,7 +67,12 @@ void Store::update_indexes(Entry& entry, bool adds) {
     }
   };
   update(by_id_, static_cast<uint64_t>(entry.id));
-  update(by_guid_, std::hash<Uuid>{}(entry.guid));
+  if (adds) {
+    by_guid_.emplace(entry.guid, &entry);
+  } else {
+    const auto [begin, end] = by_guid_.equal_range(entry.guid);
+    by_guid_.erase(std::find_if(begin, end, [&](const auto& one) { return one.second == &entry; }));
+  }
   if (entry.serial <= sketched_serial_) update(by_sketch_, entry.sketch());
   for (const Reference& one : entry.definition.references) {
     const std::tuple place(qualified(entry.context, one.subject), one.version, entry.serial);
@@ -180,6 +185,7 @@ const std::string* Store::setting(Key::Kind kind, std::string_view scope) const 
 
 Entries Store::listed(const Index& index, uint64_t value) {
   Entries found;
+  if (index.empty() || index.rbegin()->first.first < value) return found;  // as for each new ID of a load
   for (auto at = index.lower_bound({value, 0}); at != index.end() && at->first.first == value; ++at)
     found.push_back(at->second);
   return found;
@@ -202,8 +208,9 @@ bool Store::index_sketches(size_t count) const {
 }
 
 Entries Store::with_guid(const Uuid& guid) const {
-  Entries found = listed(by_guid_, std::hash<Uuid>{}(guid));
-  std::erase_if(found, [&](const Entry* one) { return one->guid != guid; });
+  Entries found;
+  for (auto [at, end] = by_guid_.equal_range(guid); at != end; ++at) found.push_back(at->second);
+  std::sort(found.begin(), found.end(), [](const Entry* a, const Entry* b) { return a->serial < b->serial; });
   return found;
 }
 

@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 #include <tuple>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -84,7 +85,8 @@ class Store {
 
   Subjects subjects_;
   std::map<uint64_t, Entry> entries_;  // by serial
-  Index by_id_, by_guid_;
+  Index by_id_;
+  std::unordered_multimap<Uuid, const Entry*> by_guid_;
   mutable Index by_sketch_;
   mutable uint64_t sketched_serial_ = 0;
   std::map<std::tuple<std::string, int32_t, uint64_t>, const Entry*> by_reference_;  // by target and serial

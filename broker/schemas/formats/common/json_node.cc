@@ -12,8 +12,19 @@
 namespace millrace::schemas {
 namespace {
 
+bool may_repeat_keys(const std::vector<JsonNode>& members) {
+  constexpr size_t kComparedMax = 10;
+  if (members.size() > kComparedMax) return true;
+  for (size_t i = 1; i < members.size(); ++i) {
+    for (size_t earlier = 0; earlier < i; ++earlier) {
+      if (members[i].key == members[earlier].key) return true;
+    }
+  }
+  return false;
+}
+
 void merge_repeated_keys(std::vector<JsonNode>& members) {
-  if (members.size() < 2) return;
+  if (!may_repeat_keys(members)) return;
   const std::vector<const JsonNode*> sorted = ordered_members(members, /*sorts_keys=*/true);
   const auto index = [&](size_t rank) { return static_cast<size_t>(sorted[rank] - members.data()); };
   std::vector<char> is_repeated;

@@ -11,22 +11,34 @@
 namespace millrace::schemas {
 namespace {
 
-// Appends some plain characters and escaped quotes, of which a schema inside a string has many. Returns the bytes read.
-size_t append_with_quotes(std::string_view text, std::string& out) {
+constexpr std::string_view kEscapeLetters = "\"\\/bfnrt", kEscapeMeanings = "\"\\/\b\f\n\r\t";
+
+// What a byte of a string stands for by itself, and after a backslash. 0 ends the run.
+constexpr auto kByteMeanings = [] {
+  std::array<std::array<char, 256>, 2> meanings{};
+  for (size_t byte = ' '; byte < meanings[0].size(); ++byte)
+    meanings[0][byte] = byte == '"' ? '\0' : static_cast<char>(byte);
+  for (size_t i = 0; i < kEscapeLetters.size(); ++i)
+    meanings[1][static_cast<unsigned char>(kEscapeLetters[i])] = kEscapeMeanings[i];
+  return meanings;
+}();
+
+// Appends some plain characters and short escapes, and returns the bytes that it has read. A schema inside a string has
+// an escape every few bytes, so a branch for them would often be mispredicted.
+size_t append_unescaped(std::string_view text, std::string& out) {
   std::array<char, 2048> piece;
   text = text.substr(0, piece.size());
-  size_t read = 0, written = 0;
-  for (; read + 1 < text.size(); ++read) {
-    const char c = text[read];
-    if (c == '\\' && text[read + 1] == '"') {
-      ++read;
-    } else if (c == '\\' || c == '"' || static_cast<unsigned char>(c) < ' ') {
-      break;
-    }
-    piece[written++] = text[read];
+  size_t read = 0, written = 0, in_escape = 0;
+  for (; read < text.size(); ++read) {
+    const auto byte = static_cast<unsigned char>(text[read]);
+    const char meaning = kByteMeanings[in_escape][byte];
+    if (meaning == 0) break;
+    piece[written] = meaning;
+    in_escape = ~in_escape & size_t{byte == '\\'};
+    written += 1 - in_escape;
   }
   out.append(piece.data(), written);
-  return read;
+  return read - in_escape;
 }
 
 }  // namespace
@@ -115,7 +127,7 @@ std::string_view JsonScanner::string() {
   unescaped_ = plain;
   while (take('\\')) {
     unescape();
-    at_ += append_with_quotes(text_.substr(at_), unescaped_);
+    at_ += append_unescaped(text_.substr(at_), unescaped_);
     unescaped_ += plain_characters();
   }
   if (!take('"')) fail("expected the end of the string");
@@ -134,9 +146,8 @@ char32_t JsonScanner::code_unit() {
 }
 
 void JsonScanner::unescape() {
-  constexpr std::string_view kLetters = "\"\\/bfnrt", kMeanings = "\"\\/\b\f\n\r\t";
-  for (size_t i = 0; i < kLetters.size(); ++i) {
-    if (take(kLetters[i])) return unescaped_.push_back(kMeanings[i]);
+  for (size_t i = 0; i < kEscapeLetters.size(); ++i) {
+    if (take(kEscapeLetters[i])) return unescaped_.push_back(kEscapeMeanings[i]);
   }
   char32_t character = code_unit();
   if (character >= 0xd800 && character < 0xe000) {

@@ -1,3 +1,4 @@
+#include "broker/schemas/formats/common/json_node.h"
 #include "broker/schemas/formats/formats_test_support.h"
 
 namespace millrace::schemas {
@@ -163,6 +164,18 @@ TEST_F(JsonFormat, AComparisonStopsAtItsLimit) {
   EXPECT_THAT(findings("{'anyOf':[" + repeated("{'const':@},", 500) + "false]}",
                        "{'anyOf':[" + repeated("{'const':-+},", 500) + "false]}"),
               HasSubstr("steps"));
+}
+
+TEST(JsonStrings, escapes_survive_at_the_borders_of_pieces) {
+  for (size_t size = 2020; size < 2060; ++size) {
+    const std::string text = "\"" + std::string(size, 'x') + "\\\\\"\n\x01/\t\u00e9\\";
+    std::string written;
+    append_json_string(text, written);
+    ASSERT_TRUE(written.ends_with(R"(x\\\\\"\n\u0001/\té\\")"));
+    EXPECT_EQ(parse_json_node(written).value().text, text);
+    EXPECT_FALSE(parse_json_node(written.substr(0, written.size() - 2)));
+    EXPECT_FALSE(parse_json_node(written.substr(0, written.size() - 2) + "q\""));
+  }
 }
 
 }  // namespace
