@@ -71,7 +71,7 @@ class Mirror(unittest.TestCase):
         self.local("apply", "-f", self.manifests(promotion={"id": 1}))
         until(lambda: self.status().get("promotion", {}).get("phase") == "Completed", self.status, pause_seconds=0.2)
         self.local("records", "produce", "orders", text="d\n")
-        self.assertEqual(self.records(), ["a", "b", "c", "d"])
+        self.assertEqual(self.records(), ["a", "b", "c", '"d"'], "the new record has the imported schema")
         self.assertEqual(rest(self.status("cluster", "shop")["schemaRegistry"]["url"] + "/subjects"), [":.old:orders-value"])
 
 
