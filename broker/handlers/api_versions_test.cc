@@ -77,8 +77,8 @@ TEST_F(ApiVersionsTest, every_version_lists_the_table_without_the_private_apis) 
   for (int16_t version = 0; version <= 5; ++version) {
     const ApiVersionsResponse response = *ask(version, body(version), version);
     EXPECT_EQ(response.error_code, 0);
-    ASSERT_EQ(table()[table().size() - 5].api, protocol::ApiKey::measure_lag);
-    ASSERT_EQ(response.api_keys.size(), table().size() - 5);
+    ASSERT_EQ(table()[table().size() - 6].api, protocol::ApiKey::measure_lag);
+    ASSERT_EQ(response.api_keys.size(), table().size() - 6);
     for (size_t row = 0; row < response.api_keys.size(); ++row) {
       EXPECT_EQ(response.api_keys[row].api_key, static_cast<int16_t>(table()[row].api));
       EXPECT_EQ(response.api_keys[row].min_version, table()[row].advertised_min);
