@@ -91,7 +91,8 @@ Timestamp Round::median_time() const { return *std::next(clocks_.begin(), (std::
 // newer than the round, confirm() notices it.
 Task<Done> Round::cut_schemas() {
   const metadata::TopicImage* const topic = image_->find_topic(metadata::kSchemasTopic);
-  const BrokerId leader = topic == nullptr ? kNoBroker : topic->partitions.front().leader;
+  if (topic == nullptr) co_return {};
+  const BrokerId leader = topic->partitions.front().leader;
   if (!brokers_.contains(leader)) co_return {};
   RoundRequest request{.round = id_};
   request.partitions[{topic->id, PartitionIndex{0}}].epoch = topic->partitions.front().leader_epoch;

@@ -54,7 +54,7 @@ Result<Leader::Led> Leader::find() const {
   const metadata::TopicImage* const topic = image->find_topic(metadata::kSchemasTopic);
   Led led;
   if (topic != nullptr) led.partition = context_.services->partitions->find(topic->id, PartitionIndex{0});
-  if (led.partition == nullptr) return Error{Errc::not_leader, "_schemas is not open"};
+  if (topic == nullptr || led.partition == nullptr) return Error{Errc::not_leader, "_schemas is not open"};
   if (topic->partitions.size() != 1) return Error{Errc::invalid_partitions, "_schemas must have one partition"};
   if (is_being_restored(*topic)) return Error{Errc::not_leader, "_schemas is being restored"};
   led.log = topic->id.to_string();

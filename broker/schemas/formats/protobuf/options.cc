@@ -55,11 +55,10 @@ std::string take_unresolved_options(pb::Message& part, bool all) {
     }
     for (int i = reflection.FieldSize(part, field) - 1; i >= 0; --i) {
       pb::Message& child = *reflection.MutableRepeatedMessage(&part, field, i);
-      const auto* const option = pb::DynamicCastToGenerated<pb::UninterpretedOption>(&child);
-      if (option == nullptr) {
+      if (field->message_type() != pb::UninterpretedOption::descriptor()) {
         taken += take_unresolved_options(child, all);
-      } else if (all || option->name(0).is_extension()) {
-        taken += option->SerializePartialAsString();
+      } else if (all || static_cast<const pb::UninterpretedOption&>(child).name(0).is_extension()) {
+        taken += child.SerializePartialAsString();
         reflection.SwapElements(&part, field, i, reflection.FieldSize(part, field) - 1);
         reflection.RemoveLast(&part, field);
       }
