@@ -34,7 +34,7 @@ struct Part {
 // Shows bytes without a schema, in a text of at most `bytes_max`.
 Part plain_part(std::string_view bytes, Format format, size_t bytes_max);
 
-// The bytes of a key without a schema that somebody has typed.
+// Converts the text of a key, as a user enters it, to the key's bytes. It uses no schema.
 std::string plain_key(const std::string& text, Format format);
 
 // A number, or data with a schema. It is valid until the next call of its decoder.

@@ -44,8 +44,8 @@ Result<JsonValue> parse_json(std::string_view text);
 
 // A text that is the same for equal values, whatever their layout, escapes and order of members.
 std::string canonical_json(const JsonValue& value);
-// Tells whether somebody has edited valid JSON. Tools such as jq reorder members and round numbers to doubles, and
-// neither counts as an edit. Saved files contain it, so it must not change between releases.
+// Returns a checksum of valid JSON, to detect edits. It ignores the order of members and the rounding of numbers to
+// doubles, because tools such as jq change both. Saved files contain it, so it must not change between releases.
 std::string json_checksum(std::string_view text);
 // Removes the blanks between the tokens of valid JSON.
 std::string compact_json(std::string_view text);

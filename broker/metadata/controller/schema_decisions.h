@@ -6,7 +6,7 @@
 // The controller's rules for the schema registry's topic, and for topics that validate schema IDs.
 namespace millrace::metadata {
 
-// Completes a request to create `_schemas` with what the registry needs, whoever has sent it.
+// Adds the registry's defaults to any request that creates `_schemas`, and refuses more than one partition.
 Result<NewTopic> shape_registry_topic(NewTopic topic, int32_t replication_factor);
 
 // Checks a change of any topic's configuration. Error: invalid_config.

@@ -62,7 +62,7 @@ class ParsedProtobuf final : public Schema {
     pb::FileDescriptorProto& file = *pb::Arena::CreateMessage<pb::FileDescriptorProto>(&arena);
     is_descriptor_ = read_proto_descriptor(source.text, file);
     if (!is_descriptor_) TRY(read_proto_text(source.text, file));
-    // Compilers resolve all options. Others would be parsed as text whose depth nobody has checked.
+    // A descriptor's unresolved options are removed, because the pool would parse them without a limit on nesting.
     unresolved_ = is_descriptor_ ? take_unresolved_options(file, /*all=*/true) : "";
     if (strictness == Strictness::fresh && !unresolved_.empty())
       return invalid_schema("the descriptor has uninterpreted options");
