@@ -26,6 +26,8 @@ GUIDES = {
     "KafkaGroup": "[Groups](../guides/groups.md#groups-as-resources)",
     "KafkaMirror": "[Moving in](../guides/moving-in.md)",
     "KafkaSchema": "[Managing schemas](../guides/schema-resources.md)",
+    "KafkaConnect": "[Connectors](../guides/connectors.md)",
+    "KafkaConnector": "[Connectors](../guides/connectors.md)",
 }
 STANDARD_FIELDS = ("apiVersion", "kind", "metadata")
 

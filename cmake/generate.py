@@ -42,7 +42,7 @@ README_HEAD = """# The operator's Helm chart
 helm install millrace helm/millrace --namespace millrace --create-namespace
 ```
 
-The chart installs the operator and the CRDs for KafkaCluster, KafkaTopic, KafkaGroup, KafkaMirror, KafkaSchema and KafkaUser. The
+The chart installs the operator and the CRDs for Millrace's custom resources. The
 [quick start](../../docs/start/quickstart.md#on-kubernetes) creates a cluster with it. `helm uninstall` keeps the CRDs, all
 clusters and their data. The chart rejects unknown values.
 

@@ -1,4 +1,4 @@
-# Health checks of KafkaCluster, KafkaTopic, KafkaGroup, KafkaMirror, KafkaSchema and KafkaUser for Argo CD. Merge `data` into the ConfigMap argocd-cm:
+# Health checks of Millrace's custom resources for Argo CD. Merge `data` into the ConfigMap argocd-cm:
 #
 #   kubectl -n argocd patch configmap argocd-cm --patch-file argocd-health.yaml
 #
@@ -32,3 +32,5 @@ data:
   resource.customizations.health.millrace.dev_KafkaGroup: *health
   resource.customizations.health.millrace.dev_KafkaMirror: *health
   resource.customizations.health.millrace.dev_KafkaSchema: *health
+  resource.customizations.health.millrace.dev_KafkaConnect: *health
+  resource.customizations.health.millrace.dev_KafkaConnector: *health

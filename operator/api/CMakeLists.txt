@@ -3,8 +3,8 @@ set(crd_header ${CMAKE_BINARY_DIR}/generated/operator/api/crd_texts.h)
 set(crd_texts "#pragma once\n\n#include <array>\n#include <string_view>\n\nnamespace millrace::api {\n\n")
 # The standard requires string literals of only 64 KiB, but GCC and Clang have no such limit.
 string(APPEND crd_texts "#pragma GCC diagnostic push\n#pragma GCC diagnostic ignored \"-Woverlength-strings\"\n")
-string(APPEND crd_texts "inline constexpr std::array<std::string_view, 6> kCrdTexts{\n")
-foreach(crd kafkaclusters kafkagroups kafkamirrors kafkaschemas kafkatopics kafkausers)
+string(APPEND crd_texts "inline constexpr std::array<std::string_view, 8> kCrdTexts{\n")
+foreach(crd kafkaclusters kafkaconnectors kafkaconnects kafkagroups kafkamirrors kafkaschemas kafkatopics kafkausers)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/crds/${crd}.yaml)
   file(READ ${CMAKE_SOURCE_DIR}/crds/${crd}.yaml text)
   string(APPEND crd_texts "R\"crd(${text})crd\",\n")
@@ -14,7 +14,7 @@ file(CONFIGURE OUTPUT ${crd_header} CONTENT "@crd_texts@" @ONLY)
 
 find_package(yaml-cpp REQUIRED)
 operator_library(api
-  SRCS kafka_cluster.cc kafka_group.cc kafka_mirror.cc kafka_schema.cc kafka_topic.cc kafka_user.cc listener.cc listener_rules.cc manifest.cc namespace_prefixes.cc quantity.cc rules.cc schema.cc schema_tree.cc typed.cc yaml_json.cc
+  SRCS kafka_cluster.cc kafka_connect.cc kafka_group.cc kafka_mirror.cc kafka_schema.cc kafka_topic.cc kafka_user.cc listener.cc listener_rules.cc manifest.cc namespace_prefixes.cc quantity.cc rules.cc schema.cc schema_tree.cc typed.cc yaml_json.cc
   TESTS listener_test.cc manifest_test.cc samples_test.cc typed_test.cc
   DEPS kube
   LIBS yaml-cpp)

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "broker/base/printable.h"
 #include "operator/api/listener_rules.h"
 #include "operator/api/typed.h"
 #include "operator/kube/kinds.h"
@@ -64,7 +65,7 @@ void check_restore(const RestoreFrom& source, bool has_bucket, std::vector<Probl
   }
 }
 
-void check_cluster(const kube::Object& after, const kube::Object* before, std::vector<Problem>& problems) {
+void check_name_for_services(const kube::Object& after, std::vector<Problem>& problems) {
   if (after.name().size() > kClusterNameMax) {
     problems.push_back(
         {"/metadata/name", "must have at most 40 characters, because the names of pods and Services contain it"});
@@ -73,6 +74,10 @@ void check_cluster(const kube::Object& after, const kube::Object* before, std::v
     problems.push_back(
         {"/metadata/name", "must begin with a letter and contain no dot, because the names of Services contain it"});
   }
+}
+
+void check_cluster(const kube::Object& after, const kube::Object* before, std::vector<Problem>& problems) {
+  check_name_for_services(after, problems);
   const std::string type = after.text_at({"spec", "storage", "type"});
   if (type == "persistent-claim" && !after.has({"spec", "storage", "size"})) {
     problems.push_back({"/spec/storage/size", "is missing: persistent-claim needs a size"});
@@ -163,6 +168,39 @@ void check_mirror(const kube::Object& after, const kube::Object* before, std::ve
   }
 }
 
+void check_connect(const kube::Object& after, const kube::Object* before, std::vector<Problem>& problems) {
+  check_name_for_services(after, problems);
+  check_config(after, "config", problems);
+  if (before == nullptr) return;
+  check_same_cluster(after, *before, problems);
+  for (const char* const field : {"groupId", "configStorageTopic", "offsetStorageTopic", "statusStorageTopic"}) {
+    if (after.text_at({"spec", field}) == before->text_at({"spec", field})) continue;
+    problems.push_back({std::string("/spec/") + field, "cannot change: create a new KafkaConnect"});
+  }
+}
+
+void check_connector(const kube::Object& after, const kube::Object* before, std::vector<Problem>& problems) {
+  check_config(after, "config", problems);
+  check_same_subject(after, before, "name", problems);
+  if (before != nullptr && connect_of(after) != connect_of(*before)) {
+    problems.push_back({"/spec/connectRef/name", "cannot change: create a new KafkaConnector"});
+  }
+  // Kafka Connect would create such a connector, but under another name or with no URL that reaches it.
+  const std::string name = name_in_connect(after);
+  if (name.starts_with(' ') || name.ends_with(' ') || name == "." || name == ".." || printable(name) != name ||
+      name.find_first_of("/\\%") != std::string::npos) {
+    problems.push_back({"/spec/name",
+                        "must not be . or .., begin or end with a space, or contain a slash, a backslash, a percent "
+                        "sign or a control character"});
+  }
+  for (const auto& [property, field] :
+       {std::pair("name", "name"), std::pair("connector.class", "class"), std::pair("tasks.max", "tasksMax"),
+        std::pair("connector.plugin.version", "version")}) {
+    if (!after.has({"spec", "config", property})) continue;
+    problems.push_back({std::string("/spec/config/") + property, std::string("is not allowed: set spec.") + field});
+  }
+}
+
 }  // namespace
 
 std::vector<Problem> rule_problems(const kube::Object& after, const kube::Object* before) {
@@ -175,6 +213,8 @@ std::vector<Problem> rule_problems(const kube::Object& after, const kube::Object
     check_config(after, "config", problems);
   }
   if (after.kind() == "KafkaMirror") check_mirror(after, before, problems);
+  if (after.kind() == "KafkaConnect") check_connect(after, before, problems);
+  if (after.kind() == "KafkaConnector") check_connector(after, before, problems);
   return problems;
 }
 

@@ -138,12 +138,16 @@ void read_spec(const Json& spec, KafkaUserSpec& into) { read_members(spec, into)
 void read_spec(const Json& spec, KafkaGroupSpec& into) { read_members(spec, into); }
 void read_spec(const Json& spec, KafkaMirrorSpec& into) { read_members(spec, into); }
 void read_spec(const Json& spec, KafkaSchemaSpec& into) { read_members(spec, into); }
+void read_spec(const Json& spec, KafkaConnectSpec& into) { read_members(spec, into); }
+void read_spec(const Json& spec, KafkaConnectorSpec& into) { read_members(spec, into); }
 Json to_json(const KafkaClusterStatus& status) { return written(status); }
 Json to_json(const KafkaTopicStatus& status) { return written(status); }
 Json to_json(const KafkaUserStatus& status) { return written(status); }
 Json to_json(const KafkaGroupStatus& status) { return written(status); }
 Json to_json(const KafkaMirrorStatus& status) { return written(status); }
 Json to_json(const KafkaSchemaStatus& status) { return written(status); }
+Json to_json(const KafkaConnectStatus& status) { return written(status); }
+Json to_json(const KafkaConnectorStatus& status) { return written(status); }
 Json to_json(const LoadStatus& load) { return written(load); }
 Json to_json(const NetworkPeer& peer) { return written(peer); }
 Json to_json(const Condition& condition) { return written(condition); }
@@ -161,6 +165,12 @@ std::optional<PromotionStatus> promotion_status_of(const kube::Object& mirror) {
 }
 KafkaSchemaStatus schema_status_of(const kube::Object& schema) {
   return read_status<KafkaSchemaStatus>(schema.json().value("status", Json())).value_or(KafkaSchemaStatus());
+}
+KafkaConnectStatus connect_status_of(const kube::Object& connect) {
+  return read_status<KafkaConnectStatus>(connect.json().value("status", Json())).value_or(KafkaConnectStatus());
+}
+KafkaConnectorStatus connector_status_of(const kube::Object& connector) {
+  return read_status<KafkaConnectorStatus>(connector.json().value("status", Json())).value_or(KafkaConnectorStatus());
 }
 
 }  // namespace millrace::api

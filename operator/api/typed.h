@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "operator/api/kafka_cluster.h"
+#include "operator/api/kafka_connector.h"
 #include "operator/api/kafka_group.h"
 #include "operator/api/kafka_mirror.h"
 #include "operator/api/kafka_schema.h"
@@ -22,6 +23,8 @@ void read_spec(const kube::Json& spec, KafkaUserSpec& into);
 void read_spec(const kube::Json& spec, KafkaGroupSpec& into);
 void read_spec(const kube::Json& spec, KafkaMirrorSpec& into);
 void read_spec(const kube::Json& spec, KafkaSchemaSpec& into);
+void read_spec(const kube::Json& spec, KafkaConnectSpec& into);
+void read_spec(const kube::Json& spec, KafkaConnectorSpec& into);
 
 kube::Json to_json(const NetworkPeer& peer);
 

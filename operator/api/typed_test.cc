@@ -132,6 +132,10 @@ TEST(Typed, structs_and_schemas_have_the_same_fields_of_the_same_types) {
   EXPECT_EQ(differences<KafkaMirrorStatus>("KafkaMirror", "status"), Words{});
   EXPECT_EQ(differences<KafkaSchemaSpec>("KafkaSchema", "spec"), Words{});
   EXPECT_EQ(differences<KafkaSchemaStatus>("KafkaSchema", "status"), Words{});
+  EXPECT_EQ(differences<KafkaConnectSpec>("KafkaConnect", "spec"), Words{});
+  EXPECT_EQ(differences<KafkaConnectStatus>("KafkaConnect", "status"), Words{});
+  EXPECT_EQ(differences<KafkaConnectorSpec>("KafkaConnector", "spec"), Words{});
+  EXPECT_EQ(differences<KafkaConnectorStatus>("KafkaConnector", "status"), Words{});
 }
 
 TEST(Typed, a_difference_in_either_direction_is_named) {

@@ -22,6 +22,11 @@ const std::vector<Right>& rights() {
       {"millrace.dev", "kafkamirrors/status", {"update"}, false, true},
       {"millrace.dev", "kafkaschemas", {"get", "list", "watch", "update"}, false, true},
       {"millrace.dev", "kafkaschemas/status", {"update"}, false, true},
+      {"millrace.dev", "kafkaconnects", {"get", "list", "watch"}, false, true},
+      {"millrace.dev", "kafkaconnects/status", {"update"}, false, true},
+      {"millrace.dev", "kafkaconnects/finalizers", {"update"}, false, true},
+      {"millrace.dev", "kafkaconnectors", {"get", "list", "watch", "update"}, false, true},
+      {"millrace.dev", "kafkaconnectors/status", {"update"}, false, true},
       // With the admission plug-in OwnerReferencesPermissionEnforcement, a change of owners needs `delete`.
       {"", "secrets", {"get", "create", "patch", "delete"}, false, true},
       // A Role can grant this for its own namespace.

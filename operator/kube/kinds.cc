@@ -16,6 +16,8 @@ constexpr std::array kKinds{
     Kind{"KafkaGroup", "millrace.dev/v1alpha1", "kafkagroups", "kfg"},
     Kind{"KafkaMirror", "millrace.dev/v1alpha1", "kafkamirrors", "kfm"},
     Kind{"KafkaSchema", "millrace.dev/v1alpha1", "kafkaschemas", "kfs"},
+    Kind{"KafkaConnect", "millrace.dev/v1alpha1", "kafkaconnects", "kfw"},
+    Kind{"KafkaConnector", "millrace.dev/v1alpha1", "kafkaconnectors", "kfk"},
     Kind{"StatefulSet", "apps/v1", "statefulsets", "sts"},
     Kind{"Pod", "v1", "pods", "po"},
     Kind{"Service", "v1", "services", "svc"},

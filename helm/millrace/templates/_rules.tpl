@@ -14,6 +14,11 @@
 - {apiGroups: [millrace.dev], resources: [kafkamirrors/status], verbs: [update]}
 - {apiGroups: [millrace.dev], resources: [kafkaschemas], verbs: [get, list, watch, update]}
 - {apiGroups: [millrace.dev], resources: [kafkaschemas/status], verbs: [update]}
+- {apiGroups: [millrace.dev], resources: [kafkaconnects], verbs: [get, list, watch]}
+- {apiGroups: [millrace.dev], resources: [kafkaconnects/status], verbs: [update]}
+- {apiGroups: [millrace.dev], resources: [kafkaconnects/finalizers], verbs: [update]}
+- {apiGroups: [millrace.dev], resources: [kafkaconnectors], verbs: [get, list, watch, update]}
+- {apiGroups: [millrace.dev], resources: [kafkaconnectors/status], verbs: [update]}
 - {apiGroups: [""], resources: [secrets], verbs: [get, create, patch, delete]}
 - {apiGroups: [""], resources: [namespaces], verbs: [get]}
 - {apiGroups: [apps], resources: [statefulsets], verbs: [get, list, watch, create, patch, delete]}

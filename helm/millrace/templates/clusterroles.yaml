@@ -9,7 +9,7 @@ metadata:
   {{- include "millrace.metadata" (list . $to dict) | nindent 2 }}
 rules:
 - apiGroups: [millrace.dev]
-  resources: [kafkaclusters, kafkaclusters/scale, kafkatopics, kafkausers, kafkagroups, kafkamirrors, kafkaschemas]
+  resources: [kafkaclusters, kafkaclusters/scale, kafkatopics, kafkausers, kafkagroups, kafkamirrors, kafkaschemas, kafkaconnects, kafkaconnects/scale, kafkaconnectors, kafkaconnectors/scale]
   verbs: [get, list, watch, create, update, patch, delete, deletecollection]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -18,5 +18,5 @@ metadata:
   name: {{ $name }}-view
   {{- include "millrace.metadata" (list . (dict "rbac.authorization.k8s.io/aggregate-to-view" "true") dict) | nindent 2 }}
 rules:
-- {apiGroups: [millrace.dev], resources: [kafkaclusters, kafkaclusters/scale, kafkatopics, kafkausers, kafkagroups, kafkamirrors, kafkaschemas], verbs: [get, list, watch]}
+- {apiGroups: [millrace.dev], resources: [kafkaclusters, kafkaclusters/scale, kafkatopics, kafkausers, kafkagroups, kafkamirrors, kafkaschemas, kafkaconnects, kafkaconnects/scale, kafkaconnectors, kafkaconnectors/scale], verbs: [get, list, watch]}
 {{- end }}

@@ -48,7 +48,7 @@ metadata:
 rules:
 - {apiGroups: [""], resources: [nodes], verbs: [get, list]}
 - {apiGroups: [""], resources: [persistentvolumes], verbs: [get]}
-- {apiGroups: [apiextensions.k8s.io], resources: [customresourcedefinitions], verbs: [get], resourceNames: [kafkatopics.millrace.dev, kafkausers.millrace.dev, kafkagroups.millrace.dev, kafkamirrors.millrace.dev, kafkaschemas.millrace.dev]}
+- {apiGroups: [apiextensions.k8s.io], resources: [customresourcedefinitions], verbs: [get], resourceNames: [kafkatopics.millrace.dev, kafkausers.millrace.dev, kafkagroups.millrace.dev, kafkamirrors.millrace.dev, kafkaschemas.millrace.dev, kafkaconnectors.millrace.dev]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
