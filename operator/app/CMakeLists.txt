@@ -3,7 +3,7 @@ operator_library(app
   SRCS api_metrics.cc http_endpoint.cc leadership.cc metrics_api.cc metrics_text.cc operator_main.cc operator_process.cc
        operator_runtime.cc options.cc plugin.cc rights.cc server.cc signals.cc status_metrics.cc
   TESTS api_requests_test.cc app_test.cc leadership_test.cc options_test.cc plugin_test.cc rights_test.cc status_metrics_test.cc
-  DEPS controller lag kube/http broker/http/server broker/io/posix
+  DEPS connect lag kube/http broker/http/server broker/io/posix
   TEST_DEPS local sim broker/io/sim
   LIBS prometheus-cpp::core
   TEST_LIBS PkgConfig::httplib)

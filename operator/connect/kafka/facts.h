@@ -1,0 +1,39 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "broker/kafka_client/admin/wire_client.h"
+#include "operator/connect/group.h"
+#include "operator/kube/client.h"
+
+namespace millrace::kafka_connect {
+
+// What the brokers know about a group. What they could not tell is absent.
+struct KafkaFacts {
+  bool has_checked_topics = false;
+  std::string topic_problem;            // why one of the group's three topics is unfit, and the remedy; "" if none is
+  std::map<std::string, int64_t> lags;  // of sinks, by the name of the connector
+  std::map<std::string, std::vector<std::string>> topics;  // that each connector has used, sorted
+  bool has_used_topics = false;                            // whether `topics` is known
+};
+
+// A connector as it runs, or as it would run.
+struct ConnectorUse {
+  std::string name;
+  bool is_sink = false;
+  api::Config config;
+  bool deletes_offsets = false;
+};
+
+// A sink's consumer group.
+std::string consumer_group_of(const ConnectorUse& sink);
+
+// Reads the facts of one group within a few seconds. It keeps connections and results between calls. For one thread.
+using KafkaReader = std::function<KafkaFacts(const Group&, const std::vector<ConnectorUse>&)>;
+// `kube` and the members of `wire` must outlive the result.
+KafkaReader kafka_reader(kube::Client& kube, const admin::WireOptions& wire);
+
+}  // namespace millrace::kafka_connect

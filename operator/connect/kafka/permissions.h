@@ -1,0 +1,20 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "operator/connect/kafka/facts.h"
+
+// What workers and connectors may do in their cluster. Pure.
+namespace millrace::kafka_connect {
+
+// Each entry reads like "Read, Write on topic orders". There are none if the ACLs are unknown or not enforced.
+std::vector<std::string> missing_acls_of_workers(const Group& group, const KafkaFacts& facts);
+// `traces` are those of its failed tasks, which can name topics that the configuration does not.
+std::vector<std::string> missing_acls_of(const ConnectorUse& connector, const std::vector<std::string>& traces,
+                                         const Group& group, const KafkaFacts& facts);
+
+// Why the cluster's spec.namespacePrefixes forbids the connector, and the remedy; "" if it does not.
+std::string why_connector_is_refused(const ConnectorUse& connector, const Group& group);
+
+}  // namespace millrace::kafka_connect

@@ -1,0 +1,155 @@
+#include "operator/connect/rest/client.h"
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+#include <tuple>
+#include <utility>
+
+#include "broker/http/client.h"
+
+namespace millrace::kafka_connect {
+namespace {
+
+using kube::Json;
+
+const Json& member_of(const Json& object, const char* name) {
+  static const Json kNone;
+  const auto found = object.find(name);
+  return found == object.end() ? kNone : *found;
+}
+
+std::string text_in(const Json& object, const char* name) {
+  const Json& value = member_of(object, name);
+  return value.is_string() ? value.get<std::string>() : std::string();
+}
+
+Error unexpected_response() { return {Errc::malformed, "the response is not one of Kafka Connect"}; }
+
+Error error_of(int status, std::string_view body) {
+  const Result<kube::Object> parsed = parse_response(body);
+  std::string message = parsed ? text_in(parsed->json(), "message") : "";
+  // A worker that is still starting answers 404 to everything, but not in JSON.
+  if (message.empty()) return {Errc::io, "the worker has answered with the HTTP status " + std::to_string(status)};
+  if (status == 400) return {Errc::invalid_argument, std::move(message)};
+  if (status == 404) return {Errc::not_found, std::move(message)};
+  return {status == 409 ? Errc::conflict : Errc::io, std::move(message)};
+}
+
+Result<kube::Object> read_json(const Rest& rest, const char* path) {
+  TRY_ASSIGN(const std::string body, rest({.method = "GET", .path = path, .timeout = kReadTime}));
+  return parse_response(body);
+}
+
+Instance instance_in(const Json& status) {
+  Instance instance{.state = "UNKNOWN", .worker_id = text_in(status, "worker_id"), .trace = text_in(status, "trace")};
+  const std::string given = text_in(status, "state");
+  for (const char* const state : {"UNASSIGNED", "RUNNING", "PAUSED", "STOPPED", "FAILED", "RESTARTING"}) {
+    if (given == state) instance.state = state;
+  }
+  if (const Json& id = member_of(status, "id"); id.is_number_integer()) instance.id = id.get<int32_t>();
+  return instance;
+}
+
+Result<Connector> connector_in(const Json& entry) {
+  const Json& status = member_of(entry, "status");
+  const Json& info = member_of(entry, "info");
+  const Json& config = member_of(info, "config");
+  if (!config.is_object() || !member_of(status, "tasks").is_array()) return unexpected_response();
+  Connector connector;
+  connector.type = text_in(status, "type");
+  if (connector.type != "source" && connector.type != "sink") connector.type = "unknown";
+  for (const auto& [name, value] : config.items()) {
+    connector.config[name] = value.is_string() ? value.get<std::string>() : value.dump();
+  }
+  connector.instance = instance_in(member_of(status, "connector"));
+  // The status lacks tasks that have never started, and can keep those that were removed while their worker was dead.
+  std::map<int32_t, Instance> reported;
+  for (const Json& one : member_of(status, "tasks")) {
+    Instance task = instance_in(one);
+    reported[task.id] = std::move(task);
+  }
+  const Json& configured = member_of(info, "tasks");
+  const auto count = static_cast<int32_t>(configured.is_array() ? configured.size() : reported.size());
+  for (int32_t id = 0; id < count; ++id) {
+    connector.tasks.push_back(std::move(reported.try_emplace(id, Instance{id, "UNASSIGNED", ""}).first->second));
+  }
+  return connector;
+}
+
+}  // namespace
+
+Rest rest_at(const std::string& address, http::TlsContext tls, const http::StopSignal* stop) {
+  return [address, tls = std::move(tls), stop](const RestRequest& given) -> Result<std::string> {
+    http::Options options{.silence_timeout = given.timeout, .request_timeout = given.timeout, .role = "the worker at "};
+    if (tls) options.tls = http::always(tls);
+    TRY_ASSIGN(Url url, parse_url((tls ? "https://" : "http://") + address));
+    url.target = given.path;
+    const http::Request request{.method = given.method,
+                                .url = std::move(url),
+                                .headers = {{"Accept", "application/json"}, {"Content-Type", "application/json"}},
+                                .body = http::body_of(given.body),
+                                .response_bytes_max = kResponseBytesMax};
+    TRY_ASSIGN(const http::Response response, http::Client(std::move(options), stop).send(request));
+    std::string body(as_text(response.body.view()));
+    if (response.status / 100 != 2) return error_of(response.status, body);
+    return body;
+  };
+}
+
+std::string connector_path(const std::string& name) { return "/connectors/" + percent_encoded(name); }
+
+Result<kube::Object> parse_response(std::string_view body) {
+  constexpr int kDepthMax = 32;
+  constexpr int kValuesMax = 200'000;
+  int depth = 0;
+  int values = 0;
+  bool is_in_string = false;
+  for (size_t at = 0; at < body.size(); ++at) {
+    const char c = body[at];
+    if (c == '\\') ++at;
+    if (c == '"') is_in_string = !is_in_string;
+    if (is_in_string) continue;
+    if (c == '{' || c == '[') ++depth;
+    if (c == '}' || c == ']') --depth;
+    if (c == '{' || c == '[' || c == ',') ++values;
+    if (depth > kDepthMax) return unexpected_response();
+    if (values > kValuesMax) return Error{Errc::message_too_large, "the response has more than 200,000 values"};
+  }
+  Json parsed = Json::parse(body, nullptr, false);
+  if (parsed.is_discarded()) return unexpected_response();
+  return kube::Object(std::move(parsed));
+}
+
+Result<Connectors> read_connectors(const Rest& rest) {
+  TRY_ASSIGN(const kube::Object all, read_json(rest, "/connectors?expand=status&expand=info"));
+  if (!all.json().is_object()) return unexpected_response();
+  Connectors connectors;
+  for (const auto& [name, entry] : all.json().items()) {
+    if (entry.contains("info") && entry["info"].is_null()) continue;  // deleted during the request
+    TRY_ASSIGN(connectors[name], connector_in(entry));
+  }
+  return connectors;
+}
+
+Result<std::vector<api::ConnectorPlugin>> read_plugins(const Rest& rest, bool all) {
+  TRY_ASSIGN(const kube::Object listed,
+             read_json(rest, all ? "/connector-plugins?connectorsOnly=false" : "/connector-plugins"));
+  if (!listed.json().is_array()) return unexpected_response();
+  std::vector<api::ConnectorPlugin> plugins;
+  for (const Json& one : listed.json()) {
+    plugins.push_back({text_in(one, "class"), text_in(one, "type"), text_in(one, "version")});
+  }
+  std::sort(plugins.begin(), plugins.end(), [](const api::ConnectorPlugin& a, const api::ConnectorPlugin& b) {
+    return std::tie(a.class_name, a.version, a.type) < std::tie(b.class_name, b.version, b.type);
+  });
+  return plugins;
+}
+
+Result<std::string> read_version(const Rest& rest) {
+  TRY_ASSIGN(const kube::Object server, read_json(rest, "/"));
+  std::string version = text_in(server.json(), "version");
+  if (version.empty() || version.size() > 64 || !is_alphanumeric(version, "-._+")) return unexpected_response();
+  return version;
+}
+
+}  // namespace millrace::kafka_connect

@@ -1,0 +1,45 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "operator/connect/group.h"
+#include "operator/connect/kafka/facts.h"
+#include "operator/connect/rest/client.h"
+#include "operator/connect/rest/redactor.h"
+#include "operator/kube/client.h"
+
+namespace millrace::kafka_connect {
+
+// What a reconciliation has learned since Workers::observe().
+struct Evidence {
+  const Secrets& secrets;
+  const Result<Connectors>& connectors;  // or why no worker has answered, already redacted
+  const std::string& version;            // of a ready worker; "" if it is unknown
+  const KafkaFacts& kafka;
+  const Redactor& redactor;
+};
+
+struct WorkersReport {
+  api::KafkaConnectStatus status;  // The caller adds the version, the plugins and the connectors.
+  plan::Plan plan;                 // Conditions with Ready first, notes for Events, and check_again. It has no steps.
+  bool is_rolling = false;         // Workers are being replaced, so a plugin or a property may be about to arrive.
+};
+
+// Runs the workers of one KafkaConnect. For one thread. Errors: those of kube::Client. Anything that users must
+// correct is a condition instead.
+class Workers {
+ public:
+  // The arguments must outlive this object.
+  Workers(kube::Client& kube, const Clock& clock, const Settings& settings);
+
+  // Only reads. `others` are all other KafkaConnects of the same cluster, as their watch has reported them.
+  Result<Group> observe(const api::KafkaConnect& connect, const std::vector<kube::Object>& others);
+  // Follows observe(). Applies the objects that differ, and restarts at most one ready worker. If it has to write the
+  // status first, it updates group.connect.object.
+  Result<WorkersReport> reconcile(Group& group, const Evidence& evidence);
+  // Follows observe(). The hash reveals nothing about the values to those who can read pods.
+  std::string hash_of(const Secrets& secrets) const;
+};
+
+}  // namespace millrace::kafka_connect
