@@ -35,6 +35,8 @@ std::string OperatorRuntime::metrics() const {
          metrics_text(controller_->statuses(), clock_->wall_ms());
 }
 
+std::string OperatorRuntime::why_not_ready() const { return controller_->why_not_ready(); }
+
 std::string product_version() { return MILLRACE_VERSION; }
 
 }  // namespace millrace::app

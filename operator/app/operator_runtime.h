@@ -12,6 +12,10 @@
 #include "operator/controller/reconcile/controller.h"
 #include "operator/kube/client.h"
 
+namespace millrace::kafka_connect {
+class Supervisor;
+}
+
 namespace millrace::app {
 
 struct RuntimeOptions {
@@ -19,6 +23,7 @@ struct RuntimeOptions {
   const Clock* clock = nullptr;
   desired::Defaults defaults;
   std::vector<std::string> name_spaces;  // empty: all namespaces
+  std::string kafka_home{};              // for the workers of KafkaConnects on the local backend
 };
 
 // The operator without its backend. Members are in the order of construction. The destructor stops the operator.
@@ -29,7 +34,7 @@ class OperatorRuntime {
   ~OperatorRuntime();
   // For /metrics and /readyz. Thread-safe.
   std::string metrics() const;
-  std::string why_not_ready() const { return controller_->why_not_ready(); }
+  std::string why_not_ready() const;
 
  private:
   OperatorRuntime() = default;
@@ -40,6 +45,7 @@ class OperatorRuntime {
   std::unique_ptr<admin::WireConnector> kafka_;
   std::unique_ptr<admin::ClusterAdminConnector> brokers_;
   std::unique_ptr<controller::Controller> controller_;
+  std::shared_ptr<kafka_connect::Supervisor> connect_;
 };
 
 // The version of this build, such as "0.1.0".
