@@ -24,11 +24,11 @@ def maven_lock() -> Iterator[None]:
         yield
 
 
-def class_path(folder):
+def class_path(folder: pathlib.Path, into: pathlib.Path | None = None) -> str:
     """Installs the dependencies of the folder's pom.xml in build/, unless they are there already."""
     need("javac", "default-jdk-headless")
     need("mvn", "maven")
-    pom, into = folder / "pom.xml", TOP / "build" / folder.name
+    pom, into = folder / "pom.xml", into or TOP / "build" / folder.name
     done = into / pom.name
 
     def is_current() -> bool:
