@@ -26,8 +26,8 @@ std::string text_in(const Json& object, const char* name) {
 Error unexpected_response() { return {Errc::malformed, "the response is not one of Kafka Connect"}; }
 
 Error error_of(int status, std::string_view body) {
-  const Result<kube::Object> parsed = parse_response(body);
-  std::string message = parsed ? text_in(parsed->json(), "message") : "";
+  const Result<Json> parsed = parse_response(body);
+  std::string message = parsed ? text_in(*parsed, "message") : "";
   // A worker that is still starting answers 404 to everything, but not in JSON.
   if (message.empty()) return {Errc::io, "the worker has answered with the HTTP status " + std::to_string(status)};
   if (status == 400) return {Errc::invalid_argument, std::move(message)};
@@ -35,7 +35,7 @@ Error error_of(int status, std::string_view body) {
   return {status == 409 ? Errc::conflict : Errc::io, std::move(message)};
 }
 
-Result<kube::Object> read_json(const Rest& rest, const char* path) {
+Result<Json> read_json(const Rest& rest, const char* path) {
   TRY_ASSIGN(const std::string body, rest({.method = "GET", .path = path, .timeout = kReadTime}));
   return parse_response(body);
 }
@@ -98,7 +98,7 @@ Rest rest_at(const std::string& address, http::TlsContext tls, const http::StopS
 
 std::string connector_path(const std::string& name) { return "/connectors/" + percent_encoded(name); }
 
-Result<kube::Object> parse_response(std::string_view body) {
+Result<Json> parse_response(std::string_view body) {
   constexpr int kDepthMax = 32;
   constexpr int kValuesMax = 200'000;
   int depth = 0;
@@ -117,14 +117,14 @@ Result<kube::Object> parse_response(std::string_view body) {
   }
   Json parsed = Json::parse(body, nullptr, false);
   if (parsed.is_discarded()) return unexpected_response();
-  return kube::Object(std::move(parsed));
+  return parsed;
 }
 
 Result<Connectors> read_connectors(const Rest& rest) {
-  TRY_ASSIGN(const kube::Object all, read_json(rest, "/connectors?expand=status&expand=info"));
-  if (!all.json().is_object()) return unexpected_response();
+  TRY_ASSIGN(const Json all, read_json(rest, "/connectors?expand=status&expand=info"));
+  if (!all.is_object()) return unexpected_response();
   Connectors connectors;
-  for (const auto& [name, entry] : all.json().items()) {
+  for (const auto& [name, entry] : all.items()) {
     if (entry.contains("info") && entry["info"].is_null()) continue;  // deleted during the request
     TRY_ASSIGN(connectors[name], connector_in(entry));
   }
@@ -132,11 +132,11 @@ Result<Connectors> read_connectors(const Rest& rest) {
 }
 
 Result<std::vector<api::ConnectorPlugin>> read_plugins(const Rest& rest, bool all) {
-  TRY_ASSIGN(const kube::Object listed,
+  TRY_ASSIGN(const Json listed,
              read_json(rest, all ? "/connector-plugins?connectorsOnly=false" : "/connector-plugins"));
-  if (!listed.json().is_array()) return unexpected_response();
+  if (!listed.is_array()) return unexpected_response();
   std::vector<api::ConnectorPlugin> plugins;
-  for (const Json& one : listed.json()) {
+  for (const Json& one : listed) {
     plugins.push_back({text_in(one, "class"), text_in(one, "type"), text_in(one, "version")});
   }
   std::sort(plugins.begin(), plugins.end(), [](const api::ConnectorPlugin& a, const api::ConnectorPlugin& b) {
@@ -146,8 +146,8 @@ Result<std::vector<api::ConnectorPlugin>> read_plugins(const Rest& rest, bool al
 }
 
 Result<std::string> read_version(const Rest& rest) {
-  TRY_ASSIGN(const kube::Object server, read_json(rest, "/"));
-  std::string version = text_in(server.json(), "version");
+  TRY_ASSIGN(const Json server, read_json(rest, "/"));
+  std::string version = text_in(server, "version");
   if (version.empty() || version.size() > 64 || !is_alphanumeric(version, "-._+")) return unexpected_response();
   return version;
 }

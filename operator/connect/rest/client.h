@@ -38,7 +38,7 @@ Rest rest_at(const std::string& address, http::TlsContext tls, const http::StopS
 // "/connectors/NAME", with the name encoded.
 std::string connector_path(const std::string& name);
 // Bounds the nesting and the number of values, and so the memory. Errors: malformed, message_too_large.
-Result<kube::Object> parse_response(std::string_view body);
+Result<kube::Json> parse_response(std::string_view body);
 
 // A task, or the connector itself. A dead worker's tasks stay RUNNING until another worker has them.
 struct Instance {

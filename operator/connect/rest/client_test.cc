@@ -1,5 +1,7 @@
 #include "operator/connect/rest/client.h"
 
+#include <nlohmann/json.hpp>
+
 #include <gtest/gtest.h>
 
 namespace millrace::kafka_connect {
