@@ -2,6 +2,7 @@ operator_library(connect
   PARTS rest kafka workers connectors run
   SRCS
     rest/client.cc rest/redactor.cc
+    connectors/placeholders.cc
   TESTS
     rest/client_test.cc rest/redactor_test.cc
   DEPS controller kube/http
