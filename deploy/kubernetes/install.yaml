@@ -799,7 +799,7 @@ spec:
               state: {type: string, description: "State of the connector itself: `RUNNING`, `PAUSED`, `STOPPED`, `FAILED`, `RESTARTING` or `UNASSIGNED`. It is `UNKNOWN` if its worker is not healthy."}
               error: {type: string, description: "Cause of the failure of the connector or of its first failed task, in one line."}
               tasksMax: {type: integer, format: int32, description: "Maximum number of tasks in the configuration that the workers have."}
-              selector: {type: string, description: "Label selector of the worker pods, for autoscalers."}
+              selector: {type: string, description: "Label selector of the worker pods, for autoscalers. It selects no pod if the KafkaConnect and its connectors have several autoscalers, because Kubernetes disables those that share pods."}
               tasksRunning: {type: string, description: "Number of running tasks out of all tasks, such as `2/3`."}
               tasks:
                 description: "Tasks of the connector."

@@ -67,7 +67,7 @@ api::Config with_local_placeholders(api::Config config) {
     size_t from = 0;
     for (size_t at = 0; (at = value.find(kPlaceholderStart, from)) != std::string::npos;
          from = at + kPlaceholderStart.size()) {
-      local.append(value, from, at - from).append("${dir:mnt/secrets/");
+      local.append(value, from, at - from).append("${dir:/proc/self/cwd/mnt/secrets/");
     }
     value = local.append(value, from);
   }

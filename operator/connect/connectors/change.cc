@@ -1,0 +1,73 @@
+#include "operator/connect/connectors/change.h"
+
+#include <nlohmann/json.hpp>
+#include <utility>
+
+#include "broker/base/backoff.h"
+#include "broker/base/strings.h"
+#include "operator/kube/text_hash.h"
+
+namespace millrace::kafka_connect {
+namespace {
+
+Change one_request(ChangeKind kind, std::string goal, RestRequest request) {
+  return {kind, std::move(goal), [request = std::move(request)](const Rest& rest) -> Status {
+            TRY(rest(request));
+            return ok();
+          }};
+}
+
+Status done_or_gone(const Result<std::string>& response) {
+  return response || response.error().code == Errc::not_found ? ok() : Status(response.error());
+}
+
+Status delete_connector(const Rest& rest, const std::string& path, bool with_offsets) {
+  if (with_offsets) {
+    TRY(done_or_gone(rest({"PUT", path + "/stop"})));
+    TRY(done_or_gone(rest({"DELETE", path + "/offsets"})));
+  }
+  TRY(done_or_gone(rest({"DELETE", path})));
+  const Result<std::string> status = rest({.method = "GET", .path = path + "/status", .timeout = kReadTime});
+  return status ? Status(Error{Errc::conflict, "its tasks are still stopping"}) : done_or_gone(status);
+}
+
+}  // namespace
+
+Change creation_of(const api::Config& config, const std::string& state) {
+  const kube::Json body{{"name", config.at("name")}, {"config", config}, {"initial_state", to_upper(state)}};
+  return one_request(ChangeKind::config, kube::text_hash(body.dump()), {"POST", "/connectors", body.dump()});
+}
+
+Change update_of(const api::Config& config) {
+  const std::string body = kube::Json(config).dump();
+  return one_request(ChangeKind::config, kube::text_hash(body),
+                     {"PUT", connector_path(config.at("name")) + "/config", body});
+}
+
+Change transition_of(const std::string& connector, const std::string& state) {
+  const char* const verb = state == "running" ? "/resume" : state == "paused" ? "/pause" : "/stop";
+  return one_request(ChangeKind::state, state, {"PUT", connector_path(connector) + verb});
+}
+
+Change restart_of(const std::string& connector, bool only_failed, std::string goal) {
+  const std::string path = connector_path(connector) + "/restart?includeTasks=true&onlyFailed=";
+  return one_request(ChangeKind::restart, std::move(goal), {"POST", path + (only_failed ? "true" : "false")});
+}
+
+Change deletion_of(const std::string& connector, bool with_offsets) {
+  return {ChangeKind::deletion, with_offsets ? "with offsets" : "",
+          [path = connector_path(connector), with_offsets](const Rest& rest) {
+            return delete_connector(rest, path, with_offsets);
+          }};
+}
+
+TimePoint Attempt::next_time() const {
+  using std::chrono::seconds;
+  if (!error) return since + seconds(15);
+  // A rebalance ends soon, whereas each validation may log in to the external system.
+  const Backoff backoff = error->code == Errc::conflict ? Backoff(std::chrono::milliseconds(250), seconds(10))
+                                                        : Backoff(seconds(2), seconds(60));
+  return since + backoff.after(failures - 1);
+}
+
+}  // namespace millrace::kafka_connect

@@ -1,0 +1,275 @@
+#include "operator/connect/connectors/decide.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/base/backoff.h"
+#include "broker/base/strings.h"
+#include "operator/connect/connectors/health.h"
+#include "operator/connect/connectors/placeholders.h"
+#include "operator/connect/kafka/permissions.h"
+#include "operator/connect/names.h"
+#include "operator/desired/names.h"
+#include "operator/kube/time.h"
+
+namespace millrace::kafka_connect {
+namespace {
+
+class ConnectorDecider {
+ public:
+  ConnectorDecider(const Declared& declared, const Situation& situation, const Attempts& attempts,
+                   const Redactor& redactor)
+      : declared_(declared),
+        spec_(declared.resource),
+        situation_(situation),
+        attempts_(attempts),
+        redactor_(redactor),
+        live_(situation.find(spec_.connector)) {
+    status_ = api::connector_status_of(spec_.object);
+    if (declared.name_conflict) status_ = {};
+    status_.selector = workers_selector(spec_.connect_ref.name);
+    // Kubernetes disables all autoscalers that select the same pod. A target of the type AverageValue needs no pods.
+    if (situation.has_several_autoscalers) status_.selector += ",millrace.dev/connector=" + spec_.uid;
+    if (!declared.name_conflict) describe_connector(spec_.connector, situation, redactor, status_);
+  }
+
+  Decision take() {
+    forget_old_restarts();
+    result_.ready = spec_.is_deleting ? end() : keep();
+    if (!spec_.is_deleting) result_.has_finalizer = deletes_connector() && !declared_.is_abandoned;
+    if (result_.ready.status == plan::ConditionStatus::no && has_changed_within(kCloseWatchTime))
+      check_in(std::chrono::seconds(1));
+    return std::move(result_);
+  }
+
+ private:
+  using Obstacle = std::optional<plan::Condition>;
+  static constexpr Backoff kRestartDelays{std::chrono::seconds(10), std::chrono::minutes(10)};
+  static constexpr std::chrono::minutes kHealthyTime{10};
+  // Workers report a new configuration before they have restarted the tasks.
+  static constexpr std::chrono::seconds kSettleTime{2};
+  static constexpr std::chrono::seconds kCloseWatchTime{20};
+
+  bool deletes_connector() const { return status_.name && spec_.deletion_policy != "Retain"; }
+  void check_in(Duration time) { result_.check_again = std::min(result_.check_again, time); }
+
+  const Attempt* attempt_at(const Change& change) const {
+    const auto last = attempts_.find(change.kind);
+    return last != attempts_.end() && last->second.goal == change.goal ? &last->second : nullptr;
+  }
+  bool has_made(const Change& change) const {
+    const Attempt* const last = attempt_at(change);
+    return last != nullptr && last->has_succeeded();
+  }
+  bool is_sending(ChangeKind kind) const { return attempts_.contains(kind) && attempts_.at(kind).is_running; }
+  bool has_changed_within(Duration time) const {
+    return std::ranges::any_of(
+        attempts_, [&](const auto& one) { return !one.second.error && situation_.now - one.second.since < time; });
+  }
+
+  // Asks for the change if it is due, and says how it stands.
+  plan::Condition pursue(Change change, const std::string& activity) {
+    const Attempt* const last = attempt_at(change);
+    const ChangeKind kind = change.kind;
+    if (!is_sending(kind) && last != nullptr && situation_.now < last->next_time()) {
+      check_in(last->next_time() - situation_.now);
+    } else if (!is_sending(kind) && !result_.change) {
+      result_.change = std::move(change);
+    }
+    if (last == nullptr || !last->error) return waiting("Updating", activity);
+    const std::string_view text = last->error->context;
+    if (kind == ChangeKind::config && last->error->code == Errc::invalid_argument) {
+      return stalled("InvalidConfig", redactor_.line(text.substr(0, text.find("\nYou can also find the above list"))));
+    }
+    return waiting(last->error->code == Errc::conflict ? "Updating" : "RequestFailed",
+                   activity + ": " + redactor_.line(text));
+  }
+
+  Obstacle pause() const {
+    for (const kube::Object* const object : {&spec_.object, &situation_.group.connect.object}) {
+      if (object->annotation(desired::kPaused) != "true") continue;
+      return waiting("ReconciliationPaused", "the connector stays as it is while annotation millrace.dev/paused of " +
+                                                 object->kind() + " " + object->name() + " is true");
+    }
+    return std::nullopt;
+  }
+
+  plan::Condition end() {
+    const Change deletion = deletion_of(spec_.connector, spec_.deletion_policy == "DeleteWithOffsets");
+    if (!spec_.object.has_finalizer(kConnectorFinalizer) || !deletes_connector() || has_made(deletion)) return {};
+    if (declared_.is_abandoned) {
+      result_.notes.push_back({false, "Retained", "the connector and its offsets stay in the topics of its workers"});
+      return {};
+    }
+    result_.has_finalizer = true;
+    Obstacle found = situation_.outage ? situation_.outage : pause();
+    // That request could create the connector again.
+    if (!found && is_sending(ChangeKind::config)) found = waiting("", "a worker is still validating its configuration");
+    if (!found) found = pursue(deletion, "deleting the connector");
+    return waiting("Deleting", found->message + ". To delete only this resource, set spec.deletionPolicy to Retain");
+  }
+
+  // What forbids the configuration of the spec.
+  Obstacle refusal(const ConnectorUse& use) const {
+    if (!declared_.invalid.empty()) return stalled("InvalidSpec", declared_.invalid);
+    const api::KafkaConnect& connect = situation_.group.connect;
+    if (Obstacle found = check_placeholders(use.config, connect, situation_.secrets)) return found;
+    if (situation_.outage) return situation_.outage;
+    if (situation_.plugin_of(spec_.class_name) == nullptr) {
+      if (situation_.is_rolling)
+        return waiting("WaitingForWorkers",
+                       "the workers are restarting, and not all of them have class " + spec_.class_name);
+      return stalled("UnknownClass", "the workers have no class " + spec_.class_name +
+                                         ": add its plugin to spec.plugins of KafkaConnect " + connect.name +
+                                         ", or choose a class from its status.plugins");
+    }
+    // The cluster has the rules for the namespace.
+    if (!situation_.group.cluster)
+      return waiting("WaitingForWorkers", "KafkaConnect " + connect.name + " cannot use its cluster");
+    if (std::string why = why_connector_is_refused(use, situation_.group); !why.empty())
+      return stalled("NameNotAllowed", std::move(why));
+    return declared_.group_conflict;
+  }
+
+  plan::Condition keep() {
+    if (declared_.name_conflict) return *declared_.name_conflict;
+    if (situation_.outage && situation_.group.connect.name.empty() && declared_.invalid.empty())
+      return *situation_.outage;
+    const ConnectorUse use = declared_.use(situation_);
+    const Obstacle refused = refusal(use);
+    if (refused && (live_ == nullptr || !status_.name)) return *refused;
+    if (const Obstacle paused = pause()) return *paused;
+    if (!refused) claim(use);
+    const api::Config config = situation_.is_local ? with_local_placeholders(use.config) : use.config;
+    const bool is_configured = live_ != nullptr && live_->config == config;
+    // A connector stops before its configuration changes, and does not resume with an outdated one.
+    Obstacle found;
+    if (live_ != nullptr && (spec_.state != "running" || (is_configured && !refused))) found = keep_state();
+    if (refused) found = refused;
+    if (!found && !is_configured) found = configure(config);
+    if (live_ == nullptr) return with_acls(*found);
+    if (found && !is_configured && found->reason != "Updating")
+      found->message += ". The connector keeps its previous configuration";
+    if (Obstacle restarting = restart_on_demand(); !found) found = std::move(restarting);
+    plan::Condition health = health_of(status_, spec_.state);
+    restart_failed(health);
+    if (!found && !status_.error && has_changed_within(kSettleTime))
+      found = waiting("Updating", "the workers are applying a change");
+    return with_acls(found.value_or(health));
+  }
+
+  void claim(const ConnectorUse& use) {
+    const std::string demand = spec_.object.annotation(desired::kRestart);
+    if (!demand.empty() && (!status_.name || live_ == nullptr)) status_.restarted_for = demand;
+    status_.name = spec_.connector;
+    status_.consumer_group = use.is_sink ? std::optional(consumer_group_of(use)) : std::nullopt;
+    std::vector<std::string> traces;
+    if (live_ != nullptr) {
+      for (const Instance& task : live_->tasks) {
+        if (!task.trace.empty()) traces.push_back(task.trace);
+      }
+    }
+    status_.missing_acls = missing_acls_of(use, traces, situation_.group, situation_.kafka);
+  }
+
+  plan::Condition with_acls(plan::Condition ready) const {
+    if (status_.missing_acls.empty()) return ready;
+    const std::string lacks =
+        situation_.group.principal + " lacks these permissions: " + join(status_.missing_acls, "; ");
+    ready.message += (ready.message.empty() ? "" : ". ") + lacks;
+    const bool may_be_the_cause = ready.reason.starts_with("Tasks") || ready.reason == "ConnectorFailed";
+    return may_be_the_cause ? stalled("MissingAcls", ready.message) : ready;
+  }
+
+  plan::Condition configure(const api::Config& config) {
+    if (has_placeholders(spec_.config) && !situation_.have_workers_secrets) {
+      return waiting("WaitingForWorkers", "the workers have not all restarted with the current Secrets");
+    }
+    if (live_ == nullptr) return pursue(creation_of(config, spec_.state), "creating the connector");
+    return pursue(update_of(config), "updating the configuration");
+  }
+
+  // Kafka Connect does not report the state that it aims at. FAILED hides it, so one request has to make sure.
+  Obstacle keep_state() {
+    const std::string& own = live_->instance.state;
+    const Change change = transition_of(spec_.connector, spec_.state);
+    const bool has_tasks_left = spec_.state == "stopped" && !live_->tasks.empty();
+    const bool is_told = own == "RUNNING" || own == "PAUSED" || own == "STOPPED";
+    const bool is_reached =
+        is_told ? own == to_upper(spec_.state) : has_made(change) || (spec_.state == "running" && own != "FAILED");
+    if (is_reached && !has_tasks_left) return std::nullopt;
+    return pursue(change, "changing the state to " + spec_.state);
+  }
+
+  Obstacle restart_on_demand() {
+    const std::string demand = spec_.object.annotation(desired::kRestart);
+    if (demand.empty() || status_.restarted_for == demand) return std::nullopt;
+    const Change restart = restart_of(spec_.connector, false, demand);
+    status_.auto_restart.reset();
+    const bool is_done = has_made(restart) && !has_changed_within(kSettleTime);
+    if (!is_done)
+      return has_made(restart) ? waiting("Updating", "restarting the connector")
+                               : pursue(restart, "restarting the connector");
+    status_.restarted_for = demand;
+    result_.notes.push_back({false, "Restarted", "restarted the connector and its tasks, as its annotation asks"});
+    return std::nullopt;
+  }
+
+  void forget_old_restarts() {
+    if (status_.observed_generation != spec_.generation) status_.auto_restart.reset();
+    for (const api::Condition& one : status_.conditions) {
+      if (one.type != "Ready" || one.status != "True") continue;
+      const Timestamp since = kube::time_of(one.last_transition_time).value_or(0);
+      if (std::chrono::milliseconds(situation_.now_ms - since) >= kHealthyTime) status_.auto_restart.reset();
+    }
+  }
+
+  void restart_failed(plan::Condition& health) {
+    const int32_t count = status_.auto_restart ? status_.auto_restart->count : 0;
+    const Change restart = restart_of(spec_.connector, true, "");
+    const bool restarts = status_.error && spec_.state == "running" && spec_.auto_restart.enabled;
+    // A restart that the workers have not accepted is repeated, and counts only once.
+    if (const Attempt* const last = attempt_at(restart); restarts && last != nullptr && !last->has_succeeded()) {
+      pursue(restart, "");
+      return;
+    }
+    if (!restarts || count >= spec_.auto_restart.max_restarts.value_or(INT32_MAX)) {
+      if (count == 0) status_.auto_restart.reset();
+      if (status_.auto_restart) status_.auto_restart->next_time.reset();
+      if (!status_.error || spec_.state == "stopped" || has_changed_within(kSettleTime)) return;
+      health =
+          stalled(health.reason, health.message + ". It does not restart by itself: run `millrace connector restart " +
+                                     spec_.name + "`");
+      return;
+    }
+    api::RestartStatus& record = status_.auto_restart ? *status_.auto_restart : status_.auto_restart.emplace();
+    std::optional<Timestamp> due = kube::time_of(record.next_time.value_or(""));
+    if (due && *due <= situation_.now_ms && !result_.change && !is_sending(ChangeKind::restart)) {
+      result_.change = restart;
+      result_.notes.push_back({true, "AutoRestart", "restarting after a failure: " + *status_.error});
+      record = {.count = count + 1, .last_time = kube::time_text(situation_.now_ms)};
+      due.reset();
+    }
+    if (!due) due = situation_.now_ms + kRestartDelays.after(record.count) / std::chrono::milliseconds(1);
+    record.next_time = kube::time_text(*due);
+    if (*due > situation_.now_ms) check_in(std::chrono::milliseconds(*due - situation_.now_ms));
+  }
+
+  const Declared& declared_;
+  const api::KafkaConnector& spec_;
+  const Situation& situation_;
+  const Attempts& attempts_;
+  const Redactor& redactor_;
+  const Connector* const live_;  // null: the workers have none of this name, or have not answered
+  Decision result_;
+  api::KafkaConnectorStatus& status_ = result_.status;
+};
+
+}  // namespace
+
+Decision decide(const Declared& declared, const Situation& situation, const Attempts& attempts,
+                const Redactor& redactor) {
+  return ConnectorDecider(declared, situation, attempts, redactor).take();
+}
+
+}  // namespace millrace::kafka_connect

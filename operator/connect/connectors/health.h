@@ -1,0 +1,15 @@
+#pragma once
+
+#include "operator/connect/connectors/situation.h"
+
+// Turns what the workers report about a connector into its status. Pure.
+namespace millrace::kafka_connect {
+
+// Sets the states, the tasks, the errors, the lag and the topics. Without an answer of the workers, the states are
+// UNKNOWN.
+void describe_connector(const std::string& name, const Situation& situation, const Redactor& redactor,
+                        api::KafkaConnectorStatus& status);
+// The condition Ready of a connector that has the configuration of its spec. `state` is that of the spec.
+plan::Condition health_of(const api::KafkaConnectorStatus& status, const std::string& state);
+
+}  // namespace millrace::kafka_connect

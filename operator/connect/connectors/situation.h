@@ -1,0 +1,46 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "operator/api/kafka_connector.h"
+#include "operator/connect/connectors/change.h"
+#include "operator/connect/kafka/facts.h"
+#include "operator/connect/rest/redactor.h"
+
+// What the decision about a KafkaConnector depends on.
+namespace millrace::kafka_connect {
+
+// The same for all connectors of a group.
+struct Situation {
+  Group group;
+  std::optional<plan::Condition> outage;  // why `connectors` and `plugins` are unknown
+  Connectors connectors;
+  std::vector<api::ConnectorPlugin> plugins;  // that all ready workers have
+  Secrets secrets;
+  bool have_workers_secrets = false;  // all of them were started with `secrets`
+  KafkaFacts kafka;
+  bool is_rolling = false;
+  bool has_several_autoscalers = false;  // of the KafkaConnect and its KafkaConnectors together
+  bool is_local = false;
+  TimePoint now;  // before the workers were asked
+  Timestamp now_ms = 0;
+
+  const Connector* find(const std::string& connector) const;
+  // Kafka Connect also accepts a class without its package, and without the ending Connector.
+  const api::ConnectorPlugin* plugin_of(const std::string& class_name) const;
+};
+
+struct Declared {
+  api::KafkaConnector resource;
+  std::string invalid;  // why the spec is invalid; "" if it is not. The resource then has no configuration
+  std::optional<plan::Condition> name_conflict;   // another resource has the connector
+  std::optional<plan::Condition> group_conflict;  // another sink has its consumer group
+  bool is_abandoned = false;                      // its KafkaConnect, its namespace or its CRD is going or gone
+
+  static Declared from(const kube::Object& object);
+  ConnectorUse use(const Situation& situation) const;
+};
+
+}  // namespace millrace::kafka_connect
