@@ -69,6 +69,8 @@ std::string metrics_text(const controller::ControllerMetrics& metrics, Duration 
   add_passes(passes, "KafkaGroup", metrics.group_passes, metrics.group_failures, metrics.group_invalid);
   add_passes(passes, "KafkaMirror", metrics.mirror_passes, metrics.mirror_failures, metrics.mirror_invalid);
   add_passes(passes, "KafkaSchema", metrics.schema_passes, metrics.schema_failures, metrics.schema_invalid);
+  add_passes(passes, "KafkaConnect", metrics.connect_passes, metrics.connect_failures, metrics.connect_invalid);
+  add_passes(passes, "KafkaConnector", metrics.connector_passes, metrics.connector_failures, metrics.connector_invalid);
   MetricFamily duration = family(kReconcileSeconds, MetricType::Histogram);
   duration.metric.push_back(histogram(metrics.pass_duration));
   MetricFamily dropped = family(kQueueDropped, MetricType::Counter);

@@ -47,6 +47,9 @@ class Controller {
   std::optional<UserCertificate> first_to_expire() const;
   // The conditions of the resources, and the statuses of the clusters. Thread-safe.
   StatusSummary statuses() const { return statuses_.summary(); }
+  // For the kinds that operator/connect reconciles.
+  ControllerMetrics& shared_metrics() { return metrics_; }
+  ResourceStatuses& shared_statuses() { return statuses_; }
   // Empty if all watches work and the queue makes progress; otherwise the problem. Thread-safe.
   std::string why_not_ready() const;
 

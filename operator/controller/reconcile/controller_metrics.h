@@ -31,6 +31,12 @@ struct ControllerMetrics {
   Counter schema_passes;
   Counter schema_failures;
   Counter schema_invalid;
+  Counter connect_passes;
+  Counter connect_failures;
+  Counter connect_invalid;
+  Counter connector_passes;
+  Counter connector_failures;
+  Counter connector_invalid;
   DurationHistogram pass_duration;
   Gauge queue_keys;      // objects that wait for reconciliation
   Counter dropped_keys;  // objects dropped because the queue was full

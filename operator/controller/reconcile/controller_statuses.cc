@@ -58,7 +58,9 @@ StatusSummary ResourceStatuses::summary(size_t resources_max) const {
                                   {"KafkaUser", {}},
                                   {"KafkaGroup", {}},
                                   {"KafkaMirror", {}},
-                                  {"KafkaSchema", {}}}};
+                                  {"KafkaSchema", {}},
+                                  {"KafkaConnect", {}},
+                                  {"KafkaConnector", {}}}};
   const MutexLock lock(mutex_);
   for (const bool is_ready : {false, true}) {
     for (const auto& [key, conditions] : conditions_) {

@@ -1,0 +1,68 @@
+#include "operator/connect/run/sender.h"
+
+#include <algorithm>
+#include <system_error>
+#include <utility>
+
+namespace millrace::kafka_connect {
+
+Sender::~Sender() {
+  for (Job& job : jobs_) {
+    if (job.thread.joinable()) job.thread.join();
+  }
+}
+
+bool Sender::has_room(ChangeKind kind) const {
+  const TimePoint now = clock_.now();
+  const auto recent = std::ranges::count_if(jobs_, [&](const Job& job) { return now - job.since < kRecentTime; });
+  return static_cast<size_t>(recent) < kRecentMax &&
+         jobs_.size() < (kind == ChangeKind::config ? kValidatingMax : kRunningMax);
+}
+
+void Sender::send(const std::string& uid, Change change, Rest rest) {
+  // The redactor needs much less than this to fill its line.
+  static constexpr size_t kErrorBytesMax = 4096;
+  Attempt& attempt = attempts_[uid][change.kind];
+  if (attempt.goal != change.goal) attempt = {.goal = change.goal};
+  attempt.is_running = true;
+  Job& job = jobs_.emplace_back();
+  job.uid = uid;
+  job.kind = change.kind;
+  job.since = attempt.since = clock_.now();
+  try {
+    job.thread = std::thread([this, &job, make = std::move(change.make), rest = std::move(rest)] {
+      if (const Status made = make(rest); !made)
+        job.error = Error{made.error().code, made.error().context.substr(0, kErrorBytesMax)};
+      job.has_ended = true;
+      ended_.ring();
+    });
+  } catch (const std::system_error&) {
+    job.error = Error{Errc::io, "the operator cannot start another thread"};
+    job.has_ended = true;
+  }
+}
+
+void Sender::collect(const std::set<std::string>& uids) {
+  for (auto job = jobs_.begin(); job != jobs_.end();) {
+    if (!job->has_ended) {
+      ++job;
+      continue;
+    }
+    if (job->thread.joinable()) job->thread.join();
+    Attempt& attempt = attempts_[job->uid][job->kind];
+    attempt.is_running = false;
+    attempt.since = clock_.now();
+    attempt.failures = job->error ? attempt.failures + 1 : 0;
+    attempt.error = std::move(job->error);
+    job = jobs_.erase(job);
+  }
+  std::erase_if(attempts_, [&](const auto& one) { return !uids.contains(one.first); });
+}
+
+void Sender::forget_failures() {
+  for (auto& [uid, attempts] : attempts_) {
+    for (auto& [kind, attempt] : attempts) attempt.failures = 0;
+  }
+}
+
+}  // namespace millrace::kafka_connect
