@@ -87,6 +87,13 @@ TEST_F(PosixProcessTest, a_program_that_does_not_exist_is_an_error_of_start) {
   EXPECT_EQ(result.error().code, Errc::not_found);
 }
 
+TEST(PosixLoopbackPorts, a_port_that_its_program_has_not_bound_yet_goes_to_nobody_else) {
+  PosixLoopbackPorts first;
+  PosixLoopbackPorts second;
+  const uint16_t port = *first.choose(0, {});
+  EXPECT_NE(*second.choose(port, {}), port);
+}
+
 TEST(PosixLoopbackPorts, chooses_the_preferred_port_unless_it_is_taken) {
   PosixLoopbackPorts ports;
   const uint16_t one = *ports.choose(0, {});
