@@ -26,6 +26,7 @@ struct ProcessOptions {
     shared,  // so is standard input
   };
   Terminal terminal = Terminal::none;
+  bool is_killed_with_parent = false;  // SIGKILL instead of SIGTERM when the thread that started it ends
 };
 
 struct ExitStatus {

@@ -9,7 +9,9 @@ operator_library(local
     pod_names.cc
     pod_ports.cc
     pod_status.cc
+    pod_volumes.cc
     pods.cc
+    private_file.cc
     process_log.cc
     stateful_sets.cc
     store.cc

@@ -4,6 +4,7 @@
 
 #include "broker/base/numbers.h"
 #include "operator/kube/kinds.h"
+#include "operator/local/private_file.h"
 
 namespace millrace::local {
 
@@ -75,7 +76,8 @@ Status ObjectFiles::write(const StoredObject& stored) {
   TRY(fs_.create_directories(io::parent_path(path)));
   Json whole{{"object", stored.object.json()}};
   for (const auto& [manager, applied] : stored.applied) whole["applied"][manager] = applied.json();
-  return io::write_file_atomically(fs_, path, whole.dump(1, ' ', false, Json::error_handler_t::replace));
+  const auto write_file = stored.object.kind() == "Secret" ? &write_private_file : &io::write_file_atomically;
+  return write_file(fs_, path, whole.dump(1, ' ', false, Json::error_handler_t::replace));
 }
 
 Status ObjectFiles::remove(const kube::ObjectKey& key) {

@@ -94,6 +94,8 @@ bool is_path_character(char c) {
   return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '/' || c == '.' || c == '_' || c == '-';
 }
 
+}  // namespace
+
 // Replaces all paths in one pass. A second pass could take a directory of this machine for a path in the pod.
 std::string replace_paths(const std::string& given, const std::vector<Mount>& mounts) {
   std::string result;
@@ -115,8 +117,6 @@ std::string replace_paths(const std::string& given, const std::vector<Mount>& mo
   }
   return result;
 }
-
-}  // namespace
 
 Ports wanted_ports(const Object& pod) {
   Ports result;
@@ -158,13 +158,19 @@ Result<std::vector<Volume>> volumes_of(const Object& pod) {
     if (given.contains("configMap")) {
       volume.source = Volume::Source::config_map;
       volume.object = text(given["configMap"], "name");
+    } else if (given.contains("secret")) {
+      const Json& secret = given["secret"];
+      volume.source = Volume::Source::secret;
+      volume.object = text(secret, "secretName");
+      volume.is_optional = member(secret, "optional") == true;
+      for (const Json& item : member(secret, "items")) volume.items[text(item, "path")] = text(item, "key");
     } else if (given.contains("persistentVolumeClaim")) {
       volume.source = Volume::Source::claim;
       volume.object = text(given["persistentVolumeClaim"], "claimName");
     } else if (!given.contains("emptyDir")) {
-      return Error{
-          Errc::invalid_argument,
-          "volume " + volume.name + ": the local backend supports only configMap, persistentVolumeClaim and emptyDir"};
+      return Error{Errc::invalid_argument,
+                   "volume " + volume.name +
+                       ": the local backend supports only configMap, secret, persistentVolumeClaim and emptyDir"};
     }
     for (const Json& mount : member(container(pod), "volumeMounts")) {
       if (text(mount, "name") == volume.name) volume.mount_path = text(mount, "mountPath");
@@ -177,7 +183,7 @@ Result<std::vector<Volume>> volumes_of(const Object& pod) {
 Variables environment_of(const Object& pod, const Ports& ports) {
   Variables local{{"LISTEN_HOST", std::string(kLocalHost)}, {"ADVERTISED_HOST", std::string(kLocalHost)}};
   for (const auto& [name, port] : ports) local.emplace_back(port_variable(name), std::to_string(port));
-  Variables result;
+  Variables result = local;
   for (const Json& given : member(container(pod), "env")) {
     const std::string name = text(given, "name");
     const auto ours = std::find_if(local.begin(), local.end(), [&](const auto& one) { return one.first == name; });
@@ -186,7 +192,6 @@ Variables environment_of(const Object& pod, const Ports& ports) {
     result.emplace_back(name,
                         from.is_object() ? field(pod, text(from, "fieldPath")) : expand(text(given, "value"), result));
   }
-  result.insert(result.end(), local.begin(), local.end());
   return result;
 }
 

@@ -18,6 +18,10 @@ using Ports = std::map<std::string, uint16_t>;  // by the name of the container 
 inline constexpr std::string_view kLocalHost = "127.0.0.1";
 inline constexpr std::string_view kPortsAnnotation = "millrace.dev/local-ports";
 inline constexpr std::string_view kPidAnnotation = "millrace.dev/local-pid";
+inline constexpr std::string_view kWorkerLabel = "millrace.dev/connect";
+
+// Whether the pod is a worker of Kafka Connect, which needs the brokers to start and to stop cleanly.
+inline bool is_worker(const kube::Object& pod) { return !pod.label(kWorkerLabel).empty(); }
 
 // The ports that the first container asks for.
 Ports wanted_ports(const kube::Object& pod);
@@ -33,11 +37,13 @@ std::string ports_text(const Ports& ports);
 Ports parse_ports(std::string_view text);
 
 struct Volume {
-  enum class Source : uint8_t { config_map, claim, empty };
+  enum class Source : uint8_t { config_map, secret, claim, empty };
   std::string name;
   Source source = Source::empty;
-  std::string object;      // name of the ConfigMap or claim
-  std::string mount_path;  // "" if the first container does not mount the volume
+  std::string object;                          // name of the ConfigMap, Secret or claim
+  std::string mount_path;                      // "" if the first container does not mount the volume
+  bool is_optional = false;                    // The Secret or its keys may be missing.
+  std::map<std::string, std::string> items{};  // keys of the Secret by file name; empty: all keys
 };
 // Error: invalid_argument if the local backend does not support the kind of a volume.
 Result<std::vector<Volume>> volumes_of(const kube::Object& pod);
@@ -50,6 +56,8 @@ struct Mount {
   std::string path;       // path in the pod
   std::string directory;  // path on this machine
 };
+// Replaces the paths that lie below a mount.
+std::string replace_paths(const std::string& given, const std::vector<Mount>& mounts);
 // command and args with replaced variables and paths. Error: invalid_argument if the container has no command.
 Result<std::vector<std::string>> arguments_of(const kube::Object& pod,
                                               const std::vector<std::pair<std::string, std::string>>& environment,

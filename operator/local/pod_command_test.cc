@@ -47,7 +47,7 @@ TEST(PodCommand, a_container_without_command_is_refused) {
 }
 
 TEST(PodCommand, a_volume_with_no_local_form_is_refused) {
-  const Object object = *Object::parse(R"({"kind":"Pod","spec":{"volumes":[{"name":"s","secret":{}}]}})");
+  const Object object = *Object::parse(R"({"kind":"Pod","spec":{"volumes":[{"name":"s","nfs":{}}]}})");
   EXPECT_EQ(volumes_of(object).error().code, Errc::invalid_argument);
 }
 

@@ -29,7 +29,8 @@ std::string with_home(std::string text, const std::string& directory) {
   return text.replace(begin, size, kube::Json(home).dump(-1, ' ', false, kube::Json::error_handler_t::replace));
 }
 
-constexpr size_t kLastWordsBytesMax = 2048;  // the limit of Kubernetes
+constexpr size_t kLastWordsBytesMax = 2048;   // the limit of Kubernetes
+constexpr size_t kStackTraceBytesMax = 4096;  // its limit for a termination message that the container writes
 
 // Ignores conflicts with other changes. The next step reads the object again.
 Status unless_raced(const Result<Object>& result) {
@@ -70,6 +71,7 @@ Pods::Life& Pods::life_of(const Object& pod) {
   if (life.uid.empty()) {
     life.uid = pod.uid();
     life.grace = grace_of(pod);
+    life.is_worker = is_worker(pod);
   }
   return life;
 }
@@ -111,7 +113,8 @@ void Pods::look_for_end(const Object& pod, Life& life) {
   ++life.restarts;
   life.last_exit = *end;
   life.last_end = kube::time_text(options_.clock->wall_ms());
-  life.last_words = end->succeeded() ? "" : end_of_process_log(*options_.fs, log_path(pod), kLastWordsBytesMax);
+  const size_t bytes_max = life.is_worker ? kStackTraceBytesMax : kLastWordsBytesMax;
+  life.last_words = end->succeeded() ? "" : end_of_process_log(*options_.fs, log_path(pod), bytes_max);
   life.waiting_for = end->to_string() + "; see " + log_path(pod);
   log_.warn("pod's process ended",
             {{"pod", pod.name()}, {"how", end->to_string()}, {"restart_ms", pause / std::chrono::milliseconds(1)}});
@@ -121,11 +124,13 @@ void Pods::look_for_end(const Object& pod, Life& life) {
 // before the object names it.
 Status Pods::start(const Object& pod, Life& life) {
   TRY_ASSIGN(const std::vector<Mount> mounts, make_volumes(pod));
-  const auto variables = environment_of(pod, given_ports(pod));
+  auto variables = environment_of(pod, given_ports(pod));
   TRY_ASSIGN(std::vector<std::string> argv, arguments_of(pod, variables, mounts));
   for (std::string& word : argv) {
     TRY_ASSIGN(word, localized(word, pod));
   }
+  for (auto& [name, value] : variables) value = replace_paths(value, mounts);
+  if (argv[0] == "java") argv[0] = options_.java;
   if (argv[0].find('/') == std::string::npos && !options_.program_directory.empty()) {
     const std::string beside = io::join_path(options_.program_directory, argv[0]);
     TRY_ASSIGN(const bool is_beside, options_.fs->exists(beside));
@@ -136,7 +141,8 @@ Status Pods::start(const Object& pod, Life& life) {
   TRY_ASSIGN(life.process, options_.runner->start({.argv = std::move(argv),
                                                    .env = {variables.begin(), variables.end()},
                                                    .working_directory = pod_directory(pod.key()),
-                                                   .output_path = output}));
+                                                   .output_path = output,
+                                                   .is_killed_with_parent = life.is_worker}));
   const TimePoint now = options_.clock->now();
   life.started_at = life.probe_after = now;
   life.started_text = kube::time_text(options_.clock->wall_ms());
@@ -150,28 +156,6 @@ Result<std::string> Pods::localized(std::string_view text, const Object& pod) co
                               [this](const kube::ObjectKey& sibling) { return ports_of(sibling); });
 }
 
-Result<std::vector<Mount>> Pods::make_volumes(const Object& pod) {
-  TRY_ASSIGN(const std::vector<Volume> volumes, volumes_of(pod));
-  std::vector<Mount> result;
-  for (const Volume& volume : volumes) {
-    std::string directory = io::join_path(io::join_path(pod_directory(pod.key()), "volumes"), volume.name);
-    if (volume.source == Volume::Source::claim) directory = place("volumes", pod.name_space(), volume.object);
-    TRY(options_.fs->create_directories(directory));
-    if (volume.source == Volume::Source::config_map) {
-      TRY_ASSIGN(const Object map, options_.client->get({"ConfigMap", pod.name_space(), volume.object}));
-      if (map.has({"data"})) {
-        for (const auto& [name, text] : map.json()["data"].items()) {
-          if (!text.is_string() || name.find('/') != std::string::npos) continue;
-          TRY_ASSIGN(const std::string local, localized(text.get<std::string>(), pod));
-          TRY(io::write_file_atomically(*options_.fs, io::join_path(directory, name), local));
-        }
-      }
-    }
-    if (!volume.mount_path.empty()) result.push_back({volume.mount_path, directory});
-  }
-  return result;
-}
-
 void Pods::probe(const Object& pod, Life& life) {
   const TimePoint now = options_.clock->now();
   if (!life.process || now < life.probe_after) return;
@@ -181,6 +165,10 @@ void Pods::probe(const Object& pod, Life& life) {
   if (answers) life.is_ready = true;
   if (life.failures >= probe.failures_max) life.is_ready = false;
   life.probe_after = now + (life.is_ready ? Duration(probe.period) : Duration(kFirstProbes));
+  if (life.is_worker && !life.is_ready) {
+    // A worker logs each probe, and hangs while its brokers are down. Restarting them must not wait for its probes.
+    life.probe_after = now + kWorkerProbes + 3 * (options_.clock->now() - now);
+  }
 }
 
 bool Pods::has_ended(Life& life) {
@@ -203,12 +191,18 @@ bool Pods::has_ended(Life& life) {
 }
 
 Status Pods::let_go(const Object& pod) {
-  TRY(options_.fs->remove_all(io::join_path(pod_directory(pod.key()), "volumes")));
+  TRY(remove_volumes(pod));
   return unless_raced(options_.client->update(pod.without_finalizer(kProcessFinalizer)));
 }
 
 bool Pods::stop() {
   bool all_ended = true;
+  for (auto& [key, life] : lives_) {
+    if (!life.is_worker) continue;
+    life.grace = std::min(life.grace, kWorkerStopMax);
+    if (!has_ended(life)) all_ended = false;
+  }
+  if (!all_ended) return false;
   for (auto& [key, life] : lives_) {
     if (!has_ended(life)) all_ended = false;
   }

@@ -32,11 +32,12 @@ struct PodsOptions {
   io::ProcessRunner* runner = nullptr;
   io::LoopbackPorts* ports = nullptr;
   Prober probe;
+  std::string java = "java";  // runs in place of the command `java`
 };
 
 // Runs pods as processes, by the rules in docs/internals/local-backend.md. It uses these paths in its directory:
 //
-//   pods/NAMESPACE/POD/{ports.json,volumes/…}   ports outlive the pod, volumes do not
+//   pods/NAMESPACE/POD/{ports.json,volumes,mnt} ports outlive the pod, volumes do not
 //   volumes/NAMESPACE/CLAIM                     deleted with the claim
 //   logs/NAMESPACE/POD.log                      standard output and error of the pod's processes (process_log.h)
 //
@@ -47,7 +48,9 @@ class Pods {
   static constexpr std::chrono::milliseconds kRestartPauseMin{200};
   static constexpr std::chrono::seconds kRestartPauseMax{10};
   static constexpr std::chrono::seconds kSteadyAfter{10};
-  static constexpr std::chrono::milliseconds kFirstProbes{50};  // interval of probes until the pod is ready
+  static constexpr std::chrono::milliseconds kFirstProbes{50};    // interval of probes until the pod is ready
+  static constexpr std::chrono::milliseconds kWorkerProbes{250};  // the same for workers
+  static constexpr std::chrono::seconds kWorkerStopMax{20};       // limits their grace period in stop()
   static constexpr std::chrono::milliseconds kWaitForObjects{200};
 
   explicit Pods(PodsOptions options) : options_(std::move(options)) {}
@@ -57,7 +60,7 @@ class Pods {
   Status step();
   // Asks all processes to end, and kills those that exceed their grace period. Repeat the call until it returns true:
   // all processes have then ended and the status of their pods says so. The pods remain and run again with the next
-  // Pods object.
+  // Pods object. Workers end first, because they store their offsets in the brokers.
   bool stop();
 
  private:
@@ -69,6 +72,7 @@ class Pods {
     TimePoint probe_after{};
     TimePoint kill_after{};
     bool has_ports = false;  // ports are chosen for the next start
+    bool is_worker = false;
     bool was_asked_to_end = false;
     bool was_killed = false;
     bool is_ready = false;
@@ -87,6 +91,7 @@ class Pods {
   Status care_for(const kube::Object& pod);
   Status start(const kube::Object& pod, Life& life);
   Result<std::vector<Mount>> make_volumes(const kube::Object& pod);
+  Status remove_volumes(const kube::Object& pod);
   // Chooses the ports of all pods that are about to start. Returns true if that changed an object.
   Result<bool> give_ports(const std::vector<kube::Object>& pods);
   Result<bool> give_ports(const kube::Object& pod, const std::vector<kube::Object>& pods);

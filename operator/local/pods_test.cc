@@ -99,6 +99,60 @@ TEST_F(PodsTest, a_set_becomes_processes_with_their_own_ports_and_directories) {
   EXPECT_EQ(store_->get({"StatefulSet", "", "s"})->number_at({"status", "readyReplicas"}), 2);
 }
 
+class WorkerPodsTest : public PodsTest {
+ protected:
+  void make_worker(const std::string& source) {
+    ASSERT_TRUE(store_
+                    ->create(object(R"~({"apiVersion":"v1","kind":"Pod",
+      "metadata":{"name":"s-7","labels":{"millrace.dev/connect":"etl"}},
+      "spec":{"containers":[{"command":["java"],"ports":[{"name":"rest","containerPort":8083}],
+      "env":[{"name":"X","value":"/mnt/secrets/db:$(PORT_REST)"}],
+      "volumeMounts":[{"name":"v","mountPath":"/mnt/secrets/db"}]}],"volumes":[{"name":"v","secret":)~" +
+                                    source + "}]}}"))
+                    .has_value());
+    run();
+  }
+  void set_secret(const std::string& data) {
+    const Object secret = object(R"({"apiVersion":"v1","kind":"Secret","metadata":{"name":"db"},"data":)" + data + "}");
+    ASSERT_TRUE(store_->apply(secret, "test").has_value());
+    pass(Pods::kSteadyAfter);
+  }
+  const std::string mounted_ = "/state/pods/default/s-7/mnt/secrets/db";
+};
+
+TEST_F(WorkerPodsTest, a_secret_is_awaited_written_for_each_process_and_removed_with_the_pod) {
+  make_worker(R"({"secretName":"db"})");
+  EXPECT_TRUE(runner_.running().empty());
+  set_secret(R"({"old":"b25l"})");
+  EXPECT_EQ(*io::read_small_file(fs_, mounted_ + "/old"), "one");
+  EXPECT_EQ(process(7).env.at("X"), mounted_ + ":8083");
+  set_secret(R"({"new":"dHdv"})");
+  runner_.end(pid(7), {.code = 1, .signal = 0});
+  run();
+  EXPECT_EQ(*io::read_small_file(fs_, mounted_ + "/new"), "two");
+  EXPECT_FALSE(*fs_.exists(mounted_ + "/old"));
+  ASSERT_TRUE(store_->remove(pod(7).key(), "").has_value());
+  run();
+  EXPECT_FALSE(*fs_.exists(mounted_));
+}
+
+TEST_F(WorkerPodsTest, a_key_is_not_written_outside_its_volume) {
+  make_worker(R"({"secretName":"db","items":[{"key":"k","path":"../k"}]})");
+  set_secret(R"({"k":"b25l"})");
+  EXPECT_TRUE(runner_.running().empty());
+  EXPECT_NE(pod(7).to_text().find("needs a path inside its volume"), std::string::npos);
+}
+
+TEST_F(WorkerPodsTest, brokers_stop_after_the_workers) {
+  make_set(1);
+  runner_.ignore_terminate(true);
+  make_worker(R"({"secretName":"db","optional":true})");
+  EXPECT_FALSE(pods_->stop());
+  EXPECT_EQ(runner_.running().size(), 2u);
+  clock_.advance(Pods::kWorkerStopMax);
+  EXPECT_TRUE(pods_->stop());
+}
+
 TEST_F(PodsTest, the_status_has_the_end_of_what_a_process_said_that_failed) {
   make_set(1);
   ASSERT_TRUE(io::write_file_atomically(fs_, process(0).output_path, "begins\nno space left\n").has_value());

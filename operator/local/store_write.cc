@@ -133,7 +133,7 @@ Result<Object> Store::update_status(const Object& given) {
 
 Status Store::scale(const Object& object, int32_t replicas) {
   Json changed = object.json();
-  changed["spec"]["replicas"] = replicas;
+  changed["spec"][object.kind() == "KafkaConnector" ? "tasksMax" : "replicas"] = replicas;
   TRY(update(Object(std::move(changed))));
   return ok();
 }

@@ -113,7 +113,7 @@ std::vector<char*> pointers(std::vector<std::string>& texts) {
 int become(const ProcessOptions& options, int output, int error, pid_t parent, char* const* argv, char* const* env) {
   const bool is_shown = options.terminal != ProcessOptions::Terminal::none;
   if (!is_shown) ::setpgid(0, 0);
-  ::prctl(PR_SET_PDEATHSIG, SIGTERM);
+  ::prctl(PR_SET_PDEATHSIG, options.is_killed_with_parent ? SIGKILL : SIGTERM);
   if (::getppid() != parent) ::_exit(1);  // the parent died before the line above
   sigset_t none;
   ::sigemptyset(&none);

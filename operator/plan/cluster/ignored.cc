@@ -27,6 +27,7 @@ const Json& parts_used_locally() {
         "readinessProbe": {"httpGet": {"path": true, "port": true}, "periodSeconds": true, "failureThreshold": true}
       }},
       "volumes": {"[]": {"name": true, "configMap": {"name": true}, "persistentVolumeClaim": {"claimName": true},
+                         "secret": {"secretName": true, "optional": true, "items": {"[]": {"key": true, "path": true}}},
                          "emptyDir": {}}}
     }})");
   return parts;
