@@ -1,9 +1,27 @@
 #include "cli/objects/manifests.h"
 
 #include <algorithm>
+#include <nlohmann/json.hpp>
 #include <utility>
 
+#include "broker/tls/base64.h"
+
 namespace millrace::cli {
+
+namespace {
+
+// Moves a Secret's stringData into data. An API server would do that too, but then keeps a key that a later manifest
+// lacks.
+kube::Object without_string_data(const kube::Object& secret) {
+  kube::Json value = secret.json();
+  const kube::Json strings = value["stringData"];
+  value.erase("stringData");
+  if (value["data"].is_null()) value["data"] = kube::Json::object();
+  for (const auto& [key, text] : strings.items()) value["data"][key] = tls::to_base64(text.get<std::string>());
+  return kube::Object(std::move(value));
+}
+
+}  // namespace
 
 Result<std::vector<std::string>> manifest_files(io::FileSystem& fs, const std::string& path) {
   TRY_ASSIGN(const bool exists, fs.exists(path));
@@ -39,6 +57,9 @@ Result<std::vector<api::Manifest>> load_manifests(io::FileSystem& fs, const std:
   if (!problems.empty()) return Error{Errc::invalid_argument, problems};
   if (result.empty()) return Error{Errc::invalid_argument, path + " contains no manifest; put *.yaml files there"};
   TRY(api::check_manifests_together(result));
+  for (api::Manifest& manifest : result) {
+    if (manifest.object.kind() == "Secret") manifest.object = without_string_data(manifest.object);
+  }
   return result;
 }
 

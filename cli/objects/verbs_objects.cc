@@ -60,6 +60,7 @@ int apply(World& world, const ObjectCommand& line, kube::Client& kube, bool is_r
 
 int fail_to_get(World& world, const ObjectCommand& line, const kube::ObjectKey& key, const Error& error) {
   if (error.code != Errc::not_found) return fail(world, error.to_string());
+  if (key.kind == "Secret") return fail(world, key.to_string() + " does not exist");
   std::string list = line.program + " get " + std::string(kube::find_kind(key.kind)->plural);
   list += line.where();
   if (key.name_space != api::kDefaultNamespace) list += " -n " + key.name_space;
@@ -68,8 +69,9 @@ int fail_to_get(World& world, const ObjectCommand& line, const kube::ObjectKey& 
 
 int remove(World& world, const ObjectCommand& line, kube::Client& kube, bool is_running) {
   const kube::Kind* kind = kube::find_kind(line.kind);
-  if (kind == nullptr || !kind->name.starts_with("Kafka")) {
-    fail(world, "unknown kind " + line.kind + "; use cluster, topic, user, group, mirror or schema");
+  if (kind == nullptr || (!kind->name.starts_with("Kafka") && kind->name != "Secret")) {
+    fail(world, "unknown kind " + line.kind +
+                    "; use cluster, topic, user, group, mirror, schema, connect, connector or secret");
     return kUsage;
   }
   const kube::ObjectKey key{std::string(kind->name), line.name_space, line.name};

@@ -8,6 +8,7 @@
 #include "broker/base/text_file.h"
 #include "operator/api/kafka_group.h"
 #include "operator/api/kafka_topic.h"
+#include "operator/api/manifest_secret.h"
 #include "operator/api/rules.h"
 #include "operator/api/schema.h"
 
@@ -22,10 +23,12 @@ std::vector<Problem> problems_of(const kube::Object& object) {
     return {{"/apiVersion", "is that of Strimzi; `millrace convert -f FILE` writes manifests for Millrace"}};
   }
   std::vector<Problem> problems = name_problems(object);
-  if (problems.empty() && object.kind() != "KafkaCluster" && object.kind() != "KafkaTopic" &&
-      object.kind() != "KafkaGroup" && object.kind() != "KafkaMirror" && object.kind() != "KafkaSchema") {
-    problems.push_back({"/kind", "is " + object.kind() +
-                                     "; it must be KafkaCluster, KafkaTopic, KafkaGroup, KafkaMirror or KafkaSchema"});
+  const std::string kind = object.kind();
+  if (problems.empty() && kind == "Secret") return secret_problems(object);
+  if (problems.empty() && (!kind.starts_with("Kafka") || kind == "KafkaUser")) {
+    problems.push_back({"/kind", "is " + kind +
+                                     "; it must be KafkaCluster, KafkaTopic, KafkaGroup, KafkaMirror, KafkaSchema, "
+                                     "KafkaConnect, KafkaConnector or Secret"});
   }
   for (Problem& problem : schema_problems(object)) problems.push_back(std::move(problem));
   if (problems.empty()) problems = rule_problems(object, nullptr);
@@ -110,7 +113,7 @@ Status check_manifests_together(const std::vector<Manifest>& manifests) {
                                                object.name() + " is a duplicate; the first one is at " +
                                                place(first->second->file, first->second->line)};
     }
-    if (object.kind() == "KafkaCluster" || object.kind() == "KafkaMirror") continue;
+    if (object.kind() != "KafkaTopic" && object.kind() != "KafkaGroup" && object.kind() != "KafkaSchema") continue;
     const char* const noun = object.kind() == "KafkaGroup"    ? "group"
                              : object.kind() == "KafkaSchema" ? "subject"
                                                               : "topic";

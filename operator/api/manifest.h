@@ -23,7 +23,7 @@ struct Manifest {
 // objects that it holds. Errors: those of read_yaml.
 Result<std::vector<YamlDocument>> read_documents(std::string_view file, std::string_view text, YamlLimits limits = {});
 
-// Reads the clusters, topics and groups of one file. Errors: invalid_argument or malformed, with each problem on its
+// Reads the resources and Secrets of one file. Errors: invalid_argument or malformed, with each problem on its
 // own line as "FILE:LINE: field: problem". Objects without a namespace get `name_space`.
 Result<std::vector<Manifest>> read_manifests(std::string_view file, std::string_view text,
                                              std::string_view name_space = kDefaultNamespace);
