@@ -29,6 +29,6 @@ add_test(NAME tidy COMMAND ${Python3_EXECUTABLE} ${CMAKE_SOURCE_DIR}/cmake/check
 add_test(NAME report COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/report_test.py)
 set_tests_properties(tidy report PROPERTIES LABELS tidy)
 
-foreach(folder unit lint crds gitops helm monitoring fuzz sim conformance mirror schemas e2e bench manual local package)
+foreach(folder unit lint crds gitops helm monitoring fuzz sim conformance mirror schemas e2e bench manual local connect package)
   add_subdirectory(${folder})
 endforeach()

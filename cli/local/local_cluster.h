@@ -6,6 +6,7 @@
 #include "broker/io/posix/posix_loopback_ports.h"
 #include "broker/io/posix/posix_process.h"
 #include "cli/base/world.h"
+#include "cli/local/kafka_home.h"
 #include "operator/app/http_endpoint.h"
 #include "operator/app/operator_runtime.h"
 #include "operator/local/node.h"
@@ -20,7 +21,8 @@ class LocalCluster {
  public:
   // `directory` is the directory of StateDir. `program_directory` contains millrace-broker.
   static Result<std::unique_ptr<LocalCluster>> start(World& world, const std::string& directory,
-                                                     const std::string& program_directory, local::Store& store);
+                                                     const std::string& program_directory, const KafkaHome& kafka,
+                                                     local::Store& store);
   uint16_t http_port() const { return http_->port(); }  // port of the operator
 
  private:

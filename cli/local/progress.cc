@@ -6,8 +6,10 @@
 #include <ostream>
 
 #include "broker/base/printable.h"
+#include "cli/local/local_workers.h"
 #include "cli/objects/manifests.h"
 #include "cli/output/views.h"
+#include "operator/api/kafka_connector.h"
 
 namespace millrace::cli {
 
@@ -24,7 +26,30 @@ constexpr std::array<std::string_view, 22> kRefusals{
 
 std::string words_for(const kube::Object& object) { return object.kind() + " " + object.name(); }
 
+constexpr int64_t kWorkerRestartsMax = 3;
+
+// Whether waiting does not help this KafkaConnect or KafkaConnector.
+bool connect_needs_correction(kube::Client& kube, const kube::Object& object) {
+  const std::optional<ConditionView> ready = ready_of(object);
+  if (!ready) return false;
+  const kube::Json* const stalled = object.condition("Stalled");
+  if ((stalled != nullptr && stalled->value("status", "") == "True") || ready->reason == "ReconciliationPaused")
+    return true;
+  if (object.kind() == "KafkaConnect") {
+    const Result<int64_t> restarts = worker_restarts(kube, object.key());
+    return object.number_at({"spec", "replicas"}, 1) == 0 || ready->reason == "ClusterNotFound" ||
+           ready->reason == "SecretNotFound" || (restarts && *restarts >= kWorkerRestartsMax);
+  }
+  for (const char* reason : {"ConnectorFailed", "TasksFailed", "InvalidConfig", "SecretKeyNotFound"}) {
+    if (ready->reason == reason) return true;
+  }
+  const Result<kube::Object> connect = kube.get(api::connect_of(object));
+  return !connect || connect_needs_correction(kube, *connect);
+}
+
 }  // namespace
+
+bool needs_workers(const kube::Object& object) { return object.kind().starts_with("KafkaConnect"); }
 
 Result<Standing> standing_of(kube::Client& kube, const std::vector<api::Manifest>& manifests) {
   Standing standing;
@@ -40,12 +65,13 @@ Result<Standing> standing_of(kube::Client& kube, const std::vector<api::Manifest
     }
     const kube::Object& object = *found;
     const std::optional<ConditionView> condition = ready_of(object);
-    if (condition && condition->status == "True") {
+    if (object.kind() == "Secret" || (condition && condition->status == "True")) {
       ++ready;
       continue;
     }
     const bool refused =
-        condition && std::find(kRefusals.begin(), kRefusals.end(), condition->reason) != kRefusals.end();
+        condition && (std::find(kRefusals.begin(), kRefusals.end(), condition->reason) != kRefusals.end() ||
+                      (needs_workers(object) && connect_needs_correction(kube, object)));
     if (refused) {
       standing.is_refused = true;
       cluster_is_refused =
@@ -78,8 +104,8 @@ bool apply_when_gone(kube::Client& kube, std::vector<api::Manifest>& leaving) {
 }
 
 Status forget_readiness(kube::Client& kube) {
-  for (const std::string_view kind :
-       {"KafkaCluster", "KafkaTopic", "KafkaGroup", "KafkaMirror", "KafkaSchema", "Pod"}) {
+  for (const std::string_view kind : {"KafkaCluster", "KafkaTopic", "KafkaGroup", "KafkaMirror", "KafkaSchema",
+                                      "KafkaConnect", "KafkaConnector", "Pod"}) {
     TRY_ASSIGN(const std::vector<kube::Object> objects, kube.list(kind, "", {}));
     for (const kube::Object& object : objects) {
       if (!object.has({"status", "conditions"})) continue;

@@ -18,6 +18,9 @@ struct Standing {
 };
 Result<Standing> standing_of(kube::Client& kube, const std::vector<api::Manifest>& manifests);
 
+// Whether the object is a KafkaConnect or a KafkaConnector.
+bool needs_workers(const kube::Object& object);
+
 // Applies the manifests in `leaving` whose old objects have been deleted. Returns true when none is left.
 bool apply_when_gone(kube::Client& kube, std::vector<api::Manifest>& leaving);
 

@@ -16,6 +16,10 @@ void add_local_verbs(CLI::App& app, LocalCommand& command) {
   CLI::App* const up = add("up", "Start the cluster that the manifests describe, and stop it on Ctrl-C", &local_up);
   up->add_option("-f,--file", command.path, "A manifest, or a directory of them")->required();
   up->add_flag("--detach", command.detach, "Run the cluster in the background");
+  up->add_option("--kafka-home", command.kafka_home,
+                 "Run the workers of KafkaConnects from this directory of Apache Kafka")
+      ->type_name("DIR")
+      ->check([](const std::string& directory) { return directory.empty() ? "the directory's name is empty" : ""; });
   CLI::Option* const no_console = up->add_flag_callback(
       "--no-console", [&command] { command.has_console = false; }, "Do not serve the web console");
   up->add_option("--console-port", command.console_port, "Serve the web console on this port of 127.0.0.1")

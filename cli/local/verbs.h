@@ -14,6 +14,7 @@ namespace millrace::cli {
 struct LocalCommand {
   std::string data_dir = kDefaultDataDir;
   std::string path;  // -f
+  std::string kafka_home;
   Output output = Output::table;
   bool detach = false;
   bool is_background = false;  // the background process of --detach

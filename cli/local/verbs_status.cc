@@ -5,6 +5,7 @@
 
 #include "broker/base/printable.h"
 #include "cli/base/state_dir.h"
+#include "cli/local/local_workers.h"
 #include "cli/local/verbs.h"
 #include "cli/output/table.h"
 #include "cli/output/views.h"
@@ -49,6 +50,7 @@ int local_status(World& world, const LocalCommand& line) {
   const Result<bool> exists = dir.exists();
   if (!exists) return fail(world, exists.error().to_string());
   std::vector<ClusterView> clusters;
+  kube::Json connects = kube::Json::array();
   bool is_running = false;
   std::string operator_http;  // empty if the operator does not run
   if (*exists) {
@@ -62,11 +64,15 @@ int local_status(World& world, const LocalCommand& line) {
     Result<std::vector<ClusterView>> view = view_clusters(**store, "", is_running);
     if (!view) return fail(world, view.error().to_string());
     clusters = std::move(*view);
+    Result<kube::Json> groups = connects_status(**store, dir, is_running);
+    if (!groups) return fail(world, groups.error().to_string());
+    connects = std::move(*groups);
   }
   if (line.output == Output::json) {
     kube::Json status = status_json(clusters);
+    status["connects"] = std::move(connects);
     status["operator"] = {{"http", operator_http.empty() ? kube::Json(nullptr) : kube::Json(operator_http)}};
-    world.out << status.dump(2) << std::endl;
+    world.out << status.dump(2, ' ', false, kube::Json::error_handler_t::replace) << std::endl;
     return kDone;
   }
   if (!*exists) {
@@ -76,6 +82,7 @@ int local_status(World& world, const LocalCommand& line) {
   world.out << (is_running ? "Running" : "Stopped") << " in " << dir.path()
             << (operator_http.empty() ? "" : ", operator at http://" + operator_http + "/readyz and /metrics") << "\n";
   for (const ClusterView& cluster : clusters) print(world, cluster, is_running);
+  print_connects_status(world.out, connects);
   world.out << std::flush;
   return kDone;
 }

@@ -17,6 +17,7 @@
 #include "cli/base/state_dir.h"
 #include "cli/local/local_cluster.h"
 #include "cli/local/local_consoles.h"
+#include "cli/local/local_workers.h"
 #include "cli/local/progress.h"
 #include "cli/local/verbs.h"
 #include "cli/objects/manifests.h"
@@ -34,6 +35,7 @@ constexpr int kLockTries = 5;
 constexpr int64_t kRestartsToSpeak = 2;
 constexpr int64_t kRestartsMax = 4;  // after so many, --detach gives up
 constexpr std::chrono::seconds kDetachWaitMax{60};
+constexpr std::chrono::seconds kDetachWaitWithWorkersMax{180};
 
 std::string program_path(World& world) {
   std::array<char, 4096> path;
@@ -45,17 +47,11 @@ std::string program_path(World& world) {
   return {path.data(), static_cast<size_t>(size)};
 }
 
-Result<std::string> absolute(const std::string& path) {
-  if (path.starts_with('/')) return path;
-  std::array<char, 4096> here;
-  if (::getcwd(here.data(), here.size()) == nullptr) return Error{Errc::io, "the working directory"};
-  return io::join_path(here.data(), path);
-}
-
 // The objects that `local up` creates.
 struct Goal {
   std::vector<api::Manifest> manifests;
   std::vector<api::Manifest> leaving;  // objects that are still being deleted; applied again once they are gone
+  KafkaHome kafka{};
 };
 
 Status apply_all(kube::Client& kube, Goal& goal) {
@@ -71,9 +67,18 @@ Status apply_all(kube::Client& kube, Goal& goal) {
 }
 
 // Call this before any operator or broker runs.
-Status prepare(kube::Client& kube, Goal& goal) {
+Status prepare(World& world, kube::Client& kube, Goal& goal) {
   TRY(forget_readiness(kube));
-  return apply_all(kube, goal);
+  TRY(forget_workers(kube));
+  TRY(apply_all(kube, goal));
+  if (!goal.kafka.directory.empty()) return ok();
+  std::erase_if(goal.manifests, [](const api::Manifest& manifest) { return needs_workers(manifest.object); });
+  TRY_ASSIGN(const std::vector<kube::Object> connects, kube.list("KafkaConnect", "", {}));
+  for (const kube::Object& connect : connects) {
+    world.err << "KafkaConnect " << connect.name()
+              << " and its connectors do not run without --kafka-home DIR, the directory of Apache Kafka." << std::endl;
+  }
+  return ok();
 }
 
 void print_ready(World& world, kube::Client& kube, const StateDir& dir, bool detached) {
@@ -169,16 +174,17 @@ using Ready = std::function<void(kube::Client& kube, const StateDir& dir)>;
 
 int run_here(World& world, const LocalCommand& line, app::Signals& signals, StateDir& dir, Goal goal,
              const Ready& when_ready) {
-  const Result<std::string> directory = absolute(dir.path());
+  const Result<std::string> directory = absolute_path(dir.path());
   if (!directory) return fail(world, directory.error().to_string());
   const std::string program = program_path(world);
   if (program.empty()) return kFailed;
   const Result<std::unique_ptr<local::Store>> store = dir.open_store();
   if (!store) return fail(world, store.error().to_string());
-  if (const Status prepared = prepare(**store, goal); !prepared) return fail(world, prepared.error().to_string());
+  if (const Status prepared = prepare(world, **store, goal); !prepared)
+    return fail(world, prepared.error().to_string());
 
   Result<std::unique_ptr<LocalCluster>> cluster =
-      LocalCluster::start(world, *directory, io::parent_path(program), **store);
+      LocalCluster::start(world, *directory, io::parent_path(program), goal.kafka, **store);
   if (!cluster) return fail(world, cluster.error().to_string());
   if (const Status written = dir.write_owner({::getpid(), (*cluster)->http_port()}); !written) {
     return fail(world, written.error().to_string());
@@ -210,6 +216,7 @@ int run_here(World& world, const LocalCommand& line, app::Signals& signals, Stat
 Result<pid_t> spawn_background(World& world, const LocalCommand& line, const StateDir& dir) {
   const std::string program = program_path(world);
   std::vector<std::string> words{program, "local", "up", "-f", line.path, "--data-dir", line.data_dir, "--background"};
+  if (!line.kafka_home.empty()) words.push_back("--kafka-home=" + line.kafka_home);
   std::vector<char*> argv;
   for (std::string& word : words) argv.push_back(word.data());
   argv.push_back(nullptr);
@@ -234,14 +241,15 @@ int run_detached(World& world, const LocalCommand& line, app::Signals& signals, 
                  std::unique_ptr<io::FileLock> lock, const Ready& when_ready) {
   const Result<std::unique_ptr<local::Store>> store = dir.open_store();
   if (!store) return fail(world, store.error().to_string());
-  if (const Status prepared = prepare(**store, goal); !prepared) return fail(world, prepared.error().to_string());
+  if (const Status prepared = prepare(world, **store, goal); !prepared)
+    return fail(world, prepared.error().to_string());
   lock.reset();  // the child takes the lock
   const Result<pid_t> child = spawn_background(world, line, dir);
   if (!child) return fail(world, child.error().to_string());
 
   bool ended = false;
   bool interrupted = false;
-  const TimePoint limit = world.clock.now() + kDetachWaitMax;
+  const TimePoint limit = world.clock.now() + (line.kafka_home.empty() ? kDetachWaitMax : kDetachWaitWithWorkersMax);
   const bool ready = wait_until_ready(world, signals, **store, dir, goal, [&](std::optional<int> signal) {
     interrupted = signal.has_value();
     ended = ::waitpid(*child, nullptr, WNOHANG) == *child;
@@ -269,6 +277,14 @@ int up(World& world, const LocalCommand& line, app::Signals& signals, const Read
     return kUsage;
   }
   Goal goal{.manifests = std::move(*manifests), .leaving = {}};
+  if (!line.kafka_home.empty()) {
+    Result<KafkaHome> kafka = find_kafka_home(world.fs, line.kafka_home);
+    if (!kafka) {
+      fail(world, kafka.error().context);
+      return kUsage;
+    }
+    goal.kafka = std::move(*kafka);
+  }
   StateDir dir(world, line.data_dir);
   Result<std::unique_ptr<io::FileLock>> lock = dir.lock();
   // A command that checks whether a cluster runs holds the lock for a moment.
