@@ -4,7 +4,10 @@ operator_library(connect
     rest/client.cc rest/redactor.cc
     connectors/change.cc connectors/decide.cc connectors/health.cc connectors/placeholders.cc connectors/situation.cc
     run/connectors_pass.cc run/group_runner.cc run/inventory.cc run/poller.cc run/record.cc run/sender.cc run/supervisor.cc
+    kafka/connector_names.cc kafka/facts.cc kafka/permissions.cc kafka/sink_lags.cc kafka/storage_topics.cc
+    kafka/tenants.cc kafka/used_topics.cc
   TESTS
     rest/client_test.cc rest/redactor_test.cc
   DEPS controller kube/http
+  LIBS millrace_re2
   TEST_DEPS local sim broker/io/sim)

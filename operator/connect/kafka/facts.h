@@ -2,22 +2,27 @@
 
 #include <functional>
 #include <map>
+#include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
+#include "broker/acl/acl.h"
 #include "broker/kafka_client/admin/wire_client.h"
 #include "operator/connect/group.h"
 #include "operator/kube/client.h"
 
 namespace millrace::kafka_connect {
 
-// What the brokers know about a group. What they could not tell is absent.
+// What the brokers know about a group. What they have not told for a minute is absent.
 struct KafkaFacts {
   bool has_checked_topics = false;
   std::string topic_problem;            // why one of the group's three topics is unfit, and the remedy; "" if none is
   std::map<std::string, int64_t> lags;  // of sinks, by the name of the connector
   std::map<std::string, std::vector<std::string>> topics;  // that each connector has used, sorted
   bool has_used_topics = false;                            // whether `topics` is known
+  std::set<std::string> absent_topics;                // among those that the workers or the connectors would create
+  std::shared_ptr<const std::vector<acl::Acl>> acls;  // those that matter to the workers; null: unknown or not enforced
 };
 
 // A connector as it runs, or as it would run.

@@ -10,7 +10,8 @@ namespace millrace::kafka_connect {
 
 // Each entry reads like "Read, Write on topic orders". There are none if the ACLs are unknown or not enforced.
 std::vector<std::string> missing_acls_of_workers(const Group& group, const KafkaFacts& facts);
-// `traces` are those of its failed tasks, which can name topics that the configuration does not.
+// `traces` are those of its failed tasks, which can name topics that the configuration does not. Such a name
+// may come from a Secret, so redact the traces or the result.
 std::vector<std::string> missing_acls_of(const ConnectorUse& connector, const std::vector<std::string>& traces,
                                          const Group& group, const KafkaFacts& facts);
 
