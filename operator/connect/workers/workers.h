@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -7,7 +8,10 @@
 #include "operator/connect/kafka/facts.h"
 #include "operator/connect/rest/client.h"
 #include "operator/connect/rest/redactor.h"
+#include "operator/connect/workers/observed.h"
+#include "operator/connect/workers/rest_keys.h"
 #include "operator/kube/client.h"
+#include "operator/plan/observed.h"
 
 namespace millrace::kafka_connect {
 
@@ -40,6 +44,20 @@ class Workers {
   Result<WorkersReport> reconcile(Group& group, const Evidence& evidence);
   // Follows observe(). The hash reveals nothing about the values to those who can read pods.
   std::string hash_of(const Secrets& secrets) const;
+
+ private:
+  class Reconciliation;
+
+  Status read_keys(const api::KafkaConnect& connect);
+
+  kube::Client& kube_;
+  const Clock& clock_;
+  const Settings& settings_;
+  WorkersObserved seen_;
+  RestKeys keys_;
+  bool are_keys_stored_ = false;
+  http::TlsContext tls_;  // for keys_
+  std::map<kube::ObjectKey, plan::Applied> applied_;
 };
 
 }  // namespace millrace::kafka_connect

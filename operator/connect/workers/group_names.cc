@@ -1,0 +1,113 @@
+#include "operator/connect/workers/group_names.h"
+
+#include <algorithm>
+#include <array>
+
+namespace millrace::kafka_connect {
+
+namespace {
+
+constexpr size_t kStorageTopicBytesMax = 249;
+
+GroupNames names_in(const kube::Object& connect, std::string_view part) {
+  return {connect.text_at({part, "groupId"}), connect.text_at({part, "configStorageTopic"}),
+          connect.text_at({part, "offsetStorageTopic"}), connect.text_at({part, "statusStorageTopic"})};
+}
+
+std::string why_outside_prefixes(const std::string& name, const kube::Object& connect,
+                                 const api::KafkaCluster& cluster) {
+  if (connect.name_space() == cluster.name_space) return "";
+  return api::why_name_is_refused(cluster.namespace_prefixes, connect.name_space(), name);
+}
+
+// Neither a namespace nor the name of a KafkaConnect can contain a dot.
+std::string default_group_id(const kube::Object& connect, const api::KafkaCluster& cluster) {
+  std::string id = connect.name_space() + "." + connect.name() + ".connect";
+  if (why_outside_prefixes(id, connect, cluster).empty()) return id;
+  const std::vector<std::string> prefixes = api::prefixes_of(cluster.namespace_prefixes, connect.name_space());
+  return prefixes.empty() ? id : prefixes.front() + id;
+}
+
+std::string shared_name(const GroupNames& a, const GroupNames& b) {
+  if (a.id == b.id) return "group " + a.id;
+  for (const std::string& topic : {a.config_topic, a.offset_topic, a.status_topic}) {
+    if (topic == b.config_topic || topic == b.offset_topic || topic == b.status_topic) return "topic " + topic;
+  }
+  return "";
+}
+
+// The lowest rank keeps a name.
+std::string rank_for_names(const kube::Object& connect) {
+  return (recorded_names(connect).id.empty() ? "1" : "0") + connect.text_at({"metadata", "creationTimestamp"}) +
+         connect.key().to_string();
+}
+
+}  // namespace
+
+GroupNames recorded_names(const kube::Object& connect) { return names_in(connect, "status"); }
+
+void record_names(const GroupNames& names, api::KafkaConnectStatus& status) {
+  if (names.id.empty()) return;
+  status.group_id = names.id;
+  status.config_topic = names.config_topic;
+  status.offset_topic = names.offset_topic;
+  status.status_topic = names.status_topic;
+}
+
+GroupNames group_names_of(const kube::Object& connect, const api::KafkaCluster& cluster) {
+  GroupNames names = recorded_names(connect);
+  if (names.id.empty()) names = names_in(connect, "spec");
+  if (names.id.empty()) names.id = default_group_id(connect, cluster);
+  if (names.config_topic.empty()) names.config_topic = names.id + "-configs";
+  if (names.offset_topic.empty()) names.offset_topic = names.id + "-offsets";
+  if (names.status_topic.empty()) names.status_topic = names.id + "-status";
+  return names;
+}
+
+bool admits_workers(const api::KafkaCluster& cluster, const std::string& name_space) {
+  if (name_space == cluster.name_space) return true;
+  return cluster.topic_namespaces &&
+         std::any_of(cluster.topic_namespaces->begin(), cluster.topic_namespaces->end(),
+                     [&](const std::string& one) { return one == "*" || one == name_space; });
+}
+
+std::optional<plan::Condition> fault_of_names(const kube::Object& connect, const api::KafkaCluster& cluster) {
+  const GroupNames names = group_names_of(connect, cluster);
+  const std::array topics{names.config_topic, names.offset_topic, names.status_topic};
+  for (const std::string& topic : topics) {
+    if (std::count(topics.begin(), topics.end(), topic) > 1) {
+      return stalled("InvalidSpec", "the workers need three different topics, but the spec repeats " + topic);
+    }
+    if (topic.size() > kStorageTopicBytesMax) {
+      return stalled("InvalidSpec",
+                     "choose a shorter spec.groupId, because this topic has over 249 characters: " + topic);
+    }
+  }
+  for (const std::string& name : {names.id, topics[0], topics[1], topics[2]}) {
+    std::string why = why_outside_prefixes(name, connect, cluster);
+    if (!why.empty()) return stalled("NameNotAllowed", why.append(", so the workers cannot use ").append(name));
+  }
+  return std::nullopt;
+}
+
+std::optional<plan::Condition> rival_for_names(const kube::Object& connect, const std::vector<kube::Object>& others,
+                                               const api::KafkaCluster& cluster) {
+  const GroupNames names = group_names_of(connect, cluster);
+  for (const kube::Object& other : others) {
+    if (other.key() == connect.key() || rank_for_names(other) > rank_for_names(connect)) continue;
+    const std::string shared = shared_name(names, group_names_of(other, cluster));
+    if (shared.empty()) continue;
+    const bool may_take =
+        !other.is_deleting() && admits_workers(cluster, other.name_space()) && !fault_of_names(other, cluster);
+    if (!may_take && recorded_names(other).id.empty()) continue;
+    return stalled("NameTaken", other.key()
+                                    .to_string()
+                                    .append(" already uses ")
+                                    .append(shared)
+                                    .append(". Two groups of workers that share it would corrupt each other. Delete "
+                                            "one of them, or create this one again with its own groupId and topics"));
+  }
+  return std::nullopt;
+}
+
+}  // namespace millrace::kafka_connect

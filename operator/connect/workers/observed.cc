@@ -1,0 +1,175 @@
+#include "operator/connect/workers/observed.h"
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+#include <set>
+
+#include "operator/api/kafka_mirror.h"
+#include "operator/connect/workers/group_names.h"
+#include "operator/connect/workers/objects.h"
+#include "operator/connect/workers/pod_template.h"
+#include "operator/connect/workers/worker_pod.h"
+#include "operator/plan/bucket/cluster_restore.h"
+#include "operator/plan/mirrors/mirror_properties.h"
+
+namespace millrace::kafka_connect {
+
+namespace {
+
+Result<kube::Object> get_for_workers(kube::Client& kube, const kube::ObjectKey& key, const kube::Labels& labels) {
+  if (key.kind != "NetworkPolicy") return kube.get(key);
+  // The operator may only list these.
+  for (const kube::Labels& selector : {labels, kube::Labels()}) {
+    TRY_ASSIGN(const std::vector<kube::Object> all, kube.list(key.kind, key.name_space, selector));
+    for (const kube::Object& one : all) {
+      if (one.name() == key.name) return one;
+    }
+  }
+  return Error{Errc::not_found, key.to_string()};
+}
+
+Status read_worker_objects(kube::Client& kube, const api::KafkaConnect& connect, const Settings& settings,
+                           WorkersObserved& seen) {
+  std::vector<kube::ObjectKey> keys{{"StatefulSet", connect.name_space, workers_name(connect.name)},
+                                    {"ConfigMap", connect.name_space, workers_name(connect.name)},
+                                    {"Secret", connect.name_space, workers_secret_name(connect)}};
+  for (const kube::Object& one : companions_of_workers(connect, settings.defaults)) keys.push_back(one.key());
+  for (const kube::ObjectKey& key : keys) {
+    const Result<kube::Object> object = get_for_workers(kube, key, worker_selector(connect));
+    if (!object && object.error().code == Errc::not_found) continue;
+    TRY(object);
+    if (belongs_to_workers(*object, connect)) {
+      seen.owned.push_back(*object);
+    } else if (object->label(kConnectLabel) == connect.name) {
+      seen.fault = waiting("ObjectTaken", key.to_string() + " of an earlier KafkaConnect with this name still exists");
+    } else {
+      seen.fault = stalled("ObjectTaken", key.to_string() +
+                                              " exists and does not belong to this KafkaConnect. Delete it or its "
+                                              "owner, or give the KafkaConnect another name");
+    }
+  }
+  if (const std::optional<kube::Object> map = seen.find("ConfigMap")) {
+    seen.record = WorkersRecord::from(map->text_at({"data", kWorkersRecordKey}));
+  }
+  const auto is_unusable = [&](const std::optional<WorkerRevision>& one) { return one && !one->applied_to(connect); };
+  if (is_unusable(seen.record.good) || is_unusable(seen.record.wanted)) seen.record = {};
+  return ok();
+}
+
+Status read_worker_pods(kube::Client& kube, bool is_local, Group& group, WorkersObserved& seen) {
+  TRY_ASSIGN(seen.pods, kube.list("Pod", group.connect.name_space, worker_selector(group.connect)));
+  std::erase_if(seen.pods, [&](const kube::Object& pod) {
+    const std::string name = pod.name();
+    return name.substr(0, name.find_last_not_of("0123456789")) != workers_name(group.connect.name);
+  });
+  std::sort(seen.pods.begin(), seen.pods.end(), [](const kube::Object& a, const kube::Object& b) {
+    return a.name().size() != b.name().size() ? a.name().size() < b.name().size() : a.name() < b.name();
+  });
+  for (const kube::Object& pod : seen.pods) group.workers.push_back(worker_in(pod, group.connect, is_local));
+  return ok();
+}
+
+Status read_cluster_of_workers(kube::Client& kube, Group& group, WorkersObserved& seen) {
+  const std::string which = group.connect.cluster.to_string();
+  const Result<kube::Object> object = kube.get(group.connect.cluster);
+  if (!object && (object.error().code == Errc::not_found || object.error().code == Errc::permission_denied)) {
+    seen.fault = waiting("ClusterNotFound", which + (object.error().code == Errc::not_found
+                                                         ? " does not exist"
+                                                         : " is in a namespace that the operator may not read"));
+    return ok();
+  }
+  TRY(object);
+  Result<api::KafkaCluster> cluster = api::KafkaCluster::from(*object);
+  if (!cluster) {
+    seen.fault = waiting("WaitingForCluster", which + " has an invalid spec");
+  } else if (!admits_workers(*cluster, group.connect.name_space)) {
+    seen.fault = stalled("NamespaceNotAllowed",
+                         which + " does not list namespace " + group.connect.name_space + " in spec.topicNamespaces");
+  } else {
+    if (plan::awaits_restore(*cluster))
+      seen.fault =
+          waiting("ClusterRestoring", which + " is being restored from a backup, which may have the workers' topics");
+    group.cluster = *std::move(cluster);
+  }
+  return ok();
+}
+
+void choose_group_names(const std::vector<kube::Object>& others, Group& group, WorkersObserved& seen) {
+  const kube::Object& connect = group.connect.object;
+  std::optional<plan::Condition> fault = fault_of_names(connect, *group.cluster);
+  if (!fault) {
+    fault = rival_for_names(connect, others, *group.cluster);
+    seen.must_stop = fault.has_value();
+  }
+  group.names = fault ? GroupNames() : group_names_of(connect, *group.cluster);
+  if (fault) seen.fault = fault;
+}
+
+// A topic of the group that the mirror selects and has not promoted; "" if there is none.
+std::string topic_awaiting_promotion(const kube::Object& object, const Group& group) {
+  const int64_t promoted = object.number_at({"status", "promotedTopics"});
+  if (promoted > 0 || object.text_at({"status", "promotion", "phase"}) == "Completed")
+    return "";  // The brokers know which.
+  const Result<api::KafkaMirror> mirror = api::KafkaMirror::from(object);
+  if (!mirror || mirror->cluster != group.connect.cluster) return "";
+  const auto properties = plan::mirror_properties(*mirror, group.cluster->namespace_prefixes);
+  for (const std::string& topic : {group.names.config_topic, group.names.offset_topic, group.names.status_topic}) {
+    if (properties && plan::selects_topic(*properties, topic)) return topic;
+  }
+  return "";
+}
+
+}  // namespace
+
+std::optional<kube::Object> WorkersObserved::find(std::string_view kind) const {
+  for (const kube::Object& one : owned) {
+    if (one.kind() == kind) return one;
+  }
+  return std::nullopt;
+}
+
+Result<WorkersObserved> observe_workers(kube::Client& kube, const Settings& settings,
+                                        const std::vector<kube::Object>& others, Group& group) {
+  const bool is_local = settings.defaults.is_local;
+  WorkersObserved seen;
+  TRY(read_worker_objects(kube, group.connect, settings, seen));
+  // Without a StatefulSet of its own, any pods are those of a predecessor.
+  if (seen.find("StatefulSet") || seen.record.wanted) TRY(read_worker_pods(kube, is_local, group, seen));
+  TRY(read_cluster_of_workers(kube, group, seen));
+  group.names = recorded_names(group.connect.object);
+  if (group.cluster) {
+    choose_group_names(others, group, seen);
+    TRY_ASSIGN(seen.login, read_worker_login(kube, group.connect, *group.cluster, is_local));
+    seen.login.bootstrap = steady_bootstrap(seen.record.bootstrap, seen.login.bootstrap);
+    if (!seen.fault) seen.fault = seen.login.fault;
+  }
+  if (is_local && settings.kafka_home.empty() && !seen.must_stop) {
+    seen.fault = stalled("KafkaHomeNotSet",
+                         "the workers need Java and the jars of Apache Kafka 4.2 or later. Unpack a release of Kafka "
+                         "into a directory, and run `millrace local up --kafka-home DIR`");
+    seen.must_stop = true;
+  }
+  return seen;
+}
+
+Result<std::optional<plan::Condition>> standby_of_workers(kube::Client& kube, const Group& group) {
+  for (const std::string& name_space : std::set{group.connect.name_space, group.cluster->name_space}) {
+    const Result<std::vector<kube::Object>> mirrors = kube.list("KafkaMirror", name_space, {});
+    if (!mirrors && (mirrors.error().code == Errc::not_found || mirrors.error().code == Errc::permission_denied))
+      continue;
+    TRY(mirrors);
+    for (const kube::Object& mirror : *mirrors) {
+      const std::string topic = topic_awaiting_promotion(mirror, group);
+      if (topic.empty()) continue;
+      return std::optional(waiting("Standby", mirror.key()
+                                                  .to_string()
+                                                  .append(" selects topic ")
+                                                  .append(topic)
+                                                  .append(", so the workers start after its promotion. To start them "
+                                                          "now, exclude their topics from the mirror")));
+    }
+  }
+  return std::optional<plan::Condition>();
+}
+
+}  // namespace millrace::kafka_connect

@@ -1,0 +1,111 @@
+#include "operator/connect/workers/restarts.h"
+
+#include <algorithm>
+
+#include "operator/connect/workers/trial.h"
+
+namespace millrace::kafka_connect {
+
+namespace {
+
+constexpr int64_t kAssignmentWaitMs = 30'000;
+// How long a trial may delay each restart for new credentials. It suffices to find a failing task.
+constexpr int64_t kUrgentWaitMs = 90'000;
+
+std::string wait_for_pods(const WorkersScene& scene, bool is_urgent) {
+  const auto serving =
+      std::count_if(scene.pods.begin(), scene.pods.end(), [](const WorkerPod& pod) { return pod.serves(); });
+  // A scale-up without room must not keep new credentials from the others. But the last worker might not come back.
+  const bool ignores_room = is_urgent && serving > 1;
+  if (!scene.has_all_pods() && (!ignores_room || scene.why_no_pod.empty())) return "all pods exist";
+  for (const WorkerPod& pod : scene.pods) {
+    const bool lacks_room = pod.obstacle == plan::Obstacle::no_node && scene.now_ms - pod.since_ms >= kUrgentWaitMs;
+    if (pod.is_stranded(scene.now_ms) || (ignores_room && lacks_room)) continue;
+    if (pod.ordinal >= scene.replicas) return std::string("pod ").append(pod.name).append(" has stopped");
+    if (!pod.serves()) return std::string("pod ").append(pod.name).append(" is ready");
+  }
+  return serving == 1 && scene.replicas > 1 && !is_urgent ? "a second worker is ready" : "";
+}
+
+std::string wait_for_trial(const WorkersScene& scene, const WorkersRecord& record) {
+  const WorkerTrial& trial = *record.trial;
+  const std::string hash = record.wanted->hash();
+  const auto canary = std::find_if(scene.pods.begin(), scene.pods.end(),
+                                   [&](const WorkerPod& pod) { return pod.revision == hash && pod.serves(); });
+  // The change may be the cure for workers that do not answer.
+  if (canary == scene.pods.end() && (trial.knows_tasks || scene.now_ms - trial.started_ms >= kAssignmentWaitMs))
+    return "";
+  if (canary == scene.pods.end() || !scene.tasks) return "a worker reports the state of the tasks";
+  if (const TaskSign* const task = task_worse_off(scene, record))
+    return task->words + " runs again, or the connector is stopped";
+  if (!trial.is_proven) {
+    return "pod " + canary->name + " has served with the change for " + std::to_string(scene.rollout.canary_seconds) +
+           " s (spec.rollout.canarySeconds)";
+  }
+  return has_settled(scene, trial) ? "" : "the tasks have settled on their workers";
+}
+
+// Completes "the next restart waits until"; "" if a ready worker may restart.
+std::string wait_for_restart(const WorkersScene& scene, const WorkersRecord& record, bool is_urgent, bool is_first) {
+  if (std::string wait = wait_for_pods(scene, is_urgent); !wait.empty()) return wait;
+  if (!scene.outage.empty() && !is_urgent) return "this is resolved: " + scene.outage;
+  const int64_t quiet_ms = scene.now_ms - scene.last_ready_ms() - scene.rebalance_delay_ms;
+  if (!is_first && scene.rebalance_delay_ms > 0 && quiet_ms < 0) return "scheduled.rebalance.max.delay.ms has passed";
+  if (record.is_trying()) return is_urgent && quiet_ms >= kUrgentWaitMs ? "" : wait_for_trial(scene, record);
+  const auto is_placed = [](const TaskSign& task) { return task.is_running || task.has_failed; };
+  const bool are_placed = scene.tasks && std::all_of(scene.tasks->begin(), scene.tasks->end(), is_placed);
+  return is_first || are_placed || quiet_ms >= kAssignmentWaitMs ? "" : "all tasks have a worker";
+}
+
+// An outage makes all workers unready, and must not give them all a change that no canary has proven.
+bool is_spared_from_trial(const WorkerPod& pod, const WorkersScene& scene, const WorkersRecord& record,
+                          bool has_chosen) {
+  if (!record.is_trying() || record.trial->is_proven || pod.revision != record.good->hash()) return false;
+  return has_chosen || !scene.outage.empty() || (!scene.has_all_pods() && scene.why_no_pod.empty()) ||
+         std::any_of(scene.pods.begin(), scene.pods.end(), [&](const WorkerPod& other) {
+           return !other.serves() && !other.is_stranded(scene.now_ms) &&
+                  (other.is_deleting || other.revision != pod.revision);
+         });
+}
+
+}  // namespace
+
+std::string exactly_once_step(const std::string& wanted, const WorkersScene& scene) {
+  for (const WorkerPod& pod : scene.pods) {
+    const bool is_alone = scene.replicas == 1 && scene.pods.size() == 1 && pod.ordinal == 0;
+    if (!is_alone && pod.exactly_once != wanted && pod.exactly_once != "preparing") return "preparing";
+  }
+  return wanted;
+}
+
+WorkerRestarts next_worker_restarts(const WorkersScene& scene, const WorkersRecord& record, const std::string& hash,
+                                    const std::string& credentials) {
+  WorkerRestarts restarts;
+  const bool is_paused = record.has_failed() && scene.rollout.on_failure == "Pause";
+  // Workers with old credentials come first, and then those that have an abandoned revision.
+  const auto rank = [&](const WorkerPod& pod) {
+    const bool is_abandoned = record.good && pod.revision != record.good->hash();
+    return (pod.credentials != credentials ? 2 : 0) + (is_abandoned ? 1 : 0);
+  };
+  const WorkerPod* next = nullptr;
+  bool is_first = true;
+  for (const WorkerPod& pod : scene.pods) {
+    const bool is_stale = pod.credentials != credentials;
+    if (pod.template_hash == hash) is_first = false;
+    if (pod.template_hash == hash || pod.ordinal >= scene.replicas || (is_paused && !is_stale)) continue;
+    if (pod.is_deleting && pod.is_stranded(scene.now_ms)) continue;
+    ++restarts.outdated;
+    if (pod.is_deleting) continue;
+    if (pod.is_ready) {
+      if (next == nullptr || rank(pod) >= rank(*next)) next = &pod;
+    } else if (is_stale || !is_spared_from_trial(pod, scene, record, !restarts.now.empty())) {
+      restarts.now.push_back(&pod);
+    }
+  }
+  if (!restarts.now.empty() || next == nullptr) return restarts;
+  restarts.wait = wait_for_restart(scene, record, next->credentials != credentials || record.has_failed(), is_first);
+  if (restarts.wait.empty()) restarts.now.push_back(next);
+  return restarts;
+}
+
+}  // namespace millrace::kafka_connect

@@ -1,0 +1,59 @@
+#pragma once
+
+#include <optional>
+#include <set>
+#include <string>
+
+#include "operator/connect/group.h"
+
+// What the operator remembers about a group, in its ConfigMap. It has no credentials. Pure.
+namespace millrace::kafka_connect {
+
+// The fields of a spec that are tried on one worker first, and that a rollback takes back.
+struct WorkerRevision {
+  kube::Object fields;
+
+  static WorkerRevision of(const api::KafkaConnect& connect);
+  std::string hash() const;
+  // Error: invalid_argument if the fields are no longer valid.
+  Result<api::KafkaConnect> applied_to(const api::KafkaConnect& connect) const;
+  // Such as "spec.image, spec.config". It has no values, because they may be secret.
+  std::string change_from(const WorkerRevision& before) const;
+};
+
+// The rollout of a revision that has not proven itself yet. Times are -1 while their state does not hold.
+struct WorkerTrial {
+  Timestamp started_ms = 0;
+  bool knows_tasks = false;
+  std::set<std::string> tasks{};  // TaskSign::mark of those that ran before
+  Timestamp healthy_ms = -1;      // since when all workers are ready and no task is worse off
+  Timestamp failing_ms = -1;      // since when tasks keep failing on updated workers
+  Timestamp missing_ms = -1;      // since when Kubernetes refuses to create a pod
+  bool is_proven = false;         // the canary has passed
+  int64_t retries = 0;
+
+  // After a failure:
+  std::string evidence{};
+  std::string suspect{};  // the mark of the failed task, until it has been seen with the previous revision
+  bool has_reached_all = false;
+
+  bool has_failed() const { return !evidence.empty(); }
+};
+
+struct WorkersRecord {
+  std::optional<WorkerRevision> wanted;  // the last one that the operator has accepted
+  std::optional<WorkerRevision> good;    // the last one that worked
+  std::optional<WorkerTrial> trial;      // present if there are both, and they differ
+  std::string restart;                   // the last value of the annotation desired::kRestart
+  std::string bootstrap;
+  std::string why_no_image_volumes;  // "" unless they have failed
+
+  bool has_failed() const { return trial && trial->has_failed(); }
+  bool is_trying() const { return trial && !trial->has_failed(); }
+
+  // What is damaged counts as absent.
+  static WorkersRecord from(const std::string& text);
+  std::string to_text() const;
+};
+
+}  // namespace millrace::kafka_connect

@@ -1,0 +1,52 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "operator/connect/rest/client.h"
+#include "operator/connect/workers/rest_keys.h"
+#include "operator/connect/workers/worker_pod.h"
+
+// The state of a group by which a rollout is judged. Pure.
+namespace millrace::kafka_connect {
+
+// A task, or a connector itself, that is not paused or stopped.
+struct TaskSign {
+  std::string mark;  // identifies it together with its configuration, so that a changed connector counts as a new one
+  std::string connector;
+  std::string words;     // names it, and the cause if it has failed; redacted
+  std::string revision;  // of its worker; "" if it is on no ready worker
+  bool is_running = false;
+  bool has_failed = false;
+  bool is_cut_off = false;  // it has failed because another system does not answer
+};
+
+struct WorkersScene {
+  Timestamp now_ms = 0;
+  int32_t replicas = 0;
+  api::Rollout rollout;
+  int64_t rebalance_delay_ms = 0;
+  std::string exactly_once;  // as specified
+  bool is_local = false;
+  std::vector<WorkerPod> pods;                 // ascending by ordinal
+  std::string why_no_pod;                      // why Kubernetes refuses a missing one; "" if it does not
+  std::optional<std::vector<TaskSign>> tasks;  // none: no worker has answered
+  // Why workers could fail with any revision, such as an outage of the brokers; "" if there is no such cause.
+  std::string outage;
+  Timestamp available_ms = 0;  // since when the brokers serve
+
+  // Whether each of the specified workers has a pod.
+  bool has_all_pods() const;
+  // Whether they are also ready, except for stranded ones, and no pod is leaving.
+  bool is_complete() const;
+  // When the last worker became ready.
+  Timestamp last_ready_ms() const;
+};
+
+inline constexpr size_t kWatchedTasksMax = 10'000;
+
+std::vector<TaskSign> task_signs(const Connectors& connectors, const std::vector<WorkerPod>& pods, const RestKeys& keys,
+                                 const Redactor& redactor);
+
+}  // namespace millrace::kafka_connect

@@ -1,0 +1,26 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "operator/connect/workers/revisions.h"
+#include "operator/connect/workers/scene.h"
+
+// Decides whether a change of the workers has proven itself or has failed. Pure.
+namespace millrace::kafka_connect {
+
+// Takes up the spec. A new value of `restart` gives a failed revision another try.
+void want_revision(const WorkerRevision& revision, const std::string& restart, Timestamp now_ms, WorkersRecord& record);
+
+// Follows want_revision(), and updates the record by what has happened since the last call.
+void judge_trial(const WorkersScene& scene, WorkersRecord& record);
+
+// The revision that new pods get.
+const WorkerRevision& revision_to_run(const WorkersRecord& record, const api::Rollout& rollout);
+
+// The first task that ran before the trial, and now has no worker or does not run on an updated one; null if none.
+const TaskSign* task_worse_off(const WorkersScene& scene, const WorkersRecord& record);
+// Whether the group has been healthy for long enough to restart another worker after the canary.
+bool has_settled(const WorkersScene& scene, const WorkerTrial& trial);
+
+}  // namespace millrace::kafka_connect
