@@ -3,6 +3,7 @@
 #include "operator/admin/grpc_cluster_admin.h"
 #include "operator/app/metrics_text.h"
 #include "operator/app/status_metrics.h"
+#include "operator/connect/run/supervisor.h"
 
 namespace millrace::app {
 
@@ -10,8 +11,8 @@ Result<std::unique_ptr<OperatorRuntime>> OperatorRuntime::start(const RuntimeOpt
   std::unique_ptr<OperatorRuntime> runtime(new OperatorRuntime());
   runtime->clock_ = options.clock;
   TRY_ASSIGN(runtime->loop_, io::posix::EpollEventLoop::start("admin"));
-  runtime->kafka_ = std::make_unique<admin::WireConnector>(
-      admin::WireOptions{.network = &runtime->network_, .loop = runtime->loop_.get(), .clock = options.clock});
+  const admin::WireOptions wire{.network = &runtime->network_, .loop = runtime->loop_.get(), .clock = options.clock};
+  runtime->kafka_ = std::make_unique<admin::WireConnector>(wire);
   runtime->brokers_ = std::make_unique<admin::GrpcClusterAdminConnector>();
   TRY_ASSIGN(runtime->controller_, controller::Controller::start({.kube = options.kube,
                                                                   .kafka = runtime->kafka_.get(),
@@ -19,12 +20,20 @@ Result<std::unique_ptr<OperatorRuntime>> OperatorRuntime::start(const RuntimeOpt
                                                                   .clock = options.clock,
                                                                   .defaults = options.defaults,
                                                                   .name_spaces = options.name_spaces}));
+  const kafka_connect::Context context{.kube = *options.kube,
+                                       .clock = *options.clock,
+                                       .wire = wire,
+                                       .settings = {options.defaults, options.kafka_home},
+                                       .metrics = runtime->controller_->shared_metrics(),
+                                       .statuses = runtime->controller_->shared_statuses()};
+  TRY_ASSIGN(runtime->connect_, kafka_connect::Supervisor::start(context, options.name_spaces));
   return runtime;
 }
 
 OperatorRuntime::~OperatorRuntime() {
   // Stopping the loop ends calls in progress, so that a broker that does not answer cannot delay the stop.
   if (loop_) loop_->stop();
+  connect_.reset();
   controller_.reset();
   brokers_.reset();
   kafka_.reset();
@@ -35,7 +44,10 @@ std::string OperatorRuntime::metrics() const {
          metrics_text(controller_->statuses(), clock_->wall_ms());
 }
 
-std::string OperatorRuntime::why_not_ready() const { return controller_->why_not_ready(); }
+std::string OperatorRuntime::why_not_ready() const {
+  const std::string why = controller_->why_not_ready();
+  return why.empty() ? connect_->why_not_ready() : why;
+}
 
 std::string product_version() { return MILLRACE_VERSION; }
 
