@@ -11,6 +11,7 @@ operator_library(connect
     workers/restarts.cc workers/scene.cc workers/trial.cc workers/worker_pod.cc workers/workers.cc
   TESTS
     rest/client_test.cc rest/redactor_test.cc
+    connectors/decide_test.cc run/supervisor_test.cc
   DEPS controller kube/http
   LIBS millrace_re2
   TEST_DEPS local sim broker/io/sim)

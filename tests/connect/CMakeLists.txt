@@ -16,4 +16,6 @@ endfunction()
 add_test(NAME connect.jars COMMAND ${DEBIAN_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/kafka_home.py)
 set_tests_properties(connect.jars PROPERTIES LABELS "connect;slow" FIXTURES_SETUP kafka_home SKIP_RETURN_CODE 77 TIMEOUT 1000)
 
+connect_test(connectors SLOW)
+connect_test(faults)
 connect_test(setup)
