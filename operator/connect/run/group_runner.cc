@@ -104,6 +104,13 @@ Duration GroupRunner::pass(const kube::Object& connect) {
   std::set<std::string> uids;
   for (const Declared& one : declared) uids.insert(one.resource.uid);
   sender_.collect(uids);
+  // Kubernetes deletes the pods of a namespace first. The finalizers must be gone before the operator's Role follows.
+  if (const auto name_space = context_.kube.get({"Namespace", "", key_.name_space});
+      name_space && name_space->is_deleting()) {
+    const Situation going{.outage = waiting("WaitingForWorkers", "the namespace is being deleted"),
+                          .now_ms = context_.clock.wall_ms()};
+    return reconcile_connectors({context_, inventory_, going, redactor_, stop_}, std::move(declared));
+  }
 
   const Result<api::KafkaConnect> read = api::KafkaConnect::from(connect);
   if (read) valid_ = *read;
