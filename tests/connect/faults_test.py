@@ -54,6 +54,7 @@ class Faults(unittest.TestCase):
                 ("UnknownClass", "a.Missing", {}, "a.Missing"),
                 ("SecretNotListed", FILE_SOURCE, {"x": "${dir:/mnt/secrets/../config:key}"}, "spec.secrets"),
                 ("SecretKeyNotFound", FILE_SOURCE, {"x": "${dir:/mnt/secrets/db:user}"}, "no key user"),
+                ("InvalidSpec", FILE_SOURCE, {"a.config.providers": "any"}, "a.config.providers is not allowed"),
                 ("InvalidSpec", FILE_SOURCE, {"x": "${secrets:default/db:password}"}, "property x")):
             self.assertIn(words, ready(self.declare("bad", reason, config, class_=class_))["message"])
         self.assertNotIn("bad", self.live())

@@ -170,6 +170,8 @@ class ConnectorDecider {
       }
     }
     status_.missing_acls = missing_acls_of(use, traces, situation_.group, situation_.kafka);
+    if (!may_name_topics_by_secrets(live_ == nullptr ? use.config : live_->config)) return;
+    for (std::string& acl : status_.missing_acls) acl = redactor_.line(acl);
   }
 
   plan::Condition with_acls(plan::Condition ready) const {

@@ -36,7 +36,7 @@ class ConnectorDecisions : public testing::Test {
     situation_.now += std::chrono::seconds(seconds);
     situation_.now_ms += int64_t{seconds} * 1000;
     const kube::Object object(object_);
-    last_ = decide(Declared::from(object), situation_, attempts_, Redactor());
+    last_ = decide(Declared::from(object), situation_, attempts_, redactor_);
     object_["status"] = controller::composed_status(object, api::to_json(last_.status), {.conditions = {last_.ready}},
                                                     situation_.now_ms);
     std::string words = last_.ready.reason;
@@ -57,6 +57,7 @@ class ConnectorDecisions : public testing::Test {
       "spec": {"connectRef": {"name": "etl"}, "class": "File"}})");
   Situation situation_;
   Attempts attempts_;
+  Redactor redactor_;
   std::optional<Error> refusal_;
   Decision last_;
   std::string body_;
@@ -151,6 +152,18 @@ TEST_F(ConnectorDecisions, a_new_operator_completes_a_deletion_even_if_the_poll_
   EXPECT_TRUE(last_.has_finalizer);
   step();
   EXPECT_FALSE(last_.has_finalizer);
+}
+
+TEST_F(ConnectorDecisions, a_topic_is_hidden_only_if_its_name_may_come_from_a_secret) {
+  redactor_.add_secret("shop");
+  situation_.kafka.has_used_topics = true;
+  situation_.kafka.topics["c"] = {"shop.orders"};
+  live().config["database.user"] = "${dir:/mnt/secrets/db:user}";
+  step();
+  EXPECT_THAT(last_.status.topics, testing::ElementsAre("shop.orders"));
+  live().config["topic.prefix"] = "${dir:/mnt/secrets/db:user}";
+  step();
+  EXPECT_THAT(last_.status.topics, testing::ElementsAre("[hidden].orders"));
 }
 
 TEST_F(ConnectorDecisions, two_autoscalers_never_select_the_same_pods) {

@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "broker/base/strings.h"
+#include "operator/connect/connectors/placeholders.h"
 
 namespace millrace::kafka_connect {
 namespace {
@@ -54,11 +55,6 @@ void describe_connector(const std::string& name, const Situation& situation, con
   status.lag.reset();
   status.tasks_running.reset();
   if (const auto lag = kafka.lags.find(name); lag != kafka.lags.end()) status.lag = lag->second;
-  if (kafka.has_used_topics) status.topics.clear();
-  if (const auto used = kafka.topics.find(name); used != kafka.topics.end()) {
-    status.topics = used->second;
-    status.topics.resize(std::min(status.topics.size(), kListedTopicsMax));
-  }
   if (situation.outage) {
     if (status.state) status.state = "UNKNOWN";
     for (api::TaskStatus& task : status.tasks) task = {.id = task.id, .state = "UNKNOWN"};
@@ -72,6 +68,13 @@ void describe_connector(const std::string& name, const Situation& situation, con
     std::from_chars(most.data(), most.data() + most.size(), status.tasks_max);
     status.tasks_max = std::max(status.tasks_max, 0);
     describe_instances(*live, situation, redactor, status);
+    if (kafka.has_used_topics) {
+      status.topics = kafka.topics.contains(name) ? kafka.topics.at(name) : std::vector<std::string>();
+      status.topics.resize(std::min(status.topics.size(), kListedTopicsMax));
+      if (may_name_topics_by_secrets(live->config)) {
+        for (std::string& topic : status.topics) topic = redactor.line(topic);
+      }
+    }
   }
   if (status.state) status.tasks_running = share_of_tasks(status, "RUNNING", "/");
 }

@@ -43,6 +43,12 @@ std::optional<plan::Condition> check_placeholder(std::string_view text, const ap
 std::optional<plan::Condition> check_placeholders(const api::Config& config, const api::KafkaConnect& connect,
                                                   const Secrets& secrets) {
   for (const auto& [name, value] : config) {
+    if (name.find("config.providers") != std::string::npos) {
+      return stalled(
+          "InvalidSpec",
+          "property " + printable(name) +
+              " is not allowed, because a connector's own config providers could read more than the listed Secrets");
+    }
     for (size_t at = value.find("${"); at != std::string::npos;) {
       const size_t end = value.find('}', at);
       if (end == std::string::npos) break;
@@ -59,6 +65,19 @@ std::optional<plan::Condition> check_placeholders(const api::Config& config, con
 bool has_placeholders(const api::Config& config) {
   return std::ranges::any_of(config,
                              [](const auto& one) { return one.second.find(kPlaceholderStart) != std::string::npos; });
+}
+
+bool may_name_topics_by_secrets(const api::Config& config) {
+  for (const auto& [name, value] : config) {
+    if (value.find("${dir:") == std::string::npos) continue;
+    bool is_for_login = false;
+    for (const char* const ending : {"password", "user", "username", "secret", "token", "key", "url", "uri", "host",
+                                     "hostname", "port", "dbname", "jaas.config"}) {
+      is_for_login = is_for_login || name.ends_with(ending);
+    }
+    if (!is_for_login) return true;
+  }
+  return false;
 }
 
 api::Config with_local_placeholders(api::Config config) {

@@ -11,6 +11,8 @@ namespace millrace::kafka_connect {
 std::optional<plan::Condition> check_placeholders(const api::Config& config, const api::KafkaConnect& connect,
                                                   const Secrets& secrets);
 bool has_placeholders(const api::Config& config);
+// Otherwise the names of its topics need no redaction, even if they contain a word such as the name of a database user.
+bool may_name_topics_by_secrets(const api::Config& config);
 // Workers of the local backend find their Secrets below their working directory.
 api::Config with_local_placeholders(api::Config config);
 
