@@ -1,5 +1,6 @@
 // The part of a broker's start that needs an object store.
 #include "broker/app/node/broker.h"
+#include "broker/app/node/step_caller.h"
 #include "broker/backup/backups.h"
 #include "broker/backup/context.h"
 #include "broker/protocol/messages/backup_step.h"
@@ -38,14 +39,7 @@ void Broker::open_backups() {
   coordinators.backup_requests = std::make_unique<server::PeerRequests>(*quorum.peer_route);
   backup::Context context{tiers.context(), &tiers.identity(), &tiers.collector(), &coordinators.backup_metrics};
   context.object_bytes = platform_.backup_object_bytes.value_or(context.object_bytes);
-  context.call_broker = [this](BrokerId broker, backup::Step step, Bytes body, Duration timeout, auto done) {
-    const protocol::BackupStepRequest request{.step = static_cast<int8_t>(step), .body = std::move(body)};
-    coordinators.backup_requests->send(
-        broker, request, 0, timeout, [done = std::move(done)](const Result<protocol::BackupStepResponse>& response) {
-          if (!response) return done(Error{Errc::io, response.error().to_string()});
-          done(response->failure ? Result<Bytes>(Error{Errc::io, *response->failure}) : response->body);
-        });
-  };
+  context.call_broker = step_caller<protocol::BackupStepRequest>(*coordinators.backup_requests);
   context.change_metadata = [this](auto command, auto done) {
     quorum.controller_here->change_recovery(std::move(command), std::move(done));
   };

@@ -1,5 +1,6 @@
 // The part of a broker's start that connects its mirrors.
 #include "broker/app/node/broker.h"
+#include "broker/app/node/step_caller.h"
 #include "broker/mirror/context.h"
 #include "broker/mirror/host/mirrors.h"
 #include "broker/protocol/messages/mirror_step.h"
@@ -31,14 +32,7 @@ void Broker::open_mirrors() {
   };
   context.create_offsets_topic = [this] { membership.controller->ensure_offsets_topic([](const Result<int32_t>&) {}); };
   coordinators.mirror_requests = std::make_unique<server::PeerRequests>(*quorum.peer_route);
-  context.call_broker = [this](BrokerId broker, mirror::Step step, Bytes body, Duration timeout, auto done) {
-    const protocol::MirrorStepRequest request{.step = static_cast<int8_t>(step), .body = std::move(body)};
-    coordinators.mirror_requests->send(
-        broker, request, 0, timeout, [done = std::move(done)](const Result<protocol::MirrorStepResponse>& response) {
-          if (!response) return done(Error{Errc::io, response.error().to_string()});
-          done(response->failure ? Result<Bytes>(Error{Errc::io, *response->failure}) : response->body);
-        });
-  };
+  context.call_broker = step_caller<protocol::MirrorStepRequest>(*coordinators.mirror_requests);
   coordinators.mirrors = std::make_shared<mirror::Mirrors>(std::move(context));
 }
 

@@ -1,5 +1,6 @@
 // The part of a broker's start that connects its schema registry.
 #include "broker/app/node/broker.h"
+#include "broker/app/node/step_caller.h"
 #include "broker/metadata/config/schemas_config.h"
 #include "broker/protocol/messages/registry_step.h"
 #include "broker/schemas/host/context.h"
@@ -25,14 +26,7 @@ void Broker::open_schemas() {
     });
   };
   coordinators.schema_requests = std::make_unique<server::PeerRequests>(*quorum.peer_route);
-  context.call_broker = [this](BrokerId broker, schemas::Step step, Bytes body, Duration timeout, auto done) {
-    const protocol::RegistryStepRequest request{.step = static_cast<int8_t>(step), .body = std::move(body)};
-    coordinators.schema_requests->send(
-        broker, request, 0, timeout, [done = std::move(done)](const Result<protocol::RegistryStepResponse>& response) {
-          if (!response) return done(Error{Errc::io, response.error().to_string()});
-          done(response->failure ? Result<Bytes>(Error{Errc::io, *response->failure}) : response->body);
-        });
-  };
+  context.call_broker = step_caller<protocol::RegistryStepRequest>(*coordinators.schema_requests);
   coordinators.schemas = std::make_shared<schemas::Registry>(std::move(context));
   clients.services.schemas = coordinators.schemas.get();
 }
