@@ -10,13 +10,14 @@
 #include "broker/handlers/handlers.h"
 #include "broker/handlers/records/leader_hints.h"
 #include "broker/handlers/records/partition_lookup.h"
+#include "broker/handlers/records/produce_schemas.h"
 #include "broker/handlers/records/produce_transaction.h"
 #include "broker/handlers/rights.h"
 #include "broker/metadata/config/schemas_config.h"
 #include "broker/metadata/image/features.h"
 #include "broker/metadata/image/image_store.h"
 #include "broker/replication/manager/partition_manager.h"
-#include "broker/schemas/host/record_validation.h"
+#include "broker/schemas/host/registry.h"
 #include "broker/server/error_map.h"
 #include "broker/server/purgatory.h"
 #include "broker/server/services.h"
@@ -35,7 +36,6 @@ using PartitionAnswer = decltype(TopicAnswer::partition_responses)::value_type;
 constexpr int16_t kFirstZstdVersion = 7;   // KIP-110
 constexpr int16_t kFirstHintVersion = 10;  // KIP-951
 constexpr std::string_view kAdminClientId = "__admin_client";
-constexpr size_t kDoubtsMax = 10'000;  // unknown schema IDs of one request
 
 // A client may learn of a new partition before this broker opens it. Its records wait for up to this time. After an
 // error, the client would pause and send them again behind later records.
@@ -129,8 +129,8 @@ class Produce {
   bool have_arrived() const;
   void append_early(ProduceRequest& request);  // refuses partitions that are still missing
   // Some batches have schema IDs that this broker does not know. They were not appended yet.
-  std::vector<schemas::Claim> take_doubts() { return std::exchange(doubts_, {}); }
-  bool has_doubts() const { return !doubted_.empty(); }
+  std::vector<schemas::Claim> take_doubts() { return schemas_.take_doubts(); }
+  bool has_doubts() const { return schemas_.has_doubts(); }
   bool is_held() const { return is_held_; }
   void append_doubted(Status settled);
   void refuse_all(const ProduceRequest& request, ErrorCode code);
@@ -144,10 +144,6 @@ class Produce {
 
  private:
   void append(protocol::Records& records, const Place& place);
-  // Fails with would_block if it has kept the batch for append_doubted().
-  Result<replication::Appended> append_validated(replication::Partition& partition, const Bytes& batch,
-                                                 const Place& place, std::vector<int32_t>& bad,
-                                                 const replication::TransactionWrite* write);
   PartitionLookup find(const Place& place) const;
   PartitionAnswer& answer(const Place& place) {
     return response_.responses[place.topic].partition_responses[place.index];
@@ -163,10 +159,8 @@ class Produce {
   ProduceResponse response_;
   std::vector<Unacknowledged> waiting_;
   std::vector<Place> early_;
-  std::vector<std::pair<Place, Bytes>> doubted_;
-  std::vector<schemas::Claim> doubts_;
-  std::optional<Status> settled_;  // the registry's answer to the doubts
-  bool is_held_ = false;           // this request holds the connection
+  ProduceSchemas schemas_;
+  bool is_held_ = false;  // this request holds the connection
   bool may_hold_ = true;
   std::shared_ptr<ProduceTransaction> transaction_;  // null: the request belongs to none
 };
@@ -209,32 +203,11 @@ void Produce::append_early(ProduceRequest& request) {
 
 void Produce::append_doubted(Status settled) {
   may_hold_ = false;
-  settled_ = std::move(settled);
-  for (auto& [place, batch] : std::exchange(doubted_, {})) {
+  for (auto& [place, batch] : schemas_.release(std::move(settled))) {
     protocol::Records records(std::move(batch));
-    append(records, place);
+    append(records, {place.first, place.second});
   }
   if (std::exchange(is_held_, false)) reply_.go_on(false);
-}
-
-Result<replication::Appended> Produce::append_validated(replication::Partition& partition, const Bytes& batch,
-                                                        const Place& place, std::vector<int32_t>& bad,
-                                                        const replication::TransactionWrite* write) {
-  const metadata::ImagePointer image = services_.images->load();
-  const metadata::TopicImage* const topic = image->find_topic(partition.topic_id());
-  if (topic == nullptr) return Errc::unknown_topic_or_partition;
-  schemas::RecordValidation rule(services_.schemas, *topic, settled_ && *settled_);
-  Result<replication::Appended> appended = partition.append(batch, acks_, &bad, write, &rule);
-  if (appended || appended.error().code != Errc::would_block) return appended;
-  if (settled_ || doubts_.size() >= kDoubtsMax) {
-    // Producers send the batch again after this error, and those behind it must not overtake it.
-    partition.note_refused(protocol::BatchHeader::decode(batch.data()), Errc::not_enough_replicas);
-    const std::string why = settled_ && !*settled_ ? ": " + settled_->error().context : "";
-    return Error{Errc::not_enough_replicas, "the schema registry cannot check the batch now" + why};
-  }
-  doubted_.emplace_back(place, batch);
-  doubts_.insert(doubts_.end(), rule.doubts.begin(), rule.doubts.end());
-  return appended;
 }
 
 void Produce::append(protocol::Records& records, const Place& place) {
@@ -292,8 +265,9 @@ void Produce::append(protocol::Records& records, const Place& place) {
   }
   const replication::TransactionWrite* const write = transaction_ == nullptr ? nullptr : &permit.write;
   const bool validates = found.partition->validates_schemas();
-  Result<replication::Appended> appended = validates ? append_validated(*found.partition, batch, place, bad, write)
-                                                     : found.partition->append(std::move(batch), acks_, &bad, write);
+  Result<replication::Appended> appended =
+      validates ? schemas_.append(services_, *found.partition, batch, {place.topic, place.index}, acks_, bad, write)
+                : found.partition->append(std::move(batch), acks_, &bad, write);
   if (!appended) {
     if (validates && appended.error().code == Errc::would_block) return;
     // For a record without a message, clients use the partition's message.
