@@ -1,7 +1,7 @@
 cli_library(convert KIND operator
-  SRCS broker_template.cc cluster.cc convert.cc field_rules.cc listener.cc listeners.cc marks.cc notes.cc pods.cc properties.cc storage.cc topic.cc
-       user.cc
-  TESTS broker_template_test.cc convert_test.cc listeners_test.cc notes_test.cc storage_test.cc user_test.cc
+  SRCS broker_template.cc cluster.cc connect.cc connect_java.cc connect_plugins.cc connect_pods.cc connector.cc convert.cc field_rules.cc
+       listener.cc listeners.cc marks.cc notes.cc placeholders.cc pods.cc properties.cc storage.cc topic.cc user.cc
+  TESTS broker_template_test.cc connect_test.cc convert_test.cc listeners_test.cc notes_test.cc storage_test.cc user_test.cc
   DEPS operator/desired
   TEST_DEPS operator/plan)
 

@@ -7,6 +7,8 @@
 #include <set>
 #include <utility>
 
+#include "broker/base/printable.h"
+#include "broker/base/strings.h"
 #include "cli/convert/field_rules.h"
 #include "cli/convert/parts.h"
 #include "operator/api/schema.h"
@@ -20,13 +22,12 @@ constexpr std::string_view kClientStays =
 
 constexpr std::string_view kNoCounterpart = "millrace convert does not know this kind and left it out";
 
-constexpr std::array<std::string_view, 4> kConverted{"Kafka", "KafkaNodePool", "KafkaTopic", "KafkaUser"};
+constexpr std::array<std::string_view, 6> kConverted{"Kafka",         "KafkaConnect", "KafkaConnector",
+                                                     "KafkaNodePool", "KafkaTopic",   "KafkaUser"};
 
 // Other kinds of Strimzi; "": Millrace needs none.
-constexpr std::array<std::pair<std::string_view, std::string_view>, 8> kOtherKinds{
-    {{"KafkaConnect", kClientStays},
-     {"KafkaConnector", "it stays with its KafkaConnect"},
-     {"KafkaBridge", kClientStays},
+constexpr std::array<std::pair<std::string_view, std::string_view>, 6> kOtherKinds{
+    {{"KafkaBridge", kClientStays},
      {"KafkaMirrorMaker", kClientStays},
      {"KafkaMirrorMaker2", kClientStays},
      {"KafkaAccess", "give applications the address of the new cluster yourself"},
@@ -53,8 +54,13 @@ class Conversion {
     for (const Source* const kafka : by_kind_["Kafka"]) add_cluster(*kafka);
     for (const Source* const topic : by_kind_["KafkaTopic"]) add_topic(*topic);
     add_users();
+    for (const Source* const connect : by_kind_["KafkaConnect"]) add_connect(*connect);
+    add_other_connectors();
     if (problems_.empty() && result_.manifests.empty()) {
-      problems_ = "there is nothing to convert: the input has no Kafka, KafkaTopic or KafkaUser that Strimzi manages";
+      problems_ =
+          "there is nothing to convert: the input has no Kafka, KafkaTopic, KafkaUser, KafkaConnect or KafkaConnector "
+          "that can be converted";
+      for (const std::string& note : notes_.lines()) problems_ += "\n  " + printable(note);
     }
     if (problems_.empty()) {
       const Status together = api::check_manifests_together(result_.manifests);
@@ -88,11 +94,6 @@ class Conversion {
     }
   }
 
-  // A manifest without a namespace goes with those that name one.
-  static bool are_together(const kube::Object& a, const kube::Object& b) {
-    return a.name_space().empty() || b.name_space().empty() || a.name_space() == b.name_space();
-  }
-
   void add_cluster(const Source& kafka) {
     std::vector<const Source*> pools;
     for (const Source* const pool : by_kind_["KafkaNodePool"]) {
@@ -113,10 +114,9 @@ class Conversion {
   // Whether the user operator of `kafka` sees the user. A manifest without a namespace may have been in any.
   static bool watches(const Source& kafka, const Source& user) {
     if (!kafka.object.has({"spec", "entityOperator", "userOperator"})) return false;
-    const auto written = [](const Source& one) { return one.former_namespace.value_or(one.object.name_space()); };
     std::string watched = kafka.object.text_at({"spec", "entityOperator", "userOperator", "watchedNamespace"});
-    if (watched.empty()) watched = written(kafka);
-    return watched.empty() || written(user).empty() || watched == written(user);
+    if (watched.empty()) watched = written_namespace(kafka);
+    return watched.empty() || written_namespace(user).empty() || watched == written_namespace(user);
   }
 
   // A user that Strimzi ignores has no rights, and must not get them now.
@@ -154,10 +154,7 @@ class Conversion {
   void add_users() {
     std::set<std::string> secrets;
     for (const auto& [user, cluster] : users_) secrets.insert(text_of(secret_of(*user, cluster)["name"]));
-    for (const auto& [user, cluster] : users_) {
-      Result<Json> made = user_of(*user, cluster, secrets, notes_);
-      made ? add(*user, *std::move(made)) : report(*user, made.error().context);
-    }
+    for (const auto& [user, cluster] : users_) add_or_report(*user, user_of(*user, cluster, secrets, notes_));
   }
 
   void add_topic(const Source& topic) {
@@ -170,6 +167,78 @@ class Conversion {
     }
     Json made = topic_of(topic, cluster, notes_);
     if (!made.is_null()) add(topic, std::move(made));
+  }
+
+  std::vector<const Source*> take_connectors(const Source& connect) {
+    std::vector<const Source*> connectors;
+    const std::string home = written_namespace(connect);
+    for (const Source* const connector : by_kind_["KafkaConnector"]) {
+      const std::string own = written_namespace(*connector);
+      if (connector->object.label(kClusterLabel) != connect.object.name()) continue;
+      if (!home.empty() && !own.empty() && home != own) continue;
+      if (used_connectors_.insert(connector).second) connectors.push_back(connector);
+    }
+    return connectors;
+  }
+
+  void add_connect(const Source& connect) {
+    const std::vector<const Source*> connectors = take_connectors(connect);
+    if (const Status valid = check_connect_lists(connect.object.json()); !valid)
+      return report(connect, valid.error().context);
+    notes_.begin("KafkaConnect", connect.object.name());
+    Json cluster = cluster_ref_of(connect, notes_);
+    const bool uses_resources =
+        equal_ignoring_case(connect.object.annotation("strimzi.io/use-connector-resources"), "true");
+    Placeholders placeholders(&connect);
+    for (const Source* const connector : connectors) {
+      notes_.begin("KafkaConnector", connector->object.name());
+      if (cluster.is_null()) {
+        notes_.lost("", "it is left out with its KafkaConnect");
+      } else if (!uses_resources) {
+        notes_.lost("",
+                    "Strimzi's operator ignores it. Give its KafkaConnect the annotation "
+                    "strimzi.io/use-connector-resources: \"true\" in the input to convert it");
+      } else {
+        add_or_report(*connector, connector_of(*connector, placeholders, notes_));
+      }
+    }
+    if (cluster.is_null()) return;
+    notes_.begin("KafkaConnect", connect.object.name());
+    if (!uses_resources || connectors.empty()) {
+      notes_.lost("",
+                  "no KafkaConnector was converted with it. Connectors in its config topic keep their state and their "
+                  "old placeholders until KafkaConnectors name them");
+    }
+    add_or_report(connect, workers_of(connect, std::move(cluster), users_, placeholders, notes_));
+  }
+
+  void add_other_connectors() {
+    Placeholders unknown(nullptr);
+    for (const Source* const connector : by_kind_["KafkaConnector"]) {
+      if (used_connectors_.contains(connector)) continue;
+      notes_.begin("KafkaConnector", connector->object.name());
+      const std::string of = connector->object.label(kClusterLabel);
+      const std::vector<const Source*>& connects = by_kind_["KafkaConnect"];
+      // In one new namespace, it would gain the Secrets and the login of workers that it never ran on.
+      const bool would_join = std::any_of(connects.begin(), connects.end(), [&](const Source* one) {
+        return one->object.name() == of && are_together(one->object, connector->object);
+      });
+      if (of.empty()) {
+        notes_.lost("metadata.labels", "Strimzi's operator ignores a connector without the label " +
+                                           std::string(kClusterLabel) + ". Add it to convert the connector");
+      } else if (would_join) {
+        notes_.lost("metadata.namespace",
+                    "the KafkaConnect of that name is in another namespace, so the connector is left out");
+      } else {
+        notes_.lost("",
+                    "its KafkaConnect is not in the input. Convert that too, so that the connector keeps its offsets");
+        add_or_report(*connector, connector_of(*connector, unknown, notes_));
+      }
+    }
+  }
+
+  void add_or_report(const Source& source, Result<Json> made) {
+    made ? add(source, *std::move(made)) : report(source, made.error().context);
   }
 
   void add(const Source& source, Json made) {
@@ -199,7 +268,8 @@ class Conversion {
 
   std::map<std::string, std::vector<const Source*>> by_kind_;  // of Strimzi
   std::set<const Source*> used_pools_;
-  std::vector<std::pair<const Source*, const Source*>> users_;  // to convert, each with its Kafka or null
+  std::set<const Source*> used_connectors_;
+  Users users_;  // to convert
   size_t others_ = 0;
   Notes notes_;
   Converted result_;

@@ -8,7 +8,7 @@
 #include "operator/api/manifest.h"
 #include "operator/kube/object.h"
 
-// Makes KafkaClusters, KafkaTopics and KafkaUsers of the manifests that Strimzi's operator takes. Pure.
+// Makes Millrace's resources of the manifests that Strimzi's operator takes. Pure.
 namespace millrace::convert {
 
 // An object of the input, and where it begins.
@@ -24,9 +24,9 @@ struct Converted {
   std::vector<std::string> notes;        // what was not carried over and what to do instead, one line each
 };
 
-// The versions v1beta2 and v1 of Kafka, KafkaNodePool, KafkaTopic and KafkaUser are known. Other objects are left out,
-// with a note if they are Strimzi's. A listener with TLS or a login never becomes one without, and no user gains a
-// right without a note.
+// The versions v1beta2 and v1 of Kafka, KafkaNodePool, KafkaTopic, KafkaUser, KafkaConnect and KafkaConnector are
+// known. Other objects are left out, with a note if they are Strimzi's. A listener with TLS or a login never becomes
+// one without, and no user gains a right without a note.
 //
 // Error: invalid_argument with "FILE:LINE: problem" for each object that cannot become a valid manifest, or if there is
 // nothing to convert.

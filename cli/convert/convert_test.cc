@@ -181,11 +181,11 @@ TEST(Input, that_cannot_be_converted_is_refused_with_its_place) {
 
 TEST(Input, of_other_kinds_is_named) {
   const Converted result = converted(kafka_with(kPlain) +
-                                     "---\napiVersion: kafka.strimzi.io/v1\nkind: KafkaConnect\nmetadata: {name: c}\n"
+                                     "---\napiVersion: kafka.strimzi.io/v1\nkind: KafkaBridge\nmetadata: {name: c}\n"
                                      "---\napiVersion: kafka.strimzi.io/v1\nkind: KafkaRebalance\nmetadata: {name: r}\n"
                                      "---\napiVersion: v1\nkind: ConfigMap\nmetadata: {name: m}\n" +
                                      pool("stray", "{replicas: 1, roles: [broker], storage: {type: ephemeral}}"));
-  EXPECT_TRUE(has_note(result, "KafkaConnect c: Strimzi's operator can go on running it"));
+  EXPECT_TRUE(has_note(result, "KafkaBridge c: Strimzi's operator can go on running it"));
   EXPECT_TRUE(has_note(result, "KafkaRebalance: not needed: r"));
   EXPECT_TRUE(has_note(result, "KafkaNodePool stray: its Kafka is not in the input"));
   EXPECT_TRUE(has_note(result, "Objects that are not Strimzi's, left out: 1"));

@@ -52,7 +52,8 @@ class Walk {
         if (value.dump().find(kStrimzi) == std::string::npos) return set_at(into_, rule.text, value);
         return notes_.lost(full(rule.from),
                            "it selects pods by labels of Strimzi. Brokers of Millrace have the label "
-                           "millrace.dev/cluster, and are spread over nodes and racks without it");
+                           "millrace.dev/cluster, and are spread over nodes and racks without it. Connect workers have "
+                           "the label millrace.dev/connect");
       case Fate::lost:
         return notes_.lost(full(rule.from), rule.text);
       case Fate::unneeded:
@@ -78,6 +79,11 @@ const Json& value_at(const Json& json, std::string_view path) {
   static const Json none;
   const Json::json_pointer pointer = pointer_of(path);
   return json.contains(pointer) ? json.at(pointer) : none;
+}
+
+std::string string_at(const Json& json, std::string_view path) {
+  const Json& value = value_at(json, path);
+  return value.is_string() ? text_of(value) : "";
 }
 
 void set_at(Json& json, std::string_view path, Json value) { json[pointer_of(path)] = std::move(value); }

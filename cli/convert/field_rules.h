@@ -36,6 +36,8 @@ void apply_rules(std::span<const Rule> rules, const Json& from, std::string_view
 
 // The value at a path; null if there is none.
 const Json& value_at(const Json& json, std::string_view path);
+// The string at a path; "" if there is none.
+std::string string_at(const Json& json, std::string_view path);
 void set_at(Json& json, std::string_view path, Json value);
 // Does nothing if there is no such value.
 void erase_at(Json& json, std::string_view path);

@@ -8,6 +8,8 @@
 #include "broker/base/ensure.h"
 #include "cli/convert/convert.h"
 #include "operator/api/kafka_cluster.h"
+#include "operator/api/kafka_connect.h"
+#include "operator/api/kafka_connector.h"
 #include "operator/api/kafka_group.h"
 #include "operator/api/kafka_mirror.h"
 #include "operator/api/kafka_schema.h"
@@ -27,6 +29,8 @@ bool is_taken_by_operator(const kube::Object& object) {
   if (object.kind() == "KafkaGroup") return api::KafkaGroup::from(object).has_value();
   if (object.kind() == "KafkaSchema") return api::KafkaSchema::from(object).has_value();
   if (object.kind() == "KafkaMirror") return api::KafkaMirror::from(object).has_value();
+  if (object.kind() == "KafkaConnect") return api::KafkaConnect::from(object).has_value();
+  if (object.kind() == "KafkaConnector") return api::KafkaConnector::from(object).has_value();
   return object.kind() == "KafkaUser" && api::KafkaUser::from(object).has_value();
 }
 
@@ -54,7 +58,8 @@ void try_manifests(std::string_view text) {
   if (is_any_taken || text.find("millrace.dev") != std::string_view::npos) {
     if (const auto manifests = api::read_manifests("input", text)) {
       static_cast<void>(api::check_manifests_together(*manifests).has_value());
-      for (const api::Manifest& one : *manifests) ENSURE(is_taken_by_operator(one.object));
+      for (const api::Manifest& one : *manifests)
+        ENSURE(one.object.kind() == "Secret" || is_taken_by_operator(one.object));
     }
   }
   const Result<Converted> converted = convert(sources);

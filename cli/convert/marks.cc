@@ -53,4 +53,16 @@ Json metadata_of(const kube::Object& source) {
   return result;
 }
 
+std::string written_namespace(const Source& source) {
+  return source.former_namespace.value_or(source.object.name_space());
+}
+
+bool are_together(const kube::Object& a, const kube::Object& b) {
+  return a.name_space().empty() || b.name_space().empty() || a.name_space() == b.name_space();
+}
+
+bool is_object_name(std::string_view name) {
+  return !name.empty() && name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-.") == std::string_view::npos;
+}
+
 }  // namespace millrace::convert

@@ -1,5 +1,6 @@
 #include <array>
 #include <nlohmann/json.hpp>
+#include <vector>
 
 #include "cli/convert/field_rules.h"
 #include "cli/convert/parts.h"
@@ -14,7 +15,7 @@ constexpr std::string_view kNoRoutes = "Millrace creates no Ingress and no Route
 constexpr std::string_view kSetContainer =
     "settings of Kafka's container mostly concern Java; merge others into container kafka of spec.template.pod.spec";
 
-constexpr std::array kTemplateRules{
+constexpr std::array kSharedTemplateRules{
     Rule{"pod.metadata.labels", Fate::marks, "template.pod.metadata.labels"},
     Rule{"pod.metadata.annotations", Fate::marks, "template.pod.metadata.annotations"},
     Rule{"pod.imagePullSecrets", Fate::carried, "template.pod.spec.imagePullSecrets"},
@@ -33,10 +34,16 @@ constexpr std::array kTemplateRules{
     Rule{"pod.enableServiceLinks", Fate::carried, "template.pod.spec.enableServiceLinks"},
     Rule{"pod.hostUsers", Fate::carried, "template.pod.spec.hostUsers"},
     Rule{"pod.tmpDirSizeLimit", Fate::unneeded},
+    Rule{"initContainer", Fate::unneeded},
+    Rule{"podSet", Fate::unneeded},
+    Rule{"jmxSecret", Fate::unneeded},
+    Rule{"clusterRoleBinding", Fate::unneeded},
+};
+
+constexpr std::array kBrokerTemplateRules{
     Rule{"pod.volumes", Fate::lost, "add volumes to spec.template.pod.spec, and mount them in its container kafka"},
     Rule{"pod.templatedVolumes", Fate::lost, "volumes for single brokers are not supported"},
     Rule{"kafkaContainer", Fate::lost, kSetContainer},
-    Rule{"initContainer", Fate::unneeded},
     Rule{"podDisruptionBudget.metadata.labels", Fate::marks, "podDisruptionBudget.labels"},
     Rule{"podDisruptionBudget.metadata.annotations", Fate::lost, "only labels can be set"},
     Rule{"podDisruptionBudget.maxUnavailable", Fate::lost, "drained nodes always take away one broker at a time"},
@@ -51,16 +58,19 @@ constexpr std::array kTemplateRules{
     Rule{"persistentVolumeClaim", Fate::lost, "label and annotate the claims of the brokers yourself"},
     Rule{"serviceAccount", Fate::lost, "annotate the ServiceAccount of the brokers yourself"},
     Rule{"statefulset", Fate::unneeded},
-    Rule{"podSet", Fate::unneeded},
     Rule{"clusterCaCert", Fate::unneeded},
-    Rule{"jmxSecret", Fate::unneeded},
-    Rule{"clusterRoleBinding", Fate::unneeded},
 };
 
 }  // namespace
 
+void apply_template_rules(std::span<const Rule> own, const Json& given, std::string_view at, Json& into, Notes& notes) {
+  std::vector<Rule> rules(own.begin(), own.end());
+  for (const Rule& rule : kSharedTemplateRules) rules.push_back(rule);
+  apply_rules(rules, given, at, into, notes);
+}
+
 void add_template(const Json& given, std::string_view at, Json& into, Notes& notes) {
-  apply_rules(kTemplateRules, given, at, into, notes);
+  apply_template_rules(kBrokerTemplateRules, given, at, into, notes);
 }
 
 }  // namespace millrace::convert
