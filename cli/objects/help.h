@@ -110,6 +110,9 @@ see docs/start/strimzi.md. This converts the objects of a Kubernetes cluster:
   $ kubectl get kafka,kafkanodepool,kafkatopics.kafka.strimzi.io,kafkausers.kafka.strimzi.io -o yaml |
       millrace convert -f - > new.yaml
 
+Convert each KafkaConnect together with its KafkaConnectors, and stop the old workers before you
+apply the result.
+
 Each file can be up to 16 MiB, which is enough for 10,000 topics.
 )"},
 };
