@@ -171,6 +171,14 @@ void check_mirror(const kube::Object& after, const kube::Object* before, std::ve
 void check_connect(const kube::Object& after, const kube::Object* before, std::vector<Problem>& problems) {
   check_name_for_services(after, problems);
   check_config(after, "config", problems);
+  for (const std::string list : {"plugins", "secrets"}) {
+    if (!after.has({"spec", list})) continue;
+    std::set<std::string> names;
+    for (const Json& item : after.json()["spec"][list]) {
+      const std::string name = item.value("name", "");
+      if (!names.insert(name).second) problems.push_back({"/spec/" + list, "has the name " + name + " twice"});
+    }
+  }
   if (before == nullptr) return;
   check_same_cluster(after, *before, problems);
   for (const char* const field : {"groupId", "configStorageTopic", "offsetStorageTopic", "statusStorageTopic"}) {

@@ -18,6 +18,7 @@ from api_server import api_server, need_programs
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
 SAMPLES = sorted((TOP / "tests/crds/samples").glob("*.yaml"))
+PLURALS = sorted(file.stem for file in (TOP / "crds").glob("*.yaml"))
 
 need_programs()
 
@@ -37,13 +38,13 @@ class Crds(unittest.TestCase):
         return done
 
     def tearDown(self):
-        self.kubectl("delete", "kafkaclusters,kafkatopics,kafkagroups,kafkamirrors,kafkaschemas", "--all")
+        self.kubectl("delete", ",".join(PLURALS), "--all")
 
     def apply(self, document, check=True):
         return self.kubectl("apply", "--validate=strict", "-f", "-", text=document, check=check)
 
     def test_the_definitions_are_structural_and_nothing_in_them_is_unknown(self):
-        for name in ("kafkaclusters", "kafkatopics", "kafkagroups", "kafkamirrors", "kafkaschemas"):
+        for name in PLURALS:
             self.kubectl("apply", "--dry-run=server", "--validate=strict", "-f", TOP / f"crds/{name}.yaml")
             conditions = self.kubectl("get", "crd", f"{name}.millrace.dev", "-o", "jsonpath={.status.conditions[*].type}").stdout
             self.assertNotIn("NonStructuralSchema", conditions)
@@ -63,7 +64,7 @@ class Crds(unittest.TestCase):
                     words = re.match(r"# says: (.*)", text)[1]
                     self.assertNotEqual(answer.returncode, 0, f"it was taken: {answer.stdout}")
                     self.assertIn(words, answer.stderr)
-                self.tearDown()
+                self.kubectl("delete", "kafka" + sample.name.split("_")[1], "--all")
 
     def test_defaults_columns_and_short_names(self):
         self.apply((TOP / "tests/crds/samples/taken_topic_smallest.yaml").read_text())
@@ -103,6 +104,17 @@ class Crds(unittest.TestCase):
         self.kubectl("patch", "kfc", "orders", "--subresource=status", "--type=merge", "-p", status)
         self.assertEqual(self.kubectl("get", "kfc", "orders", "-o", "jsonpath={.metadata.generation}").stdout, "2")
         self.assertRegex(self.kubectl("get", "kfc", "orders").stdout, r"orders\s+True")
+
+    def test_workers_and_connectors_scale_and_have_selectors_as_strings(self):
+        for kind, name, field in (("connect", "etl", "replicas"), ("connector", "shop", "tasksMax")):
+            plural = f"kafka{kind}s"
+            path = f"/apis/millrace.dev/v1alpha1/namespaces/default/{plural}/{name}/scale"
+            self.apply((TOP / f"tests/crds/samples/taken_{kind}_smallest.yaml").read_text())
+            self.patch_status(plural, name, {field: 2, "selector": "millrace.dev/connect=etl"})
+            scale = json.loads(self.kubectl("get", "--raw", path).stdout)
+            self.assertEqual((scale["spec"], scale["status"]), ({"replicas": 1}, {"replicas": 2, "selector": "millrace.dev/connect=etl"}))
+            self.kubectl("scale", plural, name, "--replicas=3")
+            self.assertEqual(self.kubectl("get", plural, name, "-o", f"jsonpath={{.spec.{field}}}").stdout, "3")
 
 
 if __name__ == "__main__":

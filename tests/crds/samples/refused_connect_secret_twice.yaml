@@ -1,0 +1,7 @@
+# says: Duplicate value
+apiVersion: millrace.dev/v1alpha1
+kind: KafkaConnect
+metadata: {name: etl}
+spec:
+  clusterRef: {name: orders}
+  secrets: [{name: db}, {name: db}]

@@ -1,0 +1,5 @@
+apiVersion: millrace.dev/v1alpha1
+kind: KafkaConnect
+metadata: {name: etl}
+spec:
+  clusterRef: {name: orders}
