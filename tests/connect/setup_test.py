@@ -1,6 +1,9 @@
 """Tests --kafka-home and the manifests of Secrets, without Java."""
 
 import json
+import os
+import select
+import signal
 import unittest
 
 from support import FILE_SINK, LocalConnect, cluster, connect, connector, secret
@@ -41,6 +44,34 @@ class Setup(unittest.TestCase):
         done = self.up(objects=[connect(), connector("out", FILE_SINK)])
         self.assertIn("KafkaCluster local is ready", done.stdout)
         self.assertIn("KafkaConnect etl and its connectors do not run without --kafka-home", done.stderr)
+        self.local.wait_for("KafkaConnect", "etl", "KafkaHomeNotSet")
+        self.assertRegex(self.local.run("local", "status").stdout, r"Connect etl: not ready \(KafkaHomeNotSet\)\n.*--kafka-home")
+
+    def test_groups_get_their_own_ports_and_are_not_taken_for_brokers(self):
+        self.up("--kafka-home", "kafka", objects=[connect(), connect("local"), connector("out", FILE_SINK, {"topics": "t"})])
+        status = self.local.status()
+        self.assertEqual(len(status["clusters"][0]["brokers"]), 1)
+        self.assertEqual(len({worker["rest"] for group in status["connects"] for worker in group["workers"] if worker["state"] == "ready"}), 2)
+        self.assertEqual([one["reason"] for one in status["connects"][0]["connectors"]], ["Running"])
+        self.local.down()
+        self.up()
+        self.local.wait_for("KafkaConnect", "etl", "KafkaHomeNotSet")
+        self.assertEqual([group["workers"] for group in self.local.status()["connects"]], [[], []])
+
+    def test_up_reports_a_worker_that_cannot_start_instead_of_waiting(self):
+        self.local.replace_java('[ "$1" = --version ] && exec echo openjdk 17\necho "Error: Invalid maximum heap size"; exit 1')
+        done = self.up("--kafka-home", "kafka", objects=[connect(), connector("out", FILE_SINK)], check=False)
+        self.assertEqual(done.returncode, 1)
+        self.assertRegex(done.stderr, "KafkaConnect etl: .*Invalid maximum heap size")
+
+    def test_a_worker_that_ignores_sigterm_does_not_outlive_a_killed_cluster(self):
+        self.local.replace_java('[ "$1" = --version ] && exec echo openjdk 17\ntrap "" TERM; echo deaf; exec sleep 100')
+        self.local.up(connect()).wait_for("Pod", "etl-connect-0", lambda _: "deaf" in self.local.worker_log())
+        processes = [os.pidfd_open(pid) for pid in (self.local.worker_pid(), self.local.status()["clusters"][0]["brokers"][0]["pid"])]
+        os.kill(self.local.operator_pid(), signal.SIGKILL)
+        for process in processes:
+            self.addCleanup(os.close, process)
+            self.assertEqual(select.select([process], [], [], 60)[0], [process])
 
     def test_an_invalid_secret_is_refused_without_its_values(self):
         for fields, words in (({"stringData": {"pin": 918273}}, "stringData.pin must be a string"),

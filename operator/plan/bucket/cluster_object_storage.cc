@@ -105,7 +105,7 @@ void add_object_storage_faults(const api::KafkaCluster& cluster, const desired::
   }
   if (defaults.is_local && (storage.credentials.type != "environment" || storage.ca_secret_ref)) {
     faults.push_back({"NotSupported",
-                      "the local backend has no Secrets or service accounts: in spec.objectStorage, set "
+                      "local brokers get no Secrets or service accounts: in spec.objectStorage, set "
                       "credentials.type to environment, and remove caSecretRef"});
   }
 }
