@@ -158,7 +158,7 @@ Result<Outcome> Reconciler::reconcile(const kube::ObjectKey& key) {
   }
   if (key.kind == "KafkaUser") {
     if (const auto user = api::KafkaUser::from(*object); !user) return refuse_spec(*object, user.error());
-    TRY_ASSIGN(const auto next, reconcile_user({kube_, clients_, clusters_, clock_.wall_ms()}, *object));
+    TRY_ASSIGN(const auto next, reconcile_user({kube_, clients_, clusters_, name_spaces_, clock_.wall_ms()}, *object));
     return Outcome{.check_again = next};
   }
   return key.kind == "KafkaCluster" ? reconcile_cluster(*object, read) : reconcile_topic(*std::move(object));

@@ -59,9 +59,10 @@ class UserPass {
     if (!cluster) return await_valid_cluster(cluster.error());
     cluster_ = *std::move(cluster);
     if (found->annotation(desired::kPaused) == "true") return pause();
-    refused_acls_ = plan::remove_refused_acls(cluster_, user_);
     const std::string refusal = plan::why_refused(user_, cluster_);
     if (user_.is_deleting || !refusal.empty()) return end(refusal);
+    TRY_ASSIGN(const std::vector<std::string> neighbors, find_neighbors());
+    refused_acls_ = plan::remove_refused_acls(cluster_, user_, neighbors);
     // A user that precedes the restore could take the name from another namespace, and would not own its restored ACLs.
     // Super users do not wait, so that somebody can log in to list the backups.
     const std::vector<std::string>& supers = cluster_.authorization.super_users;
@@ -84,6 +85,22 @@ class UserPass {
   }
 
  private:
+  // With the prefix "{namespace}.", the groups of the sinks of namespace shop belong to connect-shop if that exists.
+  Result<std::vector<std::string>> find_neighbors() {
+    std::vector<std::string> found;
+    if (!plan::has_connect_acls(cluster_, user_)) return found;
+    for (const std::string& watched : context_.name_spaces) {
+      TRY_ASSIGN(const std::vector<kube::Object> users, kube_.list("KafkaUser", watched, {}));
+      for (const kube::Object& user : users) {
+        const bool is_tenant = user.name_space() != cluster_.name_space &&
+                               user.text_at({"spec", "clusterRef", "namespace"}) == cluster_.name_space &&
+                               user.text_at({"spec", "clusterRef", "name"}) == cluster_.name;
+        if (is_tenant && admits_users_of(cluster_, user.name_space())) found.push_back(user.name_space());
+      }
+    }
+    return found;
+  }
+
   // Without the cluster's specification, the brokers cannot be reached.
   Result<milliseconds> await_valid_cluster(const Error& error) {
     if (user_.is_deleting) {

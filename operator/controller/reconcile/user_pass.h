@@ -2,7 +2,9 @@
 
 #include <chrono>
 #include <optional>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "operator/api/kafka_cluster.h"
 #include "operator/controller/observe/cluster_views.h"
@@ -16,6 +18,7 @@ struct UserPassContext {
   kube::Client& kube;
   KafkaClients& clients;
   ClusterViews& clusters;
+  const std::vector<std::string>& name_spaces;  // that the operator watches; "": all
   Timestamp now_ms = 0;
 };
 

@@ -179,6 +179,28 @@ TEST_F(UserPassTest, prefixes_limit_the_name_and_the_acls_of_a_user) {
   EXPECT_FALSE(kafka_.user("anna"));
 }
 
+TEST_F(UserPassTest, a_team_may_use_the_names_that_connect_derives_unless_they_belong_to_another_team) {
+  const auto with_acl = [&](const char* type, const char* name) {
+    const Json acl{{"resource", {{"type", type}, {"name", name}, {"patternType", "prefix"}}}, {"operations", {"All"}}};
+    put("shop", {{"acls", Json::array({acl})}});
+    std::string state = pass();
+    EXPECT_EQ(kafka_.user("anna")->acls.size(), state == "ready" ? 1u : 0u) << name;
+    return state;
+  };
+  admit(
+      "['*'], namespacePrefixes: [{namespace: shop, prefixes: [anna, shop.]}, {namespace: bank, prefixes: "
+      "[connect-anna-b]}, {namespace: '*', prefixes: ['{namespace}.']}]");
+  EXPECT_EQ(with_acl("group", "connect-shop."), "ready");
+  EXPECT_EQ(with_acl("transactionalId", "connect-cluster-shop.etl"), "ready");
+  EXPECT_EQ(with_acl("topic", "connect-shop."), "AclNotAllowed");
+  EXPECT_EQ(with_acl("transactionalId", "connect-shop."), "AclNotAllowed");
+  for (const char* const name : {"connect-", "connect-shop", "connect-hr.", "connect-anna", "connect-anna-bc"}) {
+    EXPECT_EQ(with_acl("group", name), "AclNotAllowed") << name;
+  }
+  put("connect-shop");
+  EXPECT_EQ(with_acl("group", "connect-shop."), "AclNotAllowed");
+}
+
 TEST_F(UserPassTest, a_paused_cluster_keeps_its_users) {
   put("shop");
   pass();

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "broker/tls/crypto.h"
+#include "operator/api/connect_prefixes.h"
 #include "operator/desired/authorities.h"
 #include "operator/desired/keys.h"
 #include "operator/kube/text_hash.h"
@@ -35,6 +36,11 @@ void add_acls(const api::AclRule& rule, admin::UserChange& change) {
                            .operation = static_cast<acl::Operation>(number_of(kOperations, operation)),
                            .allows = rule.type == "allow"});
   }
+}
+
+std::string_view connect_prefix_for(const api::AclRule& rule) {
+  if (rule.resource.type == "group") return api::kSinkGroupPrefix;
+  return rule.resource.type == "transactionalId" ? api::kLeaderTransactionPrefix : std::string_view();
 }
 
 // A mark is the letter of its cause, a space, a short hash of the credential, a space, and the time.
@@ -85,7 +91,16 @@ std::string why_refused(const api::KafkaUser& user, const api::KafkaCluster& clu
   return user.username + " is a super user: its KafkaUser must be in namespace " + cluster.name_space;
 }
 
-std::string remove_refused_acls(const api::KafkaCluster& cluster, api::KafkaUser& user) {
+bool has_connect_acls(const api::KafkaCluster& cluster, const api::KafkaUser& user) {
+  if (user.name_space == cluster.name_space || cluster.namespace_prefixes.empty()) return false;
+  return std::any_of(user.acls.begin(), user.acls.end(), [](const api::AclRule& rule) {
+    const std::string_view fixed = connect_prefix_for(rule);
+    return !fixed.empty() && rule.resource.name.starts_with(fixed);
+  });
+}
+
+std::string remove_refused_acls(const api::KafkaCluster& cluster, api::KafkaUser& user,
+                                const std::vector<std::string>& neighbors) {
   if (user.name_space == cluster.name_space || cluster.namespace_prefixes.empty()) return {};
   std::string first;
   std::erase_if(user.acls, [&](const api::AclRule& rule) {
@@ -95,7 +110,8 @@ std::string remove_refused_acls(const api::KafkaCluster& cluster, api::KafkaUser
     }
     const std::string why =
         is_cluster ? "spec.namespacePrefixes of the cluster allows only IdempotentWrite on it"
-                   : api::why_name_is_refused(cluster.namespace_prefixes, user.name_space, rule.resource.name);
+                   : api::why_connect_name_is_refused(cluster.namespace_prefixes, user.name_space,
+                                                      connect_prefix_for(rule), rule.resource.name, neighbors);
     if (first.empty() && !why.empty()) {
       first = "the ACL for " + (is_cluster ? "the cluster" : rule.resource.type + " " + rule.resource.name) +
               " has no effect: " + why;

@@ -2,6 +2,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "broker/kafka_client/user.h"
 #include "operator/api/kafka_user.h"
@@ -21,7 +22,11 @@ std::string why_refused(const api::KafkaUser& user, const api::KafkaCluster& clu
 Result<std::string> checked_password(std::string text);
 
 // Removes the ACLs that reach beyond the prefixes of the user's namespace. Returns a message about the first, or "".
-std::string remove_refused_acls(const api::KafkaCluster& cluster, api::KafkaUser& user);
+// `neighbors` are the namespaces with users of the cluster. They matter only if has_connect_acls().
+std::string remove_refused_acls(const api::KafkaCluster& cluster, api::KafkaUser& user,
+                                const std::vector<std::string>& neighbors);
+// Whether the user is limited by prefixes, and has ACLs for names that Kafka Connect derives; see connect_prefixes.h.
+bool has_connect_acls(const api::KafkaCluster& cluster, const api::KafkaUser& user);
 
 // Why a user has other credentials than its applications may have.
 enum class Replaced : char {
