@@ -35,8 +35,7 @@ inline constexpr MetricName kOmittedResources{"millrace_operator_omitted_resourc
                                               "than 1,000. Those that are ready are omitted first."};
 inline constexpr MetricName kResourceCondition{
     "millrace_operator_resource_condition",
-    "A condition of a KafkaCluster, KafkaTopic, KafkaGroup, KafkaMirror, KafkaSchema or "
-    "KafkaUser, as labels. The value is always 1."};
+    "A condition of a resource, such as a KafkaCluster or a KafkaTopic, as labels. The value is always 1."};
 inline constexpr MetricName kDesiredBrokers{"millrace_cluster_desired_brokers",
                                             "Brokers that a KafkaCluster specifies."};
 inline constexpr MetricName kReadyBrokers{"millrace_cluster_ready_brokers", "Ready brokers of a KafkaCluster."};
@@ -61,6 +60,21 @@ inline constexpr MetricName kBalancerBytesLeft{"millrace_cluster_balancer_bytes_
 inline constexpr MetricName kBalancerMoves{
     "millrace_cluster_balancer_moves_total",
     "Partition moves that the balancer of the current controller has completed."};
+
+inline constexpr MetricName kDesiredWorkers{"millrace_connect_desired_workers",
+                                            "Workers that a KafkaConnect specifies."};
+inline constexpr MetricName kReadyWorkers{"millrace_connect_ready_workers", "Healthy workers of a KafkaConnect."};
+inline constexpr MetricName kConnectorTasks{
+    "millrace_connector_tasks",
+    "Tasks of a KafkaConnector, by state. A waiting task is unassigned, restarting, or on an unhealthy worker."};
+inline constexpr MetricName kConnectorFailed{
+    "millrace_connector_failed", "1 if a connector that should run has failed or has a failed task, otherwise 0."};
+inline constexpr MetricName kConnectorRestarts{
+    "millrace_connector_restarts",
+    "Automatic restarts of a connector in a row. It returns to 0 after 10 healthy minutes."};
+inline constexpr MetricName kConnectorLag{
+    "millrace_connector_lag_records",
+    "Records after the offsets that a sink has committed. It is absent while the lag is unknown."};
 
 // Names that Prometheus' own client libraries use for every process.
 inline constexpr MetricName kCpuSeconds{"process_cpu_seconds_total",

@@ -1,6 +1,7 @@
 #include "operator/app/operator_runtime.h"
 
 #include "operator/admin/grpc_cluster_admin.h"
+#include "operator/app/connect_metrics.h"
 #include "operator/app/metrics_text.h"
 #include "operator/app/status_metrics.h"
 #include "operator/connect/run/supervisor.h"
@@ -41,7 +42,7 @@ OperatorRuntime::~OperatorRuntime() {
 
 std::string OperatorRuntime::metrics() const {
   return metrics_text(controller_->metrics(), controller_->longest_pass(), controller_->first_to_expire()) +
-         metrics_text(controller_->statuses(), clock_->wall_ms());
+         metrics_text(controller_->statuses(), clock_->wall_ms()) + connect_metrics_text(connect_->resources());
 }
 
 std::string OperatorRuntime::why_not_ready() const {

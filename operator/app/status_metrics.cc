@@ -2,41 +2,15 @@
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
-#include <utility>
 #include <vector>
 
-#include <prometheus/metric_family.h>
-#include <prometheus/text_serializer.h>
-
 #include "operator/app/metric_names.h"
+#include "operator/app/status_page.h"
 #include "operator/kube/time.h"
 #include "operator/lag/utilization.h"
 
 namespace millrace::app {
 namespace {
-
-class StatusPage {
- public:
-  using Labels = std::vector<prometheus::ClientMetric::Label>;
-
-  void start(const MetricName& name, prometheus::MetricType type = prometheus::MetricType::Gauge) {
-    families_.push_back({std::string(name.name), std::string(name.help), type, {}});
-  }
-  void row(double value, Labels labels) {
-    prometheus::ClientMetric& metric = families_.back().metric.emplace_back();
-    metric.label = std::move(labels);
-    metric.gauge.value = metric.counter.value = value;
-  }
-  // Prometheus reserves the label `namespace` for the namespace of the operator's pod.
-  void row(double value, const kube::ObjectKey& resource, Labels labels) {
-    labels.insert(labels.begin(), {{"resource_namespace", resource.name_space}, {"name", resource.name}});
-    row(value, std::move(labels));
-  }
-  std::string text() const { return prometheus::TextSerializer().Serialize(families_); }
-
- private:
-  std::vector<prometheus::MetricFamily> families_;
-};
 
 void add_conditions(StatusPage& page, const controller::StatusSummary& statuses) {
   page.start(kResources);

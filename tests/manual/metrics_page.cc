@@ -16,6 +16,7 @@
 #include "broker/protocol/api_key.h"
 #include "broker/telemetry/client_telemetry.h"
 #include "operator/app/api_metrics.h"
+#include "operator/app/connect_metrics.h"
 #include "operator/app/metrics_text.h"
 #include "operator/app/status_metrics.h"
 
@@ -188,6 +189,13 @@ std::string status_page() {
   return app::metrics_text(statuses.summary(), 0);
 }
 
+std::string connect_page() {
+  return app::connect_metrics_text(
+      {*kube::Object::parse(R"({"kind": "KafkaConnect", "metadata": {"namespace": "shop", "name": "etl"}})"),
+       *kube::Object::parse(R"({"kind": "KafkaConnector", "metadata": {"namespace": "shop", "name": "archive"},
+         "spec": {"connectRef": {"name": "etl"}}, "status": {"lag": 0}})")});
+}
+
 std::string broker_metrics(const std::vector<Family>& families) {
   struct Section {
     std::string_view begins, title;
@@ -228,7 +236,8 @@ std::string metrics_page() {
                   app::metrics_text(kube::http::ApiMetrics(), true));
   return std::string(kHead) + broker_metrics(own) + std::string(kStrimziHead) + metrics_table(strimzi) +
          "## Operator\n\n" + metrics_table(operators) + "### Resources and clusters\n\n" +
-         metrics_table(families_of(status_page()));
+         metrics_table(families_of(status_page())) + "### Kafka Connect\n\n" +
+         metrics_table(families_of(connect_page()));
 }
 
 }  // namespace millrace::manual

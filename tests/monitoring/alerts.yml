@@ -772,3 +772,59 @@ tests:
     - exp_labels: {severity: critical, namespace: shop, millrace_dev_cluster: orders, mirror: old}
       exp_annotations:
         summary: 'Mirror old of cluster shop/orders has promoted topics whose source has further records'
+
+- name: tasks stay failed, fail after each restart, fail only between scrapes, or recover after one restart
+  interval: 1m
+  input_series:
+  - {series: 'millrace_connector_failed{resource_namespace="shop",name="stuck"}', values: 1x17 0x8}
+  - {series: 'millrace_operator_resource_condition{resource_namespace="shop",name="stuck",kind="KafkaConnector",condition="Ready",status="False",reason="TasksFailed"}', values: 1x17 stale}
+  - {series: 'millrace_connector_failed{resource_namespace="shop",name="flaps"}', values: 1 0 1 0 0 1 0 1 0x17}
+  - {series: 'millrace_connector_failed{resource_namespace="shop",name="unseen"}', values: 0x25}
+  - {series: 'millrace_connector_restarts{resource_namespace="shop",name="unseen"}', values: 0 1 1 2 2 3 3 4x10 0x7}
+  - {series: 'millrace_connector_failed{resource_namespace="shop",name="once"}', values: 0 1 0x23}
+  - {series: 'millrace_connector_restarts{resource_namespace="shop",name="once"}', values: 0 0 1x10 0x12}
+  alert_rule_test:
+  - {alertname: MillraceConnectorFails, eval_time: 4m}
+  - alertname: MillraceConnectorFails
+    eval_time: 7m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: shop, name: stuck}
+      exp_annotations:
+        summary: 'KafkaConnector shop/stuck or some of its tasks keep failing'
+    - exp_labels: {severity: warning, namespace: shop, name: flaps}
+      exp_annotations:
+        summary: 'KafkaConnector shop/flaps or some of its tasks keep failing'
+    - exp_labels: {severity: warning, namespace: shop, name: unseen}
+      exp_annotations:
+        summary: 'KafkaConnector shop/unseen or some of its tasks keep failing'
+  - {alertname: MillraceResourceNotReady, eval_time: 16m}
+  - {alertname: MillraceConnectorFails, eval_time: 22m}
+
+- name: a change takes all workers down, while other groups are scaled to zero or have never started
+  interval: 1m
+  input_series:
+  - {series: 'millrace_connect_desired_workers{resource_namespace="shop",name="etl"}', values: 2x20}
+  - {series: 'millrace_connect_ready_workers{resource_namespace="shop",name="etl"}', values: 2 0x19}
+  - {series: 'millrace_connect_desired_workers{resource_namespace="shop",name="idle"}', values: 1 0x19}
+  - {series: 'millrace_connect_ready_workers{resource_namespace="shop",name="idle"}', values: 1 0x19}
+  - {series: 'millrace_connect_desired_workers{resource_namespace="shop",name="new"}', values: 1x20}
+  - {series: 'millrace_connect_ready_workers{resource_namespace="shop",name="new"}', values: 0x20}
+  - {series: 'millrace_operator_resource_condition{resource_namespace="shop",name="etl",kind="KafkaConnect",condition="RolloutFailed",status="True",reason="RolloutPaused"}', values: _x5 1x15}
+  - {series: 'millrace_operator_resource_condition{resource_namespace="shop",name="archive",kind="KafkaConnector",condition="Ready",status="False",reason="WaitingForWorkers"}', values: 1x20}
+  alert_rule_test:
+  - {alertname: MillraceConnectDown, eval_time: 4m}
+  - {alertname: MillraceConnectRolloutFailed, eval_time: 4m}
+  - alertname: MillraceConnectDown
+    eval_time: 7m
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: shop, name: etl}
+      exp_annotations:
+        summary: 'No worker of KafkaConnect shop/etl is healthy'
+  - alertname: MillraceConnectRolloutFailed
+    eval_time: 7m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: shop, name: etl}
+      exp_annotations:
+        summary: 'A change of KafkaConnect shop/etl made workers or tasks fail, and was rolled back or paused'
+  - {alertname: MillraceRolloutFailed, eval_time: 7m}
+  - {alertname: MillraceResourceNotReady, eval_time: 20m}

@@ -1,6 +1,6 @@
 """Runs every query of the dashboards, and those of the ScaledObjects, against a real Prometheus. It scrapes the brokers and
-the operator of `millrace local` while clients produce and consume. The cluster has a bucket in MinIO and a mirror, because
-some metrics exist only with these."""
+the operator of `millrace local` while clients produce and consume. The cluster has a bucket in MinIO, a mirror and a
+connector, because some metrics exist only with these."""
 
 import json
 import math
@@ -17,10 +17,12 @@ from unittest import mock
 import yaml
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "conformance"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "connect"))
 from harness import BINARIES, TOP, Broker, free_ports, run, skip, until
 from minio import BUCKET, REGION, Minio
 from pod_list import pod, pod_list
 from prometheus import need_tool, prometheus, running
+from support import FILE_SINK, LocalConnect, connect, connector
 
 try:
     from confluent_kafka import Consumer, Producer
@@ -85,11 +87,13 @@ class Dashboards(unittest.TestCase):
         cls.addClassCleanup(store.remove)
         store.start()
         bucket = {"bucket": BUCKET, "endpoint": store.endpoint, "region": REGION, "credentials": {"type": "environment"}}
-        cls.enterClassContext(mock.patch.dict(os.environ, store.credentials))
+        workers = cls.enterClassContext(LocalConnect(mock=True))
+        cls.enterClassContext(mock.patch.dict(os.environ, store.credentials, JAVA_HOME=workers.env["JAVA_HOME"]))
         os.environ.pop("AWS_SESSION_TOKEN", None)
         (cls.folder / "orders.yaml").write_text(f"{CLUSTER}  objectStorage: {json.dumps(bucket)}\n---\n{topic('payments', '{remote.storage.enable: true}')}")
         cls.addClassCleanup(cls.local, "local", "down", check=False)
-        cls.local("local", "up", "-f", cls.folder / "orders.yaml", "--detach")
+        cls.local("local", "up", "-f", cls.folder / "orders.yaml", "--detach", "--kafka-home", workers.home)
+        cls.local("apply", "-f", workers.manifests(connect(clusterRef={"name": "orders"}), connector("archive", FILE_SINK, {"topics": "payments"})))
         status = json.loads(cls.local("local", "status", "-o", "json").stdout)
         [cluster] = status["clusters"]
 

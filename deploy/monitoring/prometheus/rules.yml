@@ -254,7 +254,8 @@ groups:
     expr: |
       max by (kind, namespace, name) (label_replace(
         millrace_operator_resource_condition{condition="Ready",status!="True"}
-        unless millrace_operator_resource_condition{kind!="KafkaCluster",reason=~"WaitingForCluster|KafkaUnreachable|PartitionsWithoutLeader"},
+        unless millrace_operator_resource_condition{kind!="KafkaCluster",reason=~"WaitingForCluster|KafkaUnreachable|PartitionsWithoutLeader"}
+        unless millrace_operator_resource_condition{kind="KafkaConnector",reason=~"WaitingForWorkers|ConnectorFailed|TasksFailed"},
         "namespace", "$1", "resource_namespace", "(.*)"))
     for: 15m
     labels: {severity: warning}
@@ -263,7 +264,7 @@ groups:
       description: The reason and the message of its condition Ready say why.
   - alert: MillraceRolloutFailed
     expr: |
-      max by (namespace, name) (label_replace(millrace_operator_resource_condition{condition="RolloutFailed",status="True"},
+      max by (namespace, name) (label_replace(millrace_operator_resource_condition{kind="KafkaCluster",condition="RolloutFailed",status="True"},
         "namespace", "$1", "resource_namespace", "(.*)"))
     labels: {severity: warning}
     annotations:
@@ -292,6 +293,35 @@ groups:
     labels: {severity: warning}
     annotations:
       summary: 'KafkaCluster {{ $labels.namespace }}/{{ $labels.name }} is saturated and has reached maxReplicas'
+- name: millrace-connect
+  rules:
+  # Automatic restarts interrupt a failure, and can hide it between two scrapes.
+  - alert: MillraceConnectorFails
+    expr: |
+      max by (namespace, name) (label_replace(
+        max_over_time(millrace_connector_failed[3m]) > 0 or delta(millrace_connector_restarts[3m]) > 0,
+        "namespace", "$1", "resource_namespace", "(.*)"))
+    for: 5m
+    labels: {severity: warning}
+    annotations:
+      summary: 'KafkaConnector {{ $labels.namespace }}/{{ $labels.name }} or some of its tasks keep failing'
+  - alert: MillraceConnectDown
+    expr: |
+      max by (namespace, name) (label_replace(millrace_connect_ready_workers == 0 and millrace_connect_desired_workers > 0,
+        "namespace", "$1", "resource_namespace", "(.*)"))
+      and max by (namespace, name) (label_replace(max_over_time(millrace_connect_ready_workers[1d]),
+        "namespace", "$1", "resource_namespace", "(.*)")) > 0
+    for: 5m
+    labels: {severity: critical}
+    annotations:
+      summary: 'No worker of KafkaConnect {{ $labels.namespace }}/{{ $labels.name }} is healthy'
+  - alert: MillraceConnectRolloutFailed
+    expr: |
+      max by (namespace, name) (label_replace(millrace_operator_resource_condition{kind="KafkaConnect",condition="RolloutFailed",status="True"},
+        "namespace", "$1", "resource_namespace", "(.*)"))
+    labels: {severity: warning}
+    annotations:
+      summary: 'A change of KafkaConnect {{ $labels.namespace }}/{{ $labels.name }} made workers or tasks fail, and was rolled back or paused'
 - name: millrace-operator
   rules:
   # Only an operator that reconciles exports millrace_operator_queue_objects. One that is on standby or lacks rights does not.
