@@ -10,8 +10,9 @@ operator_library(connect
     workers/plugins.cc workers/pod_template.cc workers/revisions.cc workers/report.cc workers/rest_keys.cc
     workers/restarts.cc workers/scene.cc workers/trial.cc workers/worker_pod.cc workers/workers.cc
   TESTS
+    kafka/facts_test.cc kafka/permissions_test.cc
     rest/client_test.cc rest/redactor_test.cc
     connectors/decide_test.cc run/supervisor_test.cc
   DEPS controller kube/http
   LIBS millrace_re2
-  TEST_DEPS local sim broker/io/sim)
+  TEST_DEPS local sim broker/io/posix broker/io/sim)

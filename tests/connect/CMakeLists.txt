@@ -19,4 +19,5 @@ set_tests_properties(connect.jars PROPERTIES LABELS "connect;slow" FIXTURES_SETU
 connect_test(connectors SLOW)
 connect_test(faults)
 connect_test(laptop SLOW)
+connect_test(brokers)
 connect_test(setup)

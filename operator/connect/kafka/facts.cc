@@ -23,6 +23,7 @@ std::vector<std::string> topics_created_by(const Group& group, const std::vector
   for (const ConnectorUse& connector : connectors) {
     const ConnectorNames names = names_used_by(connector);
     topics.insert({names.dead_letter_topic, names.offset_topic, names.creates_output ? names.output : ""});
+    topics.insert(connector.denied_topics.begin(), connector.denied_topics.end());
   }
   std::erase_if(topics, [](const std::string& name) { return !is_valid_topic(name); });
   return {topics.begin(), topics.end()};

@@ -31,6 +31,7 @@ struct ConnectorUse {
   bool is_sink = false;
   api::Config config;
   bool deletes_offsets = false;
+  std::vector<std::string> denied_topics{};  // for KafkaReader, which finds out whether they exist
 };
 
 // A sink's consumer group.

@@ -13,6 +13,7 @@ using acl::Operation;
 using acl::ResourceType;
 
 constexpr size_t kMissingAclsMax = 100;
+constexpr std::string_view kDeniedTopicsStart = "Not authorized to access topics: [";
 
 // Collects the permissions that the workers' user certainly lacks. It skips names that only the workers know.
 class AclAudit {
@@ -129,15 +130,26 @@ void audit_trace(const ConnectorUse& connector, const ConnectorNames& names, con
   // The plugin's own clients may use another cluster or user, so only an error of the worker's producer counts then.
   const bool has_own_clients = std::any_of(connector.config.begin(), connector.config.end(),
                                            [](const auto& one) { return one.first.ends_with("bootstrap.servers"); });
-  if (has_own_clients && trace.find("ConnectException: Unrecoverable exception") == std::string::npos) return;
-  for (const std::string& topic : listed_in_trace(trace, "Not authorized to access topics: [", ']')) {
+  const bool is_of_worker = trace.find("ConnectException: Unrecoverable exception") != std::string::npos ||
+                            trace.find("Cannot execute transactional method") != std::string::npos;
+  if (has_own_clients && !is_of_worker) return;
+  for (const std::string& topic : listed_in_trace(trace, kDeniedTopicsStart, ']')) {
     const bool reads = connector.is_sink && topic != names.dead_letter_topic;
     if (reads && names.input_pattern.empty()) continue;  // The configuration lists all that it reads.
-    audit.need_topic({reads ? Operation::read : Operation::write}, topic);
+    // Brokers also deny access if the producer may write to a missing topic, but not create it.
+    audit.need_topic({reads ? Operation::read : Operation::write}, topic, !reads);
   }
 }
 
 }  // namespace
+
+std::vector<std::string> topics_denied_to(const Connector& connector) {
+  for (const Instance& task : connector.tasks) {
+    std::vector<std::string> topics = listed_in_trace(task.trace, kDeniedTopicsStart, ']');
+    if (!topics.empty()) return topics;
+  }
+  return {};
+}
 
 std::vector<std::string> missing_acls_of_workers(const Group& group, const KafkaFacts& facts) {
   if (!AclAudit::is_possible(group, facts)) return {};

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "operator/connect/kafka/facts.h"
+#include "operator/connect/rest/client.h"
 
 // What workers and connectors may do in their cluster. Pure.
 namespace millrace::kafka_connect {
@@ -14,6 +15,8 @@ std::vector<std::string> missing_acls_of_workers(const Group& group, const Kafka
 // may come from a Secret, so redact the traces or the result.
 std::vector<std::string> missing_acls_of(const ConnectorUse& connector, const std::vector<std::string>& traces,
                                          const Group& group, const KafkaFacts& facts);
+// Some of the topics to which its tasks were denied access, for ConnectorUse::denied_topics.
+std::vector<std::string> topics_denied_to(const Connector& connector);
 
 // Why the cluster's spec.namespacePrefixes forbids the connector, and the remedy; "" if it does not.
 std::string why_connector_is_refused(const ConnectorUse& connector, const Group& group);

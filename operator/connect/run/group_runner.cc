@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "operator/connect/kafka/permissions.h"
 #include "operator/connect/run/record.h"
 #include "operator/controller/execute/secrets.h"
 #include "operator/controller/logger.h"
@@ -166,7 +167,9 @@ Status GroupRunner::observe(const std::vector<Declared>& declared, Situation& si
   }
   if (poll.connectors) {
     uses_.clear();
-    for (const auto& [name, live] : *poll.connectors) uses_.push_back({name, live.type == "sink", live.config});
+    for (const auto& [name, live] : *poll.connectors) {
+      uses_.push_back({name, live.type == "sink", live.config, false, topics_denied_to(live)});
+    }
   }
   // After the responses, which therefore have no newer values.
   TRY_ASSIGN(situation.secrets, read_listed_secrets(context_.kube, *valid_));
