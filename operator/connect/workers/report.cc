@@ -29,8 +29,9 @@ std::optional<plan::Condition> unready_workers(const Group& group, const Workers
       worst = &pod;
   }
   if (worst == nullptr) {
-    return scene.is_complete() ? std::nullopt
-                               : std::optional(waiting("ScalingDown", "surplus workers hand off their tasks and stop"));
+    return scene.pods.size() == static_cast<size_t>(scene.replicas)
+               ? std::nullopt
+               : std::optional(waiting("ScalingDown", "surplus workers hand off their tasks and stop"));
   }
   std::string words = "pod " + worst->name + (worst->is_deleting ? " is stopping" : " is not ready");
   if (!worst->is_deleting && !worst->trouble.empty()) words += ": " + worst->trouble;

@@ -30,11 +30,12 @@ WorkerTrial stored_trial(const kube::Object& record) {
                     .healthy_ms = record.number_at({"trial", "healthy"}, -1),
                     .failing_ms = record.number_at({"trial", "failing"}, -1),
                     .missing_ms = record.number_at({"trial", "missing"}, -1),
+                    .calm_ms = record.number_at({"trial", "calm"}),
                     .is_proven = flag("proven"),
+                    .has_reached_all = flag("reachedAll"),
                     .retries = record.number_at({"trial", "retries"}),
                     .evidence = record.text_at({"trial", "evidence"}),
-                    .suspect = record.text_at({"trial", "suspect"}),
-                    .has_reached_all = flag("reachedAll")};
+                    .suspect = record.text_at({"trial", "suspect"})};
   const std::string tasks = record.text_at({"trial", "tasks"});
   for (const std::string_view mark : split(tasks, ' ')) {
     if (!mark.empty()) trial.tasks.emplace(mark);
@@ -88,10 +89,10 @@ std::string WorkersRecord::to_text() const {
   if (good) all["good"] = good->fields.json();
   if (trial) {
     all["trial"] = {
-        {"started", trial->started_ms}, {"knowsTasks", trial->knows_tasks},    {"tasks", join(trial->tasks, " ")},
-        {"healthy", trial->healthy_ms}, {"failing", trial->failing_ms},        {"missing", trial->missing_ms},
-        {"proven", trial->is_proven},   {"retries", trial->retries},           {"evidence", trial->evidence},
-        {"suspect", trial->suspect},    {"reachedAll", trial->has_reached_all}};
+        {"started", trial->started_ms}, {"knowsTasks", trial->knows_tasks}, {"tasks", join(trial->tasks, " ")},
+        {"healthy", trial->healthy_ms}, {"failing", trial->failing_ms},     {"missing", trial->missing_ms},
+        {"calm", trial->calm_ms},       {"proven", trial->is_proven},       {"retries", trial->retries},
+        {"evidence", trial->evidence},  {"suspect", trial->suspect},        {"reachedAll", trial->has_reached_all}};
   }
   return all.dump(-1, ' ', false, Json::error_handler_t::replace);
 }

@@ -29,13 +29,14 @@ struct WorkerTrial {
   Timestamp healthy_ms = -1;      // since when all workers are ready and no task is worse off
   Timestamp failing_ms = -1;      // since when tasks keep failing on updated workers
   Timestamp missing_ms = -1;      // since when Kubernetes refuses to create a pod
+  Timestamp calm_ms = 0;          // since when there is no WorkersScene::outage
   bool is_proven = false;         // the canary has passed
+  bool has_reached_all = false;   // all pods have the revision, or had it when it failed
   int64_t retries = 0;
 
   // After a failure:
   std::string evidence{};
   std::string suspect{};  // the mark of the failed task, until it has been seen with the previous revision
-  bool has_reached_all = false;
 
   bool has_failed() const { return !evidence.empty(); }
 };

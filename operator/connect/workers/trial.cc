@@ -45,14 +45,15 @@ int64_t minutes_of_patience(const WorkerPod& pod, const WorkersScene& scene, con
 }
 
 std::string evidence_of_pod(const WorkerPod& pod, const WorkersScene& scene, const WorkersRecord& record) {
+  const Timestamp calm_ms = std::max(scene.available_ms, record.trial->calm_ms);
   if (pod.crash && pod.crash->at_ms / 1000 >= record.trial->started_ms / 1000) {
     // A worker that starts without brokers gives up only after its timeouts.
-    const bool follows_outage = kube::time_of(pod.created).value_or(0) < scene.available_ms &&
-                                pod.crash->at_ms < scene.available_ms + 2 * kTrialMinuteMs;
+    const bool follows_outage =
+        kube::time_of(pod.created).value_or(0) < calm_ms && pod.crash->at_ms < calm_ms + 2 * kTrialMinuteMs;
     if (!follows_outage && (!pod.crash->is_from_outside || pod.restarts >= 3)) return plan::crash_words(pod);
   }
   const int64_t minutes = minutes_of_patience(pod, scene, record);
-  const Timestamp since_ms = std::max({pod.since_ms, scene.available_ms, record.trial->started_ms});
+  const Timestamp since_ms = std::max({pod.since_ms, calm_ms, record.trial->started_ms});
   if (minutes == 0 || scene.now_ms - since_ms < minutes * kTrialMinuteMs) return "";
   return "pod " + pod.name + " was not ready for " + std::to_string(minutes) + " minutes" +
          (pod.trouble.empty() ? "" : " (" + pod.trouble + ")");
@@ -121,6 +122,11 @@ void want_revision(const WorkerRevision& revision, const std::string& restart, T
   const bool is_restarted = !restart.empty() && restart != record.restart;
   const bool is_new = !record.wanted || record.wanted->hash() != revision.hash();
   if (is_restarted) record.restart = restart;
+  // Users rely on a change once the group is Ready with it, so a failure of the next one must not undo it.
+  if (is_new && record.is_trying() && record.good->hash() != revision.hash() && record.trial->has_reached_all &&
+      record.trial->healthy_ms >= 0 && record.trial->failing_ms < 0) {
+    record.good = record.wanted;
+  }
   record.wanted = revision;
   if (!record.good || record.good->hash() == revision.hash()) {
     record.trial.reset();
@@ -142,11 +148,10 @@ void judge_trial(const WorkersScene& scene, WorkersRecord& record) {
   track_since(is_up && scene.outage.empty() && scene.tasks && task_worse_off(scene, record) == nullptr, scene.now_ms,
               trial.healthy_ms);
   if (!scene.outage.empty() || is_healthy_for(3 * kTaskStartMs, scene, trial)) trial.failing_ms = -1;
+  track_since(scene.outage.empty(), scene.now_ms, trial.calm_ms);
+  trial.has_reached_all = scene.has_all_pods() && all_have_revision(scene, hash);
   if (scene.outage.empty()) look_for_failure(scene, record);
-  if (trial.has_failed()) {
-    trial.has_reached_all = scene.has_all_pods() && all_have_revision(scene, hash);
-    return;
-  }
+  if (trial.has_failed()) return;
   const int64_t canary_ms = int64_t{1000} * scene.rollout.canary_seconds;
   const bool has_passed = trial.failing_ms < 0 && is_healthy_for(canary_ms, scene, trial);
   trial.is_proven = trial.is_proven || has_passed;
@@ -158,7 +163,7 @@ void judge_trial(const WorkersScene& scene, WorkersRecord& record) {
   const bool has_second_step = std::any_of(scene.pods.begin(), scene.pods.end(), [&](const WorkerPod& pod) {
     return pod.serves() && pod.exactly_once != scene.exactly_once;
   });
-  if (is_over && is_up && all_have_revision(scene, hash) && !has_second_step) {
+  if (is_over && is_up && trial.has_reached_all && !has_second_step) {
     record.good = record.wanted;
     record.trial.reset();
   }

@@ -204,17 +204,26 @@ class Workers::Reconciliation {
     return worker_template(blueprint, workers_.keys_);
   }
 
+  // No pod is added before the API server has shown that it keeps image volumes.
+  int32_t replicas_for(const WorkerTemplate& made) const {
+    const std::optional<kube::Object> set = seen_.find("StatefulSet");
+    if (!has_plugin_volumes(made.pod.json()) || (set && has_plugin_volumes(set->json()["spec"]["template"])))
+      return connect_.replicas;
+    return set ? std::min(connect_.replicas, static_cast<int32_t>(set->number_at({"spec", "replicas"}))) : 0;
+  }
+
   // After a refusal it tries again, at most once with init containers and once with the revision that worked.
   Status roll_out() {
     TRY_ASSIGN(const WorkerTemplate made, present_template());
     TRY(apply(workers_config_map(connect_, outcome_.record.to_text())));
     TRY(write_files(made));
-    const Result<kube::Object> set = apply(workers_stateful_set(connect_, made.pod.json(), connect_.replicas));
+    const int32_t replicas = replicas_for(made);
+    const Result<kube::Object> set = apply(workers_stateful_set(connect_, made.pod.json(), replicas));
     if (!set && set.error().code != Errc::invalid_argument) return set.error();
     const bool lacks_volumes =
         has_plugin_volumes(made.pod.json()) &&
         (set ? !has_plugin_volumes(set->json()["spec"]["template"]) : blames_image_volumes(set.error().context));
-    if (set && !lacks_volumes) return restart_pods(made, *set);
+    if (set && !lacks_volumes) return replicas == connect_.replicas ? restart_pods(made, *set) : roll_out();
     if (lacks_volumes && give_up_image_volumes("the API server does not support image volumes")) return roll_out();
     const std::string why =
         lacks_volumes
