@@ -887,7 +887,7 @@ spec:
                 properties:
                   name: {type: string, minLength: 1, maxLength: 253, pattern: '^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$', description: "Name of the KafkaUser."}
               replicas: {type: integer, format: int32, minimum: 0, maximum: 100, default: 1, description: "Number of workers."}
-              image: {type: string, minLength: 1, maxLength: 1024, default: "apache/kafka:4.3.1", description: "Image of the workers. It must have Apache Kafka 4.2 or later in `/opt/kafka`."}
+              image: {type: string, minLength: 1, maxLength: 1024, default: "apache/kafka:4.3.1", description: "Image of the workers. It must have Apache Kafka 4.2 or later in `/opt/kafka`, Java and Bash."}
               plugins:
                 description: "Plugins, such as connectors, converters and transformations. Each appears in `/opt/plugins/NAME`."
                 type: array
@@ -923,7 +923,7 @@ spec:
               offsetStorageTopic: {type: string, minLength: 1, maxLength: 249, pattern: '^[-._a-zA-Z0-9]+$', description: "Topic with the offsets of the source connectors. By default, its name is derived from the group's ID."}
               statusStorageTopic: {type: string, minLength: 1, maxLength: 249, pattern: '^[-._a-zA-Z0-9]+$', description: "Topic with the states of the connectors and tasks. By default, its name is derived from the group's ID."}
               resources:
-                description: "Compute resources of each worker's container."
+                description: "Compute resources of each worker's container. The default requests are 250m of CPU and 768Mi of memory. The Java heap gets 60% of the memory limit, or else of the request."
                 type: object
                 properties:
                   requests: {type: object, additionalProperties: {x-kubernetes-int-or-string: true}, description: "Resource requests, such as `cpu` and `memory`, as in a Kubernetes container."}
@@ -977,7 +977,7 @@ spec:
             properties:
               observedGeneration: {type: integer, format: int64, description: "The `metadata.generation` that this status describes. It is -1 until the operator has seen the resource."}
               conditions:
-                description: "Conditions of the workers. Each has the following meaning when it is true.\n- `Ready`: All workers are healthy and run the current spec.\n- `Reconciling`: The operator is changing the workers, or waits for something that the reason names.\n- `Stalled`: The workers cannot become ready until you intervene."
+                description: "Conditions of the workers. Each has the following meaning when it is true.\n- `Ready`: All workers are healthy and run the current spec.\n- `Reconciling`: The operator is changing the workers, or waits for something that the reason names.\n- `Stalled`: The workers cannot become ready until you intervene.\n- `Progressing`: Workers are starting, restarting or stopping.\n- `RolloutFailed`: A change made workers or tasks fail, and the operator has rolled it back or paused it.\n- `PluginsCopied`: Image volumes do not work here, so init containers copy the plugins.\n- `Warning`: Something needs attention, but does not block the operator."
                 type: array
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]
