@@ -39,15 +39,20 @@ class Services(unittest.TestCase):
         state = tempfile.TemporaryDirectory(prefix="millrace-services-")
         cls.addClassCleanup(state.cleanup)
         cls.environment = dict(os.environ, KUBECONFIG=str(cls.enterClassContext(api_server())))
-        # The operator must work without the definitions of KafkaUser, KafkaGroup, KafkaMirror and KafkaSchema.
+        # The operator must work without the definitions of all other kinds.
         cls.kubectl("apply", "-f", TOP / "crds/kafkaclusters.yaml", "-f", TOP / "crds/kafkatopics.yaml")
         cls.kubectl("wait", "--for=condition=Established", "--timeout=30s", "crd/kafkaclusters.millrace.dev", "crd/kafkatopics.millrace.dev")
+        kubeconfig = cls.operator_kubeconfig(state.name)
         cls.log = open(os.path.join(state.name, "operator.log"), "w+")
         cls.addClassCleanup(cls.log.close)
-        operator = subprocess.Popen([OPERATOR, "--kubeconfig", cls.environment["KUBECONFIG"], "--leader-elect=false",
+        operator = subprocess.Popen([OPERATOR, "--kubeconfig", kubeconfig, "--leader-elect=false",
                                      "--http-listen", f"127.0.0.1:{free_ports(1)[0]}"], stdout=cls.log, stderr=cls.log)
         cls.addClassCleanup(operator.wait, 20)
         cls.addClassCleanup(operator.terminate)
+
+    @classmethod
+    def operator_kubeconfig(cls, _folder):
+        return cls.environment["KUBECONFIG"]
 
     @classmethod
     def kubectl(cls, *words, text=None):
@@ -99,6 +104,29 @@ class Services(unittest.TestCase):
                                     if one["type"] == "Warning"], "a warning")
         self.assertEqual(warned[0]["reason"], "CannotChangeLoadBalancerClass")
         self.assertEqual(self.get("statefulset", "orders-kafka")["spec"]["template"], made["spec"]["template"])
+
+    def test_the_log_says_that_connect_is_off(self):
+        self.wait(lambda: "ignoring KafkaConnects" in pathlib.Path(self.log.name).read_text(), "a warning")
+
+
+class ServicesWithFewerPermissions(Services):
+    """All definitions exist, but of Millrace's kinds the operator may use only KafkaCluster and KafkaTopic."""
+
+    @classmethod
+    def operator_kubeconfig(cls, folder):
+        cls.kubectl("apply", "-f", TOP / "crds")
+        groups = sorted({version.rpartition("/")[0] for version in cls.kubectl("api-versions").split()} - {"millrace.dev"})
+        rules = [{"apiGroups": [*groups, "monitoring.coreos.com", "gateway.networking.k8s.io"], "resources": ["*"], "verbs": ["*"]},
+                 {"apiGroups": ["millrace.dev"], "resources": ["kafkaclusters", "kafkatopics", "*/status", "*/scale", "*/finalizers"], "verbs": ["*"]}]
+        cls.kubectl("apply", "-f", "-", text=json.dumps(
+            {"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole", "metadata": {"name": "operator"}, "rules": rules}))
+        cls.kubectl("create", "serviceaccount", "operator")
+        cls.kubectl("create", "clusterrolebinding", "operator", "--clusterrole=operator", "--serviceaccount=default:operator")
+        config = json.loads(pathlib.Path(cls.environment["KUBECONFIG"]).read_text())
+        config["users"][0]["user"]["token"] = cls.kubectl("create", "token", "operator").strip()
+        path = pathlib.Path(folder, "kubeconfig")
+        path.write_text(json.dumps(config))
+        return path
 
 
 if __name__ == "__main__":
