@@ -8,6 +8,7 @@ usage: bench.py BIN_DIRECTORY [--rounds N] [--only PART,...] [--bootstrap HOST:P
        bench.py BIN_DIRECTORY --tiers [--rounds N] [--work TEXT] [--retained-mb SMALL LARGE] [--rate-mb N] [--seconds N] [--objects FEW MANY]
        bench.py BIN_DIRECTORY --mirror [--rounds N] [--work TEXT] [--backlog-mb N] [--round-trip-ms N] [--seconds N] [--promoted-partitions N]
        bench.py BIN_DIRECTORY --schemas [--rounds N] [--work TEXT] [--schema-count N] [--versions N] [--run-seconds N]
+       bench.py BIN_DIRECTORY --connect [--rounds N] [--work TEXT] [--connectors N] [--seconds N]
 
 The parts start, memory, latency, throughput, image, cluster, partitions, upkeep and reactions measure Millrace alone. The
 parts transactions, overhead, joining and tls also start Apache Kafka and measure both. A reaction that takes longer than
@@ -39,6 +40,9 @@ by default. It needs root for its network namespaces, and free memory and disk s
 
 --schemas measures the schema registry, and writes build/schemas.json. Its rows are look-up, start, failover, registration
 (for each format and two levels) and produce (100 or 1000 bytes, uncompressed or lz4).
+
+--connect runs Kafka Connect on the local backend, and writes build/connect.json. Its rows are one worker and two workers,
+which restart and are killed, and idle connectors. It runs one round by default, and fails if a figure exceeds its limit.
 
 --work selects the rows or curves whose names contain TEXT. Except with --tiers and the part scaling, `|` separates several
 texts. `--only partitions --work 20,000` runs only the largest number of partitions.
@@ -241,7 +245,7 @@ def plotted(arguments: argparse.Namespace) -> None:
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("bin_directory", type=pathlib.Path)
-    parser.add_argument("--rounds", type=int, help="3 by default, but 1 with --mirror")
+    parser.add_argument("--rounds", type=int, help="3 by default, but 1 with --mirror and --connect")
     parser.add_argument("--only", default="start,memory,latency,throughput,image,cluster,partitions,upkeep,reactions,transactions,overhead,joining,tls")
     parser.add_argument("--brokers", type=int, choices=(1, 3), default=1, help="brokers and replicas in the parts with Apache Kafka")
     parser.add_argument("--starts", type=int, default=200, help="containers in the part image")
@@ -259,7 +263,8 @@ def main():
     parser.add_argument("--objects", type=int, nargs=2, default=(10_000, 1_000_000), metavar=("FEW", "MANY"),
                         help="numbers of objects that the row many_objects of --tiers compares")
     parser.add_argument("--rate-mb", type=int, default=20, help="MB/s that the rows uploads and restore_points of --tiers produce")
-    parser.add_argument("--seconds", type=int, help="length of each round in the rows uploads and restore_points of --tiers (20), and lag of --mirror (10)")
+    parser.add_argument("--seconds", type=int, help="length of each round in the rows uploads and restore_points of --tiers (20), lag of --mirror (10), "
+                        "and idle connectors of --connect (40)")
     parser.add_argument("--mirror", action="store_true")
     parser.add_argument("--backlog-mb", type=int, default=2000, help="stored size of each topic that --mirror copies")
     parser.add_argument("--round-trip-ms", type=float, default=80, help="of the delayed link of --mirror")
@@ -268,12 +273,14 @@ def main():
     parser.add_argument("--schema-count", type=int, default=100_000, help="schemas in the rows start and failover of --schemas")
     parser.add_argument("--versions", type=int, default=1000, help="earlier versions in the rows registration of --schemas")
     parser.add_argument("--run-seconds", type=float, default=0.5, help="length of each run in the rows look-up and produce of --schemas")
+    parser.add_argument("--connect", action="store_true")
+    parser.add_argument("--connectors", type=int, default=200, help="idle connectors of --connect")
     parser.add_argument("--work", default="", metavar="TEXT")
     arguments = parser.parse_args()
     if arguments.rounds is None:
-        arguments.rounds = 1 if arguments.mirror else 3
+        arguments.rounds = 1 if arguments.mirror or arguments.connect else 3
     if arguments.seconds is None:
-        arguments.seconds = 10 if arguments.mirror else 20
+        arguments.seconds = 10 if arguments.mirror else 40 if arguments.connect else 20
     harness.BINARIES = arguments.bin_directory.resolve()
     harness.Broker.program = harness.BINARIES / "millrace-broker"
     if arguments.tiers:
@@ -285,6 +292,12 @@ def main():
         sys.path.append(str(TESTS / "schemas"))
         import schemas  # The import restarts the program with the newer clients.
         return write("schemas.json", schemas.measured(arguments))
+    if arguments.connect:
+        sys.path.append(str(TESTS / "connect"))
+        import connectors  # The import reads harness.BINARIES.
+        results = connectors.measured(arguments)
+        write("connect.json", results)
+        sys.exit("\n".join(connectors.misses(results)) or None)
     if arguments.costs:
         return costs.print_tables(arguments.rounds, arguments.work)
     if arguments.versus or arguments.curves:
