@@ -19,7 +19,7 @@ set_tests_properties(connect.jars PROPERTIES LABELS "connect;slow" FIXTURES_SETU
 connect_test(connectors SLOW)
 connect_test(faults)
 connect_test(laptop SLOW)
-connect_test(brokers)
+connect_test(brokers SLOW)  # It waits for several polls.
 connect_test(setup)
 connect_test(workers SLOW)
 connect_test(strimzi SLOW)

@@ -100,6 +100,7 @@ class Brokers(unittest.TestCase):
             self.local.apply(connect("used", statusStorageTopic="states"), connector("user", FILE_SINK, {"topics": ",".join(topics)}, "used"))
             self.await_status("user", "topics", topics)
             self.local.run("topic", "delete", "states")
+        self.assertIn("millrace topic undelete", ready(self.local.wait_for("KafkaConnect", "used", "InvalidTopic"))["message"])
 
     def test_a_team_gets_the_lag_of_its_sink_but_not_the_topics_of_others(self):
         self.fill("shop.orders", 5)

@@ -45,6 +45,15 @@ std::string flaw_of_topic(const admin::TopicDescription& topic, const std::vecto
   return {};
 }
 
+Result<std::string> find_trashed_storage(admin::Client& kafka, const std::string& topic) {
+  TRY_ASSIGN(const std::optional<admin::DeletedTopic> deleted, kafka.describe_deleted(topic));
+  if (!deleted) return std::string();
+  return "topic " + topic +
+         " was deleted with the workers' state. Scale the workers to 0, delete any new topic of that name, and run "
+         "`millrace topic undelete " +
+         deleted->id.to_string() + "`";
+}
+
 Result<std::string> find_mirrored_storage(admin::Client& kafka, const GroupNames& names) {
   namespace state = protocol::mirror_state;
   protocol::ManageMirrorsRequest request;
@@ -76,8 +85,23 @@ Result<std::string> check_storage_topics(kafka_client::Cluster& cluster, admin::
     TRY_ASSIGN(const protocol::DescribeConfigsResponse response, kafka_client::ask_any(cluster, request));
     if (response.results.empty()) return kafka_client::unanswered(topic.name);
     TRY(kafka_client::accepted(response.results.front(), topic.name));
-    const std::string flaw = flaw_of_topic(topic, kafka_client::entries_of(response.results.front()), group);
+    const std::vector<kafka_client::ConfigEntry> config = kafka_client::entries_of(response.results.front());
+    // Running workers make the brokers create a deleted topic again, with the default policy. Correcting only the
+    // policy would lose their state.
+    if (!group.workers.empty() && kafka_client::value_of(config, kTopicCleanup) == "delete") {
+      Result<std::string> trashed = find_trashed_storage(kafka, topic.name);
+      if (!trashed || !trashed->empty()) return trashed;
+    }
+    const std::string flaw = flaw_of_topic(topic, config, group);
     if (!flaw.empty()) return "topic " + topic.name + " " + flaw;
+  }
+  // A worker becomes ready only after it has created its topics.
+  const bool is_running =
+      std::any_of(group.workers.begin(), group.workers.end(), [](const Worker& one) { return one.is_ready; });
+  for (const auto& [topic, error] : view.errors) {
+    if (!is_running || !is_storage_topic(topic, group.names)) continue;
+    Result<std::string> trashed = find_trashed_storage(kafka, topic);
+    if (!trashed || !trashed->empty()) return trashed;
   }
   return find_mirrored_storage(kafka, group.names);
 }
