@@ -79,17 +79,24 @@ Result<Connector> connector_in(const Json& entry) {
 }  // namespace
 
 Rest rest_at(const std::string& address, http::TlsContext tls, const http::StopSignal* stop) {
-  return [address, tls = std::move(tls), stop](const RestRequest& given) -> Result<std::string> {
-    http::Options options{.silence_timeout = given.timeout, .request_timeout = given.timeout, .role = "the worker at "};
+  const std::string origin = (tls ? "https://" : "http://") + address;
+  return rest_over(origin, [tls = std::move(tls), stop](const http::Request& request, Duration timeout) {
+    http::Options options{.silence_timeout = timeout, .request_timeout = timeout, .role = "the worker at "};
     if (tls) options.tls = http::always(tls);
-    TRY_ASSIGN(Url url, parse_url((tls ? "https://" : "http://") + address));
+    return http::Client(std::move(options), stop).send(request);
+  });
+}
+
+Rest rest_over(const std::string& origin, Send send) {
+  return [origin, send = std::move(send)](const RestRequest& given) -> Result<std::string> {
+    TRY_ASSIGN(Url url, parse_url(origin));
     url.target = given.path;
     const http::Request request{.method = given.method,
                                 .url = std::move(url),
                                 .headers = {{"Accept", "application/json"}, {"Content-Type", "application/json"}},
                                 .body = http::body_of(given.body),
                                 .response_bytes_max = kResponseBytesMax};
-    TRY_ASSIGN(const http::Response response, http::Client(std::move(options), stop).send(request));
+    TRY_ASSIGN(const http::Response response, send(request, given.timeout));
     std::string body(as_text(response.body.view()));
     if (response.status / 100 != 2) return error_of(response.status, body);
     return body;

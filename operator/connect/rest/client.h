@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "broker/http/message.h"
 #include "broker/http/stop_signal.h"
 #include "broker/http/tls_contexts.h"
 #include "operator/api/kafka_connect.h"
@@ -34,6 +35,9 @@ struct RestRequest {
 using Rest = std::function<Result<std::string>(const RestRequest&)>;
 // `address` is HOST:PORT. `tls` and `stop` may be null. `stop` must outlive the result.
 Rest rest_at(const std::string& address, http::TlsContext tls, const http::StopSignal* stop);
+// The same over another transport, such as port forwarding. `origin` is SCHEME://HOST:PORT.
+using Send = std::function<Result<http::Response>(const http::Request&, Duration timeout)>;
+Rest rest_over(const std::string& origin, Send send);
 
 // "/connectors/NAME", with the name encoded.
 std::string connector_path(const std::string& name);
