@@ -346,10 +346,12 @@ Result<WorkersReport> Workers::reconcile(Group& group, const Evidence& evidence)
   return Reconciliation(*this, group, evidence).run();
 }
 
-std::string Workers::hash_of(const Secrets& secrets) const {
+std::string Workers::hash_of(const Secrets& secrets) const { return hash_of_secrets(keys_, secrets); }
+
+std::string hash_of_secrets(const RestKeys& keys, const Secrets& secrets) {
   std::string text;
   for (const auto& [name, data] : secrets) append_framed(data, text.append("/").append(name).append("/"));
-  return keys_.keyed_hash(text);
+  return keys.keyed_hash(text);
 }
 
 }  // namespace millrace::kafka_connect

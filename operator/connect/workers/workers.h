@@ -30,6 +30,9 @@ struct WorkersReport {
   bool is_rolling = false;         // Workers are being replaced, so a plugin or a property may be about to arrive.
 };
 
+// The Worker::secrets_hash of a worker that has these Secrets.
+std::string hash_of_secrets(const RestKeys& keys, const Secrets& secrets);
+
 // Runs the workers of one KafkaConnect. For one thread. Errors: those of kube::Client. Anything that users must
 // correct is a condition instead.
 class Workers {
