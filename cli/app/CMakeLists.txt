@@ -1,7 +1,7 @@
 cli_library(app
   SRCS command_line.cc completion.cc global_options.cc mistakes.cc verbs.cc version.cc
   TESTS command_line_test.cc completion_test.cc
-  DEPS bench local schemas scripts
+  DEPS bench connectors local schemas scripts
   TEST_DEPS operator/sim broker/io/sim)
 add_executable(millrace main.cc)
 target_link_libraries(millrace PRIVATE cli_app)

@@ -36,7 +36,7 @@ std::variant<CommandLine, int> parse_command_line(int argc, const char* const* a
   const bool is_plugin = argc > 0 && std::string_view(argv[0]).ends_with("kubectl-millrace");
   const std::string program = is_plugin ? kPlugin : "millrace";
   CommandLine line;
-  line.objects.program = line.cluster.program = program;
+  line.objects.program = line.connectors.objects.program = line.cluster.program = program;
   CLI::App app("Runs Millrace clusters from manifests and shows their state.", program);
   app.require_subcommand(1);
   app.footer(kFooter);

@@ -4,6 +4,7 @@
 #include <variant>
 
 #include "cli/base/cluster_command.h"
+#include "cli/connectors/verbs.h"
 #include "cli/local/verbs.h"
 #include "cli/objects/object_command.h"
 
@@ -13,6 +14,7 @@ namespace millrace::cli {
 struct CommandLine {
   LocalCommand local;
   ObjectCommand objects;
+  ConnectorCommand connectors;
   ClusterCommand cluster;
 };
 

@@ -5,6 +5,7 @@
 
 #include "broker/kafka_client/groups/groups.h"
 #include "cli/base/cli11.h"
+#include "cli/objects/verbs.h"
 #include "cli/output/text.h"
 #include "cli/session/recovery_client.h"
 #include "cli/session/session.h"
@@ -72,6 +73,8 @@ void add_values(const CLI::Option& option, Completion& result) {
   result.has_topics = type.starts_with("TOPIC");
   result.has_groups = type.starts_with("GROUP");
   result.has_deleted_topics = type.starts_with("DELETED-TOPIC");
+  if (type.starts_with("KAFKACONNECT"))
+    result.kind = type.starts_with("KAFKACONNECTOR") ? "KafkaConnector" : "KafkaConnect";
   if (type.find('|') == std::string::npos) return;
   for (size_t at = 0; at <= type.size();) {
     const size_t end = std::min(type.find('|', at), type.size());
@@ -145,6 +148,23 @@ void take_cluster_options(const std::vector<std::string>& words, ClusterCommand&
   command.patience = command.is_on_kubernetes ? kForwardedCompletionPatience : kCompletionPatience;
 }
 
+// These names come from the API server or the local directory, so they need no login to Kafka.
+int print_resource_names(World& world, const std::string& kind, const std::vector<std::string>& words) {
+  ClusterCommand given;
+  take_cluster_options(words, given);
+  const ObjectCommand place{.data_dir = given.data_dir.value_or(kDefaultDataDir),
+                            .is_on_kubernetes = given.is_on_kubernetes,
+                            .server = given.server,
+                            .name_space = given.name_space.empty() ? "default" : given.name_space,
+                            .is_name_space_given = !given.name_space.empty()};
+  return run_on_cluster(world, place, [&](const ObjectCommand& line, kube::Client& kube, kube::http::ApiClient*, bool) {
+    for (const kube::Object& one : kube.list(kind, line.name_space, {}).value_or({})) {
+      if (one.name().starts_with(words.back())) world.out << one.name() << "\n";
+    }
+    return kDone;
+  });
+}
+
 }  // namespace
 
 Completion complete(const CLI::App& app, const std::vector<std::string>& words) {
@@ -209,8 +229,10 @@ void add_completion_verbs(CLI::App& app, ClusterCommand& command) {
     } else {
       command.bootstrap = "localhost:9092";  // not used; the last word may be an unfinished option for the cluster
     }
-    command.run = [completion, last = words.empty() ? "" : words.back()](Session& session) {
-      return print_candidates(session, completion, last);
+    if (!completion.kind.empty()) command.patience = kForwardedCompletionPatience;
+    command.run = [completion, words](Session& session) {
+      if (!completion.kind.empty()) return print_resource_names(session.world(), completion.kind, words);
+      return print_candidates(session, completion, words.empty() ? "" : words.back());
     };
   });
 }

@@ -22,8 +22,9 @@ int main(int argc, char** argv) {
   if (std::string_view(argv[0]).ends_with("millrace-operator")) return app::operator_main(argc, argv);
   const std::variant<cli::CommandLine, int> parsed = cli::parse_command_line(argc, argv, std::cout, std::cerr);
   if (const int* code = std::get_if<int>(&parsed)) return cli::after_output(std::cout, std::cerr, *code);
+  const auto& line = std::get<cli::CommandLine>(parsed);
   std::optional<app::Signals> signals;
-  if (!std::get<cli::CommandLine>(parsed).cluster.run) signals.emplace();  // before any thread starts
+  if (!line.cluster.run && line.connectors.run == nullptr) signals.emplace();  // before any thread starts
   io::posix::PosixFileSystem fs;
   io::posix::RealClock clock;
   io::posix::KernelRandom random;
@@ -35,8 +36,8 @@ int main(int argc, char** argv) {
                    .clock = clock,
                    .random = random,
                    .brokers = brokers};
-  const auto& line = std::get<cli::CommandLine>(parsed);
   if (line.cluster.run) std::_Exit(cli::run(world, line.cluster));
+  if (line.connectors.run != nullptr) return cli::after_output(std::cout, std::cerr, cli::run(world, line.connectors));
   const int code = line.local.run != nullptr ? line.local.run(world, line.local, *signals)
                                              : line.objects.run(world, line.objects, *signals);
   return cli::after_output(std::cout, std::cerr, code);

@@ -33,6 +33,7 @@ void add_verbs(CLI::App& app, CommandLine& line) {
   add_cluster_verbs(app, line.cluster);
   add_backup_verbs(app, line.cluster);
   add_mirror_verbs(app, line.cluster);
+  add_connector_verbs(app, line.connectors);
   add_bench_verb(app, line.cluster);
   add_console_verb(app, line.cluster);
   add_selector_options(app, line.cluster);

@@ -23,7 +23,8 @@ TEST_F(CliTest, lists_are_aligned_tables) {
             "local  no     NotReconciled  0/1      -\n");
   EXPECT_EQ(get(world_, {.kind = "gadgets"}, *store_, true), kUsage);
   EXPECT_EQ(err(),
-            "millrace: unknown kind gadgets; use clusters, topics, users, groups, mirrors, schemas or brokers\n");
+            "millrace: unknown kind gadgets; use clusters, topics, users, groups, mirrors, schemas, connects, "
+            "connectors or brokers\n");
 }
 
 TEST_F(CliTest, a_status_of_an_older_specification_does_not_count_as_ready) {

@@ -24,6 +24,9 @@ With `-o yaml` or `-o json`, the command prints complete resources.
   NAME    TOPIC   CLUSTER  READY  REASON      PARTITIONS  REPLICAS
   events  events  local    yes    TopicReady  3           3
 
+`get connects` lists the groups of Kafka Connect workers. In `get connectors`, `TASKS` is the number
+of running tasks out of all tasks, and `LAG` is the number of records that a sink has yet to commit.
+
 `get brokers` shows the controller's view of each broker. It omits a column that has no values.
 
 - `VOTES` says whether the broker is a voter in the metadata quorum.
@@ -65,6 +68,12 @@ warnings.
   $ millrace why local
   Nothing is blocked: KafkaCluster local and its topics match their specifications.
   Balancing (Auto): the brokers are balanced
+
+The list includes the cluster's connectors and Kafka Connect workers. You can also ask about one
+connector and its workers, or about one KafkaConnect and its connectors:
+
+  $ millrace why connector shop
+  $ millrace why connect etl
 
 With `-o json`, it prints `running`, `blocked` (a list of `object`, `rule`, `since` and `message`)
 and `warnings` (a list of `reason` and `message`). It adds `balancing`, `autoscaling`, `backup` and

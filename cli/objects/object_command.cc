@@ -1,5 +1,7 @@
 #include "cli/objects/object_command.h"
 
+#include <utility>
+
 #include "broker/base/host_port.h"
 #include "cli/base/cli11.h"
 #include "cli/objects/help.h"
@@ -7,14 +9,11 @@
 
 namespace millrace::cli {
 
-namespace {
-
-// Adds a verb that works with the local cluster or with a Kubernetes cluster.
-CLI::App* add_object_verb(CLI::App& app, ObjectCommand& command, const std::string& name, const std::string& help,
-                          decltype(ObjectCommand::run) run) {
+CLI::App* add_resource_verb(CLI::App& app, ObjectCommand& command, const std::string& name, const std::string& help,
+                            const std::function<void()>& when_chosen) {
   CLI::App* const verb = app.add_subcommand(name, help);
-  verb->parse_complete_callback([&command, run] {
-    command.run = run;
+  verb->parse_complete_callback([&command, when_chosen] {
+    when_chosen();
     // kubectl's users expect the cluster that kubectl uses.
     command.is_on_kubernetes =
         command.server.is_given() || (command.program == kPlugin && command.data_dir == kDefaultDataDir);
@@ -32,6 +31,13 @@ CLI::App* add_object_verb(CLI::App& app, ObjectCommand& command, const std::stri
                    "Namespace of objects that name none. Default: the context's namespace, or `default`")
       ->each([&command](const std::string&) { command.is_name_space_given = true; });
   return verb;
+}
+
+namespace {
+
+CLI::App* add_object_verb(CLI::App& app, ObjectCommand& command, const std::string& name, const std::string& help,
+                          decltype(ObjectCommand::run) run) {
+  return add_resource_verb(app, command, name, help, [&command, run] { command.run = run; });
 }
 
 template <ObjectVerb kVerb>
@@ -52,25 +58,34 @@ void add_resource_verbs(CLI::App& app, ObjectCommand& command) {
       add_object_verb(app, command, "apply", "Create or change the objects in the manifests", &run_on_objects<apply>);
   apply_verb->add_option("-f,--file", command.path, "A manifest, or a directory of them")->required();
   add_table_output(apply_verb, command.output);
-  CLI::App* const get_verb = add_object_verb(
-      app, command, "get", "List clusters, topics, users, groups, mirrors, schemas or brokers", &run_on_objects<get>);
-  get_verb->add_option("kind", command.kind, "clusters, topics, users, groups, mirrors, schemas or brokers")
+  CLI::App* const get_verb =
+      add_object_verb(app, command, "get", "List the resources of one kind, or the brokers", &run_on_objects<get>);
+  get_verb
+      ->add_option("kind", command.kind,
+                   "clusters, topics, users, groups, mirrors, schemas, connects, connectors or brokers")
       ->required();
   get_verb->add_flag("-A,--all-namespaces", command.has_all_name_spaces, "List the objects of all namespaces");
   add_table_output(get_verb, command.output, /*has_yaml=*/true);
   CLI::App* const describe_verb =
       add_object_verb(app, command, "describe", "Show one object in detail", &run_on_objects<describe>);
-  describe_verb->add_option("kind", command.kind, "cluster, topic, user, group, mirror or schema")->required();
+  describe_verb->add_option("kind", command.kind, "cluster, topic, user, group, mirror, schema, connect or connector")
+      ->required();
   describe_verb->add_option("name", command.name)->required();
   add_table_output(describe_verb, command.output, /*has_yaml=*/true);
   CLI::App* const remove_verb = add_object_verb(app, command, "delete", "Delete one object", &run_on_objects<remove>);
-  remove_verb->add_option("kind", command.kind, "cluster, topic, user, group, mirror or schema")->required();
+  remove_verb
+      ->add_option("kind", command.kind, "cluster, topic, user, group, mirror, schema, connect, connector or secret")
+      ->required();
   remove_verb->add_option("name", command.name)->required();
   add_table_output(remove_verb, command.output);
   CLI::App* const why_verb =
-      add_object_verb(app, command, "why", "Show what keeps a cluster and its topics from being ready, and since when",
+      add_object_verb(app, command, "why", "Show what keeps a cluster or a connector from being ready, and since when",
                       &run_on_objects<why>);
-  why_verb->add_option("cluster", command.name)->required();
+  why_verb->add_option("cluster", command.name, "Name of a KafkaCluster, or the word `connector` or `connect`")
+      ->required();
+  why_verb->add_option_function<std::string>(
+      "name", [&command](const std::string& name) { command.kind = std::exchange(command.name, name); },
+      "Name of that KafkaConnector or KafkaConnect");
   add_table_output(why_verb, command.output);
 }
 

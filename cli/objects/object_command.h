@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -23,7 +24,7 @@ struct ObjectCommand {
   bool has_all_name_spaces = false;    // -A of get
   std::string path;                    // -f
   std::vector<std::string> paths;      // -f of convert; "-": standard input
-  std::string kind;                    // get, describe, delete
+  std::string kind;                    // get, describe, delete, why
   std::string name;                    // describe, delete, why, slow, plan
   std::vector<std::string> addresses;  // --http of slow
   size_t limit = 20;                   // slow, plan
@@ -35,6 +36,10 @@ struct ObjectCommand {
   // The options that another command needs for the same cluster: " --data-dir X" or " --context Y".
   std::string where() const;
 };
+
+// Adds a verb that works with the local cluster or with a Kubernetes cluster.
+CLI::App* add_resource_verb(CLI::App& app, ObjectCommand& command, const std::string& name, const std::string& help,
+                            const std::function<void()>& when_chosen);
 
 // Adds apply, get, describe, delete, why, slow, plan and convert.
 void add_object_verbs(CLI::App& app, ObjectCommand& command);

@@ -1,4 +1,3 @@
-#include <functional>
 #include <ostream>
 
 #include "cli/base/state_dir.h"
@@ -8,8 +7,6 @@
 namespace millrace::cli {
 
 namespace {
-
-using ClusterAction = std::function<int(const ObjectCommand&, kube::Client&, kube::http::ApiClient*, bool is_running)>;
 
 int run_on_kubernetes(World& world, ObjectCommand line, const ClusterAction& action) {
   Target target;
@@ -36,11 +33,11 @@ int run_here(World& world, const ObjectCommand& line, const ClusterAction& actio
   return action(line, **store, /*proxy=*/nullptr, *is_running);
 }
 
+}  // namespace
+
 int run_on_cluster(World& world, const ObjectCommand& line, const ClusterAction& action) {
   return line.is_on_kubernetes ? run_on_kubernetes(world, line, action) : run_here(world, line, action);
 }
-
-}  // namespace
 
 int run_object_verb(World& world, const ObjectCommand& line, ObjectVerb verb) {
   return run_on_cluster(world, line,

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <functional>
+
 #include "cli/base/world.h"
 #include "cli/objects/object_command.h"
 #include "operator/app/signals.h"
@@ -26,6 +28,8 @@ int show_plan(World& world, const ObjectCommand& line, kube::Client& kube, kube:
 int convert(World& world, const ObjectCommand& line, app::Signals& signals);
 
 // These open the local cluster or the Kubernetes cluster that the command line selects, and run a verb on it.
+using ClusterAction = std::function<int(const ObjectCommand&, kube::Client&, kube::http::ApiClient*, bool is_running)>;
+int run_on_cluster(World& world, const ObjectCommand& line, const ClusterAction& action);
 using ObjectVerb = int (*)(World&, const ObjectCommand&, kube::Client&, bool is_running);
 int run_object_verb(World& world, const ObjectCommand& line, ObjectVerb verb);
 // For verbs that ask brokers. It fails if the local cluster is stopped.

@@ -5,6 +5,7 @@
 #include <ostream>
 
 #include "broker/base/strings.h"
+#include "cli/objects/connect_views.h"
 #include "cli/objects/verbs.h"
 #include "cli/output/blocked.h"
 #include "cli/output/brokers.h"
@@ -13,6 +14,7 @@
 #include "cli/output/text.h"
 #include "cli/output/units.h"
 #include "cli/output/views.h"
+#include "operator/api/kafka_connector.h"
 #include "operator/api/kafka_group.h"
 #include "operator/api/kafka_schema.h"
 #include "operator/api/kafka_topic.h"
@@ -43,9 +45,15 @@ Json shown(const kube::Object& object) {
   return copy;
 }
 
+int fail_to_list(World& world, std::string_view kind, const Error& error) {
+  if (error.code != Errc::not_found) return fail(world, error.to_string());
+  return fail(world, "this Kubernetes cluster does not know the kind " + std::string(kind) +
+                         "; install or upgrade Millrace's operator and its CRDs");
+}
+
 int print_list(World& world, Output output, kube::Client& kube, std::string_view kind, const std::string& name_space) {
   const Result<std::vector<kube::Object>> objects = kube.list(kind, name_space, {});
-  if (!objects) return fail(world, objects.error().to_string());
+  if (!objects) return fail_to_list(world, kind, objects.error());
   Json items = Json::array();
   for (const kube::Object& object : *objects) items.push_back(shown(object));
   print(world, output, {{"apiVersion", "v1"}, {"kind", "List"}, {"items", std::move(items)}});
@@ -143,6 +151,46 @@ int get_schemas(World& world, const ObjectCommand& line, const std::vector<kube:
   }
   table.print(world.out);
   return kDone;
+}
+
+int get_connects(World& world, const ObjectCommand& line, const std::vector<kube::Object>& connects, bool is_running) {
+  Table table(
+      listed_row(line, "NAMESPACE", {"NAME", "CLUSTER", "READY", "REASON", "WORKERS", "CONNECTORS", "VERSION"}));
+  for (const kube::Object& one : connects) {
+    const ConditionView ready = listed_readiness(one, is_running);
+    const api::KafkaConnectStatus status = api::connect_status_of(one);
+    table.add(
+        listed_row(line, one.name_space(),
+                   {one.name(), api::cluster_of(one).name, yes_no(ready.status == "True"), ready.reason,
+                    is_running ? status.workers_ready : "", number(status.connectors), status.version.value_or("")}));
+  }
+  table.print(world.out);
+  return kDone;
+}
+
+int get_connectors(World& world, const ObjectCommand& line, const std::vector<kube::Object>& all, bool is_running) {
+  Table table(listed_row(line, "NAMESPACE", {"NAME", "CONNECT", "READY", "REASON", "TYPE", "TASKS", "LAG", "CLASS"}));
+  for (const kube::Object& one : all) {
+    const ConditionView ready = listed_readiness(one, is_running);
+    const api::KafkaConnectorStatus status = is_running ? api::connector_status_of(one) : api::KafkaConnectorStatus();
+    const std::string class_name = one.text_at({"spec", "class"});
+    table.add(listed_row(line, one.name_space(),
+                         {one.name(), api::connect_of(one).name, yes_no(ready.status == "True"), ready.reason,
+                          one.text_at({"status", "type"}), status.tasks_running.value_or(""), number(status.lag),
+                          class_name.substr(class_name.rfind('.') + 1)}));
+  }
+  table.print(world.out);
+  return kDone;
+}
+
+// Null for the kinds whose tables need more than their own objects.
+decltype(&get_users) table_of_kind(std::string_view kind) {
+  if (kind == "KafkaUser") return get_users;
+  if (kind == "KafkaGroup") return get_groups;
+  if (kind == "KafkaMirror") return get_mirrors;
+  if (kind == "KafkaSchema") return get_schemas;
+  if (kind == "KafkaConnect") return get_connects;
+  return kind == "KafkaConnector" ? get_connectors : nullptr;
 }
 
 std::string seconds(std::optional<std::chrono::milliseconds> time) {
@@ -261,6 +309,40 @@ Status add_unready_resources(const ObjectCommand& line, kube::Client& kube, std:
   return ok();
 }
 
+Status add_blocks_of_cluster(World& world, const ObjectCommand& line, kube::Client& kube, const kube::Object& cluster,
+                             std::vector<Blocked>& all) {
+  TRY(add_quorum(world, line, kube, all));
+  for (Blocked& one : blocks_of(cluster, world.clock.wall_ms())) all.push_back(std::move(one));
+  TRY(add_unready_resources(line, kube, all));
+  TRY_ASSIGN(const ConnectResources found, connect_resources_of(kube, cluster));
+  for (const kube::Object& one : found.connects) add_worker_blocks(line, kube, one, all);
+  for (const kube::Object& one : found.connectors) add_connector_block(line, one, all);
+  return ok();
+}
+
+// For a KafkaConnector and its workers, or a KafkaConnect and its connectors.
+Status add_blocks_of_connect(const ObjectCommand& line, kube::Client& kube, const kube::Object& object,
+                             std::vector<Blocked>& all) {
+  if (object.kind() == "KafkaConnector") {
+    add_connector_block(line, object, all);
+    if (const Result<kube::Object> group = kube.get(api::connect_of(object)))
+      add_worker_blocks(line, kube, *group, all);
+    return ok();
+  }
+  add_worker_blocks(line, kube, object, all);
+  TRY_ASSIGN(const std::vector<kube::Object> connectors, kube.list("KafkaConnector", line.name_space, {}));
+  for (const kube::Object& one : connectors) {
+    if (api::connect_of(one) == object.key()) add_connector_block(line, one, all);
+  }
+  return ok();
+}
+
+std::string unblocked_words(const kube::Object& object) {
+  if (object.kind() == "KafkaConnector") return " is " + object.text_at({"spec", "state"}) + ", as specified.";
+  return std::string(" and its ") + (object.kind() == "KafkaConnect" ? "connectors" : "topics") +
+         " match their specifications.";
+}
+
 }  // namespace
 
 int get(World& world, const ObjectCommand& line, kube::Client& kube, bool is_running) {
@@ -268,19 +350,16 @@ int get(World& world, const ObjectCommand& line, kube::Client& kube, bool is_run
   const bool brokers = line.kind == "brokers" || line.kind == "broker";
   const bool topics = kind != nullptr && kind->name == "KafkaTopic";
   const bool clusters = kind != nullptr && kind->name == "KafkaCluster";
-  const bool users = kind != nullptr && kind->name == "KafkaUser";
-  const bool groups = kind != nullptr && kind->name == "KafkaGroup";
-  const bool mirrors = kind != nullptr && kind->name == "KafkaMirror";
-  const bool schemas = kind != nullptr && kind->name == "KafkaSchema";
-  if (!brokers && !topics && !clusters && !users && !groups && !mirrors && !schemas) {
-    return unknown_kind(world, line.kind, "clusters, topics, users, groups, mirrors, schemas or brokers");
+  const auto list = table_of_kind(kind == nullptr ? "" : kind->name);
+  if (!brokers && !topics && !clusters && list == nullptr) {
+    return unknown_kind(world, line.kind,
+                        "clusters, topics, users, groups, mirrors, schemas, connects, connectors or brokers");
   }
   const std::string name_space = line.has_all_name_spaces ? "" : line.name_space;
   if (!brokers && line.output != Output::table) return print_list(world, line.output, kube, kind->name, name_space);
-  if (users || groups || mirrors || schemas) {
+  if (list != nullptr) {
     const Result<std::vector<kube::Object>> all = kube.list(kind->name, name_space, {});
-    const auto list = users ? get_users : groups ? get_groups : mirrors ? get_mirrors : get_schemas;
-    return all ? list(world, line, *all, is_running) : fail(world, all.error().to_string());
+    return all ? list(world, line, *all, is_running) : fail_to_list(world, kind->name, all.error());
   }
   if (topics) {
     const Result<std::vector<TopicView>> all = view_topics(kube, name_space, is_running);
@@ -294,7 +373,7 @@ int get(World& world, const ObjectCommand& line, kube::Client& kube, bool is_run
 int describe(World& world, const ObjectCommand& line, kube::Client& kube, bool is_running) {
   const kube::Kind* kind = kube::find_kind(line.kind);
   if (kind == nullptr || !kind->name.starts_with("Kafka"))
-    return unknown_kind(world, line.kind, "cluster, topic, user, group, mirror or schema");
+    return unknown_kind(world, line.kind, "cluster, topic, user, group, mirror, schema, connect or connector");
   const kube::ObjectKey key{std::string(kind->name), line.name_space, line.name};
   const Result<kube::Object> object = kube.get(key);
   if (!object) return fail_to_get(world, line, key, object.error());
@@ -327,15 +406,18 @@ int describe(World& world, const ObjectCommand& line, kube::Client& kube, bool i
 }
 
 int why(World& world, const ObjectCommand& line, kube::Client& kube, bool is_running) {
-  const kube::ObjectKey key{"KafkaCluster", line.name_space, line.name};
+  const kube::Kind* const kind = kube::find_kind(line.kind.empty() ? "cluster" : line.kind);
+  if (kind == nullptr || (kind->name != "KafkaCluster" && !kind->name.starts_with("KafkaConnect"))) {
+    return unknown_kind(world, line.kind, "cluster, connect or connector");
+  }
+  const kube::ObjectKey key{std::string(kind->name), line.name_space, line.name};
   const Result<kube::Object> object = kube.get(key);
   if (!object) return fail_to_get(world, line, key, object.error());
   std::vector<Blocked> all;
   if (is_running) {
-    if (const Status asked = add_quorum(world, line, kube, all); !asked) return fail(world, asked.error().to_string());
-    for (Blocked& one : blocks_of(*object, world.clock.wall_ms())) all.push_back(std::move(one));
-    if (const Status listed = add_unready_resources(line, kube, all); !listed)
-      return fail(world, listed.error().to_string());
+    const Status added = key.kind == "KafkaCluster" ? add_blocks_of_cluster(world, line, kube, *object, all)
+                                                    : add_blocks_of_connect(line, kube, *object, all);
+    if (!added) return fail(world, added.error().to_string());
   }
   if (line.output == Output::json) {
     print_json(world.out, why_json(*object, all, is_running));
@@ -348,8 +430,7 @@ int why(World& world, const ObjectCommand& line, kube::Client& kube, bool is_run
   Table table({"OBJECT", "RULE", "SINCE", "WHY"});
   for (const Blocked& one : all) table.add({one.object, one.rule, one.since, one.why});
   if (table.empty()) {
-    world.out << "Nothing is blocked: KafkaCluster " << line.name << " and its topics match their specifications."
-              << std::endl;
+    world.out << "Nothing is blocked: " << key.kind << " " << line.name << unblocked_words(*object) << std::endl;
   } else {
     table.print(world.out);
   }
@@ -357,7 +438,7 @@ int why(World& world, const ObjectCommand& line, kube::Client& kube, bool is_run
   print_recovery(world.out, recovery_of(*object));
   for (const ConditionView& one : conditions_of(*object)) {
     if (one.type == plan::kWarning && one.status == "True") {
-      world.out << "Warning: KafkaCluster " << line.name << ", " << one.reason << ": " << printable(one.message)
+      world.out << "Warning: " << key.kind << " " << line.name << ", " << one.reason << ": " << printable(one.message)
                 << std::endl;
     }
   }
