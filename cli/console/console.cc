@@ -7,6 +7,7 @@
 #include "broker/tls/crypto.h"
 #include "cli/browse/browse.h"
 #include "cli/console/actions.h"
+#include "cli/console/connector_pages.h"
 #include "cli/console/kafka_pages.h"
 #include "cli/console/manifest_edits.h"
 #include "cli/console/schema_pages.h"
@@ -41,6 +42,10 @@ std::string where_of(const ClusterCommand& command) {
   add("--listener", command.listener);
   for (const std::string& file : command.settings_files) add("--command-config", file);
   return words;
+}
+
+std::string place_of(const ClusterCommand& command) {
+  return where_of({.data_dir = command.data_dir, .server = command.server});
 }
 
 Console::Console(World& world, ConsoleOptions options)
@@ -262,6 +267,12 @@ Result<nlohmann::json> Console::ask_operator(const Call& call, Session& session)
   if (call.name == "schema-owners") return operator_->named_owners("KafkaSchema", call.arguments);
   if (call.name == "group-owners") return operator_->all_owners("KafkaGroup");
   if (call.name == "user-owners") return operator_->all_owners("KafkaUser");
+  if (call.name == "connectors") {
+    TRY_ASSIGN(const auto resources, operator_->connect_resources());
+    TRY_ASSIGN(Json page, connectors_page(session, *resources, call.arguments, options_.has_login));
+    page["program"] = options_.launcher + "millrace" + options_.place;
+    return page;
+  }
   return Error{Errc::not_found, "there is no such page"};
 }
 

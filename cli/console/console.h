@@ -13,6 +13,7 @@ struct ConsoleOptions {
   Target target{};
   std::string launcher{};  // "kubectl " if equivalent commands use the plugin
   std::string where{};     // the options that name the cluster in equivalent commands; see where_of()
+  std::string place{};     // the same for verbs that work with resources; see place_of()
   bool has_login = false;  // Otherwise the token in the link stands for the target's identity.
   bool is_read_only = false;
   bool is_in_pod = false;
@@ -21,6 +22,7 @@ struct ConsoleOptions {
 };
 
 std::string where_of(const ClusterCommand& command);
+std::string place_of(const ClusterCommand& command);
 
 // A running web console. It decides who may make which request, and passes each request to its page or verb.
 class Console final : private console::Backend {

@@ -8,6 +8,7 @@
 #include "cli/groups/group_lags.h"
 #include "cli/groups/group_view.h"
 #include "cli/topics/topic_view.h"
+#include "operator/plan/observed.h"
 
 namespace millrace::cli {
 
@@ -15,6 +16,11 @@ namespace {
 
 using console::Arguments;
 using nlohmann::json;
+
+// Brokers do not mark the topic of a schema registry as internal.
+bool is_hidden_topic(const admin::TopicDescription& topic) {
+  return topic.is_internal || topic.name == plan::kSchemasTopic;
+}
 
 std::map<std::string, int64_t> topic_sizes(Session& session, const std::vector<admin::TopicDescription>& topics) {
   std::vector<kafka_client::TopicPartition> partitions;
@@ -57,7 +63,7 @@ PageResult overview_page(Session& session, const Arguments&) {
   TRY_ASSIGN(const kafka_client::ClusterView seen, session.cluster().view(std::nullopt));
   int topics = 0, partitions = 0, without_leader = 0, not_in_sync = 0;
   for (const auto& topic : seen.topics) {
-    topics += topic.is_internal ? 0 : 1;
+    topics += is_hidden_topic(topic) ? 0 : 1;
     for (const auto& partition : topic.partitions) {
       ++partitions;
       if (partition.leader == kNoBroker) ++without_leader;
@@ -76,7 +82,7 @@ PageResult overview_page(Session& session, const Arguments&) {
 
 PageResult topics_page(Session& session, const Arguments& given) {
   TRY_ASSIGN(kafka_client::ClusterView seen, session.cluster().view(std::nullopt));
-  if (!given.flag("internal")) std::erase_if(seen.topics, [](const auto& one) { return one.is_internal; });
+  if (!given.flag("internal")) std::erase_if(seen.topics, is_hidden_topic);
   if (given.flag("unhealthy")) std::erase_if(seen.topics, [](const auto& one) { return health_of(one) == "ok"; });
   const std::string column = sorted_column(given);
   std::map<std::string, int64_t> sizes;

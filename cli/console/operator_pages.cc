@@ -57,7 +57,8 @@ OperatorPages::OperatorPages(const Clock& clock, Target target, bool is_in_pod)
       topics_(clock),
       users_(clock),
       groups_(clock),
-      schemas_(clock) {}
+      schemas_(clock),
+      connects_(clock) {}
 
 Result<Json> OperatorPages::status() {
   const Result<kube::Object> cluster = target_.objects->get(key_);
@@ -172,6 +173,15 @@ Result<Json> OperatorPages::all_owners(const std::string& kind) {
   Json rows = Json::array();
   for (const auto& [name, text] : *all) rows.emplace_back(owner_json(name, text))["spec"].erase("acls");
   return rows;
+}
+
+Result<std::shared_ptr<const ConnectResources>> OperatorPages::connect_resources() {
+  auto found = connects_.get([&]() -> Result<ConnectResources> {
+    TRY_ASSIGN(const kube::Object cluster, target_.objects->get(key_));
+    return connect_resources_of(*target_.objects, cluster);
+  });
+  if (found) return found;
+  return Error{Errc::io, found.error().to_string()};
 }
 
 }  // namespace millrace::cli

@@ -3,6 +3,7 @@
 #include "cli/console/server/arguments.h"
 #include "cli/console/server/sharing.h"
 #include "cli/objects/broker_pages.h"
+#include "cli/objects/connect_views.h"
 #include "cli/session/owners.h"
 
 namespace millrace::cli {
@@ -21,6 +22,7 @@ class OperatorPages {
   // The resources of a kind that own `names`, and all of them.
   Result<kube::Json> named_owners(const std::string& kind, const console::Arguments& given);
   Result<kube::Json> all_owners(const std::string& kind);
+  Result<std::shared_ptr<const ConnectResources>> connect_resources();
 
   // The resource of a topic, user, group or subject, if it has one.
   Result<std::optional<kube::Object>> owner_of(const std::string& kind, const std::string& name, bool must_be_current);
@@ -40,6 +42,7 @@ class OperatorPages {
   const bool is_in_pod_;
   console::Cached<kube::Json> metrics_, slow_;
   console::Cached<Owners> topics_, users_, groups_, schemas_;
+  console::Cached<ConnectResources> connects_;
 };
 
 }  // namespace millrace::cli

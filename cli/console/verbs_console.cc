@@ -95,6 +95,7 @@ void add_console_verb(CLI::App& app, ClusterCommand& command) {
     ClusterCommand shown = command;
     if (flags->options.has_login) shown.settings_files = {"client.properties"};  // Each person has their own file.
     flags->options.where = where_of(shown);
+    flags->options.place = place_of(shown);
     if (app.get_name().starts_with("kubectl")) flags->options.launcher = "kubectl ";
     // The verb's own session never connects, but it checks that the settings are complete.
     if (flags->options.has_login) set_login(command.settings, "nobody", "unused");

@@ -14,6 +14,7 @@ Result<std::unique_ptr<Console>> start_local_console(World& world, ClusterComman
   TRY_ASSIGN(options.target, find_target(world, command));
   if (command.data_dir == kDefaultDataDir && command.cluster_name.empty()) command.data_dir.reset();
   options.where = where_of(command);
+  options.place = place_of(command);
   return Console::start(world, std::move(options));
 }
 

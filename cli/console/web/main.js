@@ -9,6 +9,7 @@ import { call, redraw, start } from "./lib/store.js";
 import { askOtherTabs, forgetToken, isAwaitingToken, token } from "./lib/token.js";
 import { access } from "./pages/access.js";
 import { brokers } from "./pages/brokers.js";
+import { connectors } from "./pages/connectors.js";
 import { diagnosis } from "./pages/diagnosis.js";
 import { groups } from "./pages/groups.js";
 import { login } from "./pages/login.js";
@@ -28,6 +29,7 @@ const PAGES = [
   ["Records", records, "M4 6h1M9 6h11M4 12h1M9 12h8M4 18h1M9 18h10"],
   ["Schemas", schemas, "M9 4H7v6l-3 2 3 2v6h2M15 4h2v6l3 2-3 2v6h-2"],
   ["Groups", groups, "M3 12h7M10 5v14M10 5h5M10 19h5M15 3h5v5h-5zM15 16h5v5h-5z"],
+  ["Connectors", connectors, "M9 3v5M15 3v5M6 8h12v3a6 6 0 0 1-12 0zM12 17v4"],
   ["Mirrors", mirrors, "M3 5h5v14H3zM16 5h5v14h-5zM10 12h4M12 10l2 2-2 2"],
   ["Access", access, "M5 11h14v9H5zM8 11V8a4 4 0 0 1 8 0v3"],
   ["Diagnosis", diagnosis, "M3 13h4l3-8 4 14 3-6h4"],
@@ -55,7 +57,8 @@ const brand = subtitle =>
 function frame(session) {
   const { page, view } = route();
   const pages = PAGES.filter(
-    ([, render]) => (session.operator || render !== scaling) && (session.millrace || render !== mirrors),
+    ([, render]) =>
+      (session.operator || (render !== scaling && render !== connectors)) && (session.millrace || render !== mirrors),
   );
   const current = pages.find(([title]) => title.toLowerCase() === page);
   document.title = [view.name ?? view.topic ?? view.id, current?.[0] ?? "Not found", session.cluster, "Millrace"]

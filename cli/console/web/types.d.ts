@@ -61,6 +61,39 @@ interface Session {
   operator: boolean;
   version: string;
 }
+interface ConnectResource {
+  namespace: string;
+  name: string;
+  ready: boolean;
+  stalled: boolean;
+  reason: string;
+  message: string;
+  missingAcls?: string[];
+}
+interface WorkerGroup extends ConnectResource {
+  workersReady?: string;
+  version?: string;
+  connectors?: number;
+  groupId?: string;
+  plugins?: { class: string; type: string; version: string }[];
+  unmanagedConnectors?: string[];
+  /** Absent if the console may not list the pods. */
+  workers?: { name: string; node: string; tasks: number; trouble: string }[];
+}
+interface Connector extends ConnectResource {
+  connect: string;
+  class: string;
+  wanted: string;
+  type?: string;
+  state?: string;
+  error?: string;
+  tasksRunning?: string;
+  lag?: number | string;
+  consumerGroup?: string;
+  autoRestart?: { count: number; lastTime?: string; nextTime?: string };
+  tasks?: { id: number; state: string; worker?: string; error?: string }[];
+  topics?: string[];
+}
 interface Broker {
   id: number;
   up: boolean;
@@ -367,6 +400,7 @@ interface Api {
     uses: { subject: string; version: number; topic?: string; references: boolean }[];
     partial: boolean;
   };
+  "connectors": { groups: WorkerGroup[]; connectors: Connector[]; denied: string[]; hidden: number; program: string };
   "group-owners": Owner[];
   "broker": Paged<Place & { role: string; bytes: number | null }> & { disks: Disk[]; problem: string };
   "settings": Setting[];

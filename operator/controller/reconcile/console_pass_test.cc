@@ -42,7 +42,7 @@ TEST_F(ConsolePassTest, its_role_has_only_the_kinds_that_the_operator_may_read) 
   api_->forbid_get("KafkaSchema");
   change("{}");
   EXPECT_EQ(all("Role").at(0).json()["rules"][0]["resources"].dump(),
-            R"(["kafkaclusters","kafkatopics","kafkausers","kafkagroups"])");
+            R"(["kafkaclusters","kafkatopics","kafkausers","kafkagroups","kafkaconnects","kafkaconnectors"])");
 }
 
 TEST_F(ConsolePassTest, a_console_comes_changes_and_goes) {

@@ -144,6 +144,7 @@ class Console(unittest.TestCase):
         status, answer = admin.ask("/api/operator")
         self.assertEqual(status, 200, answer)
         self.assertEqual(answer["cluster"]["metadata"]["name"], "shop")
+        self.assertEqual(admin.ask("/api/connectors")[1]["denied"], [])
         eventually(lambda: admin.ask("/api/metrics")[1], lambda told: [one["id"] for one in told["brokers"]] == [0] and not told["problems"])
 
     def check_others(self):
@@ -151,7 +152,7 @@ class Console(unittest.TestCase):
         self.assertEqual(anna.ask("/api/topics")[0], 401)
         self.assertEqual(anna.ask("/api/login", {"username": "anna", "password": "mistyped"})[0], 401)
         anna.log_in("anna").sees_topics("orders")
-        for path in "/api/operator", "/api/metrics":
+        for path in "/api/operator", "/api/metrics", "/api/connectors":
             self.assertEqual(anna.ask(path)[0], 403, path)
         eventually(lambda: anna.ask("/api/actions/topic-create", {"name": "refused"})[1], lambda answer: "not authorized" in answer["message"])
         status, answer = anna.ask("/api/actions/topic-delete", {"name": "orders"})

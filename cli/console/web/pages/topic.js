@@ -8,6 +8,7 @@ import { positionFields, positionOf } from "../lib/positions.js";
 import { href } from "../lib/route.js";
 import { call, use } from "../lib/store.js";
 import { longTable, numeric } from "../lib/tables.js";
+import { topicConnectors } from "./connectors.js";
 import { groupList } from "./group_list.js";
 import { topicSchemas } from "./schemas.js";
 import { settings } from "./settings.js";
@@ -160,6 +161,7 @@ export function topic(name, session) {
           {
             Partitions: () => partitionTable(name, partitions, largest),
             Consumers: () => groupList(name),
+            Connectors: session.operator && (() => topicConnectors(name)),
             Schemas: () => topicSchemas(name),
             Configuration: () => settings("topic", name, { owner }),
           },
