@@ -2,7 +2,7 @@
 
 import unittest
 
-from support import FILE_SINK, FILE_SOURCE, STRINGS, WAIT_SECONDS_MAX, LocalConnect, connect, connector, ready, resource, secret, until
+from support import FILE_SINK, FILE_SOURCE, STRINGS, WAIT_SECONDS_MAX, LocalConnect, cluster, connect, connector, ready, resource, secret, until
 
 HERDER = "org.apache.kafka.connect.runtime.distributed.DistributedHerder"
 
@@ -19,7 +19,7 @@ class Workers(unittest.TestCase):
         cls.local = cls.enterClassContext(LocalConnect())
         cls.input, cls.output = cls.local.directory / "input", cls.local.directory / "first"
         cls.input.touch()
-        cls.local.up(group(), secret("paths", output=str(cls.output)),
+        cls.local.up(cluster(config={"message.max.bytes": 1500}), group(), secret("paths", output=str(cls.output)),
                      resource("KafkaTopic", "lines", clusterRef={"name": "local"}),
                      connector("read", FILE_SOURCE, {"file": str(cls.input), "topic": "lines", "producer.override.linger.ms": 1}),
                      connector("write", FILE_SINK, {"file": "${dir:/mnt/secrets/paths:output}", "topics": "lines"}))
@@ -44,6 +44,11 @@ class Workers(unittest.TestCase):
         result = self.local.rest("PUT", f"/connector-plugins/{FILE_SOURCE}/config/validate", config)
         errors = [error for one in result["configs"] for error in (one["value"] or {}).get("errors", [])]
         self.assertRegex(" ".join(errors), "Allowlist.*sasl.jaas.config")
+
+    def test_a_failure_is_reported_although_the_cluster_takes_only_small_records(self):
+        self.local.apply(connector("broken", FILE_SINK, {"file": str(self.input / "below"), "topics": "lines", "note": "x" * 2000}))
+        self.addCleanup(self.local.delete, "connector", "broken")
+        self.assertIn("below", ready(self.local.wait_for("connector", "broken", "TasksFailed"))["message"])
 
     def test_tasks_get_the_new_value_of_a_secret(self):
         type(self).output = self.local.directory / "second"

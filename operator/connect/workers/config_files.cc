@@ -52,8 +52,11 @@ api::Config default_properties(const api::KafkaConnect& connect) {
                   {"status.storage.replication.factor", "-1"},
                   {kRebalanceDelayProperty, "0"},
                   {"offset.flush.interval.ms", "10000"},
+                  {"worker.unsync.backoff.ms", "5000"},
                   {"connector.client.config.override.policy", "Allowlist"},
                   {"connector.client.config.override.allowlist", kTuningProperties}};
+  // A task whose stack trace does not fit into the status topic stays RUNNING after it has failed.
+  for (const std::string topic : {"config", "offset", "status"}) all[topic + ".storage.max.message.bytes"] = "1048588";
   // The partitions of a killed sink move only after its session. Consumers with the newer protocol reject the property,
   // and so do those whose heartbeats are rarer.
   if (given_property(connect, "consumer.group.protocol", "classic") == "classic" &&
