@@ -194,12 +194,13 @@ void check_connector(const kube::Object& after, const kube::Object* before, std:
     problems.push_back({"/spec/connectRef/name", "cannot change: create a new KafkaConnector"});
   }
   // Kafka Connect would create such a connector, but under another name or with no URL that reaches it.
+  // Workers forward a request for "a;b" to their leader as one for "a".
   const std::string name = name_in_connect(after);
   if (name.starts_with(' ') || name.ends_with(' ') || name == "." || name == ".." || printable(name) != name ||
-      name.find_first_of("/\\%") != std::string::npos) {
-    problems.push_back({"/spec/name",
-                        "must not be . or .., begin or end with a space, or contain a slash, a backslash, a percent "
-                        "sign or a control character"});
+      name.find_first_of("/\\%;{}") != std::string::npos) {
+    problems.push_back(
+        {"/spec/name",
+         "must not be . or .., begin or end with a space, or contain a control character or any of /\\%;{}"});
   }
   for (const auto& [property, field] :
        {std::pair("name", "name"), std::pair("connector.class", "class"), std::pair("tasks.max", "tasksMax"),

@@ -55,7 +55,7 @@ class Connectors(unittest.TestCase):
         self.local.run("topic", "create", "lines")
         reader = (FILE_SOURCE, {"topic": "lines", "file": str(source)})
         writer = (FILE_SINK, {"topics": "lines", "file": str(out)})
-        name = "Größe ?#;+1"
+        name = "Größe ?#+1"
         self.declare("reader", "Running", *reader, name=name)
         self.declare("writer", "Running", *writer, deletionPolicy="DeleteWithOffsets")
         self.wait_for_lines(out, "one")

@@ -59,6 +59,7 @@ class Faults(unittest.TestCase):
             self.assertIn(words, ready(self.declare("bad", reason, config, class_=class_))["message"])
         self.assertNotIn("bad", self.live())
         self.assertIn("spec.tasksMax", self.local.apply(connector("bad", FILE_SOURCE, {"tasks.max": 2}), check=False).stderr)
+        self.assertIn("spec.name must not", self.local.apply(connector("odd", FILE_SOURCE, name="a;b"), check=False).stderr)
 
     def test_conflicts_hangs_and_huge_responses_delay_no_other_group(self):
         self.local.rest("PUT", "/mock", {"fault": "conflict"}, "other")
