@@ -75,7 +75,8 @@ TEST_F(CliTest, nothing_is_applied_to_what_is_being_deleted) {
   ASSERT_TRUE(store_->remove(key, "").has_value());
   EXPECT_EQ(apply_path("/m/b.yaml"), kFailed);
   EXPECT_EQ(err(),
-            "millrace: /m/b.yaml:2: kafkatopic/invoices is being deleted; apply the manifest again when the deletion "
+            "millrace: /m/b.yaml:2: kafkatopic/invoices is being deleted, now with this spec. To keep it, apply the "
+            "manifest again when the deletion "
             "is done\n");
 }
 

@@ -46,8 +46,10 @@ int apply(World& world, const ObjectCommand& line, kube::Client& kube, bool is_r
       continue;
     }
     if (after->is_deleting()) {
-      code = fail(world, manifest.file + ":" + std::to_string(manifest.line) + ": " + lower_name(manifest.object) +
-                             " is being deleted; apply the manifest again when the deletion is done");
+      code = fail(
+          world,
+          manifest.file + ":" + std::to_string(manifest.line) + ": " + lower_name(manifest.object) +
+              " is being deleted, now with this spec. To keep it, apply the manifest again when the deletion is done");
       continue;
     }
     const bool same = before && before->resource_version() == after->resource_version();

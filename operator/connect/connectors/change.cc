@@ -21,11 +21,7 @@ Status done_or_gone(const Result<std::string>& response) {
   return response || response.error().code == Errc::not_found ? ok() : Status(response.error());
 }
 
-Status delete_connector(const Rest& rest, const std::string& path, bool with_offsets) {
-  if (with_offsets) {
-    TRY(done_or_gone(rest({"PUT", path + "/stop"})));
-    TRY(done_or_gone(rest({"DELETE", path + "/offsets"})));
-  }
+Status delete_connector(const Rest& rest, const std::string& path) {
   TRY(done_or_gone(rest({"DELETE", path})));
   const Result<std::string> status = rest({.method = "GET", .path = path + "/status", .timeout = kReadTime});
   return status ? Status(Error{Errc::conflict, "its tasks are still stopping"}) : done_or_gone(status);
@@ -54,11 +50,24 @@ Change restart_of(const std::string& connector, bool only_failed, std::string go
   return one_request(ChangeKind::restart, std::move(goal), {"POST", path + (only_failed ? "true" : "false")});
 }
 
-Change deletion_of(const std::string& connector, bool with_offsets) {
-  return {ChangeKind::deletion, with_offsets ? "with offsets" : "",
-          [path = connector_path(connector), with_offsets](const Rest& rest) {
-            return delete_connector(rest, path, with_offsets);
-          }};
+std::optional<Change> next_deletion_step(const std::string& connector, bool with_offsets, const Attempts& attempts) {
+  const std::string path = connector_path(connector);
+  const std::vector<Change> steps{{ChangeKind::deletion, "stopping the connector",
+                                   [path](const Rest& rest) {
+                                     return done_or_gone(rest({"PUT", path + "/stop"}));
+                                   }},
+                                  {ChangeKind::deletion, "deleting the offsets",
+                                   [path](const Rest& rest) {
+                                     return done_or_gone(rest({"DELETE", path + "/offsets"}));
+                                   }},
+                                  {ChangeKind::deletion, "deleting the connector",
+                                   [path](const Rest& rest) { return delete_connector(rest, path); }}};
+  size_t next = with_offsets ? 0 : steps.size() - 1;
+  const auto last = attempts.find(ChangeKind::deletion);
+  for (size_t i = next; i < steps.size() && last != attempts.end(); ++i) {
+    if (last->second.goal == steps[i].goal) next = last->second.has_succeeded() ? i + 1 : i;
+  }
+  return next < steps.size() ? std::optional(steps[next]) : std::nullopt;
 }
 
 TimePoint Attempt::next_time() const {

@@ -23,8 +23,6 @@ Change creation_of(const api::Config& config, const std::string& state);
 Change update_of(const api::Config& config);
 Change transition_of(const std::string& connector, const std::string& state);
 Change restart_of(const std::string& connector, bool only_failed, std::string goal);
-// Succeeds only once the connector's status is gone. It can be repeated after an interruption at any point.
-Change deletion_of(const std::string& connector, bool with_offsets);
 
 // The last attempt at a change. The operator forgets it when it restarts, which only repeats a request earlier.
 struct Attempt {
@@ -39,5 +37,9 @@ struct Attempt {
   TimePoint next_time() const;
 };
 using Attempts = std::map<ChangeKind, Attempt>;
+
+// None once the connector's status is gone. Each step changes one thing, so that a new deletion policy takes effect
+// between any two. The steps can be repeated from the first. Their goals describe them.
+std::optional<Change> next_deletion_step(const std::string& connector, bool with_offsets, const Attempts& attempts);
 
 }  // namespace millrace::kafka_connect

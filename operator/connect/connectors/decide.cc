@@ -95,18 +95,24 @@ class ConnectorDecider {
   }
 
   plan::Condition end() {
-    const Change deletion = deletion_of(spec_.connector, spec_.deletion_policy == "DeleteWithOffsets");
-    if (!spec_.object.has_finalizer(kConnectorFinalizer) || !deletes_connector() || has_made(deletion)) return {};
+    if (!spec_.object.has_finalizer(kConnectorFinalizer)) return {};
+    const bool with_offsets = spec_.deletion_policy == "DeleteWithOffsets";
+    const std::optional<Change> step =
+        deletes_connector() ? next_deletion_step(spec_.connector, with_offsets, attempts_) : std::nullopt;
     if (declared_.is_abandoned) {
-      result_.notes.push_back({false, "Retained", "the connector and its offsets stay in the topics of its workers"});
+      if (step)
+        result_.notes.push_back({false, "Retained", "the connector and its offsets stay in the topics of its workers"});
       return {};
     }
-    result_.has_finalizer = true;
-    Obstacle found = situation_.outage ? situation_.outage : pause();
-    // That request could create the connector again.
-    if (!found && is_sending(ChangeKind::config)) found = waiting("", "a worker is still validating its configuration");
-    if (!found) found = pursue(deletion, "deleting the connector");
-    return waiting("Deleting", found->message + ". To delete only this resource, set spec.deletionPolicy to Retain");
+    // A request that is under way could hit a successor, or create the connector again.
+    const bool is_busy = std::ranges::any_of(attempts_, [](const auto& one) { return one.second.is_running; });
+    result_.has_finalizer = step || is_busy;
+    if (!step || is_sending(ChangeKind::config))
+      return waiting("Deleting", "waiting for a worker to answer the last request");
+    Obstacle found = situation_.outage && !situation_.is_too_large ? situation_.outage : pause();
+    if (!found) found = pursue(*step, step->goal);
+    return waiting("Deleting", found->message + ". To delete only this resource, set spec.deletionPolicy to Retain" +
+                                   (with_offsets ? ", or to Delete to keep only the offsets" : ""));
   }
 
   // What forbids the configuration of the spec.
@@ -137,6 +143,9 @@ class ConnectorDecider {
       return *situation_.outage;
     const ConnectorUse use = declared_.use(situation_);
     const Obstacle refused = refusal(use);
+    if (situation_.is_too_large && status_.name && spec_.state == "stopped" && !pause()) {
+      if (Change stop = transition_of(spec_.connector, spec_.state); !has_made(stop)) pursue(std::move(stop), "");
+    }
     if (refused && (live_ == nullptr || !status_.name)) return *refused;
     if (const Obstacle paused = pause()) return *paused;
     if (!refused) claim(use);

@@ -166,6 +166,28 @@ TEST_F(ConnectorDecisions, a_topic_is_hidden_only_if_its_name_may_come_from_a_se
   EXPECT_THAT(last_.status.topics, testing::ElementsAre("[hidden].orders"));
 }
 
+TEST_F(ConnectorDecisions, a_new_policy_ends_a_deletion_after_the_request_that_is_under_way) {
+  edit(
+      R"({"metadata": {"deletionTimestamp": "2027-01-01T00:00:00Z"}, "spec": {"deletionPolicy": "DeleteWithOffsets"}})");
+  EXPECT_EQ(step(), "Deleting, PUT /connectors/c/stop");
+  edit(R"({"spec": {"deletionPolicy": "Retain"}})");
+  for (const bool is_running : {true, false}) {
+    attempts_[ChangeKind::deletion].is_running = is_running;
+    EXPECT_EQ(step(), "Deleting");
+    EXPECT_EQ(last_.has_finalizer, is_running);
+  }
+}
+
+TEST_F(ConnectorDecisions, a_connector_whose_traces_make_the_poll_too_large_can_be_stopped_and_deleted) {
+  situation_.connectors.clear();
+  situation_.outage = waiting("WaitingForWorkers", "");
+  situation_.is_too_large = true;
+  edit(R"({"spec": {"state": "stopped"}})");
+  EXPECT_EQ(step(), "WaitingForWorkers, PUT /connectors/c/stop");
+  edit(R"({"metadata": {"deletionTimestamp": "2027-01-01T00:00:00Z"}})");
+  EXPECT_THAT(step(), testing::StartsWith("Deleting, DELETE"));
+}
+
 TEST_F(ConnectorDecisions, two_autoscalers_never_select_the_same_pods) {
   EXPECT_EQ(last_.status.selector, "millrace.dev/connect=etl");
   situation_.has_several_autoscalers = true;

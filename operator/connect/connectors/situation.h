@@ -16,6 +16,7 @@ namespace millrace::kafka_connect {
 struct Situation {
   Group group;
   std::optional<plan::Condition> outage;  // why `connectors` and `plugins` are unknown
+  bool is_too_large = false;  // That is the cause of the outage, and stopping or deleting a connector may end it.
   Connectors connectors;
   std::vector<api::ConnectorPlugin> plugins;  // that all ready workers have
   Secrets secrets;

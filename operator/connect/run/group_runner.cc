@@ -141,6 +141,7 @@ Duration GroupRunner::pass(const kube::Object& connect) {
     situation.connectors = *std::move(poll.connectors);
     situation.plugins = std::move(poll.plugins);
   } else {
+    situation.is_too_large = poll.connectors.error().code == Errc::message_too_large;
     situation.outage = waiting("WaitingForWorkers",
                                "KafkaConnect " + key_.name + " is unavailable: " + poll.connectors.error().context);
   }
