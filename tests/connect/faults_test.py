@@ -125,6 +125,10 @@ class Faults(unittest.TestCase):
         self.wait_until_gone("ghost")
         self.assertIn("ghost", self.live())
 
+    def test_unlisted_connectors_can_be_corrected(self):
+        self.local.rest("POST", "/connectors", {"name": "stuck", "config": {"connector.class": FILE_SOURCE, "mock.unlisted": ""}})
+        self.declare("stuck", "Stopped", state="stopped")
+
 
 if __name__ == "__main__":
     unittest.main()

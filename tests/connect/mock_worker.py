@@ -7,6 +7,7 @@ A connector's configuration steers it:
   mock.fail=PATH          a task that starts while this file exists fails, with the file's text as its cause
   mock.fail.itself=PATH   the same for the connector itself, whose tasks run on
   mock.linger=PATH        after a deletion, the status stays for as long as this file exists
+  mock.unlisted=ANY       the connector has no status, as if its start hung
   mock.worker=ID          the tasks are reported on this worker
 
 GET /mock returns the requests so far. PUT /mock with {"fault": "hang", "conflict", "huge", "redirect" or ""} affects
@@ -94,6 +95,8 @@ class Worker:
         if name not in self.connectors:
             return error(404, f"Connector {name} not found")
         connector = self.connectors[name]
+        if verb == "config":
+            return 200, connector.config
         if verb == "offsets" and method != "GET" and connector.target != "STOPPED":
             return error(400, "Connectors must be in the STOPPED state")
         before = connector.target
@@ -119,9 +122,9 @@ class Worker:
         if top != "connectors":
             return 200, PLUGINS if top else {"version": "4.3.1"}
         if name:
-            return self.configure(name, body, "RUNNING") if verb == "config" else self.answer_for(method, name, verb)
+            return self.configure(name, body, "RUNNING") if body and verb == "config" else self.answer_for(method, name, verb)
         if method == "GET":
-            return 200, {key: connector.expanded() for key, connector in list(self.connectors.items())}
+            return 200, {key: connector.expanded() for key, connector in list(self.connectors.items()) if "mock.unlisted" not in connector.config}
         if body["name"] in self.connectors:
             return error(409, "Connector already exists")
         return self.configure(body["name"], body["config"], body.get("initial_state", "RUNNING"))

@@ -21,6 +21,18 @@ Status done_or_gone(const Result<std::string>& response) {
   return response || response.error().code == Errc::not_found ? ok() : Status(response.error());
 }
 
+// A connector whose first start hangs has no status, so polls omit it.
+Status correct_unlisted(const Rest& rest, const api::Config& config, const std::string& state, const Error& conflict) {
+  const std::string& name = config.at("name");
+  const Result<std::string> body = rest({"GET", connector_path(name) + "/config"});
+  if (!body) return conflict;
+  TRY_ASSIGN(const kube::Json stored, parse_response(*body));
+  if (!stored.contains("connector.class") || stored["connector.class"] != config.at("connector.class")) return conflict;
+  if (state != "running") TRY(transition_of(name, state).make(rest));
+  if (stored != kube::Json(config)) return update_of(config).make(rest);
+  return Error{Errc::conflict, "it exists, but no worker has finished starting it"};
+}
+
 Status delete_connector(const Rest& rest, const std::string& path) {
   TRY(done_or_gone(rest({"DELETE", path})));
   const Result<std::string> status = rest({.method = "GET", .path = path + "/status", .timeout = kReadTime});
@@ -31,7 +43,12 @@ Status delete_connector(const Rest& rest, const std::string& path) {
 
 Change creation_of(const api::Config& config, const std::string& state) {
   const kube::Json body{{"name", config.at("name")}, {"config", config}, {"initial_state", to_upper(state)}};
-  return one_request(ChangeKind::config, kube::text_hash(body.dump()), {"POST", "/connectors", body.dump()});
+  return {ChangeKind::config, kube::text_hash(body.dump()), [text = body.dump(), config, state](const Rest& rest) {
+            const Result<std::string> created = rest({"POST", "/connectors", text});
+            if (created) return ok();
+            return created.error().code == Errc::conflict ? correct_unlisted(rest, config, state, created.error())
+                                                          : Status(created.error());
+          }};
 }
 
 Change update_of(const api::Config& config) {
