@@ -129,6 +129,14 @@ class ConnectorDecider {
                                          ": add its plugin to spec.plugins of KafkaConnect " + connect.name +
                                          ", or choose a class from its status.plugins");
     }
+    if (live_ != nullptr && !status_.name) {
+      const auto running = live_->config.find("connector.class");
+      if (running == live_->config.end() ||
+          situation_.plugin_of(running->second) != situation_.plugin_of(spec_.class_name)) {
+        return stalled("NameTaken", "the workers have a connector " + spec_.connector +
+                                        " of another class. To take it over, begin with its class");
+      }
+    }
     // The cluster has the rules for the namespace.
     if (!situation_.group.cluster)
       return waiting("WaitingForWorkers", "KafkaConnect " + connect.name + " cannot use its cluster");
@@ -162,7 +170,7 @@ class ConnectorDecider {
     if (Obstacle restarting = restart_on_demand(); !found) found = std::move(restarting);
     plan::Condition health = health_of(status_, spec_.state);
     restart_failed(health);
-    if (!found && !status_.error && has_changed_within(kSettleTime))
+    if (!found && !status_.error && (has_changed_within(kSettleTime) || is_sending(ChangeKind::config)))
       found = waiting("Updating", "the workers are applying a change");
     return with_acls(found.value_or(health));
   }
@@ -170,6 +178,8 @@ class ConnectorDecider {
   void claim(const ConnectorUse& use) {
     const std::string demand = spec_.object.annotation(desired::kRestart);
     if (!demand.empty() && (!status_.name || live_ == nullptr)) status_.restarted_for = demand;
+    if (!status_.name && live_ != nullptr)
+      result_.notes.push_back({false, "Adopted", "took over the existing connector " + spec_.connector});
     status_.name = spec_.connector;
     status_.consumer_group = use.is_sink ? std::optional(consumer_group_of(use)) : std::nullopt;
     std::vector<std::string> traces;
@@ -239,10 +249,13 @@ class ConnectorDecider {
     const int32_t count = status_.auto_restart ? status_.auto_restart->count : 0;
     const Change restart = restart_of(spec_.connector, true, "");
     const bool restarts = status_.error && spec_.state == "running" && spec_.auto_restart.enabled;
-    // A restart that the workers have not accepted is repeated, and counts only once.
-    if (const Attempt* const last = attempt_at(restart); restarts && last != nullptr && !last->has_succeeded()) {
-      pursue(restart, "");
-      return;
+    if (const Attempt* const last = attempt_at(restart); restarts && last != nullptr && last->error) {
+      health.message += ". The last restart has failed: " + redactor_.line(last->error->context);
+      // A restart that a rebalance has prevented is repeated, and counts only once.
+      if (last->error->code == Errc::conflict) {
+        pursue(restart, "");
+        return;
+      }
     }
     if (!restarts || count >= spec_.auto_restart.max_restarts.value_or(INT32_MAX)) {
       if (count == 0) status_.auto_restart.reset();

@@ -188,6 +188,13 @@ TEST_F(ConnectorDecisions, a_connector_whose_traces_make_the_poll_too_large_can_
   EXPECT_THAT(step(), testing::StartsWith("Deleting, DELETE"));
 }
 
+TEST_F(ConnectorDecisions, a_resource_does_not_take_over_a_connector_of_another_class) {
+  object_.erase("status");
+  live().config["connector.class"] = "Other";
+  EXPECT_EQ(step(), "NameTaken");
+  EXPECT_FALSE(last_.has_finalizer);
+}
+
 TEST_F(ConnectorDecisions, two_autoscalers_never_select_the_same_pods) {
   EXPECT_EQ(last_.status.selector, "millrace.dev/connect=etl");
   situation_.has_several_autoscalers = true;
