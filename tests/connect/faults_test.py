@@ -101,9 +101,11 @@ class Faults(unittest.TestCase):
         self.assertNotRegex(texts, PASSWORD + "|in-plain-text")
 
     def test_sinks_of_two_groups_do_not_share_a_consumer_group(self):
-        self.declare("first", "Running", {"topics": "t"}, class_=FILE_SINK)
+        self.declare("first", "Running", {"topics": "t"}, class_=FILE_SINK, deletionPolicy="Retain")
         twin = {"class_": FILE_SINK, "connect": "other", "name": "first"}
         self.declare("twin", "ConsumerGroupTaken", {"topics": "t"}, **twin)
+        self.delete("first")
+        self.declare("twin", "ConsumerGroupTaken", {"topics": "u"}, **twin)
         self.declare("twin", "Running", {"topics": "t", "consumer.override.group.id": "twin"}, **twin)
 
     def test_successor_waits_until_the_status_of_a_deleted_connector_is_gone(self):

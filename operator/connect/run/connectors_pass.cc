@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "operator/connect/connectors/placeholders.h"
 #include "operator/connect/kafka/permissions.h"
 #include "operator/connect/run/record.h"
 #include "operator/controller/logger.h"
@@ -32,7 +33,9 @@ std::optional<plan::Condition> reserve_consumer_group(const ConnectorsPass& pass
   const Group& group = pass.situation.group;
   const ConnectorUse use = declared.use(pass.situation);
   if (!use.is_sink || use.config.contains("consumer.override.group.id") || declared.name_conflict ||
-      !declared.invalid.empty() || !group.cluster || !why_connector_is_refused(use, group).empty()) {
+      !declared.invalid.empty() || !group.cluster ||
+      check_placeholders(use.config, group.connect, pass.situation.secrets) ||
+      !why_connector_is_refused(use, group).empty()) {
     return std::nullopt;
   }
   const std::string name = consumer_group_of(use);

@@ -171,6 +171,12 @@ Status GroupRunner::observe(const std::vector<Declared>& declared, Situation& si
     for (const auto& [name, live] : *poll.connectors) {
       uses_.push_back({name, live.type == "sink", live.config, false, topics_denied_to(live)});
     }
+    std::set<std::string> consumer_groups;
+    for (const ConnectorUse& use : uses_) {
+      if (use.is_sink && why_connector_is_refused(use, situation.group).empty())
+        consumer_groups.insert(consumer_group_of(use));
+    }
+    inventory_.note_sinks(key_, std::move(consumer_groups));
   }
   // After the responses, which therefore have no newer values.
   TRY_ASSIGN(situation.secrets, read_listed_secrets(context_.kube, *valid_));

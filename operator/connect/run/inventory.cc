@@ -57,12 +57,21 @@ std::vector<kube::Object> Inventory::connectors_of(const kube::ObjectKey& connec
   return found;
 }
 
+void Inventory::note_sinks(const kube::ObjectKey& connect, std::set<std::string> consumer_groups) {
+  const MutexLock lock(mutex_);
+  if (const auto found = entries_.find(connect); found != entries_.end())
+    found->second.running = std::move(consumer_groups);
+}
+
 std::optional<kube::ObjectKey> Inventory::reserve(const kube::ObjectKey& sink, const kube::ObjectKey& cluster,
                                                   const std::string& consumer_group) {
   const MutexLock lock(mutex_);
   const auto own = entries_.find(sink);
   if (own == entries_.end() || own->second.consumer_group == consumer_group) return std::nullopt;
   for (const auto& [key, entry] : entries_) {
+    if (entry.running.contains(consumer_group) && key != api::connect_of(own->second.object) &&
+        api::cluster_of(entry.object) == cluster)
+      return key;
     if (entry.consumer_group != consumer_group) continue;
     const auto connect = entries_.find(api::connect_of(entry.object));
     if (connect != entries_.end() && api::cluster_of(connect->second.object) == cluster) return key;
