@@ -164,6 +164,9 @@ TEST_F(ConnectorDecisions, a_topic_is_hidden_only_if_its_name_may_come_from_a_se
   live().config["topic.prefix"] = "${dir:/mnt/secrets/db:user}";
   step();
   EXPECT_THAT(last_.status.topics, testing::ElementsAre("[hidden].orders"));
+  live().config.erase("topic.prefix");
+  step();
+  EXPECT_THAT(last_.status.topics, testing::ElementsAre("[hidden].orders"));
 }
 
 TEST_F(ConnectorDecisions, a_new_policy_ends_a_deletion_after_the_request_that_is_under_way) {

@@ -69,9 +69,11 @@ void describe_connector(const std::string& name, const Situation& situation, con
     status.tasks_max = std::max(status.tasks_max, 0);
     describe_instances(*live, situation, redactor, status);
     if (kafka.has_used_topics) {
+      // The workers remember the topics of earlier configurations. Only redaction puts a bracket into a name.
+      const bool were_hidden = join(status.topics, "").find('[') != std::string::npos;
       status.topics = kafka.topics.contains(name) ? kafka.topics.at(name) : std::vector<std::string>();
       status.topics.resize(std::min(status.topics.size(), kListedTopicsMax));
-      if (may_name_topics_by_secrets(live->config)) {
+      if (were_hidden || may_name_topics_by_secrets(live->config)) {
         for (std::string& topic : status.topics) topic = redactor.line(topic);
       }
     }

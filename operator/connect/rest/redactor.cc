@@ -17,10 +17,35 @@ constexpr size_t kNowhere = std::string_view::npos;
 // Matching the parts of a long line bounds the time of a search, and finds it even if the worker has cut it.
 constexpr size_t kPartBytes = 128;
 constexpr size_t kShortBytesMax = 3;  // Such values are hidden only as whole words.
-constexpr std::array<std::string_view, 18> kSensitiveEndings{
-    "password",   "passwd",      "pwd",         "passphrase",  "secret",       "token",
-    "credential", "credentials", "apikey",      "api.key",     "api_key",      "accountkey",
-    "access.key", "secret.key",  "private.key", "private_key", "keystore.key", "user.info"};
+constexpr std::array<std::string_view, 10> kSensitiveEndings{
+    "password", "passwd", "pwd", "passphrase", "secret", "token", "credential", "credentials", "key", "user.info"};
+
+// `name` is in lower case. Most keys are those of records.
+bool is_sensitive(std::string_view name) {
+  const auto is_ending = [&](std::string_view ending) { return name.ends_with(ending); };
+  if (!name.ends_with("key")) return std::ranges::any_of(kSensitiveEndings, is_ending);
+  name = trim_end(name.substr(0, name.size() - 3), "._-");
+  return std::ranges::any_of(std::array{"access", "account", "api", "auth", "client", "encryption", "keystore",
+                                        "license", "master", "private", "secret", "shared"},
+                             is_ending);
+}
+
+// As Java's URLEncoder does.
+std::string form_encoded(std::string_view text) {
+  std::string result;
+  for (const char c : percent_encoded(text, " *")) result += c == '~' ? "%7E" : std::string(1, c == ' ' ? '+' : c);
+  return result;
+}
+
+// The text up to the first `end` that no backslash escapes, without the escapes.
+std::string unescaped_until(std::string_view text, char end) {
+  std::string result;
+  for (size_t at = 0; at < text.size() && text[at] != end; ++at) {
+    if (text[at] == '\\' && at + 1 < text.size()) ++at;
+    result += text[at];
+  }
+  return result;
+}
 
 // Reverts the escapes of URLs.
 std::string percent_decoded(std::string_view text) {
@@ -40,26 +65,30 @@ std::string backslashed(std::string_view text) {
 }
 
 // The passwords in URLs, and the values of sensitive names in properties, JSON, JAAS and connection strings.
-std::vector<std::string_view> passwords_in(std::string_view text) {
+std::vector<std::string> passwords_in(std::string_view text) {
   constexpr size_t kPasswordBytesMax = 4096;
-  std::vector<std::string_view> found;
+  std::vector<std::string> found;
   for (size_t at = text.find("://"); at != kNowhere; at = text.find("://", at + 1)) {
     std::string_view rest = text.substr(at + 3, kPasswordBytesMax);
     rest = rest.substr(0, std::min(rest.find('\n'), rest.find("://")));
     const size_t colon = rest.find(':');
     // The password may have an @ that its author forgot to escape.
     for (const size_t end : {rest.find('@'), rest.rfind('@')}) {
-      if (end != kNowhere && colon < end) found.push_back(rest.substr(colon + 1, end - colon - 1));
+      if (end != kNowhere && colon < end) found.emplace_back(rest.substr(colon + 1, end - colon - 1));
     }
   }
   for (const std::string_view name : kSensitiveEndings) {
     for (size_t at = text.find(name); at != kNowhere; at = text.find(name, at + 1)) {
       std::string_view rest = trim_start(text.substr(at + name.size(), kPasswordBytesMax), "\"' ");
       if (!rest.starts_with('=') && !rest.starts_with(':')) continue;
+      if (!is_sensitive(text.substr(0, at + name.size()))) continue;
       rest = trim_start(rest.substr(1), " ");
       const bool is_quoted = rest.starts_with('"') || rest.starts_with('\'');
-      found.push_back(is_quoted ? rest.substr(1, rest.find(rest.front(), 1) - 1)
-                                : rest.substr(0, rest.find_first_of("&;\r\n")));
+      // In a file of properties, the value ends only with its line.
+      const size_t before = text.find_last_of("\n;&?=:", at);
+      if (!is_quoted && (before == kNowhere || text[before] == '\n')) found.push_back(unescaped_until(rest, '\n'));
+      found.push_back(is_quoted ? unescaped_until(rest.substr(1), rest.front())
+                                : std::string(rest.substr(0, rest.find_first_of("&;\r\n"))));
       at += found.back().size();
     }
   }
@@ -96,6 +125,7 @@ void Redactor::add_forms(std::string_view value) {
       keep(part);
       if (!is_text) continue;  // of a keystore, for example
       keep(percent_encoded(part));
+      keep(form_encoded(part));
       keep(percent_decoded(part));
       keep(backslashed(part));
     }
@@ -105,7 +135,7 @@ void Redactor::add_forms(std::string_view value) {
 void Redactor::add_secret(std::string_view value) {
   add_forms(value);
   const std::string lower = to_lower(value);
-  for (const std::string_view password : passwords_in(lower)) add_forms(password);
+  for (const std::string& password : passwords_in(lower)) add_forms(password);
   // Workers split a value at its commas if the property is a list.
   if (trim(value).find('\n') != kNowhere) return;
   for (const std::string_view item : split(value, ',')) {
@@ -117,9 +147,8 @@ void Redactor::add_config(const api::Config& config) {
   for (const auto& [given_name, given_value] : config) {
     const std::string name = to_lower(given_name);
     const std::string value = to_lower(without_placeholders(given_value));
-    const auto is_ending = [&](std::string_view ending) { return name.ends_with(ending); };
-    if (value != "true" && value != "false" && std::ranges::any_of(kSensitiveEndings, is_ending)) add_forms(value);
-    for (const std::string_view password : passwords_in(value)) add_forms(password);
+    if (value != "true" && value != "false" && is_sensitive(name)) add_forms(value);
+    for (const std::string& password : passwords_in(value)) add_forms(password);
   }
 }
 

@@ -31,6 +31,13 @@ TEST(Redactor, hides_the_passwords_inside_a_secret_or_a_configuration) {
             "[hidden] [hidden] [hidden] [hidden] Json password}");
 }
 
+TEST(Redactor, understands_the_escapes_and_spellings_around_a_password) {
+  Redactor redactor = hiding({"user=a\npassword=head;tail", R"({"token": "with\"quote"})", "open sesame~"});
+  redactor.add_config({{"aws.secretKey", "fourth"}, {"access-key", "fifth"}, {"partition.key", "customer"}});
+  EXPECT_EQ(redactor.line("head;tail with\"quote open+sesame%7E fourth fifth customer"),
+            "[hidden] [hidden] [hidden] [hidden] [hidden] customer");
+}
+
 TEST(Redactor, cuts_a_text_without_leaving_the_beginning_of_a_secret) {
   const std::string front(Redactor::kLineBytesMax - 4, '-');
   EXPECT_EQ(hiding({"sesame-opens"}).line(front + "sesame-opens"), front + "[hidden] ...");
