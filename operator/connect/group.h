@@ -38,6 +38,7 @@ struct Worker {
   std::string revision{};              // differs if its image or plugins may differ
   std::string secrets_hash{};          // Workers::hash_of() for the Secrets that it was created with
   std::vector<std::string> secrets{};  // those of spec.secrets that it has mounted
+  Timestamp started_ms = 0;            // of its process, by the clock of its node
 };
 
 struct Group {

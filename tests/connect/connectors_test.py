@@ -1,6 +1,8 @@
 """KafkaConnectors on a real worker, with the file connectors."""
 
 import json
+import os
+import signal
 import unittest
 
 from support import FILE_SINK, FILE_SOURCE, STRINGS, WAIT_SECONDS_MAX, LocalConnect, connect, connector, ready, secret, until
@@ -70,6 +72,18 @@ class Connectors(unittest.TestCase):
         self.declare("reader", "Running", *reader, name=name)
         self.declare("writer", "Running", *writer)
         self.wait_for_lines(out, "one", "two", "one", "two")
+
+    def test_the_state_that_a_killed_worker_has_left_does_not_count(self):
+        out = self.files / "blocking"
+        self.declare("blocking", "Running", FILE_SINK, {"topics": "blocking", "file": str(out)})
+        out.unlink()
+        os.mkfifo(out)  # The next start of the task waits for a reader.
+        os.kill(self.local.worker_pid(), signal.SIGKILL)
+        self.local.wait_for("connector", "blocking", "TasksNotRunning")
+        self.assertEqual(self.local.rest("GET", "/connectors/blocking/status")["tasks"][0]["state"], "RUNNING")
+        with out.open():
+            self.local.wait_for("connector", "blocking", "Running")
+            self.remove("blocking")
 
     def test_while_the_operator_is_down_a_connector_is_deleted_and_another_moves_to_a_new_secret(self):
         self.local.run("topic", "create", "moving")

@@ -48,6 +48,17 @@ std::string share_of_tasks(const api::KafkaConnectorStatus& status, const std::s
 
 }  // namespace
 
+void discard_outdated_states(const Group& group, const KafkaFacts& kafka, Connectors& connectors) {
+  for (auto& [name, connector] : connectors) {
+    for (Instance& task : connector.tasks) {
+      const auto worker = std::ranges::find(group.workers, task.worker_id, &Worker::id);
+      const auto written = kafka.task_times.find(name + "-" + std::to_string(task.id));
+      if (worker == group.workers.end() || written == kafka.task_times.end() || task.state == "UNASSIGNED") continue;
+      if (written->second < worker->started_ms) task = {task.id, "UNKNOWN", task.worker_id};
+    }
+  }
+}
+
 void describe_connector(const std::string& name, const Situation& situation, const Redactor& redactor,
                         api::KafkaConnectorStatus& status) {
   const KafkaFacts& kafka = situation.kafka;

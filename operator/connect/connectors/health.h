@@ -5,6 +5,8 @@
 // Turns what the workers report about a connector into its status. Pure.
 namespace millrace::kafka_connect {
 
+// A worker keeps its ID when it restarts. This makes the states UNKNOWN that its previous process has written.
+void discard_outdated_states(const Group& group, const KafkaFacts& kafka, Connectors& connectors);
 // Sets the states, the tasks, the errors, the lag and the topics. Without an answer of the workers, the states are
 // UNKNOWN.
 void describe_connector(const std::string& name, const Situation& situation, const Redactor& redactor,

@@ -189,6 +189,7 @@ class FactsReader {
       TRY_ASSIGN(const bool is_current, known_.used.catch_up(*known_.cluster, topic));
       if (!is_current) break;
       known_.facts.topics = known_.used.by_connector();
+      known_.facts.task_times = known_.used.task_times();
       known_.facts.has_used_topics = true;
       known_.used_at = now();
     }
@@ -206,6 +207,7 @@ class FactsReader {
     if (known_.used_at < oldest) {
       facts.has_used_topics = false;
       facts.topics.clear();
+      facts.task_times.clear();
     }
     std::erase_if(known_.lags_at, [&](const auto& one) { return one.second < oldest; });
     std::erase_if(facts.lags, [&](const auto& one) { return !known_.lags_at.contains(one.first); });

@@ -23,6 +23,7 @@ struct KafkaFacts {
   bool has_used_topics = false;                            // whether `topics` is known
   std::set<std::string> absent_topics;                // among those that the workers or the connectors would create
   std::shared_ptr<const std::vector<acl::Acl>> acls;  // those that matter to the workers; null: unknown or not enforced
+  std::map<std::string, Timestamp> task_times;        // see UsedTopics
 };
 
 // A connector as it runs, or as it would run.

@@ -32,6 +32,7 @@ Result<bool> UsedTopics::catch_up(kafka_client::Cluster& cluster, const admin::T
     bool has_time = true;
     const Result<bool> read = fetcher.read(kTurn, [&](const kafka_client::ReadRecord& record) {
       if (record.key) apply(as_text(*record.key), !record.value);
+      if (record.key) note_task(as_text(*record.key), record.value ? record.timestamp : kNoTimestamp);
       has_time = clock.now() < end;
       return has_time;
     });
@@ -40,6 +41,15 @@ Result<bool> UsedTopics::catch_up(kafka_client::Cluster& cluster, const admin::T
     if (!has_time || clock.now() >= end) return false;
   }
   return true;
+}
+
+void UsedTopics::note_task(std::string_view key, Timestamp written) {
+  constexpr std::string_view kOfTask = "status-task-";
+  constexpr size_t kKeyBytesMax = 300;
+  if (!key.starts_with(kOfTask) || key.size() > kKeyBytesMax) return;
+  const std::string task(key.substr(kOfTask.size()));
+  task_times_.erase(task);
+  if (written != kNoTimestamp && task_times_.size() < kTotalMax) task_times_.emplace(task, written);
 }
 
 void UsedTopics::apply(std::string_view key, bool is_tombstone) {

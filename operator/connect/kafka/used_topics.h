@@ -21,13 +21,17 @@ class UsedTopics {
   // also after an error. The cluster must have viewed the topic.
   Result<bool> catch_up(kafka_client::Cluster& cluster, const admin::TopicDescription& status_topic);
   const ByConnector& by_connector() const { return topics_; }
+  // When the state of each task was last written, by CONNECTOR-TASK. The REST API does not tell.
+  const std::map<std::string, Timestamp>& task_times() const { return task_times_; }
 
  private:
   void apply(std::string_view key, bool is_tombstone);
+  void note_task(std::string_view key, Timestamp written);
 
   Uuid topic_id_;
   std::map<kafka_client::TopicPartition, Offset> positions_;
   ByConnector topics_;
+  std::map<std::string, Timestamp> task_times_;
   size_t total_ = 0;
 };
 

@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "operator/connect/connectors/health.h"
 #include "operator/connect/kafka/permissions.h"
 #include "operator/connect/run/record.h"
 #include "operator/controller/execute/secrets.h"
@@ -184,6 +185,7 @@ Status GroupRunner::observe(const std::vector<Declared>& declared, Situation& si
   if (poll.has_asked && !poll.connectors)
     poll.connectors = Error{poll.connectors.error().code, redactor_.line(poll.connectors.error().context)};
   situation.kafka = read_kafka_(situation.group, uses_);
+  if (poll.connectors) discard_outdated_states(situation.group, situation.kafka, *poll.connectors);
   return ok();
 }
 

@@ -7,6 +7,7 @@
 #include "operator/connect/workers/blueprint.h"
 #include "operator/connect/workers/plugins.h"
 #include "operator/controller/observe/observe.h"
+#include "operator/kube/time.h"
 
 namespace millrace::kafka_connect {
 
@@ -76,6 +77,10 @@ Worker worker_in(const kube::Object& pod, const api::KafkaConnect& connect, bool
     if (volume.value("name", "").starts_with("secret-") && volume.contains("secret")) {
       worker.secrets.push_back(volume["secret"].value("secretName", ""));
     }
+  }
+  for (const Json& container : list_in_pod(pod, "status", "containerStatuses")) {
+    if (container.value("name", "") != kWorkerContainer) continue;
+    worker.started_ms = kube::time_of(kube::Object(container).text_at({"state", "running", "startedAt"})).value_or(0);
   }
   return worker;
 }
