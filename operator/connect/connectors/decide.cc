@@ -170,6 +170,8 @@ class ConnectorDecider {
     if (Obstacle restarting = restart_on_demand(); !found) found = std::move(restarting);
     plan::Condition health = health_of(status_, spec_.state);
     restart_failed(health);
+    if (health.reason == "Running" && has_just_restarted())
+      health = waiting("Updating", "the tasks have just been restarted after a failure");
     if (!found && !status_.error && (has_changed_within(kSettleTime) || is_sending(ChangeKind::config)))
       found = waiting("Updating", "the workers are applying a change");
     return with_acls(found.value_or(health));
@@ -234,6 +236,13 @@ class ConnectorDecider {
     status_.restarted_for = demand;
     result_.notes.push_back({false, "Restarted", "restarted the connector and its tasks, as its annotation asks"});
     return std::nullopt;
+  }
+
+  // A task that fails on its first record runs for a moment after each restart.
+  bool has_just_restarted() const {
+    constexpr Timestamp kProbationMs = 8'000;
+    return status_.auto_restart &&
+           situation_.now_ms - kube::time_of(status_.auto_restart->last_time.value_or("")).value_or(0) < kProbationMs;
   }
 
   void forget_old_restarts() {

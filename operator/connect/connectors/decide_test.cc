@@ -92,6 +92,7 @@ TEST_F(ConnectorDecisions, restarts_back_off_across_operators_and_begin_anew_aft
     EXPECT_EQ(step(1), "TasksFailed, POST /connectors/c/restart");
   }
   live().tasks[0].state = "RUNNING";
+  EXPECT_EQ(step(5), "Updating");
   step();
   step(599);
   EXPECT_EQ(object_["status"]["autoRestart"]["count"], 8);
