@@ -1,7 +1,7 @@
 # Clusters on real Kubernetes, whichever KUBECONFIG names. Its nodes need the image of `./dev image`.
 # The tests of a group call share_operator() with the same values, and run side by side. Each other test has the cluster
 # to itself, because it stops nodes, the API server or the operator, or changes the installation.
-set(default_values console growth restore security)
+set(default_values connect console growth restore security)
 set(external_metrics hpa lag)
 set(all ${default_values} ${external_metrics} install large lifecycle soak trouble)
 foreach(test IN LISTS all)
@@ -26,4 +26,6 @@ foreach(test IN LISTS all)
 endforeach()
 # These limit the pause of writes during restarts, and need two cores for themselves. They run before all other tests.
 set_tests_properties(kubernetes.large kubernetes.lifecycle PROPERTIES RUN_SERIAL ON COST 20000)
+# It is the longest of its group, so it starts first. It also needs the images of connect_images/build.py.
+set_tests_properties(kubernetes.connect PROPERTIES COST 2600 TIMEOUT 1500)
 set_tests_properties(kubernetes.soak PROPERTIES ENVIRONMENT MILLRACE_SEED=1)
