@@ -12,8 +12,8 @@ operator_library(connect
   TESTS
     kafka/facts_test.cc kafka/permissions_test.cc
     rest/client_test.cc rest/redactor_test.cc
-    connectors/decide_test.cc run/supervisor_test.cc
-    workers/group_names_test.cc workers/trial_test.cc workers/workers_test.cc
+    connectors/decide_test.cc run/group_runner_test.cc run/supervisor_test.cc
+    workers/group_names_test.cc workers/recovery_test.cc workers/trial_test.cc workers/workers_test.cc
   DEPS controller kube/http
   LIBS millrace_re2
   TEST_DEPS local sim broker/io/posix broker/io/sim)

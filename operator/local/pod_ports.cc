@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "operator/kube/guarded.h"
 #include "operator/local/object_rules.h"
 #include "operator/local/pods.h"
 #include "operator/local/stateful_sets.h"
@@ -29,7 +30,7 @@ Result<bool> Pods::give_ports(const std::vector<Object>& pods) {
     Life& life = life_of(pod);
     const bool is_due = !life.process && options_.clock->now() >= life.start_after;
     if (!is_due || life.has_ports) continue;
-    const Result<bool> given = give_ports(pod, pods);
+    const Result<bool> given = kube::guarded([&] { return give_ports(pod, pods); });
     if (given) {
       changed = changed || *given;
       life.has_ports = true;

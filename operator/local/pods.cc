@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "operator/kube/guarded.h"
 #include "operator/kube/time.h"
 #include "operator/local/object_rules.h"
 #include "operator/local/pod_names.h"
@@ -59,7 +60,7 @@ Status Pods::step() {
     TRY_ASSIGN(pods, options_.client->list("Pod", "", {}));
   }
   for (const Object& pod : pods) {
-    note(care_for(pod));
+    note(kube::guarded([&] { return care_for(pod); }));
     note(bound_process_log(*options_.fs, log_path(pod)));
   }
   note(remove_claims());
@@ -212,7 +213,8 @@ bool Pods::stop() {
     life.is_ready = false;
     life.waiting_for = "the local cluster is stopped";
     const Result<Object> pod = options_.client->get(key);
-    if (pod) (void)write_status(*pod, life);  // after a failure the next start corrects the status
+    // After a failure, the next start corrects the status.
+    if (pod) (void)kube::guarded([&, &ended = life] { return write_status(*pod, ended); });
   }
   lives_.clear();
   return true;

@@ -331,5 +331,25 @@ TEST_F(PodsTest, stopping_ends_all_and_the_next_node_starts_the_same_pods) {
   EXPECT_EQ(pod(0).annotation(kPortsAnnotation), R"({"plain":9092})");
 }
 
+TEST_F(PodsTest, a_mistyped_template_does_not_stop_other_pods) {
+  make_set(1);
+  Json odd = set(1).json();
+  odd["metadata"]["name"] = "a";
+  odd["spec"]["template"]["spec"]["containers"][0]["name"] = 3;
+  ASSERT_TRUE(store_->create(Object(odd)).has_value());
+  odd["metadata"]["name"] = "b";
+  odd["spec"]["template"]["spec"] = "x";
+  ASSERT_TRUE(store_->create(Object(odd)).has_value());
+  ASSERT_TRUE(store_->remove(pod(0).key(), "").has_value());
+  for (int i = 0; i < 5; ++i) {
+    EXPECT_FALSE(StatefulSets(*store_).reconcile().has_value());
+    static_cast<void>(pods_->step());
+  }
+  EXPECT_FALSE(pods_->step().has_value());
+  EXPECT_FALSE(pod(0).is_deleting());
+  EXPECT_EQ(ready(pod(0)), "True");
+  EXPECT_TRUE(pods_->stop());
+}
+
 }  // namespace
 }  // namespace millrace::local

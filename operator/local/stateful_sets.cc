@@ -7,6 +7,7 @@
 #include "broker/base/bytes.h"
 #include "broker/base/crc32c.h"
 #include "broker/base/numbers.h"
+#include "operator/kube/guarded.h"
 
 namespace millrace::local {
 
@@ -116,7 +117,7 @@ Status StatefulSets::reconcile() {
   Status first = ok();
   for (const Object& set : sets) {
     if (set.is_deleting()) continue;
-    Status done = reconcile(set);
+    Status done = kube::guarded([&] { return reconcile(set); });
     if (!done && first) first = std::move(done);
   }
   return first;

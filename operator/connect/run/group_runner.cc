@@ -9,6 +9,7 @@
 #include "operator/connect/run/record.h"
 #include "operator/controller/execute/secrets.h"
 #include "operator/controller/logger.h"
+#include "operator/kube/guarded.h"
 
 namespace millrace::kafka_connect {
 namespace {
@@ -83,7 +84,10 @@ void GroupRunner::run() {
     context_.metrics.connect_passes.add();
     Duration next = kPollInterval;
     if (!connect) next = after_failure({}, connect.error());
-    if (connect && connect->uid() == uid_ && !connect->is_deleting()) next = pass(*connect);
+    if (connect && connect->uid() == uid_ && !connect->is_deleting()) {
+      const auto done = kube::guarded([&] { return Result<Duration>(pass(*connect)); });
+      next = done ? *done : after_failure(*connect, done.error());
+    }
     if (!stop_.wait(kPauseMin)) alarm_.wait(next - kPauseMin);
   }
   has_stopped_ = true;

@@ -117,6 +117,37 @@ std::string why_names_are_rejected(const api::KafkaConnect& connect) {
              : "remove these properties from spec.config, because the operator derives them: " + join(reserved, ", ");
 }
 
+// `shape` has an example of each field to check; "*" stands for any name. A null removes a field.
+std::string why_mistyped(const kube::Json& value, const kube::Json& shape, const std::string& path) {
+  if (std::string_view(value.type_name()) != shape.type_name())
+    return path + (shape.is_structured() ? " must be an " : " must be a ") + shape.type_name();
+  if (!shape.is_structured()) return "";
+  for (const auto& item : value.items()) {
+    const std::string name = item.key().substr(0, 100), field = shape.contains("*") ? "*" : name;
+    std::string why;
+    if (shape.is_array()) {
+      why = why_mistyped(item.value(), shape[0], std::string(path).append("[").append(name).append("]"));
+    } else if (shape.contains(field) && (!item.value().is_null() || field == "name" || field == "secretName")) {
+      why = why_mistyped(item.value(), shape[field], std::string(path).append(".").append(java_escaped(name)));
+    }
+    if (!why.empty()) return why;
+  }
+  return "";
+}
+
+// Checks the fields that the operator and the local backend read. Kubernetes checks the others.
+std::string why_template_is_mistyped(const api::KafkaConnect& connect) {
+  if (!connect.merged_over.pod) return "";
+  kube::Json shape = kube::Json::parse(R"({
+    "metadata": {"labels": {"*": ""}, "annotations": {"*": ""}},
+    "spec": {"volumes": [{"name": "", "secret": {"secretName": ""}}],
+             "containers": [{"name": "", "image": "", "command": [""], "args": [""],
+                             "env": [{"name": "", "value": ""}], "ports": [{"name": "", "containerPort": 0}],
+                             "volumeMounts": [{"name": "", "mountPath": ""}]}]}})");
+  shape["spec"]["initContainers"] = shape["spec"]["containers"];
+  return why_mistyped(connect.merged_over.pod->json(), shape, "spec.template.pod");
+}
+
 }  // namespace
 
 bool is_too_old_for_workers(std::string_view version) {
@@ -129,6 +160,7 @@ bool is_too_old_for_workers(std::string_view version) {
 std::optional<plan::Condition> fault_of_config(const api::KafkaConnect& connect) {
   if (connect.object.json()["spec"].dump().size() > kWorkerSpecBytesMax)
     return stalled("InvalidSpec", "the spec is larger than 64 KiB");
+  if (std::string why = why_template_is_mistyped(connect); !why.empty()) return stalled("InvalidSpec", std::move(why));
   if (std::string why = why_names_are_rejected(connect); !why.empty()) return stalled("InvalidConfig", std::move(why));
   if (const std::string mode = exactly_once_of(connect);
       mode != "disabled" && mode != "preparing" && mode != "enabled") {

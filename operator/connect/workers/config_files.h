@@ -13,7 +13,7 @@ namespace millrace::kafka_connect {
 inline constexpr const char* kDirectoryProvider = "org.apache.kafka.common.config.provider.DirectoryConfigProvider";
 inline constexpr const char* kVariableProvider = "org.apache.kafka.common.config.provider.EnvVarConfigProvider";
 
-// The condition Ready if the operator rejects a property, a logger or the image.
+// The condition Ready if the operator rejects a property, a logger, the template or the image.
 std::optional<plan::Condition> fault_of_config(const api::KafkaConnect& connect);
 // Whether this version of Apache Kafka is known to lack the allowlist for the client properties of connectors.
 bool is_too_old_for_workers(std::string_view version);

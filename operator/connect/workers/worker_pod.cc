@@ -74,9 +74,10 @@ Worker worker_in(const kube::Object& pod, const api::KafkaConnect& connect, bool
                 .revision = facts.template_hash,
                 .secrets_hash = pod.annotation(kWorkerSecrets)};
   for (const Json& volume : list_in_pod(pod, "spec", "volumes")) {
-    if (volume.value("name", "").starts_with("secret-") && volume.contains("secret")) {
-      worker.secrets.push_back(volume["secret"].value("secretName", ""));
-    }
+    if (!volume.contains("secret")) continue;
+    const kube::Object fields(volume);
+    if (fields.text_at({"name"}).starts_with("secret-"))
+      worker.secrets.push_back(fields.text_at({"secret", "secretName"}));
   }
   for (const Json& container : list_in_pod(pod, "status", "containerStatuses")) {
     if (container.value("name", "") != kWorkerContainer) continue;

@@ -1,0 +1,28 @@
+// Workers after mistakes, deletions, and faults that coincide.
+
+#include <gtest/gtest.h>
+
+#include "operator/connect/workers/plugins.h"
+#include "operator/connect/workers/workers_test_support.h"
+
+namespace millrace::kafka_connect {
+namespace {
+
+TEST_F(WorkersTest, a_mistyped_template_is_refused) {
+  const auto expect = [&](const std::string& spec, const char* cause) {
+    specify("template: null");
+    specify("template: {pod: {spec: {" + spec + "}}}");
+    EXPECT_TRUE(reaches("InvalidSpec"));
+    EXPECT_PRED2(has, message(), cause);
+  };
+  expect("volumes: [{name: secret-x, secret: {secretName: 123}}]",
+         "spec.template.pod.spec.volumes[0].secret.secretName must be a string");
+  expect("containers: [{name: connect, env: [{name: a}, 4]}]", "env[1] must be an object");
+  expect("initContainers: [{name: a, ports: x}]", "ports must be an array");
+  EXPECT_EQ(starts_, "");
+  specify("template: {pod: {spec: {initContainers: [{name: a, ports: [{containerPort: 1}]}]}}}");
+  EXPECT_TRUE(reaches("Ready"));
+}
+
+}  // namespace
+}  // namespace millrace::kafka_connect
