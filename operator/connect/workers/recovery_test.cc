@@ -24,5 +24,18 @@ TEST_F(WorkersTest, a_mistyped_template_is_refused) {
   EXPECT_TRUE(reaches("Ready"));
 }
 
+TEST_F(WorkersTest, an_added_secret_does_not_shorten_the_canary_but_an_unlisted_one_does) {
+  start_with_secret();
+  secrets_["more"] = {{"p", "x"}};
+  specify("secrets: [{name: more}], config: {a: b}, rollout: {canarySeconds: 3600}");
+  run_minutes(6);
+  EXPECT_EQ(starts_, "1");
+  secrets_.erase("db");
+  specify("secrets: null");
+  specify("secrets: [{name: more}]");
+  run_minutes(6);
+  EXPECT_EQ(starts_, "110");
+}
+
 }  // namespace
 }  // namespace millrace::kafka_connect

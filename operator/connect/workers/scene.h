@@ -28,6 +28,7 @@ struct WorkersScene {
   api::Rollout rollout;
   int64_t rebalance_delay_ms = 0;
   std::string exactly_once;  // as specified
+  std::string credentials;   // of new pods
   bool is_local = false;
   std::vector<WorkerPod> pods;                 // ascending by ordinal
   std::string why_no_pod;                      // why Kubernetes refuses a missing one; "" if it does not

@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "broker/base/strings.h"
 #include "operator/connect/kafka/permissions.h"
 #include "operator/connect/workers/config_files.h"
 #include "operator/connect/workers/group_names.h"
@@ -26,6 +27,13 @@ namespace {
 void append_framed(const api::Config& values, std::string& text) {
   for (const auto& [key, value] : values)
     text.append(key).append("=").append(std::to_string(value.size())).append(":").append(value);
+}
+
+// Whether nothing has changed that a pod with the annotation `had` uses. See present_credentials().
+bool are_still_valid(const std::string& had, const std::string& present) {
+  const std::vector<std::string_view> parts = split(present, ' ');
+  const auto is_present = [&](std::string_view part) { return std::ranges::find(parts, part) != parts.end(); };
+  return std::ranges::all_of(split(had, ' '), is_present);
 }
 
 // When the cluster began to serve clients; none if it does not.
@@ -118,6 +126,7 @@ class Workers::Reconciliation {
     const WorkerRevision wanted = rejected ? *record.wanted : WorkerRevision::of(connect_);
     want_revision(wanted, connect_.object.annotation(desired::kRestart), scene_.now_ms, record);
     record.bootstrap = seen_.login.bootstrap;
+    compare_credentials();
     const bool had_failed = record.has_failed();
     if (!notice_lack_of_image_volumes()) judge_trial(scene_, record);
     if (had_failed && record.is_trying()) {
@@ -181,25 +190,44 @@ class Workers::Reconciliation {
            give_up_image_volumes("Kubernetes refuses pods with image volumes");
   }
 
+  // A hash of the login, followed by " NAME=HASH" for each listed Secret.
+  std::string present_credentials() const {
+    // A cluster that was created again has other topics than those that the workers have read.
+    std::string login =
+        workers_.keys_.certificate + group_.cluster->uid + seen_.login.bootstrap + seen_.login.service_account;
+    append_framed(seen_.login.properties, login);
+    std::string all = workers_.keys_.keyed_hash(login);
+    for (const api::LocalRef& listed : connect_.secrets) {
+      const auto found = evidence_.secrets.find(listed.name);
+      all.append(" ").append(listed.name).append("=");
+      if (found != evidence_.secrets.end()) all += workers_.hash_of({*found});
+    }
+    return all;
+  }
+
+  // Restarts are urgent for the pods whose credentials still differ afterwards.
+  void compare_credentials() {
+    scene_.credentials = present_credentials();
+    for (WorkerPod& pod : scene_.pods) {
+      if (are_still_valid(pod.credentials, scene_.credentials)) pod.credentials = scene_.credentials;
+    }
+  }
+
   Result<WorkerTemplate> present_template() const {
     const WorkersRecord& record = outcome_.record;
     const WorkerRevision& revision = revision_to_run(record, connect_.rollout);
     TRY_ASSIGN(const api::KafkaConnect spec, revision.applied_to(connect_));
     const std::string secrets = workers_.hash_of(evidence_.secrets);
-    // A cluster that was created again has other topics than those that the workers have read.
-    std::string credentials = secrets + workers_.keys_.certificate + group_.cluster->uid + seen_.login.bootstrap +
-                              seen_.login.service_account;
-    append_framed(seen_.login.properties, credentials);
-    Blueprint blueprint{.connect = spec,
-                        .settings = workers_.settings_,
-                        .names = group_.names,
-                        .login = seen_.login,
-                        .exactly_once = exactly_once_step(exactly_once_of(spec), scene_),
-                        .copies_plugins = spec.plugin_delivery == "InitContainer" ||
-                                          (spec.plugin_delivery == "Auto" && !record.why_no_image_volumes.empty()),
-                        .annotations = {{kWorkerRevision, revision.hash()},
-                                        {kWorkerSecrets, secrets},
-                                        {kWorkerCredentials, workers_.keys_.keyed_hash(credentials)}}};
+    Blueprint blueprint{
+        .connect = spec,
+        .settings = workers_.settings_,
+        .names = group_.names,
+        .login = seen_.login,
+        .exactly_once = exactly_once_step(exactly_once_of(spec), scene_),
+        .copies_plugins = spec.plugin_delivery == "InitContainer" ||
+                          (spec.plugin_delivery == "Auto" && !record.why_no_image_volumes.empty()),
+        .annotations = {
+            {kWorkerRevision, revision.hash()}, {kWorkerSecrets, secrets}, {kWorkerCredentials, scene_.credentials}}};
     if (!record.restart.empty()) blueprint.annotations[std::string(desired::kRestart)] = record.restart;
     return worker_template(blueprint, workers_.keys_);
   }

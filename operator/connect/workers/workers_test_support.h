@@ -118,6 +118,20 @@ class WorkersTest : public testing::Test {
     put("Pod", pod_name(ordinal), "status: {" + conditions_with("Ready", fate.empty()) + ", " + fate + "}");
   }
 
+  void run_minutes(int count) {
+    for (int i = 0; i < count; ++i) {
+      EXPECT_TRUE(pass().has_value());
+      run_pods();
+      clock_.advance(std::chrono::minutes(1));
+    }
+  }
+  void start_with_secret() {
+    secrets_["db"] = {{"p", "first"}};
+    specify("secrets: [{name: db}]");
+    ASSERT_TRUE(reaches("Ready"));
+    starts_.clear();
+  }
+
   // Runs passes, a minute apart, until Ready has this reason.
   testing::AssertionResult reaches(const std::string& reason) {
     for (int i = 0; i < 20; ++i) {
