@@ -37,5 +37,20 @@ TEST_F(WorkersTest, an_added_secret_does_not_shorten_the_canary_but_an_unlisted_
   EXPECT_EQ(starts_, "110");
 }
 
+TEST_F(WorkersTest, a_rollback_waits_for_a_secret_that_the_previous_spec_needs) {
+  specify("config: {a: '${dir:/mnt/secrets/db:p}'}");
+  start_with_secret();
+  secrets_ = {{"db2", {}}};
+  specify("secrets: null");
+  specify("secrets: [{name: db2}], config: {a: '${dir:/mnt/secrets/db2:p}', crash: x}");
+  ASSERT_TRUE(reaches("RolloutPaused"));
+  run_minutes(4);
+  EXPECT_PRED2(has, message(), "Secret db,");
+  EXPECT_EQ(starts_, "1");
+  secrets_["db"] = {{"p", "first"}};
+  specify("secrets: [{name: db}]");
+  EXPECT_TRUE(reaches("RolledBack"));
+}
+
 }  // namespace
 }  // namespace millrace::kafka_connect

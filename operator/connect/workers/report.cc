@@ -45,11 +45,15 @@ std::optional<plan::Condition> unready_workers(const Group& group, const Workers
 }
 
 plan::Condition failed_rollout(const WorkersRecord& record, const api::Rollout& rollout) {
-  const bool is_paused = rollout.on_failure == "Pause";
+  const bool is_paused = record.is_paused(rollout);
+  const std::string why = rollout.on_failure == "Pause"
+                              ? "spec.rollout.onFailure is Pause"
+                              : "the previous spec.config needs Secret " + record.trial->lost_secret +
+                                    ", which is missing or no longer in spec.secrets";
   return {
       std::string(plan::kRolloutFailed), ConditionStatus::yes, is_paused ? "RolloutPaused" : "RolledBack",
       "the change of " + record.wanted->change_from(*record.good) + " has failed: " + record.trial->evidence + ". " +
-          (is_paused ? "The rollout is paused and not rolled back, because spec.rollout.onFailure is Pause"
+          (is_paused ? "The rollout is paused and not rolled back, because " + why
                      : "The workers are rolled back to the last configuration that worked") +
           ". Correct the spec, or set annotation " + std::string(desired::kRestart) + " to a new value to try again"};
 }
@@ -62,7 +66,8 @@ plan::Condition readiness_of_workers(const Group& group, const Evidence& evidenc
   if (scene.replicas > 0 && !outcome.missing_acls.empty()) return workers_lack_acls(group, outcome.missing_acls);
   const std::optional<plan::Condition> unready = unready_workers(group, scene, login);
   const WorkerRestarts& restarts = outcome.restarts;
-  if (outcome.record.has_failed() && (scene.rollout.on_failure == "Pause" || (!unready && restarts.outdated == 0))) {
+  if (outcome.record.has_failed() &&
+      (outcome.record.is_paused(scene.rollout) || (!unready && restarts.outdated == 0))) {
     const plan::Condition failure = failed_rollout(outcome.record, scene.rollout);
     return stalled(failure.reason, failure.message);
   }

@@ -81,7 +81,7 @@ std::string exactly_once_step(const std::string& wanted, const WorkersScene& sce
 WorkerRestarts next_worker_restarts(const WorkersScene& scene, const WorkersRecord& record, const std::string& hash,
                                     const std::string& credentials) {
   WorkerRestarts restarts;
-  const bool is_paused = record.has_failed() && scene.rollout.on_failure == "Pause";
+  const bool is_paused = record.is_paused(scene.rollout);
   // Workers with old credentials come first, and then those that have an abandoned revision.
   const auto rank = [&](const WorkerPod& pod) {
     const bool is_abandoned = record.good && pod.revision != record.good->hash();

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "broker/base/strings.h"
+#include "operator/connect/names.h"
 #include "operator/kube/text_hash.h"
 
 namespace millrace::kafka_connect {
@@ -34,6 +35,7 @@ WorkerTrial stored_trial(const kube::Object& record) {
                     .is_proven = flag("proven"),
                     .has_reached_all = flag("reachedAll"),
                     .retries = record.number_at({"trial", "retries"}),
+                    .lost_secret = record.text_at({"trial", "lostSecret"}),
                     .evidence = record.text_at({"trial", "evidence"}),
                     .suspect = record.text_at({"trial", "suspect"})};
   const std::string tasks = record.text_at({"trial", "tasks"});
@@ -54,6 +56,17 @@ WorkerRevision WorkerRevision::of(const api::KafkaConnect& connect) {
 }
 
 std::string WorkerRevision::hash() const { return kube::text_hash(fields.json().dump()); }
+
+std::set<std::string> WorkerRevision::used_secrets() const {
+  const std::string text = fields.json().value("config", Json()).dump();
+  const std::string begin = "${dir:" + std::string(kSecretsDirectory) + "/";
+  std::set<std::string> names;
+  for (size_t at = text.find(begin); at != std::string::npos; at = text.find(begin, at)) {
+    at += begin.size();
+    names.insert(text.substr(at, text.find_first_of(":/}\"", at) - at));
+  }
+  return names;
+}
 
 Result<api::KafkaConnect> WorkerRevision::applied_to(const api::KafkaConnect& connect) const {
   if (of(connect).hash() == hash()) return connect;
@@ -93,6 +106,7 @@ std::string WorkersRecord::to_text() const {
         {"healthy", trial->healthy_ms}, {"failing", trial->failing_ms},     {"missing", trial->missing_ms},
         {"calm", trial->calm_ms},       {"proven", trial->is_proven},       {"retries", trial->retries},
         {"evidence", trial->evidence},  {"suspect", trial->suspect},        {"reachedAll", trial->has_reached_all}};
+    all["trial"]["lostSecret"] = trial->lost_secret;
   }
   return all.dump(-1, ' ', false, Json::error_handler_t::replace);
 }

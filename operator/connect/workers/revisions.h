@@ -15,6 +15,8 @@ struct WorkerRevision {
 
   static WorkerRevision of(const api::KafkaConnect& connect);
   std::string hash() const;
+  // The Secrets that placeholders in its properties refer to.
+  std::set<std::string> used_secrets() const;
   // Error: invalid_argument if the fields are no longer valid.
   Result<api::KafkaConnect> applied_to(const api::KafkaConnect& connect) const;
   // Such as "spec.image, spec.config". It has no values, because they may be secret.
@@ -33,6 +35,7 @@ struct WorkerTrial {
   bool is_proven = false;         // the canary has passed
   bool has_reached_all = false;   // all pods have the revision, or had it when it failed
   int64_t retries = 0;
+  std::string lost_secret{};  // prevents a rollback: only the previous revision uses it, and pods cannot mount it
 
   // After a failure:
   std::string evidence{};
@@ -51,6 +54,9 @@ struct WorkersRecord {
 
   bool has_failed() const { return trial && trial->has_failed(); }
   bool is_trying() const { return trial && !trial->has_failed(); }
+  bool is_paused(const api::Rollout& rollout) const {
+    return has_failed() && (rollout.on_failure == "Pause" || !trial->lost_secret.empty());
+  }
 
   // What is damaged counts as absent.
   static WorkersRecord from(const std::string& text);

@@ -170,7 +170,7 @@ void judge_trial(const WorkersScene& scene, WorkersRecord& record) {
 }
 
 const WorkerRevision& revision_to_run(const WorkersRecord& record, const api::Rollout& rollout) {
-  if (!record.has_failed()) return *record.wanted;
+  if (!record.has_failed() || !record.trial->lost_secret.empty()) return *record.wanted;
   return rollout.on_failure == "Pause" && record.trial->has_reached_all ? *record.wanted : *record.good;
 }
 

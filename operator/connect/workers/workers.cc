@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "broker/base/strings.h"
@@ -51,6 +52,14 @@ std::optional<plan::Condition> fault_of_listed_secrets(const api::KafkaConnect& 
       return waiting("SecretNotFound", "spec.secrets lists a Secret that does not exist: " + listed.name);
   }
   return std::nullopt;
+}
+
+std::string secret_lost_for_rollback(const WorkersRecord& record, const Secrets& secrets) {
+  const std::set<std::string> still_used = record.wanted->used_secrets();
+  for (const std::string& name : record.good->used_secrets()) {
+    if (!secrets.contains(name) && !still_used.contains(name)) return name;
+  }
+  return "";
 }
 
 }  // namespace
@@ -127,6 +136,7 @@ class Workers::Reconciliation {
     want_revision(wanted, connect_.object.annotation(desired::kRestart), scene_.now_ms, record);
     record.bootstrap = seen_.login.bootstrap;
     compare_credentials();
+    if (record.trial) record.trial->lost_secret = secret_lost_for_rollback(record, evidence_.secrets);
     const bool had_failed = record.has_failed();
     if (!notice_lack_of_image_volumes()) judge_trial(scene_, record);
     if (had_failed && record.is_trying()) {
