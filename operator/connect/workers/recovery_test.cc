@@ -52,5 +52,30 @@ TEST_F(WorkersTest, a_rollback_waits_for_a_secret_that_the_previous_spec_needs) 
   EXPECT_TRUE(reaches("RolledBack"));
 }
 
+TEST_F(WorkersTest, an_unready_canary_does_not_keep_a_rotated_secret_from_the_others) {
+  start_with_secret();
+  for (const std::string policy : {"null", "Pause"}) {
+    specify("config: {hang: x" + policy + "}, rollout: {canarySeconds: 60}");
+    specify("rollout: {onFailure: " + policy + "}");
+    run_minutes(3);
+    const std::string before = pod(0).annotation(kWorkerSecrets);
+    secrets_["db"] = {{"p", policy}};
+    run_minutes(5);
+    EXPECT_NE(pod(0).annotation(kWorkerSecrets), before);
+    EXPECT_FALSE(has(file(0), "hang="));
+    EXPECT_PRED2(has, condition("RolloutFailed", "message"), "new credentials");
+  }
+}
+
+TEST_F(WorkersTest, replacing_an_unready_canary_does_not_give_it_more_time) {
+  specify("replicas: 1");
+  start_with_secret();
+  specify("config: {hang: x}");
+  run_minutes(8);
+  secrets_["db"] = {{"p", "second"}};
+  run_minutes(6);
+  EXPECT_PRED2(has, condition("RolloutFailed", "message"), "10 minutes");
+}
+
 }  // namespace
 }  // namespace millrace::kafka_connect

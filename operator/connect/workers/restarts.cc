@@ -9,8 +9,6 @@ namespace millrace::kafka_connect {
 namespace {
 
 constexpr int64_t kAssignmentWaitMs = 30'000;
-// How long a trial may delay each restart for new credentials. It suffices to find a failing task.
-constexpr int64_t kUrgentWaitMs = 90'000;
 
 std::string wait_for_pods(const WorkersScene& scene, bool is_urgent) {
   const auto serving =
@@ -91,8 +89,10 @@ WorkerRestarts next_worker_restarts(const WorkersScene& scene, const WorkersReco
   bool is_first = true;
   for (const WorkerPod& pod : scene.pods) {
     const bool is_stale = pod.credentials != credentials;
+    const bool is_in_the_way = !pod.is_ready && scene.awaits_credentials();
     if (pod.template_hash == hash) is_first = false;
-    if (pod.template_hash == hash || pod.ordinal >= scene.replicas || (is_paused && !is_stale)) continue;
+    if (pod.template_hash == hash || pod.ordinal >= scene.replicas || (is_paused && !is_stale && !is_in_the_way))
+      continue;
     if (pod.is_deleting && pod.is_stranded(scene.now_ms)) continue;
     ++restarts.outdated;
     if (pod.is_deleting) continue;

@@ -31,6 +31,8 @@ WorkerTrial stored_trial(const kube::Object& record) {
                     .healthy_ms = record.number_at({"trial", "healthy"}, -1),
                     .failing_ms = record.number_at({"trial", "failing"}, -1),
                     .missing_ms = record.number_at({"trial", "missing"}, -1),
+                    .unready_ms = record.number_at({"trial", "unready"}, -1),
+                    .blocking_ms = record.number_at({"trial", "blocking"}, -1),
                     .calm_ms = record.number_at({"trial", "calm"}),
                     .is_proven = flag("proven"),
                     .has_reached_all = flag("reachedAll"),
@@ -107,6 +109,8 @@ std::string WorkersRecord::to_text() const {
         {"calm", trial->calm_ms},       {"proven", trial->is_proven},       {"retries", trial->retries},
         {"evidence", trial->evidence},  {"suspect", trial->suspect},        {"reachedAll", trial->has_reached_all}};
     all["trial"]["lostSecret"] = trial->lost_secret;
+    all["trial"]["unready"] = trial->unready_ms;
+    all["trial"]["blocking"] = trial->blocking_ms;
   }
   return all.dump(-1, ' ', false, Json::error_handler_t::replace);
 }

@@ -31,6 +31,8 @@ struct WorkerTrial {
   Timestamp healthy_ms = -1;      // since when all workers are ready and no task is worse off
   Timestamp failing_ms = -1;      // since when tasks keep failing on updated workers
   Timestamp missing_ms = -1;      // since when Kubernetes refuses to create a pod
+  Timestamp unready_ms = -1;      // since when the canary runs without being ready, in any of its pods
+  Timestamp blocking_ms = -1;     // since when an unready canary keeps new credentials from other workers
   Timestamp calm_ms = 0;          // since when there is no WorkersScene::outage
   bool is_proven = false;         // the canary has passed
   bool has_reached_all = false;   // all pods have the revision, or had it when it failed

@@ -42,6 +42,11 @@ bool WorkersScene::is_complete() const {
          });
 }
 
+bool WorkersScene::awaits_credentials() const {
+  return std::any_of(pods.begin(), pods.end(),
+                     [&](const WorkerPod& pod) { return pod.serves() && pod.credentials != credentials; });
+}
+
 Timestamp WorkersScene::last_ready_ms() const {
   Timestamp last = 0;
   for (const WorkerPod& pod : pods) {

@@ -41,6 +41,8 @@ struct WorkersScene {
   bool has_all_pods() const;
   // Whether they are also ready, except for stranded ones, and no pod is leaving.
   bool is_complete() const;
+  // Whether a ready worker has old credentials.
+  bool awaits_credentials() const;
   // When the last worker became ready.
   Timestamp last_ready_ms() const;
 };

@@ -53,7 +53,9 @@ std::string evidence_of_pod(const WorkerPod& pod, const WorkersScene& scene, con
     if (!follows_outage && (!pod.crash->is_from_outside || pod.restarts >= 3)) return plan::crash_words(pod);
   }
   const int64_t minutes = minutes_of_patience(pod, scene, record);
-  const Timestamp since_ms = std::max({pod.since_ms, calm_ms, record.trial->started_ms});
+  const bool continues = pod.obstacle == plan::Obstacle::not_ready && record.trial->unready_ms >= 0;
+  const Timestamp unready_ms = continues ? std::min(pod.since_ms, record.trial->unready_ms) : pod.since_ms;
+  const Timestamp since_ms = std::max({unready_ms, calm_ms, record.trial->started_ms});
   if (minutes == 0 || scene.now_ms - since_ms < minutes * kTrialMinuteMs) return "";
   return "pod " + pod.name + " was not ready for " + std::to_string(minutes) + " minutes" +
          (pod.trouble.empty() ? "" : " (" + pod.trouble + ")");
@@ -77,12 +79,29 @@ void note_running_tasks(const std::vector<TaskSign>& tasks, const std::string& g
   trial.knows_tasks = true;
 }
 
+// These times outlast the canary's pod, which new credentials replace.
+void time_unready_canary(const WorkersScene& scene, const std::string& hash, WorkerTrial& trial) {
+  for (const WorkerPod& pod : scene.pods) {
+    if (pod.revision != hash || pod.is_stranded(scene.now_ms)) continue;
+    track_since(true, scene.now_ms, trial.blocking_ms);
+    if (pod.obstacle == plan::Obstacle::not_ready) track_since(true, scene.now_ms, trial.unready_ms);
+  }
+  if (one_serves_revision(scene, hash) || !scene.outage.empty()) trial.unready_ms = trial.blocking_ms = -1;
+  if (!scene.awaits_credentials() || !trial.lost_secret.empty()) trial.blocking_ms = -1;
+}
+
 void look_for_failure(const WorkersScene& scene, WorkersRecord& record) {
   WorkerTrial& trial = *record.trial;
   const std::string hash = record.wanted->hash();
   for (const WorkerPod& pod : scene.pods) {
     if (pod.revision == hash && !pod.is_deleting) trial.evidence = evidence_of_pod(pod, scene, record);
     if (trial.has_failed()) return;
+  }
+  // The others can only restart safely with the revision that worked.
+  if (trial.blocking_ms >= 0 && scene.now_ms - trial.blocking_ms >= kUrgentWaitMs) {
+    trial.evidence = "no updated worker was ready for " + std::to_string(kUrgentWaitMs / 1000) +
+                     " s, while the others waited for new credentials";
+    return;
   }
   track_since(!scene.why_no_pod.empty() && !one_serves_revision(scene, hash), scene.now_ms, trial.missing_ms);
   if (trial.missing_ms >= 0 && scene.now_ms - trial.missing_ms >= 2 * kTrialMinuteMs) {
@@ -150,6 +169,7 @@ void judge_trial(const WorkersScene& scene, WorkersRecord& record) {
   if (!scene.outage.empty() || is_healthy_for(3 * kTaskStartMs, scene, trial)) trial.failing_ms = -1;
   track_since(scene.outage.empty(), scene.now_ms, trial.calm_ms);
   trial.has_reached_all = scene.has_all_pods() && all_have_revision(scene, hash);
+  time_unready_canary(scene, hash, trial);
   if (scene.outage.empty()) look_for_failure(scene, record);
   if (trial.has_failed()) return;
   const int64_t canary_ms = int64_t{1000} * scene.rollout.canary_seconds;

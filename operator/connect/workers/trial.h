@@ -9,6 +9,9 @@
 // Decides whether a change of the workers has proven itself or has failed. Pure.
 namespace millrace::kafka_connect {
 
+// How long a trial may delay each restart for new credentials. It suffices to find a failing task.
+inline constexpr int64_t kUrgentWaitMs = 90'000;
+
 // Takes up the spec. A new value of `restart` gives a failed revision another try.
 void want_revision(const WorkerRevision& revision, const std::string& restart, Timestamp now_ms, WorkersRecord& record);
 

@@ -49,6 +49,7 @@ class WorkerTrialTest : public testing::Test {
             "sink", config_, {0, "RUNNING", worker}, {{0, trace.empty() ? "RUNNING" : "FAILED", worker, trace}}};
       }
       scene_.tasks = task_signs(connectors, scene_.pods, {"salt", "", "", ""}, Redactor());
+      scene_.credentials = credentials_;
       record_ = WorkersRecord::from(record_.to_text());
       want_revision(new_, restart_, scene_.now_ms, record_);
       judge_trial(scene_, record_);

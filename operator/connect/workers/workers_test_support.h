@@ -162,8 +162,11 @@ class WorkersTest : public testing::Test {
   Secrets secrets_;
   KafkaFacts facts_;
   Redactor redactor_;
-  // The status of a new pod; "": it is ready. By default, the property `crash` makes its worker exit.
+  // The status of a new pod; "": it is ready. By default, the property `crash` makes its worker exit, and `hang` keeps
+  // it unready.
   std::function<std::string(int64_t)> fate_ = [this](int64_t ordinal) {
+    if (has(file(ordinal), "hang="))
+      return "containerStatuses: [{name: connect, ready: false, state: {running: {startedAt: " + now_text() + "}}}]";
     if (!has(file(ordinal), "crash=")) return std::string();
     return "containerStatuses: [{name: connect, state: {terminated: {exitCode: 2, finishedAt: " + now_text() +
            R"(, message: "a.WrapperException: x\n\tat a\nCaused by: a.ConfigException: bad hunter22\n\tat b\n"}}}])";
