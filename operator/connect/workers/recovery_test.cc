@@ -77,5 +77,19 @@ TEST_F(WorkersTest, replacing_an_unready_canary_does_not_give_it_more_time) {
   EXPECT_PRED2(has, condition("RolloutFailed", "message"), "10 minutes");
 }
 
+TEST_F(WorkersTest, a_trial_still_knows_its_tasks_after_the_keys_are_replaced) {
+  const std::string worker = "etl-connect-0.etl-connect.a.svc:8083";
+  connectors_["c"] = {"sink", {}, {0, "RUNNING", worker}, {{0, "RUNNING", worker}}};
+  specify("replicas: 1");
+  ASSERT_TRUE(reaches("Ready"));
+  specify("config: {a: b}");
+  run_minutes(2);
+  ASSERT_EQ(starts_, "00");
+  connectors_["c"].tasks[0].state = "FAILED";
+  remove("Secret", "etl-connect-config");
+  run_minutes(3);
+  EXPECT_PRED2(has, condition("RolloutFailed", "message"), "task 0 of connector c");
+}
+
 }  // namespace
 }  // namespace millrace::kafka_connect

@@ -28,6 +28,7 @@ WorkerTrial stored_trial(const kube::Object& record) {
   };
   WorkerTrial trial{.started_ms = record.number_at({"trial", "started"}),
                     .knows_tasks = flag("knowsTasks"),
+                    .salt_id = record.text_at({"trial", "saltId"}),
                     .healthy_ms = record.number_at({"trial", "healthy"}, -1),
                     .failing_ms = record.number_at({"trial", "failing"}, -1),
                     .missing_ms = record.number_at({"trial", "missing"}, -1),
@@ -109,6 +110,7 @@ std::string WorkersRecord::to_text() const {
         {"calm", trial->calm_ms},       {"proven", trial->is_proven},       {"retries", trial->retries},
         {"evidence", trial->evidence},  {"suspect", trial->suspect},        {"reachedAll", trial->has_reached_all}};
     all["trial"]["lostSecret"] = trial->lost_secret;
+    all["trial"]["saltId"] = trial->salt_id;
     all["trial"]["unready"] = trial->unready_ms;
     all["trial"]["blocking"] = trial->blocking_ms;
   }

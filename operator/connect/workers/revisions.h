@@ -28,6 +28,7 @@ struct WorkerTrial {
   Timestamp started_ms = 0;
   bool knows_tasks = false;
   std::set<std::string> tasks{};  // TaskSign::mark of those that ran before
+  std::string salt_id{};          // WorkersScene::salt_id of these marks
   Timestamp healthy_ms = -1;      // since when all workers are ready and no task is worse off
   Timestamp failing_ms = -1;      // since when tasks keep failing on updated workers
   Timestamp missing_ms = -1;      // since when Kubernetes refuses to create a pod

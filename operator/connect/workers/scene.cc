@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/base/printable.h"
+#include "operator/kube/text_hash.h"
 
 namespace millrace::kafka_connect {
 
@@ -66,7 +67,7 @@ std::vector<TaskSign> task_signs(const Connectors& connectors, const std::vector
     const auto add = [&](const Instance& instance, const std::string& id) {
       if (instance.state == "PAUSED" || instance.state == "STOPPED" || signs.size() >= kWatchedTasksMax) return;
       TaskSign& sign = signs.emplace_back(sign_of_instance(instance, pods));
-      sign.mark = hash + id;
+      sign.mark = kube::text_hash(name).append(id).append(":").append(hash);
       sign.connector = name;
       if (sign.is_running) return;
       if (!id.empty()) sign.words.append("task ").append(id).append(" of ");

@@ -13,7 +13,7 @@ namespace millrace::kafka_connect {
 
 // A task, or a connector itself, that is not paused or stopped.
 struct TaskSign {
-  std::string mark;  // identifies it together with its configuration, so that a changed connector counts as a new one
+  std::string mark;  // IDENTITY:HASH of its configuration, so that a changed connector counts as a new one
   std::string connector;
   std::string words;     // names it, and the cause if it has failed; redacted
   std::string revision;  // of its worker; "" if it is on no ready worker
@@ -29,6 +29,7 @@ struct WorkersScene {
   int64_t rebalance_delay_ms = 0;
   std::string exactly_once;  // as specified
   std::string credentials;   // of new pods
+  std::string salt_id;       // identifies the key of the hashes in TaskSign::mark
   bool is_local = false;
   std::vector<WorkerPod> pods;                 // ascending by ordinal
   std::string why_no_pod;                      // why Kubernetes refuses a missing one; "" if it does not

@@ -66,6 +66,20 @@ void track_since(bool holds, Timestamp now_ms, Timestamp& since_ms) {
   if (holds && since_ms < 0) since_ms = now_ms;
 }
 
+// Hashes with different salts cannot be compared, so the configurations count as unchanged.
+void renew_marks(const WorkersScene& scene, WorkerTrial& trial) {
+  if (!scene.tasks || scene.tasks->empty() || trial.salt_id == scene.salt_id) return;
+  std::set<std::string> renewed;
+  for (const TaskSign& task : *scene.tasks) {
+    const std::string identity = task.mark.substr(0, task.mark.find(':') + 1);
+    const auto old = trial.tasks.lower_bound(identity);
+    if (old != trial.tasks.end() && old->starts_with(identity)) renewed.insert(task.mark);
+    if (trial.suspect.starts_with(identity)) trial.suspect = task.mark;
+  }
+  trial.tasks.swap(renewed);
+  trial.salt_id = scene.salt_id;
+}
+
 // A connector that begins to fail on a worker without the change says nothing about the change.
 void note_running_tasks(const std::vector<TaskSign>& tasks, const std::string& good, WorkerTrial& trial) {
   std::set<std::string> broken;
@@ -131,7 +145,7 @@ void review_failure(const WorkersScene& scene, WorkersRecord& record) {
   });
   trial.suspect.clear();
   if (still_fails && trial.retries < kTrialRetriesMax)
-    trial = {.started_ms = scene.now_ms, .retries = trial.retries + 1};
+    trial = {.started_ms = scene.now_ms, .salt_id = trial.salt_id, .retries = trial.retries + 1};
 }
 
 }  // namespace
@@ -152,13 +166,14 @@ void want_revision(const WorkerRevision& revision, const std::string& restart, T
   } else if (!record.trial) {
     record.trial = WorkerTrial{.started_ms = now_ms};
   } else if (is_new || (is_restarted && record.has_failed())) {
-    record.trial = WorkerTrial{.started_ms = now_ms, .tasks = record.trial->tasks};
+    record.trial = WorkerTrial{.started_ms = now_ms, .tasks = record.trial->tasks, .salt_id = record.trial->salt_id};
   }
 }
 
 void judge_trial(const WorkersScene& scene, WorkersRecord& record) {
   const std::string hash = record.wanted->hash();
   if (!record.good && one_serves_revision(scene, hash)) record.good = record.wanted;
+  if (record.trial) renew_marks(scene, *record.trial);
   if (record.has_failed()) review_failure(scene, record);
   if (!record.is_trying()) return;
   WorkerTrial& trial = *record.trial;

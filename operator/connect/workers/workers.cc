@@ -112,6 +112,7 @@ class Workers::Reconciliation {
   }
 
   void look_at_group() {
+    scene_.salt_id = workers_.keys_.keyed_hash("salt");
     scene_.rollout = connect_.rollout;
     scene_.exactly_once = exactly_once_of(connect_);
     scene_.rebalance_delay_ms = group_.rebalance_delay.count();

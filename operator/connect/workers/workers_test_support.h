@@ -89,7 +89,7 @@ class WorkersTest : public testing::Test {
     Workers workers(client_, clock_, settings_);
     TRY_ASSIGN(Group group, workers.observe(connect, others_));
     TRY_ASSIGN(const WorkersReport report,
-               workers.reconcile(group, {secrets_, Connectors(), "4.3.1", facts_, redactor_}));
+               workers.reconcile(group, {secrets_, connectors_, "4.3.1", facts_, redactor_}));
     for (const plan::Note& note : report.plan.notes) events_.push_back(note.reason);
     const kube::Object& object = group.connect.object;
     TRY(controller::write_status(
@@ -160,6 +160,7 @@ class WorkersTest : public testing::Test {
   Settings settings_;
   std::vector<kube::Object> others_;
   Secrets secrets_;
+  Connectors connectors_;
   KafkaFacts facts_;
   Redactor redactor_;
   // The status of a new pod; "": it is ready. By default, the property `crash` makes its worker exit, and `hang` keeps
