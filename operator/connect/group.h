@@ -42,7 +42,7 @@ struct Worker {
 };
 
 struct Group {
-  api::KafkaConnect connect;
+  api::KafkaConnect connect;                 // `config` is what new workers get, also after a rollback
   std::optional<api::KafkaCluster> cluster;  // none: it is missing or invalid, or does not admit the namespace
   GroupNames names;                          // empty while the group is refused its names
   std::string principal;                     // such as User:etl; "" while it is unknown

@@ -205,6 +205,7 @@ void GroupRunner::learn_secrets(const std::vector<Declared>& declared, Situation
   }
   const Group& group = situation.group;
   for (const std::string& value : group.credentials) redactor_.add_secret(value);
+  redactor_.add_config(valid_->config);
   redactor_.add_config(group.connect.config);
   for (const Declared& one : declared) redactor_.add_config(one.resource.config);
   for (const ConnectorUse& use : uses_) redactor_.add_config(use.config);

@@ -91,5 +91,19 @@ TEST_F(WorkersTest, a_trial_still_knows_its_tasks_after_the_keys_are_replaced) {
   EXPECT_PRED2(has, condition("RolloutFailed", "message"), "task 0 of connector c");
 }
 
+TEST_F(WorkersTest, after_a_rollback_the_group_has_the_properties_that_its_workers_run_with) {
+  ASSERT_TRUE(reaches("Ready"));
+  specify("config: {crash: x, scheduled.rebalance.max.delay.ms: 3600000, exactly.once.source.support: enabled}");
+  ASSERT_TRUE(reaches("RolledBack"));
+  const auto observe = [&] {
+    return *Workers(client_, clock_, settings_).observe(*api::KafkaConnect::from(get("KafkaConnect", "etl")), {});
+  };
+  EXPECT_EQ(observe().rebalance_delay.count(), 0);
+  EXPECT_FALSE(observe().is_exactly_once);
+  EXPECT_TRUE(observe().connect.config.empty());
+  specify("config: {crash: null}");
+  EXPECT_TRUE(observe().is_exactly_once);
+}
+
 }  // namespace
 }  // namespace millrace::kafka_connect

@@ -27,7 +27,7 @@ struct WorkersScene {
   int32_t replicas = 0;
   api::Rollout rollout;
   int64_t rebalance_delay_ms = 0;
-  std::string exactly_once;  // as specified
+  std::string exactly_once;  // of the revision that new pods get
   std::string credentials;   // of new pods
   std::string salt_id;       // identifies the key of the hashes in TaskSign::mark
   bool is_local = false;

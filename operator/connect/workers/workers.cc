@@ -62,6 +62,12 @@ std::string secret_lost_for_rollback(const WorkersRecord& record, const Secrets&
   return "";
 }
 
+void take_up_spec(const api::KafkaConnect& connect, Timestamp now_ms, WorkersRecord& record) {
+  const WorkerRevision wanted =
+      record.wanted && fault_of_config(connect) ? *record.wanted : WorkerRevision::of(connect);
+  want_revision(wanted, connect.object.annotation(desired::kRestart), now_ms, record);
+}
+
 }  // namespace
 
 // One call of reconcile(). It writes the names, the record, the files and the StatefulSet in this order, and deletes
@@ -73,7 +79,7 @@ class Workers::Reconciliation {
         kube_(workers.kube_),
         seen_(workers.seen_),
         group_(group),
-        connect_(group.connect),
+        connect_(workers.specified_),
         evidence_(evidence) {}
 
   Result<WorkersReport> run() {
@@ -114,7 +120,7 @@ class Workers::Reconciliation {
   void look_at_group() {
     scene_.salt_id = workers_.keys_.keyed_hash("salt");
     scene_.rollout = connect_.rollout;
-    scene_.exactly_once = exactly_once_of(connect_);
+    scene_.exactly_once = exactly_once_of(group_.connect);
     scene_.rebalance_delay_ms = group_.rebalance_delay.count();
     if (evidence_.connectors)
       scene_.tasks = task_signs(*evidence_.connectors, scene_.pods, workers_.keys_, evidence_.redactor);
@@ -133,8 +139,7 @@ class Workers::Reconciliation {
     if (outcome_.fault) return only_scale_down();
     // The last accepted revision stays, and still gets new credentials.
     outcome_.fault = rejected;
-    const WorkerRevision wanted = rejected ? *record.wanted : WorkerRevision::of(connect_);
-    want_revision(wanted, connect_.object.annotation(desired::kRestart), scene_.now_ms, record);
+    take_up_spec(connect_, scene_.now_ms, record);
     record.bootstrap = seen_.login.bootstrap;
     compare_credentials();
     if (record.trial) record.trial->lost_secret = secret_lost_for_rollback(record, evidence_.secrets);
@@ -369,15 +374,19 @@ Status Workers::read_keys(const api::KafkaConnect& connect) {
 
 Result<Group> Workers::observe(const api::KafkaConnect& connect, const std::vector<kube::Object>& others) {
   Group group;
-  group.connect = connect;
+  group.connect = specified_ = connect;
   TRY_ASSIGN(seen_, observe_workers(kube_, settings_, others, group));
   TRY(read_keys(connect));
   group.tls = tls_;
   group.principal = seen_.login.principal;
   group.credentials = seen_.login.credentials;
   if (!keys_.key.empty()) group.credentials.push_back(keys_.key);
-  group.is_exactly_once = exactly_once_of(connect) == "enabled";
-  group.rebalance_delay = rebalance_delay_of(connect);
+  WorkersRecord record = seen_.record;
+  take_up_spec(connect, clock_.wall_ms(), record);
+  TRY_ASSIGN(const api::KafkaConnect running, revision_to_run(record, connect.rollout).applied_to(connect));
+  group.connect.config = running.config;
+  group.is_exactly_once = exactly_once_of(running) == "enabled";
+  group.rebalance_delay = rebalance_delay_of(running);
   return group;
 }
 

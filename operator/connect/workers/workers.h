@@ -56,6 +56,7 @@ class Workers {
   kube::Client& kube_;
   const Clock& clock_;
   const Settings& settings_;
+  api::KafkaConnect specified_;  // Group::connect may have other properties
   WorkersObserved seen_;
   RestKeys keys_;
   bool are_keys_stored_ = false;
