@@ -105,5 +105,27 @@ TEST_F(WorkersTest, after_a_rollback_the_group_has_the_properties_that_its_worke
   EXPECT_TRUE(observe().is_exactly_once);
 }
 
+TEST_F(WorkersTest, a_missing_secret_restarts_nothing_and_blocks_no_revert_rollback_or_new_login) {
+  start_with_secret();
+  specify("config: {hang: x}");
+  run_minutes(3);
+  secrets_.clear();
+  specify("config: null");
+  run_minutes(4);
+  EXPECT_EQ(starts_, "11");
+  specify("config: {crash: x}");
+  run_minutes(6);
+  EXPECT_EQ(starts_, "1111");
+  put("KafkaCluster", "k", "status: {listeners: [{name: plain, bootstrapServers: 'moved:1'}]}");
+  run_minutes(4);
+  EXPECT_EQ(starts_, "111110");
+  specify("config: {crash: null, a: '${dir:/mnt/secrets/db:p}'}");
+  run_minutes(4);
+  EXPECT_EQ(starts_, "111110");
+  EXPECT_EQ(condition("Ready", "reason"), "SecretNotFound");
+  specify("secrets: [{name: etl-connect-config}]");
+  EXPECT_TRUE(reaches("InvalidSpec"));
+}
+
 }  // namespace
 }  // namespace millrace::kafka_connect

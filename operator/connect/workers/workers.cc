@@ -34,7 +34,10 @@ void append_framed(const api::Config& values, std::string& text) {
 bool are_still_valid(const std::string& had, const std::string& present) {
   const std::vector<std::string_view> parts = split(present, ' ');
   const auto is_present = [&](std::string_view part) { return std::ranges::find(parts, part) != parts.end(); };
-  return std::ranges::all_of(split(had, ' '), is_present);
+  // A Secret that is missing has no hash, and a restart would only take it from the worker.
+  return std::ranges::all_of(split(had, ' '), [&](std::string_view part) {
+    return is_present(part) || is_present(part.substr(0, part.find('=') + 1));
+  });
 }
 
 // When the cluster began to serve clients; none if it does not.
@@ -44,10 +47,16 @@ std::optional<Timestamp> available_since(const Group& group) {
   return kube::time_of(available->value("lastTransitionTime", "")).value_or(0);
 }
 
-std::optional<plan::Condition> fault_of_listed_secrets(const api::KafkaConnect& connect, const Secrets& secrets) {
+std::optional<plan::Condition> fault_of_listed_secrets(const api::KafkaConnect& connect) {
   for (const api::LocalRef& listed : connect.secrets) {
     if (listed.name == workers_secret_name(connect))
       return stalled("InvalidSpec", "spec.secrets must not list the workers' own Secret " + listed.name);
+  }
+  return std::nullopt;
+}
+
+std::optional<plan::Condition> missing_listed_secret(const api::KafkaConnect& connect, const Secrets& secrets) {
+  for (const api::LocalRef& listed : connect.secrets) {
     if (!secrets.contains(listed.name))
       return waiting("SecretNotFound", "spec.secrets lists a Secret that does not exist: " + listed.name);
   }
@@ -89,8 +98,12 @@ class Workers::Reconciliation {
       outcome_.missing_acls = missing_acls_of_workers(group_, evidence_.kafka);
     look_at_pods();
     look_at_group();
-    outcome_.fault = seen_.fault ? seen_.fault : fault_of_listed_secrets(connect_, evidence_.secrets);
+    outcome_.fault = seen_.fault ? seen_.fault : fault_of_listed_secrets(connect_);
+    const std::optional<plan::Condition> missing =
+        outcome_.fault ? std::nullopt : missing_listed_secret(connect_, evidence_.secrets);
+    if (missing && !outcome_.record.wanted) outcome_.fault = missing;
     if (!outcome_.is_paused && !connect_.is_deleting) TRY(change());
+    if (missing) outcome_.fault = missing;
     return report_on_workers(group_, evidence_, seen_, scene_, outcome_);
   }
 
@@ -302,7 +315,24 @@ class Workers::Reconciliation {
     return ok();
   }
 
+  // While a Secret is missing, a pod counts as updated unless it has another reason to restart and could start again.
+  void spare_pods(const WorkerTemplate& made) {
+    const std::set<std::string> used = revision_to_run(outcome_.record, connect_.rollout).used_secrets();
+    const bool can_start =
+        std::ranges::all_of(used, [&](const std::string& name) { return evidence_.secrets.contains(name); });
+    for (size_t i = 0; i < scene_.pods.size(); ++i) {
+      WorkerPod& pod = scene_.pods[i];
+      const auto keeps = [&](std::string_view name) {
+        return seen_.pods[i].annotation(name) == made.pod.annotation(name);
+      };
+      const bool is_current = pod.credentials == scene_.credentials && keeps(kWorkerRevision) &&
+                              keeps(kWorkerExactlyOnce) && keeps(desired::kRestart);
+      if (is_current || (pod.is_ready && !can_start)) pod.template_hash = made.hash;
+    }
+  }
+
   Status restart_pods(const WorkerTemplate& made, const kube::Object& set) {
+    if (missing_listed_secret(connect_, evidence_.secrets)) spare_pods(made);
     const std::string credentials = made.pod.annotation(kWorkerCredentials);
     outcome_.restarts = next_worker_restarts(scene_, outcome_.record, made.hash, credentials);
     // Kubernetes would create the pod from the previous template.
