@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <array>
 
+#include "broker/base/strings.h"
+#include "operator/connect/names.h"
+
 namespace millrace::kafka_connect {
 
 namespace {
@@ -62,6 +65,26 @@ GroupNames group_names_of(const kube::Object& connect, const api::KafkaCluster& 
   if (names.offset_topic.empty()) names.offset_topic = names.id + "-offsets";
   if (names.status_topic.empty()) names.status_topic = names.id + "-status";
   return names;
+}
+
+std::string group_annotation(const Group& group) {
+  const GroupNames& names = group.names;
+  return group.cluster->uid + "," + names.id + "," + names.config_topic + "," + names.offset_topic + "," +
+         names.status_topic;
+}
+
+std::string name_held_by(const kube::Object& pod, const Group& group) {
+  const std::string text = pod.annotation(kWorkerGroup);
+  const std::vector<std::string_view> parts = split(text, ',');
+  const bool is_own = pod.name_space() == group.connect.name_space && pod.label(kConnectLabel) == group.connect.name;
+  if (is_own || parts.size() != 5 || parts[0] != group.cluster->uid) return "";
+  // A tenant must not be able to hold names that it may not use.
+  if (!admits_workers(*group.cluster, pod.name_space())) return "";
+  const auto held = [&](size_t i) {
+    const std::string name(parts[i]);
+    return why_outside_prefixes(name, pod, *group.cluster).empty() ? name : std::string();
+  };
+  return shared_name(group.names, {held(1), held(2), held(3), held(4)});
 }
 
 bool admits_workers(const api::KafkaCluster& cluster, const std::string& name_space) {

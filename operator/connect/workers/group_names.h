@@ -16,6 +16,12 @@ void record_names(const GroupNames& names, api::KafkaConnectStatus& status);
 // The recorded names, or else those of the spec, or else the defaults.
 GroupNames group_names_of(const kube::Object& connect, const api::KafkaCluster& cluster);
 
+// An annotation of the workers' pods with their cluster and names, because pods outlast their KafkaConnect.
+inline constexpr const char* kWorkerGroup = "millrace.dev/group";
+std::string group_annotation(const Group& group);
+// A name of `group` that this pod of another KafkaConnect uses, such as "topic t"; "" if there is none.
+std::string name_held_by(const kube::Object& pod, const Group& group);
+
 bool admits_workers(const api::KafkaCluster& cluster, const std::string& name_space);
 
 // The condition Ready if the names are invalid, or outside the prefixes of the namespace.

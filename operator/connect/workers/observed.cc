@@ -172,4 +172,24 @@ Result<std::optional<plan::Condition>> standby_of_workers(kube::Client& kube, co
   return std::optional<plan::Condition>();
 }
 
+Result<std::optional<plan::Condition>> lingering_rival(kube::Client& kube, const Group& group) {
+  // "" comes first and covers all namespaces, but the operator may be limited to some.
+  std::set<std::string> name_spaces{"", group.connect.name_space, group.cluster->name_space};
+  if (const auto& more = group.cluster->topic_namespaces) name_spaces.insert(more->begin(), more->end());
+  name_spaces.erase("*");
+  for (const std::string& name_space : name_spaces) {
+    const auto pods = kube.list("Pod", name_space, {{"app.kubernetes.io/name", "kafka-connect"}});
+    if (!pods && pods.error().code == Errc::permission_denied) continue;
+    TRY(pods);
+    for (const kube::Object& pod : *pods) {
+      const std::string held = name_held_by(pod, group);
+      if (held.empty()) continue;
+      return std::optional(waiting(
+          "WaitingForWorkers", pod.key().to_string().append(" must stop first, because it still uses ").append(held)));
+    }
+    if (name_space.empty()) break;
+  }
+  return std::optional<plan::Condition>();
+}
+
 }  // namespace millrace::kafka_connect

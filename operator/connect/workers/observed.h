@@ -28,5 +28,7 @@ Result<WorkersObserved> observe_workers(kube::Client& kube, const Settings& sett
 
 // The condition Ready if a KafkaMirror copies a topic of the group, or may be about to. The group must have a cluster.
 Result<std::optional<plan::Condition>> standby_of_workers(kube::Client& kube, const Group& group);
+// The condition Ready if a pod of another KafkaConnect still uses a name of the group, which must have a cluster.
+Result<std::optional<plan::Condition>> lingering_rival(kube::Client& kube, const Group& group);
 
 }  // namespace millrace::kafka_connect

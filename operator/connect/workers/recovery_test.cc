@@ -127,5 +127,19 @@ TEST_F(WorkersTest, a_missing_secret_restarts_nothing_and_blocks_no_revert_rollb
   EXPECT_TRUE(reaches("InvalidSpec"));
 }
 
+TEST_F(WorkersTest, workers_wait_for_the_pods_of_a_deleted_rival) {
+  ASSERT_TRUE(reaches("Ready"));
+  merge("Pod", "old-connect-0", get("StatefulSet", "etl-connect").json()["spec"]["template"]);
+  put("Pod", "old-connect-0", "metadata: {labels: {millrace.dev/connect: old}}");
+  specify("replicas: 0");
+  ASSERT_TRUE(reaches("ScaledToZero"));
+  specify("replicas: 1");
+  run_minutes(3);
+  EXPECT_EQ(starts_, "01");
+  EXPECT_PRED2(has, message(), "old-connect-0");
+  remove("Pod", "old-connect-0");
+  EXPECT_TRUE(reaches("Ready"));
+}
+
 }  // namespace
 }  // namespace millrace::kafka_connect

@@ -188,6 +188,8 @@ class Workers::Reconciliation {
                                "the workers start when the brokers of " + connect_.cluster.to_string() + " are ready");
     }
     if (outcome_.fault || !begins) return ok();
+    TRY_ASSIGN(outcome_.fault, lingering_rival(kube_, group_));
+    if (outcome_.fault) return ok();
     TRY_ASSIGN(outcome_.fault, standby_of_workers(kube_, group_));
     if (outcome_.fault) return ok();
     if (!outcome_.missing_acls.empty()) outcome_.fault = workers_lack_acls(group_, outcome_.missing_acls);
@@ -247,16 +249,17 @@ class Workers::Reconciliation {
     const WorkerRevision& revision = revision_to_run(record, connect_.rollout);
     TRY_ASSIGN(const api::KafkaConnect spec, revision.applied_to(connect_));
     const std::string secrets = workers_.hash_of(evidence_.secrets);
-    Blueprint blueprint{
-        .connect = spec,
-        .settings = workers_.settings_,
-        .names = group_.names,
-        .login = seen_.login,
-        .exactly_once = exactly_once_step(exactly_once_of(spec), scene_),
-        .copies_plugins = spec.plugin_delivery == "InitContainer" ||
-                          (spec.plugin_delivery == "Auto" && !record.why_no_image_volumes.empty()),
-        .annotations = {
-            {kWorkerRevision, revision.hash()}, {kWorkerSecrets, secrets}, {kWorkerCredentials, scene_.credentials}}};
+    Blueprint blueprint{.connect = spec,
+                        .settings = workers_.settings_,
+                        .names = group_.names,
+                        .login = seen_.login,
+                        .exactly_once = exactly_once_step(exactly_once_of(spec), scene_),
+                        .copies_plugins = spec.plugin_delivery == "InitContainer" ||
+                                          (spec.plugin_delivery == "Auto" && !record.why_no_image_volumes.empty()),
+                        .annotations = {{kWorkerRevision, revision.hash()},
+                                        {kWorkerGroup, group_annotation(group_)},
+                                        {kWorkerSecrets, secrets},
+                                        {kWorkerCredentials, scene_.credentials}}};
     if (!record.restart.empty()) blueprint.annotations[std::string(desired::kRestart)] = record.restart;
     return worker_template(blueprint, workers_.keys_);
   }
