@@ -129,9 +129,11 @@ std::optional<kube::Object> WorkersObserved::find(std::string_view kind) const {
 }
 
 Result<WorkersObserved> observe_workers(kube::Client& kube, const Settings& settings,
-                                        const std::vector<kube::Object>& others, Group& group) {
+                                        const std::vector<kube::Object>& others, const std::string& last_record,
+                                        Group& group) {
   const bool is_local = settings.defaults.is_local;
   WorkersObserved seen;
+  seen.record = WorkersRecord::from(last_record);
   TRY(read_worker_objects(kube, group.connect, settings, seen));
   // Without a StatefulSet of its own, any pods are those of a predecessor.
   if (seen.find("StatefulSet") || seen.record.wanted) TRY(read_worker_pods(kube, is_local, group, seen));

@@ -22,9 +22,11 @@ struct WorkersObserved {
   std::optional<kube::Object> find(std::string_view kind) const;
 };
 
-// Also sets the cluster, the names and the workers of `group`, which has its KafkaConnect.
+// Also sets the cluster, the names and the workers of `group`, which has its KafkaConnect. `last_record` applies if
+// there is no ConfigMap.
 Result<WorkersObserved> observe_workers(kube::Client& kube, const Settings& settings,
-                                        const std::vector<kube::Object>& others, Group& group);
+                                        const std::vector<kube::Object>& others, const std::string& last_record,
+                                        Group& group);
 
 // The condition Ready if a KafkaMirror copies a topic of the group, or may be about to. The group must have a cluster.
 Result<std::optional<plan::Condition>> standby_of_workers(kube::Client& kube, const Group& group);

@@ -141,5 +141,17 @@ TEST_F(WorkersTest, workers_wait_for_the_pods_of_a_deleted_rival) {
   EXPECT_TRUE(reaches("Ready"));
 }
 
+TEST_F(WorkersTest, a_deleted_record_is_written_back) {
+  lasting_ = std::make_unique<Workers>(client_, clock_, settings_);
+  ASSERT_TRUE(reaches("Ready"));
+  specify("config: {crash: x}");
+  ASSERT_TRUE(reaches("RolledBack"));
+  remove("ConfigMap", "etl-connect");
+  run_minutes(1);
+  lasting_.reset();
+  EXPECT_TRUE(reaches("RolledBack"));
+  EXPECT_EQ(starts_, "0111");
+}
+
 }  // namespace
 }  // namespace millrace::kafka_connect

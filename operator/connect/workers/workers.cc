@@ -408,7 +408,8 @@ Status Workers::read_keys(const api::KafkaConnect& connect) {
 Result<Group> Workers::observe(const api::KafkaConnect& connect, const std::vector<kube::Object>& others) {
   Group group;
   group.connect = specified_ = connect;
-  TRY_ASSIGN(seen_, observe_workers(kube_, settings_, others, group));
+  if (const auto map = seen_.find("ConfigMap")) last_record_ = map->text_at({"data", kWorkersRecordKey});
+  TRY_ASSIGN(seen_, observe_workers(kube_, settings_, others, last_record_, group));
   TRY(read_keys(connect));
   group.tls = tls_;
   group.principal = seen_.login.principal;

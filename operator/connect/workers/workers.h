@@ -58,6 +58,7 @@ class Workers {
   const Settings& settings_;
   api::KafkaConnect specified_;  // Group::connect may have other properties
   WorkersObserved seen_;
+  std::string last_record_;  // replaces a deleted ConfigMap
   RestKeys keys_;
   bool are_keys_stored_ = false;
   http::TlsContext tls_;  // for keys_

@@ -86,7 +86,8 @@ class WorkersTest : public testing::Test {
 
   Status pass() {
     TRY_ASSIGN(const api::KafkaConnect connect, api::KafkaConnect::from(get("KafkaConnect", "etl")));
-    Workers workers(client_, clock_, settings_);
+    Workers fresh(client_, clock_, settings_);
+    Workers& workers = lasting_ ? *lasting_ : fresh;
     TRY_ASSIGN(Group group, workers.observe(connect, others_));
     TRY_ASSIGN(const WorkersReport report,
                workers.reconcile(group, {secrets_, connectors_, "4.3.1", facts_, redactor_}));
@@ -158,6 +159,7 @@ class WorkersTest : public testing::Test {
                            }});
   kube::FaultyClient client_{*store_};
   Settings settings_;
+  std::unique_ptr<Workers> lasting_;  // if set, the operator of all passes
   std::vector<kube::Object> others_;
   Secrets secrets_;
   Connectors connectors_;
