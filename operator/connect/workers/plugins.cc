@@ -95,9 +95,13 @@ bool has_plugin_volumes(const kube::Json& pod) {
 
 bool blames_image_volumes(std::string_view refusal) {
   const std::string text = to_lower(refusal);
+  // Pod Security admission names the volumes that it refuses.
+  if (const size_t at = text.find("restricted volume types ("); at != std::string::npos)
+    return text.find("\"plugin-", at) < text.find(')', at);
   // A runtime that does not know image volumes sees a mount without a path on the host.
-  for (const char* const sign : {"mkdir \"\"", "hostpath is empty", "imagevolume", "image volume", "volume type",
-                                 "no volume plugin matched", "].image: field not declared", "not found: \"plugin-"}) {
+  for (const char* const sign :
+       {"mkdir \"\"", "hostpath is empty", "imagevolume", "image volume", "must specify a volume type",
+        "unknown volume type", "no volume plugin matched", "].image: field not declared", "not found: \"plugin-"}) {
     if (text.find(sign) != std::string::npos) return true;
   }
   return false;

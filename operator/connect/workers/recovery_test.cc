@@ -153,5 +153,13 @@ TEST_F(WorkersTest, a_deleted_record_is_written_back) {
   EXPECT_EQ(starts_, "0111");
 }
 
+TEST(ImageVolumes, are_not_blamed_for_other_volumes) {
+  EXPECT_FALSE(blames_image_volumes(R"x(restricted volume types (volume "a" uses restricted volume type "nfs"))x"));
+  EXPECT_FALSE(blames_image_volumes("volumes[3].nfs: Forbidden: may not specify more than 1 volume type"));
+  EXPECT_TRUE(blames_image_volumes("volumes[3]: Required value: must specify a volume type"));
+  EXPECT_TRUE(
+      blames_image_volumes(R"x(restricted volume types (volume "plugin-p" uses restricted volume type "unknown"))x"));
+}
+
 }  // namespace
 }  // namespace millrace::kafka_connect
