@@ -161,5 +161,15 @@ TEST(ImageVolumes, are_not_blamed_for_other_volumes) {
       blames_image_volumes(R"x(restricted volume types (volume "plugin-p" uses restricted volume type "unknown"))x"));
 }
 
+TEST_F(WorkersTest, the_status_names_a_stranded_pod_that_holds_back_exactly_once) {
+  specify("replicas: 3");
+  ASSERT_TRUE(reaches("Ready"));
+  put("Pod", pod_name(0), "metadata: {finalizers: [a.b/node]}");
+  remove("Pod", pod_name(0));
+  specify("config: {exactly.once.source.support: enabled}");
+  run_minutes(10);
+  EXPECT_PRED2(has, message(), "stays at preparing until pod etl-connect-0 is gone");
+}
+
 }  // namespace
 }  // namespace millrace::kafka_connect

@@ -35,6 +35,12 @@ std::optional<plan::Condition> unready_workers(const Group& group, const Workers
   }
   std::string words = "pod " + worst->name + (worst->is_deleting ? " is stopping" : " is not ready");
   if (!worst->is_deleting && !worst->trouble.empty()) words += ": " + worst->trouble;
+  for (const WorkerPod& pod : scene.pods) {
+    if (!pod.is_stranded(scene.now_ms) || scene.exactly_once == "preparing") continue;
+    if (pod.exactly_once == scene.exactly_once || pod.exactly_once == "preparing") continue;
+    words.append("; exactly.once.source.support stays at preparing until pod ").append(pod.name).append(" is gone");
+    break;
+  }
   if (!scene.outage.empty()) {
     words += "; " + scene.outage;
   } else if (!login.guarded_listener.empty() && !scene.is_local) {
