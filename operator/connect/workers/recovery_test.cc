@@ -171,5 +171,20 @@ TEST_F(WorkersTest, the_status_names_a_stranded_pod_that_holds_back_exactly_once
   EXPECT_PRED2(has, message(), "stays at preparing until pod etl-connect-0 is gone");
 }
 
+TEST_F(WorkersTest, the_first_pods_have_their_plugins_if_the_api_server_drops_image_volumes) {
+  admit_set_ = [](const kube::Object& set) {
+    Json stored = set.json();
+    for (Json& volume : stored["spec"]["template"]["spec"]["volumes"]) {
+      if (volume.erase("image") == 0) continue;
+      EXPECT_EQ(set.number_at({"spec", "replicas"}), 0);
+    }
+    return kube::Object(stored);
+  };
+  specify("plugins: [{name: p, image: i}]");
+  ASSERT_TRUE(reaches("Ready"));
+  EXPECT_EQ(starts_, "01");
+  EXPECT_TRUE(pod(0).has({"spec", "initContainers"}));
+}
+
 }  // namespace
 }  // namespace millrace::kafka_connect
