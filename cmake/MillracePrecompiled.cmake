@@ -48,6 +48,9 @@ set(broker cmake/templates/string.h ${common} broker/control/controller_calls.h 
   broker/metadata/records/image_builder.h broker/replication/manager/partition_manager.h broker/server/handler.h)
 set(operator cmake/templates/string.h cmake/templates/json.h ${common} operator/admin/cluster_admin.h operator/desired/desired.h
   operator/kube/client.h operator/plan/plan.h)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")  # GCC would instantiate its templates in every unit
+  list(APPEND operator cmake/templates/operator_uses.h)
+endif()
 
 millrace_precompiled(hot OPTIONS ${millrace_hot_options} DEV ${common} broker/storage/log/log.h)
 millrace_precompiled(cold OPTIONS ${millrace_cold_options} DEV ${broker} broker/groups/state/share_groups.h broker/metadata/state/decisions.h)
