@@ -72,6 +72,9 @@ Json java_arguments(const Blueprint& blueprint) {
     return one.starts_with("-Xmx") || one.starts_with("-Xms") || one.starts_with("-XX:MaxRAM");
   };
   if (std::none_of(given.begin(), given.end(), sizes_heap)) all.push_back(heap_option(blueprint));
+  // The optimizing compiler takes almost half of the CPU time of a start, which matters more on a laptop than
+  // throughput.
+  if (blueprint.is_local()) all.push_back("-XX:TieredStopAtLevel=1");
   for (const std::string& option : given) all.push_back(literal_argument(option));
   if (blueprint.is_local()) all.insert(all.end(), {"-cp", literal_argument(blueprint.settings.kafka_home) + "/libs/*"});
   all.push_back("org.apache.kafka.connect.cli.ConnectDistributed");
