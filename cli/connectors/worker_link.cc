@@ -7,8 +7,8 @@
 #include "cli/objects/connect_views.h"
 #include "cli/session/target.h"
 #include "operator/connect/workers/blueprint.h"
+#include "operator/connect/workers/credentials.h"
 #include "operator/connect/workers/worker_pod.h"
-#include "operator/connect/workers/workers.h"
 
 namespace millrace::cli {
 
@@ -50,11 +50,12 @@ std::string learn_worker_secrets(const ConnectorCall& call, const std::vector<ku
   const kafka_connect::RestKeys keys = kafka_connect::RestKeys::from(data);
   link.redactor.add_secret(keys.key);
   hide_worker_login(data, link.redactor);
-  const std::string hash = kafka_connect::hash_of_secrets(keys, link.secrets);
   for (const kube::Object& pod : pods) {
     const kafka_connect::Worker worker = kafka_connect::worker_in(pod, link.connect, call.proxy == nullptr);
-    if (worker.secrets.empty() || worker.secrets_hash == hash) continue;
-    return "worker " + worker.pod + " has not restarted with the current Secrets yet";
+    for (const auto& [name, hash] : worker.secret_hashes) {
+      if (link.secrets.contains(name) && kafka_connect::hash_of_secret(keys, link.secrets.at(name)) == hash) continue;
+      return "worker " + worker.pod + " has not restarted with the current Secrets yet";
+    }
   }
   return "";
 }

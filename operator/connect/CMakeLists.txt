@@ -6,7 +6,7 @@ operator_library(connect
     run/connectors_pass.cc run/group_runner.cc run/inventory.cc run/poller.cc run/record.cc run/sender.cc run/supervisor.cc
     kafka/connector_names.cc kafka/facts.cc kafka/permissions.cc kafka/sink_lags.cc kafka/storage_topics.cc
     kafka/tenants.cc kafka/used_topics.cc
-    workers/config_files.cc workers/group_names.cc workers/login.cc workers/objects.cc workers/observed.cc
+    workers/config_files.cc workers/credentials.cc workers/group_names.cc workers/login.cc workers/objects.cc workers/observed.cc
     workers/plugins.cc workers/pod_template.cc workers/revisions.cc workers/report.cc workers/rest_keys.cc
     workers/restarts.cc workers/scene.cc workers/trial.cc workers/worker_pod.cc workers/workers.cc
   TESTS

@@ -32,13 +32,11 @@ struct GroupNames {
 struct Worker {
   std::string pod;
   std::string uid;
-  std::string id;                      // HOST:PORT, which Kafka Connect reports as worker_id and serves its API at
-  bool is_ready = false;               // false while the pod is being deleted
-  Timestamp ready_ms = 0;              // since when
-  std::string revision{};              // differs if its image or plugins may differ
-  std::string secrets_hash{};          // Workers::hash_of() for the Secrets that it was created with
-  std::vector<std::string> secrets{};  // those of spec.secrets that it has mounted
-  Timestamp started_ms = 0;            // of its process, by the clock of its node
+  std::string id;          // HOST:PORT, which Kafka Connect reports as worker_id and serves its API at
+  bool is_ready = false;   // false while the pod is being deleted
+  Timestamp ready_ms = 0;  // since when
+  std::map<std::string, std::string> secret_hashes{};  // of the Secrets that it was created with, by name
+  Timestamp started_ms = 0;                            // of its process, by the clock of its node
 };
 
 struct Group {

@@ -205,8 +205,9 @@ class ConnectorDecider {
   }
 
   plan::Condition configure(const api::Config& config) {
-    if (has_placeholders(spec_.config) && !situation_.have_workers_secrets) {
-      return waiting("WaitingForWorkers", "the workers have not all restarted with the current Secrets");
+    for (const std::string& secret : situation_.awaited_secrets) {
+      if (!uses_secret(spec_.config, secret)) continue;
+      return waiting("WaitingForWorkers", "the workers have not all restarted with the current Secret " + secret);
     }
     if (live_ == nullptr) return pursue(creation_of(config, spec_.state), "creating the connector");
     return pursue(update_of(config), "updating the configuration");

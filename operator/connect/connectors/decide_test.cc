@@ -199,6 +199,16 @@ TEST_F(ConnectorDecisions, a_resource_does_not_take_over_a_connector_of_another_
   EXPECT_FALSE(last_.has_finalizer);
 }
 
+TEST_F(ConnectorDecisions, a_change_waits_only_for_the_secrets_that_it_uses) {
+  situation_.group.connect.secrets = {{"db"}};
+  situation_.secrets["db"]["key"] = "value";
+  edit(R"({"spec": {"config": {"password": "${dir:/mnt/secrets/db:key}"}}})");
+  situation_.awaited_secrets = {"d", "db"};
+  EXPECT_EQ(step(), "WaitingForWorkers");
+  situation_.awaited_secrets.erase("db");
+  EXPECT_EQ(step(), "Updating, PUT /connectors/c/config");
+}
+
 TEST_F(ConnectorDecisions, two_autoscalers_never_select_the_same_pods) {
   EXPECT_EQ(last_.status.selector, "millrace.dev/connect=etl");
   situation_.has_several_autoscalers = true;

@@ -62,9 +62,11 @@ std::optional<plan::Condition> check_placeholders(const api::Config& config, con
   return std::nullopt;
 }
 
-bool has_placeholders(const api::Config& config) {
-  return std::ranges::any_of(config,
-                             [](const auto& one) { return one.second.find(kPlaceholderStart) != std::string::npos; });
+bool uses_secret(const api::Config& config, const std::string& secret) {
+  const std::string start = std::string(kPlaceholderStart) + secret;
+  return std::ranges::any_of(config, [&](const auto& one) {
+    return one.second.find(start + ":") != std::string::npos || one.second.find(start + "/") != std::string::npos;
+  });
 }
 
 bool may_name_topics_by_secrets(const api::Config& config) {

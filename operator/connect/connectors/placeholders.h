@@ -10,7 +10,7 @@ namespace millrace::kafka_connect {
 // Why a placeholder would not resolve. Workers would accept it, and pass it to the connector as text.
 std::optional<plan::Condition> check_placeholders(const api::Config& config, const api::KafkaConnect& connect,
                                                   const Secrets& secrets);
-bool has_placeholders(const api::Config& config);
+bool uses_secret(const api::Config& config, const std::string& secret);
 // Otherwise the names of its topics need no redaction, even if they contain a word such as the name of a database user.
 bool may_name_topics_by_secrets(const api::Config& config);
 // Workers of the local backend find their Secrets below their working directory.

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -20,7 +21,7 @@ struct Situation {
   Connectors connectors;
   std::vector<api::ConnectorPlugin> plugins;  // that all ready workers have
   Secrets secrets;
-  bool have_workers_secrets = false;  // all of them were started with `secrets`
+  std::set<std::string> awaited_secrets;  // with whose present values some ready worker has not started
   KafkaFacts kafka;
   bool is_rolling = false;
   bool has_several_autoscalers = false;  // of the KafkaConnect and its KafkaConnectors together

@@ -198,23 +198,28 @@ void GroupRunner::learn_secrets(const std::vector<Declared>& declared, Situation
     redactor_ = {};
     known_secrets_.clear();
   }
-  const std::string hash = workers_.hash_of(situation.secrets);
-  known_secrets_.insert(hash);
-  for (const auto& [name, data] : situation.secrets) {
-    for (const auto& [key, value] : data) redactor_.add_secret(value);
-  }
   const Group& group = situation.group;
+  for (const auto& [name, data] : situation.secrets) {
+    const std::string hash = workers_.hash_of(data);
+    if (known_secrets_.insert(hash).second) {
+      for (const auto& [key, value] : data) redactor_.add_secret(value);
+    }
+    for (const Worker& worker : group.workers) {
+      const bool has_it = worker.secret_hashes.contains(name) && worker.secret_hashes.at(name) == hash;
+      if (worker.is_ready && !has_it) situation.awaited_secrets.insert(name);
+    }
+  }
   for (const std::string& value : group.credentials) redactor_.add_secret(value);
   redactor_.add_config(valid_->config);
   redactor_.add_config(group.connect.config);
   for (const Declared& one : declared) redactor_.add_config(one.resource.config);
   for (const ConnectorUse& use : uses_) redactor_.add_config(use.config);
   // A Secret may have changed while no operator ran.
-  redactor_.withhold(std::ranges::any_of(group.workers, [&](const Worker& one) {
-    return !one.secrets.empty() && !known_secrets_.contains(one.secrets_hash);
-  }));
-  situation.have_workers_secrets =
-      std::ranges::all_of(group.workers, [&](const Worker& one) { return !one.is_ready || one.secrets_hash == hash; });
+  bool knows_all = true;
+  for (const Worker& worker : group.workers) {
+    for (const auto& [name, hash] : worker.secret_hashes) knows_all = knows_all && known_secrets_.contains(hash);
+  }
+  redactor_.withhold(!knows_all);
 }
 
 Result<Duration> GroupRunner::reconcile_workers(const std::vector<Declared>& declared, Situation& situation,

@@ -12,7 +12,6 @@ namespace millrace::kafka_connect {
 // Annotations of the workers' pods, in addition to desired::kTemplateHash, which covers everything.
 inline constexpr const char* kWorkerRevision = "millrace.dev/revision";  // of the fields that can be rolled back
 inline constexpr const char* kWorkerCredentials = "millrace.dev/credentials-hash";  // of the login, keys and Secrets
-inline constexpr const char* kWorkerSecrets = "millrace.dev/secrets-hash";
 inline constexpr const char* kWorkerExactlyOnce = "millrace.dev/exactly-once";
 
 // Where pods have the files of their own Secret. Connectors' placeholders do not reach it.

@@ -58,10 +58,10 @@ TEST_F(WorkersTest, an_unready_canary_does_not_keep_a_rotated_secret_from_the_ot
     specify("config: {hang: x" + policy + "}, rollout: {canarySeconds: 60}");
     specify("rollout: {onFailure: " + policy + "}");
     run_minutes(3);
-    const std::string before = pod(0).annotation(kWorkerSecrets);
+    const std::string before = pod(0).annotation(kWorkerCredentials);
     secrets_["db"] = {{"p", policy}};
     run_minutes(5);
-    EXPECT_NE(pod(0).annotation(kWorkerSecrets), before);
+    EXPECT_NE(pod(0).annotation(kWorkerCredentials), before);
     EXPECT_FALSE(has(file(0), "hang="));
     EXPECT_PRED2(has, condition("RolloutFailed", "message"), "new credentials");
   }

@@ -5,6 +5,7 @@
 
 #include "broker/base/strings.h"
 #include "operator/connect/workers/blueprint.h"
+#include "operator/connect/workers/credentials.h"
 #include "operator/connect/workers/plugins.h"
 #include "operator/controller/observe/observe.h"
 #include "operator/kube/time.h"
@@ -71,14 +72,7 @@ Worker worker_in(const kube::Object& pod, const api::KafkaConnect& connect, bool
                                : facts.name + "." + workers_domain(connect) + ":" + std::to_string(kRestPort),
                 .is_ready = facts.is_ready && !facts.is_deleting,
                 .ready_ms = facts.since_ms,
-                .revision = facts.template_hash,
-                .secrets_hash = pod.annotation(kWorkerSecrets)};
-  for (const Json& volume : list_in_pod(pod, "spec", "volumes")) {
-    if (!volume.contains("secret")) continue;
-    const kube::Object fields(volume);
-    if (fields.text_at({"name"}).starts_with("secret-"))
-      worker.secrets.push_back(fields.text_at({"secret", "secretName"}));
-  }
+                .secret_hashes = secret_hashes_in(pod.annotation(kWorkerCredentials))};
   for (const Json& container : list_in_pod(pod, "status", "containerStatuses")) {
     if (container.value("name", "") != kWorkerContainer) continue;
     worker.started_ms = kube::time_of(kube::Object(container).text_at({"state", "running", "startedAt"})).value_or(0);

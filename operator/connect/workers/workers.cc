@@ -9,6 +9,7 @@
 #include "broker/base/strings.h"
 #include "operator/connect/kafka/permissions.h"
 #include "operator/connect/workers/config_files.h"
+#include "operator/connect/workers/credentials.h"
 #include "operator/connect/workers/group_names.h"
 #include "operator/connect/workers/objects.h"
 #include "operator/connect/workers/plugins.h"
@@ -25,50 +26,11 @@ namespace millrace::kafka_connect {
 
 namespace {
 
-void append_framed(const api::Config& values, std::string& text) {
-  for (const auto& [key, value] : values)
-    text.append(key).append("=").append(std::to_string(value.size())).append(":").append(value);
-}
-
-// Whether nothing has changed that a pod with the annotation `had` uses. See present_credentials().
-bool are_still_valid(const std::string& had, const std::string& present) {
-  const std::vector<std::string_view> parts = split(present, ' ');
-  const auto is_present = [&](std::string_view part) { return std::ranges::find(parts, part) != parts.end(); };
-  // A Secret that is missing has no hash, and a restart would only take it from the worker.
-  return std::ranges::all_of(split(had, ' '), [&](std::string_view part) {
-    return is_present(part) || is_present(part.substr(0, part.find('=') + 1));
-  });
-}
-
 // When the cluster began to serve clients; none if it does not.
 std::optional<Timestamp> available_since(const Group& group) {
   const kube::Json* const available = group.cluster ? group.cluster->object.condition(plan::kAvailable) : nullptr;
   if (available == nullptr || available->value("status", "") != "True") return std::nullopt;
   return kube::time_of(available->value("lastTransitionTime", "")).value_or(0);
-}
-
-std::optional<plan::Condition> fault_of_listed_secrets(const api::KafkaConnect& connect) {
-  for (const api::LocalRef& listed : connect.secrets) {
-    if (listed.name == workers_secret_name(connect))
-      return stalled("InvalidSpec", "spec.secrets must not list the workers' own Secret " + listed.name);
-  }
-  return std::nullopt;
-}
-
-std::optional<plan::Condition> missing_listed_secret(const api::KafkaConnect& connect, const Secrets& secrets) {
-  for (const api::LocalRef& listed : connect.secrets) {
-    if (!secrets.contains(listed.name))
-      return waiting("SecretNotFound", "spec.secrets lists a Secret that does not exist: " + listed.name);
-  }
-  return std::nullopt;
-}
-
-std::string secret_lost_for_rollback(const WorkersRecord& record, const Secrets& secrets) {
-  const std::set<std::string> still_used = record.wanted->used_secrets();
-  for (const std::string& name : record.good->used_secrets()) {
-    if (!secrets.contains(name) && !still_used.contains(name)) return name;
-  }
-  return "";
 }
 
 void take_up_spec(const api::KafkaConnect& connect, Timestamp now_ms, WorkersRecord& record) {
@@ -221,24 +183,9 @@ class Workers::Reconciliation {
            give_up_image_volumes("Kubernetes refuses pods with image volumes");
   }
 
-  // A hash of the login, followed by " NAME=HASH" for each listed Secret.
-  std::string present_credentials() const {
-    // A cluster that was created again has other topics than those that the workers have read.
-    std::string login =
-        workers_.keys_.certificate + group_.cluster->uid + seen_.login.bootstrap + seen_.login.service_account;
-    append_framed(seen_.login.properties, login);
-    std::string all = workers_.keys_.keyed_hash(login);
-    for (const api::LocalRef& listed : connect_.secrets) {
-      const auto found = evidence_.secrets.find(listed.name);
-      all.append(" ").append(listed.name).append("=");
-      if (found != evidence_.secrets.end()) all += workers_.hash_of({*found});
-    }
-    return all;
-  }
-
   // Restarts are urgent for the pods whose credentials still differ afterwards.
   void compare_credentials() {
-    scene_.credentials = present_credentials();
+    scene_.credentials = credentials_annotation(group_, seen_.login, workers_.keys_, evidence_.secrets);
     for (WorkerPod& pod : scene_.pods) {
       if (are_still_valid(pod.credentials, scene_.credentials)) pod.credentials = scene_.credentials;
     }
@@ -248,7 +195,6 @@ class Workers::Reconciliation {
     const WorkersRecord& record = outcome_.record;
     const WorkerRevision& revision = revision_to_run(record, connect_.rollout);
     TRY_ASSIGN(const api::KafkaConnect spec, revision.applied_to(connect_));
-    const std::string secrets = workers_.hash_of(evidence_.secrets);
     Blueprint blueprint{.connect = spec,
                         .settings = workers_.settings_,
                         .names = group_.names,
@@ -258,7 +204,6 @@ class Workers::Reconciliation {
                                           (spec.plugin_delivery == "Auto" && !record.why_no_image_volumes.empty()),
                         .annotations = {{kWorkerRevision, revision.hash()},
                                         {kWorkerGroup, group_annotation(group_)},
-                                        {kWorkerSecrets, secrets},
                                         {kWorkerCredentials, scene_.credentials}}};
     if (!record.restart.empty()) blueprint.annotations[std::string(desired::kRestart)] = record.restart;
     return worker_template(blueprint, workers_.keys_);
@@ -428,12 +373,6 @@ Result<WorkersReport> Workers::reconcile(Group& group, const Evidence& evidence)
   return Reconciliation(*this, group, evidence).run();
 }
 
-std::string Workers::hash_of(const Secrets& secrets) const { return hash_of_secrets(keys_, secrets); }
-
-std::string hash_of_secrets(const RestKeys& keys, const Secrets& secrets) {
-  std::string text;
-  for (const auto& [name, data] : secrets) append_framed(data, text.append("/").append(name).append("/"));
-  return keys.keyed_hash(text);
-}
+std::string Workers::hash_of(const desired::SecretData& secret) const { return hash_of_secret(keys_, secret); }
 
 }  // namespace millrace::kafka_connect

@@ -30,9 +30,6 @@ struct WorkersReport {
   bool is_rolling = false;         // Workers are being replaced, so a plugin or a property may be about to arrive.
 };
 
-// The Worker::secrets_hash of a worker that has these Secrets.
-std::string hash_of_secrets(const RestKeys& keys, const Secrets& secrets);
-
 // Runs the workers of one KafkaConnect. For one thread. Errors: those of kube::Client. Anything that users must
 // correct is a condition instead.
 class Workers {
@@ -45,8 +42,8 @@ class Workers {
   // Follows observe(). Applies the objects that differ, and restarts at most one ready worker. If it has to write the
   // status first, it updates group.connect.object.
   Result<WorkersReport> reconcile(Group& group, const Evidence& evidence);
-  // Follows observe(). The hash reveals nothing about the values to those who can read pods.
-  std::string hash_of(const Secrets& secrets) const;
+  // Follows observe(). For a comparison with Worker::secret_hashes.
+  std::string hash_of(const desired::SecretData& secret) const;
 
  private:
   class Reconciliation;
