@@ -1,5 +1,6 @@
 #include <map>
 #include <nlohmann/json.hpp>
+#include <set>
 #include <thread>
 
 #include <gtest/gtest.h>
@@ -13,6 +14,8 @@
 namespace millrace::app {
 namespace {
 
+using Selectors = std::set<std::string>;
+
 // An API server without objects. It records the requests.
 class ApiRequestsTest : public testing::Test {
  protected:
@@ -23,7 +26,7 @@ class ApiRequestsTest : public testing::Test {
       {
         const MutexLock lock(mutex_);
         const std::string resource = request.path.substr(request.path.rfind('/') + 1);
-        selectors_[resource + (is_watch ? " watch" : " list")] = request.get_param_value("labelSelector");
+        selectors_[resource + (is_watch ? " watch" : " list")].insert(request.get_param_value("labelSelector"));
         changed_.notify_all();
       }
       if (is_watch) return wait_for_end();
@@ -52,14 +55,14 @@ class ApiRequestsTest : public testing::Test {
     const MutexLock lock(mutex_);
     while (!is_over_) changed_.wait(mutex_);
   }
-  // The label selector of the last such request; waits for the first one.
-  std::string selector_of(const std::string& request) {
+  // The label selectors of all such requests; waits until there are `count` different ones.
+  Selectors selectors_of(const std::string& request, size_t count) {
     const MutexLock lock(mutex_);
-    while (!selectors_.contains(request)) changed_.wait(mutex_);
+    while (selectors_[request].size() < count) changed_.wait(mutex_);
     return selectors_.at(request);
   }
 
-  static constexpr size_t kWatchesMax = 16;  // each occupies a thread of the server
+  static constexpr size_t kWatchesMax = 24;  // each occupies a thread of the server
 
   io::posix::PosixFileSystem fs_;
   io::posix::RealClock clock_;
@@ -68,7 +71,7 @@ class ApiRequestsTest : public testing::Test {
   Mutex mutex_;
   Condition changed_;
   bool is_over_ GUARDED_BY(mutex_) = false;
-  std::map<std::string, std::string> selectors_ GUARDED_BY(mutex_);
+  std::map<std::string, Selectors> selectors_ GUARDED_BY(mutex_);
   std::unique_ptr<kube::http::ApiClient> api_;
 };
 
@@ -77,10 +80,12 @@ TEST_F(ApiRequestsTest, the_operator_asks_for_no_pods_and_config_maps_of_others)
       OperatorRuntime::start({.kube = api_.get(), .clock = &clock_, .defaults = {.version = "1"}, .name_spaces = {}});
   ASSERT_TRUE(runtime.has_value()) << runtime.error().to_string();
   for (const std::string resource : {"pods", "services", "configmaps", "statefulsets", "poddisruptionbudgets"}) {
-    EXPECT_EQ(selector_of(resource + " list"), "millrace.dev/cluster") << resource;
-    EXPECT_EQ(selector_of(resource + " watch"), "millrace.dev/cluster") << resource;
+    Selectors wanted{"millrace.dev/cluster"};
+    if (resource == "pods") wanted.insert("millrace.dev/connect");
+    EXPECT_EQ(selectors_of(resource + " list", wanted.size()), wanted) << resource;
+    EXPECT_EQ(selectors_of(resource + " watch", wanted.size()), wanted) << resource;
   }
-  EXPECT_EQ(selector_of("kafkaclusters watch"), "") << "users label them as they like";
+  EXPECT_EQ(selectors_of("kafkaclusters watch", 1), Selectors{""}) << "users label them as they like";
 }
 
 }  // namespace
