@@ -15,6 +15,7 @@ usage: check_tree.py TOP
 - There is no FIXME, and each TODO has an issue number.
 """
 import collections
+import functools
 import pathlib
 import re
 import sys
@@ -72,6 +73,7 @@ def check_folder_sizes():
             problems.append(f"{folder.relative_to(top)}: has {count} C++ files, more than {FOLDER_FILES_MAX}: divide it into parts")
 
 
+@functools.cache
 def anchors(page):
     """The anchors that GitHub makes of the page's headings."""
     text = re.sub(r"^ *```.*?^ *```", "", page.read_text(), flags=re.DOTALL | re.MULTILINE)
@@ -101,6 +103,8 @@ def check_links():
                 check_link(page, text.count("\n", 0, match.start()) + 1, page.parent, match[1])
     for file in sources(".cc", ".h", ".py", ".txt"):
         for number, line in enumerate(file.read_text(errors="replace").splitlines(), 1):
+            if ".md" not in line:
+                continue
             for named in re.findall(r"\b(?:docs|broker|operator|cli)/[\w./-]*\.md(?:#[\w-]+)?", line):
                 check_link(file, number, top, named)
 
@@ -166,10 +170,12 @@ BANNED = [
 def check_banned():
     for file in sources(".cc", ".h"):
         name = str(file.relative_to(top))
-        for number, line in enumerate(file.read_text().splitlines(), 1):
+        text = file.read_text()
+        rules = [(pattern, instead) for pattern, instead, exempt in BANNED if not any(part in name for part in exempt) and pattern.search(text)]
+        for number, line in enumerate(text.splitlines(), 1):
             code = line.split("// tidy: allow", 1)[0] if "// tidy: allow" not in line else ""
-            for pattern, instead, exempt in BANNED:
-                if pattern.search(code) and not any(part in name for part in exempt):
+            for pattern, instead in rules:
+                if pattern.search(code):
                     problems.append(f"{name}:{number}: `{pattern.search(code)[0]}`: {instead}")
 
 
