@@ -5,13 +5,18 @@ usage: report.py BUILD_DIRECTORY [ARGUMENT_OF_CTEST...]
 
 With CI=true, a skipped test or test case fails the run, unless a line of tests/expected-skips.txt matches it, or a line
 of the file that MILLRACE_EXPECTED_SKIPS names.
+
+It also prints the times of the phases in the file that MILLRACE_PHASES names. Each line has a name, the time of the
+beginning in seconds since 1970, and the first line of /proc/stat at that time, separated by tabs.
 """
 
+import itertools
 import os
 import re
 import subprocess
 import sys
 import tempfile
+import time
 from dataclasses import dataclass
 from pathlib import Path
 from xml.etree import ElementTree
@@ -73,6 +78,17 @@ def run_ctest(command: list[str]) -> tuple[int, str]:
     return ctest.returncode, summary
 
 
+def phases(file: Path) -> list[str]:
+    marks = [line.split("\t") for line in file.read_text().splitlines()]
+    marks.append(["now", str(time.time()), Path("/proc/stat").read_text().splitlines()[0]])
+    lines = []
+    for (name, began, before), (_, ended, after) in itertools.pairwise(marks):
+        ticks = [int(last) - int(first) for first, last in zip(before.split()[1:9], after.split()[1:9], strict=True)]
+        _user, nice, _system, idle, waiting, *_others = (count / max(1, sum(ticks)) for count in ticks)
+        lines.append(f"{(float(ended) - float(began)) / 60:5.1f} min {idle + waiting:4.0%} idle {nice:4.0%} at low priority  {name}")
+    return lines
+
+
 def show(title: str, lines: list[str]) -> None:
     if lines:
         print(title, *lines, sep="\n  ", end="\n\n")
@@ -86,6 +102,8 @@ def main(build: str, *arguments: str) -> int:
                                      "--output-junit", str(results), "--test-output-size-passed", str(OUTPUT_BYTES_MAX),
                                      "--test-output-size-failed", str(OUTPUT_BYTES_MAX), *arguments])
         tests = read_results(results) if results.exists() else []  # There is none if ctest has only listed tests.
+    if file := os.environ.get("MILLRACE_PHASES"):
+        show("The phases so far, and their use of the CPU:", phases(Path(file)))
     slowest = sorted(tests, key=lambda test: -test.seconds)[:SLOWEST]
     show("The slowest tests:", [f"{test.seconds:6.0f} s  {test.name}" for test in slowest])
     show("These checks did not fit before the deadline. `./dev check` runs them:", [check for test in tests for check in test.postponed])

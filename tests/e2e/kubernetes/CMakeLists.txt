@@ -25,7 +25,7 @@ foreach(test IN LISTS all)
   set_tests_properties(kubernetes.${test} PROPERTIES LABELS "kubernetes;slow" SKIP_RETURN_CODE 77 TIMEOUT 900 ${size} RESOURCE_LOCK "${locks}")
 endforeach()
 # These limit the pause of writes during restarts, and need two cores for themselves. They run before all other tests.
-set_tests_properties(kubernetes.large kubernetes.lifecycle PROPERTIES RUN_SERIAL ON COST 20000)
+set_tests_properties(kubernetes.large kubernetes.lifecycle PROPERTIES RUN_SERIAL ON COST 20000 LABELS "alone;kubernetes;slow")
 # It is the longest of its group, so it starts first. It also needs the images of connect_images/build.py.
 set_tests_properties(kubernetes.connect PROPERTIES COST 2600 TIMEOUT 1500)
 set_tests_properties(kubernetes.soak PROPERTIES ENVIRONMENT MILLRACE_SEED=1)
