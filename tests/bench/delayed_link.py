@@ -1,34 +1,28 @@
-"""Two network namespaces, joined by a direct link and by one with a long round trip. It needs root, but not netem.
+"""Network namespaces with a long round trip between them. They need root and iptables, but not netem.
 
-The delayed link holds IP packets, so the windows and the congestion control of TCP work as they do between regions. It has
-an MTU of 1,500 bytes and no limit on its bandwidth. The namespaces have no route to any other network, and disappear with
-the last process that uses them.
+Each namespace has a veth pair to a router's namespace, where delay_line.cc holds the IP packets. So the windows and the
+congestion control of TCP work as they do between zones or regions. The links have an MTU of 1,500 bytes and no limit on their
+bandwidth. The namespaces have no route to any other network, and disappear with the last process that uses them.
 """
 
 import contextlib
 import ctypes
 import dataclasses
-import fcntl
 import os
 import pathlib
+import shutil
 import socket
-import struct
 import subprocess
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 
 import harness
 
-# The addresses of the remote namespace. They are in the range for benchmarks of RFC 2544.
-DIRECT_HOST, DELAYED_HOST = "198.18.0.2", "198.18.1.2"
-LOCAL_DIRECT_HOST, LOCAL_DELAYED_HOST = "198.18.0.1", "198.18.1.1"
-TUN = "/dev/net/tun"
+# The addresses of opened(). All addresses are in the range for benchmarks of RFC 2544.
+LOCAL_DIRECT_HOST, DIRECT_HOST, DELAYED_HOST = "198.19.0.1", "198.19.0.2", "198.18.1.2"
 CLONE_NEWNET = 0x40000000
-TUNSETIFF, TUNSETOFFLOAD = 0x400454CA, 0x400454D0
-IFF_TUN, IFF_NO_PI, IFF_VNET_HDR = 0x1, 0x1000, 0x4000
-TUN_F_CSUM, TUN_F_TSO4 = 0x1, 0x2
-QUEUED_PACKETS_MAX = 20_000  # while the relay waits for a core
+PING_SECONDS = 0.5
 PIECE_BYTES = 1 << 20
 SOCKET_SECONDS_MAX = 20
 RAMP_ROUND_TRIPS, COUNTED_SECONDS = 25, 4
@@ -36,8 +30,13 @@ RAMP_ROUND_TRIPS, COUNTED_SECONDS = 25, 4
 
 def missing() -> str | None:
     """The reason why the link cannot be made here, or None."""
-    if os.geteuid() != 0 or not os.path.exists(TUN):
-        return f"network namespaces with a delay need root and {TUN}"
+    if os.geteuid() != 0:
+        return "network namespaces need root"
+    if not shutil.which("iptables"):
+        return "iptables is missing: install the Debian package iptables"
+    tried = harness.run("unshare", "--net", "iptables", "-A", "FORWARD", "-j", "NFQUEUE", check=False)
+    if tried.returncode != 0:
+        return f"cannot make a network namespace with a netfilter queue: {tried.stderr.decode(errors='replace').strip()}"
     return None
 
 
@@ -67,44 +66,49 @@ def returning() -> Iterator[None]:
         os.close(before)
 
 
-def enter_new_namespace() -> None:
-    system_call("unshare", CLONE_NEWNET)
-    harness.run("ip", "link", "set", "lo", "up")
+class Node:
+    """A new namespace, which lasts as long as the stack. A command that follows `launcher` runs in it."""
 
+    def __init__(self, stack: contextlib.ExitStack, host: str = "") -> None:
+        with returning():
+            system_call("unshare", CLONE_NEWNET)
+            self.namespace = open_namespace()
+        stack.callback(os.close, self.namespace)
+        self.host, self.path = host, f"/proc/{os.getpid()}/fd/{self.namespace}"
+        self.launcher = ["nsenter", f"--net={self.path}"]
+        self.run("ip link set lo up")
 
-def bring_up(device: str, host: str) -> None:
-    harness.run("ip", "address", "add", f"{host}/24", "dev", device)
-    harness.run("ip", "link", "set", device, "txqueuelen", QUEUED_PACKETS_MAX, "up")
+    def run(self, command: str) -> None:
+        harness.run(*self.launcher, *command.split())
 
+    def bring_up(self, device: str, host: str) -> None:
+        self.run(f"ip address add {host}/24 dev {device}")
+        self.run(f"ip link set {device} up")
 
-def open_tun(stack: contextlib.ExitStack, host: str) -> int:
-    """With segmentation offload, the relay passes up to 64 KiB at once, and so needs little CPU time."""
-    tun = os.open(TUN, os.O_RDWR | os.O_NONBLOCK)
-    stack.callback(os.close, tun)
-    fcntl.ioctl(tun, TUNSETIFF, struct.pack("16sH22x", b"delayed", IFF_TUN | IFF_NO_PI | IFF_VNET_HDR))
-    fcntl.ioctl(tun, TUNSETOFFLOAD, TUN_F_CSUM | TUN_F_TSO4)
-    bring_up("delayed", host)
-    return tun
+    @contextlib.contextmanager
+    def entered(self) -> Iterator[None]:
+        """The sockets, threads and processes that this thread creates meanwhile belong to the namespace."""
+        with returning():
+            system_call("setns", self.namespace, CLONE_NEWNET)
+            yield
 
 
 @dataclasses.dataclass
 class Link:
+    """The path from this thread's namespace to a remote one."""
+
     round_trip_ms: float
-    remote_namespace: int
+    remote_node: Node
     relay_pid: int
 
-    @contextlib.contextmanager
-    def remote(self) -> Iterator[None]:
-        """The sockets and processes that this thread creates meanwhile belong to the remote namespace."""
-        with returning():
-            system_call("setns", self.remote_namespace, CLONE_NEWNET)
-            yield
+    def remote(self) -> contextlib.AbstractContextManager[None]:
+        return self.remote_node.entered()
 
     @contextlib.contextmanager
     def connection(self) -> Iterator[tuple[socket.socket, socket.socket]]:
         """The local and the remote end of a TCP connection over the delayed link."""
         with self.remote():
-            listener = socket.create_server((DELAYED_HOST, 0))
+            listener = socket.create_server((self.remote_node.host, 0))
         listener.settimeout(SOCKET_SECONDS_MAX)
         with listener, socket.create_connection(listener.getsockname(), SOCKET_SECONDS_MAX) as local, listener.accept()[0] as remote:
             remote.settimeout(SOCKET_SECONDS_MAX)
@@ -113,7 +117,7 @@ class Link:
     def measured_round_trip_ms(self) -> float:
         times = []
         with self.connection() as (local, remote):
-            for _ in range(5):
+            for _ in range(max(5, int(PING_SECONDS * 1000 / max(1, self.round_trip_ms)))):
                 begin = time.perf_counter()
                 local.sendall(b"x")
                 remote.sendall(remote.recv(1))
@@ -121,12 +125,14 @@ class Link:
                 times.append((time.perf_counter() - begin) * 1000)
         return sorted(times)[len(times) // 2]
 
-    def tcp_mb_per_second(self, connections: int, send_buffer_bytes: int = -1) -> float:
-        """The rate of plain TCP from the remote namespace, after its slow start. With -1, the kernel sizes the buffer."""
+    def tcp_mb_per_second(self, connections: int, send_buffer_bytes: int = -1, seconds: tuple[float, float] | None = None) -> float:
+        """The rate of plain TCP from the remote namespace, after its slow start. With -1, the kernel sizes the buffer.
+        `seconds` has the time that does not count, and the time that does."""
+        ramp_seconds, counted_seconds = seconds or (RAMP_ROUND_TRIPS * self.round_trip_ms / 1000, COUNTED_SECONDS)
         with contextlib.ExitStack() as stack:
             ends = [stack.enter_context(self.connection()) for _ in range(connections)]
-            begin = time.monotonic() + RAMP_ROUND_TRIPS * self.round_trip_ms / 1000
-            end = begin + COUNTED_SECONDS
+            begin = time.monotonic() + ramp_seconds
+            end = begin + counted_seconds
 
             def send(remote: socket.socket) -> None:
                 if send_buffer_bytes != -1:
@@ -147,26 +153,56 @@ class Link:
             received = sum(pool.map(receive, [local for local, _ in ends]))
             for sender in senders:
                 sender.result()
-            return received / COUNTED_SECONDS / 1e6
+            return received / counted_seconds / 1e6
+
+
+class Network:
+    """A node for each of the round trips. Between two nodes, the longer one applies."""
+
+    def __init__(self, stack: contextlib.ExitStack, round_trips_ms: Sequence[float], congestion_control: str = "") -> None:
+        self.round_trips_ms, self.router = round_trips_ms, Node(stack)
+        self.nodes = [Node(stack, f"198.18.{index}.2") for index in range(len(round_trips_ms))]
+        self.relay_pids = {one: self.start_delay(stack, queue, one) for queue, one in enumerate(sorted(set(round_trips_ms), reverse=True))}
+        self.router.run("sysctl net.ipv4.ip_forward=1")
+        for index, node in enumerate(self.nodes):
+            gateway = f"198.18.{index}.1"
+            self.router.run(f"ip link add node{index} type veth peer name delayed netns {node.path}")
+            self.router.bring_up(f"node{index}", gateway)
+            node.bring_up("delayed", node.host)
+            option = f"congctl {congestion_control}" if congestion_control else ""
+            node.run(f"ip route add 198.18.0.0/16 via {gateway} {option}")
+            node.run(f"ip route replace local {node.host} dev delayed table local {option}")
+            node.run("sysctl net.ipv4.tcp_no_metrics_save=1")  # or else a connection would inherit from the previous ones
+
+    def start_delay(self, stack: contextlib.ExitStack, queue: int, round_trip_ms: float) -> int:
+        command = [*self.router.launcher, str(harness.BINARIES.parent / "tests/delay_line"), str(queue), str(round(round_trip_ms * 500))]
+        relay = stack.enter_context(subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE))
+        assert relay.stdout and relay.stdout.readline(), "the delay line has failed: its error is above"
+        for index, one in enumerate(self.round_trips_ms):
+            if one == round_trip_ms:
+                for direction in ("-i", "-o"):
+                    self.router.run(f"iptables -A FORWARD {direction} node{index} -j NFQUEUE --queue-num {queue}")
+        return relay.pid
+
+    def link(self, local: int, remote: int) -> Link:
+        round_trip_ms = max(self.round_trips_ms[local], self.round_trips_ms[remote])
+        return Link(round_trip_ms, self.nodes[remote], self.relay_pids[round_trip_ms])
+
+    @contextlib.contextmanager
+    def without_delay(self) -> Iterator[None]:
+        self.router.run("iptables -I FORWARD -j ACCEPT")
+        yield
+        self.router.run("iptables -D FORWARD -j ACCEPT")
 
 
 @contextlib.contextmanager
 def opened(round_trip_ms: float) -> Iterator[Link]:
-    """Meanwhile this thread, and the threads and processes that it starts, are in the local namespace."""
+    """Two namespaces that also have a direct link. Meanwhile this thread is in the local one."""
     with contextlib.ExitStack() as stack:
-        stack.enter_context(returning())
-        enter_new_namespace()
-        with returning():
-            enter_new_namespace()
-            remote = open_namespace()
-            stack.callback(os.close, remote)
-            tuns = [open_tun(stack, DELAYED_HOST)]
-        tuns.append(open_tun(stack, LOCAL_DELAYED_HOST))
-        command = [harness.BINARIES.parent / "tests/delay_line", *map(str, tuns), str(round(round_trip_ms * 1000))]
-        relay = stack.enter_context(subprocess.Popen(command, stdin=subprocess.PIPE, pass_fds=tuns))
-        link = Link(round_trip_ms, remote, relay.pid)
-        harness.run("ip", "link", "add", "direct", "type", "veth", "peer", "name", "direct", "netns", f"/proc/{os.getpid()}/fd/{remote}")
-        bring_up("direct", LOCAL_DIRECT_HOST)
-        with link.remote():
-            bring_up("direct", DIRECT_HOST)
-        yield link
+        network = Network(stack, [round_trip_ms] * 2)
+        local, remote = network.nodes
+        local.run(f"ip link add direct type veth peer name direct netns {remote.path}")
+        local.bring_up("direct", LOCAL_DIRECT_HOST)
+        remote.bring_up("direct", DIRECT_HOST)
+        with local.entered():
+            yield network.link(0, 1)
