@@ -24,7 +24,8 @@ server.
 path of another millrace-broker, or running brokers on 127.0.0.1 with their processes: HOST:PORT=PID, or with three PIDs
 and commas between them. --tuned starts Apache Kafka with settings for two cores. A run with its defaults also lists the
 ratios that disagree with those of docs/start/performance.md. The rows about share groups go to build/versus-queues.json, and
-`--work queue` runs only them.
+`--work queue` runs only them. The rows on a network with delay need root and go to build/versus-delays.json, and
+`--work "delay of"` runs only them.
 
 --curves varies the connections, groups, record bytes, brokers and partitions, and writes build/curves.json.
 
@@ -67,6 +68,7 @@ import beside_kafka  # noqa: E402
 import clusters  # noqa: E402
 import costs  # noqa: E402
 import curves  # noqa: E402
+import delays  # noqa: E402
 import encrypted  # noqa: E402
 import engine  # noqa: E402
 import failover  # noqa: E402
@@ -225,7 +227,10 @@ def plotted(arguments: argparse.Namespace) -> None:
     if arguments.versus:
         name = "versus-tuned" if arguments.tuned else "versus"
         results = versus.measured(arguments.versus, arguments.rounds, arguments.work, arguments.tuned)
+        with_delay = delays.compared(arguments.versus, arguments.rounds, arguments.work, arguments.tuned)
         of_queues = queues.compared(arguments.versus, arguments.rounds, arguments.work, arguments.tuned) | queues.alone(arguments.rounds, arguments.work)
+        if with_delay:
+            write(f"{name}-delays.json", with_delay)
         if of_queues:
             write(f"{name}-queues.json", of_queues)
         if not results:

@@ -1,7 +1,7 @@
 // The least work that a broker can do for a write, for bench.py. It appends each request to a file and answers it,
-// without looking at its content. Prints its port on 127.0.0.1, and runs until it is killed.
+// without looking at its content. Prints its port on HOST or 127.0.0.1, and runs until it is killed.
 //
-//   floor DIRECTORY THREADS flush|cache [FOLLOWER_PORT...]
+//   floor [--host HOST] DIRECTORY THREADS flush|cache [[FOLLOWER_HOST:]PORT...]
 //
 // Each thread has its own file. Followers are further processes of this program. A thread sends them all requests of
 // one turn in one frame, over plain sockets, and waits for their answers.
@@ -22,6 +22,8 @@
 #include <sys/epoll.h>
 #include <sys/socket.h>
 #include <unistd.h>
+
+#include "address.h"
 
 namespace {
 
@@ -69,9 +71,9 @@ void serve(int epoll, int file, bool flushes, const std::vector<int>& followers)
   }
 }
 
-int connect_to(const char* port) {
+int connect_to(const char* follower) {
   const int peer = without_delay(socket(AF_INET, SOCK_STREAM, 0));
-  const sockaddr_in address = loopback(static_cast<uint16_t>(std::stoi(port)));
+  const sockaddr_in address = address_of(follower);
   require(connect(peer, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0, "connect");
   return peer;
 }
@@ -79,8 +81,14 @@ int connect_to(const char* port) {
 }  // namespace
 
 int main(int argc, char** argv) {
+  std::string host = "127.0.0.1";
+  if (argc > 2 && std::string(argv[1]) == "--host") {
+    host = argv[2];
+    argc -= 2;
+    argv += 2;
+  }
   if (argc < 4) {
-    std::fprintf(stderr, "usage: floor DIRECTORY THREADS flush|cache [FOLLOWER_PORT...]\n");
+    std::fprintf(stderr, "usage: floor [--host HOST] DIRECTORY THREADS flush|cache [[FOLLOWER_HOST:]PORT...]\n");
     return 2;
   }
   std::vector<int> epolls(std::stoul(argv[2]));
@@ -91,7 +99,7 @@ int main(int argc, char** argv) {
     for (int i = 4; i < argc; ++i) followers.push_back(connect_to(argv[i]));
     std::thread(serve, epoll, file, std::string(argv[3]) == "flush", followers).detach();
   }
-  const int listener = listen_and_print_port();
+  const int listener = listen_and_print_port(host);
   for (size_t next = 0;; ++next) {
     epoll_event event{.events = EPOLLIN | EPOLLET, .data = {.fd = without_delay(accept(listener, nullptr, nullptr))}};
     require(epoll_ctl(epolls[next % epolls.size()], EPOLL_CTL_ADD, event.data.fd, &event) == 0, "epoll_ctl");

@@ -15,6 +15,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "address.h"
+
 inline constexpr size_t kSizeBytes = 4;
 inline constexpr std::array<char, kSizeBytes + 80> kAnswer{0, 0, 0, 80};  // about the size of a Produce response
 
@@ -24,19 +26,15 @@ inline void require(bool holds, const char* what) {
   std::exit(1);
 }
 
-inline sockaddr_in loopback(uint16_t port) {
-  return {.sin_family = AF_INET, .sin_port = htons(port), .sin_addr = {htonl(INADDR_LOOPBACK)}, .sin_zero = {}};
-}
-
 inline int without_delay(int socket) {
   const int yes = 1;
   require(setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes) == 0, "no socket");
   return socket;
 }
 
-inline int listen_and_print_port() {
+inline int listen_and_print_port(const std::string& host = "127.0.0.1") {
   const int listener = socket(AF_INET, SOCK_STREAM, 0);
-  sockaddr_in address = loopback(0);
+  sockaddr_in address = address_of(host + ":0");
   socklen_t size = sizeof address;
   auto* const any = reinterpret_cast<sockaddr*>(&address);
   require(bind(listener, any, size) == 0 && listen(listener, SOMAXCONN) == 0, "cannot listen");

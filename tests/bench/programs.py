@@ -77,4 +77,4 @@ def requests(mode: str, address: str, seconds: float, connections: int, frames: 
         file.writelines(frames)
         file.flush()
         program = harness.BINARIES.parent / "tests/requests"
-        return json.loads(harness.run(program, mode, address.split(":")[1], seconds, connections, file.name, timeout=300).stdout)
+        return json.loads(harness.run(program, mode, address.removeprefix("127.0.0.1:").removeprefix("localhost:"), seconds, connections, file.name, timeout=300).stdout)

@@ -1,12 +1,12 @@
-// A client that costs little CPU, for bench.py: prints one JSON object. All brokers are on 127.0.0.1.
+// A client that costs little CPU, for bench.py: prints one JSON object. HOST is 127.0.0.1 by default.
 //
-//   requests repeat PORT SECONDS CONNECTIONS FILE
+//   requests repeat [HOST:]PORT SECONDS CONNECTIONS FILE
 //     FILE has Kafka requests with their sizes, as on the wire. Connection i sends the requests i, i + CONNECTIONS, …
 //     in turn, each after the response to the one before. The caller checks that they have had their effect
-//   requests handshakes PORT SECONDS CONNECTIONS FILE
+//   requests handshakes [HOST:]PORT SECONDS CONNECTIONS FILE
 //     opens all connections at once, with TLS. Each sends the first request of FILE, and reads the response. The
 //     certificate is not verified, so that the broker's work counts rather than the client's
-//   requests http PORT SECONDS CONNECTIONS FILE
+//   requests http [HOST:]PORT SECONDS CONNECTIONS FILE
 //     is like repeat with HTTP requests, whose sizes in FILE are not sent. Each response must have status 200
 
 #include <algorithm>
@@ -29,6 +29,8 @@
 #include <sys/epoll.h>
 #include <sys/socket.h>
 #include <unistd.h>
+
+#include "address.h"
 
 namespace {
 
@@ -81,13 +83,13 @@ struct Connection {
 
 class Client {
  public:
-  Client(uint16_t port, size_t connections, std::vector<std::string> requests, std::string_view mode)
+  Client(const sockaddr_in& address, size_t connections, std::vector<std::string> requests, std::string_view mode)
       : requests_(std::move(requests)), is_http_(mode == "http"), connections_(connections) {
     SSL_CTX* const context = mode == "handshakes" ? SSL_CTX_new(TLS_client_method()) : nullptr;
     // OpenSSL's and Java's default. A machine may prefer another group, and P-384 costs several times as much.
     require(context == nullptr || SSL_CTX_set1_groups_list(context, "X25519") == 1, "OpenSSL lacks X25519");
     for (size_t i = 0; i < connections; ++i) {
-      open(connections_[i], port, context);
+      open(connections_[i], address, context);
       connections_[i].next = i;
     }
     SSL_CTX_free(context);
@@ -125,12 +127,10 @@ class Client {
   }
 
  private:
-  void open(Connection& connection, uint16_t port, SSL_CTX* context) const {
+  void open(Connection& connection, const sockaddr_in& address, SSL_CTX* context) const {
     connection.socket = socket(AF_INET, SOCK_STREAM | (context == nullptr ? 0 : SOCK_NONBLOCK), 0);
     const int yes = 1;
     require(setsockopt(connection.socket, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes) == 0, "no socket");
-    const sockaddr_in address{
-        .sin_family = AF_INET, .sin_port = htons(port), .sin_addr = {htonl(INADDR_LOOPBACK)}, .sin_zero = {}};
     const int result = connect(connection.socket, reinterpret_cast<const sockaddr*>(&address), sizeof address);
     require(result == 0 || errno == EINPROGRESS, "no connection");
     // With TLS, the first event reports the connection, and begins the handshake.
@@ -196,11 +196,11 @@ class Client {
 int main(int argc, char** argv) {
   const std::string mode = argc == 6 ? argv[1] : "";
   if (mode != "repeat" && mode != "handshakes" && mode != "http") {
-    std::fprintf(stderr, "usage: requests repeat|handshakes|http PORT SECONDS CONNECTIONS FILE\n");
+    std::fprintf(stderr, "usage: requests repeat|handshakes|http [HOST:]PORT SECONDS CONNECTIONS FILE\n");
     return 2;
   }
   const auto time = std::chrono::duration_cast<Clock::duration>(std::chrono::duration<double>(std::stod(argv[3])));
-  Client client(static_cast<uint16_t>(std::stoi(argv[2])), std::stoul(argv[4]), requests_in(argv[5]), mode);
+  Client client(address_of(argv[2]), std::stoul(argv[4]), requests_in(argv[5]), mode);
   mode == "handshakes" ? client.shake_hands(time) : client.repeat(time);
   client.report();
   return 0;

@@ -33,11 +33,11 @@ def random_id() -> str:
     return base64.urlsafe_b64encode(b"M" + os.urandom(15)).decode().rstrip("=")
 
 
-def brokers_known_at(port: int) -> int:
+def brokers_known_at(host: str, port: int) -> int:
     """Returns the number of brokers in the node's response to Metadata, or 0 if the node does not respond."""
     request = struct.pack(">hhihi", 3, 1, 0, -1, 0)  # Version 1, without a client id and without topics.
     try:
-        with socket.create_connection(("127.0.0.1", port), timeout=2) as connection, connection.makefile("rb") as response:
+        with socket.create_connection((host, port), timeout=2) as connection, connection.makefile("rb") as response:
             connection.sendall(struct.pack(">i", len(request)) + request)
             return int.from_bytes(response.read(12)[8:], "big")
     except OSError:
@@ -46,13 +46,15 @@ def brokers_known_at(port: int) -> int:
 
 class ApacheKafka:
     """One or three nodes, with ids from 1. With `measured`, the JVM has the options of Apache Kafka's own start script.
-    Otherwise it has options that save CPU in a short run."""
+    Otherwise it has options that save CPU in a short run. `places` has the host and the launcher of each node, for other
+    network namespaces."""
 
     release = "broker"  # a folder of tests/apache_kafka
 
-    def __init__(self, nodes=1, measured=False, **properties):
+    def __init__(self, nodes=1, measured=False, places=None, **properties):
+        self.hosts, self.launchers = zip(*(places or [("127.0.0.1", [])] * nodes), strict=True)
         self.ports, self.controller_ports = free_ports(nodes), free_ports(nodes)
-        self.bootstrap = ",".join(f"127.0.0.1:{port}" for port in self.ports)
+        self.bootstrap = ",".join(f"{host}:{port}" for host, port in zip(self.hosts, self.ports, strict=True))
         self.properties = {name.replace("_", "."): value for name, value in properties.items()}
         self.options = MEASURED_OPTIONS if measured else OPTIONS
         self.more_listeners = []
@@ -70,10 +72,11 @@ class ApacheKafka:
 
     def settings(self, node: int) -> dict[str, object]:
         replicas, in_sync = (3, 2) if len(self.ports) >= 3 else (1, 1)
-        listeners = ",".join([f"PLAINTEXT://127.0.0.1:{self.ports[node - 1]}", f"CONTROLLER://127.0.0.1:{self.controller_ports[node - 1]}",
+        own = self.hosts[node - 1]
+        listeners = ",".join([f"PLAINTEXT://{own}:{self.ports[node - 1]}", f"CONTROLLER://{own}:{self.controller_ports[node - 1]}",
                               *self.more_listeners])
         return {"process.roles": "broker,controller", "node.id": node, "log.dirs": f"{self.directory}/{node}",
-                "controller.quorum.bootstrap.servers": ",".join(f"127.0.0.1:{port}" for port in self.controller_ports),
+                "controller.quorum.bootstrap.servers": ",".join(f"{host}:{port}" for host, port in zip(self.hosts, self.controller_ports, strict=True)),
                 "listeners": listeners, "advertised.listeners": listeners,
                 "listener.security.protocol.map": "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL",
                 "inter.broker.listener.name": "PLAINTEXT", "controller.listener.names": "CONTROLLER",
@@ -88,14 +91,14 @@ class ApacheKafka:
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="millrace-kafka-"))
         atexit.register(self.remove)
         cluster = random_id()
-        voters = ",".join(f"{node}@127.0.0.1:{port}:{random_id()}" for node, port in enumerate(self.controller_ports, 1))
+        voters = ",".join(f"{node}@{self.hosts[node - 1]}:{port}:{random_id()}" for node, port in enumerate(self.controller_ports, 1))
         files = [self.directory / f"{node}.properties" for node in range(1, len(self.ports) + 1)]
         for node, file in enumerate(files, 1):
             file.write_text("".join(f"{name}={value}\n" for name, value in self.settings(node).items()))
             run("java", *OPTIONS, *common, "kafka.tools.StorageTool", "format", "-t", cluster, "-c", file, "--initial-controllers", voters)
-        for file in files:
+        for file, launcher in zip(files, self.launchers, strict=True):
             with open(file.with_suffix(".log"), "wb") as log:
-                self.processes.append(subprocess.Popen(["java", *self.options, *common, "-Dkafka.log.level=info", "kafka.Kafka", file],
+                self.processes.append(subprocess.Popen([*launcher, "java", *self.options, *common, "-Dkafka.log.level=info", "kafka.Kafka", file],
                                                        stdin=subprocess.DEVNULL, stdout=log, stderr=log))
         until(self.is_ready, lambda: f"Apache Kafka is ready\n{self.logs()}", START_SECONDS_MAX)
         return self
@@ -103,7 +106,7 @@ class ApacheKafka:
     def is_ready(self) -> bool:
         if any(process.poll() is not None for process in self.processes):
             raise AssertionError(f"Apache Kafka exited before it was ready\n{self.logs()}")
-        return all(brokers_known_at(port) == len(self.ports) for port in self.ports)
+        return all(brokers_known_at(host, port) == len(self.ports) for host, port in zip(self.hosts, self.ports, strict=True))
 
     def logs(self) -> str:
         return "".join(f"---- node {log.stem}\n{log.read_text(errors='replace')[-LOG_END:]}" for log in sorted(self.directory.glob("*.log")))

@@ -131,10 +131,12 @@ def run(*command, input=None, timeout=120, check=True):
 class Broker:
     """One process of millrace-broker and its data directory. stop() and kill() keep the directory for the next start()."""
 
-    host, launcher = "127.0.0.1", []  # subclasses may run it elsewhere
+    host, launcher = "127.0.0.1", []  # a subclass or `place` may run it elsewhere
     program = BINARIES / "millrace-broker"
 
-    def __init__(self, **properties):
+    def __init__(self, place=None, **properties):
+        if place:
+            self.host, self.launcher = place
         self.kafka_port, self.http_port = free_ports(2)
         self.bootstrap = f"{self.host}:{self.kafka_port}"
         self.directory = tempfile.mkdtemp(prefix="millrace-test-")
@@ -199,14 +201,14 @@ class Broker:
 
 class Cluster:
     """Brokers 0, 1, … of one cluster. The first `voters` brokers form the metadata quorum, and each broker knows their
-    addresses."""
+    addresses. `places` has the host and the launcher of each broker, for other network namespaces."""
 
-    def __init__(self, count=3, voters=3, **properties):
-        rpc = free_ports(count)
-        quorum = ",".join(f"{i}@127.0.0.1:{rpc[i]}" for i in range(voters))
+    def __init__(self, count=3, voters=3, places=None, **properties):
+        rpc = [f"{places[i][0] if places else '127.0.0.1'}:{port}" for i, port in enumerate(free_ports(count))]
+        quorum = ",".join(f"{i}@{rpc[i]}" for i in range(voters))
         settings = {"default_replication_factor": "3", "min_insync_replicas": "2", **properties}
         self.brokers = [Broker(node_id=str(i), broker_rack=f"rack-{i}", millrace_cluster_id=CLUSTER_ID, controller_quorum_voters=quorum,
-                               millrace_rpc_listener=f"127.0.0.1:{rpc[i]}", **settings) for i in range(count)]
+                               millrace_rpc_listener=rpc[i], place=places and places[i], **settings) for i in range(count)]
         self.bootstrap = ",".join(broker.bootstrap for broker in self.brokers)
 
     def start(self, brokers=None):
