@@ -41,7 +41,7 @@ inline constexpr size_t kMessageBatchBytesMax = 1024 * 1024;          // record 
 inline constexpr size_t kMessageEntriesMax = 4096;                    // partitions in one message of any kind
 inline constexpr size_t kSubscriptionsPerMessageMax = 1024;           // in one Subscribe
 inline constexpr size_t kLinkWindowBytes = 8 * 1024 * 1024;           // not yet acknowledged, apart from catching up
-inline constexpr size_t kPartitionWindowBytes = 2 * 1024 * 1024;      // not yet acknowledged of one partition
+inline constexpr size_t kPartitionWindowBytes = 4 * 1024 * 1024;      // not yet acknowledged of one partition
 inline constexpr size_t kCatchUpWindowBytes = 2 * 1024 * 1024;        // the same for each line that reads the log
 inline constexpr size_t kUnsentBytesMax = 2 * kMessageBatchBytesMax;  // PeerLink::unsent_bytes() at which senders stop
 

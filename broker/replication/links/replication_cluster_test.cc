@@ -392,5 +392,19 @@ TEST_F(ReplicationClusterTest, a_flush_that_ends_after_the_leader_stops_waiting_
   EXPECT_TRUE(*a_.find("t")->is_acknowledged(appended));
 }
 
+TEST_F(ReplicationClusterTest, four_large_batches_travel_in_one_round_trip_and_leave_room_for_other_partitions) {
+  create({kA, kB});
+  create({kA, kB}, "other");
+  network_.block(kB, kA);
+  for (int i = 0; i < 6; ++i) append(a_, {std::string(1'000'000, 'x')});
+  run(milliseconds(100));
+  append(a_, {"a"}, Acks::all, "other");
+  run(milliseconds(100));
+  EXPECT_EQ(at(b_).log_end, Offset{4});
+  EXPECT_EQ(at(b_, "other").log_end, Offset{1});
+  network_.unblock(kB, kA);
+  EXPECT_TRUE(run_until([&] { return is_level(b_); }));
+}
+
 }  // namespace
 }  // namespace millrace::replication
