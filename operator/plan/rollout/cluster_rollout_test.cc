@@ -268,6 +268,12 @@ TEST_F(RolloutPlan, a_deleted_config_map_loses_neither_what_worked_nor_what_fail
   EXPECT_EQ(memory(), "1Gi") << "also if the ConfigMap goes together with the change";
 }
 
+TEST_F(RolloutPlan, a_change_that_was_rolled_back_is_not_offered_as_an_update) {
+  fail();
+  ASSERT_EQ(memory(), "1Gi");
+  for (const Condition& one : plan().conditions) EXPECT_NE(one.type, kUpdateAvailable);
+}
+
 TEST_F(RolloutPlan, a_recovery_rolls_a_paused_change_back) {
   spec()["rollout"]["onFailure"] = "Pause";
   fail();
