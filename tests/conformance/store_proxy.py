@@ -1,4 +1,4 @@
-"""A TCP proxy on loopback that adds latency and outages to an HTTP/1.1 server.
+"""A TCP proxy that adds latency and outages to an HTTP/1.1 server.
 
 Each connection has a thread, which moves the bytes with splice(2) and does not copy them. The proxy does not parse HTTP:
 a response begins when the server sends after the client has.
@@ -24,12 +24,12 @@ class StoreProxy:
     """`latency` is the range of seconds by which each response is delayed. While `is_down` is set, the proxy closes every
     connection that is used. A request whose first line contains `fails_at` sets it. All three may change at any time."""
 
-    def __init__(self, address, latency=(0, 0), lowest_priority=False):
+    def __init__(self, address, latency=(0, 0), lowest_priority=False, listen_on="127.0.0.1"):
         host, port = address.split(":")
         self.latency, self.is_down, self.fails_at, self.exchanges = latency, False, None, []
         self._server_address = host, int(port)
-        self._listener = socket.create_server(("127.0.0.1", 0), backlog=512)
-        self.endpoint = f"http://127.0.0.1:{self._listener.getsockname()[1]}"
+        self._listener = socket.create_server((listen_on, 0), backlog=512)
+        self.endpoint = f"http://{listen_on}:{self._listener.getsockname()[1]}"
         threading.Thread(target=self._accept, args=(lowest_priority,), daemon=True).start()
 
     def close(self):

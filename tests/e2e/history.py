@@ -181,7 +181,7 @@ class GroupReader(group_reader.GroupReader):
     news = {KafkaError._TRANSPORT, KafkaError._TIMED_OUT, KafkaError._ALL_BROKERS_DOWN}
 
     def __init__(self, history, bootstrap):
-        super().__init__(bootstrap, history.topic, history.partitions, history.group_id, **RECONNECT, **history.login)
+        super().__init__(bootstrap, history.topic, history.partitions, history.group_id, **RECONNECT | history.login)
         self.history, self.wrong = history, history.wrong
 
     def add_wrong(self, what):

@@ -118,7 +118,7 @@ class Dashboards(unittest.TestCase):
                  for name, address in (("active", status["operator"]["http"]), ("idle", idle))]
         api_server = cls.enterClassContext(pod_list(pods))
         cls.start_idle_operator(api_server, idle)
-        cls.prometheus = cls.enterClassContext(prometheus(PROMETHEUS, cls.folder, api_server))
+        cls.prometheus = cls.enterClassContext(prometheus(PROMETHEUS, cls.folder, api_server=api_server))
         until(lambda: cls.values("up") == [1] * len(pods), lambda: f"{cls.prometheus.query('up')}\n{(cls.folder / 'operator.log').read_text()}")
 
     @classmethod

@@ -4,6 +4,7 @@ import contextlib
 import json
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import urllib.error
@@ -11,8 +12,6 @@ import urllib.parse
 import urllib.request
 from collections.abc import Iterator
 from typing import Any
-
-import yaml
 
 from harness import STOP_SECONDS_MAX, TOP, free_ports, skip, until
 
@@ -62,13 +61,11 @@ class Prometheus:
 
 
 @contextlib.contextmanager
-def prometheus(program: str, folder: pathlib.Path, api_server: str) -> Iterator[Prometheus]:
-    """Changes only the intervals, and the address of the API server, which a pod would get from its environment."""
-    config = yaml.safe_load((PLAIN / "kubernetes.yml").read_text())
-    config["global"] = {"scrape_interval": "2s", "evaluation_interval": "2s"}
-    for job in config["scrape_configs"]:
-        job["kubernetes_sd_configs"][0]["api_server"] = api_server
-    (folder / "prometheus.yml").write_text(yaml.safe_dump(config))
+def prometheus(program: str, folder: pathlib.Path, interval: str = "2s", **discovery: Any) -> Iterator[Prometheus]:
+    """Changes only the intervals and the options of the discovery, such as `api_server`, which a pod would get from its environment."""
+    options = "".join(f"    {name}: {json.dumps(value)}\n" for name, value in discovery.items())
+    config = (PLAIN / "kubernetes.yml").read_text().replace("- role: pod\n", f"- role: pod\n{options}")
+    (folder / "prometheus.yml").write_text(re.sub(r"(?<=_interval: )\w+", interval, config))
     shutil.copy(PLAIN / "rules.yml", folder)
     [port] = free_ports(1)
     log, server = folder / "prometheus.log", Prometheus(port)

@@ -15,7 +15,8 @@ ANSWER_SECONDS_MAX = 10
 RESOURCES = {
     **{name: ("api/v1", f"{kind}s") for kind in ("event", "pod", "secret", "service") for name in (kind, f"{kind}s")},
     **{name: ("apis/millrace.dev/v1alpha1", f"{kind}s")
-       for kind in ("kafkacluster", "kafkaconnect", "kafkaconnector", "kafkamirror", "kafkatopic", "kafkauser") for name in (kind, f"{kind}s")},
+       for kind in ("kafkacluster", "kafkaconnect", "kafkaconnector", "kafkagroup", "kafkamirror", "kafkaschema", "kafkatopic", "kafkauser")
+       for name in (kind, f"{kind}s")},
     "deployment": ("apis/apps/v1", "deployments"),
     "pvc": ("api/v1", "persistentvolumeclaims"),
 }

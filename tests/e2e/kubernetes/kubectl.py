@@ -8,6 +8,7 @@ import os
 import pathlib
 import re
 import shutil
+import socket
 import subprocess
 import sys
 import unittest
@@ -73,6 +74,13 @@ def apply(manifest):
 
 def condition(thing, kind):
     return next((one for one in (thing or {}).get("status", {}).get("conditions", []) if one["type"] == kind), {})
+
+
+def address_for_pods() -> str:
+    node = next(one["address"] for one in get("nodes")[0]["status"]["addresses"] if one["type"] == "InternalIP")
+    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as route:
+        route.connect((node, 9))  # This only selects a route, and sends nothing.
+        return str(route.getsockname()[0])
 
 
 def power(what, node):

@@ -8,7 +8,6 @@ import datetime
 import json
 import pathlib
 import re
-import socket
 import subprocess
 import tempfile
 import textwrap
@@ -18,7 +17,7 @@ import unittest
 import uuid
 from typing import Any
 
-from kubectl import RESOURCES, TOP, apply, get, kubectl, share_operator, until
+from kubectl import RESOURCES, TOP, address_for_pods, apply, get, kubectl, share_operator, until
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, KafkaException, Producer, TopicPartition
 from minio import BUCKET, REGION, Minio
@@ -27,13 +26,6 @@ PLACE, CLUSTER, GROUP = "kafka", "orders", "billing"
 INPUT, OUTPUTS, PARTITIONS = "orders", ("debits", "credits"), range(3)
 READY_SECONDS_MAX, CALL_SECONDS_MAX = 180, 30
 Settings = dict[str, Any]
-
-
-def address_for_pods() -> str:
-    node = next(one["address"] for one in get("nodes")[0]["status"]["addresses"] if one["type"] == "InternalIP")
-    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as route:
-        route.connect((node, 9))  # This only selects a route, and sends nothing.
-        return str(route.getsockname()[0])
 
 
 def blocks(page: str, heading: str, language: str) -> list[str]:
