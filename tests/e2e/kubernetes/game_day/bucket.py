@@ -1,0 +1,42 @@
+"""MinIO behind a proxy that the pods can reach, and that can fail."""
+
+import collections
+import datetime
+import urllib.parse
+from typing import NamedTuple
+from xml.etree import ElementTree
+
+from kubectl import address_for_pods
+
+from minio import BUCKET, REGION, Minio
+from store_proxy import StoreProxy
+
+
+class Object(NamedTuple):
+    key: str
+    size: int
+    written: float
+
+
+class Bucket(Minio):
+    def __init__(self) -> None:
+        super().__init__()
+        self.proxy = StoreProxy(self.address, listen_on=address_for_pods())
+        self.proxy.exchanges = collections.deque(maxlen=0)
+        self.spec = {"bucket": BUCKET, "prefix": "game", "region": REGION, "endpoint": self.proxy.endpoint,
+                     "credentials": {"type": "secret", "secretRef": {"name": "bucket-keys"}}}
+
+    def remove(self) -> None:
+        self.proxy.close()
+        super().remove()
+
+    def objects(self) -> list[Object]:
+        found: list[Object] = []
+        while True:
+            after = urllib.parse.quote(found[-1].key if found else "a", safe="")
+            page = ElementTree.fromstring(self.curl(f"{self.endpoint}/{BUCKET}?list-type=2&start-after={after}"))
+            for one in page.iterfind("{*}Contents"):
+                key, size, written = (one.findtext("{*}" + name, "") for name in ("Key", "Size", "LastModified"))
+                found.append(Object(key, int(size), datetime.datetime.fromisoformat(written).timestamp()))
+            if page.findtext("{*}IsTruncated") != "true":
+                return found

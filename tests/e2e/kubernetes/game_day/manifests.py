@@ -1,0 +1,55 @@
+"""The clusters and their users. Intervals are short, so that an hour has many uploads, expirations and compactions."""
+
+from typing import Any
+
+from connect_support import Json, cluster, resource
+
+from game_day.sites import PREFIX, Site, Space
+
+SCRAM = [{"type": "scram-sha-512"}]
+ZONE = "topology.kubernetes.io/zone"
+TEAMS = ("shop", "bulk", "guest")
+BROKERS_MIN, BROKERS_MAX = 3, 6
+MIRROR = "standby"
+AUTOSCALING = {"mode": "Auto", "minReplicas": BROKERS_MIN, "maxReplicas": BROKERS_MAX, "networkCapacity": "800k", "upAfterSeconds": 20, "downAfterSeconds": 20}
+CONFIG = {"auto.create.topics.enable": False, "offsets.topic.num.partitions": 3, "transaction.state.log.num.partitions": 3,
+          "offsets.topic.segment.bytes": 1 << 20, "transaction.state.log.segment.bytes": 1 << 20,
+          "log.retention.check.interval.ms": 5000, "log.segment.delete.delay.ms": 5000, "millrace.trash.retention.ms": 600_000,
+          "millrace.s3.check.interval.ms": 5000, "millrace.tiering.new.topics": False, "millrace.tiering.segment.ms": 20_000,
+          "millrace.tiering.delete.delay.ms": 20_000, "millrace.tiering.sweep.interval.ms": 120_000}
+TIERED = {"remote.storage.enable": True, "local.retention.ms": 10_000}
+
+
+def kafka_cluster(**more: Any) -> Json:
+    """Site.signal() needs the shared process namespace, because a container's first process ignores signals from inside."""
+    listeners = [{"name": name, "port": port, "type": kind, "tls": True, "authentication": SCRAM}
+                 for name, port, kind in (("tls", 9093, "internal"), ("public", 9094, "nodeport"))]
+    teams = [PREFIX + team for team in TEAMS]
+    return cluster(replicas=BROKERS_MIN, rack={"topologyKey": ZONE}, listeners=listeners, config=CONFIG, certificates={"overlapSeconds": 60},
+                   authorization={"enabled": True, "superUsers": ["admin"]}, topicNamespaces=teams, userNamespaces=teams,
+                   namespacePrefixes=[{"namespace": PREFIX + team, "prefixes": [f"{team}.", f"dlq.{team}."]} for team in TEAMS],
+                   template={"pod": {"spec": {"shareProcessNamespace": True}}}, **more)
+
+
+def administrator(site: Site) -> Json:
+    return resource("KafkaUser", "admin", clusterRef=site.reference, authentication=SCRAM, listener="tls")
+
+
+def user(site: Site, team: Space) -> Json:
+    own = f"{team.title}."
+    rights = [("topic", own), ("topic", f"dlq.{own}"), ("group", own), ("transactionalId", own), ("transactionalId", f"connect-cluster-{own}")]
+    return resource("KafkaUser", site.title, clusterRef=site.reference, username=f"{own}app", authentication=SCRAM, listener="tls", previousPasswordSeconds=60,
+                    acls=[{"resource": {"type": kind, "name": name, "patternType": "prefix"}, "operations": ["All"]} for kind, name in rights])
+
+
+def topic(site: Site, name: str, partitions: int = 1, config: Json | None = None) -> Json:
+    return resource("KafkaTopic", name, clusterRef=site.reference, partitions=partitions, replicas=3, config=config or {})
+
+
+def mirror(site: Site, source: Site) -> Json:
+    return resource("KafkaMirror", MIRROR, clusterRef=site.reference, topics={"pattern": r"(dlq\.)?shop\..*|_schemas"}, groups={"pattern": r"shop\..*"},
+                    source={"bootstrapServers": source.secret("admin-kafka")["bootstrap.servers"], "secretRef": {"name": "source"}})
+
+
+def secret(name: str, data: dict[str, str]) -> Json:
+    return {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name}, "stringData": data}
