@@ -8,7 +8,7 @@ broker_library(app COLD KIND node
     config/config_file.cc config/foreign_data.cc config/image_variables.cc config/kafka_defaults.cc
     config/kafka_environment.cc config/node_config.cc config/single_node.cc
     metrics/app_metrics.cc metrics/app_metrics_clients.cc metrics/app_metrics_cluster.cc metrics/app_metrics_groups.cc
-    metrics/app_metrics_objects.cc metrics/app_metrics_strimzi.cc metrics/app_metrics_topics.cc
+    metrics/app_metrics_objects.cc metrics/app_metrics_strimzi.cc metrics/app_metrics_topics.cc metrics/app_metrics_zones.cc
     metrics/app_metrics_mirrors.cc metrics/app_metrics_queues.cc metrics/app_metrics_schemas.cc metrics/app_metrics_telemetry.cc
     metrics/http_endpoints.cc metrics/plan_page.cc metrics/slow_page.cc
     node/broker_bucket.cc node/broker_mirrors.cc node/broker_serve.cc node/broker_start.cc node/broker_status.cc node/broker_stop.cc node/client_limits.cc

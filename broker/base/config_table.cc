@@ -80,6 +80,7 @@ Result<std::string> normalize_config(const ConfigKey& key, std::string_view raw)
       return std::string(text);
     }
     case ConfigType::string:
+      if (text.empty() && key.nullable) return std::string();
       if (text != key.fallback && !is_allowed(key, text)) {  // the default is always allowed
         return bad_value(key, text, "is not one of " + std::string(key.valid));
       }

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "broker/base/uuid.h"
 #include "broker/groups/consumer_config.h"
@@ -21,6 +22,13 @@ using TopicFilter = std::function<bool(const std::string& topic)>;
 struct TopicShape {
   Uuid id;
   int32_t partitions = 0;
+};
+
+using RackSet = uint64_t;  // has a bit for each rack of a ClusterView
+
+struct TopicRacks {
+  std::vector<RackSet> partitions;  // the racks of each partition's replicas
+  uint64_t hash = 0;                // the same on all brokers
 };
 
 // The configuration of a share group that concerns its coordinator.
@@ -38,11 +46,15 @@ class ClusterView {
   virtual ~ClusterView() = default;
   // Whether ACLs hide topics from some clients.
   virtual bool hides_topics() const { return false; }
-  // Views with the same number have topics with the same names and shapes, and the same ACLs.
+  // Views with the same number have topics with the same names, shapes and racks, and the same ACLs.
   virtual int64_t topics_version() const { return 0; }
   virtual std::optional<TopicShape> find_topic(std::string_view /*name*/) const { return std::nullopt; }
   virtual const std::string* name_of(const Uuid& /*topic*/) const { return nullptr; }             // null: no such topic
   virtual void for_each_topic(const std::function<void(const std::string&)>& /*visit*/) const {}  // sorted by name
+  // Returns 0 if no broker is in the rack, or if consumers read only from leaders.
+  virtual RackSet find_rack(std::string_view /*name*/) const { return 0; }
+  // Returns null if every partition of the topic has a replica in every rack.
+  virtual const TopicRacks* racks_of(const Uuid& /*topic*/) const { return nullptr; }
   virtual ConsumerTimes times_of(std::string_view /*group*/, const ConsumerConfig& config) const {
     return config.times;
   }

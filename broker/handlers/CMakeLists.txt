@@ -46,4 +46,4 @@ broker_library(handlers COLD KIND node
     groups/offset_fetch.cc
     records/follower_fetch_test.cc records/produce.cc
   TEST_DEPS io/sim
-  DEPS backup mirror groups/host queues/host schemas telemetry transactions/host)
+  DEPS backup mirror groups/host queues/host schemas telemetry transactions/host zones)

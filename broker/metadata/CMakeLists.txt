@@ -2,6 +2,7 @@ broker_library(metadata COLD
   PARTS image config commands records state placement controller
   SRCS
     config/added_listeners.cc config/balancing_config.cc config/connection_overrides.cc config/effective_config.cc config/group_config.cc
+    config/rack_networks.cc
     config/group_config_table.cc config/idle_config.cc config/idle_notices.cc config/metadata_config.cc
     config/client_metrics_config.cc config/group_properties.cc config/topic_config.cc
     controller/controller.cc controller/decide_acls.cc controller/decide_brokers.cc controller/decide_configs.cc

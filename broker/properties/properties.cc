@@ -9,6 +9,7 @@
 #include "broker/metadata/config/connection_overrides.h"
 #include "broker/metadata/config/group_properties.h"
 #include "broker/metadata/config/metadata_config.h"
+#include "broker/metadata/config/rack_networks.h"
 #include "broker/metadata/config/recovery_config.h"
 #include "broker/metadata/config/schemas_config.h"
 #include "broker/metadata/config/tiering_config.h"
@@ -98,6 +99,7 @@ Result<Checked> check(std::string_view name, std::string_view value) {
       return Checked{.value = std::string(value), .problem = normalized.error().context};
     TRY_ASSIGN(std::string canonical, std::move(normalized));
     if (name == metadata::kConnectionOverridesName) TRY(metadata::parse_connection_overrides(canonical));
+    if (metadata::is_rack_networks_property(name)) TRY(metadata::parse_rack_networks(name, canonical));
     return Checked{key, std::move(canonical), std::string(newer_name(name))};
   }
   if (const std::string_view why = unmet_demand(key_name(name), value); !why.empty()) {

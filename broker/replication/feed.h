@@ -68,6 +68,7 @@ struct Feed final : Queueable<Feed> {
   bool reads_log = false;      // the next records are no longer in memory
   bool is_in_sync = false;     // or about to be, at the last take() or acknowledgement: producers wait for it
   bool is_held = false;        // at the last take(): not in sync, and its follower may delay acknowledgements
+  bool is_moving = false;      // at the last take(): not in sync, and a reassignment is adding its follower
   bool is_to_be_told = false;  // needs new watermarks but no records
   bool flushes = false;        // at the last take(); the leader waits until the follower has flushed its records
   bool told_flushes = false;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/metadata/state/partition_rules.h"
 #include "broker/replication/logger.h"
 #include "broker/replication/partition.h"
 #include "broker/replication/tiered_log.h"
@@ -105,6 +106,7 @@ Result<FeedData> Partition::take(Feed& feed, size_t bytes_max, bool at_least_one
 Result<FeedData> Partition::take_locked(Feed& feed, size_t bytes_max, bool at_least_one, Feed::Line line) {
   if (feed.has_ended() || leader_ == nullptr || log_ == nullptr) return Errc::not_leader;
   feed.is_in_sync = is_waited_for(*leader_, feed.follower, high_watermark_);
+  feed.is_moving = !feed.is_in_sync && metadata::holds(state_.adding, feed.follower);
   feed.is_held = !feed.is_in_sync && config_.throttled_followers != nullptr &&
                  config_.throttled_followers->has(id_.partition, feed.follower);
   feed.flushes = flushes_every_record();

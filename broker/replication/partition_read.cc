@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/metadata/state/partition_rules.h"
 #include "broker/replication/backed_up_log.h"
 #include "broker/replication/mirrored_log.h"
 #include "broker/replication/partition.h"
@@ -64,6 +65,8 @@ Result<FetchResult> Partition::fetch_locked(Offset from, size_t bytes_max, bool 
   FetchResult result{
       .offsets = offsets_locked(), .read = {}, .version = version(), .is_follower = !leads(), .aborted = {}};
   const Offset below = read_limit(isolation);
+  result.is_stale =
+      result.is_follower && from >= below && state_.leader != kNoBroker && !metadata::holds(state_.isr, self_);
   if (from >= below || from < result.offsets.local_start || (bytes_max == 0 && !at_least_one)) return result;
   if (from == log_->log_start() && end_of_deleted_records(*log_, config_, high_watermark_) > from) return result;
   TRY_ASSIGN(result.read, log_->read(from, {.below = below,

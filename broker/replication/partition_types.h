@@ -147,6 +147,7 @@ struct FetchResult {
   PartitionVersion version;                          // at the time of the read
   bool is_follower = false;                          // the read was served by a follower
   std::vector<storage::AbortedTransaction> aborted;  // for read_committed: those that have records in the read
+  bool is_stale = false;  // this follower has no more records, and is not in sync with the leader
 };
 
 // The replicas of a topic that are throttled while they are behind.

@@ -18,6 +18,7 @@ class PeerTraffic {
   static constexpr size_t kPeersMax = 100;
   struct Peer {
     Counter sent_bytes;
+    Counter moved_bytes;  // the part of sent_bytes for feeds with Feed::is_moving
     Counter received_bytes;
   };
 

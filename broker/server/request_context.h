@@ -12,14 +12,17 @@
 namespace millrace::protocol {
 enum class ApiKey : int16_t;
 }
+namespace millrace::zones {
+struct ClientZone;
+}
 
 namespace millrace::server {
 
 class Login;
 struct ClientBuckets;
 
-// The facts about an accepted connection. Immutable but for the client's software; shared by its requests, which may
-// outlive the connection. The connection gets another object once its client has logged in.
+// The facts about an accepted connection. Immutable but for the client's software and zone; shared by its requests,
+// which may outlive the connection. The connection gets another object once its client has logged in.
 struct ConnectionInfo {
   uint64_t id = 0;       // unique in this process
   io::Endpoint peer;     // of the client
@@ -31,6 +34,7 @@ struct ConnectionInfo {
   // From the client's ApiVersions request (KIP-511); empty before it. Only for the connection's loop.
   mutable std::string software_name{};
   mutable std::string software_version{};
+  mutable std::shared_ptr<zones::ClientZone> zone{};  // kept by zones::ClientMeter. Only for the connection's loop
 
   // Requests of other brokers come through no listener (ForwardedRequests::Origin::brokers).
   bool is_of_broker() const { return listener.empty(); }

@@ -19,6 +19,10 @@ constexpr int64_t kForEverMs = int64_t{100} * 365 * 24 * 3600 * 1000;
 
 }  // namespace
 
+bool has_rack_aware_selector(const ConfigValues& values) {
+  return config_string(values, kReplicaSelector).ends_with(".RackAwareReplicaSelector");
+}
+
 ServerConfig ServerConfig::from(const ConfigValues& values) {
   const auto number = [&](std::string_view name) { return config_int(values, key(name)); };
   const auto small = [&](std::string_view name) { return static_cast<int32_t>(number(name)); };
@@ -34,7 +38,7 @@ ServerConfig ServerConfig::from(const ConfigValues& values) {
       .reactors = small(kNetworkThreads.name),
       .fetch_bytes_max = small("fetch.max.bytes"),
       .fetch_sessions_max = small("max.incremental.fetch.session.cache.slots"),
-      .selects_by_rack = config_string(values, key("replica.selector.class")).ends_with(".RackAwareReplicaSelector"),
+      .selects_by_rack = has_rack_aware_selector(values),
   };
 }
 

@@ -60,6 +60,18 @@ inline constexpr ConfigKey kNetworkThreads{
         "log. 0 means one thread per CPU core. Apache Kafka's default is 3. A change at run time applies to new "
         "connections, and cannot exceed the number in the broker's static configuration."};
 
+inline constexpr ConfigKey kReplicaSelector{
+    .name = "replica.selector.class",
+    .type = ConfigType::string,
+    .fallback = "org.apache.kafka.common.replica.RackAwareReplicaSelector",
+    .valid = "org.apache.kafka.common.replica.LeaderSelector,org.apache.kafka.common.replica.RackAwareReplicaSelector",
+    .nullable = true,
+    .doc =
+        "Replica from which consumers read. With RackAwareReplicaSelector, consumers that set client.rack read from an "
+        "in-sync replica in their rack, if the rack has one (KIP-392). With LeaderSelector, or if the property is "
+        "empty, consumers read from the leader, and the broker's assignors ignore racks."};
+bool has_rack_aware_selector(const ConfigValues& values);
+
 // Configuration keys of a broker for network and requests. Only dynamic keys can change while it runs.
 inline constexpr std::array kServerConfig{
     ConfigKey{
@@ -127,14 +139,7 @@ inline constexpr std::array kServerConfig{
               .min = 0,
               .max = INT32_MAX,
               .doc = "Maximum number of incremental fetch sessions that the broker keeps."},
-    ConfigKey{.name = "replica.selector.class",
-              .type = ConfigType::string,
-              .fallback = "",
-              .valid = "org.apache.kafka.common.replica.LeaderSelector,"
-                       "org.apache.kafka.common.replica.RackAwareReplicaSelector",
-              .doc = "Replica from which consumers read. With RackAwareReplicaSelector, consumers that set client.rack "
-                     "read from an in-sync replica in their rack, if the rack has one (KIP-392). With LeaderSelector, "
-                     "or if the property is empty, consumers read from the leader."},
+    kReplicaSelector,
 };
 
 // Numbers of connections, by IP address.
@@ -161,7 +166,7 @@ struct ServerConfig {
   int32_t reactors = 0;
   int32_t fetch_bytes_max = 57'671'680;
   int32_t fetch_sessions_max = 1000;
-  bool selects_by_rack = false;  // replica.selector.class
+  bool selects_by_rack = true;  // replica.selector.class
 
   // `values` must be normalized against kServerConfig. Missing ones take their defaults.
   static ServerConfig from(const ConfigValues& values);

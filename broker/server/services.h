@@ -50,6 +50,9 @@ class RemoteReader;
 namespace millrace::transactions {
 class TransactionCoordinator;
 }
+namespace millrace::zones {
+class ClientMeter;
+}
 
 namespace millrace::server {
 
@@ -81,6 +84,7 @@ struct Services {
   const Failovers* failovers = nullptr;  // may be null; its watch_key() is woken after each image
   FetchSessionCache* fetch_sessions = nullptr;
   FollowerReadMetrics* follower_reads = nullptr;
+  zones::ClientMeter* zones = nullptr;  // may be null
   ProducerIds* producer_ids = nullptr;
   std::shared_ptr<Quotas> quotas{};  // Server::quotas(), for forwarded requests; null: they have no limits
   // With a route, these two execute only calls from ForwardedRequests; other requests use the route.

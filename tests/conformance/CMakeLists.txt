@@ -68,6 +68,7 @@ conformance_test(telemetry 300)
 conformance_test(three_brokers 300)
 conformance_test(transactions 600)
 conformance_test(trash 300)
+conformance_test(zones 300)
 
 # These take long, or need privileges, Chromium, Go, MinIO, Node.js or other shells.
 conformance_test(backup 600 slow)
@@ -97,6 +98,7 @@ conformance_test(tiered_replicas 600 slow)
 conformance_test(tiered_retention 600 slow)
 conformance_test(tiered_storage 600 slow)
 conformance_test(vanished_peer 120 slow)
+conformance_test(zones_features 600 slow)
 # A part of librdkafka's own tests, if ./dev librdkafka has built them. All of them take half an hour.
 add_test(NAME conformance.librdkafka COMMAND ${DEBIAN_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/librdkafka/run.py --quick --built)
 set_tests_properties(conformance.librdkafka PROPERTIES LABELS "conformance;slow" SKIP_RETURN_CODE 77 TIMEOUT 300

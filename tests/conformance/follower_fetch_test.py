@@ -20,7 +20,7 @@ VALUE_BYTES = 1000
 
 class FollowerFetch(unittest.TestCase):
     def setUp(self):
-        self.cluster = Cluster(replica_selector_class="org.apache.kafka.common.replica.RackAwareReplicaSelector")
+        self.cluster = Cluster()
         self.addCleanup(self.cluster.remove)
         self.cluster.start()
         self.admin = AdminClient({"bootstrap.servers": self.cluster.bootstrap})

@@ -171,6 +171,7 @@ std::string broker_page(bool with_strimzi) {
       .tiering = &tiering,
       .backup = &backup};
   sources.shares.rows = {{"billing", "payments", std::make_shared<queues::ShareCounters>()}};
+  sources.zones.rows = {{"billing", ""}};
   sources.telemetry = &telemetry;
   if (with_strimzi) {
     sources.rows = {{.id = {"payments", PartitionIndex{0}}, .summary = {.leads = true}}};

@@ -233,6 +233,7 @@ std::string metrics_page(const MetricSources& sources) {
   add_raft(page, sources);
   add_control(page, sources);
   add_replication(page, sources);
+  add_zones(page, sources.zones);
   add_process(page);
   if (sources.rows) add_strimzi(page, sources);
   return page.text();

@@ -29,6 +29,7 @@
 #include "broker/storage/storage_metrics.h"
 #include "broker/tiering/tiering_metrics.h"
 #include "broker/transactions/transaction_metrics.h"
+#include "broker/zones/zone_metrics.h"
 
 namespace millrace::app {
 
@@ -87,6 +88,7 @@ struct MetricSources {
   metadata::RecoveryReport recovery{};
   std::vector<mirror::MirrorMetrics> mirrors{};
   std::optional<schemas::RegistryMetrics> registry{};
+  zones::ZoneMetrics zones{};
 };
 
 // Metrics of the broker's role in the cluster: app_metrics_cluster.cc.
@@ -103,6 +105,8 @@ void add_exporter_groups(Page& page, const coordinator::GroupLags& lags);
 void add_mirrors(Page& page, const std::vector<mirror::MirrorMetrics>& mirrors);
 // The schema registry: app_metrics_schemas.cc.
 void add_schemas(Page& page, const std::optional<schemas::RegistryMetrics>& registry);
+// Traffic within and between zones: app_metrics_zones.cc.
+void add_zones(Page& page, const zones::ZoneMetrics& metrics);
 // Share groups: app_metrics_queues.cc.
 void add_share_groups(Page& page, const queues::ShareMetrics& metrics);
 

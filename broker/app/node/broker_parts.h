@@ -39,6 +39,9 @@ class Mirrors;
 namespace millrace::tiering {
 class TieredStorage;
 }
+namespace millrace::zones {
+class ZoneAccounts;
+}
 
 // The components of a Broker, grouped by the step of the start that creates them.
 namespace millrace::app {
@@ -105,6 +108,7 @@ struct CoordinatorsPart {
   std::unique_ptr<coordinator::GroupHost> groups;
   std::unique_ptr<coordinator::GroupLag> group_lag;
   std::shared_ptr<queues::Queues> queues;
+  std::shared_ptr<zones::ZoneAccounts> zone_accounts;
   transactions::TransactionMetrics transaction_metrics;
   std::unique_ptr<transactions::TransactionHost> transactions;
   std::unique_ptr<server::ForwardedRequests> from_peers;

@@ -11,6 +11,7 @@
 #include "broker/queues/host/queues.h"
 #include "broker/schemas/host/registry.h"
 #include "broker/tiering/tiered_storage.h"
+#include "broker/zones/zone_accounts.h"
 
 namespace millrace::app {
 
@@ -149,6 +150,14 @@ void Broker::open_coordinators() {
   services.transaction_gate = &coordinators.transactions->gate();
   coordinators.queues = std::make_shared<queues::Queues>(services, *loops_.transactions, *quorum.peer_route);
   services.queues = coordinators.queues.get();
+  coordinators.zone_accounts =
+      std::make_shared<zones::ZoneAccounts>(zones::ZoneAccountsOptions{.clock = platform_.clock,
+                                                                       .loop = loops_.load,
+                                                                       .images = &images,
+                                                                       .broker = &view_,
+                                                                       .followers = &replicas.metrics.peers,
+                                                                       .route = quorum.peer_route.get()});
+  services.zones = &coordinators.zone_accounts->meter();
   server::Services for_peers = services;
   for_peers.handlers = server::handlers::table_for_brokers();
   coordinators.from_peers = std::make_unique<server::ForwardedRequests>(for_peers, *loops_.transactions,
@@ -166,6 +175,7 @@ void Broker::start_serving() {
   if (replicas.tiered_storage) replicas.tiered_storage->start();
   if (coordinators.backups) coordinators.backups->start();
   if (coordinators.schemas) coordinators.schemas->start();
+  coordinators.zone_accounts->start();
   is_serving_.store(true, std::memory_order_release);
   wait_for({});
   loops_.control->post([this] {
@@ -203,6 +213,7 @@ void Broker::apply_to_components(const metadata::ImagePointer& now) {
   coordinators.transactions->apply(now);  // loads quickly; groups may have much to read
   coordinators.groups->apply(now);
   coordinators.mirrors->apply(*now);
+  coordinators.zone_accounts->apply(*now);
   if (coordinators.schemas) coordinators.schemas->note_image();
   clients.limits.apply(*now, view_, *clients.server);
   clients.listeners.apply(*now, config_, *clients.server);

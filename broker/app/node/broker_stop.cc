@@ -9,6 +9,7 @@
 #include "broker/properties/process_config.h"
 #include "broker/queues/host/queues.h"
 #include "broker/schemas/host/registry.h"
+#include "broker/zones/zone_accounts.h"
 
 namespace millrace::app {
 namespace {
@@ -59,6 +60,7 @@ void Broker::stop_serving(Done done) {
   if (!clients.server) return done();
   clients.purgatory->shut_down();
   if (coordinators.queues) coordinators.queues->stop();
+  if (coordinators.zone_accounts) coordinators.zone_accounts->stop();
   if (coordinators.backups) coordinators.backups->stop();
   if (coordinators.mirrors) coordinators.mirrors->stop();
   if (coordinators.schemas) coordinators.schemas->stop();

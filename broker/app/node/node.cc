@@ -33,6 +33,7 @@
 #include "broker/storage/log/journal.h"
 #include "broker/storage/storage_config.h"
 #include "broker/tiering/tiered_storage.h"
+#include "broker/zones/zone_accounts.h"
 
 namespace millrace::app {
 
@@ -239,6 +240,7 @@ std::string Node::State::metrics() const {
     sources.mirrors = broker.coordinators.mirrors->metrics();
     if (broker.coordinators.schemas) sources.registry = broker.coordinators.schemas->metrics();
     sources.shares = broker.coordinators.queues->metrics();
+    sources.zones = broker.coordinators.zone_accounts->metrics();
     std::vector<PartitionRow> rows;
     for (const auto& partition : partitions.all()) {
       const replication::PartitionSummary summary = partition->summary();

@@ -1,16 +1,20 @@
 #include "broker/groups/consumer/assignors.h"
 
 #include <algorithm>
+#include <bit>
 #include <map>
 #include <numeric>
 #include <set>
+#include <span>
 #include <utility>
+
+#include "broker/groups/consumer/rack_matching.h"
 
 namespace millrace::coordinator {
 namespace {
 
-constexpr size_t kUnowned = SIZE_MAX;
-constexpr int kBalanceRoundsMax = 16;  // over all topics, for members with different subscriptions
+constexpr int kBalanceRoundsMax = 16;          // over all topics, for members with different subscriptions
+constexpr int64_t kRackStepsMax = 30'000'000;  // for one assignment; topics that come later are assigned without racks
 
 // An assignment in the making. Topics, partitions and members are positions.
 class Shares {
@@ -20,6 +24,11 @@ class Shares {
     for (const AssignedTopic& topic : topics_) {
       owners_.emplace_back(static_cast<size_t>(topic.shape.partitions), kUnowned);
     }
+  }
+
+  void begin_with(const std::vector<const Partitions*>& previous) {
+    for (size_t member = 0; member < previous.size(); ++member) keep(member, *previous[member]);
+    previous_owners_ = owners_;
   }
 
   void assign_ranges() {
@@ -33,9 +42,8 @@ class Shares {
     }
   }
 
-  void assign_uniformly(const std::vector<const Partitions*>& previous) {
+  void assign_uniformly() {
     if (topics_.empty()) return;
-    for (size_t member = 0; member < previous.size(); ++member) keep(member, *previous[member]);
     const bool is_same = std::all_of(topics_.begin(), topics_.end(), [&](const AssignedTopic& topic) {
       return topic.subscribers == topics_.front().subscribers;
     });
@@ -53,6 +61,19 @@ class Shares {
     }
   }
 
+  // Topics with the same subscribers form a pool. For `range`, they must also have the same size.
+  void prefer_racks(Assignor assignor, const std::vector<RackSet>& racks) {
+    const bool is_range = assignor == Assignor::range;
+    std::map<std::pair<std::vector<size_t>, size_t>, std::vector<size_t>> pools;
+    for (size_t topic = 0; topic < topics_.size(); ++topic) {
+      pools[{topics_[topic].subscribers, is_range ? owners_[topic].size() : 0}].push_back(topic);
+    }
+    // With several pools, `uniform` has balanced the members' sums.
+    const ShareRule rule = is_range || pools.size() == 1 ? ShareRule::even : ShareRule::fixed;
+    int64_t steps = kRackStepsMax;
+    for (const auto& [key, pool] : pools) exchange(pool, is_range ? pool.size() : 1, racks, rule, steps);
+  }
+
   std::vector<Partitions> targets() const {
     std::vector<Partitions> targets(loads_.size());
     for (size_t topic = 0; topic < topics_.size(); ++topic) {
@@ -64,6 +85,52 @@ class Shares {
 
  private:
   using ByLoad = std::set<std::pair<size_t, size_t>>;  // load and member
+  using Place = std::pair<size_t, size_t>;             // index and topic
+
+  // Returns the racks among `wanted` in which the most of these partitions have a replica.
+  RackSet best_racks(std::span<const Place> places, RackSet wanted) const {
+    RackSet best = 0;
+    size_t most = 1;
+    for (; wanted != 0; wanted &= wanted - 1) {
+      const RackSet rack = RackSet{1} << std::countr_zero(wanted);
+      size_t count = 0;
+      for (const auto& [index, topic] : places) {
+        const TopicRacks* const racks = topics_[topic].racks;
+        if (racks == nullptr || (racks->partitions[index] & rack) != 0) ++count;
+      }
+      if (count > most) best = 0;
+      if (count >= most) best |= rack;
+      most = std::max(most, count);
+    }
+    return best;
+  }
+
+  // Matches the partitions of a pool to racks. In the order of their indexes, each `tied` of them get the same owner.
+  void exchange(const std::vector<size_t>& pool, size_t tied, const std::vector<RackSet>& all_racks, ShareRule rule,
+                int64_t& steps) {
+    if (std::none_of(pool.begin(), pool.end(), [&](size_t topic) { return topics_[topic].racks != nullptr; })) return;
+    const std::vector<size_t>& members = topics_[pool.front()].subscribers;
+    std::vector<RackSet> racks;
+    RackSet wanted = 0;
+    for (const size_t member : members) wanted |= racks.emplace_back(all_racks[member]);
+    const auto position = [&](size_t member) {
+      if (member == kUnowned) return kUnowned;
+      return static_cast<size_t>(std::lower_bound(members.begin(), members.end(), member) - members.begin());
+    };
+    std::vector<Place> places;
+    for (const size_t topic : pool) {
+      for (size_t index = 0; index < owners_[topic].size(); ++index) places.emplace_back(index, topic);
+    }
+    std::sort(places.begin(), places.end());
+    std::vector<RackItem> items;
+    for (size_t i = 0; i < places.size(); i += tied) {
+      const auto [index, topic] = places[i];
+      items.push_back({best_racks({&places[i], tied}, wanted), position(previous_owners_[topic][index]),
+                       position(owners_[topic][index])});
+    }
+    match_racks(items, racks, rule, steps);
+    for (size_t i = 0; i < places.size(); ++i) give(places[i].second, places[i].first, members[items[i / tied].owner]);
+  }
 
   void give(size_t topic, size_t index, size_t member) {
     const size_t former = std::exchange(owners_[topic][index], member);
@@ -148,21 +215,25 @@ class Shares {
     return true;
   }
 
-  std::vector<AssignedTopic> topics_;        // by id
-  std::vector<std::vector<size_t>> owners_;  // by topic and index
-  std::vector<size_t> loads_;                // numbers of partitions, by member
+  std::vector<AssignedTopic> topics_;                 // by id
+  std::vector<std::vector<size_t>> owners_;           // by topic and index
+  std::vector<std::vector<size_t>> previous_owners_;  // likewise
+  std::vector<size_t> loads_;                         // numbers of partitions, by member
 };
 
 }  // namespace
 
 std::vector<Partitions> assign(Assignor assignor, std::vector<AssignedTopic> topics,
-                               const std::vector<const Partitions*>& previous) {
+                               const std::vector<const Partitions*>& previous, const std::vector<RackSet>& racks) {
   Shares shares(std::move(topics), previous.size());
+  shares.begin_with(previous);
   if (assignor == Assignor::range) {
     shares.assign_ranges();
   } else {
-    shares.assign_uniformly(previous);
+    shares.assign_uniformly();
   }
+  if (std::any_of(racks.begin(), racks.end(), [](RackSet rack) { return rack != 0; }))
+    shares.prefer_racks(assignor, racks);
   return shares.targets();
 }
 

@@ -35,7 +35,7 @@ struct AssignorTest : testing::Test {
         kept += std::binary_search(targets[i].begin(), targets[i].end(), partition);
       }
     }
-    for (const auto& [shape, subscribers] : topics) {
+    for (const auto& [shape, subscribers, racks] : topics) {
       for (int32_t index = 0; index < shape.partitions; ++index, ++total) {
         EXPECT_TRUE(std::binary_search(subscribers.begin(), subscribers.end(), owners.at({shape.id, index})));
       }

@@ -34,6 +34,18 @@ TopicNames find_matches(const machine::Pattern& pattern, const ClusterView& clus
 
 bool subscribe_alike(const Profile& a, const Profile& b) { return a.topics == b.topics && a.pattern == b.pattern; }
 
+RackSet rack_of(const Profile& profile, const ClusterView& cluster) {
+  return profile.rack ? cluster.find_rack(*profile.rack) : 0;
+}
+
+// Whether some partition of the topics lacks a replica in some rack.
+bool racks_matter(const TopicNames& topics, const ClusterView& cluster) {
+  return std::any_of(topics.begin(), topics.end(), [&](const std::string& name) {
+    const std::optional<TopicShape> shape = cluster.find_topic(name);
+    return shape && cluster.racks_of(shape->id) != nullptr;
+  });
+}
+
 // Static members come first, by instance id. So `range` gives them the same partitions after a restart.
 std::vector<std::shared_ptr<const ConsumerMember>> in_assignor_order(const ConsumerGroup& group) {
   std::vector<std::shared_ptr<const ConsumerMember>> members;
@@ -135,6 +147,9 @@ void ConsumerChange::put_member(const std::string& id, Profile profile) {
   const ConsumerMember* known = group_.find(id);
   if (known == nullptr || known->profile() != profile) {
     if (!subscribe_alike(or_new(known).profile(), profile)) needs_epoch_ = true;
+    const ClusterView& cluster = *context_.cluster;
+    const bool has_moved = rack_of(or_new(known).profile(), cluster) != rack_of(profile, cluster);
+    if (has_moved && !needs_epoch_) needs_epoch_ = racks_matter(group_.subscribed_topics(), cluster);
     const Assignor assignor = group_.assignor(config_);
     set_profile(id, std::make_shared<const Profile>(std::move(profile)));
     if (group_.assignor(config_) != assignor) needs_epoch_ = true;
@@ -179,7 +194,11 @@ void ConsumerChange::update_epoch() {
   const int64_t version = context_.cluster->topics_version();
   if (!needs_epoch_ && timers_.hashed_version == version) return;
   timers_.hashed_version = version;
-  const int64_t hash = hash_of(group_.subscribed_topics(), *context_.cluster);
+  const TopicNames topics = group_.subscribed_topics();
+  const auto has_rack = [&](const auto& each) { return rack_of(each.second->profile(), *context_.cluster) != 0; };
+  const bool with_racks = racks_matter(topics, *context_.cluster) &&
+                          std::any_of(group_.members().begin(), group_.members().end(), has_rack);
+  const int64_t hash = hash_of(topics, *context_.cluster, with_racks);
   if (!std::exchange(needs_epoch_, false) && hash == group_.version.topics_hash) return;
   group_.version = {group_.version.epoch.next(), hash};
   timers_.changed_at = now_;
@@ -209,6 +228,7 @@ bool ConsumerChange::compute_targets() {
   std::map<std::string, std::vector<size_t>> subscribers;
   std::vector<std::vector<size_t>*> lists;  // of the current member's topics; most members have the same
   std::vector<const Partitions*> previous;
+  std::vector<RackSet> racks;
   for (size_t i = 0; i < members.size(); ++i) {
     if (i == 0 || !subscribe_alike(members[i - 1]->profile(), members[i]->profile())) {
       lists.clear();
@@ -216,12 +236,14 @@ bool ConsumerChange::compute_targets() {
     }
     for (std::vector<size_t>* list : lists) list->push_back(i);
     previous.push_back(&members[i]->target());
+    racks.push_back(rack_of(members[i]->profile(), *context_.cluster));
   }
   std::vector<AssignedTopic> topics;
   for (auto& [name, list] : subscribers) {
-    if (const auto shape = context_.cluster->find_topic(name)) topics.push_back({*shape, std::move(list)});
+    const std::optional<TopicShape> shape = context_.cluster->find_topic(name);
+    if (shape) topics.push_back({*shape, std::move(list), context_.cluster->racks_of(shape->id)});
   }
-  std::vector<Partitions> targets = assign(group_.assignor(config_), std::move(topics), previous);
+  std::vector<Partitions> targets = assign(group_.assignor(config_), std::move(topics), previous, racks);
   size_t bytes = 0;
   for (size_t i = 0; i < members.size(); ++i) {
     if (targets[i] != *previous[i]) bytes += target_bytes(id_, members[i]->id, targets[i]);

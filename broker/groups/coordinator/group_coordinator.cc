@@ -7,6 +7,7 @@
 #include "broker/base/mutex.h"
 #include "broker/groups/coordinator/group_shard.h"
 #include "broker/groups/coordinator/group_shards.h"
+#include "broker/groups/coordinator/member_search.h"
 #include "broker/groups/state/consumer_decisions.h"
 #include "broker/groups/state/share_decisions.h"
 #include "broker/groups/streams/streams_decisions.h"
@@ -211,6 +212,14 @@ size_t GroupCoordinator::read_commits(const Done<AllCommits>& done) {
     ++calls;
   }
   return calls;
+}
+
+size_t GroupCoordinator::find_members(const std::shared_ptr<const MemberSearch>& search,
+                                      const Done<FoundMembers>& done) {
+  done({.is_complete = shards_->all().has_value()});
+  const auto loaded = shards_->loaded();
+  for (const auto& shard : loaded) shard->find_members(search, done);
+  return loaded.size() + 1;
 }
 
 void GroupCoordinator::describe(std::string group, Done<GroupDescription> done) {

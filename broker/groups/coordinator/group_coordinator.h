@@ -20,7 +20,9 @@
 namespace millrace::coordinator {
 
 class GroupShard;
+class MemberSearch;
 class ShardTable;
+struct FoundMembers;
 
 struct GroupCoordinatorOptions {
   const Clock* clock = nullptr;
@@ -79,6 +81,8 @@ class GroupCoordinator {
   // Reads all committed offsets, for metrics. Calls `done` for each loaded partition, and once with an error if others
   // are being loaded. Returns the number of calls.
   size_t read_commits(const Done<AllCommits>& done);
+  // Runs the search, and calls `done` with each part of the result. Returns the number of calls, which is not 0.
+  size_t find_members(const std::shared_ptr<const MemberSearch>& search, const Done<FoundMembers>& done);
   void describe(std::string group, Done<GroupDescription> done);
   void remove(std::string group, Done<GroupErrc> done);
 

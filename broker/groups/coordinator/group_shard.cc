@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "broker/groups/coordinator/group_shard_run.h"
+#include "broker/groups/coordinator/member_search.h"
 #include "broker/groups/state/consumer_decisions.h"
 #include "broker/groups/state/share_decisions.h"
 
@@ -196,6 +197,15 @@ void GroupShard::read_commits(Done<AllCommits> done) {
         return AllCommits{error, {}};
       },
       std::move(done));
+}
+
+void GroupShard::find_members(const std::shared_ptr<const MemberSearch>& search, Done<FoundMembers> done) {
+  if (failed() || !log_->is_current()) return done({.is_complete = false});
+  run<FoundMembers>(
+      [this, search](const Groups& groups, machine::Now) {
+        return GroupDecision<FoundMembers>{.reply = {search->run(groups, *options_.cluster())}};
+      },
+      [](GroupErrc) { return FoundMembers{.is_complete = false}; }, std::move(done));
 }
 
 void GroupShard::describe(std::string group, Done<GroupDescription> done) {

@@ -50,6 +50,7 @@ class GroupShard : public std::enable_shared_from_this<GroupShard> {
   void delete_offsets(DeleteOffsetsCommand command, Done<DeleteOffsetsReply> done);
   void list(ListCommand command, Done<ListReply> done);
   void read_commits(Done<AllCommits> done);
+  void find_members(const std::shared_ptr<const MemberSearch>& search, Done<FoundMembers> done);
   void describe(std::string group, Done<GroupDescription> done);
   void remove(std::string group, Done<GroupErrc> done);
   void forget(std::shared_ptr<const DeletedTopics> topics);  // repeats until complete, in the order of the calls

@@ -9,11 +9,12 @@
 #include "broker/metadata/config/group_properties.h"
 #include "broker/metadata/image/recovery.h"
 #include "broker/security/security_config.h"
+#include "broker/server/server_config.h"
 
 namespace millrace::coordinator {
 
 GroupView::GroupView(const GroupView& before, metadata::ImagePointer image, const metadata::BrokerConfigView* broker)
-    : image_(std::move(image)), broker_(broker), topics_version_(before.topics_version_) {
+    : image_(std::move(image)), broker_(broker), topics_version_(before.topics_version_), racks_(before.racks_) {
   // Most images only change leaders or in-sync sets, which do not concern groups.
   const auto changes = metadata::TopicChanges::between(*before.image_, *image_);
   const auto changes_shape = [](const metadata::TopicChange& change) {
@@ -23,6 +24,8 @@ GroupView::GroupView(const GroupView& before, metadata::ImagePointer image, cons
     ++topics_version_;
   }
   if (broker == nullptr) return;
+  const bool uses_racks = broker->static_values != nullptr && server::has_rack_aware_selector(*broker->static_values);
+  if (uses_racks && racks_.apply(*image_, changes)) ++topics_version_;
   hides_topics_ = broker->static_values != nullptr && security::has_authorizer(*broker->static_values);
   const ConfigKey* key = find_config_key(kCoordinatorConfig, "group.consumer.assignment.interval.ms");
   assignment_interval_ = std::chrono::milliseconds(metadata::effective_broker_int(*image_, *key, *broker));

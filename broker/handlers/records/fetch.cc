@@ -19,6 +19,7 @@
 #include "broker/server/server_config.h"
 #include "broker/server/server_metrics.h"
 #include "broker/server/services.h"
+#include "broker/zones/client_meter.h"
 
 namespace millrace::server::handlers {
 
@@ -184,6 +185,9 @@ void Fetch::fill(PartitionAnswer& answer, FetchItem& item, LeaderHints& hints) c
 }
 
 void Fetch::count(const FetchItem& item) const {
+  if (services_.zones != nullptr && item.bytes() > 0) {
+    services_.zones->count_fetched(context_, item.partition->id().topic, item.bytes());
+  }
   FollowerReadMetrics* metrics = services_.follower_reads;
   if (metrics == nullptr || item.error != ErrorCode::none) return;
   if (item.is_redirected()) metrics->redirects.add();
@@ -272,6 +276,7 @@ void handle_fetch(Services& services, RequestContext context, FetchRequest reque
   if (context.version >= kFirstRackVersion) {
     limits.whom = replication::ReadFrom::any_replica;
     limits.names_rack = !request.rack_id.empty();
+    if (services.zones != nullptr) services.zones->note_rack(context, request.rack_id);
     if (services.config->selects_by_rack) limits.rack = std::move(request.rack_id);
   }
   io::EventLoop& loop = context.loop();

@@ -77,6 +77,8 @@ void FetchOperation::read(FetchItem& item, size_t limit, bool at_least_one) {
     item.error = for_client(item, to_error_code(result.error().code));
     return;
   }
+  // The client would otherwise stay here for minutes, and lag as far as this replica does.
+  if (result->is_stale && limits_.names_rack) item.error = ErrorCode::not_leader_or_follower;
   item.result = std::move(*result);
   if (const auto* copied = std::get_if<Bytes>(&item.result.read.data)) copied_bytes_ += copied->size();
   if (target.offset >= item.result.offsets.local_start) return;

@@ -1,9 +1,17 @@
 // MeasureLag (20000): what consumers have not consumed of partitions that this broker leads. Brokers and
 // `millrace group describe` send it. The response may have fewer partitions, and the last of them fewer offsets, than
 // the request. The caller asks again for the rest.
+//
+// Instead of partitions, a broker may send consumers whose groups it needs for its metrics (zones::ZoneAccounts).
+// Brokers of earlier releases ignore those tagged fields.
 
 #include "broker/protocol/messages/measure_lag.h"
 
+#include <memory>
+#include <utility>
+
+#include "broker/groups/coordinator/group_coordinator.h"
+#include "broker/groups/coordinator/member_search.h"
 #include "broker/handlers/handlers.h"
 #include "broker/handlers/records/partition_lookup.h"
 #include "broker/handlers/rights.h"
@@ -51,8 +59,33 @@ void measure(const Services& services, const Access& access, const MeasureLagReq
   }
 }
 
+void find_groups(Services& services, io::EventLoop& loop, const MeasureLagRequest& request,
+                 Reply<MeasureLagResponse> reply) {
+  const auto search = std::make_shared<coordinator::MemberSearch>();
+  for (const auto& consumer : request.consumers) search->add(consumer.host, consumer.client_id, consumer.topic);
+  struct Gathered {  // used on the loop
+    Reply<MeasureLagResponse> reply;
+    MeasureLagResponse response{.searched_all_groups = true};
+    size_t awaited = 0;
+  };
+  const auto all = std::make_shared<Gathered>(Gathered{std::move(reply)});
+  all->awaited = services.groups->find_members(search, [all, &loop](coordinator::FoundMembers found) {
+    loop.post([all, found = std::move(found)] {
+      if (!found.is_complete) all->response.searched_all_groups = false;
+      for (const auto& [consumer, group] : found.groups) {
+        all->response.memberships.push_back({static_cast<int32_t>(consumer), group});
+      }
+      if (--all->awaited == 0) all->reply.send(all->response);
+    });
+  });
+}
+
 void handle_measure_lag(Services& services, RequestContext context, MeasureLagRequest request,
                         Reply<MeasureLagResponse> reply) {
+  // Clients get no memberships, because ACLs may hide the groups from them.
+  if (!request.consumers.empty() && context.connection->is_of_broker()) {
+    return find_groups(services, context.loop(), request, std::move(reply));
+  }
   const Access access(services, context);
   MeasureLagResponse response;
   const TimePoint begun = services.clock->now();

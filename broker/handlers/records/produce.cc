@@ -21,6 +21,7 @@
 #include "broker/server/error_map.h"
 #include "broker/server/purgatory.h"
 #include "broker/server/services.h"
+#include "broker/zones/client_meter.h"
 
 namespace millrace::server::handlers {
 
@@ -398,7 +399,16 @@ void produce_in_transaction(Services& services, io::EventLoop& loop, const std::
   answer_when_settled(services, loop, produce, deadline);
 }
 
+size_t record_bytes_of(const ProduceRequest& request) {
+  size_t bytes = 0;
+  for (const auto& topic : request.topic_data) {
+    for (const auto& partition : topic.partition_data) bytes += partition.records.size();
+  }
+  return bytes;
+}
+
 void handle_produce(Services& services, RequestContext context, ProduceRequest request, Reply<ProduceResponse> reply) {
+  if (services.zones != nullptr) services.zones->count_produced(context, record_bytes_of(request));
   const bool known_acks = request.acks >= -1 && request.acks <= 1;
   const Acks acks = known_acks ? static_cast<Acks>(request.acks) : Acks::all;
   io::EventLoop& loop = context.loop();

@@ -5,6 +5,7 @@
 #include "broker/handlers/records/fetch_quota.h"
 #include "broker/handlers/share/share_messages.h"
 #include "broker/server/server_config.h"
+#include "broker/zones/client_meter.h"
 
 namespace millrace::server::handlers {
 
@@ -29,6 +30,8 @@ class ShareFetch final : public ShareOperation {
     const auto fill = [&](auto& answer, SharePartitionOutcome& partition) {
       set_share_error(partition.fetch_error, answer.error_code, answer.error_message);
       set_share_error(partition.acknowledge_error, answer.acknowledge_error_code, answer.acknowledge_error_message);
+      if (services_.zones != nullptr)
+        services_.zones->count_shared(context_, group(), partition.acquired.batches.size());
       answer.records = std::move(partition.acquired.batches);
       for (const queues::AcquiredRange& range : partition.acquired.ranges) {
         answer.acquired_records.push_back({range.first.value(), range.last.value(), range.delivery_count});

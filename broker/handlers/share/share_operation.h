@@ -51,6 +51,7 @@ class ShareOperation : public std::enable_shared_from_this<ShareOperation> {
  protected:
   virtual bool is_connection_open() const = 0;
   virtual void send(ShareOutcome& outcome) = 0;  // called once
+  const std::string& group() const { return request_.group; }
 
   Services& services_;
   const RequestContext context_;

@@ -1,6 +1,7 @@
 #include "broker/metadata/config/metadata_config.h"
 
 #include "broker/metadata/config/balancing_config.h"
+#include "broker/metadata/config/rack_networks.h"
 
 namespace millrace::metadata {
 namespace {
@@ -48,6 +49,8 @@ constexpr std::array kTable{
     kBalancingCooldownSeconds,
     kBalancingMovesMax,
     kRack,
+    kRackNetworks,
+    kRackNodeNetworks,
     kAdvertisedListeners,
     // Defaults of topic configurations. topic_config.cc names them beside the topic keys.
     one_of("log.cleanup.policy", list, "delete", "compact,delete",

@@ -9,6 +9,7 @@
 #include "broker/metadata/config/group_config.h"
 #include "broker/metadata/config/metadata_config.h"
 #include "broker/metadata/config/min_insync.h"
+#include "broker/metadata/config/rack_networks.h"
 #include "broker/metadata/controller/config_level.h"
 #include "broker/metadata/controller/mirror_decisions.h"
 #include "broker/metadata/controller/schema_decisions.h"
@@ -136,6 +137,7 @@ Result<std::string> normalize(const Subject& subject, const std::string& name, c
     TRY(require_level(subject.image, kAddedListenersLevel, "changes of listeners"));
   }
   if (name == kConnectionOverridesName) TRY(parse_connection_overrides(value));
+  if (is_rack_networks_property(name)) TRY(parse_rack_networks(name, value));
   TRY_ASSIGN(std::string normalized, normalize_config(*key, value));
   for (const GroupConfigKey& of_groups : group_config_table()) {  // a default of groups has the limits of their values
     if (of_groups.synonym == name)

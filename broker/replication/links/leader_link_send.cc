@@ -138,6 +138,7 @@ LeaderLink::Filled LeaderLink::fill(const FeedPointer& feed, Line& line, Data& m
            .batches = std::move(taken->batches)};
   const size_t size = batch_bytes(entry);
   bytes += size;
+  if (feed->is_moving) traffic_->moved_bytes.add(size);
   pay_pace(*feed, line, *taken, size);
   feed->sent.push_back({taken->end, size, line.kind, context_.clock.now()});
   feed->in_flight += size;
