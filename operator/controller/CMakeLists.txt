@@ -8,7 +8,7 @@ operator_library(controller
     reconcile/cluster_keys.cc reconcile/cluster_memory.cc reconcile/console_pass.cc reconcile/controller.cc
     reconcile/controller_statuses.cc reconcile/group_pass.cc reconcile/health_checks.cc reconcile/queue.cc
     reconcile/mirror_pass.cc reconcile/mirror_promotion.cc reconcile/schema_pass.cc reconcile/subject_rules.cc
-    reconcile/reconciler.cc reconcile/steady_topics.cc reconcile/user_pass.cc
+    reconcile/node_networks.cc reconcile/reconciler.cc reconcile/steady_topics.cc reconcile/user_pass.cc
   TESTS
     observe/claim_growth_test.cc observe/observe_cluster_test.cc observe/observe_lost_nodes_test.cc
     observe/topic_index_test.cc
@@ -17,7 +17,7 @@ operator_library(controller
     reconcile/group_pass_test.cc reconcile/local_effect_test.cc reconcile/mirror_pass_test.cc reconcile/queue_test.cc
     reconcile/reconciler_brokers_test.cc reconcile/reconciler_namespaces_test.cc reconcile/reconciler_test.cc
     reconcile/restored_secrets_test.cc reconcile/rollout_test.cc reconcile/steady_topics_test.cc
-    reconcile/schema_pass_test.cc reconcile/user_pass_test.cc
+    reconcile/node_networks_test.cc reconcile/schema_pass_test.cc reconcile/user_pass_test.cc
   LONG Convergence.* ControllerTest.two_thousand_* ControllerTest.*_costs_the_api_server_* ReconcilerOfThree.a_busy_cluster_*
     Rollouts.* Seeds/AnyFaults.*
   DEPS plan admin broker/schemas/client

@@ -335,6 +335,12 @@ std::optional<TopicDescription> FakeCluster::topic(const std::string& name) cons
   return found->second.description;
 }
 
+Config FakeCluster::broker_config(const std::string& broker) const {
+  MutexLock lock(mutex_);
+  const auto found = broker_configs_.find(broker);
+  return found == broker_configs_.end() ? Config() : found->second;
+}
+
 Config FakeCluster::config(const std::string& name) const {
   MutexLock lock(mutex_);
   const auto found = topics_.find(name);

@@ -112,6 +112,7 @@ Result<Outcome> Reconciler::reconcile(const kube::ObjectKey& key) {
     if (key.kind == "KafkaCluster") {
       TRY(let_pods_go(key));
       memory_.drop(key);
+      node_networks_.forget(key);
       health_.forget(key);
       repeated_.note(key, "");
       clients_.forget(key);
@@ -329,6 +330,9 @@ Result<Outcome> Reconciler::reconcile_cluster(const kube::Object& object, uint64
     return Outcome{.did_steps = true};
   }
   TRY_ASSIGN(const kube::Object written, conclude(*cluster, observed, plan));
+  if (!defaults_.is_local && observed.kafka.is_certain()) {
+    node_networks_.keep(kube_, clock_, *cluster, [&] { return client_of(clients_, *cluster, observed.pods); });
+  }
   if (!keys->are_renewed && !has_users_left) memory_.keep({written, objects}, read);
   return Outcome{.check_again = plan.check_again};
 }

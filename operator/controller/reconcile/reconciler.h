@@ -14,6 +14,7 @@
 #include "operator/controller/reconcile/cluster_memory.h"
 #include "operator/controller/reconcile/health_checks.h"
 #include "operator/controller/reconcile/mirror_memory.h"
+#include "operator/controller/reconcile/node_networks.h"
 #include "operator/controller/reconcile/repeated_steps.h"
 #include "operator/controller/reconcile/secret_looks.h"
 #include "operator/controller/reconcile/steady_topics.h"
@@ -117,6 +118,7 @@ class Reconciler {
   HealthChecks health_;
   SecretLooks user_looks_;     // the same for users from namespaces that are not admitted
   SecretLooks console_looks_;  // and for the objects of a console that is no longer specified
+  NodeNetworks node_networks_;
   RepeatedSteps repeated_;
   AppliedObjects applied_;
   std::function<void(const kube::ObjectKey&)> on_new_keys_;

@@ -1,0 +1,40 @@
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "broker/base/clock.h"
+#include "broker/base/mutex.h"
+#include "operator/api/kafka_cluster.h"
+#include "operator/controller/observe/kafka_clients.h"
+#include "operator/kube/client.h"
+
+namespace millrace::controller {
+
+// Keeps the brokers' property millrace.rack.node.networks equal to the pod networks and racks of all nodes. A cluster
+// must ask for that with an annotation, because a list of all nodes can take much of the operator's memory. Only
+// metrics depend on the property, so a failure becomes an Event and holds up nothing else. Thread-safe for different
+// clusters.
+class NodeNetworks {
+ public:
+  static constexpr std::string_view kAnnotation = "millrace.dev/node-networks";
+  static constexpr std::chrono::minutes kPause{1};  // no watch reports nodes
+
+  void keep(kube::Client& kube, const Clock& clock, const api::KafkaCluster& cluster,
+            const std::function<Result<LentKafka>()>& connect);
+  void forget(const kube::ObjectKey& cluster);
+
+ private:
+  struct Look {
+    std::string topology_key;  // empty: the property is not wanted
+    TimePoint at{};
+    std::string problem{};
+  };
+  Mutex mutex_;  // a leaf
+  std::map<kube::ObjectKey, Look> looks_ GUARDED_BY(mutex_);
+};
+
+}  // namespace millrace::controller
