@@ -293,7 +293,7 @@ spec:
                   requests: {type: object, additionalProperties: {x-kubernetes-int-or-string: true}, description: "Resource requests, such as `cpu` and `memory`, as in a Kubernetes container."}
                   limits: {type: object, additionalProperties: {x-kubernetes-int-or-string: true}, description: "Resource limits, such as `cpu` and `memory`, as in a Kubernetes container."}
               rack:
-                description: "Enables rack awareness, which spreads the replicas of each partition over racks or zones. If you also set the broker property `replica.selector.class`, consumers can fetch from a replica in their own rack."
+                description: "Enables rack awareness, which spreads the replicas of each partition over racks or zones. Consumers that set `client.rack` fetch from a replica in their own rack."
                 type: object
                 required: [topologyKey]
                 properties:

@@ -7,5 +7,3 @@ spec:
   replicas: 3
   storage: {type: persistent-claim, size: 10Gi}
   rack: {topologyKey: topology.kubernetes.io/zone}
-  config:
-    replica.selector.class: org.apache.kafka.common.replica.RackAwareReplicaSelector
