@@ -10,6 +10,7 @@
 #include "broker/base/bytes.h"
 #include "broker/base/result.h"
 #include "broker/base/uuid.h"
+#include "broker/protocol/int8_array.h"
 #include "broker/protocol/reader.h"
 #include "broker/protocol/records.h"
 #include "broker/protocol/writer.h"
@@ -53,6 +54,11 @@ class ValueIn {
 inline void show(ValueOut& out, const std::string& value, int16_t) { out.text(value); }
 inline void show(ValueOut& out, const Bytes& value, int16_t) { out.bytes(value.view()); }
 inline void show(ValueOut& out, const Uuid& value, int16_t) { out.text(value.to_string()); }
+inline void show(ValueOut& out, const Int8Array& values, int16_t) {
+  out.begin_array();
+  for (size_t i = 0; i < values.size(); ++i) out.integer(values[i]);
+  out.end_array();
+}
 inline void show(ValueOut& out, const Records& value, int16_t) {
   value.is_null() ? out.null() : out.bytes(value.bytes().view());
 }
@@ -92,6 +98,14 @@ inline void fill(ValueIn& in, Uuid& value, int16_t) {
   const Result<Uuid> parsed = Uuid::parse(in.text());
   ENSURE(parsed.has_value());
   value = *parsed;
+}
+inline void fill(ValueIn& in, Int8Array& values, int16_t) {
+  values = {};
+  for (size_t i = 0, size = in.size(); i < size; ++i) {
+    in.enter(i);
+    values.push_back(static_cast<int8_t>(in.integer()));
+    in.leave();
+  }
 }
 inline void fill(ValueIn& in, Records& value, int16_t) { value = in.is_null() ? Records() : Records(in.bytes()); }
 template <class T>

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "broker/protocol/frame.h"
+#include "broker/protocol/int8_array.h"
 #include "broker/protocol/messages/fetch.h"
 #include "broker/protocol/messages/metadata.h"
 #include "broker/protocol/messages/produce.h"
@@ -25,6 +26,26 @@ TEST(Reader, the_first_fault_sticks_and_later_reads_are_empty) {
   EXPECT_EQ(reader.int8(), 0) << "the byte that is left must not be read after a fault";
   EXPECT_EQ(reader.status().error().code, Errc::malformed);
   EXPECT_NE(reader.status().error().context.find("byte 2"), std::string::npos) << reader.status().error().context;
+}
+
+TEST(Reader, an_int8_array_has_the_format_and_the_checks_of_other_arrays) {
+  Int8Array array{1};
+  for (const size_t size : {0U, 1U, 300U}) {
+    Writer writer;
+    write_array(writer, true, std::vector<int8_t>(size, -2));
+    const Bytes frame = writer.take_bytes();
+    Reader reader(frame);
+    read_array(reader, true, array);
+    EXPECT_EQ(array.count(-2), size);
+    write_array(writer, true, array);
+    EXPECT_EQ(writer.take_bytes(), frame);
+  }
+  for (const Bytes& frame : {bytes_of({0}), bytes_of({3, 1})}) {  // null, and too short
+    Reader reader(frame);
+    read_array(reader, true, array);
+    EXPECT_FALSE(reader.ok());
+    EXPECT_EQ(array.size(), 0U);
+  }
 }
 
 TEST(Reader, lengths_beyond_the_frame_or_below_null_are_refused) {

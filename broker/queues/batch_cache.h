@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <iterator>
 #include <map>
 
 #include "broker/base/ensure.h"
@@ -23,8 +24,12 @@ class BatchCache {
 
   // Returns null, or a batch that stays valid until drop_below() or clear() is called.
   LogBatch* find(Offset offset) {
-    const auto found = batches_.upper_bound(offset);
-    return found == batches_.end() || found->second.header().base_offset > offset ? nullptr : &found->second;
+    const bool is_next =
+        next_ != batches_.end() && offset < next_->first && next_->second.header().base_offset <= offset;
+    const auto found = is_next ? next_ : batches_.upper_bound(offset);
+    if (found == batches_.end() || found->second.header().base_offset > offset) return nullptr;
+    next_ = std::next(found);
+    return &found->second;
   }
 
   // Does nothing if the cache is full.
@@ -45,6 +50,7 @@ class BatchCache {
   bool has_refused(const LogBatch& batch) const { return batch.header().base_offset < refused_below_; }
 
   void drop_below(Offset offset) {
+    next_ = batches_.end();
     for (; !batches_.empty() && batches_.begin()->first <= offset; batches_.erase(batches_.begin())) {
       count(-static_cast<int64_t>(batches_.begin()->second.memory_bytes()));
     }
@@ -61,7 +67,8 @@ class BatchCache {
   std::atomic<int64_t>& all_bytes_;
   int64_t bytes_ = 0;
   Offset refused_below_{0};
-  std::map<Offset, LogBatch> batches_;  // by the offset that follows
+  std::map<Offset, LogBatch> batches_;                          // by the offset that follows
+  std::map<Offset, LogBatch>::iterator next_ = batches_.end();  // behind the last one that was found
 };
 
 }  // namespace millrace::queues

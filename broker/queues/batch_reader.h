@@ -26,6 +26,7 @@ class BatchReader {
   // The current batch. The references are valid until the next seek(), and until the cache drops the batch.
   LogBatch& batch() { return cached_ != nullptr ? *cached_ : last_read_; }
   const protocol::BatchHeader& header() { return batch().header(); }
+  bool is_cached() const { return cached_ != nullptr; }
   bool is_for_consumers();  // the batch has records, and is neither a marker nor aborted
   void add_to_cache();      // adds such a batch to the cache
 

@@ -7,6 +7,7 @@
 
 #include "broker/base/ensure.h"
 #include "broker/base/strong_id.h"
+#include "broker/queues/prefetch.h"
 
 namespace millrace::queues {
 
@@ -34,6 +35,10 @@ class KeyTable {
     slots_[hole] = {};
     --size_;
     if (slots_.size() > kKeptSlots && 8 * size_ < slots_.size()) resize(slots_.size() / 2);
+  }
+
+  void prefetch(uint64_t key) const {
+    if (!slots_.empty()) prefetch_memory(&slots_[home_of(key)]);
   }
 
   size_t size() const { return size_; }

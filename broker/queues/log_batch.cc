@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/base/crc32c.h"
 #include "broker/protocol/varint.h"
 
 namespace millrace::queues {
@@ -60,28 +59,9 @@ const LogBatch::Position* LogBatch::position_of(Offset offset) const {
   return std::partition_point(index_.data(), latest, [&](const Position& one) { return one.offset_delta < delta; });
 }
 
-bool LogBatch::append_part(std::span<const AcquiredRange> ranges, std::vector<std::byte>& out) {
-  const Result<BytesView> all = records();
-  if (!all || !positions()) return false;
-  const size_t start = out.size();
-  out.insert(out.end(), bytes_.data(), bytes_.data() + protocol::kBatchHeaderBytes);
-  ptrdiff_t count = 0;
-  for (const AcquiredRange& range : ranges) {
-    const Position* const first = position_of(range.first);
-    const Position* const end = position_of(range.last.next());
-    if (out.size() - start + (end->begin - first->begin) > bytes_.size()) {
-      out.resize(start);
-      return false;
-    }
-    out.insert(out.end(), all->data() + first->begin, all->data() + end->begin);
-    count += end - first;
-  }
-  const std::span<std::byte> part = std::span(out).subspan(start);
-  store_big_endian(&part[protocol::kLengthAt], static_cast<int32_t>(part.size() - protocol::kLengthExcludes));
-  store_big_endian(&part[protocol::kAttributesAt], static_cast<int16_t>(header_.attributes & ~protocol::kCodecMask));
-  store_big_endian(&part[protocol::kRecordCountAt], static_cast<int32_t>(count));
-  store_big_endian(&part[protocol::kCrcAt], crc32c(part.subspan(protocol::kAttributesAt)));
-  return true;
+void LogBatch::share_memory(std::vector<Bytes>& owners) const {
+  owners.push_back(bytes_);
+  if (decompressed_) owners.push_back(*decompressed_);
 }
 
 }  // namespace millrace::queues

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "broker/protocol/record_batch.h"
+#include "broker/queues/prefetch.h"
 
 namespace millrace::queues {
 
@@ -38,9 +39,13 @@ class LogBatch {
   Result<std::span<const Position>> positions();
   size_t decompressed_bytes() const { return decompressed_ ? decompressed_->size() : 0; }
 
-  // Appends an uncompressed batch with only the records in `ranges`, like one that compaction has left. Returns false
-  // instead if that is larger than the original.
-  bool append_part(std::span<const AcquiredRange> ranges, std::vector<std::byte>& out);
+  // The first record from `offset` on, or the end of the last one. positions() must have succeeded.
+  const Position* position_of(Offset offset) const;
+  void prefetch_position(Offset offset) const {
+    const auto delta = static_cast<size_t>(offset.value() - header_.base_offset.value());
+    if (delta < index_.size()) prefetch_memory(&index_[delta]);
+  }
+  void share_memory(std::vector<Bytes>& owners) const;  // keeps bytes() and records() valid
 
   // memory_bytes() is exact only once the batch is decompressed and detached from the block that it was read in.
   bool is_decompressed() const { return header_.codec() == 0 || decompressed_; }
@@ -49,7 +54,6 @@ class LogBatch {
 
  private:
   bool build_index(BytesView all);
-  const Position* position_of(Offset offset) const;
 
   protocol::BatchHeader header_;
   Bytes bytes_;

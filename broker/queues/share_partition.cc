@@ -68,7 +68,7 @@ void SharePartition::admit(uint64_t key, Timestamp due, Timestamp now) {
   UnfinishedRecord* record = nullptr;
   if (next_unread_ == end_) {
     record = &records_.append(end_);
-    records_.note_change(end_);
+    records_.note_change(*record);
     next_unread_ = end_ = end_.next();
   } else {
     const auto unread = records_.from(next_unread_);
@@ -81,7 +81,7 @@ void SharePartition::admit(uint64_t key, Timestamp due, Timestamp now) {
   const Offset earlier = key == 0 ? kNoOffset : last_of_key_.put(key, record->offset);
   if (earlier == kNoOffset) return schedule(*record, now);
   UnfinishedRecord* const predecessor = records_.find(earlier);
-  ENSURE(predecessor != nullptr && predecessor->key == key && predecessor->next_of_key == kNoOffset);
+  ENSURE(predecessor != nullptr);  // finish() compares their keys, which would wait for memory here.
   predecessor->next_of_key = record->offset;
   records_.set_state(*record, RecordState::behind_key);
 }
@@ -110,7 +110,7 @@ int64_t SharePartition::skip(Offset from, Offset below, Timestamp now) {
 void SharePartition::schedule(UnfinishedRecord& record, Timestamp now) {
   if (record.failure != Failure::none) {
     records_.set_state(record, RecordState::dead);
-    records_.note_change(record.offset);
+    records_.note_change(record);
     dead_.push_back({record.offset, record.deliveries, record.failure});
   } else if (record.due > now) {
     records_.set_state(record, record.deliveries == 0 ? RecordState::delayed : RecordState::backing_off);
@@ -146,7 +146,7 @@ void SharePartition::release_record(UnfinishedRecord& record, ReleaseReason reas
       return fail(record, Failure::exhausted, now);
     ++record.deliveries;
     record.due = reason == ReleaseReason::failed ? due_by_backoff(*config_, record.deliveries, now) : 0;
-    records_.note_change(record.offset);
+    records_.note_change(record);
   }
   schedule(record, now);
 }

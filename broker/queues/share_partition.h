@@ -10,6 +10,7 @@
 
 #include "broker/machine/decision.h"
 #include "broker/protocol/error_code.h"
+#include "broker/protocol/int8_array.h"
 #include "broker/queues/batch_reader.h"
 #include "broker/queues/epoch_history.h"
 #include "broker/queues/key_table.h"
@@ -27,7 +28,7 @@ enum class AcknowledgeType : int8_t { gap = 0, accept = 1, release = 2, reject =
 struct Acknowledgement {
   Offset first;
   Offset last;
-  std::vector<int8_t> types;
+  protocol::Int8Array types;
 };
 
 // An error for a client. The message is a constant text.
@@ -187,6 +188,7 @@ class SharePartition {
   TimePoint check_locks_at_ = TimePoint::max();   // no lock ends earlier
   TimePoint locks_paused_at_ = TimePoint::max();  // the part of the pause before it has been added to the deadlines
   std::multimap<std::string, TimePoint, std::less<>> paused_members_;  // with times like locks_paused_at_
+  TimePoint refill_at_ = TimePoint::min();                             // see Fetch::awaits_more_room()
   Timestamp last_wall_ms_ = 0;
   size_t record_bytes_ = 128;  // in the last batch; sizes the next read
   bool is_limited_ = false;

@@ -3,6 +3,7 @@
 
 #include "broker/base/ensure.h"
 #include "broker/queues/due_times.h"
+#include "broker/queues/response_batches.h"
 #include "broker/queues/share_partition.h"
 
 namespace millrace::queues {
@@ -21,15 +22,19 @@ class SharePartition::Fetch {
         id_(share.new_lock_id()) {}
 
   Result<Acquired> run(std::string_view member) {
+    awaits_more_room_ = awaits_more_room();
+    const Offset end_before = share_.end_;
     const Status walked = walk();
+    if (share_.is_limited_ && share_.end_ != end_before) share_.refill_at_ = now_.monotonic + kRefillDelayMax;
     budget_.work_bytes += reader_.work_bytes();
     if (lock_.held == 0) {
       if (!walked && walked.error().code == Errc::offset_out_of_range) return Acquired{.retry_at = now_.monotonic};
       TRY(walked);
-      return Acquired{.retry_at = retry_at(), .needs_own_fetch = needs_own_fetch_};
+      const TimePoint refill_at = awaits_more_room_ ? share_.refill_at_ : TimePoint::max();
+      return Acquired{.retry_at = std::min(retry_at(), refill_at), .needs_own_fetch = needs_own_fetch_};
     }
     if (isolated_deliveries_ != 0) budget_.records = 0;
-    Acquired acquired{.lock = id_, .batches = Bytes::adopt(std::move(batches_)), .ranges = lock_.ranges};
+    Acquired acquired{.lock = id_, .batches = batches_.build(), .ranges = lock_.ranges};
     lock_.member = member;
     share_.locks_.emplace(id_, std::move(lock_));
     return acquired;
@@ -39,7 +44,7 @@ class SharePartition::Fetch {
   static constexpr size_t kRangesMax = 500;              // librdkafka searches all of them for each record
   static constexpr int64_t kRoundedRecordsMax = 20'000;  // for batches that compress extremely well
   static constexpr size_t kReducedBytesMin = 1024;       // a smaller batch is sent whole
-  static constexpr size_t kReservedBytesMax = 1 << 20;
+  static constexpr std::chrono::milliseconds kRefillDelayMax{5};
 
   Status walk() {
     TRY_ASSIGN(const LogBounds bounds, share_.log_.bounds(config_.reads_committed));
@@ -73,10 +78,21 @@ class SharePartition::Fetch {
   }
   // While keys are in use, only a part of the new records can be taken. One larger read costs less than several.
   size_t read_ahead_bytes() const {
-    return expected_bytes() * (share_.records_.count(RecordState::behind_key) > 0 ? 3 : 1);
+    if (share_.records_.count(RecordState::behind_key) == 0) return expected_bytes();
+    const auto room = static_cast<size_t>(std::max<int64_t>(waiting_max_ - share_.waiting(), 0));
+    return std::min(3 * expected_bytes(), room * share_.record_bytes_);
   }
   bool wants_more() const { return budget_.records > 0 && share_.locked() < config_.locks_max; }
-  bool may_admit() const { return share_.next_unread_ < share_.end_ || share_.waiting() < waiting_max_; }
+  bool may_admit() const {
+    return share_.next_unread_ < share_.end_ || (share_.waiting() < waiting_max_ && !awaits_more_room_);
+  }
+  // If all keys are in use, idle members fill the queue to its limit, and each delivery makes a little room again. It
+  // costs much less to fill the room of several deliveries at once.
+  bool awaits_more_room() const {
+    constexpr int64_t kSteps = 32;
+    return now_.monotonic < share_.refill_at_ &&
+           share_.records_.count(RecordState::behind_key) > waiting_max_ - waiting_max_ / kSteps;
+  }
 
   Status visit(Offset from) {
     const protocol::BatchHeader& batch = reader_.header();
@@ -112,7 +128,11 @@ class SharePartition::Fetch {
     TRY_ASSIGN(const BytesView records, reader_.batch().records());
     Offset expected = batch.base_offset;
     TRY_ASSIGN(const auto positions, reader_.batch().positions());
-    for (const LogBatch::Position& record : positions) {
+    keys_.resize(positions.size());
+    for (size_t i = 0; i < positions.size(); ++i)
+      share_.last_of_key_.prefetch(keys_[i] = key_of(positions[i], records));
+    for (size_t i = 0; i < positions.size(); ++i) {
+      const LogBatch::Position& record = positions[i];
       const Offset offset = batch.base_offset.next(record.offset_delta);
       ENSURE(expected <= offset && offset < batch.next_offset());  // Only the holes of this batch are finished.
       if (offset != expected) share_.skip(expected, offset, now_.wall_ms);
@@ -126,7 +146,7 @@ class SharePartition::Fetch {
         if (!own && offset == share_.end_) share_.counters_.malformed_delays.add();
         due = std::max(due, own.value_or(0));
       }
-      share_.admit(key_of(record, records), due, now_.wall_ms);
+      share_.admit(keys_[i], due, now_.wall_ms);
     }
     share_.skip(expected, batch.next_offset(), now_.wall_ms);
     return ok();
@@ -147,7 +167,7 @@ class SharePartition::Fetch {
       return 0;
     }
     const bool rounds = budget_.rounds_to_batches && !config_.scheduling.orders_by_key;
-    const size_t first_range = lock_.ranges.empty() ? 0 : lock_.ranges.size() - 1;
+    size_t first_range = 0;
     int64_t taken = 0;
     while (UnfinishedRecord* const record = share_.records_.first_available()) {
       if (record->offset >= batch.next_offset() || lock_.ranges.size() >= kRangesMax) break;
@@ -158,10 +178,11 @@ class SharePartition::Fetch {
       }
       if (!may_join(*record)) break;
       ENSURE(record->offset >= batch.base_offset);  // The response must have the record.
+      reader_.batch().prefetch_position(record->offset);
       share_.lock_record(id_, lock_, *record);
       budget_.is_first_batch = false;
       --budget_.records;
-      ++taken;
+      if (taken++ == 0) first_range = lock_.ranges.size() - 1;
     }
     if (taken != 0) add_batch(taken, std::span(lock_.ranges).subspan(first_range));
     return taken;
@@ -171,12 +192,11 @@ class SharePartition::Fetch {
     LogBatch& batch = reader_.batch();
     ENSURE(!batch.header().has(protocol::kControlBit));  // Consumers get no marker, not even from the cache.
     const size_t before = batches_.size();
-    if (before == 0) batches_.reserve(std::min(expected_bytes() + 2 * batch.bytes().size(), kReservedBytesMax));
     const bool is_part = records < batch.header().record_count / (batch.is_decompressed() ? 2 : 4) &&
                          batch.bytes().size() >= kReducedBytesMin;
     const bool would_decompress_again = !batch.is_decompressed() && share_.cache_.has_refused(batch);
-    if (!is_part || would_decompress_again || !batch.append_part(ranges, batches_))
-      batches_.insert(batches_.end(), batch.bytes().begin(), batch.bytes().end());
+    if (!is_part || would_decompress_again || !batches_.add_part(batch, ranges)) batches_.add(batch);
+    if (!reader_.is_cached()) batches_.retain(batch);
     budget_.bytes -= static_cast<int64_t>(batches_.size() - before);
   }
 
@@ -214,10 +234,12 @@ class SharePartition::Fetch {
   const LockId id_;
   Lock lock_;
   Offset readable_;
-  std::vector<std::byte> batches_;
+  ResponseBatches batches_;
+  std::vector<uint64_t> keys_;      // of the records of the current batch
   Timestamp next_due_ = INT64_MAX;  // of the batch at which a fixed delay has stopped the fetch
   int isolated_deliveries_ = 0;     // see may_join()
   bool needs_own_fetch_ = false;
+  bool awaits_more_room_ = false;
 };
 
 Result<Acquired> SharePartition::acquire(std::string_view member, FetchBudget& budget, int64_t waiting_max, Now now) {

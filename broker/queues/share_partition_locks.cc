@@ -28,8 +28,9 @@ ShareError validate_acknowledgements(std::span<const Acknowledgement> all, bool 
       return {ErrorCode::invalid_request, "A range needs one acknowledge type, or one for each offset."};
     }
     const auto highest = static_cast<int8_t>(may_renew ? AcknowledgeType::renew : AcknowledgeType::reject);
-    if (std::any_of(one.types.begin(), one.types.end(), [&](int8_t type) { return type < 0 || type > highest; })) {
-      return {ErrorCode::invalid_request, "An acknowledge type is unknown, or is a renewal without IsRenewAck."};
+    for (size_t i = 0; i < one.types.size(); ++i) {
+      if (one.types[i] < 0 || one.types[i] > highest)
+        return {ErrorCode::invalid_request, "An acknowledge type is unknown, or is a renewal without IsRenewAck."};
     }
   }
   return {};
@@ -136,22 +137,22 @@ bool SharePartition::has_holders() const {
 // Unlike in Kafka, a finished offset never passes. Another member may have finished it, and with another result.
 ShareError SharePartition::check_ownership(std::string_view member, const Acknowledgement& one) {
   if (one.last >= end_) return {ErrorCode::invalid_request, "An acknowledged offset has never been acquired."};
-  if (!config_->may_renew &&
-      std::count(one.types.begin(), one.types.end(), static_cast<int8_t>(AcknowledgeType::renew)) != 0) {
+  if (!config_->may_renew && one.types.count(static_cast<int8_t>(AcknowledgeType::renew)) != 0) {
     return {ErrorCode::invalid_record_state, "The group does not allow renewals (share.renew.acknowledge.enable)."};
   }
   Offset next = one.first;
   LockId owned = 0;
   for (const UnfinishedRecord& record : records_.from(next)) {
-    if (next > one.last || record.offset != next || record.state != RecordState::acquired) break;
+    if (record.offset != next || record.state != RecordState::acquired) break;
     if (record.lock != owned) {
       const Lock& lock = locks_.at(record.lock);
       if (lock.member != member || !lock.deadline) break;
       owned = record.lock;
     }
+    if (record.next_of_key != kNoOffset) records_.prefetch(record.next_of_key);  // for finish()
+    if (next == one.last) return {};
     next = next.next();
   }
-  if (next > one.last) return {};
   return {ErrorCode::invalid_record_state,
           "The member does not hold the record. Its lock has expired, the leader has changed, or it was acknowledged "
           "before."};
@@ -159,6 +160,7 @@ ShareError SharePartition::check_ownership(std::string_view member, const Acknow
 
 ShareError SharePartition::acknowledge(std::string_view member, std::span<const Acknowledgement> all, Now now) {
   advance(now);
+  for (const Acknowledgement& one : all) records_.prefetch(one.first);
   for (const Acknowledgement& one : all) {
     if (const ShareError error = check_ownership(member, one)) return error;
   }
@@ -167,8 +169,8 @@ ShareError SharePartition::acknowledge(std::string_view member, std::span<const 
   uint64_t accepted = 0;
   auto lock = locks_.end();
   for (const Acknowledgement& one : all) {
-    for (UnfinishedRecord& record : records_.from(one.first)) {
-      if (record.offset > one.last) break;
+    const auto count = static_cast<size_t>(one.last.value() - one.first.value()) + 1;
+    for (UnfinishedRecord& record : records_.from(one.first).first(count)) {
       ENSURE(record.state == RecordState::acquired);
       if (lock == locks_.end() || lock->first != record.lock) {
         lock = locks_.find(record.lock);

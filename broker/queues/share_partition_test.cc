@@ -147,7 +147,7 @@ TEST_F(ShareTest, a_lost_lock_is_refused_even_after_another_member_has_finished_
 }
 
 TEST_F(ShareTest, malformed_ranges_are_refused) {
-  const auto range = [](int64_t first, int64_t last, std::vector<int8_t> types = {1}) {
+  const auto range = [](int64_t first, int64_t last, protocol::Int8Array types = {1}) {
     return Acknowledgement{Offset(first), Offset(last), std::move(types)};
   };
   const std::vector<std::vector<Acknowledgement>> cases{

@@ -91,6 +91,65 @@ TEST_F(ShareTest, a_header_delays_its_record_up_to_the_limit) {
   EXPECT_EQ(fetch(), Offsets{0});
 }
 
+TEST_F(ShareTest, a_full_queue_reads_on_after_five_milliseconds_or_once_it_has_enough_room) {
+  config_->scheduling.orders_by_key = true;
+  config_->waiting_max = 64;
+  for (const size_t count : {65U, 1U}) {
+    produce(std::vector<TestRecord>(count, {"hot"}));
+    produce(1);
+  }
+  EXPECT_EQ(fetch(), Offsets{0});
+  EXPECT_EQ(fetch("b"), Offsets());
+  acknowledge({0});
+  EXPECT_EQ(fetch(), Offsets{1});
+  pass(4);
+  EXPECT_EQ(fetch("b"), Offsets());
+  EXPECT_EQ(last_.retry_at, now_.monotonic + std::chrono::milliseconds(1));
+  pass(1);
+  EXPECT_EQ(fetch("b"), Offsets{65});
+
+  acknowledge({1});
+  EXPECT_EQ(fetch(), Offsets{2});
+  acknowledge({2});
+  EXPECT_EQ(fetch(), (Offsets{3, 67}));
+}
+
+TEST_F(ShareTest, a_queue_that_stays_full_is_not_polled) {
+  config_->scheduling.orders_by_key = true;
+  config_->waiting_max = 64;
+  produce(std::vector<TestRecord>(100, {"hot"}));
+  EXPECT_EQ(fetch(), Offsets{0});
+  for (int i = 0; i < 2; ++i) {
+    pass(5);
+    EXPECT_EQ(fetch("b"), Offsets());
+    EXPECT_EQ(last_.retry_at, TimePoint() + config_->lock_duration);
+  }
+}
+
+TEST_F(ShareTest, a_response_has_the_parts_of_many_batches_whether_or_not_they_are_cached) {
+  config_->scheduling.orders_by_key = true;
+  const auto value_at = [](int64_t offset) {
+    std::string value;
+    for (int64_t i = 0; i < 20; ++i) value += std::to_string((offset * 20 + i) * 2'654'435'761 % 1'000'003);
+    return value;
+  };
+  for (int batch = 0; batch < 20; ++batch) {
+    std::vector<TestRecord> records;
+    for (int i = 0; i < 40; ++i) records.push_back({std::to_string(2 * batch + i / 20), {}, value_at(40 * batch + i)});
+    produce(records, protocol::RecordBatchBuilder(batch % 2 == 0 ? protocol::Codec::none : protocol::Codec::gzip));
+  }
+  for (int round = 0; round < 3; ++round) {
+    if (round == 2) share_->clear_cache();
+    acknowledge(fetch());
+    const std::vector<protocol::Record> records = *protocol::read_batches(last_.batches);
+    ASSERT_EQ(records.size(), 40U);
+    for (const protocol::Record& record : records) {
+      EXPECT_EQ(record.offset.value() % 20, round);
+      EXPECT_EQ(record.value->text(), value_at(record.offset.value()));
+    }
+  }
+}
+
 TEST_F(ShareTest, a_million_records_of_one_key_wait_within_the_limit) {
   config_->scheduling.orders_by_key = true;
   for (int i = 0; i < 1000; ++i) produce(std::vector<TestRecord>(1000, {"hot"}));

@@ -6,6 +6,7 @@
 
 #include <gtest/gtest.h>
 
+#include "broker/queues/response_batches.h"
 #include "broker/queues/share_partition.h"
 
 namespace millrace::queues {
@@ -47,9 +48,9 @@ class TestLog final : public RecordSource {
     for (const int64_t one : kept) ranges.push_back({Offset(one), Offset(one)});
     BatchReader reader(*this, false);
     ASSERT_TRUE(*reader.seek(Offset(offset)));
-    std::vector<std::byte> part;
-    ASSERT_TRUE(reader.batch().append_part(ranges, part));
-    batches[reader.header().next_offset()] = Bytes::adopt(std::move(part));
+    ResponseBatches part;
+    ASSERT_TRUE(part.add_part(reader.batch(), ranges));
+    batches[reader.header().next_offset()] = part.build();
   }
 
   void elect(int32_t epoch, int64_t log_end) {

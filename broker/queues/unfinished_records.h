@@ -51,12 +51,13 @@ class UnfinishedRecords {
 
   UnfinishedRecord& append(Offset offset);                      // behind all others, as unread
   void set_state(UnfinishedRecord& record, RecordState state);  // `finished` is final
-  void note_change(Offset offset);                              // its page has to be written
+  void note_change(const UnfinishedRecord& record);             // it is new, or a stored field has changed
   void erase_finished();                                        // once they are a third of the table
 
   UnfinishedRecord* find(Offset offset);            // null unless it is unfinished
   UnfinishedRecord* first_available();              // may be null
   std::span<UnfinishedRecord> from(Offset offset);  // includes finished ones
+  void prefetch(Offset offset);                     // into the processor's cache
   Offset first_or(Offset fallback) const { return first_ == all_.size() ? fallback : all_[first_].offset; }
   int64_t count(RecordState state) const { return counts_[static_cast<size_t>(state)]; }
   int64_t size() const { return static_cast<int64_t>(all_.size()) - count(RecordState::finished); }
@@ -69,9 +70,24 @@ class UnfinishedRecords {
  private:
   static constexpr size_t kWordBits = 64;
 
+  // The index of 64 aligned offsets, of which all_ has at least one. Order by key finishes scattered records, and this
+  // finds a record or the runs of a page without visiting other records.
+  struct Block {
+    int64_t number = 0;       // the offsets divided by 64
+    uint64_t present = 0;     // a bit for each offset that is in all_
+    uint64_t unfinished = 0;  // those of them that are not finished
+    uint32_t first = 0;       // the position of its records in all_
+    bool is_plain = true;     // none has a delivery count or a failure to store
+
+    size_t position_of(Offset offset) const;  // of the first record from that offset on
+  };
+
+  std::span<Block> blocks_from(Offset offset);
+  void note_page(Offset offset);
   Bytes encode(int64_t page);
 
   std::vector<UnfinishedRecord> all_;
+  std::vector<Block> blocks_;
   size_t first_ = 0;                 // all records before it are finished
   std::vector<uint64_t> available_;  // a bit for each element of all_
   size_t first_word_ = 0;            // all words before it are 0

@@ -11,7 +11,7 @@ from cluster_test_support import ClusterTest  # This comes first, because it swi
 from admin_wire import BROKER, Admin
 from harness import until
 from queue_test_support import WithQueue, offsets
-from share_wire import ACCEPT, RECORD_LIMIT, REJECT, RELEASE, RENEW, Message
+from share_wire import ACCEPT, RECORD_LIMIT, REJECT, RELEASE, RENEW, Message, ranges
 from tiered import Topic
 
 INVALID_REQUEST, INVALID_RECORD_STATE, SESSION_NOT_FOUND, INVALID_SESSION_EPOCH, SESSION_LIMIT_REACHED = 42, 121, 122, 123, 133
@@ -181,6 +181,15 @@ class OneBroker(WithQueue, ClusterTest):
             until(lambda: self.metric("share_sessions") == 2, "the second fetch waits")
             self.assertEqual(holder.acknowledge(held), 0)
             self.assertEqual(offsets(waiting.result(timeout=25)), list(range(100, 200)))
+
+    def test_a_fetch_that_waits_at_the_limit_of_waiting_records_finds_the_next_key(self):
+        self.queue([Message(b"job", b"hot")] * 1003 + [Message(b"job", b"other")], millrace_share_order="key", millrace_share_max_waiting_records=1000)
+        holder, waiter = self.member(), self.member()
+        held = holder.take(1)
+        for offset in (1, 2, 3):
+            held = holder.fetch(ranges(held), MaxRecords=1)
+            self.assertEqual(offsets(held), [offset])
+        self.assertEqual(offsets(waiter.fetch(MaxWaitMs=5000)), [1003])
 
     def test_a_quota_delays_the_next_records_and_not_the_acknowledgement(self):
         self.queue([bytes(100_000)])

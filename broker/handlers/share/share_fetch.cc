@@ -33,6 +33,7 @@ class ShareFetch final : public ShareOperation {
       if (services_.zones != nullptr)
         services_.zones->count_shared(context_, group(), partition.acquired.batches.size());
       answer.records = std::move(partition.acquired.batches);
+      answer.acquired_records.reserve(partition.acquired.ranges.size());
       for (const queues::AcquiredRange& range : partition.acquired.ranges) {
         answer.acquired_records.push_back({range.first.value(), range.last.value(), range.delivery_count});
       }

@@ -20,6 +20,7 @@ ShareRequest share_request_of(Request& request, bool keeps_empty) {
       if (partition.acknowledgement_batches.empty() && !keeps_empty) continue;
       if (common.acknowledgements.size() > queues::ShareSessions::kPartitionsMax) return common;
       auto& all = common.acknowledgements[{topic.topic_id, PartitionIndex(partition.partition_index)}];
+      if (all.empty()) all.reserve(partition.acknowledgement_batches.size());
       for (auto& one : partition.acknowledgement_batches)
         all.push_back({Offset(one.first_offset), Offset(one.last_offset), std::move(one.acknowledge_types)});
     }

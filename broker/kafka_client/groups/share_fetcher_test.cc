@@ -54,7 +54,7 @@ class ShareFetcherTest : public ClientTest {
           note("acknowledge", request.share_session_epoch);
       for (const auto& run : request.topics.at(0).partitions.at(0).acknowledgement_batches) {
         note(std::to_string(run.first_offset).append("-").append(std::to_string(run.last_offset)),
-             run.acknowledge_types.at(0));
+             run.acknowledge_types[0]);
       }
       return response;
     });

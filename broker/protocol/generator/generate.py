@@ -99,7 +99,14 @@ class Field:
     def is_struct(self):
         return self.type not in PRIMITIVES
 
+    @property
+    def is_short_array(self):
+        """A message can have many of these, so they avoid an allocation each."""
+        return self.name == "AcknowledgeTypes"
+
     def cpp_type(self):
+        if self.is_short_array:
+            return "Int8Array"
         base = PRIMITIVES.get(self.type, self.type)
         if self.array:
             base = f"std::vector<{base}>"
@@ -384,9 +391,11 @@ def write_messages(out, schemas):
     for schema in schemas:
         response = next((m.name for m in schema.messages if m.kind == "response"), None)
         ordered = sorted(schema.messages, key=lambda m: m.kind == "request")  # responses first, because requests refer to them
+        has_short_array = any(field.is_short_array for m in ordered for struct in [m, *m.structs] for field in struct.fields)
         header = [NOTE.format(schema.stem), "#pragma once", "", "#include <cstdint>", "#include <optional>", "#include <string>", "#include <vector>", "",
                   '#include "broker/base/bytes.h"', '#include "broker/base/result.h"', '#include "broker/base/uuid.h"',
-                  '#include "broker/protocol/api_key.h"', '#include "broker/protocol/records.h"', "", "namespace millrace::protocol {", "",
+                  '#include "broker/protocol/api_key.h"', *(['#include "broker/protocol/int8_array.h"'] if has_short_array else []),
+                  '#include "broker/protocol/records.h"', "", "namespace millrace::protocol {", "",
                   "class Reader;", "class Writer;", ""]
         source = [NOTE.format(schema.stem), f'#include "broker/protocol/messages/{schema.stem}.h"', "", '#include "broker/protocol/reader.h"',
                   '#include "broker/protocol/writer.h"', "", "namespace millrace::protocol {", ""]

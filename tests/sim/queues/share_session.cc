@@ -27,7 +27,7 @@ void encode_answers(const std::vector<Delivery>& deliveries, std::vector<Batch>&
   }
   for (Batch& batch : batches) {
     auto& types = batch.acknowledge_types;
-    if (std::count(types.begin(), types.end(), types.front()) == std::ssize(types)) types.resize(1);
+    if (types.count(types[0]) == types.size()) types = {types[0]};
   }
 }
 
