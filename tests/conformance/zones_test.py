@@ -79,6 +79,13 @@ class Zones(ClusterTest):
         self.assertEqual(zone_bytes(self.brokers, "consumers")[1:], [12 * size, 0])
         self.assertEqual(consumer_bytes(self.brokers), 12 * size)
 
+    def test_a_group_is_named_even_if_its_client_id_is_long(self):
+        self.start(3, offsets_topic_num_partitions=3)
+        topic, size = self.filled("events", [[0]])
+        Reader(self.member("verbose", [topic], client_id="x" * 1000), topic).poll_to_end()
+        eventually(lambda: consumer_bytes(self.brokers) == size, "the bytes are counted")
+        self.assertEqual(consumer_bytes(self.brokers, group="verbose"), size)
+
     def assert_owns(self, members, topics, indexes):
         def owned():
             for member in members:

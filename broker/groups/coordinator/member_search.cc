@@ -7,15 +7,25 @@
 #include "broker/groups/state/streams_group.h"
 
 namespace millrace::coordinator {
+namespace {
+
+// The asking broker keeps only the beginning of a long client ID (zones::Reader::kNameBytesMax).
+std::string compared_part_of(const std::string& client_id) {
+  constexpr size_t kComparedBytesMax = 256;
+  return client_id.substr(0, kComparedBytesMax);
+}
+
+}  // namespace
 
 void MemberSearch::add(const std::string& host, const std::string& client_id, const std::string& topic) {
-  consumers_["/" + host][client_id][topic].push_back(size_++);  // members have their hosts in Kafka's format
+  // Members have their hosts in Kafka's format.
+  consumers_["/" + host][compared_part_of(client_id)][topic].push_back(size_++);
 }
 
 const MemberSearch::ByTopic* MemberSearch::find(const std::string& client_host, const std::string& client_id) const {
   const auto host = consumers_.find(client_host);
   if (host == consumers_.end()) return nullptr;
-  const auto client = host->second.find(client_id);
+  const auto client = host->second.find(compared_part_of(client_id));
   return client == host->second.end() ? nullptr : &client->second;
 }
 
