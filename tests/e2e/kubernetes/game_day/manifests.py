@@ -35,9 +35,9 @@ def administrator(site: Site) -> Json:
     return resource("KafkaUser", "admin", clusterRef=site.reference, authentication=SCRAM, listener="tls")
 
 
-def user(site: Site, team: Space) -> Json:
+def user(site: Site, team: Space, *more_rights: tuple[str, str]) -> Json:
     own = f"{team.title}."
-    rights = [("topic", own), ("topic", f"dlq.{own}"), ("group", own), ("transactionalId", own), ("transactionalId", f"connect-cluster-{own}")]
+    rights = [("topic", own), ("topic", f"dlq.{own}"), ("group", own), ("transactionalId", own), *more_rights]
     return resource("KafkaUser", site.title, clusterRef=site.reference, username=f"{own}app", authentication=SCRAM, listener="tls", previousPasswordSeconds=60,
                     acls=[{"resource": {"type": kind, "name": name, "patternType": "prefix"}, "operations": ["All"]} for kind, name in rights])
 

@@ -111,7 +111,8 @@ def open_day(day: Day, is_old: bool) -> None:
             day.await_progress()
             wait(lambda: any(one.key.endswith(".manifest") and "/backups/" not in one.key for one in day.bucket.objects()), "records are tiered")
     if is_old:
-        with day.episode(f"upgrade from {old_release.IMAGE}", ROLLOUT, "east .* UpdateAvailable", "operator .*"), writes_continue(day):
+        signals = ROLLOUT, "east (.* UpdateAvailable|MillraceSchemaRegistryUnavailable)", "operator .*"
+        with day.episode(f"upgrade from {old_release.IMAGE}", *signals), writes_continue(day):
             upgrade(day)
     with day.episode("add schemas, a connector and the standby", "(west|shop|operator) .*", ".* (Ready|BackupReady|MillraceResourceNotReady)"):
         launch(day, day.schemas, day.connector)

@@ -69,8 +69,7 @@ def play(timeline: Timeline, seed: int, seconds: float, names: list[str]) -> Non
         for acts in rounds_of(dice, seconds, lanes):
             play_round(day, dice, acts)
             unplayed -= {act.name for act in acts}
-            usage.measure()
-            time.sleep(0 if is_short else dice.uniform(0, CALM_SECONDS_MAX))
+            timeline.together({"usage": usage.measure, "calm": functools.partial(time.sleep, 0 if is_short else dice.uniform(0, CALM_SECONDS_MAX))})
         for step in closing.restore, closing.switch:
             with timeline.collecting(step.__name__):
                 step(day)

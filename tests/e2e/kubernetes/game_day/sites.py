@@ -11,8 +11,8 @@ from kubectl import condition, get, kubectl, run, until
 from harness import BINARIES
 
 PREFIX, CLUSTER = "game-", "orders"
-# The first three are from the checklist in docs/operate/production.md.
-CLIENT = {"socket.timeout.ms": 3000, "socket.connection.setup.timeout.ms": 1000, "enable.sparse.connections": False,
+# After a renewal all clients log in at once. With a shorter timeout for that, they would keep each other from finishing.
+CLIENT = {"socket.timeout.ms": 3000, "socket.connection.setup.timeout.ms": 8000,
           "reconnect.backoff.ms": 100, "reconnect.backoff.max.ms": 1000, "topic.metadata.refresh.interval.ms": 10_000, "log_level": 0}
 
 
@@ -44,6 +44,10 @@ class Space(Namespace):
     def __init__(self, title: str) -> None:
         super().__init__(PREFIX + title)
         self.title = title
+
+    def kubectl(self, *words: str, **options: Any) -> str:
+        """Has the normal priority, so that a hang ends and a Secret is copied in time."""
+        return str(run("kubectl", "-n", self.name, *words, **options))
 
     def explain(self) -> str:
         return f"in {self.name}"  # The timeline has the conditions.
@@ -98,6 +102,6 @@ class Site(Space):
                               "--listener", "public", "-o", "json") or "null")
 
     def signal(self, pod: str, name: str) -> None:
-        """Runs at normal priority, so that a hang ends in time. The shell can end together with a broker that it kills."""
+        """The shell can end together with a broker that it kills."""
         script = f'for one in /proc/[0-9]*; do if [ "$(cat $one/comm)" = millrace-broker ]; then kill -{name} "${{one#/proc/}}"; fi; done'
-        run("kubectl", "-n", self.name, "exec", pod, "--", "sh", "-c", script, check=name != "KILL")
+        self.kubectl("exec", pod, "--", "sh", "-c", script, check=name != "KILL")

@@ -44,9 +44,8 @@ class Usage:
         yield "bucket: age of what must expire in seconds", now - min(one.written for one in expiring)
 
     def measure(self) -> None:
-        with self.day.timeline.collecting("usage"):
-            for name, value in self.values():
-                self.series[name].append((time.time(), value))
+        for name, value in self.values():
+            self.series[name].append((time.time(), value))
 
     def judge(self) -> None:
         for name, series in self.series.items():

@@ -95,7 +95,7 @@ def kill_the_operators(day: Day, dice: Random) -> None:
         kubectl("-n", "millrace", "delete", "pod", "--all", "--grace-period=0", "--force", "--wait=false")
 
 
-@act(CONNECT, kills=True)
+@act(CONNECT, "shop KafkaConnect/east Warning:WorkerCrashed", kills=True)
 def kill_the_worker(day: Day, dice: Random) -> None:
     def last_end() -> object:
         return day.shop.status("pod", pod).get("containerStatuses", [{}])[0].get("lastState")

@@ -43,7 +43,8 @@ class Connector(Application):
         source = {"class": "org.apache.kafka.connect.file.FileStreamSourceConnector",
                   "config": {"file": "/lines/file", "topic": TOPIC, "exactly.once.support": "required",
                              "value.converter": "org.apache.kafka.connect.storage.StringConverter"}}
-        self.team.apply(resource("KafkaConnect", site.title, clusterRef=site.reference, userRef={"name": site.title}, groupId="shop.connect", config=CONFIG,
+        self.team.apply(manifests.user(site, self.team, ("transactionalId", "connect-cluster-shop.")),
+                        resource("KafkaConnect", site.title, clusterRef=site.reference, userRef={"name": site.title}, groupId="shop.connect", config=CONFIG,
                                  plugins=[{"name": "file", "image": PLUGIN_IMAGES["file"]}], **{**WORKERS, "template": {"pod": {"spec": pod}}}),
                         resource("KafkaConnector", site.title, connectRef={"name": site.title}, name=TOPIC, deletionPolicy="Retain", **source))
         super().start(site)

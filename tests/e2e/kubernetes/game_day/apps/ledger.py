@@ -51,7 +51,8 @@ class Ledger(Application):
 
     def write_and_read(self, session: Session) -> None:
         bootstrap = session.login["bootstrap.servers"]
-        self.told.login = {**session.login, "client.rack": self.site.cluster()["status"]["brokers"][0].get("rack", "")}
+        self.told.login = {**session.login, "enable.sparse.connections": False,  # as docs/operate/production.md advises
+                           "client.rack": self.site.cluster()["status"]["brokers"][0].get("rack", "")}
         writer = history.Writer(self.told, bootstrap, f"w{next(self.writers)}", RECORDS_PER_SECOND, timeout_ms=0,
                                 unacknowledged_max=history.UNACKNOWLEDGED_WITHOUT_SPIN_MAX).start()
         reader = history.GroupReader(self.told, bootstrap)

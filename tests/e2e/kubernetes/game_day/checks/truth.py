@@ -15,7 +15,7 @@ BRIEF_SECONDS = 20  # An election raises true signals, which take some scrapes a
 DELIBERATE = ("UpdateAvailable", "RolloutFailed", "Stalled")
 # These look back, by their definitions.
 MEMORY_SECONDS = {"MillraceBrokerCrashed": 900, "Warning:BrokerCrashed": 3600, "MillraceDamagedObjects": 900, "MillraceProduceSlow": 300,
-                  "MillraceOperatorFails": 600, "MillraceConnectorFails": 180, "MillraceDeadLettersFail": 300}
+                  "Warning:WorkerCrashed": 3600, "MillraceOperatorFails": 600, "MillraceConnectorFails": 180, "MillraceDeadLettersFail": 300}
 
 
 @dataclasses.dataclass
