@@ -61,8 +61,11 @@ spec:
       annotations:
         summary: '{{ $value }} partitions of cluster {{ $labels.namespace }}/{{ $labels.millrace_dev_cluster }} reject writes with acks=all'
         description: These partitions have fewer in-sync replicas than min.insync.replicas.
+    # If a broker gets answers from a controller, then only the scrape of that controller has failed.
     - alert: MillraceNoController
-      expr: sum by (namespace, millrace_dev_cluster) (millrace_control_is_controller) == 0
+      expr: |
+        sum by (namespace, millrace_dev_cluster) (millrace_control_is_controller) == 0
+        unless on (namespace, millrace_dev_cluster) (millrace_control_isolated == 0 and millrace_raft_leader >= 0)
       for: 1m
       labels: {severity: critical}
       annotations:

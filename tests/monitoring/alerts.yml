@@ -164,6 +164,22 @@ tests:
         summary: 'Cluster shop/orders has no controller'
         description: The metadata quorum has no majority. Partitions with a live leader still serve clients, but no leader, topic or configuration can change.
 
+- name: only Prometheus has lost the controller, and later the brokers have too
+  interval: 1m
+  input_series:
+  - {series: 'millrace_control_is_controller{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0"}', values: 0x25}
+  - {series: 'millrace_control_isolated{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0"}', values: 0x19 1x6}
+  - {series: 'millrace_raft_leader{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0"}', values: 1x25}
+  alert_rule_test:
+  - {alertname: MillraceNoController, eval_time: 19m}
+  - alertname: MillraceNoController
+    eval_time: 22m
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: shop, millrace_dev_cluster: orders}
+      exp_annotations:
+        summary: 'Cluster shop/orders has no controller'
+        description: The metadata quorum has no majority. Partitions with a live leader still serve clients, but no leader, topic or configuration can change.
+
 - name: replicas stay out of sync
   interval: 1m
   input_series:
