@@ -1,14 +1,13 @@
 #include "broker/rpc/queue_event_loop.h"
 
 #include <algorithm>
-#include <system_error>
 #include <utility>
 
+#include <grpc/grpc.h>
 #include <grpc/support/time.h>
-#include <pthread.h>
-#include <signal.h>
 
 #include "broker/base/ensure.h"
+#include "broker/io/short_tasks.h"
 #include "broker/rpc/wire/grpc_runtime.h"
 
 namespace millrace::rpc {
@@ -16,62 +15,51 @@ namespace millrace::rpc {
 Result<std::unique_ptr<QueueEventLoop>> QueueEventLoop::start(const std::string& name, const Clock& clock,
                                                               std::unique_ptr<grpc::ServerCompletionQueue> queue) {
   auto loop = std::make_unique<QueueEventLoop>(Private{}, clock, std::move(queue));
-  // Blocks all signals, like io::posix::EpollEventLoop: the process's signals must not arrive on a loop.
-  sigset_t all;
-  sigset_t before;
-  ::sigfillset(&all);
-  ::pthread_sigmask(SIG_SETMASK, &all, &before);
-  try {
-    loop->thread_ = std::thread([raw = loop.get()] { raw->run(); });
-  } catch (const std::system_error& failure) {
-    ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
-    return Error{Errc::io, std::string("start thread ") + name + ": " + failure.what()};
-  }
-  ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
-  ::pthread_setname_np(loop->thread_.native_handle(), name.substr(0, 15).c_str());
+  TRY(loop->start_thread(name));
   return loop;
 }
 
 QueueEventLoop::QueueEventLoop(Private, const Clock& clock, std::unique_ptr<grpc::ServerCompletionQueue> queue)
-    : clock_(clock), queue_(std::move(queue)), timers_(clock.now()) {}
+    : ThreadLoop(clock), queue_(std::move(queue)) {}
 
 QueueEventLoop::~QueueEventLoop() {
   stop();
-  if (!stopping_.load()) {  // its thread could not be started
+  if (!is_stopping()) {  // its thread could not be started
     queue_->Shutdown();
     empty_queue();
   }
 }
 
-void QueueEventLoop::post(std::function<void()> task) {
-  // The loop may be destroyed as soon as this task has run. The mutex hides the task until this call no longer uses the
-  // loop.
-  MutexLock lock(mutex_);
-  if (stopping_.load(std::memory_order_relaxed)) return;  // `task` is destroyed after the mutex is released
-  posted_.push_back(std::move(task));
-  wake();
-}
-
-void QueueEventLoop::wake() {
-  if (!asleep_ || std::exchange(waking_, true)) return;
+void QueueEventLoop::interrupt() {
+  if (is_alarm_set_.exchange(true)) return;
+  const MutexLock lock(alarm_mutex_);
   alarm_.Set(queue_.get(), gpr_time_0(GPR_CLOCK_MONOTONIC), woken_.tag());
 }
 
-void QueueEventLoop::woken(bool) {
-  MutexLock lock(mutex_);
-  waking_ = false;
+void QueueEventLoop::woken(bool) { is_alarm_set_.store(false); }
+
+// gRPC keeps the first event that this thread causes for the queue, whichever operation it belongs to.
+void QueueEventLoop::begin_operation() { grpc_completion_queue_thread_local_cache_init(queue_->cq()); }
+
+bool QueueEventLoop::has_succeeded(QueueTag& tag) {
+  void* event = nullptr;
+  int success = 0;
+  if (grpc_completion_queue_thread_local_cache_flush(queue_->cq(), &event, &success) == 0) return false;
+  bool good = success != 0;
+  if (!static_cast<grpc::internal::CompletionQueueTag*>(event)->FinalizeResult(&event, &good)) return false;
+  if (good && event == tag.tag()) return true;
+  complete_later(*static_cast<QueueTag*>(event), good);
+  return false;
 }
 
-bool QueueEventLoop::is_current() const { return owner_.load(std::memory_order_relaxed) == std::this_thread::get_id(); }
-
-io::TimerId QueueEventLoop::run_after(Duration delay, std::function<void()> task) {
-  ENSURE(is_current());
-  return timers_.add(clock_.now() + std::max(delay, Duration::zero()), std::move(task));
+// The task does not hold the event, because stop() drops tasks but must end all operations.
+void QueueEventLoop::complete_later(QueueTag& tag, bool ok) {
+  completed_.emplace_back(&tag, ok);
+  post([this] { run_completed(); });
 }
 
-void QueueEventLoop::cancel(io::TimerId timer) {
-  ENSURE(is_current());
-  timers_.cancel(timer);
+void QueueEventLoop::run_completed() {
+  for (const auto& [tag, good] : std::exchange(completed_, {})) tag->on_complete(good);
 }
 
 void QueueEventLoop::enter(QueueGuest& guest) {
@@ -85,31 +73,16 @@ void QueueEventLoop::leave(QueueGuest& guest) {
 }
 
 void QueueEventLoop::stop() {
-  if (!thread_.joinable()) return;
-  ENSURE(!is_current());
-  {
-    MutexLock lock(mutex_);
-    stopping_.store(true);
-    wake();
-  }
-  thread_.join();
-  owner_.store(std::this_thread::get_id());
+  if (!stop_thread()) return;
   // An operation may start another one of its call, which the queue would refuse after its shutdown.
   for (QueueGuest* guest : std::vector<QueueGuest*>(guests_)) guest->abandon();
+  run_completed();
   void* tag = nullptr;
   bool good = false;
   while (!guests_.empty() && queue_->Next(&tag, &good)) static_cast<QueueTag*>(tag)->on_complete(good);
   queue_->Shutdown();
   empty_queue();
-  // Destroying a task may post another one, which is dropped, or cancel timers.
-  std::vector<std::function<void()>> dropped;
-  {
-    MutexLock lock(mutex_);
-    dropped.swap(posted_);
-  }
-  dropped.clear();
-  running_.clear();
-  timers_ = io::TimerWheel(clock_.now());
+  drop_tasks();
 }
 
 void QueueEventLoop::empty_queue() {
@@ -119,48 +92,23 @@ void QueueEventLoop::empty_queue() {
 }
 
 void QueueEventLoop::run() {
-  owner_.store(std::this_thread::get_id());
-  while (!stopping_.load(std::memory_order_relaxed)) {
-    run_timers();
-    run_posted();
+  while (!is_stopping()) {
+    const std::optional<Duration> wait = fall_asleep(now());
+    // gRPC rounds a time span up to its next millisecond.
+    const gpr_timespec until = !wait                       ? gpr_inf_future(GPR_CLOCK_MONOTONIC)
+                               : *wait == Duration::zero() ? gpr_time_0(GPR_CLOCK_MONOTONIC)
+                                                           : gpr_time_from_nanos(wait->count(), GPR_TIMESPAN);
     void* tag = nullptr;
     bool good = false;
-    const auto status = queue_->AsyncNext(&tag, &good, fall_asleep());
-    {
-      MutexLock lock(mutex_);
-      asleep_ = false;
+    const auto status = queue_->AsyncNext(&tag, &good, until);
+    const TimePoint turn_began = wake_up();
+    if (status == grpc::CompletionQueue::GOT_EVENT) {
+      const io::Borrower borrower;
+      static_cast<QueueTag*>(tag)->on_complete(good);
     }
-    if (status == grpc::CompletionQueue::GOT_EVENT) static_cast<QueueTag*>(tag)->on_complete(good);
+    run_timers(turn_began);
+    run_posted();
   }
-}
-
-void QueueEventLoop::run_posted() {
-  {
-    MutexLock lock(mutex_);
-    running_.swap(posted_);
-  }
-  for (std::function<void()>& task : running_) {
-    task();
-    task = nullptr;
-  }
-  running_.clear();
-}
-
-void QueueEventLoop::run_timers() {
-  if (timers_.size() == 0) return;
-  const TimePoint now = clock_.now();
-  while (std::function<void()> task = timers_.pop_due(now)) task();
-}
-
-// Returns until when to wait for the end of an operation. From now on, posts wake the thread.
-gpr_timespec QueueEventLoop::fall_asleep() {
-  MutexLock lock(mutex_);
-  if (!posted_.empty() || stopping_.load(std::memory_order_relaxed)) return gpr_time_0(GPR_CLOCK_MONOTONIC);
-  asleep_ = true;
-  const std::optional<TimePoint> next = timers_.next();
-  if (!next) return gpr_inf_future(GPR_CLOCK_MONOTONIC);
-  const Duration left = std::max(*next - clock_.now(), Duration::zero());
-  return gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC), gpr_time_from_nanos(left.count(), GPR_TIMESPAN));
 }
 
 }  // namespace millrace::rpc

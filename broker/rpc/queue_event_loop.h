@@ -1,19 +1,15 @@
 #pragma once
 
 #include <atomic>
-#include <functional>
 #include <memory>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include <grpcpp/alarm.h>
 #include <grpcpp/completion_queue.h>
 
-#include "broker/base/mutex.h"
 #include "broker/base/result.h"
-#include "broker/io/event_loop.h"
-#include "broker/io/timer_wheel.h"
+#include "broker/io/thread_loop.h"
 
 namespace millrace::rpc {
 
@@ -58,7 +54,7 @@ class QueueGuest {
 //
 // Posts from other threads wake the loop with an immediate alarm: one write to an eventfd, or none while the loop is
 // awake. The loop alternates between the end of one operation, the tasks posted so far, and the timers that are due.
-class QueueEventLoop final : public io::EventLoop {
+class QueueEventLoop final : public io::ThreadLoop {
  public:
   // `name` is the thread's name, at most 15 characters. The clock outlives the loop. Error: io if no threads are left.
   static Result<std::unique_ptr<QueueEventLoop>> start(const std::string& name, const Clock& clock,
@@ -67,21 +63,21 @@ class QueueEventLoop final : public io::EventLoop {
   QueueEventLoop(const QueueEventLoop&) = delete;
   QueueEventLoop& operator=(const QueueEventLoop&) = delete;
 
-  void post(std::function<void()> task) override;
-  bool is_current() const override;
-  io::TimerId run_after(Duration delay, std::function<void()> task) override;
-  void cancel(io::TimerId timer) override;
-
   // Ends the thread after its current task. The calling thread, on which is_current() returns true meanwhile, then
   // cancels the guests' operations, waits until all operations have ended, and destroys the remaining tasks. Must not
   // be called on the loop itself. A second call does nothing. Stop a server that uses the queue first.
   void stop();
-  bool is_stopping() const { return stopping_.load(std::memory_order_relaxed); }
 
   // For gRPC operations. Start them on the loop's thread, unless they prevent the loop from being stopped.
   grpc::ServerCompletionQueue* queue() { return queue_.get(); }
   void enter(QueueGuest& guest);  // loop thread only
   void leave(QueueGuest& guest);  // loop thread, or while the loop is being stopped
+
+  // Put these two around the start of one operation. If it has succeeded at once, the second returns true, and `tag`
+  // will not be called. Its end then neither passes through the queue nor wakes the thread of a borrowed loop.
+  void begin_operation();
+  bool has_succeeded(QueueTag& tag);
+  void complete_later(QueueTag& tag, bool ok);  // calls it as if it had come from the queue
 
  private:
   struct Private {};
@@ -90,30 +86,21 @@ class QueueEventLoop final : public io::EventLoop {
   QueueEventLoop(Private, const Clock& clock, std::unique_ptr<grpc::ServerCompletionQueue> queue);
 
  private:
-  void run();
-  void run_posted();
-  void run_timers();
-  void woken(bool ok) EXCLUDES(mutex_);
-  void wake() REQUIRES(mutex_);
-  gpr_timespec fall_asleep() EXCLUDES(mutex_);
+  void run() override;
+  void interrupt() override;
+  void woken(bool ok);
+  void run_completed();
   void empty_queue();
 
-  const Clock& clock_;
   const std::unique_ptr<grpc::ServerCompletionQueue> queue_;
-  std::atomic<bool> stopping_{false};
-  std::atomic<std::thread::id> owner_;  // the loop's thread; after stop() the thread that cleans up
-  std::thread thread_;
-
-  Mutex mutex_;  // taken before gRPC's own locks; gRPC calls no code of Millrace
-  std::vector<std::function<void()>> posted_ GUARDED_BY(mutex_);
-  bool asleep_ GUARDED_BY(mutex_) = false;  // the loop will not read posted_ before an operation ends
-  bool waking_ GUARDED_BY(mutex_) = false;  // the alarm is set and has not been handled
-  grpc::Alarm alarm_ GUARDED_BY(mutex_);
+  // An alarm may be set again once its event has been handled and the call that set it has returned.
+  std::atomic<bool> is_alarm_set_{false};
+  Mutex alarm_mutex_;  // taken before gRPC's own locks; gRPC calls no code of Millrace
+  grpc::Alarm alarm_ GUARDED_BY(alarm_mutex_);
   MemberTag<QueueEventLoop> woken_{*this, &QueueEventLoop::woken};
 
   // Loop thread only.
-  io::TimerWheel timers_;
-  std::vector<std::function<void()>> running_;
+  std::vector<std::pair<QueueTag*, bool>> completed_;
   std::vector<QueueGuest*> guests_;  // at most the streams of the cluster's brokers
 };
 

@@ -25,4 +25,5 @@ broker_library(io/posix
     input_stream_test.cc
     posix_file_system_test.cc
     posix_process_test.cc
+    short_tasks_test.cc
   DEPS io)

@@ -4,11 +4,8 @@
 #include <array>
 #include <cerrno>
 #include <limits>
-#include <system_error>
 
-#include <pthread.h>
 #include <sched.h>
-#include <signal.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
@@ -16,11 +13,22 @@
 #include "broker/base/ensure.h"
 #include "broker/io/posix/core_sharing.h"
 #include "broker/io/posix/posix_file.h"
+#include "broker/io/posix/real_clock.h"
+#include "broker/io/short_tasks.h"
 
 namespace millrace::io::posix {
 namespace {
 
-TimePoint monotonic_now() { return std::chrono::steady_clock::now(); }
+const Clock& loop_clock() {
+  static const RealClock* const clock = new RealClock;  // a loop may still run while the process exits
+  return *clock;
+}
+
+int to_timeout_ms(std::optional<Duration> wait) {
+  if (!wait) return -1;
+  const auto ms = std::chrono::ceil<std::chrono::milliseconds>(*wait).count();
+  return static_cast<int>(std::min<int64_t>(ms, std::numeric_limits<int>::max()));
+}
 
 }  // namespace
 
@@ -40,25 +48,12 @@ Result<std::unique_ptr<EpollEventLoop>> EpollEventLoop::start(const std::string&
   if (::epoll_ctl(epoll_fd, EPOLL_CTL_ADD, wake_fd, &event) != 0) {
     return system_error(errno, "watch event loop", name);
   }
-  // A thread inherits the signal mask of its creator. Blocks all signals, so that the process's signals do not arrive
-  // on a loop, and a write to a closed connection returns an error instead of raising a signal.
-  sigset_t all;
-  sigset_t before;
-  ::sigfillset(&all);
-  ::pthread_sigmask(SIG_SETMASK, &all, &before);
-  try {
-    loop->thread_ = std::thread([raw = loop.get()] { raw->run(); });
-  } catch (const std::system_error& failure) {
-    ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
-    return system_error(failure.code().value(), "start thread", name);
-  }
-  ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
-  ::pthread_setname_np(loop->thread_.native_handle(), name.substr(0, 15).c_str());
+  TRY(loop->start_thread(name));
   return loop;
 }
 
 EpollEventLoop::EpollEventLoop(Private, int epoll_fd, int wake_fd)
-    : epoll_fd_(epoll_fd), wake_fd_(wake_fd), timers_(monotonic_now()) {}
+    : ThreadLoop(loop_clock()), epoll_fd_(epoll_fd), wake_fd_(wake_fd) {}
 
 EpollEventLoop::~EpollEventLoop() {
   stop();
@@ -66,37 +61,14 @@ EpollEventLoop::~EpollEventLoop() {
   ::close(epoll_fd_);
 }
 
-void EpollEventLoop::post(std::function<void()> task) {
-  // The loop may be destroyed as soon as this task has run. The mutex hides the task until this call no longer uses the
-  // loop.
-  MutexLock lock(mutex_);
-  if (is_over_.load(std::memory_order_relaxed)) return;  // `task` is destroyed after the mutex is released
-  posted_.push_back(std::move(task));
-  if (!is_current()) wake();  // the loop's own thread checks the queue before it sleeps
-}
-
-void EpollEventLoop::wake() {
-  if (woken_.exchange(true)) return;
+void EpollEventLoop::interrupt() {
   const uint64_t one = 1;
   // Fails only if the counter is full, and then the loop wakes anyway.
   [[maybe_unused]] const ssize_t written = ::write(wake_fd_, &one, sizeof one);
 }
 
-bool EpollEventLoop::is_current() const { return owner_.load(std::memory_order_relaxed) == std::this_thread::get_id(); }
-
-TimerId EpollEventLoop::run_after(Duration delay, std::function<void()> task) {
-  ENSURE(is_current());
-  return timers_.add(monotonic_now() + std::max(delay, Duration::zero()), std::move(task));
-}
-
-void EpollEventLoop::cancel(TimerId timer) {
-  if (is_over_.load()) return;
-  ENSURE(is_current());
-  timers_.cancel(timer);
-}
-
 Status EpollEventLoop::watch(int fd, uint32_t epoll_events, Watched& watched) {
-  ENSURE(is_current());
+  ENSURE(is_current() && !is_borrowing());  // gone_ could hide the first edge
   epoll_event event{};
   event.events = epoll_events;
   event.data.ptr = &watched;
@@ -105,90 +77,46 @@ Status EpollEventLoop::watch(int fd, uint32_t epoll_events, Watched& watched) {
 }
 
 void EpollEventLoop::unwatch(int fd, Watched& watched) {
-  ENSURE(is_current() || is_over_.load());
+  ENSURE(is_current() || is_over());
   ::epoll_ctl(epoll_fd_, EPOLL_CTL_DEL, fd, nullptr);
-  if (handling_events_) gone_.push_back(&watched);
+  // While the loop is borrowed, its thread may already have received an event for the descriptor.
+  if (handling_events_ || is_borrowing()) gone_.push_back(&watched);
 }
 
 void EpollEventLoop::stop() {
-  if (!thread_.joinable()) return;
-  ENSURE(!is_current());
-  {
-    MutexLock lock(mutex_);
-    stopping_.store(true);
-  }
-  wake();
-  thread_.join();
-  owner_.store(std::this_thread::get_id());
-  // Destroying a task may post another one, which is dropped, or cancel timers. Posts that came while the thread ran
-  // are destroyed only here, because the thread may have used the objects that they own.
-  std::vector<std::function<void()>> dropped;
-  {
-    MutexLock lock(mutex_);
-    is_over_.store(true);
-    dropped.swap(posted_);
-  }
-  dropped.clear();
-  running_.clear();
-  timers_ = TimerWheel(monotonic_now());
+  if (stop_thread()) drop_tasks();
 }
 
 void EpollEventLoop::run() {
-  owner_.store(std::this_thread::get_id());
   std::array<epoll_event, kEventsMax> events;
   CoreSharing core;
-  while (!stopping_.load(std::memory_order_relaxed)) {
-    const TimePoint wait_began = monotonic_now();
-    const int count = ::epoll_wait(epoll_fd_, events.data(), kEventsMax, wait_ms(wait_began));
+  while (!is_stopping()) {
+    const TimePoint wait_began = now();
+    const int count = ::epoll_wait(epoll_fd_, events.data(), kEventsMax, to_timeout_ms(fall_asleep(wait_began)));
     ENSURE(count >= 0 || errno == EINTR);
-    if (const TimePoint now = monotonic_now(); core.should_yield(wait_began, now)) {
+    const TimePoint turn_began = wake_up();
+    if (core.should_yield(wait_began, turn_began)) {
       ::sched_yield();
-      core.has_yielded(now, monotonic_now());
+      core.has_yielded(turn_began, now());
     }
-    handling_events_ = true;
-    for (int i = 0; i < count; ++i) {
-      auto* watched = static_cast<Watched*>(events[static_cast<size_t>(i)].data.ptr);
-      if (watched == nullptr) continue;  // woken; edge-triggered, so the eventfd need not be read
-      if (!gone_.empty() && std::find(gone_.begin(), gone_.end(), watched) != gone_.end()) continue;
-      watched->on_events(events[static_cast<size_t>(i)].events);
-    }
-    handling_events_ = false;
-    gone_.clear();
-    run_timers();
+    handle(std::span(events).first(static_cast<size_t>(std::max(count, 0))), turn_began);
+    run_timers(turn_began);
     run_posted();
   }
 }
 
-void EpollEventLoop::run_posted() {
-  // Cleared before the queue is read, so that a later post writes to the eventfd again.
-  woken_.store(false);
-  {
-    MutexLock lock(mutex_);
-    running_.swap(posted_);
+void EpollEventLoop::handle(std::span<const epoll_event> events, TimePoint turn_began) {
+  Borrower borrower;  // only here, because timers and tasks may take long, or wait for another loop
+  handling_events_ = true;
+  for (const epoll_event& event : events) {
+    auto* watched = static_cast<Watched*>(event.data.ptr);
+    if (watched == nullptr) continue;  // woken; edge-triggered, so the eventfd need not be read
+    if (!gone_.empty() && std::find(gone_.begin(), gone_.end(), watched) != gone_.end()) continue;
+    watched->on_events(event.events);
+    if (borrower.has_tasks() && now() - turn_began > Borrower::kTurnMax) borrower.wake_loops();
   }
-  for (std::function<void()>& task : running_) {
-    task();
-    task = nullptr;
-  }
-  running_.clear();
-}
-
-void EpollEventLoop::run_timers() {
-  const TimePoint now = monotonic_now();
-  while (std::function<void()> task = timers_.pop_due(now)) task();
-}
-
-int EpollEventLoop::wait_ms(TimePoint now) const {
-  {
-    MutexLock lock(mutex_);
-    if (!posted_.empty()) return 0;
-  }
-  const std::optional<TimePoint> next = timers_.next();
-  if (!next) return -1;
-  const Duration left = *next - now;
-  if (left <= Duration::zero()) return 0;
-  const auto ms = std::chrono::ceil<std::chrono::milliseconds>(left).count();
-  return static_cast<int>(std::min<int64_t>(ms, std::numeric_limits<int>::max()));
+  handling_events_ = false;
+  gone_.clear();
 }
 
 }  // namespace millrace::io::posix
