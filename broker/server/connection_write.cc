@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "broker/base/ensure.h"
+#include "broker/io/short_tasks.h"
 #include "broker/server/connection.h"
 
 namespace millrace::server {
@@ -174,6 +175,10 @@ void Connection::discard_input() {
 void Connection::after_progress() {
   if (!is_open() || reading_) return;
   const std::shared_ptr<Connection> self = shared_from_this();
+  // Waiting requests and large replies may need the disk, which must not hold up another loop's thread.
+  constexpr size_t kShortReplyBytes = 4096;
+  if (io::is_borrowing() && (!waits_readable_ || out_.size() + done_bytes_ > kShortReplyBytes))
+    return reactor_.loop().post([self] { self->after_progress(); });
   write();
   if (may_take_more()) read();
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/base/ensure.h"
+#include "broker/io/short_tasks.h"
 
 namespace millrace::server {
 
@@ -162,6 +163,7 @@ void Purgatory::run_finish(const OperationPointer& operation, WakeReason reason)
   if (loop.is_current()) {
     end();
   } else {
+    const io::ShortTasks tasks(operation->what.is_short);
     loop.post(std::move(end));
   }
   parked_.fetch_sub(1);

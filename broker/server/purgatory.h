@@ -39,6 +39,7 @@ struct WaitingOperation {
   std::function<void(WakeReason)> finish;
   // watch_key() of the client's ConnectionInfo: the operation ends with that connection. 0: it does not.
   WatchKey client = 0;
+  bool is_short = false;  // `finish` only sends a small reply; see io::ShortTasks
 };
 
 // Holds requests that wait: produces with acks=all for the high watermark, fetches for bytes. Events wake them; nothing

@@ -143,7 +143,8 @@ Status Node::State::open_server() {
   std::vector<io::EventLoop*> loops;
   for (size_t i = 0; i < count; ++i) {
     TRY_ASSIGN(auto loop, EpollEventLoop::start("reactor-" + std::to_string(i)));
-    loop->post(io::posix::ask_for_short_slices);
+    // In a cluster, a network thread that preempts others for each request makes replication's messages smaller.
+    if (broker.config().voters.size() <= 1) loop->post(io::posix::ask_for_short_slices);
     loops.push_back(loop.get());
     reactors.push_back(std::move(loop));
   }

@@ -370,7 +370,8 @@ void answer_when_settled(Services& services, io::EventLoop& loop, const std::sha
                                   if (reason != WakeReason::ready && !produce->settle()) produce->time_out();
                                   produce->send();
                                 },
-                            .client = produce->client()},
+                            .client = produce->client(),
+                            .is_short = true},
                            produce->keys(), deadline);
 }
 

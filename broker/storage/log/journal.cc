@@ -6,6 +6,7 @@
 #include <pthread.h>
 
 #include "broker/base/ensure.h"
+#include "broker/io/short_tasks.h"
 #include "broker/storage/batch/intact_batches.h"
 #include "broker/storage/logger.h"
 
@@ -112,6 +113,7 @@ void Journal::commit(const std::vector<Copy>& copies) {
   full_since_.reset();
   if (has_warned_.exchange(false)) kLog.info("the journal is in use again");
   if (options_.metrics != nullptr) options_.metrics->journal_flushes.add();
+  const io::Borrower borrower;  // sends the acknowledgements if their loops are asleep
   for (const Copy& copy : copies) {
     DirtySegment& dirty = files_[current_].segments[copy.plan.segment->marker];
     // Otherwise the file could be reused while it has the only durable copy of earlier records.
