@@ -19,6 +19,7 @@ struct DeferredWork {
   std::shared_ptr<WakeQueue<FollowerSlot>> slot{};        // to wake
   bool watch = false;
   bool look_soon = false;
+  bool is_short = false;  // the links will only send small messages; see io::ShortTasks
 };
 
 }  // namespace millrace::replication

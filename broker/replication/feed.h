@@ -40,6 +40,10 @@ struct Feed final : Queueable<Feed> {
   bool has_ended() const { return service != Service::active; }
   void end(Service how = Service::ended) { service = how; }
 
+  // Written by the link. The first says that it will soon look for new watermarks; it is cleared before that look.
+  std::atomic<bool> is_to_be_told{false};
+  std::atomic<bool> has_consumers{false};  // at the follower
+
   // Guarded by the partition.
   Offset taken{0};    // end of the records that the link has taken
   LeaderEpoch epoch;  // leader epoch in which the feed began
@@ -65,12 +69,11 @@ struct Feed final : Queueable<Feed> {
     blocked,  // waits for acknowledgements because its window is full
   };
   Turn turn = Turn::none;
-  bool reads_log = false;      // the next records are no longer in memory
-  bool is_in_sync = false;     // or about to be, at the last take() or acknowledgement: producers wait for it
-  bool is_held = false;        // at the last take(): not in sync, and its follower may delay acknowledgements
-  bool is_moving = false;      // at the last take(): not in sync, and a reassignment is adding its follower
-  bool is_to_be_told = false;  // needs new watermarks but no records
-  bool flushes = false;        // at the last take(); the leader waits until the follower has flushed its records
+  bool reads_log = false;   // the next records are no longer in memory
+  bool is_in_sync = false;  // or about to be, at the last take() or acknowledgement: producers wait for it
+  bool is_held = false;     // at the last take(): not in sync, and its follower may delay acknowledgements
+  bool is_moving = false;   // at the last take(): not in sync, and a reassignment is adding its follower
+  bool flushes = false;     // at the last take(); the leader waits until the follower has flushed its records
   bool told_flushes = false;
 };
 

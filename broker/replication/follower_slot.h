@@ -43,6 +43,8 @@ struct FollowerSlot final : Queueable<FollowerSlot> {
   Offset kept_start = kNoOffset;   // last acknowledged log start that also holds after a restart
   Offset asked_start = kNoOffset;  // the newest one that is being written to the checkpoint
 
+  std::atomic<TimePoint> read_at{TimePoint::min()};  // when a consumer last fetched from this replica
+
   // Log start in the checkpoint on disk. Any thread may access it; the partition pushes the slot when it changes.
   std::atomic<int64_t> durable_start{kNoOffset.value()};
 

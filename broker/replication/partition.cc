@@ -170,6 +170,7 @@ void Partition::account_for(Appended& appended, Acks acks, size_t size, Bytes fo
     meter_.count_write(size, static_cast<uint64_t>(log_->log_end().value() - appended.info.first_offset.value()));
     if (leader_ != nullptr) {
       leader_->appended({appended.info.first_offset, log_->log_end(), std::move(for_followers)}, clock_.now());
+      after.is_short = size < kSmallAppendBytes;
       push_feeds(after);
       check_in_sync_set(after);
     }
@@ -298,8 +299,8 @@ void Partition::end_leading(DeferredWork& after) {
 }
 
 void Partition::finish(const DeferredWork& after) {
-  for (const auto& queue : after.feeds) queue->wake();
-  if (after.slot != nullptr) after.slot->wake();
+  for (const auto& queue : after.feeds) queue->wake(after.is_short);
+  if (after.slot != nullptr) after.slot->wake(after.is_short);
   if (after.through_journal) {
     flusher_.journal()->flush_soon(shared_from_this());
   } else if (after.flush_now) {
@@ -400,7 +401,12 @@ void Partition::advance_high_watermark(DeferredWork& after) {
   if (leader_ == nullptr) return raise_high_watermark(counted(own, flushes_every_record()));
   const Offset before = high_watermark_;
   raise_high_watermark(leader_->high_watermark(own, flushes_every_record(), config_.min_insync_replicas));
-  if (high_watermark_ != before) push_feeds(after);
+  if (high_watermark_ == before) return;
+  for (const LeaderState::Follower& follower : leader_->followers()) {
+    const std::shared_ptr<Feed>& feed = follower.feed;
+    if (feed == nullptr || (feed->is_to_be_told && !feed->has_consumers)) continue;
+    if (feed->queue->push(feed)) after.feeds.push_back(feed->queue);
+  }
 }
 
 void Partition::raise_high_watermark(Offset to) {

@@ -43,6 +43,7 @@ void Partition::end_journaling(const storage::JournalPlan& plan) {
     MutexLock lock(mutex_);
     if (log_ == nullptr) return;
     log_->end_journaling(plan);
+    after.is_short = true;
     advance_high_watermark(after);
     changed();
     push_slot(after);

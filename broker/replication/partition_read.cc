@@ -62,6 +62,7 @@ Result<FetchResult> Partition::fetch_locked(Offset from, size_t bytes_max, bool 
                                             LeaderEpoch expected, size_t copied_bytes_max, ReadFrom whom) {
   TRY(check_readable(expected, whom));
   if (from < log_->log_start() || from > log_->log_end()) return Errc::offset_out_of_range;
+  if (slot_ != nullptr) slot_->read_at.store(clock_.now(), std::memory_order_relaxed);
   FetchResult result{
       .offsets = offsets_locked(), .read = {}, .version = version(), .is_follower = !leads(), .aborted = {}};
   const Offset below = read_limit(isolation);

@@ -35,6 +35,9 @@ namespace millrace::replication {
 // Refusal or an Unsubscribe, or when the follower subscribes to the same partition again. Both sides ignore messages
 // that arrive later for an ended subscription, so that neither acts on outdated state.
 
+// Below this size, a message costs more than its bytes do.
+inline constexpr size_t kSmallAppendBytes = 16 << 10;
+
 // Limits. Senders respect them, and a receiver closes the stream of a peer that does not. A single record batch may be
 // larger than a message's limit and is then sent alone.
 inline constexpr size_t kMessageBatchBytesMax = 1024 * 1024;          // record batches in one Data
@@ -124,6 +127,7 @@ struct Data {
     friend bool operator==(const Entry&, const Entry&) = default;
   };
   std::vector<Entry> entries;
+  uint32_t threads = 0;  // how many the leader needs for replication; 0: unknown
   friend bool operator==(const Data&, const Data&) = default;
 };
 
@@ -147,6 +151,7 @@ struct Ack {
     Offset log_start{0};
     Offset log_end{0};
     Offset flushed{0};
+    bool has_consumers = false;  // they wait for the high watermark, so the leader sends it without delay
     friend bool operator==(const Entry&, const Entry&) = default;
   };
   std::vector<Entry> entries;

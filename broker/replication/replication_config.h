@@ -58,8 +58,9 @@ inline constexpr ConfigKey kReplicationThreads{
     .min = 0,
     .max = 32,
     .doc =
-        "Number of threads that replicate partitions, each with its own connections to other brokers. 0 means three "
-        "for every four CPUs that the broker may use, but at least 1 and at most 8."};
+        "Number of threads that replicate partitions, each with its own connections to other brokers. With 0, the "
+        "broker "
+        "uses as many as its load needs, up to three for every four CPUs that it may use, and at most 8."};
 inline constexpr ConfigKey kCatchUpBytesPerSecond{
     .name = "millrace.replication.catch.up.max.bytes.per.second",
     .type = ConfigType::float64,

@@ -58,6 +58,7 @@ struct ReplicationMetrics {
   Counter broken_links;         // at either end
   Counter isr_shrinks;
   Counter isr_expands;
+  Gauge threads;              // that this broker needs for its load
   Gauge refusing_partitions;  // partitions led here that refuse writes while the broker is isolated
   Counter refused_writes;     // writes refused by these partitions
 };

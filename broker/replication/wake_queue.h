@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "broker/io/event_loop.h"
+#include "broker/io/short_tasks.h"
 
 namespace millrace::replication {
 
@@ -22,8 +23,11 @@ class Queueable {
   std::shared_ptr<T> owner_;  // keeps the object alive while it waits
 };
 
-// Tells one loop which of its objects have work. Any thread may push. push() takes no lock and does nothing if the
-// object already waits; the loop is woken only if the queue was empty. All pushers share ownership through shared_ptr.
+// Tells one loop which of its objects have work. Any thread may push. push() takes no lock, and adds nothing if the
+// object already waits. All pushers share ownership through shared_ptr.
+//
+// Only the first two pushes wake the loop. The first may do so with a short task, which waits for the end of that
+// thread's turn. The second does so at once, because that thread may meanwhile be waiting for a disk.
 template <class T>
 class WakeQueue : public std::enable_shared_from_this<WakeQueue<T>> {
  public:
@@ -40,16 +44,18 @@ class WakeQueue : public std::enable_shared_from_this<WakeQueue<T>> {
   [[nodiscard]] bool push(std::shared_ptr<T> item) {
     T* raw = item.get();
     Queueable<T>& node = *raw;
-    if (node.queued_.exchange(true, std::memory_order_acq_rel)) return false;
+    if (node.queued_.exchange(true, std::memory_order_acq_rel)) return insist();
     node.owner_ = std::move(item);
     T* head = head_.load(std::memory_order_relaxed);
     do {
       node.next_ = head;
     } while (!head_.compare_exchange_weak(head, raw, std::memory_order_acq_rel, std::memory_order_relaxed));
-    return head == nullptr;
+    return head == nullptr || insist();
   }
-  void wake() {
+  void wake(bool is_short = false) {
+    const io::ShortTasks tasks(is_short && !is_woken_.load());
     loop_.post([self = this->shared_from_this()] {
+      self->is_woken_.store(true);  // the handler may leave the objects here for a while
       if (self->handler_) self->handler_();
     });
   }
@@ -64,14 +70,18 @@ class WakeQueue : public std::enable_shared_from_this<WakeQueue<T>> {
       items.push_back(std::move(node.owner_));
       node.queued_.store(false, std::memory_order_release);
     }
+    is_woken_.store(false);
     std::reverse(items.begin(), items.end());
     return items;
   }
 
  private:
+  bool insist() { return !is_woken_.load() && !is_woken_.exchange(true); }
+
   io::EventLoop& loop_;
   std::function<void()> handler_;
   std::atomic<T*> head_{nullptr};
+  std::atomic<bool> is_woken_{false};  // the loop needs no further wake() for the objects that wait
 };
 
 }  // namespace millrace::replication

@@ -10,8 +10,6 @@
 
 namespace millrace::rpc {
 
-inline constexpr Duration kRestMax = std::chrono::milliseconds(2);
-
 // Receives the events of one stream, on its loop and never from within a call of the stream. A handler may destroy the
 // stream.
 class ByteStreamEvents {
@@ -33,8 +31,8 @@ class ByteStream {
   virtual void send(Frame frame) = 0;       // never waits; a closed stream drops the frame
   virtual size_t unsent_bytes() const = 0;  // accepted here but not yet by the transport
   // A hint from within on_frame(): the caller expects no frame before its next send(). The stream then reads the next
-  // frame together with that send, or after kRestMax.
-  virtual void rest() = 0;
+  // frame together with that send, or after `at_most`. It ignores the hint for a while after it has delayed a frame.
+  virtual void rest(Duration at_most) = 0;
   virtual void close() = 0;
 };
 

@@ -59,6 +59,7 @@ void fill(v1::Answer& to, const replication::Correction& from) {
   }
 }
 void fill(v1::Data& to, const replication::Data& from) {
+  to.set_threads(from.threads);
   for (const auto& entry : from.entries) {
     auto& item = *to.add_entries();
     item.set_number(entry.number.value());
@@ -88,6 +89,7 @@ void fill(v1::Ack& to, const replication::Ack& from) {
     item.set_log_start(entry.log_start.value());
     item.set_log_end(entry.log_end.value());
     item.set_flushed(entry.flushed.value());
+    item.set_has_consumers(entry.has_consumers);
   }
 }
 void fill(v1::Refusal& to, const replication::Refusal& from) {
@@ -198,6 +200,7 @@ Result<replication::PeerMessage> read(const v1::Data& from, const Bytes& batches
     return ok();
   });
   if (message && at != batches.size()) return Error{Errc::malformed, "record batches of no partition"};
+  if (message) std::get<replication::Data>(*message).threads = from.threads();
   return message;
 }
 
@@ -217,6 +220,7 @@ Result<replication::PeerMessage> read(const v1::Ack& from) {
     to.log_start = Offset{entry.log_start()};
     to.log_end = Offset{entry.log_end()};
     to.flushed = Offset{entry.flushed()};
+    to.has_consumers = entry.has_consumers();
     return ok();
   });
 }

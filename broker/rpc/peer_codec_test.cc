@@ -54,7 +54,12 @@ std::vector<PeerMessage> one_of_each() {
                        .leader_epoch = LeaderEpoch{2},
                        .high_watermark = Offset{3},
                        .log_start = Offset{1}}}},
-          Ack{{{.number = SubscriptionNumber{1}, .log_start = Offset{0}, .log_end = Offset{3}, .flushed = Offset{2}}}},
+          Ack{{{.number = SubscriptionNumber{1},
+                .log_start = Offset{0},
+                .log_end = Offset{3},
+                .flushed = Offset{2},
+                .has_consumers = true}}},
+          Data{.entries = {}, .threads = 4},
           Refusal{{{.number = SubscriptionNumber{1}, .reason = Refusal::Reason::overloaded}}},
           Ping{},
           Pong{}};

@@ -20,8 +20,8 @@ class GrpcPeerLink final : public replication::PeerLink, public ByteStreamEvents
     if (stream_) stream_->send(encode(message));
   }
   size_t unsent_bytes() const override { return stream_ ? stream_->unsent_bytes() : 0; }
-  void rest() override {
-    if (stream_) stream_->rest();
+  void rest(Duration at_most) override {
+    if (stream_) stream_->rest(at_most);
   }
   void close() override {
     stream_.reset();

@@ -178,7 +178,7 @@ TEST_F(PeerTransportTest, what_was_sent_counts_as_unsent_until_the_transport_tak
 }
 
 TEST_F(PeerTransportTest, a_link_that_rests_hears_what_nobody_expected_and_that_it_ends) {
-  at_leader_.handles = [this] { accepted_.back()->rest(); };
+  at_leader_.handles = [this] { accepted_.back()->rest(std::chrono::milliseconds(2)); };
   serve(identity(1));
   call(identity(2));
   for (uint32_t n = 1; n <= 10; ++n) {

@@ -1,5 +1,6 @@
 #include "broker/rpc/pipe.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -10,6 +11,7 @@ namespace {
 
 // Below this size a copy is cheaper than a reference-counted slice in gRPC.
 constexpr size_t kCopiedBytesMax = 512;
+constexpr size_t kJoinedBytesMax = 4096;  // of a frame that is copied into one slice
 
 grpc::Slice to_slice(Bytes bytes) {
   if (bytes.size() <= kCopiedBytesMax) return grpc::Slice(bytes.data(), bytes.size());
@@ -19,6 +21,14 @@ grpc::Slice to_slice(Bytes bytes) {
 }
 
 grpc::ByteBuffer to_buffer(Frame frame) {
+  if (const size_t size = frame.size(); size <= kJoinedBytesMax) {
+    grpc_slice joined = grpc_slice_malloc(size);
+    uint8_t* at = std::copy(frame.head.begin(), frame.head.end(), GRPC_SLICE_START_PTR(joined));
+    for (const Bytes& piece : frame.tail)
+      at = std::copy_n(reinterpret_cast<const uint8_t*>(piece.data()), piece.size(), at);
+    const grpc::Slice slice(joined, grpc::Slice::STEAL_REF);
+    return grpc::ByteBuffer(&slice, 1);
+  }
   std::vector<grpc::Slice> slices;
   slices.reserve(1 + frame.tail.size());
   slices.emplace_back(frame.head);
@@ -27,6 +37,8 @@ grpc::ByteBuffer to_buffer(Frame frame) {
 }
 
 Bytes to_bytes(const grpc::ByteBuffer& buffer) {
+  if (grpc::Slice only; buffer.TrySingleSlice(&only).ok())
+    return Bytes::copy_of(std::as_bytes(std::span(only.begin(), only.size())));
   std::vector<grpc::Slice> slices;
   if (!buffer.Dump(&slices).ok()) return {};
   size_t size = 0;
@@ -97,29 +109,54 @@ void Pipe::allow_writes() {
 
 void Pipe::write_next() {
   if (writing_ || ending_ || queue_.empty()) return;
-  writing_ = true;
-  Frame frame = std::move(queue_.front());
-  queue_.pop_front();
-  writing_bytes_ = frame.size();
-  outgoing_ = to_buffer(std::move(frame));
-  begin();
-  start_write(outgoing_, write_done_.tag());
+  while (!writing_ && !queue_.empty()) {
+    writing_ = true;
+    writing_bytes_ = queue_.front().size();
+    grpc::ByteBuffer buffer = to_buffer(std::move(queue_.front()));
+    outgoing_.Swap(&buffer);  // an assignment would copy it
+    queue_.pop_front();
+    loop_.begin_operation();
+    start_write(outgoing_, write_done_.tag());
+    if (loop_.has_succeeded(write_done_)) {
+      forget_written();
+    } else {
+      begin();
+    }
+  }
+  has_replied_ = true;
   end_rest();
 }
 
-void Pipe::write_done(bool ok) {
+void Pipe::forget_written() {
   outgoing_.Clear();
   writing_ = false;
   unsent_ -= writing_bytes_;
+}
+
+void Pipe::write_done(bool ok) {
+  forget_written();
   if (ok) write_next();  // otherwise the read that is always under way ends too, with the reason
   ended();
 }
 
+void Pipe::rest(Duration at_most) {
+  if (ignored_rests_ == 0) {
+    rest_ = at_most;
+  } else {
+    --ignored_rests_;
+  }
+}
+
 void Pipe::end_rest() {
-  rests_ = false;
+  constexpr int kIgnoredRests = 32;
+  rest_.reset();
   if (rest_timer_ == 0) return;
   loop_.cancel(std::exchange(rest_timer_, 0));
+  loop_.begin_operation();
   read_next();
+  if (!loop_.has_succeeded(read_done_)) return;
+  ignored_rests_ = kIgnoredRests;  // the frame has been waiting
+  loop_.complete_later(read_done_, true);
 }
 
 void Pipe::read_next() {
@@ -133,13 +170,16 @@ void Pipe::read_done(bool ok) {
     Bytes frame = to_bytes(incoming_);
     incoming_.Clear();
     if (const Status good = may_take_frame(); good) {
+      has_replied_ = false;
       if (events_ != nullptr) events_->on_frame(std::move(frame));
       // Each read makes gRPC send a packet at once, which tells the peer how much it may send. So the next read begins
       // after the reply to this frame, even if that was posted. An earlier packet would delay the reply, and a later
       // one wakes the peer together with it. If no reply is due, the packet waits for the next frame and leaves with
       // it.
-      if (std::exchange(rests_, false)) {
-        rest_timer_ = loop_.run_after(kRestMax, [self = shared_from_this()] { self->end_rest(); });
+      if (const std::optional<Duration> rest = std::exchange(rest_, std::nullopt)) {
+        rest_timer_ = loop_.run_after(*rest, [self = shared_from_this()] { self->end_rest(); });
+      } else if (has_replied_) {
+        read_next();
       } else {
         loop_.post([self = shared_from_this()] { self->read_next(); });
       }

@@ -24,7 +24,7 @@ class Pipe : public QueueGuest, public std::enable_shared_from_this<Pipe> {
   // For the user. close() is allowed after the loop has stopped.
   void use(ByteStreamEvents& events) { events_ = &events; }
   void send(Frame frame);
-  void rest() { rests_ = true; }
+  void rest(Duration at_most);
   void close();
   size_t unsent_bytes() const { return unsent_; }
 
@@ -57,6 +57,7 @@ class Pipe : public QueueGuest, public std::enable_shared_from_this<Pipe> {
   void abandon() final;
   void write_next();
   void end_rest();
+  void forget_written();
   void read_done(bool ok);
   void write_done(bool ok);
 
@@ -67,7 +68,10 @@ class Pipe : public QueueGuest, public std::enable_shared_from_this<Pipe> {
   std::optional<Error> ending_;
   Error outcome_{Errc::connection_closed, {}};
 
-  bool rests_ = false;  // the next read waits for the next write or for the timer
+  // The read after a frame waits for the next write, or for a timer.
+  std::optional<Duration> rest_;
+  int ignored_rests_ = 0;
+  bool has_replied_ = false;  // to the latest frame
   io::TimerId rest_timer_ = 0;
 
   grpc::ByteBuffer incoming_;  // for the pending read, and for the pending write
@@ -87,7 +91,7 @@ class PipeStream final : public ByteStream {
   ~PipeStream() override { close(); }
   void send(Frame frame) override { pipe_->send(std::move(frame)); }
   size_t unsent_bytes() const override { return pipe_->unsent_bytes(); }
-  void rest() override { pipe_->rest(); }
+  void rest(Duration at_most) override { pipe_->rest(at_most); }
   void close() override { pipe_->close(); }
 
  private:

@@ -191,6 +191,8 @@ void add_replication(Page& page, const MetricSources& sources) {
                "Number of times that records for a follower were still in memory.", m.tail_hits);
   page.counter("millrace_replication_tail_misses_total",
                "Number of times that the broker had to read records for a follower from a log.", m.tail_misses);
+  page.gauge("millrace_replication_threads", "Number of replication threads that the broker needs for its load.",
+             number(m.threads.value()));
   page.gauge("millrace_replication_tail_bytes", "Memory that holds recent records for followers, in bytes.",
              number(sources.tail_bytes));
   page.counter("millrace_replication_truncations_total",

@@ -97,7 +97,8 @@ void Broker::open_partitions(const metadata::ImagePointer& image, metadata::Gone
                                      .cluster_id = disk.dir->meta().cluster_id,
                                      .self = config_.id,
                                      .incarnation = incarnation_,
-                                     .session = session()});
+                                     .session = session(),
+                                     .utilization = loops_.replication_utilization});
   if (transports_.objects != nullptr) open_tiered_storage();
   if (loops_.schemas != nullptr) open_schemas();
   open_coordinators();

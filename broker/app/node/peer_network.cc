@@ -20,12 +20,23 @@ size_t message_bytes_max(const server::ServerConfig& config) {
   return std::min<size_t>(content + kMessageOverheadMax, INT32_MAX);
 }
 
-// Replication takes about three quarters of a broker's CPU time. More threads than needed make smaller messages, and a
-// pod without a CPU limit sees all cores of its node.
+// Replication takes about three quarters of a broker's CPU time.
 size_t replication_threads(const ConfigValues& values) {
   static_assert(replication::kReplicationThreads.max == replication::kShardsMax);
   const auto wanted = static_cast<size_t>(config_int(values, replication::kReplicationThreads));
   return wanted != 0 ? wanted : std::clamp<size_t>(static_cast<size_t>(io::posix::usable_cpus() * 3 / 4), 1, 8);
+}
+
+std::function<double()> utilization_of(const std::vector<std::unique_ptr<rpc::QueueEventLoop>>& loops, Clock& clock) {
+  return [&loops, &clock, since = clock.now(), totals = std::vector<io::ThreadLoop::Usage>(loops.size())]() mutable {
+    Duration busiest{};
+    for (size_t i = 0; i < loops.size(); ++i) {
+      const io::ThreadLoop::Usage before = std::exchange(totals[i], loops[i]->usage());
+      busiest = std::max({busiest, totals[i].awake - before.awake, totals[i].cpu - before.cpu});
+    }
+    const TimePoint began = std::exchange(since, clock.now());
+    return std::chrono::duration<double>(busiest) / (since - began);
+  };
 }
 
 }  // namespace
@@ -64,6 +75,8 @@ Result<Transports> PeerNetwork::connect(Loops& loops) {
     loops.replication.push_back(loop.get());
     replication_loops_.push_back(std::move(loop));
   }
+  if (config_int(config.values, replication::kReplicationThreads) == 0)
+    loops.replication_utilization = utilization_of(replication_loops_, clock_);
   TRY_ASSIGN(quorum_loop_, loops_.start("quorum", clock_));
   TRY_ASSIGN(control_loop_, loops_.start("control", clock_));
   loops.quorum = quorum_loop_.get();

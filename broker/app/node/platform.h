@@ -63,7 +63,8 @@ struct Loops {
   io::EventLoop* mirrors = nullptr;       // fetches from other clusters, and appends
   io::EventLoop* uploads = nullptr;       // these two are needed only with an object store
   io::EventLoop* downloads = nullptr;
-  io::EventLoop* schemas = nullptr;  // null: the schema registry is off
+  io::EventLoop* schemas = nullptr;                   // null: the schema registry is off
+  std::function<double()> replication_utilization{};  // see ReplicatorOptions::utilization
 };
 
 // The transports to other brokers and to the bucket.

@@ -1,7 +1,7 @@
 broker_library(replication/links
   SRCS catch_up_pace.cc follower_link.cc follower_link_acks.cc follower_link_corrections.cc follower_links.cc isolation_guard.cc isr_keeper.cc leader_link.cc
        leader_link_send.cc leader_links.cc replicator.cc
-  TESTS catch_up_pace_test.cc damage_test.cc isolation_guard_test.cc replication_cluster_test.cc throttle_test.cc
+  TESTS catch_up_pace_test.cc damage_test.cc isolation_guard_test.cc link_costs_test.cc replication_cluster_test.cc throttle_test.cc
   HOT_TESTS replication_sim_test.cc
   APART replication_sim_test.cc
   LONG ReplicationSim.* PaceTest.*

@@ -10,7 +10,7 @@ namespace millrace::replication {
 
 namespace {
 
-constexpr size_t kSmallAppendBytes = 16 << 10;
+constexpr Duration kFlushRestMax = std::chrono::milliseconds(2);
 
 bool is_of_disk(Errc code) {
   return is_shortage(code) || code == Errc::io || code == Errc::storage_offline || code == Errc::permission_denied;
@@ -18,12 +18,13 @@ bool is_of_disk(Errc code) {
 }  // namespace
 
 FollowerLink::FollowerLink(const LinkContext& context, io::EventLoop& loop, PeerTransport& transport, BrokerId leader,
-                           size_t shard)
+                           size_t shard, std::atomic<size_t>& leader_threads)
     : context_(context),
       loop_(loop),
       transport_(transport),
       leader_(leader),
       shard_(shard),
+      leader_threads_(leader_threads),
       traffic_(context.metrics.peers.of(leader)),
       queue_(std::make_shared<WakeQueue<FollowerSlot>>(loop)) {
   queue_->set_handler([this] { take_woken(); });
@@ -250,6 +251,8 @@ void FollowerLink::retry_due() {
 }
 
 void FollowerLink::receive(const Data& data) {
+  leader_threads_.store(data.threads, std::memory_order_relaxed);
+  bool acks_after_flush = false;
   Ack ack;
   for (const Data::Entry& entry : data.entries) {
     const Slot slot = find(entry.number);
@@ -268,7 +271,9 @@ void FollowerLink::receive(const Data& data) {
     // The end of the flush is acknowledged anyway. An earlier acknowledgement only frees the leader's window.
     const bool awaits_flush = entry.flushes && at->flushed < at->log_end && batch_bytes(entry) < kSmallAppendBytes;
     if (!hold_ack(slot, *at, entry) && !awaits_flush) add_ack(slot, *at, ack);
+    acks_after_flush = acks_after_flush || awaits_flush;
   }
+  if (acks_after_flush && ack.entries.empty()) link_->rest(kFlushRestMax);
   reconnect_after_ = {};
   send(std::move(ack));
 }

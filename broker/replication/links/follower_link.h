@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <deque>
 #include <map>
 #include <memory>
@@ -30,8 +31,9 @@ inline constexpr uint32_t kAnswersMax = 1000;  // truncations in a row: more tha
 // the loop, or when the loop no longer runs.
 class FollowerLink final : public PeerLinkEvents {
  public:
-  FollowerLink(const LinkContext& context, io::EventLoop& loop, PeerTransport& transport, BrokerId leader,
-               size_t shard);
+  // The link stores in `leader_threads` how many threads the leader needs.
+  FollowerLink(const LinkContext& context, io::EventLoop& loop, PeerTransport& transport, BrokerId leader, size_t shard,
+               std::atomic<size_t>& leader_threads);
   ~FollowerLink() override;
 
   const std::shared_ptr<WakeQueue<FollowerSlot>>& queue() const { return queue_; }
@@ -90,6 +92,7 @@ class FollowerLink final : public PeerLinkEvents {
   PeerTransport& transport_;
   const BrokerId leader_;
   const size_t shard_;
+  std::atomic<size_t>& leader_threads_;
   PeerTraffic::Peer& traffic_;
   const std::shared_ptr<WakeQueue<FollowerSlot>> queue_;
 

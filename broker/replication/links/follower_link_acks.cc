@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/io/short_tasks.h"
 #include "broker/replication/links/follower_link.h"
 
 namespace millrace::replication {
@@ -17,6 +18,8 @@ void FollowerLink::add_ack(const Slot& slot, Ack::Entry at, Ack& ack) {
   }
   at.log_start = std::min(at.log_start, slot->kept_start);
   at.number = *slot->number;
+  constexpr Duration kConsumersRemembered = std::chrono::seconds(30);
+  at.has_consumers = slot->read_at.load(std::memory_order_relaxed) + kConsumersRemembered > context_.clock.now();
   ack.entries.push_back(at);
 }
 
@@ -89,6 +92,7 @@ void FollowerLink::take_woken() {
     if (has_new_start || at->log_end != slot->acked_end || at->flushed != slot->acked_flushed) add_ack(slot, *at, ack);
   }
   if (is_open()) send(std::move(ack));
+  if (!wanting_.empty() && io::is_borrowing()) return queue_->wake();  // subscribing may write checkpoints
   if (is_open()) subscribe_wanting();
 }
 

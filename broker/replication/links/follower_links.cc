@@ -14,14 +14,15 @@ FollowerLinks::~FollowerLinks() = default;
 const std::shared_ptr<FollowerLink>& FollowerLinks::link_to(LinkId id) {
   std::shared_ptr<FollowerLink>& link = links_[id];
   if (link == nullptr)
-    link = std::make_shared<FollowerLink>(context_, *loops_[id.second], transport_, id.first, id.second);
+    link = std::make_shared<FollowerLink>(context_, *loops_[id.second], transport_, id.first, id.second,
+                                          leaders_[id.first].threads);
   return link;
 }
 
 // Gives the partitions of each preferred leader to the shards in turn. The index of a partition would not spread them,
-// because a broker usually leads every n-th partition. All followers choose the same shard, so an append wakes one
-// loop.
-void FollowerLinks::assign_shards(const metadata::TopicImage& topic) {
+// because a broker usually leads every n-th partition. Followers with equal numbers of shards choose the same one,
+// so an append wakes one loop.
+void FollowerLinks::assign_turns(const metadata::TopicImage& topic) {
   std::map<BrokerId, size_t> counts;
   for (size_t i = 0; i < topic.partitions.size(); ++i) {
     const std::vector<BrokerId>& replicas = topic.partitions[i].replicas;
@@ -29,33 +30,77 @@ void FollowerLinks::assign_shards(const metadata::TopicImage& topic) {
     const size_t turn =
         std::hash<Uuid>()(topic.id) + static_cast<size_t>(replicas.front().value()) + counts[replicas.front()]++;
     if (!metadata::holds(replicas, context_.self.broker)) continue;
-    shards_.try_emplace({topic.id, PartitionIndex{static_cast<int32_t>(i)}}, turn % loops_.size());
+    places_.try_emplace({topic.id, PartitionIndex{static_cast<int32_t>(i)}}, Place{.turn = turn});
   }
 }
 
+size_t FollowerLinks::shard_of(const Key& key, BrokerId leader) {
+  size_t& shards = leaders_[leader].shards;
+  if (shards == 0) shards = threads_;
+  return places_[key].turn % shards;
+}
+
+const metadata::PartitionImage* FollowerLinks::find(const Key& key) const {
+  const metadata::TopicImage* topic = image_->find_topic(key.topic_id);
+  const auto index = static_cast<size_t>(key.partition.value());
+  return topic != nullptr && index < topic->partitions.size() ? &topic->partitions[index] : nullptr;
+}
+
+void FollowerLinks::use_threads(size_t threads) {
+  const MutexLock lock(mutex_);
+  threads_ = threads;
+  bool has_changed = false;
+  for (auto& [id, leader] : leaders_) {
+    const size_t shards = std::clamp(leader.threads.load(std::memory_order_relaxed), threads, loops_.size());
+    has_changed = std::exchange(leader.shards, shards) != shards || has_changed;
+  }
+  if (!has_changed) return;
+  std::vector<Key> keys;
+  keys.reserve(followed_.size());
+  for (const auto& [key, followed] : followed_) keys.push_back(key);
+  Changes changes;
+  for (const Key& key : keys) consider(key, find(key), changes);
+  post(std::move(changes));
+}
+
+void FollowerLinks::end_moves(const std::vector<Key>& keys) {
+  const MutexLock lock(mutex_);
+  Changes changes;
+  for (const Key& key : keys) {
+    Place& place = places_.at(key);
+    place = {.turn = place.turn};
+    consider(key, find(key), changes);
+  }
+  post(std::move(changes));
+}
+
 void FollowerLinks::apply(metadata::ImagePointer image) {
+  const MutexLock lock(mutex_);
   const metadata::ImagePointer before = std::exchange(image_, image);
   Changes changes;
   for (const auto& [topic_id, partition] : std::exchange(missing_, {})) {
-    const metadata::TopicImage* topic = image->find_topic(topic_id);
-    const auto index = static_cast<size_t>(partition.value());
-    const bool is_there = topic != nullptr && index < topic->partitions.size();
-    consider({topic_id, partition}, is_there ? &topic->partitions[index] : nullptr, changes);
+    consider({topic_id, partition}, find({topic_id, partition}), changes);
   }
   for (const metadata::TopicChange& change : metadata::TopicChanges::between(*before, *image)) {
     const metadata::TopicImage& known = change.now != nullptr ? *change.now : *change.before;
     const size_t now = change.now != nullptr ? change.now->partitions.size() : 0;
     const size_t all = std::max(now, change.before != nullptr ? change.before->partitions.size() : 0);
-    if (change.now != nullptr) assign_shards(*change.now);
+    if (change.now != nullptr) assign_turns(*change.now);
     for (size_t i = 0; i < all; ++i) {
       consider({known.id, PartitionIndex{static_cast<int32_t>(i)}}, i < now ? &change.now->partitions[i] : nullptr,
                changes);
     }
   }
+  post(std::move(changes));
+}
+
+void FollowerLinks::post(Changes changes) {
   for (auto& [id, removed] : changes.removed) {
     const std::shared_ptr<FollowerLink>& link = link_to(id);
     link->loop().post([link, slots = std::move(removed)] { link->remove(slots); });
   }
+  for (auto& [shard, leaving] : changes.leaving)
+    loops_[shard]->post([this, keys = std::move(leaving)] { end_moves(keys); });
   for (auto& [id, added] : changes.added) {
     const std::shared_ptr<FollowerLink>& link = link_to(id);
     link->loop().post([link, slots = std::move(added)]() mutable { link->add(std::move(slots)); });
@@ -65,14 +110,16 @@ void FollowerLinks::apply(metadata::ImagePointer image) {
 void FollowerLinks::consider(const Key& key, const metadata::PartitionImage* placed, Changes& changes) {
   const BrokerId self = context_.self.broker;
   const bool is_here = placed != nullptr && metadata::holds(placed->replicas, self);
-  if (!is_here) shards_.erase(key);
+  if (const auto place = places_.find(key); place != places_.end() && place->second.is_moving) return;
+  if (!is_here) places_.erase(key);
   const bool follows = is_here && placed->leader != self && placed->leader != kNoBroker;
   std::shared_ptr<Partition> partition = follows ? context_.partitions.find(key.topic_id, key.partition) : nullptr;
   if (follows && partition == nullptr) missing_.emplace(key.topic_id, key.partition);
+  const LinkId link = partition != nullptr ? LinkId(placed->leader, shard_of(key, placed->leader)) : LinkId();
   const auto found = followed_.find(key);
   if (found != followed_.end()) {
     const Followed& followed = found->second;
-    if (partition != nullptr && followed.slot->partition == partition && followed.link.first == placed->leader &&
+    if (partition != nullptr && followed.slot->partition == partition && followed.link == link &&
         followed.slot->epoch == placed->leader_epoch) {
       return;
     }
@@ -80,7 +127,12 @@ void FollowerLinks::consider(const Key& key, const metadata::PartitionImage* pla
     followed_.erase(found);
   }
   if (partition == nullptr) return;
-  const LinkId link(placed->leader, shards_[key]);
+  Place& place = places_[key];
+  if (place.shard && *place.shard != link.second) {
+    place.is_moving = true;
+    return changes.leaving[*place.shard].push_back(key);
+  }
+  place.shard = link.second;
   const auto slot = std::make_shared<FollowerSlot>(std::move(partition), placed->leader_epoch, link_to(link)->queue());
   changes.added[link].push_back(slot);
   followed_.emplace(key, Followed{slot, link});

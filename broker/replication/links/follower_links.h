@@ -1,12 +1,15 @@
 #pragma once
 
+#include <atomic>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <unordered_map>
 #include <utility>
 #include <vector>
 
+#include "broker/base/mutex.h"
 #include "broker/io/event_loop.h"
 #include "broker/metadata/image/cluster_image.h"
 #include "broker/replication/links/follower_link.h"
@@ -15,15 +18,17 @@
 
 namespace millrace::replication {
 
-// Keeps links to the brokers that lead partitions with replicas here, as the cluster image says. Only the thread
-// that publishes images calls it. Destroyed when the loops no longer run its tasks.
+// Keeps links to the brokers that lead partitions with replicas here, as the cluster image says. Thread-safe.
+// Destroyed when the loops no longer run its tasks.
 class FollowerLinks {
  public:
   FollowerLinks(const LinkContext& context, PeerTransport& transport, std::vector<io::EventLoop*> loops);
   ~FollowerLinks();
 
   // Call after PartitionManager::apply() of the same image.
-  void apply(metadata::ImagePointer image);
+  void apply(metadata::ImagePointer image) EXCLUDES(mutex_);
+  // Spreads each leader's partitions over this many loops, or over as many as that leader needs.
+  void use_threads(size_t threads) EXCLUDES(mutex_);
 
  private:
   using Slots = std::vector<std::shared_ptr<FollowerSlot>>;
@@ -45,22 +50,42 @@ class FollowerLinks {
   struct Changes {
     std::map<LinkId, Slots> added;
     std::map<LinkId, Slots> removed;
+    std::map<size_t, std::vector<Key>> leaving;  // by shard
   };
 
+  // Two loops never work on one replica at the same time. So it changes its shard only when the loop of its old shard
+  // has removed it, and it has no link meanwhile.
+  struct Place {
+    size_t turn = 0;                // selects the shard
+    std::optional<size_t> shard{};  // unset while no loop knows the replica
+    bool is_moving = false;
+  };
+  struct Leader {
+    std::atomic<size_t> threads{1};  // as it has said
+    size_t shards = 0;               // in use; 0: none yet
+  };
+
+  const metadata::PartitionImage* find(const Key& key) const REQUIRES(mutex_);
   // `placed` is null when the partition was removed.
-  void consider(const Key& key, const metadata::PartitionImage* placed, Changes& changes);
-  const std::shared_ptr<FollowerLink>& link_to(LinkId id);
-  void assign_shards(const metadata::TopicImage& topic);
+  void consider(const Key& key, const metadata::PartitionImage* placed, Changes& changes) REQUIRES(mutex_);
+  void post(Changes changes) REQUIRES(mutex_);
+  void end_moves(const std::vector<Key>& keys) EXCLUDES(mutex_);
+  const std::shared_ptr<FollowerLink>& link_to(LinkId id) REQUIRES(mutex_);
+  void assign_turns(const metadata::TopicImage& topic) REQUIRES(mutex_);
+  size_t shard_of(const Key& key, BrokerId leader) REQUIRES(mutex_);
 
   const LinkContext& context_;
   PeerTransport& transport_;
   const std::vector<io::EventLoop*> loops_;
-  metadata::ImagePointer image_ = std::make_shared<const metadata::ClusterImage>();
-  std::map<LinkId, std::shared_ptr<FollowerLink>> links_;
-  std::unordered_map<Key, Followed, KeyHash> followed_;
-  // A replica keeps its shard, so that the links to its old and its new leader never work on it at the same time.
-  std::unordered_map<Key, size_t, KeyHash> shards_;
-  std::set<std::pair<Uuid, PartitionIndex>> missing_;  // partitions whose logs could not be opened yet
+  Mutex mutex_;  // taken before the locks of the partitions' table and of the loops
+  size_t threads_ GUARDED_BY(mutex_) = 1;
+  metadata::ImagePointer image_ GUARDED_BY(mutex_) = std::make_shared<const metadata::ClusterImage>();
+  std::map<BrokerId, Leader> leaders_ GUARDED_BY(mutex_);
+  std::map<LinkId, std::shared_ptr<FollowerLink>> links_ GUARDED_BY(mutex_);
+  std::unordered_map<Key, Followed, KeyHash> followed_ GUARDED_BY(mutex_);
+  std::unordered_map<Key, Place, KeyHash> places_ GUARDED_BY(mutex_);
+  // Partitions whose logs could not be opened yet.
+  std::set<std::pair<Uuid, PartitionIndex>> missing_ GUARDED_BY(mutex_);
 };
 
 }  // namespace millrace::replication

@@ -18,7 +18,7 @@ LeaderLink::LeaderLink(const LinkContext& context, io::EventLoop& loop, std::uni
       throttled_{.kind = Feed::Line::throttled,
                  .message_bytes_max = kMessageBatchBytesMax / 2,
                  .budget = &context.leader_throttle} {
-  queue_->set_handler([this] { take_woken(); });
+  queue_->set_handler([this] { on_woken(); });
   liveness_.emplace(
       LinkLiveness::Options{loop, context.clock},
       [this] {
@@ -125,11 +125,13 @@ void LeaderLink::receive(const Unsubscribe& unsubscribe) {
 }
 
 void LeaderLink::receive(const Ack& ack) {
+  ack_wait_.acknowledged(liveness_->last_heard());
   for (const Ack::Entry& entry : ack.entries) {
     const auto found = feeds_.find(entry.number);
     if (found == feeds_.end()) continue;  // the subscription has ended
     const FeedPointer feed = found->second;
     const bool was_in_sync = feed->is_in_sync;
+    feed->has_consumers.store(entry.has_consumers, std::memory_order_relaxed);
     if (const Status taken = feed->partition->acknowledge(*feed, entry); !taken) return fail(taken.error().context);
     if (&entry == &ack.entries.front()) time_round_trip(*feed, entry.log_end);
     acknowledged(*feed, entry.log_end);
@@ -146,9 +148,11 @@ void LeaderLink::receive(const Ack& ack) {
       line_up(feed);
     }
   }
+  if (std::exchange(waits_for_ack_, false)) queue_->wake();  // after the replies to producers
   pump();
   const auto is_idle = [](const Line* line) { return line->in_flight == 0; };
-  if (unflushed_.empty() && is_idle(&tail_) && std::all_of(behind_.begin(), behind_.end(), is_idle)) link_->rest();
+  if (unflushed_.empty() && is_idle(&tail_) && std::all_of(behind_.begin(), behind_.end(), is_idle))
+    link_->rest(kProgressDelay + kUrgentProgressPause);  // at the latest, the high watermark follows
 }
 
 // Only replicas in sync count, because producers wait for them.
@@ -193,6 +197,14 @@ void LeaderLink::skip_to_start(const FeedPointer& feed) {
                            .at = at->log_start,
                            .leader_log_start = at->log_start}}});
   drop(feed);
+}
+
+// Feeds that wait stay in the queue, so further appends do not wake this loop.
+void LeaderLink::on_woken() {
+  const bool expects_ack = tail_.in_flight != 0 && tail_.in_flight < kSmallAppendBytes;
+  waits_for_ack_ = expects_ack && ack_wait_.should_wait(context_.clock.now());
+  if (waits_for_ack_) return arm_progress_timer();  // in case none comes
+  take_woken();
 }
 
 void LeaderLink::take_woken() {

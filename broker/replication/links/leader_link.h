@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "broker/replication/feed.h"
+#include "broker/replication/links/ack_wait.h"
 #include "broker/replication/links/link_context.h"
 #include "broker/replication/links/link_liveness.h"
 #include "broker/replication/links/peer_transport.h"
@@ -19,6 +20,8 @@ namespace millrace::replication {
 
 // For a new high watermark that has no records to travel with.
 inline constexpr Duration kProgressDelay = std::chrono::milliseconds(10);
+// The least time between two such messages to a follower that has consumers.
+inline constexpr Duration kUrgentProgressPause = std::chrono::milliseconds(1);
 inline constexpr Duration kPumpPauseMax = std::chrono::seconds(1);     // the rate may change during a longer pause
 inline constexpr Duration kUnsentPoll = std::chrono::milliseconds(1);  // a stream does not report that it has drained
 inline constexpr size_t kUnpacedBytesMax = 64 << 20;                   // of one feed; see Feed::unpaced_bytes
@@ -67,6 +70,7 @@ class LeaderLink final : public PeerLinkEvents {
   void fail(std::string why);
   void end(TimePoint heard);
 
+  void on_woken();
   void take_woken();
   Line& line_of(Feed::Line kind);
   void line_up(const FeedPointer& feed);
@@ -89,6 +93,8 @@ class LeaderLink final : public PeerLinkEvents {
   void pump_later(Duration delay);
   void tell_progress_later(const FeedPointer& feed);
   void tell_progress();
+  void tell_consumers();
+  void arm_progress_timer();
 
   const LinkContext& context_;
   io::EventLoop& loop_;
@@ -113,6 +119,10 @@ class LeaderLink final : public PeerLinkEvents {
   RateTurn paced_turn_, throttled_turn_;
   UsualRoundTrip usual_round_trip_;
   std::vector<FeedPointer> to_be_told_;
+  bool consumers_wait_ = false;  // for a feed in to_be_told_
+  TimePoint consumers_told_at_{};
+  AckWait ack_wait_;
+  bool waits_for_ack_ = false;
   Refusal refused_;  // sent at the end of pump()
   io::TimerId progress_timer_ = 0;
   io::TimerId pump_timer_ = 0;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/io/short_tasks.h"
 #include "broker/replication/links/leader_link.h"
 #include "broker/replication/logger.h"
 
@@ -18,6 +19,7 @@ void LeaderLink::pump() {
   }
   if (!is_closed_ && !refused_.entries.empty()) link_->send(std::exchange(refused_, {}));
   for (Line* line : std::array(behind_)) send_behind(*line);
+  if (!is_closed_ && consumers_wait_) tell_consumers();
   // Acknowledgements need not follow when the stream has drained, because a throttled follower delays them.
   if (!is_closed_ && link_->unsent_bytes() >= kUnsentBytesMax) pump_later(kUnsentPoll);
 }
@@ -31,6 +33,8 @@ void LeaderLink::send_behind(Line& line) {
     pause = std::max(pause, paced_turn_.pause(now, std::max(context_.pace.pause(now), context_.catch_up.pause(now))));
   }
   if (pause > Duration()) return pump_later(std::min(pause, kPumpPauseMax));
+  if (io::is_borrowing()) return pump_later(Duration());  // because it reads the log
+  io::release_short_tasks();
   if (send_from(line)) {
     std::stable_partition(behind_.begin(), behind_.end(), [&](const Line* other) { return other != &line; });
     if (!line.feeds.empty()) pump_later(Duration());
@@ -71,6 +75,7 @@ bool LeaderLink::send_from(Line& line) {
     }
   }
   if (message.entries.empty()) return false;
+  message.threads = static_cast<uint32_t>(context_.metrics.threads.value());
   context_.metrics.sent_messages.add();
   context_.metrics.sent_bytes.add(bytes);
   traffic_->sent_bytes.add(bytes);
@@ -175,15 +180,29 @@ Result<FeedData> LeaderLink::take(Feed& feed, Line& line, size_t bytes_max, bool
 }
 
 void LeaderLink::tell_progress_later(const FeedPointer& feed) {
-  if (!std::exchange(feed->is_to_be_told, true)) to_be_told_.push_back(feed);
+  if (!feed->is_to_be_told.exchange(true)) to_be_told_.push_back(feed);
+  consumers_wait_ = consumers_wait_ || feed->has_consumers;
+  arm_progress_timer();
+}
+
+void LeaderLink::arm_progress_timer() {
   if (progress_timer_ != 0) return;
   progress_timer_ = loop_.run_after(kProgressDelay, [this] {
+    take_woken();
     progress_timer_ = 0;
     tell_progress();
   });
 }
 
+void LeaderLink::tell_consumers() {
+  const TimePoint now = context_.clock.now(), due = consumers_told_at_ + kUrgentProgressPause;
+  if (now < due) return pump_later(due - now);
+  consumers_told_at_ = now;
+  tell_progress();
+}
+
 void LeaderLink::tell_progress() {
+  consumers_wait_ = false;
   Watermarks progress;
   for (const FeedPointer& feed : std::exchange(to_be_told_, {})) {
     feed->is_to_be_told = false;

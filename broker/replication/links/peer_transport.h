@@ -37,8 +37,8 @@ class PeerLink {
   // Approximate bytes queued by send() that have not left this process.
   virtual size_t unsent_bytes() const = 0;
   // A hint from within on_message(): the caller expects no message before its next send(). The transport may deliver
-  // one some milliseconds late, which spares both sides a packet for each message.
-  virtual void rest() {}
+  // one `at_most` late, which spares both sides a packet for each message.
+  virtual void rest(Duration /*at_most*/) {}
   virtual void close() = 0;
 };
 

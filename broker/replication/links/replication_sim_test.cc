@@ -47,6 +47,7 @@ class Cluster {
     for (const BrokerId id : {kA, kB, kC}) {
       const uint64_t own_seed = seed * 11 + static_cast<uint64_t>(id.value());
       brokers_.push_back(std::make_unique<SimBroker>(scheduler_, network_, controller_, id, own_seed));
+      brokers_.back()->utilization = [this] { return random_.below(4) == 0 ? 1.0 : 0.0; };
     }
     for (const auto& broker : brokers_) broker->start();
     controller_.create(kTopic, {{kA, kB, kC}, {kB, kC, kA}, {kC, kA}});

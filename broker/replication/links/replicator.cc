@@ -5,6 +5,7 @@
 #include "broker/replication/links/follower_links.h"
 #include "broker/replication/links/isolation_guard.h"
 #include "broker/replication/links/leader_links.h"
+#include "broker/replication/links/thread_demand.h"
 #include "broker/replication/replication_config.h"
 
 namespace millrace::replication {
@@ -36,6 +37,8 @@ struct Replicator::State {
                          .session = options.session}) {}
 
   void set_rates(const metadata::ClusterImage& image);
+  void use_threads(size_t threads);
+  void watch_load();
 
   const ReplicatorOptions options;
   const Hello self;
@@ -47,9 +50,27 @@ struct Replicator::State {
   LeaderLinks leader_links;
   FollowerLinks follower_links;
   IsolationGuard isolation_guard;
+  ThreadDemand demand{options.loops.size()};
 };
 
-Replicator::Replicator(ReplicatorOptions options) : state_(std::make_unique<State>(std::move(options))) {}
+Replicator::Replicator(ReplicatorOptions options) : state_(std::make_unique<State>(std::move(options))) {
+  const ReplicatorOptions& given = state_->options;
+  const bool adapts = given.utilization && given.loops.size() > 1;
+  state_->use_threads(adapts ? 1 : given.loops.size());
+  if (adapts) given.loops.front()->post([state = state_.get()] { state->watch_load(); });
+}
+
+void Replicator::State::use_threads(size_t threads) {
+  options.metrics->threads.set(static_cast<int64_t>(threads));
+  follower_links.use_threads(threads);
+}
+
+void Replicator::State::watch_load() {
+  options.loops.front()->run_after(ThreadDemand::kInterval, [this] {
+    use_threads(demand.observe(options.utilization()));
+    watch_load();
+  });
+}
 
 Replicator::~Replicator() { stop_accepting(); }
 

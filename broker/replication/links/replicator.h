@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -30,6 +31,9 @@ struct ReplicatorOptions {
   BrokerId self;
   Uuid incarnation;
   Duration session = std::chrono::seconds(2);  // broker.session.timeout.ms
+  // Returns the share of the time since its last call in which the busiest loop has worked. The replicator then uses as
+  // many loops as the load needs. Without it, it uses all.
+  std::function<double()> utilization{};
 };
 
 // Replicates this broker's partitions from and to other brokers. Create it after the PartitionManager. Destroy it

@@ -77,6 +77,8 @@ class SimBroker {
   void set_flush_interval(Duration interval) { flush_interval_ = interval; }
   uint64_t incarnation() const { return incarnation_; }
 
+  std::function<double()> utilization;  // for the next start; see ReplicatorOptions
+
  private:
   class Changes final : public IsrChanges {
    public:
@@ -136,7 +138,8 @@ class SimBroker {
                             .config = {.keys = {}, .static_values = &broker.static_values_, .self = broker.id_},
                             .cluster_id = "c",
                             .self = broker.id_,
-                            .incarnation = broker.random_.uuid()});
+                            .incarnation = broker.random_.uuid(),
+                            .utilization = broker.utilization});
     }
     ~Run() {
       for (auto* loop : {control.get(), links_a.get(), links_b.get()}) loop->stop();

@@ -1,0 +1,143 @@
+// Tests of what saves messages and threads, and of what that must not delay.
+
+#include "broker/replication/links/ack_wait.h"
+#include "broker/replication/links/leader_link.h"
+#include "broker/replication/links/replication_cluster_test_support.h"
+#include "broker/replication/links/thread_demand.h"
+
+namespace millrace::replication::testing {
+namespace {
+
+using std::chrono::microseconds;
+
+TEST(AckWait, records_wait_only_while_acknowledgements_follow_soon) {
+  AckWait wait;
+  TimePoint now;
+  const auto waits_after = [&](std::initializer_list<Duration> gaps) {
+    for (int i = 0; i < 200; ++i) {
+      for (const Duration gap : gaps) {
+        wait.should_wait(now);
+        wait.acknowledged(now += gap);
+      }
+    }
+    return wait.should_wait(now);
+  };
+  EXPECT_FALSE(wait.should_wait(now));
+  EXPECT_TRUE(waits_after({microseconds(200)}));
+  EXPECT_FALSE(waits_after({milliseconds(2)}));
+  const microseconds burst(50);
+  EXPECT_FALSE(waits_after({milliseconds(2), burst, burst, burst, burst, burst})) << "most records meet the long gap";
+  EXPECT_TRUE(waits_after({microseconds(200)}));
+}
+
+TEST(ThreadDemand, grows_quickly_and_shrinks_after_a_quiet_minute) {
+  ThreadDemand demand(6);
+  const auto after = [&](Duration time, double utilization) {
+    size_t threads = 0;
+    for (; time > Duration(); time -= ThreadDemand::kInterval) threads = demand.observe(utilization);
+    return threads;
+  };
+  EXPECT_EQ(after(seconds(600), 0.5), 1U);
+  EXPECT_EQ(after(ThreadDemand::kInterval, 0.9), 1U);
+  EXPECT_EQ(after(seconds(1), 0.9), 4U);
+  EXPECT_EQ(after(seconds(9), 0.9), 6U);
+  EXPECT_EQ(after(seconds(59), 0.1), 6U);
+  EXPECT_EQ(after(seconds(1), 0.4), 6U);
+  EXPECT_EQ(after(seconds(59), 0.1), 6U);
+  EXPECT_EQ(after(seconds(1), 0.1), 3U);
+  EXPECT_EQ(after(seconds(600), 0), 1U);
+}
+
+TEST_F(ReplicationClusterTest, only_a_follower_with_consumers_gets_the_high_watermark_at_once) {
+  network_.set_delay_max(microseconds(100));
+  create();
+  EXPECT_EQ(read(b_), Values{});
+  for (int i = 0; i < 2; ++i) {
+    append(a_, {"a"});
+    run(kProgressDelay / 3);
+    EXPECT_TRUE(is_level(b_));
+    EXPECT_FALSE(is_level(c_));
+  }
+  run(2 * kProgressDelay);
+  EXPECT_TRUE(is_level(c_));
+}
+
+TEST_F(ReplicationClusterTest, records_share_messages_but_do_not_wait_long_for_a_late_acknowledgement) {
+  network_.set_delay_max(microseconds(200));
+  create({kA, kB});
+  for (int i = 0; i < 200; ++i) {
+    append(a_, {"a"});
+    run(microseconds(20));
+  }
+  EXPECT_LT(a_.metrics().sent_messages.value(), 60U);
+  network_.block(kB, kA);
+  for (int i = 0; i < 20; ++i) {
+    append(a_, {"a"});
+    run(microseconds(20));
+  }
+  run(2 * kProgressDelay);
+  EXPECT_EQ(at(b_).log_end, Offset{220});
+}
+
+TEST_F(ReplicationClusterTest, a_second_push_does_not_rely_on_the_thread_of_the_first) {
+  struct Item : Queueable<Item> {};
+  WakeQueue<Item> queue(*loop_);
+  const auto item = std::make_shared<Item>();
+  for (const auto& second : {item, std::make_shared<Item>()}) {
+    EXPECT_TRUE(queue.push(item));
+    EXPECT_TRUE(queue.push(second));
+    EXPECT_FALSE(queue.push(second));
+    EXPECT_EQ(queue.take().size(), second == item ? 1U : 2U);
+  }
+}
+
+TEST_F(ReplicationClusterTest, a_late_subscription_from_another_link_leaves_the_follower_in_sync) {
+  create();
+  const Subscribe::Entry late = *b_.find("t")->position(state().leader_epoch);
+  append(a_, {"a"});
+  ASSERT_TRUE(run_until([&] { return is_level(b_); }));
+  const auto feed = std::make_shared<Feed>(a_.find("t"), kB, SubscriptionNumber{1},
+                                           std::make_shared<WakeQueue<Feed>>(*loop_), std::make_shared<LinkPulse>());
+  EXPECT_FALSE(a_.find("t")->begin_feed(feed, late, b_.keeper().broker_epoch()).is_accepted());
+  run(seconds(2));
+  EXPECT_EQ(a_.metrics().isr_shrinks.value(), 0U);
+}
+
+class ReplicationThreadsTest : public ReplicationClusterTest {
+ protected:
+  void SetUp() override {
+    a_.utilization = [this] { return leader_load_; };
+    b_.utilization = [this] { return follower_load_; };
+    ReplicationClusterTest::SetUp();
+    controller_.create("t", {{kA, kB}, {kA, kB}});
+    run(milliseconds(200));
+  }
+  size_t streams_after_writes(Duration time) {
+    constexpr milliseconds kPause(100);
+    for (; time > Duration(); time -= kPause) {
+      for (const int32_t index : {0, 1}) {
+        const PartitionOffsets offsets = *a_.find("t", index)->offsets_of_log();
+        EXPECT_EQ(offsets.high_watermark, offsets.log_end);
+        EXPECT_TRUE(a_.find("t", index)->append(make_batch({"a"}), Acks::all));
+      }
+      run(kPause);
+    }
+    EXPECT_EQ(a_.metrics().isr_shrinks.value(), 0U);
+    return network_.streams();
+  }
+
+  double leader_load_ = 0, follower_load_ = 0;
+};
+
+TEST_F(ReplicationThreadsTest, partitions_spread_while_the_leader_or_the_follower_is_busy) {
+  EXPECT_EQ(streams_after_writes(seconds(2)), 1U);
+  for (double* load : {&leader_load_, &follower_load_}) {
+    *load = 0.9;
+    EXPECT_EQ(streams_after_writes(seconds(2)), 2U);
+    *load = 0.1;
+    EXPECT_EQ(streams_after_writes(ThreadDemand::kShrinkAfter + seconds(2)), 1U);
+  }
+}
+
+}  // namespace
+}  // namespace millrace::replication::testing
