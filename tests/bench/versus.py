@@ -160,6 +160,8 @@ WORKS: dict[int, dict[str, partial[Figures]]] = {  # by number of brokers
         "librdkafka, 10 MiB": partial(bulk, size=10 << 20, modes=("produce",))},
     3: {"three replicas, 1 connection": partial(small, connections=1),
         "three replicas, 8 connections": partial(small, connections=8),
+        "three replicas, 1 connection, each record flushed": partial(small, connections=1, flushed=True),
+        "three replicas, 8 connections, each record flushed": partial(small, connections=8, flushed=True),
         "three replicas, librdkafka, 1 KiB": partial(bulk, size=1024),
         "three replicas, 100 partitions, 1,000 records/s": partial(steady),
         "three replicas, 100 partitions, 1,000 records/s, each flushed": partial(steady, flushed=True),
