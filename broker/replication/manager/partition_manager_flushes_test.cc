@@ -5,6 +5,8 @@
 namespace millrace::replication {
 namespace {
 
+using testing::PartitionManagerTest;
+
 class WholeSimVolume final : public io::Volume {
  public:
   WholeSimVolume(io::sim::SimFileSystem& fs, int& flushes_left) : fs_(fs), flushes_left_(flushes_left) {}
