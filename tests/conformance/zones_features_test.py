@@ -77,6 +77,20 @@ class Features(TieredTest):
         self.receives(reader, range(20))
         self.assertGreater(zone_bytes(self.brokers, "consumers")[1], 10 * RECORD_BYTES)
 
+    def test_the_old_librdkafka_of_kcat_goes_on_through_moves(self):
+        topic = Topic(self.brokers, "events", [[0, 1]])
+        command = ["kcat", "-C", "-q", "-u", "-b", topic.bootstrap(), "-t", topic.name, "-X", "client.rack=rack-1", "-f", "%o\n"]
+        with subprocess.Popen(["timeout", "90", *command], stdout=subprocess.PIPE, text=True) as kcat:
+            try:
+                for number, replicas in enumerate(([0, 1], [0, 2], [2], [0, 1])):
+                    topic.move([replicas])
+                    until(lambda to=replicas: topic.is_on([to]), topic.described)
+                    self.write(topic, [number])
+                    self.assertEqual(kcat.stdout.readline(), f"{number}\n")
+            finally:
+                kcat.terminate()
+        self.assertGreater(metric("server_follower_fetched_bytes_total", self.near), 0)
+
     def test_a_consumer_goes_on_when_its_follower_dies(self):
         topic, reader = self.reading_at_the_follower()
         self.near.kill()

@@ -104,6 +104,7 @@ class Fetch {
         session_(std::move(plan.session)),
         incremental_(plan.incremental),
         isolation_(limits.isolation),
+        names_rack_(limits.names_rack),
         operation_(services, Access(services, context_), std::move(limits), context_.connection->listener,
                    std::move(plan.targets)),
         reply_(std::move(reply)) {}
@@ -127,6 +128,7 @@ class Fetch {
   std::shared_ptr<FetchSession> session_;
   const bool incremental_;
   const IsolationLevel isolation_;
+  const bool names_rack_;
   FetchOperation operation_;
   Reply<FetchResponse> reply_;
 };
@@ -166,6 +168,13 @@ void Fetch::fill(PartitionAnswer& answer, FetchItem& item, LeaderHints& hints) c
         item.error == ErrorCode::not_leader_or_follower || item.error == ErrorCode::fenced_leader_epoch;
     if (elsewhere) {
       hints.fill(item.target.topic->name, item.target.topic->id, item.target.partition, answer.current_leader);
+      // librdkafka 2.0 stays at a follower for five minutes despite this error, but follows a redirection. Clients that
+      // use a later version of Fetch do not need it.
+      constexpr int16_t kLastVersionWithoutHint = 11;
+      const bool is_stuck =
+          names_rack_ && context_.version == kLastVersionWithoutHint && item.error == ErrorCode::not_leader_or_follower;
+      if (is_stuck && answer.current_leader.leader_id != services_.broker->self.value())
+        answer.preferred_read_replica = answer.current_leader.leader_id;
     }
     return;
   }
