@@ -4,7 +4,7 @@ import unittest
 
 from cluster_test_support import ON_ONE_EACH, ON_THREE, QUIET, ClusterTest, Reader  # This comes first, because it switches to the newer clients.
 
-from admin_wire import BROKER, GROUP, Admin
+from admin_wire import APPEND, BROKER, GROUP, Admin
 from confluent_kafka import ShareConsumer
 from harness import until
 from tiered import Topic, eventually
@@ -40,6 +40,8 @@ class Zones(ClusterTest):
         with Admin(self.broker.bootstrap) as admin:
             for wrong in ("10.0.0.0/8", "10.0.0.0/33=a", "example=a", "10.0.0.0/8="):
                 self.assertEqual(admin.alter(BROKER, "", {"millrace.rack.networks": wrong}).code, INVALID_CONFIG)
+            halves = [",".join(f"10.{half}.{subnet}.0/24={'z' * 60}" for subnet in range(250)) for half in (0, 1)]
+            self.assertEqual([admin.alter(BROKER, "", {"millrace.rack.networks": half}, APPEND).code for half in halves], [0, INVALID_CONFIG])
         self.configure(**CLIENTS_IN_RACK_1)
         single, _ = self.filled("single", ON_ONE_EACH)
         self.assertEqual(zone_bytes(self.brokers, "producers"), [size, 2 * size, 3 * size])

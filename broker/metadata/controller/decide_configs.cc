@@ -171,7 +171,10 @@ Result<std::string> edit_list(const Subject& subject, const ConfigChange& change
   if (items.empty() && change.name == topic_config::kCleanupPolicy && !subject.current->contains(change.name)) {
     return Error{Errc::invalid_config, change.name + " is not set on the topic: set it instead of subtracting from it"};
   }
-  return join(items, ",");
+  std::string list = join(items, ",");
+  if (append && list.size() > INT16_MAX)  // Kafka's protocol has no longer strings
+    return Error{Errc::invalid_config, change.name + " would be longer than 32767 bytes"};
+  return list;
 }
 
 // Returns the key's value after the change; none: removed.
