@@ -65,16 +65,17 @@ TEST_F(ReplicationClusterTest, only_a_follower_with_consumers_gets_the_high_wate
 TEST_F(ReplicationClusterTest, records_share_messages_but_do_not_wait_long_for_a_late_acknowledgement) {
   network_.set_delay_max(microseconds(200));
   create({kA, kB});
-  for (int i = 0; i < 200; ++i) {
-    append(a_, {"a"});
-    run(microseconds(20));
-  }
+  const auto append_quickly = [this](int records) {
+    const Offset end{at(a_).log_end.value() + records};
+    loop_->post([this, records] {
+      for (int i = 0; i < records; ++i) steps_.later(microseconds(20) * i, [this] { append(a_, {"a"}); });
+    });
+    ASSERT_TRUE(run_until([&] { return at(a_).log_end == end; }));
+  };
+  append_quickly(200);
   EXPECT_LT(a_.metrics().sent_messages.value(), 60U);
   network_.block(kB, kA);
-  for (int i = 0; i < 20; ++i) {
-    append(a_, {"a"});
-    run(microseconds(20));
-  }
+  append_quickly(20);
   run(2 * kProgressDelay);
   EXPECT_EQ(at(b_).log_end, Offset{220});
 }
