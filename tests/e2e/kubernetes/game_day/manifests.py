@@ -47,7 +47,9 @@ def topic(site: Site, name: str, partitions: int = 1, config: Json | None = None
 
 
 def mirror(site: Site, source: Site) -> Json:
+    """A copy is not compacted during its first day, so it would keep each of the short segments that make the primary compact."""
     return resource("KafkaMirror", MIRROR, clusterRef=site.reference, topics={"pattern": r"(dlq\.)?shop\..*|_schemas"}, groups={"pattern": r"shop\..*"},
+                    topicConfig={"segment.ms": "86400000"},
                     source={"bootstrapServers": source.secret("admin-kafka")["bootstrap.servers"], "secretRef": {"name": "source"}})
 
 

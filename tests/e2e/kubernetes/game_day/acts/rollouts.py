@@ -38,6 +38,7 @@ def switch_the_durability_and_restart(day: Day, dice: Random) -> None:
 
 @act(ROLLOUT, "shop (KafkaSchema/.*|MillraceResourceNotReady)", "east MillraceSchemaRegistryUnavailable")
 def turn_the_registry_off_and_on(day: Day, dice: Random) -> None:
+    day.schemas.set_validation(False)  # Otherwise the topic would refuse all records.
     day.east.change(schemaRegistry=None)
     try:
         day.east.await_whole()
@@ -45,6 +46,8 @@ def turn_the_registry_off_and_on(day: Day, dice: Random) -> None:
         day.signals.demand("the absence of the registry", "shop KafkaSchema/shop.events-value Ready", seconds=0)
     finally:
         day.east.change(schemaRegistry={})
+        day.east.await_whole()
+        day.schemas.set_validation(True)
 
 
 @act(ROLLOUT, BUCKET, is_alone=True)

@@ -47,7 +47,7 @@ def raise_or_lower_the_load(day: Day, dice: Random) -> None:
 
     def has_scaled() -> bool:
         status = day.east.cluster()["status"]
-        return len(status["brokers"]) == size and all(one.get("partitions") for one in status["brokers"]) and not status["balancing"].get("movesLeft")
+        return len(status["brokers"]) == size and all(one.get("partitions") for one in status["brokers"]) and status["balancing"]["state"] != "Moving"
 
     wait(has_scaled, lambda: f"{size} brokers have partitions: {day.east.cluster()['status']}", CHANGE_SECONDS_MAX)
 

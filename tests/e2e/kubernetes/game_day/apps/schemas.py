@@ -7,6 +7,7 @@ import json
 import socket
 import ssl
 import struct
+import threading
 import time
 from collections.abc import Iterator
 from typing import Any
@@ -66,6 +67,7 @@ class Schemas(Application):
     def __init__(self, timeline: Timeline, team: Space) -> None:
         super().__init__(timeline, team)
         self.registered: dict[int, tuple[float, str]] = {}  # by ID: the time and the field
+        self.validates, self.lock = True, threading.Lock()
 
     def resources(self, site: Site) -> list[Json]:
         return [manifests.topic(site, TOPIC, config={"confluent.value.schema.validation": True}),
@@ -73,6 +75,12 @@ class Schemas(Application):
 
     def loops(self) -> list[Loop]:
         return [self.evolve]
+
+    def set_validation(self, is_on: bool) -> None:
+        with self.lock:
+            self.team.patch("kafkatopic", TOPIC, config={"confluent.value.schema.validation": is_on})
+            self.team.settle("kafkatopic", TOPIC)
+            self.validates = is_on
 
     def evolve(self, session: Session) -> None:
         writer = clients.producer(session.login)
@@ -86,8 +94,9 @@ class Schemas(Application):
                 assert registry.field_of(schema_id) == field, f"ID {schema_id} has another schema"
                 registry.ask(VERSIONS, schema("incompatible"), 409)
             clients.send(writer, TOPIC, [encoded(schema_id)], key=field)
-            if self.progress % 5 == 0:
-                assert clients.is_refused(session.login, TOPIC, encoded(UNKNOWN_ID), KafkaError.INVALID_RECORD), "an unknown schema ID was accepted"
+            with self.lock:
+                if self.validates and self.progress % 5 == 0:
+                    assert clients.is_refused(session.login, TOPIC, encoded(UNKNOWN_ID), KafkaError.INVALID_RECORD), "an unknown schema ID was accepted"
             self.progress += 1
 
     def audit(self, site: Site, point: float) -> Iterator[str]:
