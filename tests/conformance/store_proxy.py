@@ -27,6 +27,7 @@ class StoreProxy:
     def __init__(self, address, latency=(0, 0), lowest_priority=False, listen_on="127.0.0.1"):
         host, port = address.split(":")
         self.latency, self.is_down, self.fails_at, self.exchanges = latency, False, None, []
+        self.on_unanswered = lambda request_line, seconds: None  # called if a connection ends during a request
         self._server_address = host, int(port)
         self._listener = socket.create_server((listen_on, 0), backlog=512)
         self.endpoint = f"http://{listen_on}:{self._listener.getsockname()[1]}"
@@ -61,6 +62,8 @@ class StoreProxy:
                     self.exchanges.append(Exchange(*request, time.monotonic()))
                     request = None
                 if self.is_down or not _forward(source, pipe, target):
+                    if request:
+                        self.on_unanswered(request[0], time.monotonic() - request[1])
                     return
 
 

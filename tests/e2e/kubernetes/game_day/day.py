@@ -35,6 +35,7 @@ class Day:
         self.timeline, self.cleanup, self.is_short = timeline, cleanup, is_short
         self.bucket = Bucket()
         cleanup.callback(self.bucket.remove)
+        self.bucket.proxy.on_unanswered = lambda line, seconds: seconds > 5 and timeline.say(f"  MinIO has not answered {line} in {seconds:.0f} s")
         self.bucket.start()
 
         self.east, self.west = Site("east"), Site("west")
