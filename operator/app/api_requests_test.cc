@@ -1,3 +1,5 @@
+#include <atomic>
+#include <chrono>
 #include <map>
 #include <nlohmann/json.hpp>
 #include <set>
@@ -16,7 +18,7 @@ namespace {
 
 using Selectors = std::set<std::string>;
 
-// An API server without objects. It records the requests.
+// An API server whose only object is a topic, which is slow to read. It records the requests.
 class ApiRequestsTest : public testing::Test {
  protected:
   ApiRequestsTest() {
@@ -30,7 +32,19 @@ class ApiRequestsTest : public testing::Test {
         changed_.notify_all();
       }
       if (is_watch) return wait_for_end();
-      response.set_content(R"({"metadata":{"resourceVersion":"1"},"items":[]})", "application/json");
+      if (request.path.ends_with("/kafkaclusters/absent")) {
+        response.status = 404;
+      } else if (request.path.ends_with("/kafkatopics/slow")) {
+        std::this_thread::sleep_for(std::chrono::seconds(1));
+        response.set_content(kTopic, "application/json");
+      } else {
+        const std::string items = request.path.ends_with("/kafkatopics") ? kTopic : "";
+        response.set_content(R"({"metadata":{"resourceVersion":"1"},"items":[)" + items + "]}", "application/json");
+      }
+    });
+    server_.set_pre_routing_handler([this](const httplib::Request& request, httplib::Response&) {
+      if (request.method != "GET") ++writes_;
+      return httplib::Server::HandlerResponse::Unhandled;
     });
     const int port = server_.bind_to_any_port("127.0.0.1");
     thread_ = std::thread([this] { server_.listen_after_bind(); });
@@ -63,7 +77,11 @@ class ApiRequestsTest : public testing::Test {
   }
 
   static constexpr size_t kWatchesMax = 24;  // each occupies a thread of the server
+  static constexpr const char* kTopic = R"({"apiVersion":"millrace.dev/v1alpha1","kind":"KafkaTopic",
+      "metadata":{"namespace":"shop","name":"slow","uid":"1","resourceVersion":"1","generation":1},
+      "spec":{"clusterRef":{"name":"absent"}}})";
 
+  std::atomic<int> writes_ = 0;
   io::posix::PosixFileSystem fs_;
   io::posix::RealClock clock_;
   httplib::Server server_;
@@ -86,6 +104,16 @@ TEST_F(ApiRequestsTest, the_operator_asks_for_no_pods_and_config_maps_of_others)
     EXPECT_EQ(selectors_of(resource + " watch", wanted.size()), wanted) << resource;
   }
   EXPECT_EQ(selectors_of("kafkaclusters watch", 1), Selectors{""}) << "users label them as they like";
+}
+
+TEST_F(ApiRequestsTest, a_pass_that_a_stop_interrupts_writes_nothing) {
+  auto runtime =
+      OperatorRuntime::start({.kube = api_.get(), .clock = &clock_, .defaults = {.version = "1"}, .name_spaces = {}});
+  ASSERT_TRUE(runtime.has_value()) << runtime.error().to_string();
+  selectors_of("slow list", 1);
+  writes_ = 0;  // The first pass has used the watch's object.
+  runtime->reset();
+  EXPECT_EQ(writes_.load(), 0);
 }
 
 }  // namespace

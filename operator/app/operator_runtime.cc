@@ -9,19 +9,19 @@
 namespace millrace::app {
 
 Result<std::unique_ptr<OperatorRuntime>> OperatorRuntime::start(const RuntimeOptions& options) {
-  std::unique_ptr<OperatorRuntime> runtime(new OperatorRuntime());
+  std::unique_ptr<OperatorRuntime> runtime(new OperatorRuntime(*options.kube));
   runtime->clock_ = options.clock;
   TRY_ASSIGN(runtime->loop_, io::posix::EpollEventLoop::start("admin"));
   const admin::WireOptions wire{.network = &runtime->network_, .loop = runtime->loop_.get(), .clock = options.clock};
   runtime->kafka_ = std::make_unique<admin::WireConnector>(wire);
   runtime->brokers_ = std::make_unique<admin::GrpcClusterAdminConnector>();
-  TRY_ASSIGN(runtime->controller_, controller::Controller::start({.kube = options.kube,
+  TRY_ASSIGN(runtime->controller_, controller::Controller::start({.kube = &runtime->kube_,
                                                                   .kafka = runtime->kafka_.get(),
                                                                   .brokers = runtime->brokers_.get(),
                                                                   .clock = options.clock,
                                                                   .defaults = options.defaults,
                                                                   .name_spaces = options.name_spaces}));
-  const kafka_connect::Context context{.kube = *options.kube,
+  const kafka_connect::Context context{.kube = runtime->kube_,
                                        .clock = *options.clock,
                                        .wire = wire,
                                        .settings = {options.defaults, options.kafka_home},
@@ -33,6 +33,8 @@ Result<std::unique_ptr<OperatorRuntime>> OperatorRuntime::start(const RuntimeOpt
 
 OperatorRuntime::~OperatorRuntime() {
   // Stopping the loop ends calls in progress, so that a broker that does not answer cannot delay the stop.
+  // Those calls fail although the brokers may be well, so nothing that follows from them must be written.
+  kube_.freeze();
   if (loop_) loop_->stop();
   connect_.reset();
   controller_.reset();

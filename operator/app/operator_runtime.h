@@ -9,6 +9,7 @@
 #include "broker/io/posix/epoll_network.h"
 #include "broker/kafka_client/admin/wire_client.h"
 #include "operator/admin/cluster_admin.h"
+#include "operator/app/freezable_client.h"
 #include "operator/controller/reconcile/controller.h"
 #include "operator/kube/client.h"
 
@@ -37,8 +38,9 @@ class OperatorRuntime {
   std::string why_not_ready() const;
 
  private:
-  OperatorRuntime() = default;
+  explicit OperatorRuntime(kube::Client& client) : kube_(client) {}
 
+  FreezableClient kube_;
   const Clock* clock_ = nullptr;
   io::posix::EpollNetwork network_;
   std::unique_ptr<io::posix::EpollEventLoop> loop_;

@@ -361,7 +361,8 @@ void Controller::work_on(const kube::ObjectKey& key) {
     } else if (outcome->exists) {
       queue.add(key, outcome->check_again);
     }
-  } else if (outcome.error().code == Errc::conflict) {  // somebody else changed the object: try again
+  } else if (outcome.error().code == Errc::conflict || outcome.error().code == Errc::shutting_down) {
+    // Somebody else has changed the object, or the operator is stopping. Neither is a failure.
     queue.add_after_failure(key);
   } else if (is_spec_error(outcome.error().code)) {
     counters.invalid.add();
