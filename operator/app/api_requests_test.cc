@@ -35,7 +35,7 @@ class ApiRequestsTest : public testing::Test {
       if (request.path.ends_with("/kafkaclusters/absent")) {
         response.status = 404;
       } else if (request.path.ends_with("/kafkatopics/slow")) {
-        std::this_thread::sleep_for(std::chrono::seconds(1));
+        wait_for_end_until(clock_.now() + std::chrono::seconds(1));
         response.set_content(kTopic, "application/json");
       } else {
         const std::string items = request.path.ends_with("/kafkatopics") ? kTopic : "";
@@ -68,6 +68,10 @@ class ApiRequestsTest : public testing::Test {
   void wait_for_end() {
     const MutexLock lock(mutex_);
     while (!is_over_) changed_.wait(mutex_);
+  }
+  void wait_for_end_until(TimePoint deadline) {
+    const MutexLock lock(mutex_);
+    while (!is_over_ && clock_.now() < deadline) changed_.wait_for(mutex_, deadline - clock_.now());
   }
   // The label selectors of all such requests; waits until there are `count` different ones.
   Selectors selectors_of(const std::string& request, size_t count) {
