@@ -69,7 +69,7 @@ void ThreadLoop::post(std::function<void()> task) {
     const MutexLock lock(mutex_);
     if (is_over_.load(std::memory_order_relaxed)) return;  // `task` is destroyed after the mutex is released
     posted_.push_back(std::move(task));
-    if (!is_asleep_ || is_borrowed_) return;  // whoever runs the loop will see the task
+    if (!is_asleep_ || is_borrowed_) return;  // the running thread checks posted_ at the end of its turn
     const Borrower::Claim claim = Borrower::claim(*this);
     if (claim != Borrower::Claim::repeated) ++visitors_;
     if (claim != Borrower::Claim::refused) return;

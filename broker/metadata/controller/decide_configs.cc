@@ -172,7 +172,7 @@ Result<std::string> edit_list(const Subject& subject, const ConfigChange& change
     return Error{Errc::invalid_config, change.name + " is not set on the topic: set it instead of subtracting from it"};
   }
   std::string list = join(items, ",");
-  if (append && list.size() > INT16_MAX)  // Kafka's protocol has no longer strings
+  if (append && list.size() > INT16_MAX)  // the limit of a string in Kafka's protocol
     return Error{Errc::invalid_config, change.name + " would be longer than 32767 bytes"};
   return list;
 }

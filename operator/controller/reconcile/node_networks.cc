@@ -12,7 +12,7 @@
 namespace millrace::controller {
 namespace {
 
-constexpr size_t kNodeNetworksBytesMax = 32'000;  // Kafka's protocol has no longer strings
+constexpr size_t kNodeNetworksBytesMax = 32'000;  // fits into a string of Kafka's protocol
 
 std::vector<std::string> pod_networks_of(const kube::Object& node) {
   std::vector<std::string> networks;
