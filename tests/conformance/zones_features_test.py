@@ -164,14 +164,19 @@ class Features(TieredTest):
         topic = Topic(self.brokers, "events", ON_THREE)
         self.write(topic, range(10))
         same, cross, _ = zone_bytes(self.brokers, "producers")
-        self.java(topic, "near", "client.rack=rack-1", "group.protocol=consumer")
+        self.java(topic, "near", "client.rack=rack-1")
         self.java(topic, "far")
         eventually(lambda: zone_bytes(self.brokers, "consumers") == [2 * same + cross, cross, 0], lambda: zone_bytes(self.brokers, "consumers"))
         eventually(lambda: consumer_bytes(self.brokers, group="far", locality="cross") == cross, "the group is named")
+        # With this protocol, Java's consumer may fetch the same records twice (KAFKA-15529).
+        self.java(topic, "new", "client.rack=rack-1", "group.protocol=consumer")
+        eventually(lambda: zone_bytes(self.brokers, "consumers")[0] >= 3 * same + 2 * cross, "the third consumer has read all records")
+        self.assertEqual(zone_bytes(self.brokers, "consumers")[1:], [cross, 0])
         self.near.kill()
         self.destroyed.append(self.near)
         self.write(topic, range(10, 20))
-        eventually(lambda: consumer_bytes(self.brokers[::2], group="near", locality="cross") > 30 * RECORD_BYTES, "the consumer goes to the leaders")
+        eventually(lambda: all(consumer_bytes(self.brokers[::2], group=group, locality="cross") > 30 * RECORD_BYTES for group in ("near", "new")),
+                   "the consumers go to the leaders")
 
 
 if __name__ == "__main__":
