@@ -1,11 +1,10 @@
 #include "cli/session/owners.h"
 
-#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <set>
 
 #include "operator/api/kafka_topic.h"
-#include "operator/kube/http/api_client.h"
+#include "operator/kube/client.h"
 
 namespace millrace::cli {
 
@@ -32,14 +31,7 @@ Result<Owners> list_owners(const Target& target, const std::string& kind) {
     place = kept.dump();
     place.shrink_to_fit();
   };
-  for (const std::string& name_space : name_spaces) {
-    if (target.proxy != nullptr) {
-      TRY(target.proxy->for_each(kind, name_space, add));
-    } else {
-      TRY_ASSIGN(const std::vector<kube::Object> objects, target.objects->list(kind, name_space, {}));
-      std::for_each(objects.begin(), objects.end(), add);
-    }
-  }
+  for (const std::string& name_space : name_spaces) TRY(target.objects->for_each(kind, name_space, add));
   return found;
 }
 

@@ -26,6 +26,9 @@ class FreezableClient final : public kube::Client {
                                    const kube::Labels& selector) override {
     return below_.list(kind, name_space, selector);
   }
+  Status for_each(std::string_view kind, std::string_view name_space, const Visitor& visit) override {
+    return below_.for_each(kind, name_space, visit);
+  }
   Result<std::vector<Object>> events_about(const Key& key) override { return below_.events_about(key); }
   Result<std::unique_ptr<kube::Watch>> watch(const kube::WatchScope& scope,
                                              std::function<void(const kube::WatchEvent&)> handler) override {

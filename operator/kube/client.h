@@ -55,6 +55,13 @@ class Client {
   // name.
   virtual Result<std::vector<Object>> list(std::string_view kind, std::string_view name_space,
                                            const Labels& selector) = 0;
+  // Like list(), but the client of a real API server holds only one page of objects in memory.
+  using Visitor = std::function<void(const Object&)>;
+  virtual Status for_each(std::string_view kind, std::string_view name_space, const Visitor& visit) {
+    TRY_ASSIGN(const std::vector<Object> objects, list(kind, name_space, {}));
+    for (const Object& object : objects) visit(object);
+    return ok();
+  }
   // The Events that regard an object, by its kind, namespace and name.
   virtual Result<std::vector<Object>> events_about(const ObjectKey& key) = 0;
   // Returns the stored object, with uid, resourceVersion, generation and defaults.

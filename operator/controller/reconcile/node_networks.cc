@@ -35,20 +35,24 @@ bool is_in_pod_network(const std::string& ip, const kube::Object& node) {
 Result<std::string> read_node_networks(kube::Client& kube, const api::KafkaCluster& cluster, const std::string& label) {
   TRY_ASSIGN(const std::vector<kube::Object> pods,
              kube.list("Pod", cluster.name_space, desired::selector(cluster.name)));
-  TRY_ASSIGN(const std::vector<kube::Object> nodes, kube.list("Node", "", {}));
   std::string networks;
-  for (const kube::Object& node : nodes) {
+  bool has_foreign_address = false;
+  const auto add = [&](const kube::Object& node) {
     for (const kube::Object& pod : pods) {
       const std::string ip = pod.text_at({"status", "podIP"});
-      if (ip.empty() || pod.text_at({"spec", "nodeName"}) != node.name() || is_in_pod_network(ip, node)) continue;
-      return Error{
-          Errc::invalid_config,
-          "pods do not get their addresses from spec.podCIDRs of their nodes; set millrace.rack.networks instead"};
+      if (ip.empty() || pod.text_at({"spec", "nodeName"}) != node.name()) continue;
+      has_foreign_address = has_foreign_address || !is_in_pod_network(ip, node);
     }
     const std::string rack = node.label(label);
     for (const std::string& network : pod_networks_of(node)) {
       if (!rack.empty()) networks.append(networks.empty() ? "" : ",").append(network).append("=").append(rack);
     }
+  };
+  TRY(kube.for_each("Node", "", add));
+  if (has_foreign_address) {
+    return Error{
+        Errc::invalid_config,
+        "pods do not get their addresses from spec.podCIDRs of their nodes; set millrace.rack.networks instead"};
   }
   if (networks.size() <= kNodeNetworksBytesMax) return networks;
   return Error{Errc::invalid_config, "there are too many nodes; set millrace.rack.networks instead"};

@@ -104,9 +104,9 @@ Result<std::vector<Object>> ApiClient::list(std::string_view kind, std::string_v
 }
 
 Status ApiClient::for_each(std::string_view kind, std::string_view name_space, const Visitor& visit) {
-  constexpr int kVisitedObjects = 500;
+  const int page_objects = kind == "Node" ? 50 : 500;  // A node's status lists its images, so it is large.
   TRY_ASSIGN(const kube::Kind* const known, kind_of(kind));
-  TRY(list_pages(*known, path_of(*known, name_space, "") + "?labelSelector=", kVisitedObjects, visit));
+  TRY(list_pages(*known, path_of(*known, name_space, "") + "?labelSelector=", page_objects, visit));
   return ok();
 }
 

@@ -56,10 +56,8 @@ class ApiClient final : public kube::Client {
   // it is missing.
   Result<std::unique_ptr<kube::Watch>> watch(const kube::WatchScope& scope,
                                              std::function<void(const kube::WatchEvent&)> handler) override;
+  Status for_each(std::string_view kind, std::string_view name_space, const Visitor& visit) override;
 
-  // Like list(), but holds only one page of objects in memory.
-  using Visitor = std::function<void(const kube::Object&)>;
-  Status for_each(std::string_view kind, std::string_view name_space, const Visitor& visit);
   // Whether the server has an API group, such as "apps". Every user may ask, unless an administrator has changed that.
   Result<bool> has_group(std::string_view group);
 
