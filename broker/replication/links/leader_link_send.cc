@@ -75,7 +75,7 @@ bool LeaderLink::send_from(Line& line) {
     }
   }
   if (message.entries.empty()) return false;
-  message.threads = static_cast<uint32_t>(context_.metrics.threads.value());
+  message.threads = context_.threads.load(std::memory_order_relaxed);
   context_.metrics.sent_messages.add();
   context_.metrics.sent_bytes.add(bytes);
   traffic_->sent_bytes.add(bytes);

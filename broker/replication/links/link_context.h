@@ -26,6 +26,7 @@ struct LinkContext {
   CatchUpBudget& follower_throttle;  // for partitions whose throttle() slows the follower
   const Hello& self;                 // without the broker's epoch
   IsrKeeper& isr_keeper;
+  const std::atomic<uint32_t>& threads;  // the replication threads that the load needs
 
   Hello hello() const {
     Hello hello = self;

@@ -27,7 +27,8 @@ struct Replicator::State {
                 .leader_throttle = leader_throttle,
                 .follower_throttle = follower_throttle,
                 .self = self,
-                .isr_keeper = *options.isr_keeper},
+                .isr_keeper = *options.isr_keeper,
+                .threads = used_threads},
         leader_links(context, options.loops),
         follower_links(context, *options.transport, options.loops),
         isolation_guard({.loop = options.loops.front(),
@@ -46,6 +47,7 @@ struct Replicator::State {
   CatchUpBudget catch_up;
   CatchUpPace pace;
   CatchUpBudget leader_throttle, follower_throttle;
+  std::atomic<uint32_t> used_threads{0};
   const LinkContext context;
   LeaderLinks leader_links;
   FollowerLinks follower_links;
@@ -61,6 +63,7 @@ Replicator::Replicator(ReplicatorOptions options) : state_(std::make_unique<Stat
 }
 
 void Replicator::State::use_threads(size_t threads) {
+  used_threads.store(static_cast<uint32_t>(threads), std::memory_order_relaxed);
   options.metrics->threads.set(static_cast<int64_t>(threads));
   follower_links.use_threads(threads);
 }
