@@ -42,6 +42,7 @@ void LeaderLink::on_closed(const Error& why) {
   if (is_closed_) return;
   kLog.info("connection to a follower closed",
             {{"follower", peer_ ? peer_->broker : kNoBroker}, {"why", why.to_string()}});
+  if (!feeds_.empty()) context_.metrics.broken_links.add();  // A follower closes a link that it no longer needs.
   end(liveness_->last_heard());
   on_closed_();
 }
@@ -50,6 +51,7 @@ void LeaderLink::fail(std::string why) {
   if (is_closed_) return;
   kLog.warn("closing the connection to a follower", {{"follower", peer_ ? peer_->broker : kNoBroker}, {"why", why}});
   const TimePoint heard = liveness_->last_heard();
+  context_.metrics.broken_links.add();
   link_->close();
   end(heard);
   on_closed_();
@@ -57,7 +59,6 @@ void LeaderLink::fail(std::string why) {
 
 void LeaderLink::end(TimePoint heard) {
   if (std::exchange(is_closed_, true)) return;
-  context_.metrics.broken_links.add();
   queue_->set_handler({});
   loop_.cancel(progress_timer_);
   loop_.cancel(pump_timer_);
