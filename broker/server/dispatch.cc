@@ -5,6 +5,7 @@
 
 #include "broker/base/ensure.h"
 #include "broker/io/random.h"
+#include "broker/io/short_tasks.h"
 #include "broker/protocol/frame.h"
 #include "broker/server/connection.h"
 #include "broker/server/controller_route.h"
@@ -102,6 +103,7 @@ void Dispatcher::dispatch(Connection& connection, Bytes frame, uint64_t sequence
   if (handler.on_controller && services_.route != nullptr) {
     forward(handler, std::move(frame), std::move(request));
   } else {
+    if (handler.api != protocol::ApiKey::produce) io::release_short_tasks();  // This request may wait for the disk.
     handler.run(std::move(request));
   }
 }

@@ -16,6 +16,7 @@
 #include "broker/io/posix/kernel_tls.h"
 #include "broker/io/posix/posix_file.h"
 #include "broker/io/posix/socket_address.h"
+#include "broker/io/short_tasks.h"
 
 namespace millrace::io::posix {
 namespace {
@@ -170,6 +171,7 @@ Result<size_t> EpollStream::write_memory(OutputChain& chain) {
 }
 
 Result<size_t> EpollStream::write_file(const SourceRange& range) {
+  release_short_tasks();  // The range may not be in the page cache.
   const int source = range.source->native_fd();
   if (source < 0) return write_copied(range);
   auto position = static_cast<off_t>(range.position);
