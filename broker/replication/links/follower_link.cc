@@ -65,7 +65,13 @@ void FollowerLink::remove(const std::vector<Slot>& slots) {
   if (!unsubscribe.entries.empty() && is_open()) link_->send(std::move(unsubscribe));
   std::erase_if(wanting_, [](const Slot& slot) { return slot->is_closed; });
   std::erase_if(retries_, [](const auto& entry) { return entry.second->is_closed; });
-  if (slots_.empty()) disconnect();
+  if (!is_needed()) disconnect();
+}
+
+void FollowerLink::keep_open(bool is_kept) {
+  is_kept_open_ = is_kept;
+  if (!is_needed()) return disconnect();
+  if (link_ == nullptr && reconnect_timer_ == 0) connect();
 }
 
 void FollowerLink::connect() {
@@ -98,7 +104,7 @@ void FollowerLink::connect_later() {
     };
     return place(a) < place(b);
   });
-  if (slots_.empty()) return;
+  if (!is_needed()) return;
   reconnect_after_ = std::clamp(reconnect_after_ * 2, kReconnectMin, kReconnectMax);
   const auto jitter = static_cast<int64_t>(context_.random.below(static_cast<uint64_t>(reconnect_after_.count()) / 2));
   reconnect_timer_ = loop_.run_after(reconnect_after_ - Duration(jitter), [this] {

@@ -27,8 +27,8 @@ inline constexpr uint32_t kAnswersMax = 1000;  // truncations in a row: more tha
 // breaks. A partition that fails waits alone and delays no other. Only records that arrive damaged break the stream,
 // because the rest of the stream can then not be trusted.
 //
-// Lives on one loop. Construction and queue() are allowed on any thread, all other calls only on the loop. Destroyed on
-// the loop, or when the loop no longer runs.
+// Lives on one loop. Construction, queue() and is_open() are allowed on any thread, all other calls only on the loop.
+// Destroyed on the loop, or when the loop no longer runs.
 class FollowerLink final : public PeerLinkEvents {
  public:
   // The link stores in `leader_threads` how many threads the leader needs.
@@ -41,6 +41,9 @@ class FollowerLink final : public PeerLinkEvents {
 
   void add(std::vector<std::shared_ptr<FollowerSlot>> slots);
   void remove(const std::vector<std::shared_ptr<FollowerSlot>>& slots);
+  // Whether the link is to be open even without partitions.
+  void keep_open(bool is_kept);
+  bool is_open() const { return is_welcome_; }
 
   void on_message(PeerMessage message) override;
   void on_closed(const Error& why) override;
@@ -64,7 +67,7 @@ class FollowerLink final : public PeerLinkEvents {
   void connect_later();
   void fail(const std::string& why);
   void disconnect();
-  bool is_open() const { return link_ != nullptr && is_welcome_; }
+  bool is_needed() const { return is_kept_open_ || !slots_.empty(); }
 
   void correct_some();
   void correct(const Slot& slot, const Correction::Entry& entry);
@@ -98,7 +101,8 @@ class FollowerLink final : public PeerLinkEvents {
 
   std::unique_ptr<PeerLink> link_;
   std::optional<LinkLiveness> liveness_;
-  bool is_welcome_ = false;  // the leader's Hello has arrived
+  std::atomic<bool> is_welcome_{false};  // the leader's Hello has arrived on link_
+  bool is_kept_open_ = false;
   Duration reconnect_after_{};
   io::TimerId reconnect_timer_ = 0;
 

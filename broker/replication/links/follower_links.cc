@@ -46,12 +46,27 @@ const metadata::PartitionImage* FollowerLinks::find(const Key& key) const {
   return topic != nullptr && index < topic->partitions.size() ? &topic->partitions[index] : nullptr;
 }
 
+bool FollowerLinks::keep_open(BrokerId leader, size_t shards) {
+  const size_t before = std::exchange(leaders_[leader].kept_open, shards);
+  bool are_open = true;
+  for (size_t shard = 0; shard < std::max(before, shards); ++shard) {
+    const std::shared_ptr<FollowerLink>& link = link_to({leader, shard});
+    const bool is_kept = shard < shards;
+    if (is_kept != (shard < before)) link->loop().post([link, is_kept] { link->keep_open(is_kept); });
+    if (is_kept && !link->is_open()) are_open = false;
+  }
+  return are_open;
+}
+
 void FollowerLinks::use_threads(size_t threads) {
   const MutexLock lock(mutex_);
   threads_ = threads;
   bool has_changed = false;
   for (auto& [id, leader] : leaders_) {
     const size_t shards = std::clamp(leader.threads.load(std::memory_order_relaxed), threads, loops_.size());
+    const auto is_led_there = [there = id](const auto& entry) { return entry.second.link.first == there; };
+    const bool moves = shards != leader.shards && std::any_of(followed_.begin(), followed_.end(), is_led_there);
+    if (!keep_open(id, moves ? shards : 0)) continue;
     has_changed = std::exchange(leader.shards, shards) != shards || has_changed;
   }
   if (!has_changed) return;

@@ -27,7 +27,8 @@ class FollowerLinks {
 
   // Call after PartitionManager::apply() of the same image.
   void apply(metadata::ImagePointer image) EXCLUDES(mutex_);
-  // Spreads each leader's partitions over this many loops, or over as many as that leader needs.
+  // Spreads each leader's partitions over this many loops, or over as many as that leader needs. Call it repeatedly,
+  // because partitions move only once their new links are open.
   void use_threads(size_t threads) EXCLUDES(mutex_);
 
  private:
@@ -63,12 +64,15 @@ class FollowerLinks {
   struct Leader {
     std::atomic<size_t> threads{1};  // as it has said
     size_t shards = 0;               // in use; 0: none yet
+    size_t kept_open = 0;            // the shards whose links are ready for a move
   };
 
   const metadata::PartitionImage* find(const Key& key) const REQUIRES(mutex_);
   // `placed` is null when the partition was removed.
   void consider(const Key& key, const metadata::PartitionImage* placed, Changes& changes) REQUIRES(mutex_);
   void post(Changes changes) REQUIRES(mutex_);
+  // Returns whether the links of the first `shards` shards are open.
+  bool keep_open(BrokerId leader, size_t shards) REQUIRES(mutex_);
   void end_moves(const std::vector<Key>& keys) EXCLUDES(mutex_);
   const std::shared_ptr<FollowerLink>& link_to(LinkId id) REQUIRES(mutex_);
   void assign_turns(const metadata::TopicImage& topic) REQUIRES(mutex_);

@@ -32,7 +32,8 @@ class IsolationGuard {
   explicit IsolationGuard(const IsolationGuardOptions& options);
   ~IsolationGuard();
 
-  void set_isolated(bool isolated);  // any thread
+  void set_isolated(bool isolated);                  // any thread
+  bool is_isolated() const { return is_isolated_; }  // only on the loop
 
  private:
   void begin();

@@ -134,11 +134,19 @@ TEST_F(ReplicationThreadsTest, partitions_spread_while_the_leader_or_the_followe
   EXPECT_EQ(streams_after_writes(seconds(2)), 1U);
   for (double* load : {&leader_load_, &follower_load_}) {
     *load = 0.9;
-    EXPECT_EQ(streams_after_writes(seconds(2)), 2U);
+    EXPECT_EQ(streams_after_writes(seconds(3)), 2U);
     *load = 0.1;
     EXPECT_EQ(streams_after_writes(ThreadDemand::kShrinkAfter + seconds(2)), 1U);
   }
   EXPECT_EQ(a_.metrics().broken_links.value(), 0U);
+}
+
+TEST_F(ReplicationThreadsTest, partitions_stay_on_their_stream_until_another_one_is_open) {
+  network_.refuse_new_streams(true);
+  leader_load_ = 0.9;
+  streams_after_writes(seconds(10));
+  network_.refuse_new_streams(false);
+  EXPECT_EQ(streams_after_writes(seconds(3)), 2U);
 }
 
 }  // namespace

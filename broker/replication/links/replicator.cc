@@ -70,7 +70,9 @@ void Replicator::State::use_threads(size_t threads) {
 
 void Replicator::State::watch_load() {
   options.loops.front()->run_after(ThreadDemand::kInterval, [this] {
-    use_threads(demand.observe(options.utilization()));
+    const double utilization = options.utilization();
+    // An isolated leader refuses writes for a partition whose follower is between two streams.
+    if (!isolation_guard.is_isolated()) use_threads(demand.observe(utilization));
     watch_load();
   });
 }

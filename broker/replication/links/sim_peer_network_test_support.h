@@ -31,6 +31,7 @@ class SimPeerNetwork {
       if (std::set{stream->ends[0].broker, stream->ends[1].broker} == std::set{a, b}) kill(stream);
     }
   }
+  void refuse_new_streams(bool refuses) { refuses_ = refuses; }
   void set_delay_max(Duration delay) { delay_max_ = delay; }
   // Damages a bit in one of `one_in` messages with records; 0: in none.
   void set_damage(uint64_t one_in) { damage_one_in_ = one_in; }
@@ -156,6 +157,7 @@ class SimPeerNetwork {
   Duration delay_max_ = std::chrono::milliseconds(3);
   uint64_t damage_one_in_ = 0;
   uint64_t break_one_in_ = 0;
+  bool refuses_ = false;
   uint64_t messages_ = 0;
 };
 
@@ -174,7 +176,8 @@ class SimPeerTransport final : public PeerTransport {
     net.wire_->post([&net, stream, leader, shard, self = self_] {
       net.wire_->run_after(net.delay(), [&net, stream, leader, shard, self] {
         const auto acceptor = net.acceptors_.find(leader);
-        if (acceptor == net.acceptors_.end() || net.blocked_.contains({self, leader})) return net.close(stream, 0);
+        if (net.refuses_ || acceptor == net.acceptors_.end() || net.blocked_.contains({self, leader}))
+          return net.close(stream, 0);
         PeerAcceptor* door = acceptor->second;
         stream->ends[1].loop = &door->loop_for_link(shard);
         stream->ends[1].loop->post([&net, stream, door] {
