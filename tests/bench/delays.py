@@ -24,7 +24,6 @@ CONGESTION_CONTROL, SEND_BUFFER_BYTES = "cubic", "4096 16384 4194304"  # the def
 RECORD_BYTES = 1024
 NEAR_SECONDS, DISTANT_SECONDS = (0.3, 1.0), (1.5, 2.0)  # not counted, and counted
 WARM_BYTES = 2_000_000_000
-JVM_WARM_UP_SECONDS = 60
 PRODUCER = ("acks=all", "queue.buffering.max.kbytes=32768")
 SMALL_BATCHES = ("batch.size=16384", "max.in.flight=5", "socket.nagle.disable=true")  # the defaults of the Java producer
 LARGE_FETCHES = ("max.partition.fetch.bytes=16777216",)
@@ -142,9 +141,8 @@ def compared(other: str, rounds: int, wanted: str, tuned: bool) -> Results:
         sides = [start_ours(stack, zones), start_kafka(stack, zones, tuned) if other == "kafka" else start_ours(stack, zones, other)]
         if other == "kafka":
             with network.without_delay():  # The JVM compiles code after a number of calls.
-                for connections in (8, 1):
-                    versus.small(sides[1], JVM_WARM_UP_SECONDS, connections)
-                near_writes(network, sides[1], ZONES)
+                versus.warm_up_kafka(sides[1])
+                versus.warm_up(sides[1], partial(near_writes, network, sides[1], ZONES))
         for name in names:
             # An extra round warms up, except for a distant client, whose rate depends on the windows and not on the CPU.
             pairs = [[WORKS[name](network, side) for side in sides] for _ in range(rounds + name.startswith(NEAR))]

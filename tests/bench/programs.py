@@ -1,5 +1,6 @@
 """Runs the load programs of this folder, and reads what processes have used."""
 
+import contextlib
 import json
 import os
 import pathlib
@@ -30,6 +31,16 @@ def anonymous_mib(pid: int) -> float:
 def cpu_seconds(*pids: int) -> float:
     all_fields = (pathlib.Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split() for pid in pids)
     return sum(int(fields[11]) + int(fields[12]) for fields in all_fields) / os.sysconf("SC_CLK_TCK")
+
+
+def jit_seconds(*pids: int) -> float:
+    """The CPU time of the compiler threads of JVMs."""
+    ticks = 0
+    for file in (file for pid in pids for file in pathlib.Path(f"/proc/{pid}/task").glob("*/stat")):
+        with contextlib.suppress(OSError):  # The thread has ended.
+            name, _, fields = file.read_text().rpartition(")")
+            ticks += sum(map(int, fields.split()[11:13])) if "CompilerThre" in name else 0
+    return ticks / os.sysconf("SC_CLK_TCK")
 
 
 def warm_memory(size: int) -> None:

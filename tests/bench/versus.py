@@ -16,11 +16,12 @@ import plain_file
 from admin_wire import BROKER, Admin
 from beside_kafka import KAFKA_PROPERTIES
 from messages import Connection
-from programs import cpu_seconds, is_wanted, load, paced, requests, warm_memory
+from programs import cpu_seconds, is_wanted, jit_seconds, load, paced, requests, warm_memory
 from wire import PRODUCE, batch, frame, produce, produced
 
 SECONDS, WARM_UP_SECONDS = 3, 4
-JVM_WARM_UP_SECONDS = {1: 15, 3: 60}  # by number of brokers, whose compilers share the cores
+JIT_SHARE_MAX = 0.05  # of the CPU time of a JVM that has warmed up
+FIRST_WARM_UP_SECONDS_MAX, WARM_UP_SECONDS_MAX = 300, 60
 # Fewer threads than the defaults, which are for larger machines, and socket buffers that the kernel sizes.
 TUNED = {"num_network_threads": 2, "num_io_threads": 2, "socket_send_buffer_bytes": -1, "socket_receive_buffer_bytes": -1,
          "replica_socket_receive_buffer_bytes": -1, "replica_fetch_max_bytes": 8 << 20}
@@ -195,9 +196,27 @@ def start_other(stack: contextlib.ExitStack, nodes: int, other: str, tuned: bool
     return Side(kafka.bootstrap, [kafka.pid(node + 1) for node in range(nodes)])
 
 
+def warm_up(side: Side, work: Callable[[], object], seconds_max: float = WARM_UP_SECONDS_MAX) -> None:
+    """Does the work once, and repeats it while a JVM is still busy compiling."""
+    deadline = time.monotonic() + seconds_max
+    while True:
+        jit, cpu = jit_seconds(*side.pids), side.cpu()
+        work()
+        jit, cpu = jit_seconds(*side.pids) - jit, side.cpu() - cpu
+        if jit <= JIT_SHARE_MAX * cpu:
+            return
+        if time.monotonic() > deadline:
+            print(f"| warm-up | share of the JVM's compilers after {seconds_max} s | | {jit / cpu:.0%} | | |", flush=True)
+            return
+
+
+def warm_up_kafka(side: Side) -> None:
+    warm_up(side, lambda: [small(side, 10, connections) for connections in (8, 1)], FIRST_WARM_UP_SECONDS_MAX)
+
+
 def compare(work: Callable[[Side, int], Figures], sides: list[Side], rounds: int) -> dict[str, dict[str, list[float]]]:
     for side in sides:
-        work(side, WARM_UP_SECONDS)
+        warm_up(side, partial(work, side, WARM_UP_SECONDS))
     probes, pairs = [], []
     for _ in range(rounds):
         probes.append(plain_file.probe())
@@ -259,8 +278,7 @@ def measured(other: str, rounds: int, wanted: str, tuned: bool) -> Results:
         with contextlib.ExitStack() as stack:
             sides = [start_ours(stack, nodes), start_other(stack, nodes, other, tuned)]
             if other == "kafka":
-                small(sides[1], JVM_WARM_UP_SECONDS[nodes], connections=8)
-                small(sides[1], JVM_WARM_UP_SECONDS[nodes], connections=1)
+                warm_up_kafka(sides[1])
             for name in names:
                 results[name] = compare(WORKS[nodes][name], sides, rounds)
                 print_rows(name, results[name])
