@@ -46,16 +46,19 @@ const metadata::PartitionImage* FollowerLinks::find(const Key& key) const {
   return topic != nullptr && index < topic->partitions.size() ? &topic->partitions[index] : nullptr;
 }
 
-bool FollowerLinks::keep_open(BrokerId leader, size_t shards) {
+void FollowerLinks::keep_open(BrokerId leader, size_t shards) {
   const size_t before = std::exchange(leaders_[leader].kept_open, shards);
-  bool are_open = true;
-  for (size_t shard = 0; shard < std::max(before, shards); ++shard) {
+  for (size_t shard = std::min(before, shards); shard < std::max(before, shards); ++shard) {
     const std::shared_ptr<FollowerLink>& link = link_to({leader, shard});
-    const bool is_kept = shard < shards;
-    if (is_kept != (shard < before)) link->loop().post([link, is_kept] { link->keep_open(is_kept); });
-    if (is_kept && !link->is_open()) are_open = false;
+    link->loop().post([link, is_kept = shard < shards] { link->keep_open(is_kept); });
   }
-  return are_open;
+}
+
+bool FollowerLinks::are_open(BrokerId leader, size_t shards) {
+  for (size_t shard = 0; shard < shards; ++shard) {
+    if (!link_to({leader, shard})->is_open()) return false;
+  }
+  return true;
 }
 
 void FollowerLinks::use_threads(size_t threads) {
@@ -66,7 +69,9 @@ void FollowerLinks::use_threads(size_t threads) {
     const size_t shards = std::clamp(leader.threads.load(std::memory_order_relaxed), threads, loops_.size());
     const auto is_led_there = [there = id](const auto& entry) { return entry.second.link.first == there; };
     const bool moves = shards != leader.shards && std::any_of(followed_.begin(), followed_.end(), is_led_there);
-    if (!keep_open(id, moves ? shards : 0)) continue;
+    // The old links stay open until the next call, because closing one discards its last messages.
+    keep_open(id, moves ? std::max(shards, leader.shards) : 0);
+    if (moves && !are_open(id, shards)) continue;
     has_changed = std::exchange(leader.shards, shards) != shards || has_changed;
   }
   if (!has_changed) return;

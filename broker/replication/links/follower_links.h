@@ -71,8 +71,9 @@ class FollowerLinks {
   // `placed` is null when the partition was removed.
   void consider(const Key& key, const metadata::PartitionImage* placed, Changes& changes) REQUIRES(mutex_);
   void post(Changes changes) REQUIRES(mutex_);
-  // Returns whether the links of the first `shards` shards are open.
-  bool keep_open(BrokerId leader, size_t shards) REQUIRES(mutex_);
+  // These refer to the links of a leader's first `shards` shards.
+  void keep_open(BrokerId leader, size_t shards) REQUIRES(mutex_);
+  bool are_open(BrokerId leader, size_t shards) REQUIRES(mutex_);
   void end_moves(const std::vector<Key>& keys) EXCLUDES(mutex_);
   const std::shared_ptr<FollowerLink>& link_to(LinkId id) REQUIRES(mutex_);
   void assign_turns(const metadata::TopicImage& topic) REQUIRES(mutex_);

@@ -136,7 +136,7 @@ TEST_F(ReplicationThreadsTest, partitions_spread_while_the_leader_or_the_followe
     *load = 0.9;
     EXPECT_EQ(streams_after_writes(seconds(3)), 2U);
     *load = 0.1;
-    EXPECT_EQ(streams_after_writes(ThreadDemand::kShrinkAfter + seconds(2)), 1U);
+    EXPECT_EQ(streams_after_writes(ThreadDemand::kShrinkAfter + seconds(3)), 1U);
   }
   EXPECT_EQ(a_.metrics().broken_links.value(), 0U);
 }
