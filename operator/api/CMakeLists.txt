@@ -1,15 +1,16 @@
 # The texts of crds/ become part of the program, so that the schemas users see are the ones that are checked.
 set(crd_header ${CMAKE_BINARY_DIR}/generated/operator/api/crd_texts.h)
-set(crd_texts "#pragma once\n\n#include <array>\n#include <string_view>\n\nnamespace millrace::api {\n\n")
+set(crd_texts "#pragma once\n\n#include <array>\n#include <string_view>\n#include <utility>\n\nnamespace millrace::api {\n\n")
 # The standard requires string literals of only 64 KiB, but GCC and Clang have no such limit.
 string(APPEND crd_texts "#pragma GCC diagnostic push\n#pragma GCC diagnostic ignored \"-Woverlength-strings\"\n")
-string(APPEND crd_texts "inline constexpr std::array<std::string_view, 8> kCrdTexts{\n")
-foreach(crd kafkaclusters kafkaconnectors kafkaconnects kafkagroups kafkamirrors kafkaschemas kafkatopics kafkausers)
+string(APPEND crd_texts "inline constexpr std::array<std::pair<std::string_view, std::string_view>, 8> kCrdTexts{{\n")
+foreach(kind KafkaCluster KafkaConnect KafkaConnector KafkaGroup KafkaMirror KafkaSchema KafkaTopic KafkaUser)
+  string(TOLOWER ${kind}s crd)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/crds/${crd}.yaml)
   file(READ ${CMAKE_SOURCE_DIR}/crds/${crd}.yaml text)
-  string(APPEND crd_texts "R\"crd(${text})crd\",\n")
+  string(APPEND crd_texts "{\"${kind}\", R\"crd(${text})crd\"},\n")
 endforeach()
-string(APPEND crd_texts "};\n#pragma GCC diagnostic pop\n\n}  // namespace millrace::api\n")
+string(APPEND crd_texts "}};\n#pragma GCC diagnostic pop\n\n}  // namespace millrace::api\n")
 file(CONFIGURE OUTPUT ${crd_header} CONTENT "@crd_texts@" @ONLY)
 
 find_package(yaml-cpp REQUIRED)

@@ -1,8 +1,9 @@
 #include "operator/api/schema_tree.h"
 
-#include <map>
+#include <array>
+#include <mutex>
 #include <nlohmann/json.hpp>
-#include <string>
+#include <vector>
 
 #include "operator/api/crd_texts.h"
 #include "operator/api/yaml_json.h"
@@ -32,27 +33,27 @@ properties:
   deletionGracePeriodSeconds: {type: integer}
 )";
 
-std::map<std::string, Json, std::less<>> read_schemas() {
+Json read_schema(std::string_view crd) {
   const Result<std::vector<YamlDocument>> metadata = read_yaml("metadata", kMetadata);
-  ENSURE(metadata.has_value());
-  std::map<std::string, Json, std::less<>> result;
-  for (const std::string_view text : kCrdTexts) {
-    const Result<std::vector<YamlDocument>> documents = read_yaml("crds", text);
-    ENSURE(documents.has_value() && documents->size() == 1);
-    const Json& crd = documents->front().object.json();
-    Json schema = crd.at(Json::json_pointer("/spec/versions/0/schema/openAPIV3Schema"));
-    schema["properties"]["metadata"] = metadata->front().object.json();
-    result.emplace(crd.at("spec").at("names").at("kind").get<std::string>(), std::move(schema));
-  }
-  return result;
+  const Result<std::vector<YamlDocument>> documents = read_yaml("crds", crd);
+  ENSURE(metadata.has_value() && documents.has_value() && documents->size() == 1);
+  Json schema = documents->front().object.json().at(Json::json_pointer("/spec/versions/0/schema/openAPIV3Schema"));
+  schema["properties"]["metadata"] = metadata->front().object.json();
+  return schema;
 }
 
 }  // namespace
 
+// Parsing all CRDs would take longer than the rest of a short command.
 const Json* schema_of(std::string_view kind) {
-  static const std::map<std::string, Json, std::less<>> schemas = read_schemas();
-  const auto found = schemas.find(kind);
-  return found == schemas.end() ? nullptr : &found->second;
+  static std::array<Json, kCrdTexts.size()> schemas;
+  static std::array<std::once_flag, kCrdTexts.size()> parsed;
+  for (size_t i = 0; i < kCrdTexts.size(); ++i) {
+    if (kCrdTexts[i].first != kind) continue;
+    std::call_once(parsed[i], [i] { schemas[i] = read_schema(kCrdTexts[i].second); });
+    return &schemas[i];
+  }
+  return nullptr;
 }
 
 }  // namespace millrace::api
