@@ -65,6 +65,7 @@ def upgrade(day: Day) -> None:
     else:
         helm(TOP / "helm/millrace", IMAGE, "--reset-then-reuse-values")
         wait(lambda: condition(east.cluster(), "UpdateAvailable").get("status") == "True", "the cluster reports the update")
+        day.signals.missing_kinds.clear()
         east.change(rollout=NEWER_FIELDS["rollout"])
         east.await_whole()
         assert east.pods(CLUSTER) == before, "the upgrade of the operator has restarted brokers"

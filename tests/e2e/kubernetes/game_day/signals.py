@@ -17,6 +17,7 @@ from game_day.timeline import Timeline
 SAMPLE_SECONDS, CHECKED_SECONDS_MAX, NOTICE_SECONDS_MAX = 3, 75, 60
 KINDS = {**dict.fromkeys(("east", "west"), ("kafkaclusters", "kafkamirrors")), **dict.fromkeys(("bulk", "guest"), ("kafkatopics", "kafkausers")),
          "shop": ("kafkatopics", "kafkausers", "kafkagroups", "kafkaschemas", "kafkaconnects", "kafkaconnectors")}
+NEWER_KINDS = {"kafkaconnectors", "kafkaconnects", "kafkamirrors", "kafkaschemas"}  # than the old release
 GOOD = {"Ready": "True", "Available": "True", "ObjectStorageReady": "True", "BackupReady": "True",
         "Stalled": "False", "RolloutFailed": "False", "Warning": "False", "UpdateAvailable": "False"}
 
@@ -35,6 +36,7 @@ class Signals:
     def __init__(self, timeline: Timeline, prometheus: Prometheus, owns_operator: bool) -> None:
         self.timeline, self.prometheus = timeline, prometheus
         self.titles = {PREFIX + title: title for title in KINDS} | ({"millrace": "operator"} if owns_operator else {})
+        self.missing_kinds = set(NEWER_KINDS if owns_operator else ())
         self.samples = [truth.Sample(time.time(), {})]
         self.allowed: list[truth.Span] = []
         self.demanded: list[truth.Span] = []
@@ -49,7 +51,7 @@ class Signals:
                 if alert["state"] == "firing":
                     firing.add(signal)
         for title, kinds in KINDS.items():
-            for thing in (thing for kind in kinds for thing in get(kind, namespace=PREFIX + title)):
+            for thing in (thing for kind in kinds if kind not in self.missing_kinds for thing in get(kind, namespace=PREFIX + title)):
                 raised.update({f"{title} {thing['kind']}/{name_of(thing)} {name}": text for name, text in complaints(thing)})
         self.samples.append(truth.Sample(time.time(), raised, frozenset(firing)))
         for line in (*(f"raised {signal}: {text}" for signal, text in sorted(raised.items() - before.raised.items())),
