@@ -15,7 +15,7 @@ EAST = "east KafkaCluster/orders"
 SCALING = f"{EAST} Ready|east Millrace(BrokerDown|BrokerAbsent|ReplicasMissing|ResourceNotReady|ClusterSaturated)"
 # The requests of the operator and of the mirror to that broker fail.
 BROKER_AWAY = (f"{EAST} Ready|east Millrace(BrokerDown|BrokerAbsent|ReplicasMissing|ResourceNotReady|ProduceSlow)"
-               "|operator MillraceOperatorFails|west KafkaMirror/standby Warning:MirrorProblems")
+               "|operator MillraceOperatorFails|west (KafkaMirror/standby Warning:MirrorProblems|MillraceMirrorIncomplete)")
 ROLLOUT = f"{BROKER_AWAY}|{EAST} ObjectStorageReady:RestartPending"
 CRASH = f"{EAST} Warning:BrokerCrashed|east MillraceBrokerCrashed"
 BUCKET = f"{EAST} (ObjectStorageReady.*|BackupReady|Warning:(ObjectStorageUnusable|Backup.*))|east Millrace(ObjectStoreUnusable|BackupFails|BackupTooOld)"
