@@ -12,7 +12,8 @@ if(MILLRACE_FUZZ)
   get_target_property(own cli_convert SOURCES)
   millrace_batches(tables manifest_fuzz_tables broker
     SRCS acl/acl.cc metadata/image/client_quotas.cc metadata/config/connection_overrides.cc metadata/config/effective_config.cc
-         properties/former_properties.cc properties/kafka_demands.cc properties/kafka_properties.cc properties/properties.cc)
+         metadata/config/rack_networks.cc properties/former_properties.cc properties/kafka_demands.cc
+         properties/kafka_properties.cc properties/properties.cc)
   # The converter needs one function of each. Without sanitizers, the linker drops the others and all that they call.
   millrace_batches(reserved manifest_fuzz_reserved operator/desired SRCS config_map.cc security.cc)
   millrace_batches(keys manifest_fuzz_keys broker/metadata/config SRCS client_metrics_config.cc group_properties.cc)
