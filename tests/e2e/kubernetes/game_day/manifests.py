@@ -16,7 +16,8 @@ CONFIG = {"auto.create.topics.enable": False, "offsets.topic.num.partitions": 3,
           "offsets.topic.segment.bytes": 1 << 20, "transaction.state.log.segment.bytes": 1 << 20,
           "log.retention.check.interval.ms": 5000, "log.segment.delete.delay.ms": 5000, "millrace.trash.retention.ms": 600_000,
           "millrace.s3.check.interval.ms": 5000, "millrace.tiering.new.topics": False, "millrace.tiering.segment.ms": 20_000,
-          "millrace.tiering.delete.delay.ms": 20_000, "millrace.tiering.sweep.interval.ms": 120_000}
+          # Each broker process that ends suspends deletions for about six of these delays, which must fit between two rounds.
+          "millrace.tiering.delete.delay.ms": 6000, "millrace.tiering.sweep.interval.ms": 120_000}
 TIERED = {"remote.storage.enable": True, "local.retention.ms": 10_000}
 
 
