@@ -45,6 +45,7 @@ class LeaderState {
     Leaves leaves = Leaves::no;
     std::optional<TimePoint> joins_since;  // it lacks only the log start to join the in-sync set
     Offset repair_from = kNoOffset;        // from its last subscription: its first damaged record
+    uint64_t sequence = 0;                 // of its last subscription
     Duration lag(TimePoint now) const;
   };
 

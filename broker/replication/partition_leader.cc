@@ -44,12 +44,10 @@ bool is_waited_for(LeaderState& leader, BrokerId broker, Offset high_watermark) 
   return follower != nullptr && follower->at.log_end >= high_watermark;
 }
 
-// Whether the same process has got further on another link. Its links are not ordered among each other, and an old
-// position would look like a loss of records.
-bool is_overtaken(const LeaderState::Follower& follower, const Feed& feed, const Subscribe::Entry& entry,
-                  int64_t broker_epoch) {
-  return follower.feed != nullptr && !follower.feed->has_ended() && follower.feed->queue != feed.queue &&
-         broker_epoch >= 0 && broker_epoch == follower.broker_epoch && entry.log_end < follower.at.log_end;
+// Whether the same process has subscribed again since. Its links are not ordered among each other. An old position
+// would look like a loss of records, or would claim records that the follower has dropped in a repair.
+bool is_overtaken(const LeaderState::Follower& follower, const Subscribe::Entry& entry, int64_t broker_epoch) {
+  return broker_epoch >= 0 && broker_epoch == follower.broker_epoch && entry.sequence < follower.sequence;
 }
 
 }  // namespace
@@ -67,8 +65,9 @@ FeedStart Partition::begin_feed(const std::shared_ptr<Feed>& feed, const Subscri
     if (log_->is_offline()) return refuse(Refusal::Reason::storage_error);
     LeaderState::Follower* follower = leader_ == nullptr ? nullptr : leader_->find(feed->follower);
     if (follower == nullptr) return refuse(Refusal::Reason::not_a_replica);
-    if (is_overtaken(*follower, *feed, entry, broker_epoch)) return refuse(Refusal::Reason::overloaded);
+    if (is_overtaken(*follower, entry, broker_epoch)) return refuse(Refusal::Reason::overloaded);
     follower->broker_epoch = broker_epoch;
+    follower->sequence = entry.sequence;
     if (follower->feed != nullptr) {
       follower->feed->end();
       if (follower->feed->queue->push(follower->feed)) after.feeds.push_back(follower->feed->queue);

@@ -35,6 +35,7 @@ void fill(v1::Subscribe& to, const replication::Subscribe& from) {
     item.set_flushed(entry.flushed.value());
     item.set_last_epoch(entry.last_epoch.value());
     if (entry.repair_from != kNoOffset) item.set_repair_from(entry.repair_from.value());
+    item.set_sequence(entry.sequence);
   }
 }
 void fill(v1::Unsubscribe& to, const replication::Unsubscribe& from) {
@@ -157,6 +158,7 @@ Result<replication::PeerMessage> read(const v1::Subscribe& from) {
         to.flushed = Offset{entry.flushed()};
         to.last_epoch = LeaderEpoch{entry.last_epoch()};
         if (entry.has_repair_from()) to.repair_from = Offset{entry.repair_from()};
+        to.sequence = entry.sequence();
         return ok();
       },
       replication::kSubscriptionsPerMessageMax);

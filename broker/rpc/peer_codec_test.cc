@@ -27,7 +27,7 @@ std::vector<PeerMessage> one_of_each() {
                       .log_end = Offset{INT64_MAX},
                       .flushed = Offset{8},
                       .last_epoch = kNoLeaderEpoch},
-                     {.number = SubscriptionNumber{10}, .topic_id = kTopic, .repair_from = Offset{0}}}},
+                     {.number = SubscriptionNumber{10}, .topic_id = kTopic, .repair_from = Offset{0}, .sequence = 7}}},
           Unsubscribe{{{.number = SubscriptionNumber{9}, .leaves = Leaves::yes}, {.number = SubscriptionNumber{10}}}},
           Correction{{{.number = SubscriptionNumber{1},
                        .action = Correction::Action::truncate,

@@ -18,13 +18,14 @@ bool is_of_disk(Errc code) {
 }  // namespace
 
 FollowerLink::FollowerLink(const LinkContext& context, io::EventLoop& loop, PeerTransport& transport, BrokerId leader,
-                           size_t shard, std::atomic<size_t>& leader_threads)
+                           size_t shard, std::atomic<size_t>& leader_threads, std::atomic<uint64_t>& subscriptions)
     : context_(context),
       loop_(loop),
       transport_(transport),
       leader_(leader),
       shard_(shard),
       leader_threads_(leader_threads),
+      subscriptions_(subscriptions),
       traffic_(context.metrics.peers.of(leader)),
       queue_(std::make_shared<WakeQueue<FollowerSlot>>(loop)) {
   queue_->set_handler([this] { take_woken(); });
@@ -176,6 +177,7 @@ bool FollowerLink::prepare(const Slot& slot, Subscribe& subscribe) {
   slot->kept_start = entry->log_start;
   subscribed_.emplace(last_number_, slot);
   entry->number = last_number_;
+  entry->sequence = ++subscriptions_;
   subscribe.entries.push_back(*std::move(entry));
   return true;
 }

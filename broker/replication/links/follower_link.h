@@ -31,9 +31,9 @@ inline constexpr uint32_t kAnswersMax = 1000;  // truncations in a row: more tha
 // Destroyed on the loop, or when the loop no longer runs.
 class FollowerLink final : public PeerLinkEvents {
  public:
-  // The link stores in `leader_threads` how many threads the leader needs.
+  // The link stores in `leader_threads` how many threads the leader needs. All links count in `subscriptions`.
   FollowerLink(const LinkContext& context, io::EventLoop& loop, PeerTransport& transport, BrokerId leader, size_t shard,
-               std::atomic<size_t>& leader_threads);
+               std::atomic<size_t>& leader_threads, std::atomic<uint64_t>& subscriptions);
   ~FollowerLink() override;
 
   const std::shared_ptr<WakeQueue<FollowerSlot>>& queue() const { return queue_; }
@@ -96,6 +96,7 @@ class FollowerLink final : public PeerLinkEvents {
   const BrokerId leader_;
   const size_t shard_;
   std::atomic<size_t>& leader_threads_;
+  std::atomic<uint64_t>& subscriptions_;
   PeerTraffic::Peer& traffic_;
   const std::shared_ptr<WakeQueue<FollowerSlot>> queue_;
 

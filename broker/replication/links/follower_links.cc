@@ -15,7 +15,7 @@ const std::shared_ptr<FollowerLink>& FollowerLinks::link_to(LinkId id) {
   std::shared_ptr<FollowerLink>& link = links_[id];
   if (link == nullptr)
     link = std::make_shared<FollowerLink>(context_, *loops_[id.second], transport_, id.first, id.second,
-                                          leaders_[id.first].threads);
+                                          leaders_[id.first].threads, subscriptions_);
   return link;
 }
 

@@ -82,6 +82,7 @@ class FollowerLinks {
   const LinkContext& context_;
   PeerTransport& transport_;
   const std::vector<io::EventLoop*> loops_;
+  std::atomic<uint64_t> subscriptions_{0};
   Mutex mutex_;  // taken before the locks of the partitions' table and of the loops
   size_t threads_ GUARDED_BY(mutex_) = 1;
   metadata::ImagePointer image_ GUARDED_BY(mutex_) = std::make_shared<const metadata::ClusterImage>();

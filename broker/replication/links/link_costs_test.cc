@@ -92,15 +92,24 @@ TEST_F(ReplicationClusterTest, a_second_push_does_not_rely_on_the_thread_of_the_
   }
 }
 
-TEST_F(ReplicationClusterTest, a_late_subscription_from_another_link_leaves_the_follower_in_sync) {
+TEST_F(ReplicationClusterTest, a_late_subscription_from_another_link_is_refused_whatever_position_it_has) {
   create();
-  const Subscribe::Entry late = *b_.find("t")->position(state().leader_epoch);
+  std::vector<Subscribe::Entry> late;
+  for (int i = 0; i < 2; ++i) {
+    append(a_, {"a"});
+    ASSERT_TRUE(run_until([&] { return is_level(b_); }));
+    late.push_back(*b_.find("t")->position(state().leader_epoch));
+  }
   append(a_, {"a"});
-  ASSERT_TRUE(run_until([&] { return is_level(b_); }));
-  const auto feed = std::make_shared<Feed>(a_.find("t"), kB, SubscriptionNumber{1},
-                                           std::make_shared<WakeQueue<Feed>>(*loop_), std::make_shared<LinkPulse>());
-  EXPECT_FALSE(a_.find("t")->begin_feed(feed, late, b_.keeper().broker_epoch()).is_accepted());
+  late.push_back(late.back());
+  late.back().log_end = Offset{3};  // as if the follower had dropped this record since
+  for (const Subscribe::Entry& entry : late) {
+    const auto feed = std::make_shared<Feed>(a_.find("t"), kB, SubscriptionNumber{1},
+                                             std::make_shared<WakeQueue<Feed>>(*loop_), std::make_shared<LinkPulse>());
+    EXPECT_FALSE(a_.find("t")->begin_feed(feed, entry, b_.keeper().broker_epoch()).is_accepted());
+  }
   run(seconds(2));
+  EXPECT_TRUE(is_level(b_));
   EXPECT_EQ(a_.metrics().isr_shrinks.value(), 0U);
 }
 
