@@ -64,6 +64,9 @@ bool FollowerLinks::are_open(BrokerId leader, size_t shards) {
 void FollowerLinks::use_threads(size_t threads) {
   const MutexLock lock(mutex_);
   threads_ = threads;
+  // If a loop is slow to hand its replicas over, their old and new links stay open until one call after that.
+  const bool was_moving = std::exchange(was_moving_, moving_ > 0);
+  if (was_moving || moving_ > 0) return;
   bool has_changed = false;
   for (auto& [id, leader] : leaders_) {
     const size_t shards = std::clamp(leader.threads.load(std::memory_order_relaxed), threads, loops_.size());
@@ -71,7 +74,8 @@ void FollowerLinks::use_threads(size_t threads) {
     const bool moves = shards != leader.shards && std::any_of(followed_.begin(), followed_.end(), is_led_there);
     // The old links stay open until the next call, because closing one discards its last messages.
     keep_open(id, moves ? std::max(shards, leader.shards) : 0);
-    if (moves && !are_open(id, shards)) continue;
+    // Replicas give up a working stream only if they can subscribe again at once.
+    if (moves && (!are_open(id, shards) || context_.partitions.needs_checkpoints())) continue;
     has_changed = std::exchange(leader.shards, shards) != shards || has_changed;
   }
   if (!has_changed) return;
@@ -85,6 +89,7 @@ void FollowerLinks::use_threads(size_t threads) {
 
 void FollowerLinks::end_moves(const std::vector<Key>& keys) {
   const MutexLock lock(mutex_);
+  moving_ -= keys.size();
   Changes changes;
   for (const Key& key : keys) {
     Place& place = places_.at(key);
@@ -150,6 +155,7 @@ void FollowerLinks::consider(const Key& key, const metadata::PartitionImage* pla
   Place& place = places_[key];
   if (place.shard && *place.shard != link.second) {
     place.is_moving = true;
+    ++moving_;
     return changes.leaving[*place.shard].push_back(key);
   }
   place.shard = link.second;

@@ -85,6 +85,8 @@ class FollowerLinks {
   std::atomic<uint64_t> subscriptions_{0};
   Mutex mutex_;  // taken before the locks of the partitions' table and of the loops
   size_t threads_ GUARDED_BY(mutex_) = 1;
+  size_t moving_ GUARDED_BY(mutex_) = 0;        // replicas
+  bool was_moving_ GUARDED_BY(mutex_) = false;  // at the last use_threads()
   metadata::ImagePointer image_ GUARDED_BY(mutex_) = std::make_shared<const metadata::ClusterImage>();
   std::map<BrokerId, Leader> leaders_ GUARDED_BY(mutex_);
   std::map<LinkId, std::shared_ptr<FollowerLink>> links_ GUARDED_BY(mutex_);

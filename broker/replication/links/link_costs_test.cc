@@ -158,5 +158,25 @@ TEST_F(ReplicationThreadsTest, partitions_stay_on_their_stream_until_another_one
   EXPECT_EQ(streams_after_writes(seconds(3)), 2U);
 }
 
+TEST_F(ReplicationThreadsTest, partitions_stay_on_their_stream_while_checkpoints_cannot_be_written) {
+  streams_after_writes(seconds(1));
+  b_.manager().note_truncation();
+  b_.fs().fail_opens("/data/recovery-point-offset-checkpoint");
+  leader_load_ = 0.9;
+  streams_after_writes(seconds(10));
+}
+
+TEST_F(ReplicationThreadsTest, a_stream_outlasts_the_move_of_its_partitions_from_a_slow_loop) {
+  follower_load_ = 0.9;
+  EXPECT_EQ(streams_after_writes(seconds(3)), 2U);
+  follower_load_ = 0.1;
+  EXPECT_EQ(streams_after_writes(ThreadDemand::kShrinkAfter - seconds(1)), 2U);
+  b_.second_loop().pause_until(clock_.now() + seconds(2));
+  run(seconds(2) + milliseconds(100));
+  EXPECT_EQ(network_.streams(), 2U);
+  EXPECT_EQ(streams_after_writes(seconds(3)), 1U);
+  EXPECT_EQ(a_.metrics().broken_links.value(), 0U);
+}
+
 }  // namespace
 }  // namespace millrace::replication::testing

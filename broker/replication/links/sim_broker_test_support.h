@@ -70,6 +70,7 @@ class SimBroker {
     return run_ == nullptr ? nullptr : run_->manager->find(topic, PartitionIndex{index});
   }
   IsrKeeper& keeper() { return run_->keeper; }
+  io::sim::SimEventLoop& second_loop() { return *run_->links_b; }
   PartitionManager& manager() { return *run_->manager; }
   ReplicationMetrics& metrics() { return metrics_; }
   io::sim::SimFileSystem& fs() { return fs_; }

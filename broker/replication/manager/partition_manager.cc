@@ -59,6 +59,8 @@ UnreadableReplicas PartitionManager::unreadable() const {
 
 void PartitionManager::note_truncation() { ++state_->truncations; }
 
+bool PartitionManager::needs_checkpoints() const { return state_->truncations_written < state_->truncations; }
+
 Status PartitionManager::write_checkpoints_after_truncation() {
   const uint64_t needed = state_->truncations;
   if (state_->truncations_written >= needed) return ok();

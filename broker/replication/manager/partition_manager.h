@@ -96,6 +96,7 @@ class PartitionManager {
   // nothing if another thread has already done it.
   void note_truncation();
   Status write_checkpoints_after_truncation();
+  bool needs_checkpoints() const;  // whether that call would have to write
   // Writes the current log starts to disk, so that they hold after a restart. keep_log_starts() passes the outcome to
   // `done`. insist_on_log_starts() retries every second and calls `done` only after success. Both call it on the
   // background loop.
