@@ -10,7 +10,7 @@ from collections.abc import Iterator
 
 from harness import TOP, need, show, skip
 
-OPTIONS = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]  # save CPU in short runs
+OPTIONS = ["-XX:TieredStopAtLevel=1", "-XX:CompileThresholdScaling=5", "-XX:+UseSerialGC"]  # save CPU in short runs
 INSTALL_SECONDS_MAX = 300
 LOG_END = 8000  # characters
 

@@ -13,7 +13,7 @@ from containers import HERE, IMAGE, TOP, ContainerTest, docker
 MODULES = HERE / "modules"
 INSTALLED = TOP / "build/testcontainers"
 INSTALL_SECONDS_MAX = 400
-JAVA_OPTIONS = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]  # save CPU in short runs
+JAVA_OPTIONS = ["-XX:TieredStopAtLevel=1", "-XX:CompileThresholdScaling=5", "-XX:+UseSerialGC"]  # save CPU in short runs
 VERSIONED = "millrace-as-kafka:8.0.0"  # The modules for Python and Node read the tag as a version of Confluent's image.
 
 
@@ -60,7 +60,7 @@ class Testcontainers(ContainerTest):
 
     def test_node(self):
         docker("tag", IMAGE, VERSIONED)
-        folder = self.install("node", "npm", "install", "--no-audit", "--no-fund", "--prefix", ".", "@testcontainers/kafka@11.14.0")
+        folder = self.install("node", "npm", "install", "--no-audit", "--no-fund", "--ignore-scripts", "--prefix", ".", "@testcontainers/kafka@11.14.0")
         self.assert_module_serves("node", MODULES / "start.js", VERSIONED, env={**os.environ, "NODE_PATH": str(folder / "node_modules")})
 
     def test_go(self):

@@ -22,7 +22,7 @@ WORKER_IMAGE = "millrace-test/worker:1"
 # What the tests add to each KafkaConnect. The options of the JVM save CPU time. kill_worker() needs the shared namespace,
 # because a container cannot kill its first process.
 WORKERS = {"image": WORKER_IMAGE, "resources": {"requests": {"cpu": "100m", "memory": "512Mi"}}, "rollout": {"canarySeconds": 1},
-           "jvmOptions": ["-Xms256m", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"],
+           "jvmOptions": ["-Xms256m", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:CompileThresholdScaling=5", "-XX:+UseSerialGC"],
            "template": {"pod": {"spec": {"shareProcessNamespace": True, "terminationGracePeriodSeconds": 20}}}}
 PLUGIN_IMAGES = {"postgres": "millrace-test/debezium:1", "file": "millrace-test/file:1"}
 
