@@ -224,7 +224,8 @@ void PartitionManager::apply(metadata::ImagePointer image) {
 
   state.remove_partitions(leaving);
   const auto give = [&](const metadata::RemoteLogPointer* /*old*/, const metadata::RemoteLogPointer* log) {
-    const auto topic = log == nullptr ? state.tiered_topics.end() : state.tiered_topics.find((*log)->id.tier);
+    if (log == nullptr) return;
+    const auto topic = state.tiered_topics.find((*log)->id.tier);
     if (topic == state.tiered_topics.end()) return;
     if (const auto partition = find(topic->second, (*log)->id.partition))
       state.give_remote_log(*partition, topic->first);
