@@ -48,7 +48,8 @@ def is_refused(login: Json, topic: str, value: str | bytes, code: int) -> bool:
 
 
 def records(login: Json, topic: str, partitions: int = 1, seconds_max: float = READ_SECONDS) -> list[Any]:
-    """All committed records."""
+    """All records that were committed before the call, and perhaps later ones."""
+    ends: dict[int, int] = {}  # librdkafka reports an end only after an empty response, which steady writes can prevent.
     found, unfinished, error = [], set(range(partitions)), None
     deadline = time.monotonic() + seconds_max
     with consumer(login, **{"enable.partition.eof": True, "check.crcs": True}) as reader:
@@ -59,6 +60,10 @@ def records(login: Json, topic: str, partitions: int = 1, seconds_max: float = R
             for record in reader.consume(10_000, 0.2):
                 if not record.error():
                     found.append(record)
+                    if (index := record.partition()) not in ends:
+                        ends[index] = reader.get_watermark_offsets(TopicPartition(topic, index), cached=True)[1]
+                    if 0 < ends[index] <= record.offset() + 1:
+                        unfinished.discard(index)
                 elif record.error().code() == KafkaError._PARTITION_EOF:
                     unfinished.discard(record.partition())
                 else:
