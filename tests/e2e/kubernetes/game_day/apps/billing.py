@@ -17,7 +17,9 @@ from game_day.timeline import Timeline
 
 GROUP, PARTITIONS, ABORT_EVERY = "shop.billing", 2, 5
 LATEST = "shop.latest"
-OUTPUTS = {"shop.debits": manifests.TIERED, "shop.credits": {}, LATEST: {"cleanup.policy": "compact", "segment.ms": 30_000}}
+# Transaction markers stay for a day. With the default ratio, ever more of the short segments would wait for compaction.
+COMPACTED = {"cleanup.policy": "compact", "segment.ms": 30_000, "min.cleanable.dirty.ratio": "0.05"}
+OUTPUTS = {"shop.debits": manifests.TIERED, "shop.credits": {}, LATEST: COMPACTED}
 
 
 class Billing(Application):
