@@ -120,7 +120,10 @@ TEST_F(QueueEventLoopTest, operations_end_on_the_thread_although_tasks_never_end
   };
   loop_->post(again);
   std::promise<bool> current;
-  Alarm alarm(*loop_, gpr_time_0(GPR_CLOCK_MONOTONIC), [&](bool) { current.set_value(loop_->is_current()); });
+  std::optional<Alarm> alarm;
+  on_loop([&] {
+    alarm.emplace(*loop_, gpr_time_0(GPR_CLOCK_MONOTONIC), [&](bool) { current.set_value(loop_->is_current()); });
+  });
   EXPECT_TRUE(current.get_future().get());
   end_endless_task(done);
 }
