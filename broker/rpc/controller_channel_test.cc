@@ -221,7 +221,10 @@ class ControllerChannelTest : public ::testing::Test, public control::Controller
                         }});
   }
   void TearDown() override {
-    if (kept_) kept_(Error{Errc::shutting_down, {}});
+    {
+      const MutexLock lock(mutex_);
+      if (kept_) kept_(Error{Errc::shutting_down, {}});
+    }
     server_->stop(Duration::zero());
   }
   static Identity identity(int node) {
