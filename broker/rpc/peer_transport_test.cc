@@ -77,13 +77,6 @@ Identity identity(int node, const char* cluster = "c") {
 // Two brokers in one process: the leader serves, the follower calls.
 class PeerTransportTest : public ::testing::Test, public replication::PeerAcceptor {
  protected:
-  ~PeerTransportTest() override {
-    on_loop([this] { accepted_.clear(); });
-    leader_transport_->set_acceptor(nullptr);
-    if (server_) server_->stop(Duration::zero());
-    loop_->stop();
-  }
-
   void serve(const Identity& leader, bool accepting = true) {
     leader_channels_ = std::make_unique<Channels>(ChannelsOptions{.self = leader});
     leader_transport_ =
@@ -126,6 +119,10 @@ class PeerTransportTest : public ::testing::Test, public replication::PeerAccept
   }
   void TearDown() override {
     on_loop([this] { link_.reset(); });
+    leader_transport_->set_acceptor(nullptr);
+    on_loop([this] { accepted_.clear(); });
+    if (server_) server_->stop(Duration::zero());
+    loop_->stop();
   }
 
   io::EventLoop& loop_for_link(size_t) override { return *loop_; }
