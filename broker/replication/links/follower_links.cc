@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/metadata/image/features.h"
 #include "broker/metadata/state/partition_rules.h"
 
 namespace millrace::replication {
@@ -34,8 +35,17 @@ void FollowerLinks::assign_turns(const metadata::TopicImage& topic) {
   }
 }
 
+// Older releases accept a subscription that another stream has overtaken. Their replicas therefore never move.
+bool FollowerLinks::needs_all_shards(BrokerId leader) const {
+  const metadata::BrokerImage* broker = image_->find_broker(leader);
+  if (broker == nullptr) return true;
+  const auto versions = broker->features.find(metadata::kVersionFeature);
+  return versions == broker->features.end() || versions->second.max < metadata::kMirrorsLevel;
+}
+
 size_t FollowerLinks::shard_of(const Key& key, BrokerId leader) {
   size_t& shards = leaders_[leader].shards;
+  if (needs_all_shards(leader)) shards = loops_.size();
   if (shards == 0) shards = threads_;
   return places_[key].turn % shards;
 }
@@ -69,7 +79,8 @@ void FollowerLinks::use_threads(size_t threads) {
   if (was_moving || moving_ > 0) return;
   bool has_changed = false;
   for (auto& [id, leader] : leaders_) {
-    const size_t shards = std::clamp(leader.threads.load(std::memory_order_relaxed), threads, loops_.size());
+    const size_t fewest = needs_all_shards(id) ? loops_.size() : threads;
+    const size_t shards = std::clamp(leader.threads.load(std::memory_order_relaxed), fewest, loops_.size());
     const auto is_led_there = [there = id](const auto& entry) { return entry.second.link.first == there; };
     const bool moves = shards != leader.shards && std::any_of(followed_.begin(), followed_.end(), is_led_there);
     // The old links stay open until the next call, because closing one discards its last messages.

@@ -77,6 +77,7 @@ class FollowerLinks {
   void end_moves(const std::vector<Key>& keys) EXCLUDES(mutex_);
   const std::shared_ptr<FollowerLink>& link_to(LinkId id) REQUIRES(mutex_);
   void assign_turns(const metadata::TopicImage& topic) REQUIRES(mutex_);
+  bool needs_all_shards(BrokerId leader) const REQUIRES(mutex_);
   size_t shard_of(const Key& key, BrokerId leader) REQUIRES(mutex_);
 
   const LinkContext& context_;

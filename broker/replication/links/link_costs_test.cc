@@ -150,6 +150,16 @@ TEST_F(ReplicationThreadsTest, partitions_spread_while_the_leader_or_the_followe
   EXPECT_EQ(a_.metrics().broken_links.value(), 0U);
 }
 
+class OlderLeaderTest : public ReplicationThreadsTest {
+ protected:
+  OlderLeaderTest() { controller_.features.begin()->second.max = metadata::kJournalLevel; }
+};
+
+TEST_F(OlderLeaderTest, partitions_use_all_streams_whatever_the_load_is) {
+  EXPECT_EQ(network_.streams(), 2U);
+  EXPECT_EQ(streams_after_writes(ThreadDemand::kShrinkAfter + seconds(3)), 2U);
+}
+
 TEST_F(ReplicationThreadsTest, partitions_stay_on_their_stream_until_another_one_is_open) {
   network_.refuse_new_streams(true);
   leader_load_ = 0.9;

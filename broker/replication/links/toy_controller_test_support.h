@@ -7,6 +7,7 @@
 #include <set>
 
 #include "broker/io/sim/sim_event_loop.h"
+#include "broker/metadata/image/features.h"
 #include "broker/metadata/records/image_builder.h"
 #include "broker/replication/isr_changes.h"
 
@@ -40,7 +41,7 @@ class ToyController {
   int64_t start(BrokerId broker, bool lost) {
     if (alive(broker)) leave(broker);
     if (lost) drop_from_isr(broker);
-    apply(metadata::RegisterBrokerRecord{.id = broker, .epoch = next_, .fenced = false});
+    apply(metadata::RegisterBrokerRecord{.id = broker, .epoch = next_, .fenced = false, .features = features});
     arrive(broker);
     publish();
     return image_of(broker)->epoch;
@@ -88,6 +89,8 @@ class ToyController {
   void set_loss(uint64_t one_in) { loss_one_in_ = one_in; }
   const metadata::ClusterImage& image() const { return builder_.current(); }
   std::vector<IsrChange> proposals;  // every proposal received, for tests of one partition
+  // Brokers register with these.
+  metadata::FeatureRanges features = metadata::own_features();
 
   void propose(BrokerId from, IsrChange change, std::function<void(IsrOutcome)> done) {
     loop_->post([this, from, change = std::move(change), done = std::move(done)] {
