@@ -44,10 +44,11 @@ bool is_waited_for(LeaderState& leader, BrokerId broker, Offset high_watermark) 
   return follower != nullptr && follower->at.log_end >= high_watermark;
 }
 
-// Whether the same process has subscribed again since. Its links are not ordered among each other. An old position
-// would look like a loss of records, or would claim records that the follower has dropped in a repair.
+// Whether the follower has subscribed again since. Its links are not ordered among each other. An old position would
+// look like a loss of records, or would claim records that the follower has dropped in a repair or a power failure.
 bool is_overtaken(const LeaderState::Follower& follower, const Subscribe::Entry& entry, int64_t broker_epoch) {
-  return broker_epoch >= 0 && broker_epoch == follower.broker_epoch && entry.sequence < follower.sequence;
+  return broker_epoch >= 0 &&
+         std::pair(broker_epoch, entry.sequence) < std::pair(follower.broker_epoch, follower.sequence);
 }
 
 }  // namespace

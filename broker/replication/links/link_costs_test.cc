@@ -113,6 +113,26 @@ TEST_F(ReplicationClusterTest, a_late_subscription_from_another_link_is_refused_
   EXPECT_EQ(a_.metrics().isr_shrinks.value(), 0U);
 }
 
+TEST_F(ReplicationClusterTest, a_late_subscription_from_an_earlier_process_commits_nothing) {
+  create({kA, kB});
+  append(a_, {"a"});
+  ASSERT_TRUE(run_until([&] { return is_level(b_); }));
+  const int64_t earlier_epoch = b_.keeper().broker_epoch();
+  Subscribe::Entry late = *b_.find("t")->position(state().leader_epoch);
+  late.sequence = 1000;
+  late.log_end = Offset{2};  // as if a power failure had taken this record since
+  b_.crash();
+  b_.start();
+  run(seconds(5));
+  ASSERT_EQ(state().isr.size(), 2U);
+  network_.block(kA, kB);
+  append(a_, {"a"});
+  const auto feed = std::make_shared<Feed>(a_.find("t"), kB, SubscriptionNumber{1},
+                                           std::make_shared<WakeQueue<Feed>>(*loop_), std::make_shared<LinkPulse>());
+  EXPECT_FALSE(a_.find("t")->begin_feed(feed, late, earlier_epoch).is_accepted());
+  EXPECT_EQ(at(a_).high_watermark, Offset{1});
+}
+
 class ReplicationThreadsTest : public ReplicationClusterTest {
  protected:
   void SetUp() override {
