@@ -240,7 +240,7 @@ TEST_F(RaftTransportTest, messages_reach_the_member_they_are_for_in_order) {
       if (message.term >= Term{100}) terms.push_back(message.term.value());
     }
     if (terms.size() == 50) break;
-    changed_.wait(mutex_);
+    ASSERT_TRUE(changed_.wait_for(mutex_, std::chrono::seconds(30))) << "only " << terms.size() << " have arrived";
   }
   EXPECT_TRUE(std::is_sorted(terms.begin(), terms.end()));
 }

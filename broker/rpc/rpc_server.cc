@@ -77,6 +77,8 @@ void RpcServer::stop(Duration grace) {
   const gpr_timespec wait =
       gpr_time_from_millis(std::chrono::duration_cast<std::chrono::milliseconds>(grace).count(), GPR_TIMESPAN);
   state_->port->set_serving(false);
+  state_->streams.calls().close();
+  for (UnaryService* service : state_->options.services) service->calls().close();
   state_->server->Shutdown(gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC), wait));
   state_->streams.calls().wait_for_none();
   for (UnaryService* service : state_->options.services) service->calls().wait_for_none();

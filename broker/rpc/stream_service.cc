@@ -100,7 +100,7 @@ void StreamService::serve() {
 void StreamService::take_next(int index) {
   auto* loop = dynamic_cast<QueueEventLoop*>(&methods_[static_cast<size_t>(index)].acceptor->loop_for_stream());
   ENSURE(loop != nullptr);
-  std::make_shared<ServerStream>(*loop, *this, index)->wait();
+  calls_.unless_closed([&] { std::make_shared<ServerStream>(*loop, *this, index)->wait(); });
 }
 
 }  // namespace millrace::rpc

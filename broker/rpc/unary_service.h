@@ -77,7 +77,7 @@ class UnaryService : public grpc::Service {
     AddMethod(new grpc::internal::RpcServiceMethod(method, grpc::internal::RpcMethod::NORMAL_RPC, nullptr));
     MarkMethodAsync(index);
     takers_.emplace_back([this, index, handler = std::move(handler)](QueueEventLoop& loop) {
-      std::make_shared<TypedCall<Request, Reply>>(*this, index, loop, handler)->take();
+      calls_.unless_closed([&] { std::make_shared<TypedCall<Request, Reply>>(*this, index, loop, handler)->take(); });
     });
   }
 
