@@ -44,12 +44,17 @@ endfunction()
 # Sources of a folder are compiled in batches: one unit includes several of them. This saves half of the compiler's
 # time, because they share headers. The value 1 compiles each source alone, which finds missing includes.
 # The preset `check` has one batch for each folder, and so also finds local names that two sources define.
-set(MILLRACE_BATCH 16 CACHE STRING "Sources compiled as one unit, at most; twice as many cold ones in the release build with GCC")
+set(MILLRACE_BATCH 16 CACHE STRING "Sources compiled as one unit, at most; five times as many cold ones in the release build with GCC")
 
 # Sets `out` to the units to compile for SRCS. `folder` contains them; it is a path from the top of the sources or of
 # the generated files. Sources in APART, and sources with an absolute path, are units of their own.
+# COLD says that the sources get less optimization.
 function(millrace_batches out name folder)
-  cmake_parse_arguments(PARSE_ARGV 3 ARG "" "" "SRCS;APART")
+  cmake_parse_arguments(PARSE_ARGV 3 ARG "COLD" "" "SRCS;APART")
+  # With less optimization, more of a unit's time goes into the headers, and GCC has memory for more sources.
+  if(ARG_COLD AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo" AND MILLRACE_BATCH GREATER 1)
+    math(EXPR MILLRACE_BATCH "5 * ${MILLRACE_BATCH}")
+  endif()
   set(units "")
   set(together "")
   foreach(source IN LISTS ARG_SRCS)
@@ -138,14 +143,11 @@ function(millrace_library tree folder)
   endforeach()
 
   if(ARG_SRCS)
-    block(PROPAGATE units)
-      # With less optimization, more of a unit's time goes into the headers, and GCC has memory for more sources.
-      if((ARG_COLD OR NOT tree STREQUAL "broker") AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU"
-         AND CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo" AND MILLRACE_BATCH GREATER 1)
-        math(EXPR MILLRACE_BATCH "2 * ${MILLRACE_BATCH}")
-      endif()
-      millrace_batches(units ${target} ${root} SRCS ${ARG_SRCS} APART ${ARG_APART})
-    endblock()
+    set(cold "")
+    if(ARG_COLD OR NOT tree STREQUAL "broker")
+      set(cold COLD)
+    endif()
+    millrace_batches(units ${target} ${root} ${cold} SRCS ${ARG_SRCS} APART ${ARG_APART})
     millrace_batches(hot_units ${target}_hot ${tree}/${folder} SRCS ${ARG_HOT} APART ${ARG_APART})
     add_library(${target} STATIC ${hot_units} ${units})
     set(scope PUBLIC)

@@ -43,7 +43,7 @@ set(hot_sources fetch.cc produce.cc share_acknowledge.cc share_fetch.cc)
 list(REMOVE_ITEM message_sources ${unused_sources} ${hot_sources})
 millrace_batches(unused_messages unused_messages broker/protocol/messages SRCS ${unused_sources})
 millrace_batches(hot_messages hot_messages broker/protocol/messages SRCS ${hot_sources})
-millrace_batches(messages messages broker/protocol/messages SRCS ${message_sources})
+millrace_batches(messages messages broker/protocol/messages COLD SRCS ${message_sources})
 broker_library(protocol COLD
   SRCS ${messages}
   HOT api_key.cc compression.cc decompression.cc end_marker.cc frame.cc hash.cc int8_array.cc reader.cc record_batch.cc writer.cc ${hot_messages}

@@ -1,5 +1,5 @@
 # A whole cluster in one thread, from a seed: cluster_sim. See docs/internals/simulation.md.
-millrace_batches(units cluster_sim tests/sim
+millrace_batches(units cluster_sim tests/sim COLD
   SRCS
     archive.cc broker_configs.cc broker_run.cc checks.cc cluster.cc cluster_health.cc cluster_phases.cc group_truth.cc
     ledger.cc links.cc main.cc record_ages.cc scope.cc sim_admin.cc sim_node.cc sim_operator.cc sim_processes.cc
