@@ -72,7 +72,8 @@ inline Bytes make_batch(const BatchSpec& spec) {
 
 inline Bytes make_batch(std::vector<std::string> values) { return make_batch(BatchSpec{.values = std::move(values)}); }
 
-inline Bytes bytes_of(const storage::ReadInfo& read) { return *storage::load(read); }
+// An object, so that calls do not also find the function of this name in the tests of broker/storage.
+inline constexpr auto bytes_of = [](const storage::ReadInfo& read) -> Bytes { return *storage::load(read); };
 
 // Returns the record values of uncompressed batches made by make_batch().
 inline std::vector<std::string> values_of(const Bytes& batches) {

@@ -104,6 +104,26 @@ class PlantedFaults(InProject):
         self.assertRegex(self.printed.getvalue(), r"a/one.h:.*misc-redundant-expression")
         self.assertRegex(self.printed.getvalue(), r"b/unused.h:.*requires holding mutex")
 
+    def lint_two_folders(self, first, second):
+        self.baseline = self.commit()
+        self.write("a/one.cc", f"namespace a {{\n}}\n{first}\n")
+        self.write("b/one.cc", f"namespace b {{\n}}\n{second}\n")
+        return lint.clang_tidy(self.changes())
+
+    def test_the_linter_merges_folders_with_their_definitions(self):
+        self.append("b/CMakeLists.txt", "target_compile_definitions(b PRIVATE VALUE=2)\n")
+        self.assertTrue(self.lint_two_folders("int two;", "int three = VALUE;"))
+        self.assertIn("a/one.cc and 1 more: passed", self.printed.getvalue())
+        self.assertNotIn("separately", self.printed.getvalue())
+
+    def test_the_linter_finds_a_fault_in_a_merged_folder(self):
+        self.assertFalse(self.lint_two_folders("", "int two(int count) { return count - count; }"))
+        self.assertRegex(self.printed.getvalue(), r"b/one.cc:.*misc-redundant-expression")
+
+    def test_names_that_collide_only_in_merged_folders_are_no_finding(self):
+        self.assertTrue(self.lint_two_folders("int two;", "int two;"))
+        self.assertRegex(self.printed.getvalue(), "separately.*redefinition of 'two'")
+
     def test_the_sanitizers_find_a_use_after_free_and_an_overflow(self):
         self.write("a/one.cc", "int* volatile kept;\nint one(int count) { kept = new int(count); delete kept; return *kept - 1; }\n")
         self.write("b/one.cc", "int volatile kept;\nint one(int count) { kept = 2147483647 + count; return 0; }\n")

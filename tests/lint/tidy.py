@@ -1,6 +1,6 @@
 """Makes the checks that run clang-tidy: the linter with clang's thread annotations, and the static analyzer.
 
-Results are remembered for each source, and the sources that have none are checked together with those of their folder.
+Results are remembered for each source, and the sources that have none are checked together.
 """
 
 import dataclasses
@@ -12,6 +12,7 @@ from pathlib import Path
 
 from changes import Changes
 from inputs import Inputs
+from merging import group, merge
 from repository import LintError
 from results import Results
 from runner import Failed, Runner
@@ -19,7 +20,7 @@ from schedule import Check
 from tools import configure, output_of, system_tool, version_of
 from units import Unit, header_units, read_units, source_units
 
-RULES = (".clang-tidy", "tests/lint/tidy.py")
+RULES = (".clang-tidy", "tests/lint/merging.py", "tests/lint/tidy.py")
 ANALYZER = "clang-analyzer-"
 # The steps that the analyzer spends on one function, at most. It prefers statements that it has not reached yet. Its
 # default of 225,000 takes six times as long.
@@ -54,7 +55,7 @@ class Kind:
 
 
 # As errors, violations of thread annotations pass the header filter, so they also count in old headers.
-LINTER = Kind("clang-tidy", f"-{ANALYZER}*", ("-Wthread-safety", "-Werror=thread-safety"), "batch", 100)
+LINTER = Kind("clang-tidy", f"-{ANALYZER}*", ("-Wthread-safety", "-Werror=thread-safety"), "batch", 150)
 
 
 def analyzer(tool: str, top: Path) -> Kind:
@@ -108,18 +109,36 @@ class Tidy:
 
     def checks(self, kind: Kind, units: list[Unit]) -> list[Check]:
         """Returns the checks of the files that have not passed with these inputs."""
-        found = []
+        pending: dict[Unit, list[str]] = {}
         for unit in units:
             keys = {name: key for name in unit.files if not self.results.has_passed(key := self.key(kind, unit, name))}
             newest_first = sorted(keys, key=lambda name: self.changes.age([name]))
             for begin in range(0, len(keys), kind.sources_max):
                 names = tuple(name for name in keys if name in newest_first[begin : begin + kind.sources_max])
-                run = functools.partial(self.run, kind, dataclasses.replace(unit, files=names), [keys[name] for name in names])
-                found.append(Check(kind.name, names[0] + (f" and {len(names) - 1} more" if names[1:] else ""), self.changes.age(names), run))
+                pending[dataclasses.replace(unit, files=names)] = [keys[name] for name in names]
+        found = []
+        for members in group(self.top, list(pending), kind.sources_max) if kind is LINTER else [[unit] for unit in pending]:
+            names = tuple(name for unit in members for name in unit.files)
+            run = functools.partial(self.run_merged, kind, {unit: pending[unit] for unit in members})
+            found.append(Check(kind.name, names[0] + (f" and {len(names) - 1} more" if names[1:] else ""), self.changes.age(names), run))
         return found
 
-    def run(self, kind: Kind, unit: Unit, keys: list[str], runner: Runner) -> list[str]:
+    def run_merged(self, kind: Kind, keys_of: dict[Unit, list[str]], runner: Runner) -> list[str]:
+        """Merging can itself cause an error, so the separate units decide after a failure."""
         runner.build(self.preset, "precompiled")
+        if len(keys_of) > 1:
+            merged = merge(list(keys_of))
+            try:
+                runner.run(*self.command(kind, merged))
+            except Failed as failure:
+                cause = next((line for line in str(failure).splitlines() if "error: " in line), "no error message")
+                print(f"{kind.name}: checking {len(keys_of)} units separately, because they failed as one ({cause})", flush=True)
+            else:
+                is_current = self.inputs.are_current(self.files_of(*merged.files, *RULES))
+                return [key for keys in keys_of.values() for key in keys] if is_current else []
+        return [key for unit, keys in keys_of.items() for key in self.run(kind, unit, keys, runner)]
+
+    def run(self, kind: Kind, unit: Unit, keys: list[str], runner: Runner) -> list[str]:
         try:
             runner.run(*self.command(kind, unit))
         except Failed as failure:
