@@ -184,6 +184,20 @@ TEST_F(LogTransactions, a_truncation_into_an_open_transaction_leaves_it_open_onc
   EXPECT_EQ(aborted(), (Aborted{{1, 0}}));
 }
 
+TEST_F(LogTransactions, sequences_of_an_aborted_transaction_are_refused_instead_of_acknowledged) {
+  const auto is_refused = [this] {
+    const auto reused = write(1, 0);
+    return !reused && reused.error().code == Errc::invalid_txn_state;
+  };
+  ASSERT_TRUE(write(1, 0));
+  EXPECT_TRUE(write(1, 0)->duplicate);
+  ASSERT_TRUE(end(1, false));
+  EXPECT_TRUE(is_refused());
+  ASSERT_TRUE(write(1, 1));
+  EXPECT_TRUE(is_refused());
+  EXPECT_TRUE(write(1, 1)->duplicate);
+}
+
 TEST_F(LogTransactions, a_batch_that_was_truncated_with_a_marker_is_no_duplicate_when_it_comes_again) {
   ASSERT_TRUE(write(1, 0));
   ASSERT_TRUE(end(1, true));

@@ -81,6 +81,11 @@ Result<std::optional<ProducerState::Batch>> ProducerState::check(const protocol:
   for (size_t i = 0; i < producer.count; ++i) {
     const Batch& batch = producer.batches[i];
     if (batch.first_sequence == header.base_sequence && batch.last_sequence == last_sequence(header)) {
+      // librdkafka reuses the sequences of a batch that had no answer when its transaction was aborted. So a batch of
+      // a transaction that has ended may have other records.
+      const bool has_ended = producer.open_from == kNoOffset || batch.last_offset < producer.open_from;
+      if (header.has(protocol::kTransactionalBit) && has_ended)
+        return Error{Errc::invalid_txn_state, describe(header) + ": the transaction of this sequence has ended"};
       return std::optional(batch);
     }
   }

@@ -124,13 +124,13 @@ def behind_refused(d):
 
 @known("a batch is repeated after its transaction has ended")
 def late_repeat(d):
-    if errors(d, "Produce") not in (("TRANSACTION_ABORTABLE", "NONE"), ("INVALID_TXN_STATE", "NONE")):
+    if errors(d, "Produce") != ("TRANSACTION_ABORTABLE", "INVALID_TXN_STATE"):
         return False
 
-    def write(request, response):
-        return writer(request), values(request, "Sequence"), values(response, "BaseOffset")
+    def write(request):
+        return writer(request), values(request, "Sequence")
 
-    return any(write(one.request, one.response) == write(d.request, d.responses[1]) for one in d.earlier)
+    return any(write(one.request) == write(d.request) for one in d.earlier)
 
 
 @known("the first batch of a producer that a partition knows only from a marker")
