@@ -22,9 +22,10 @@ if not OPERATOR.exists():
     skip(f"{OPERATOR} is missing")
 need_programs()
 
+# Kubernetes picks random node ports, such as those for health checks, from 30086 upwards.
 LISTENERS = [
     {"name": "plain", "port": 9092, "type": "internal"},
-    {"name": "nodes", "port": 9094, "type": "nodeport", "service": {"nodePort": "{id+31000}"}, "bootstrap": {"nodePort": 31999}},
+    {"name": "nodes", "port": 9094, "type": "nodeport", "service": {"nodePort": "{id+30000}"}, "bootstrap": {"nodePort": 30050}},
     {"name": "proxied", "port": 9095, "type": "clusterip", "advertised": {"host": "b{id}.example.com", "port": 443}},
     {"name": "public", "port": 9096, "type": "loadbalancer", "advertised": {"host": "b{id}.example.com"}, "bootstrap": {},
      "service": {"annotations": {"example.com/ip": "10.0.0.{id+4}"}, "loadBalancerSourceRanges": ["10.0.0.0/8"],
@@ -80,10 +81,13 @@ class Services(unittest.TestCase):
 
     def test_listeners_get_their_services_and_changes_restart_nothing(self):
         self.apply(LISTENERS)
-        made = self.wait(lambda: self.get("statefulset", "orders-kafka"), "all objects exist")
+        made = self.wait(lambda: self.get("statefulset", "orders-kafka"), "the StatefulSet exists")
+        # If the API server refuses a Service, the operator continues with the other objects and retries later.
+        names = ["bootstrap", "proxied-1", *(f"{listener}-{name}" for listener in ("nodes", "public") for name in (0, 1, "bootstrap"))]
+        self.wait(lambda: all(map(self.service, names)), "all Services exist")
         inside = self.service("bootstrap")["spec"]
         self.assertEqual((inside["type"], inside["sessionAffinity"], inside.get("loadBalancerClass")), ("ClusterIP", "ClientIP", None))
-        self.assertEqual([self.service(f"nodes-{name}")["spec"]["ports"][0]["nodePort"] for name in (0, 1, "bootstrap")], [31000, 31001, 31999])
+        self.assertEqual([self.service(f"nodes-{name}")["spec"]["ports"][0]["nodePort"] for name in (0, 1, "bootstrap")], [30000, 30001, 30050])
         self.assertEqual(self.service("proxied-1")["spec"]["type"], "ClusterIP")
         for name in (0, 1, "bootstrap"):
             spec = self.service(f"public-{name}")["spec"]
