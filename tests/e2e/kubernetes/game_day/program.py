@@ -11,7 +11,8 @@ from kubectl import is_waiting
 
 from game_day import closing, opening
 from game_day.acts import brokers, rollouts, settings, store, topics
-from game_day.acts.act import Act, acts_of, writes_continue
+from game_day.acts.act import BROKER_AWAY, CATCHING_UP, Act, acts_of, writes_continue
+from game_day.apps import load
 from game_day.day import Day
 from game_day.timeline import Timeline
 from game_day.usage import Usage
@@ -45,7 +46,10 @@ def play_round(day: Day, dice: random.Random, acts: list[Act]) -> None:
 
     name = " + ".join(act.name for act in acts)
     day.evidence.expects_kills = any(act.kills for act in acts)
-    with (day.timeline.collecting(name), day.episode(name, *(pattern for act in acts for pattern in act.may_raise)),
+    may_raise = [pattern for act in acts for pattern in act.may_raise]
+    if day.load.level == load.HIGH and any(BROKER_AWAY in pattern for pattern in may_raise):
+        may_raise.append(CATCHING_UP)
+    with (day.timeline.collecting(name), day.episode(name, *may_raise),
           contextlib.nullcontext() if any(act.stops_writes for act in acts) else writes_continue(day)):
         day.timeline.together({act.name: functools.partial(perform, act, random.Random(dice.random())) for act in acts})
         day.await_recovery()

@@ -17,6 +17,8 @@ SCALING = f"{EAST} Ready|east Millrace(BrokerDown|BrokerAbsent|ReplicasMissing|R
 BROKER_AWAY = (f"{EAST} Ready|east Millrace(BrokerDown|BrokerAbsent|ReplicasMissing|ResourceNotReady|ProduceSlow)"
                "|operator MillraceOperatorFails|west (KafkaMirror/standby Warning:MirrorProblems|MillraceMirrorIncomplete)")
 ROLLOUT = f"{BROKER_AWAY}|{EAST} ObjectStorageReady:RestartPending"
+# Under the high load, brokers that catch up use more than the cluster's networkCapacity.
+CATCHING_UP = "east MillraceClusterSaturated"
 CRASH = f"{EAST} Warning:BrokerCrashed|east MillraceBrokerCrashed"
 BUCKET = f"{EAST} (ObjectStorageReady.*|BackupReady|Warning:(ObjectStorageUnusable|Backup.*))|east Millrace(ObjectStoreUnusable|BackupFails|BackupTooOld)"
 CONNECT = r"shop (KafkaConnect(or)?/\w+ (Ready|Available)|Millrace(ConnectDown|ResourceNotReady))"
