@@ -96,7 +96,7 @@ Status Partition::check_writable(const protocol::BatchHeader* batch) const {
 
 Error Partition::refused(const protocol::BatchHeader& batch, Error why) {
   const bool passes = why.code != Errc::out_of_order_sequence && why.code != Errc::invalid_producer_epoch &&
-                      why.code != Errc::invalid_txn_state;
+                      why.code != Errc::invalid_txn_state && why.code != Errc::duplicate_sequence;
   if (passes && log_ != nullptr) {
     refused_.add(batch, why.code, told_of(*log_, batch), clock_.now());
   }

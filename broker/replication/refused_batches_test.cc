@@ -38,6 +38,25 @@ TEST_F(RefusedBatchesTest, what_was_sent_behind_a_refused_batch_is_refused_for_t
   EXPECT_TRUE(refused_.empty());
 }
 
+TEST_F(RefusedBatchesTest, a_transaction_waits_for_its_refused_batch_although_the_log_has_that_sequence) {
+  const auto in_transaction = [](int32_t sequence) {
+    protocol::BatchHeader header = batch(sequence);
+    header.attributes = protocol::kTransactionalBit;
+    return header;
+  };
+  refuse(in_transaction(4));
+  EXPECT_EQ(reason_before(in_transaction(6)), kFull);
+  EXPECT_EQ(reason_before(in_transaction(4)), std::nullopt);
+
+  // Another leader has accepted the first batch, so the producer sends only the later ones again.
+  refuse(in_transaction(4));
+  for (int attempt = 0; attempt < 2; ++attempt) {
+    refuse(in_transaction(6), kTooFew);
+    EXPECT_EQ(reason_before(in_transaction(7)), kTooFew);
+  }
+  EXPECT_EQ(reason_before(in_transaction(6)), std::nullopt);
+}
+
 TEST_F(RefusedBatchesTest, a_batch_that_comes_twice_without_the_refused_one_is_not_held_up_any_more) {
   refuse(batch(6));
   EXPECT_EQ(reason_before(batch(7)), kFull);

@@ -84,7 +84,8 @@ protocol::ErrorCode to_error_code(Errc code) {
     case Errc::unknown_leader_epoch:
       return ErrorCode::unknown_leader_epoch;
     case Errc::duplicate_sequence:
-      return ErrorCode::duplicate_sequence_number;
+      // Makes the producer abort and begin a new epoch. Clients take DUPLICATE_SEQUENCE_NUMBER for a success.
+      return ErrorCode::unknown_producer_id;
     case Errc::out_of_order_sequence:
       return ErrorCode::out_of_order_sequence_number;
     case Errc::invalid_producer_epoch:

@@ -2,6 +2,7 @@
 epoch for each transaction."""
 
 import re
+import signal
 import threading
 import unittest
 
@@ -128,6 +129,48 @@ class Transactions(BrokerTest):
         with self.assertRaises(KafkaException):
             first.commit_transaction(WAIT_SECONDS_MAX)
         self.assertEqual(read_all(self.bootstrap, topic), [b"committed"])
+
+    def abort_with_an_unanswered_batch(self, writer, topic):
+        """The broker appends a batch of two records after the producer has stopped waiting for the response."""
+        writer.begin_transaction()
+        writer.produce(topic, b"answered")
+        writer.flush(WAIT_SECONDS_MAX)
+        self.broker.process.send_signal(signal.SIGSTOP)
+        resume = threading.Timer(0.5, self.broker.process.send_signal, [signal.SIGCONT])
+        try:
+            for _ in range(2):
+                writer.produce(topic, b"unanswered")
+            writer.flush(4)
+        finally:
+            resume.start()
+        writer.abort_transaction(WAIT_SECONDS_MAX)
+        resume.join()
+
+    def test_the_transaction_after_an_abort_with_an_unanswered_batch_is_whole(self):
+        if self.broker is None:
+            self.skipTest("MILLRACE_BOOTSTRAP names a broker that this test must not stop")
+
+        def commit(writer, topic, values):
+            writer.begin_transaction()
+            for value in values:
+                writer.produce(topic, value)
+            writer.commit_transaction(WAIT_SECONDS_MAX)
+
+        for values in ([b"a", b"b"], [b"a", b"b", b"c"]):
+            with self.subTest(records=len(values)):
+                topic = f"{self.name()}-{len(values)}"
+                create(self.bootstrap, topic)
+                writer = producer(self.bootstrap, topic, **{"socket.timeout.ms": 2000, "linger.ms": 100})
+                self.abort_with_an_unanswered_batch(writer, topic)
+                try:
+                    commit(writer, topic, values)
+                except KafkaException as refusal:
+                    self.assertTrue(refusal.args[0].txn_requires_abort(), refusal)
+                    writer.abort_transaction(WAIT_SECONDS_MAX)
+                    commit(writer, topic, values)
+                commit(writer, topic, [b"last"])
+                until(lambda: b"last" in read_all(self.bootstrap, topic), "the last transaction is visible")
+                self.assertEqual(read_all(self.bootstrap, topic), [*values, b"last"])
 
     def test_a_broker_that_is_killed_keeps_open_and_ended_transactions(self):
         if self.broker is None:

@@ -187,7 +187,7 @@ TEST_F(LogTransactions, a_truncation_into_an_open_transaction_leaves_it_open_onc
 TEST_F(LogTransactions, sequences_of_an_aborted_transaction_are_refused_instead_of_acknowledged) {
   const auto is_refused = [this] {
     const auto reused = write(1, 0);
-    return !reused && reused.error().code == Errc::invalid_txn_state;
+    return !reused && reused.error().code == Errc::duplicate_sequence;
   };
   ASSERT_TRUE(write(1, 0));
   EXPECT_TRUE(write(1, 0)->duplicate);

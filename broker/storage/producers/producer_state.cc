@@ -6,6 +6,7 @@
 
 #include "broker/base/crc32c.h"
 #include "broker/base/endian.h"
+#include "broker/storage/producers/sequence_order.h"
 
 namespace millrace::storage {
 
@@ -78,21 +79,21 @@ Result<std::optional<ProducerState::Batch>> ProducerState::check(const protocol:
     if (header.base_sequence == Sequence(0)) return none;
     return Error{Errc::out_of_order_sequence, describe(header) + ": a new epoch starts at sequence 0"};
   }
+  // librdkafka reuses the sequences of a batch that had no answer when its transaction was aborted. So a batch is not a
+  // duplicate of one whose transaction has ended.
+  const bool is_transactional = header.has(protocol::kTransactionalBit);
   for (size_t i = 0; i < producer.count; ++i) {
     const Batch& batch = producer.batches[i];
-    if (batch.first_sequence == header.base_sequence && batch.last_sequence == last_sequence(header)) {
-      // librdkafka reuses the sequences of a batch that had no answer when its transaction was aborted. So a batch of
-      // a transaction that has ended may have other records.
-      const bool has_ended = producer.open_from == kNoOffset || batch.last_offset < producer.open_from;
-      if (header.has(protocol::kTransactionalBit) && has_ended)
-        return Error{Errc::invalid_txn_state, describe(header) + ": the transaction of this sequence has ended"};
+    if (is_transactional && (producer.open_from == kNoOffset || batch.last_offset < producer.open_from)) continue;
+    if (batch.first_sequence == header.base_sequence && batch.last_sequence == last_sequence(header))
       return std::optional(batch);
-    }
   }
   if (producer.newest() == nullptr) return begins();
   const Sequence expected = advance(producer.newest()->last_sequence, 1);
   if (header.base_sequence == expected) return none;
-  return Error{Errc::out_of_order_sequence, describe(header) + ", expected " + std::to_string(expected.value())};
+  const bool is_reused = is_transactional && precedes(header.base_sequence, expected);
+  return Error{is_reused ? Errc::duplicate_sequence : Errc::out_of_order_sequence,
+               describe(header) + ", expected " + std::to_string(expected.value())};
 }
 
 void ProducerState::add(Producer& producer, const Batch& batch) {

@@ -47,7 +47,8 @@ class ProducerState {
   // Checks whether the next batch of a producer may be appended. Returns the earlier batch if this one is a duplicate.
   // Errors: invalid_producer_epoch if a newer instance of the producer has written; out_of_order_sequence if a batch
   // before this one is missing; invalid_txn_state if the producer has an open transaction to which the batch does not
-  // belong. `first_is_zero`: a producer without batches here must begin with sequence 0 (KIP-890).
+  // belong; duplicate_sequence if a transactional batch has a used sequence, but repeats no batch of the open
+  // transaction. `first_is_zero`: a producer without batches here must begin with sequence 0 (KIP-890).
   Result<std::optional<Batch>> check(const protocol::BatchHeader& header, bool first_is_zero = false) const;
   // Checks whether the marker may be appended. A marker that repeats the last one may. Errors: invalid_producer_epoch,
   // transaction_coordinator_fenced if a later coordinator has written a marker for this producer.

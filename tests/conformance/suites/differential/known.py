@@ -122,15 +122,14 @@ def behind_refused(d):
     return errors(d, "Produce")[1] == "NOT_ENOUGH_REPLICAS" and 0 not in values(d.request, "Sequence")
 
 
-@known("a batch is repeated after its transaction has ended")
-def late_repeat(d):
-    if errors(d, "Produce") != ("TRANSACTION_ABORTABLE", "INVALID_TXN_STATE"):
+@known("a transactional batch has a sequence number that was already used, and repeats no batch of the open transaction")
+def reused_sequence(d):
+    theirs, ours = errors(d, "Produce")
+    if ours != "UNKNOWN_PRODUCER_ID" or theirs not in ("NONE", "OUT_OF_ORDER_SEQUENCE_NUMBER", "TRANSACTION_ABORTABLE", "INVALID_TXN_STATE"):
         return False
-
-    def write(request):
-        return writer(request), values(request, "Sequence")
-
-    return any(write(one.request) == write(d.request) for one in d.earlier)
+    if theirs == "NONE" and not any(one.api == "EndTxn" for one in d.earlier):
+        return False
+    return any(writer(one.request) == writer(d.request) and values(one.request, "Sequence") >= values(d.request, "Sequence") for one in d.earlier)
 
 
 @known("the first batch of a producer that a partition knows only from a marker")
