@@ -31,7 +31,8 @@ void RefusedBatches::add(const protocol::BatchHeader& refused, Errc reason, cons
   if (!storage::is_idempotent(refused)) return;
   const auto earlier = find(refused, log, now);
   if (earlier != refused_.end()) {
-    if (storage::precedes(earlier->first, refused.base_sequence) && log.next != refused.base_sequence) return;
+    const bool follows_a_gap = !log.next || storage::precedes(*log.next, refused.base_sequence);
+    if (follows_a_gap && storage::precedes(earlier->first, refused.base_sequence)) return;
     refused_.erase(earlier);
   }
   if (refused_.size() == kProducersMax) refused_.erase(refused_.begin());

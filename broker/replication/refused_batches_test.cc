@@ -15,6 +15,12 @@ protocol::BatchHeader batch(int32_t sequence, int16_t epoch = 0, int64_t produce
       .producer_id = ProducerId(producer), .producer_epoch = ProducerEpoch(epoch), .base_sequence = Sequence(sequence)};
 }
 
+protocol::BatchHeader in_transaction(int32_t sequence) {
+  protocol::BatchHeader header = batch(sequence);
+  header.attributes = protocol::kTransactionalBit;
+  return header;
+}
+
 class RefusedBatchesTest : public ::testing::Test {
  protected:
   void refuse(const protocol::BatchHeader& one, Errc reason = kFull) { refused_.add(one, reason, told(), now_); }
@@ -39,11 +45,6 @@ TEST_F(RefusedBatchesTest, what_was_sent_behind_a_refused_batch_is_refused_for_t
 }
 
 TEST_F(RefusedBatchesTest, a_transaction_waits_for_its_refused_batch_although_the_log_has_that_sequence) {
-  const auto in_transaction = [](int32_t sequence) {
-    protocol::BatchHeader header = batch(sequence);
-    header.attributes = protocol::kTransactionalBit;
-    return header;
-  };
   refuse(in_transaction(4));
   EXPECT_EQ(reason_before(in_transaction(6)), kFull);
   EXPECT_EQ(reason_before(in_transaction(4)), std::nullopt);
@@ -55,6 +56,15 @@ TEST_F(RefusedBatchesTest, a_transaction_waits_for_its_refused_batch_although_th
     EXPECT_EQ(reason_before(in_transaction(7)), kTooFew);
   }
   EXPECT_EQ(reason_before(in_transaction(6)), std::nullopt);
+}
+
+TEST_F(RefusedBatchesTest, a_refusal_from_an_earlier_leadership_does_not_hide_that_of_a_reused_sequence) {
+  next_ = Sequence(3);
+  refuse(in_transaction(3));
+  EXPECT_EQ(reason_before(in_transaction(7)), kFull);
+  next_ = Sequence(7);  // from another leader
+  refuse(in_transaction(5), kTooFew);
+  EXPECT_EQ(reason_before(in_transaction(7)), kTooFew);
 }
 
 TEST_F(RefusedBatchesTest, a_batch_that_comes_twice_without_the_refused_one_is_not_held_up_any_more) {
