@@ -96,9 +96,11 @@ Status Partition::check_writable(const protocol::BatchHeader* batch) const {
 
 Error Partition::refused(const protocol::BatchHeader& batch, Error why) {
   const bool passes = why.code != Errc::out_of_order_sequence && why.code != Errc::invalid_producer_epoch &&
-                      why.code != Errc::invalid_txn_state && why.code != Errc::duplicate_sequence;
+                      why.code != Errc::invalid_txn_state;
   if (passes && log_ != nullptr) {
-    refused_.add(batch, why.code, told_of(*log_, batch), clock_.now());
+    // A used sequence may be a harmless late copy, so the batches behind it get an error that producers retry.
+    const Errc reason = why.code == Errc::duplicate_sequence ? Errc::not_enough_replicas : why.code;
+    refused_.add(batch, reason, told_of(*log_, batch), clock_.now());
   }
   return why;
 }

@@ -169,6 +169,16 @@ TEST_F(ProduceTransactionTest, a_second_write_does_not_overtake_the_first_one) {
   EXPECT_EQ(write({.sequence = 1}), ErrorCode::none);
 }
 
+TEST_F(ProduceTransactionTest, a_write_behind_a_used_sequence_is_accepted_only_when_it_comes_again_without_that) {
+  ASSERT_EQ(write({.sequence = 0, .version = kOldWay}), ErrorCode::none);
+  end(false, 0, false);
+  for (int attempt = 0; attempt < 2; ++attempt) {
+    EXPECT_EQ(write({.sequence = 0, .version = kOldWay}), ErrorCode::unknown_producer_id);
+    EXPECT_EQ(write({.sequence = 1, .version = kOldWay}), ErrorCode::not_enough_replicas);
+  }
+  EXPECT_EQ(write({.sequence = 1, .version = kOldWay}), ErrorCode::none) << "the first batch was a late copy";
+}
+
 TEST_F(ProduceTransactionTest, a_fenced_producer_is_refused_without_a_question) {
   ASSERT_EQ(write({.sequence = 0}), ErrorCode::none);
   end(false, 1);
