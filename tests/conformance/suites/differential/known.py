@@ -132,6 +132,17 @@ def reused_sequence(d):
     return any(writer(one.request) == writer(d.request) and values(one.request, "Sequence") >= values(d.request, "Sequence") for one in d.earlier)
 
 
+@known("the next batch in sequence, after a repeated batch of an ended transaction was refused")
+def after_late_repeat(d):
+    if errors(d, "Produce") != ("OUT_OF_ORDER_SEQUENCE_NUMBER", "NONE"):
+        return False
+    writes = [(*values(one.request, "Sequence"), *values(one.request, "Count"), *values(one.response, "ErrorCode"))
+              for one in d.earlier if writer(one.request) == writer(d.request)]
+    expected = max((first + count for first, count, code in writes if code == "NONE"), default=0)
+    return (values(d.request, "Sequence") == [expected]
+            and any(first < expected and code in ("TRANSACTION_ABORTABLE", "INVALID_TXN_STATE") for first, _, code in writes))
+
+
 @known("the first batch of a producer that a partition knows only from a marker")
 def first_after_marker(d):
     if errors(d, "Produce") != ("OUT_OF_ORDER_SEQUENCE_NUMBER", "NONE") or not any(one.api in ("EndTxn", "AddPartitionsToTxn") for one in d.earlier):
