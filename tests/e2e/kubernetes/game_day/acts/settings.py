@@ -1,5 +1,6 @@
 """Changes of credentials, quotas and load, and faults of the programs around the brokers."""
 
+import datetime
 import time
 from random import Random
 
@@ -25,18 +26,28 @@ def is_locked_out(day: Day, setting: str, value: str, code: int) -> bool:
     return any(error.code() == code for error in errors)
 
 
+def await_new_worker(day: Day, changed: float) -> None:
+    """The operator restarts the worker some seconds after its credentials change, and the round must not end before that."""
+    def is_new() -> bool:
+        return any(datetime.datetime.fromisoformat(pod["metadata"]["creationTimestamp"]).timestamp() >= int(changed) for pod in day.shop.all("pods"))
+
+    wait(is_new, "the worker has restarted with its new credentials", CHANGE_SECONDS_MAX)
+
+
 @act(CONNECT)
 def renew_the_certificate_authorities(day: Day, dice: Random) -> None:
     old = day.east.credentials(day.shop)["ssl.ca.pem"]
     day.east.request("renew-ca", "kafkacluster", CLUSTER)
     wait(lambda: old not in day.east.credentials(day.shop)["ssl.ca.pem"], "the old authority is gone", CHANGE_SECONDS_MAX)
+    await_new_worker(day, time.time() - 20)  # The step before this one was a minute ago.
     wait(lambda: is_locked_out(day, "ssl.ca.pem", old, KafkaError._SSL), "the brokers have new certificates", 60)
 
 
 @act(CONNECT)
 def rotate_a_password(day: Day, dice: Random) -> None:
-    old = day.east.credentials(day.shop)["sasl.password"]
+    old, asked = day.east.credentials(day.shop)["sasl.password"], time.time()
     day.shop.request("rotate", "kafkauser", day.east.title)
+    await_new_worker(day, asked)
     wait(lambda: is_locked_out(day, "sasl.password", old, KafkaError._AUTHENTICATION), "the previous password has expired")
 
 
