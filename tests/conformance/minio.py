@@ -22,9 +22,9 @@ if not shutil.which("minio"):
 class Minio:
     bucket, region = BUCKET, REGION
 
-    def __init__(self, keys: Keys | None = None) -> None:
-        """With `keys`, the server uses TLS."""
-        self.directory = pathlib.Path(tempfile.mkdtemp(prefix="millrace-minio-"))
+    def __init__(self, keys: Keys | None = None, parent: str | None = None) -> None:
+        """With `keys`, the server uses TLS. It keeps its files below `parent`, or in the temporary directory."""
+        self.directory = pathlib.Path(tempfile.mkdtemp(prefix="millrace-minio-", dir=parent))
         self.credentials = {"AWS_ACCESS_KEY_ID": secrets.token_hex(8), "AWS_SECRET_ACCESS_KEY": secrets.token_hex(16)}
         self.address = f"127.0.0.1:{free_ports(1)[0]}"
         self.endpoint = f"{'https' if keys else 'http'}://{self.address}"

@@ -2,6 +2,7 @@
 
 import collections
 import datetime
+import shutil
 import urllib.parse
 from typing import NamedTuple
 from xml.etree import ElementTree
@@ -10,6 +11,8 @@ from kubectl import address_for_pods
 
 from minio import BUCKET, REGION, Minio
 from store_proxy import StoreProxy
+
+MEMORY, ROOM_BYTES = "/dev/shm", 4 << 30
 
 
 class Object(NamedTuple):
@@ -20,7 +23,8 @@ class Object(NamedTuple):
 
 class Bucket(Minio):
     def __init__(self) -> None:
-        super().__init__()
+        # MinIO flushes each object, and stalls on a disk that it shares with builds.
+        super().__init__(parent=MEMORY if shutil.disk_usage(MEMORY).free > ROOM_BYTES else None)
         self.proxy = StoreProxy(self.address, listen_on=address_for_pods())
         self.proxy.exchanges = collections.deque(maxlen=0)
         self.spec = {"bucket": BUCKET, "prefix": "game", "region": REGION, "endpoint": self.proxy.endpoint,

@@ -20,13 +20,15 @@ from game_day.apps.ledger import Ledger
 from game_day.apps.load import Load
 from game_day.apps.schemas import Schemas
 from game_day.bucket import Bucket
+from game_day.checks.truth import Span
 from game_day.evidence import Evidence
-from game_day.signals import SAMPLE_SECONDS, Signals
+from game_day.signals import BUCKET, SAMPLE_SECONDS, Signals
 from game_day.sites import Site, Space, wait
 from game_day.timeline import Timeline
 
 PROMETHEUS = need_tool("prometheus")
 RECOVERY_SECONDS_MAX = 240
+STALL_SECONDS, RETRY_SECONDS_MAX = 5, 120
 
 
 class Day:
@@ -35,7 +37,6 @@ class Day:
         self.timeline, self.cleanup, self.is_short = timeline, cleanup, is_short
         self.bucket = Bucket()
         cleanup.callback(self.bucket.remove)
-        self.bucket.proxy.on_unanswered = lambda line, seconds: seconds > 5 and timeline.say(f"  MinIO has not answered {line} in {seconds:.0f} s")
         self.bucket.start()
 
         self.east, self.west = Site("east"), Site("west")
@@ -52,6 +53,7 @@ class Day:
         self.prometheus = cleanup.enter_context(prometheus(PROMETHEUS, timeline.folder, "4s", kubeconfig_file=str(self.east.directory / "kubeconfig"),
                                                            namespaces={"names": ["millrace", self.east.name, self.west.name]}))
         self.signals = Signals(timeline, self.prometheus, not is_short)
+        self.bucket.proxy.on_unanswered = self.note_stall
         self.evidence = Evidence(timeline, ["millrace", self.shop.name, self.east.name, self.west.name, self.restored.name])
         cleanup.callback(self.evidence.close)
         self.keep_doing(self.signals.sample)
@@ -62,6 +64,12 @@ class Day:
         self.guest, self.load = Guest(timeline, guests), Load(timeline, self.bulk)
         self.apps: list[Application] = []
         cleanup.callback(lambda: self.with_each(self.running(), Application.stop))
+
+    def note_stall(self, request_line: bytes, seconds: float) -> None:
+        """A bucket that stalls by itself is a real fault, which the cluster may report until it has tried again."""
+        if seconds > STALL_SECONDS:
+            self.timeline.say(f"  MinIO has not answered {request_line!r} in {seconds:.0f} s")
+            self.signals.allowed.append(Span("a stall of MinIO", BUCKET, time.time() - seconds, time.time() + RETRY_SECONDS_MAX))
 
     def keep_doing(self, work: Callable[[], None]) -> None:
         def loop() -> None:

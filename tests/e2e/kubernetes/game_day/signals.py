@@ -20,6 +20,8 @@ KINDS = {**dict.fromkeys(("east", "west"), ("kafkaclusters", "kafkamirrors")), *
 NEWER_KINDS = {"kafkaconnectors", "kafkaconnects", "kafkamirrors", "kafkaschemas"}  # than the old release
 GOOD = {"Ready": "True", "Available": "True", "ObjectStorageReady": "True", "BackupReady": "True",
         "Stalled": "False", "RolloutFailed": "False", "Warning": "False", "UpdateAvailable": "False"}
+EAST = "east KafkaCluster/orders"
+BUCKET = f"{EAST} (ObjectStorageReady.*|BackupReady|Warning:(ObjectStorageUnusable|Backup.*))|east Millrace(ObjectStoreUnusable|BackupFails|BackupTooOld)"
 
 
 def complaints(thing: Json) -> Iterator[tuple[str, str]]:

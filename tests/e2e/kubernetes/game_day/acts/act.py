@@ -10,8 +10,8 @@ from collections.abc import Callable, Iterator
 from history import PROGRESS_SECONDS_MAX
 
 from game_day.day import Day
+from game_day.signals import EAST
 
-EAST = "east KafkaCluster/orders"
 SCALING = f"{EAST} Ready|east Millrace(BrokerDown|BrokerAbsent|ReplicasMissing|ResourceNotReady|ClusterSaturated)"
 # The requests of the operator and of the mirror to that broker fail.
 BROKER_AWAY = (f"{EAST} Ready|east Millrace(BrokerDown|BrokerAbsent|ReplicasMissing|ResourceNotReady|ProduceSlow)"
@@ -20,7 +20,6 @@ ROLLOUT = f"{BROKER_AWAY}|{EAST} ObjectStorageReady:RestartPending"
 # Under the high load, brokers that catch up use more than the cluster's networkCapacity.
 CATCHING_UP = "east MillraceClusterSaturated"
 CRASH = f"{EAST} Warning:BrokerCrashed|east MillraceBrokerCrashed"
-BUCKET = f"{EAST} (ObjectStorageReady.*|BackupReady|Warning:(ObjectStorageUnusable|Backup.*))|east Millrace(ObjectStoreUnusable|BackupFails|BackupTooOld)"
 CONNECT = r"shop (KafkaConnect(or)?/\w+ (Ready|Available)|Millrace(ConnectDown|ResourceNotReady))"
 OPERATOR = "operator MillraceOperatorDown"
 TAKEOVER_SECONDS = 30  # 15 for the lease, and the rest for a reconciliation and a scrape

@@ -8,9 +8,10 @@ from random import Random
 
 from kubectl import get, power
 
-from game_day.acts.act import BROKER_AWAY, CONNECT, CRASH, EAST, OPERATOR, act, losing_the_operator
+from game_day.acts.act import BROKER_AWAY, CONNECT, CRASH, OPERATOR, act, losing_the_operator
 from game_day.day import Day
 from game_day.manifests import BROKERS_MIN
+from game_day.signals import EAST
 from game_day.sites import CLUSTER, Site, name_of, wait
 
 LASTING = [f"{CLUSTER}-kafka-{index}" for index in range(BROKERS_MIN)]  # The autoscaler may remove the others.

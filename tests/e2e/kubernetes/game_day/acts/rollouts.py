@@ -4,10 +4,11 @@ from random import Random
 
 from kubectl import condition
 
-from game_day.acts.act import BUCKET, CRASH, EAST, ROLLOUT, act
+from game_day.acts.act import CRASH, ROLLOUT, act
 from game_day.acts.brokers import LASTING
 from game_day.apps.schemas import SERVICE
 from game_day.day import Day
+from game_day.signals import BUCKET, EAST
 from game_day.sites import CLUSTER, is_serving, name_of, wait
 
 

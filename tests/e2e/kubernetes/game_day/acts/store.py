@@ -6,9 +6,10 @@ from random import Random
 from kubectl import until
 
 from game_day import clients
-from game_day.acts.act import BUCKET, EAST, act
+from game_day.acts.act import act
 from game_day.acts.topics import NEW_TOPIC, scratch_topic
 from game_day.day import Day
+from game_day.signals import BUCKET, EAST
 from game_day.sites import wait
 
 
