@@ -35,8 +35,9 @@ struct AbsentBatch {
 class RefusedBatches {
  public:
   static constexpr size_t kProducersMax = 256;  // beyond that, the oldest refusal is dropped
-  // The producer has given up a batch that did not return by then.
-  static constexpr Duration kKept = std::chrono::seconds(30);
+  // By then, the producer has given up the requests that it sent behind the refused batch. librdkafka waits up to five
+  // minutes for a response, and would take the acknowledgement of a later batch for that of the refused one, too.
+  static constexpr Duration kKept = std::chrono::minutes(6);
 
   // What the log knows about a batch's producer.
   struct Told {

@@ -139,7 +139,13 @@ TEST_F(RefusedBatchesTest, sequences_that_wrap_are_still_behind) {
   EXPECT_EQ(reason_before(batch(kLast - 2)), std::nullopt);
 }
 
-TEST_F(RefusedBatchesTest, a_batch_that_does_not_come_again_is_waited_for_half_a_minute) {
+TEST_F(RefusedBatchesTest, a_batch_is_held_back_for_as_long_as_librdkafka_may_wait_for_its_response) {
+  refuse(in_transaction(4));
+  now_ += std::chrono::seconds(300);
+  EXPECT_EQ(reason_before(in_transaction(6)), kFull);
+}
+
+TEST_F(RefusedBatchesTest, a_batch_that_does_not_come_again_is_not_waited_for_forever) {
   refuse(batch(6));
   now_ += RefusedBatches::kKept - std::chrono::milliseconds(1);
   EXPECT_EQ(reason_before(batch(7)), kFull);
