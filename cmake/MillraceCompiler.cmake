@@ -42,6 +42,18 @@ elseif(millrace_is_dev)
 elseif(NOT MILLRACE_FUZZ)
   set(millrace_hot_unit_options -O2 $<$<CXX_COMPILER_ID:GNU>:-finline-functions-called-once>)
   list(APPEND millrace_test_options -g0)
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+    # These passes take a fifth of the time that cold code needs to compile. It gains most of its speed from inlining.
+    foreach(pass cprop-registers dse forward-propagate if-conversion if-conversion2 ipa-modref ipa-profile ipa-reference lifetime-dse
+                 move-loop-invariants shrink-wrap thread-jumps tree-bit-ccp tree-ch tree-copy-prop tree-dominator-opts tree-dse
+                 tree-loop-optimize tree-pta tree-reassoc tree-sink tree-slsr)
+      list(APPEND millrace_cold_options -fno-${pass})
+      list(APPEND millrace_test_options -fno-${pass})
+      list(APPEND millrace_hot_unit_options -f${pass})
+    endforeach()
+    # Without them, GCC reports an impossible branch of std::string's move constructor.
+    list(APPEND millrace_cold_options -Wno-stringop-overread)
+  endif()
   # Hardening. The sanitizers have their own checks. Debian's compilers make position-independent programs by default.
   add_compile_options(-fstack-protector-strong -fstack-clash-protection -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)
   add_link_options(LINKER:-z,relro,-z,now,-z,noexecstack)
