@@ -48,7 +48,6 @@ elseif(NOT MILLRACE_FUZZ)
                  move-loop-invariants shrink-wrap thread-jumps tree-bit-ccp tree-ch tree-copy-prop tree-dominator-opts tree-dse
                  tree-loop-optimize tree-pta tree-reassoc tree-sink tree-slsr)
       list(APPEND millrace_cold_options -fno-${pass})
-      list(APPEND millrace_test_options -fno-${pass})
       list(APPEND millrace_hot_unit_options -f${pass})
     endforeach()
     # Without them, GCC reports an impossible branch of std::string's move constructor.
