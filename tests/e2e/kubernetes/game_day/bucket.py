@@ -23,7 +23,7 @@ class Object(NamedTuple):
 
 class Bucket(Minio):
     def __init__(self) -> None:
-        # MinIO flushes each object, and stalls on a disk that it shares with builds.
+        # MinIO flushes each object, so it can stall on a disk that it shares with builds.
         super().__init__(parent=MEMORY if shutil.disk_usage(MEMORY).free > ROOM_BYTES else None)
         self.proxy = StoreProxy(self.address, listen_on=address_for_pods())
         self.proxy.exchanges = collections.deque(maxlen=0)
