@@ -19,10 +19,8 @@ Error cut_off() {
           "broker"};
 }
 
-RefusedBatches::Told told_of(const storage::Log& log, const protocol::BatchHeader& batch) {
-  return {.next = log.next_sequence(batch.producer_id, batch.producer_epoch),
-          .log_start = log.log_start(),
-          .log_end = log.log_end()};
+RefusedBatches::Next next_sequence_of(const storage::Log& log, const protocol::BatchHeader& batch) {
+  return log.next_sequence(batch.producer_id, batch.producer_epoch);
 }
 
 }  // namespace
@@ -100,7 +98,7 @@ Error Partition::refused(const protocol::BatchHeader& batch, Error why) {
   if (passes && log_ != nullptr) {
     // A used sequence may be a harmless late copy, so the batches behind it get an error that producers retry.
     const Errc reason = why.code == Errc::duplicate_sequence ? Errc::not_enough_replicas : why.code;
-    refused_.add(batch, reason, told_of(*log_, batch), clock_.now());
+    refused_.add(batch, reason, next_sequence_of(*log_, batch), clock_.now());
   }
   return why;
 }
@@ -108,6 +106,11 @@ Error Partition::refused(const protocol::BatchHeader& batch, Error why) {
 void Partition::note_refused(const protocol::BatchHeader& batch, Errc reason) {
   MutexLock lock(mutex_);
   static_cast<void>(refused(batch, Error{reason, {}}));
+}
+
+void Partition::note_dropped_refusal(TimePoint refused_at) {
+  MutexLock lock(mutex_);
+  refused_.note_dropped(refused_at);
 }
 
 Result<Appended> Partition::append(Bytes batch, Acks acks, std::vector<int32_t>* bad,
@@ -134,7 +137,7 @@ Result<Appended> Partition::append(Bytes batch, Acks acks, std::vector<int32_t>*
     if (Status known = backup_->check_producers(); !known) return refused(header, std::move(known).error());
     if (Status writable = check_writable(&header); !writable) return refused(header, std::move(writable).error());
     if (!refused_.empty()) {
-      const std::optional<Errc> reason = refused_.reason_before(header, told_of(*log_, header), clock_.now());
+      const std::optional<Errc> reason = refused_.reason_before(header, next_sequence_of(*log_, header), clock_.now());
       if (reason) return Error{*reason, "an earlier batch of this producer was refused"};
     }
     // Followers get the same buffer. The log writes its fields into it before any follower reads it.

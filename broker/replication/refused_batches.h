@@ -31,43 +31,49 @@ struct AbsentBatch {
 // KIP-360). It would then send batches again as new ones that other partitions have already appended but not
 // acknowledged. And a log that does not know the producer would accept a later batch before the refused one.
 //
+// The number of refusals is limited. After one was dropped, each batch that could have been sent behind it is refused
+// once, so that its producer sends any earlier batches again.
+//
 // Not thread-safe: guarded by its Partition.
 class RefusedBatches {
  public:
-  static constexpr size_t kProducersMax = 256;  // beyond that, the oldest refusal is dropped
+  static constexpr size_t kProducersMax = 256;
   // By then, the producer has given up the requests that it sent behind the refused batch. librdkafka waits up to five
   // minutes for a response, and would take the acknowledgement of a later batch for that of the refused one, too.
   static constexpr Duration kKept = std::chrono::minutes(6);
 
-  // What the log knows about a batch's producer.
-  struct Told {
-    std::optional<Sequence> next;  // next sequence in the batch's epoch; none: the log does not know the producer
-    Offset log_start{0};
-    Offset log_end{0};
-  };
+  // The sequence that the log expects in the epoch of a batch, or nothing if the log does not know the producer.
+  using Next = std::optional<Sequence>;
 
-  bool empty() const { return refused_.empty(); }
+  bool empty() const { return refused_.empty() && !dropped_at_; }
 
   // `now` must not decrease.
-  void add(const protocol::BatchHeader& refused, Errc reason, const Told& log, TimePoint now);
+  void add(const protocol::BatchHeader& refused, Errc reason, Next next, TimePoint now);
+  // Notes that a batch was refused at that time, and that its producer is no longer known.
+  void note_dropped(TimePoint refused_at);
   // Returns the reason why a batch that belongs before `batch` is missing, or nothing if no refusal explains the gap.
   // Producers send a refused batch again before the batches behind it. If the later ones arrive a second time without
   // it, another leader has accepted it and then lost its records in an unclean election: the refusal is dropped.
-  std::optional<Errc> reason_before(const protocol::BatchHeader& batch, const Told& log, TimePoint now);
+  std::optional<Errc> reason_before(const protocol::BatchHeader& batch, Next next, TimePoint now);
 
  private:
   struct Refused {
     ProducerId producer;
     ProducerEpoch epoch;
-    Sequence first;
+    Sequence first, last;  // base sequences of the earliest and the latest refused batch
     Errc reason;
-    TimePoint at;
-    Offset log_end;
+    TimePoint at;                      // of the latest refusal
+    bool is_reused = false;            // the log has `first` already, so the batches behind it leave no gap
     std::optional<Sequence> newest{};  // newest of the later batches that have arrived since
   };
-  std::vector<Refused>::iterator find(const protocol::BatchHeader& batch, const Told& log, TimePoint now);
+  using Place = std::vector<Refused>::iterator;
 
-  std::vector<Refused> refused_;  // sorted by time
+  Place find(const protocol::BatchHeader& batch, Next next, TimePoint now);
+  void insert(const Refused& refused);
+  void extend(Place earlier, Sequence later, TimePoint now);
+
+  std::vector<Refused> refused_;         // sorted by time
+  std::optional<TimePoint> dropped_at_;  // time of the latest refusal that is not in the list
 };
 
 }  // namespace millrace::replication

@@ -1,6 +1,7 @@
 #include "broker/replication/refused_batches.h"
 
 #include <limits>
+#include <numeric>
 
 #include <gtest/gtest.h>
 
@@ -23,15 +24,17 @@ protocol::BatchHeader in_transaction(int32_t sequence) {
 
 class RefusedBatchesTest : public ::testing::Test {
  protected:
-  void refuse(const protocol::BatchHeader& one, Errc reason = kFull) { refused_.add(one, reason, told(), now_); }
-  std::optional<Errc> reason_before(const protocol::BatchHeader& one) {
-    return refused_.reason_before(one, told(), now_);
+  void refuse(const protocol::BatchHeader& one, Errc reason = kFull) { refused_.add(one, reason, next_, now_); }
+  void refuse_others(size_t producers) {
+    for (size_t i = 0; i < producers; ++i)
+      refuse(batch(next_.value_or(Sequence(0)).value(), 0, 100 + static_cast<int64_t>(i)));
   }
-  RefusedBatches::Told told() const { return {.next = next_, .log_start = log_start_, .log_end = log_end_}; }
+  std::optional<Errc> reason_before(const protocol::BatchHeader& one) {
+    return refused_.reason_before(one, next_, now_);
+  }
 
   RefusedBatches refused_;
   std::optional<Sequence> next_ = Sequence(6);  // the sequence that the log expects
-  Offset log_start_{0}, log_end_{10};
   TimePoint now_{};
 };
 
@@ -112,13 +115,21 @@ TEST_F(RefusedBatchesTest, a_log_that_knows_nothing_of_the_producer_takes_nothin
   EXPECT_EQ(reason_before(batch(4)), kFull);
 }
 
-TEST_F(RefusedBatchesTest, a_log_that_has_started_over_since_may_have_had_what_was_refused) {
+TEST_F(RefusedBatchesTest, a_log_that_has_forgotten_the_producer_since_holds_up_what_follows_once) {
   refuse(batch(6));
   next_ = std::nullopt;
-  log_start_ = Offset(10);
-  EXPECT_EQ(reason_before(batch(20)), kFull) << "nothing has come that the log could have lost";
-  log_start_ = Offset(11);
+  EXPECT_EQ(reason_before(batch(20)), kFull);
   EXPECT_EQ(reason_before(batch(20)), std::nullopt);
+}
+
+TEST_F(RefusedBatchesTest, a_refusal_counts_while_the_log_has_only_some_of_the_refused_batches) {
+  refuse(batch(6));
+  refuse(batch(7));
+  next_ = Sequence(7);  // from another leader
+  EXPECT_EQ(reason_before(batch(8)), kFull);
+  EXPECT_EQ(reason_before(batch(6)), std::nullopt);
+  EXPECT_EQ(reason_before(batch(7)), std::nullopt);
+  EXPECT_TRUE(refused_.empty());
 }
 
 TEST_F(RefusedBatchesTest, a_new_epoch_of_the_producer_is_not_held_up_by_the_old_one) {
@@ -147,19 +158,50 @@ TEST_F(RefusedBatchesTest, a_batch_is_held_back_for_as_long_as_librdkafka_may_wa
 
 TEST_F(RefusedBatchesTest, a_batch_that_does_not_come_again_is_not_waited_for_forever) {
   refuse(batch(6));
-  now_ += RefusedBatches::kKept - std::chrono::milliseconds(1);
-  EXPECT_EQ(reason_before(batch(7)), kFull);
-  now_ += std::chrono::milliseconds(1);
+  now_ += RefusedBatches::kKept;
   EXPECT_EQ(reason_before(batch(7)), std::nullopt);
   EXPECT_TRUE(refused_.empty());
 }
 
-TEST_F(RefusedBatchesTest, of_too_many_producers_the_one_refused_longest_ago_is_forgotten) {
-  for (int64_t producer = 0; producer <= static_cast<int64_t>(RefusedBatches::kProducersMax); ++producer) {
-    refuse(batch(6, 0, producer));
+TEST_F(RefusedBatchesTest, a_batch_that_is_held_back_counts_as_refused_from_then_on) {
+  refuse(in_transaction(0));
+  now_ += RefusedBatches::kKept - std::chrono::seconds(10);
+  EXPECT_EQ(reason_before(in_transaction(4)), kFull);
+  now_ += std::chrono::seconds(20);
+  EXPECT_EQ(reason_before(in_transaction(6)), kFull);
+}
+
+TEST_F(RefusedBatchesTest, a_batch_that_may_follow_a_dropped_refusal_is_held_back_once) {
+  for (const auto next : {std::optional<Sequence>(), std::optional(Sequence(0))}) {
+    refused_ = {};
+    next_ = next;
+    refuse(batch(0));
+    refuse_others(RefusedBatches::kProducersMax);
+    EXPECT_EQ(reason_before(batch(0, 0, 8)), std::nullopt) << "nothing can be missing before it";
+    EXPECT_EQ(reason_before(batch(1)), kTooFew);
+    EXPECT_EQ(reason_before(batch(2)), kTooFew);
+    EXPECT_EQ(reason_before(batch(1)), std::nullopt);
+    now_ += RefusedBatches::kKept;
+    EXPECT_EQ(reason_before(batch(1)), std::nullopt);
+    EXPECT_TRUE(refused_.empty());
   }
-  EXPECT_EQ(reason_before(batch(7, 0, 0)), std::nullopt);
-  EXPECT_EQ(reason_before(batch(7, 0, 1)), kFull);
+}
+
+TEST_F(RefusedBatchesTest, other_producers_do_not_displace_the_refusal_of_a_reused_sequence) {
+  refuse(in_transaction(4));
+  refuse_others(RefusedBatches::kProducersMax);
+  EXPECT_EQ(reason_before(in_transaction(6)), kFull);
+}
+
+TEST_F(RefusedBatchesTest, more_producers_than_fit_all_get_through_when_they_retry) {
+  next_ = std::nullopt;
+  refuse_others(RefusedBatches::kProducersMax + 1);
+  std::vector<int64_t> waiting(3 * RefusedBatches::kProducersMax);
+  std::iota(waiting.begin(), waiting.end(), 1000);
+  for (int attempt = 0; attempt < 6; ++attempt) {
+    std::erase_if(waiting, [&](int64_t producer) { return !reason_before(batch(5, 0, producer)); });
+  }
+  EXPECT_TRUE(waiting.empty());
 }
 
 TEST_F(RefusedBatchesTest, producers_without_idempotence_are_not_remembered) {

@@ -96,6 +96,7 @@ std::shared_ptr<Partition> PartitionTable::note_refused(AbsentBatch refused, Tim
   if (partition != nullptr) return partition;
   while (!absent_.empty() &&
          (absent_.size() == kAbsentBatchesMax || now - absent_.front().at >= RefusedBatches::kKept)) {
+    dropped_at_ = absent_.front().at;
     absent_.pop_front();
   }
   absent_.push_back({std::move(refused), now});
@@ -113,6 +114,7 @@ void PartitionTable::insert(std::shared_ptr<Partition> partition) {
     if (is_of_it) partition->note_refused(batch.header, batch.reason);
     return is_of_it;
   });
+  if (dropped_at_) partition->note_dropped_refusal(*dropped_at_);
   WriteLock lock(*this);
   std::unique_ptr<Topic>& topic = by_id_[partition->topic_id()];
   if (topic == nullptr) {

@@ -3,6 +3,7 @@
 #include <array>
 #include <deque>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -61,6 +62,7 @@ class PartitionTable {
   };
   Mutex absent_mutex_;  // taken before a stripe's and before a partition's mutex
   std::deque<Absent> absent_ GUARDED_BY(absent_mutex_);
+  std::optional<TimePoint> dropped_at_ GUARDED_BY(absent_mutex_);  // of the latest refusal that has left `absent_`
 };
 
 }  // namespace millrace::replication

@@ -78,12 +78,13 @@ TEST_F(PartitionTableTest, a_partition_takes_nothing_that_was_sent_behind_what_w
                                 .reason = Errc::unknown_topic_or_partition},
                                machine_.clock.now());
   };
-  for (const bool by_name : {true, false}) {
-    const std::string name = by_name ? "named" : "numbered";
-    const Uuid id = by_name ? first_ : second_;
-    const Uuid asked = by_name ? Uuid() : id;
+  for (const std::string name : {"named", "numbered", "dropped"}) {
+    const Uuid id = Uuid::from_random(name.size(), 1);
+    const Uuid asked = name == "numbered" ? id : Uuid();
     ASSERT_EQ(refuse(0, name, asked), nullptr);
     ASSERT_EQ(refuse(1, name, asked), nullptr);
+    const bool is_dropped = name == "dropped";
+    for (size_t i = 0; is_dropped && i < PartitionTable::kAbsentBatchesMax; ++i) refuse(0, "other", Uuid());
     auto log = storage::Log::open(machine_.fs, {.directory = "/data/" + name,
                                                 .topic = name,
                                                 .partition = PartitionIndex{0},
@@ -98,7 +99,7 @@ TEST_F(PartitionTableTest, a_partition_takes_nothing_that_was_sent_behind_what_w
     EXPECT_EQ(refuse(1, name, asked), partition);  // the partition is open now and decides itself
     const Result<Appended> second = partition->append(batch(1), Acks::leader);
     ASSERT_FALSE(second);
-    EXPECT_EQ(second.error().code, Errc::unknown_topic_or_partition);
+    EXPECT_EQ(second.error().code, is_dropped ? Errc::not_enough_replicas : Errc::unknown_topic_or_partition);
     EXPECT_TRUE(partition->append(batch(0), Acks::leader));
     EXPECT_TRUE(partition->append(batch(1), Acks::leader));
   }
