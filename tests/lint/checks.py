@@ -1,12 +1,13 @@
 #!/usr/bin/env python3
 """Runs the expensive checks that have not yet passed with the same inputs, the most recently changed code first.
 
-  address     the unit tests with AddressSanitizer and UndefinedBehaviorSanitizer
-  thread      the unit tests with ThreadSanitizer
-  fuzz        each fuzzer for 20 seconds
-  simulation  simulated clusters for MILLRACE_SIM_SECONDS, by default 600
-  analyzer    clang's static analyzer on new and changed sources
-  clang-tidy  the linter on the other sources
+  development  the development build, with the commands of the README and the quick start
+  address      the unit tests with AddressSanitizer and UndefinedBehaviorSanitizer
+  thread       the unit tests with ThreadSanitizer
+  fuzz         each fuzzer for 20 seconds
+  simulation   simulated clusters for MILLRACE_SIM_SECONDS, by default 600
+  analyzer     clang's static analyzer on new and changed sources
+  clang-tidy   the linter on the other sources
 
 It stops at MILLRACE_DEADLINE, in seconds since 1970, or else after --minutes, and lists the checks that are left.
 """
@@ -20,6 +21,7 @@ import sys
 import time
 from collections.abc import Callable
 
+import development
 from changes import Changes
 from programs import KINDS, Programs
 from results import Results
@@ -28,14 +30,15 @@ from schedule import Check, in_order, run_all
 from tidy import Tidy
 from tools import exit_status, system_tool
 
-NAMES = [*KINDS, "analyzer", "clang-tidy"]
+NAMES = ["development", *KINDS, "analyzer", "clang-tidy"]
 
 
 def pending(changes: Changes, results: Results, kinds: list[str]) -> list[Check]:
     system_tool("clang++")
     tidy = functools.cache(lambda: Tidy(changes, results))
-    of_tidy: dict[str, Callable[[Tidy], list[Check]]] = {"analyzer": Tidy.of_analyzer, "clang-tidy": Tidy.of_other_files}
-    return [check for kind in kinds for check in (of_tidy[kind](tidy()) if kind in of_tidy else Programs(changes, results, kind).checks())]
+    others: dict[str, Callable[[], list[Check]]] = {"development": lambda: development.checks(changes, results),
+                                                    "analyzer": lambda: tidy().of_analyzer(), "clang-tidy": lambda: tidy().of_other_files()}
+    return [check for kind in kinds for check in (others[kind]() if kind in others else Programs(changes, results, kind).checks())]
 
 
 def run(arguments: argparse.Namespace, deadline: float, changes: Changes) -> bool:

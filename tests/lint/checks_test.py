@@ -188,6 +188,18 @@ class RememberedResults(InProject):
         self.git("checkout", "a/one.cc")
         self.assertEqual(self.pending("thread", "analyzer"), ["thread a", "analyzer a/one.cc and 1 more"])
 
+    def test_the_development_build_is_checked_first_and_again_after_an_edit(self):
+        self.write("dev", "#!/bin/sh\n! grep -r broken broker\n")
+        (self.top / "dev").chmod(0o755)
+        self.write("broker/main.cc", "broken\n")
+        self.assertEqual(self.pending("thread", "development")[0], "development build")
+        self.assert_finds("development", "broker/main.cc:broken")
+        self.write("broker/main.cc", "int fixed;\n")
+        self.assertTrue(self.passes("development"), self.printed.getvalue())
+        self.assertEqual(self.pending("development"), [])
+        self.append("broker/main.cc", "int more;\n")
+        self.assertEqual(self.pending("development"), ["development build"])
+
 
 class Deadlines(InProject):
     def test_the_most_recent_code_is_first_and_kinds_take_turns(self):
