@@ -17,12 +17,12 @@ endif()
 # Tests across processes need little more than the product. The other test programs are built while those tests run.
 add_test(NAME build COMMAND nice -n 19 ${CMAKE_COMMAND} --build ${CMAKE_BINARY_DIR})
 set_tests_properties(build PROPERTIES LABELS build TIMEOUT 7200 RESOURCE_LOCK compiler COST 10000)
-add_test(NAME build.slow COMMAND nice -n 19 ${CMAKE_COMMAND} --build ${CMAKE_BINARY_DIR}
-  --target broker_objects_s3_test broker_tls_test cluster_sim)
-set_tests_properties(build.slow PROPERTIES LABELS "build;slow" TIMEOUT 7200 RESOURCE_LOCK compiler COST 10000)
 if(NOT MILLRACE_SANITIZE AND NOT CMAKE_CROSSCOMPILING)  # these builds make only the chosen programs
   set_tests_properties(build PROPERTIES FIXTURES_SETUP test_programs)
-  set_tests_properties(build.slow PROPERTIES FIXTURES_SETUP slow_test_programs)
+endif()
+if(MILLRACE_UNIT_PRESET)
+  add_test(NAME build.unit COMMAND nice -n 19 ${CMAKE_COMMAND} --workflow --preset ${MILLRACE_UNIT_PRESET} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
+  set_tests_properties(build.unit PROPERTIES LABELS build TIMEOUT 7200 RESOURCE_LOCK compiler COST 10000 DEPENDS build FIXTURES_SETUP test_programs)
 endif()
 
 add_test(NAME tidy COMMAND ${Python3_EXECUTABLE} ${CMAKE_SOURCE_DIR}/cmake/check_tree.py ${CMAKE_SOURCE_DIR})

@@ -14,4 +14,4 @@ set_tests_properties(lint.prettier lint.eslint lint.tsc PROPERTIES RESOURCE_LOCK
 add_test(NAME lint.clang-tidy COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/lint.py clang-tidy)
 add_test(NAME checks COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/checks.py --minutes 30)
 set_tests_properties(lint.clang-tidy checks PROPERTIES LABELS "lint;slow" SKIP_RETURN_CODE 77 TIMEOUT 7200 RESOURCE_LOCK compiler COST 5000)
-set_tests_properties(checks PROPERTIES LABELS "checks;slow" DEPENDS "build;build.slow;lint.clang-tidy;sim.scenarios;kubernetes.large;kubernetes.lifecycle")
+set_tests_properties(checks PROPERTIES LABELS "checks;slow" DEPENDS "build;build.unit;lint.clang-tidy;sim.scenarios;kubernetes.large;kubernetes.lifecycle")

@@ -44,9 +44,9 @@ add_test(NAME sim.scenarios COMMAND ${Python3_EXECUTABLE} -B ${PROJECT_SOURCE_DI
   "--queues --seeds 4"
   "--seed 2 --seeds 2 --twice"
   "--mirror --seed 8")
-# ctest starts the deepest dependencies first. Without DEPENDS, build.slow would overtake the tests that run alone.
+# ctest starts the deepest dependencies first. Without DEPENDS, the builds would overtake the tests that run alone.
 set_tests_properties(sim.scenarios PROPERTIES LABELS "sim;slow" TIMEOUT 100000 RESOURCE_LOCK compiler COST 4000
-  FIXTURES_REQUIRED slow_test_programs DEPENDS "build;kubernetes.game_day;kubernetes.large;kubernetes.lifecycle")
+  FIXTURES_REQUIRED test_programs DEPENDS "kubernetes.game_day;kubernetes.large;kubernetes.lifecycle")
 set_tests_properties(sim.seeds sim.same_seed_same_run sim.scenarios PROPERTIES
   ENVIRONMENT ${millrace_huge_heap}:glibc.malloc.tcache_count=1000)
 
