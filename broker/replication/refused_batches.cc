@@ -8,6 +8,8 @@
 namespace millrace::replication {
 namespace {
 
+constexpr Duration kRetriedWithin = std::chrono::seconds(10);  // By default, producers back off for at most 1 s.
+
 bool log_has(Sequence sequence, RefusedBatches::Next next) {
   return next && *next != kNoSequence && storage::precedes(sequence, *next);
 }
@@ -46,11 +48,14 @@ RefusedBatches::Place RefusedBatches::find(const protocol::BatchHeader& batch, N
   return refused_.end();
 }
 
-// An entry that has held back a batch must stay, or else the producer's second attempt would look like its first.
+// An entry that has just held back a batch must stay, or else the producer's second attempt would look like its first.
+// Reused sequences have a limit of their own, because no gap reveals that one of them is missing.
 void RefusedBatches::insert(const Refused& refused) {
-  if (refused_.size() == kProducersMax) {
-    const auto oldest = std::find_if(refused_.begin(), refused_.end(),
-                                     [](const Refused& one) { return !one.is_reused && !one.newest; });
+  const auto competes = [&](const Refused& one) { return one.is_reused == refused.is_reused; };
+  if (std::count_if(refused_.begin(), refused_.end(), competes) == kProducersMax) {
+    const auto oldest = std::find_if(refused_.begin(), refused_.end(), [&](const Refused& one) {
+      return competes(one) && (one.is_reused || !one.newest || refused.at - one.at >= kRetriedWithin);
+    });
     if (oldest == refused_.end()) return note_dropped(refused.at);
     note_dropped(oldest->at);
     refused_.erase(oldest);
@@ -72,7 +77,8 @@ void RefusedBatches::add(const protocol::BatchHeader& refused, Errc reason, Next
   if (!storage::is_idempotent(refused)) return;
   const Sequence sequence = refused.base_sequence;
   if (const auto earlier = find(refused, next, now); earlier != refused_.end()) {
-    if (may_follow_a_gap(sequence, next) && storage::precedes(earlier->first, sequence)) {
+    // A batch that was held back before is now the producer's earliest one.
+    if (may_follow_a_gap(sequence, next) && storage::precedes(earlier->newest.value_or(earlier->first), sequence)) {
       return extend(earlier, sequence, now);
     }
     refused_.erase(earlier);

@@ -193,6 +193,28 @@ TEST_F(RefusedBatchesTest, other_producers_do_not_displace_the_refusal_of_a_reus
   EXPECT_EQ(reason_before(in_transaction(6)), kFull);
 }
 
+TEST_F(RefusedBatchesTest, a_batch_that_was_held_back_and_is_then_refused_holds_up_what_follows_again) {
+  next_ = std::nullopt;
+  refuse(batch(3));  // another leader accepts it
+  EXPECT_EQ(reason_before(batch(5)), kFull);
+  EXPECT_EQ(reason_before(batch(6)), kFull);
+  refuse(batch(5), kTooFew);
+  EXPECT_EQ(reason_before(batch(6)), kTooFew);
+}
+
+TEST_F(RefusedBatchesTest, producers_that_were_held_back_and_do_not_return_make_room) {
+  refuse_others(RefusedBatches::kProducersMax + 1);
+  for (size_t i = 0; i <= RefusedBatches::kProducersMax; ++i)
+    EXPECT_TRUE(reason_before(batch(7, 0, 100 + static_cast<int64_t>(i))));
+  refuse(in_transaction(4));
+  EXPECT_EQ(reason_before(in_transaction(6)), kFull);
+
+  now_ += std::chrono::seconds(10);
+  next_ = std::nullopt;
+  EXPECT_EQ(reason_before(batch(5, 0, 8)), kTooFew);
+  EXPECT_EQ(reason_before(batch(5, 0, 8)), std::nullopt);
+}
+
 TEST_F(RefusedBatchesTest, more_producers_than_fit_all_get_through_when_they_retry) {
   next_ = std::nullopt;
   refuse_others(RefusedBatches::kProducersMax + 1);
