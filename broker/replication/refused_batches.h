@@ -31,13 +31,13 @@ struct AbsentBatch {
 // KIP-360). It would then send batches again as new ones that other partitions have already appended but not
 // acknowledged. And a log that does not know the producer would accept a later batch before the refused one.
 //
-// The number of refusals is limited. After one was dropped, each batch that could have been sent behind it is refused
-// once, so that its producer sends any earlier batches again.
+// The number of refusals is limited. After one was dropped, each batch that may follow a gap is refused once, so that
+// its producer sends any earlier batches again. A dropped refusal of a reused sequence leaves no gap.
 //
 // Not thread-safe: guarded by its Partition.
 class RefusedBatches {
  public:
-  static constexpr size_t kProducersMax = 256;
+  static constexpr size_t kProducersMax = 256;  // as many again may have reused sequences
   // By then, the producer has given up the requests that it sent behind the refused batch. librdkafka waits up to five
   // minutes for a response, and would take the acknowledgement of a later batch for that of the refused one, too.
   static constexpr Duration kKept = std::chrono::minutes(6);
@@ -49,7 +49,7 @@ class RefusedBatches {
 
   // `now` must not decrease.
   void add(const protocol::BatchHeader& refused, Errc reason, Next next, TimePoint now);
-  // Notes that a batch was refused at that time, and that its producer is no longer known.
+  // Notes a refusal at that time that has no entry in the list.
   void note_dropped(TimePoint refused_at);
   // Returns the reason why a batch that belongs before `batch` is missing, or nothing if no refusal explains the gap.
   // Producers send a refused batch again before the batches behind it. If the later ones arrive a second time without
