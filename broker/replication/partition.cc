@@ -108,9 +108,9 @@ void Partition::note_refused(const protocol::BatchHeader& batch, Errc reason) {
   static_cast<void>(refused(batch, Error{reason, {}}));
 }
 
-void Partition::note_dropped_refusal(TimePoint refused_at) {
+void Partition::inherit(const DroppedRefusals& dropped) {
   MutexLock lock(mutex_);
-  refused_.note_dropped(refused_at);
+  refused_.inherit(dropped);
 }
 
 Result<Appended> Partition::append(Bytes batch, Acks acks, std::vector<int32_t>* bad,
@@ -137,7 +137,8 @@ Result<Appended> Partition::append(Bytes batch, Acks acks, std::vector<int32_t>*
     if (Status known = backup_->check_producers(); !known) return refused(header, std::move(known).error());
     if (Status writable = check_writable(&header); !writable) return refused(header, std::move(writable).error());
     if (!refused_.empty()) {
-      const std::optional<Errc> reason = refused_.reason_before(header, next_sequence_of(*log_, header), clock_.now());
+      const bool follows_abort = transaction != nullptr && log_->may_have_aborted(header.producer_id);
+      const auto reason = refused_.reason_before(header, next_sequence_of(*log_, header), follows_abort, clock_.now());
       if (reason) return Error{*reason, "an earlier batch of this producer was refused"};
     }
     // Followers get the same buffer. The log writes its fields into it before any follower reads it.

@@ -61,7 +61,7 @@ class Partition final : public storage::Flushable,
   Result<uint64_t> begin_transaction(const protocol::BatchHeader& batch);
   Result<Appended> end_transaction(const protocol::TransactionEnd& end);  // appends the marker, with acks=all
   void note_refused(const protocol::BatchHeader& batch, Errc reason);     // before the partition was opened here
-  void note_dropped_refusal(TimePoint refused_at);                        // the same, for an unknown producer
+  void inherit(const DroppedRefusals& dropped);                           // before any call of note_refused()
   // Whether the append can be acknowledged: acks=all waits for the high watermark, flush.messages for the flush.
   // Returns an error if that will never happen: leadership moved, the flush failed, or the in-sync set became too small
   // (not_enough_replicas_after_append).

@@ -8,7 +8,7 @@
 namespace millrace::replication {
 namespace {
 
-constexpr Duration kRetriedWithin = std::chrono::seconds(10);  // By default, producers back off for at most 1 s.
+constexpr Duration kRetriedWithin = std::chrono::minutes(1);  // By default, producers back off for at most 5 s.
 
 bool log_has(Sequence sequence, RefusedBatches::Next next) {
   return next && *next != kNoSequence && storage::precedes(sequence, *next);
@@ -26,10 +26,16 @@ bool may_follow_a_gap(Sequence sequence, RefusedBatches::Next next) {
 
 }  // namespace
 
+void DroppedRefusals::note(TimePoint refused_at, bool is_transactional) {
+  any = std::max(any.value_or(refused_at), refused_at);
+  if (is_transactional) transactional = std::max(transactional.value_or(refused_at), refused_at);
+}
+
 // First removes entries without further use: too old ones, those of an earlier producer epoch, and those whose batches
 // the log has received in another way.
 RefusedBatches::Place RefusedBatches::find(const protocol::BatchHeader& batch, Next next, TimePoint now) {
-  if (dropped_at_ && now - *dropped_at_ >= kKept) dropped_at_.reset();
+  if (dropped_.any && now - *dropped_.any >= kKept) dropped_.any.reset();
+  if (dropped_.transactional && now - *dropped_.transactional >= kKept) dropped_.transactional.reset();
   std::erase_if(refused_, [&](const Refused& one) {
     return now - one.at >= kKept || (one.producer == batch.producer_id && one.epoch < batch.producer_epoch);
   });
@@ -49,15 +55,13 @@ RefusedBatches::Place RefusedBatches::find(const protocol::BatchHeader& batch, N
 }
 
 // An entry that has just held back a batch must stay, or else the producer's second attempt would look like its first.
-// Reused sequences have a limit of their own, because no gap reveals that one of them is missing.
 void RefusedBatches::insert(const Refused& refused) {
-  const auto competes = [&](const Refused& one) { return one.is_reused == refused.is_reused; };
-  if (std::count_if(refused_.begin(), refused_.end(), competes) == kProducersMax) {
+  if (refused_.size() == kProducersMax) {
     const auto oldest = std::find_if(refused_.begin(), refused_.end(), [&](const Refused& one) {
-      return competes(one) && (one.is_reused || !one.newest || refused.at - one.at >= kRetriedWithin);
+      return !one.newest || refused.at - one.at >= kRetriedWithin;
     });
-    if (oldest == refused_.end()) return note_dropped(refused.at);
-    note_dropped(oldest->at);
+    if (oldest == refused_.end()) return dropped_.note(refused.at, refused.is_transactional);
+    dropped_.note(oldest->at, oldest->is_transactional);
     refused_.erase(oldest);
   }
   refused_.push_back(refused);
@@ -69,16 +73,14 @@ void RefusedBatches::extend(Place earlier, Sequence later, TimePoint now) {
   std::rotate(earlier, earlier + 1, refused_.end());
 }
 
-void RefusedBatches::note_dropped(TimePoint refused_at) {
-  dropped_at_ = std::max(dropped_at_.value_or(refused_at), refused_at);
-}
-
 void RefusedBatches::add(const protocol::BatchHeader& refused, Errc reason, Next next, TimePoint now) {
   if (!storage::is_idempotent(refused)) return;
   const Sequence sequence = refused.base_sequence;
+  const bool is_transactional = refused.has(protocol::kTransactionalBit);
   if (const auto earlier = find(refused, next, now); earlier != refused_.end()) {
     // A batch that was held back before is now the producer's earliest one.
     if (may_follow_a_gap(sequence, next) && storage::precedes(earlier->newest.value_or(earlier->first), sequence)) {
+      earlier->is_transactional = is_transactional;
       return extend(earlier, sequence, now);
     }
     refused_.erase(earlier);
@@ -89,18 +91,21 @@ void RefusedBatches::add(const protocol::BatchHeader& refused, Errc reason, Next
           .last = sequence,
           .reason = reason,
           .at = now,
-          .is_reused = may_be_reused(refused, sequence, next)});
+          .is_transactional = is_transactional});
 }
 
-std::optional<Errc> RefusedBatches::reason_before(const protocol::BatchHeader& batch, Next next, TimePoint now) {
+std::optional<Errc> RefusedBatches::reason_before(const protocol::BatchHeader& batch, Next next, bool follows_abort,
+                                                  TimePoint now) {
   if (!storage::is_idempotent(batch)) return std::nullopt;
   const Sequence sequence = batch.base_sequence;
   const auto earlier = find(batch, next, now);
   if (earlier == refused_.end()) {
-    if (!dropped_at_ || !may_follow_a_gap(sequence, next)) return std::nullopt;
+    const bool may_follow_reuse =
+        dropped_.transactional && follows_abort && next == sequence && sequence != Sequence(0);
+    if (!may_follow_reuse && !(dropped_.any && may_follow_a_gap(sequence, next))) return std::nullopt;
     insert({.producer = batch.producer_id,
             .epoch = batch.producer_epoch,
-            .first = next.value_or(Sequence(sequence.value() - 1)),
+            .first = next && *next != sequence ? *next : Sequence(sequence.value() - 1),
             .last = sequence,
             .reason = Errc::not_enough_replicas,
             .at = now,

@@ -16,8 +16,8 @@ protocol::BatchHeader batch(int32_t sequence, int16_t epoch = 0, int64_t produce
       .producer_id = ProducerId(producer), .producer_epoch = ProducerEpoch(epoch), .base_sequence = Sequence(sequence)};
 }
 
-protocol::BatchHeader in_transaction(int32_t sequence) {
-  protocol::BatchHeader header = batch(sequence);
+protocol::BatchHeader in_transaction(int32_t sequence, int64_t producer = 7) {
+  protocol::BatchHeader header = batch(sequence, 0, producer);
   header.attributes = protocol::kTransactionalBit;
   return header;
 }
@@ -30,11 +30,12 @@ class RefusedBatchesTest : public ::testing::Test {
       refuse(batch(next_.value_or(Sequence(0)).value(), 0, 100 + static_cast<int64_t>(i)));
   }
   std::optional<Errc> reason_before(const protocol::BatchHeader& one) {
-    return refused_.reason_before(one, next_, now_);
+    return refused_.reason_before(one, next_, one.has(protocol::kTransactionalBit) && follows_abort_, now_);
   }
 
   RefusedBatches refused_;
   std::optional<Sequence> next_ = Sequence(6);  // the sequence that the log expects
+  bool follows_abort_ = true;
   TimePoint now_{};
 };
 
@@ -187,10 +188,35 @@ TEST_F(RefusedBatchesTest, a_batch_that_may_follow_a_dropped_refusal_is_held_bac
   }
 }
 
-TEST_F(RefusedBatchesTest, other_producers_do_not_displace_the_refusal_of_a_reused_sequence) {
+TEST_F(RefusedBatchesTest, a_batch_that_may_follow_a_dropped_refusal_of_a_reused_sequence_is_held_back_once) {
+  refuse(in_transaction(4));
+  for (size_t i = 0; i < RefusedBatches::kProducersMax; ++i) refuse(in_transaction(4, 100 + static_cast<int64_t>(i)));
+  EXPECT_EQ(reason_before(in_transaction(6)), kTooFew);
+  EXPECT_EQ(reason_before(in_transaction(7)), kTooFew);
+  EXPECT_EQ(reason_before(in_transaction(4)), std::nullopt);  // the log refuses it
+  EXPECT_EQ(reason_before(in_transaction(6)), kTooFew);
+  EXPECT_EQ(reason_before(in_transaction(6)), std::nullopt);
+
+  follows_abort_ = false;
+  EXPECT_EQ(reason_before(in_transaction(6)), std::nullopt) << "only an abort leads to a reuse";
+  follows_abort_ = true;
+  next_ = Sequence(0);
+  EXPECT_EQ(reason_before(in_transaction(0)), std::nullopt) << "a new epoch has no sequences to reuse";
+}
+
+TEST_F(RefusedBatchesTest, transactions_are_not_held_back_after_refusals_without_a_transaction_were_dropped) {
+  refuse_others(RefusedBatches::kProducersMax + 1);
+  EXPECT_EQ(reason_before(in_transaction(6)), std::nullopt);
+}
+
+TEST_F(RefusedBatchesTest, transactions_that_were_held_back_do_not_prolong_the_delay) {
   refuse(in_transaction(4));
   refuse_others(RefusedBatches::kProducersMax);
-  EXPECT_EQ(reason_before(in_transaction(6)), kFull);
+  now_ += RefusedBatches::kKept - std::chrono::seconds(1);
+  for (size_t i = 0; i < 2 * RefusedBatches::kProducersMax; ++i)
+    EXPECT_EQ(reason_before(in_transaction(6, 1000 + static_cast<int64_t>(i))), kTooFew);
+  now_ += std::chrono::seconds(1);
+  EXPECT_EQ(reason_before(in_transaction(6)), std::nullopt);
 }
 
 TEST_F(RefusedBatchesTest, a_batch_that_was_held_back_and_is_then_refused_holds_up_what_follows_again) {
@@ -207,9 +233,9 @@ TEST_F(RefusedBatchesTest, producers_that_were_held_back_and_do_not_return_make_
   for (size_t i = 0; i <= RefusedBatches::kProducersMax; ++i)
     EXPECT_TRUE(reason_before(batch(7, 0, 100 + static_cast<int64_t>(i))));
   refuse(in_transaction(4));
-  EXPECT_EQ(reason_before(in_transaction(6)), kFull);
+  EXPECT_EQ(reason_before(in_transaction(6)), kTooFew);
 
-  now_ += std::chrono::seconds(10);
+  now_ += std::chrono::minutes(1);
   next_ = std::nullopt;
   EXPECT_EQ(reason_before(batch(5, 0, 8)), kTooFew);
   EXPECT_EQ(reason_before(batch(5, 0, 8)), std::nullopt);

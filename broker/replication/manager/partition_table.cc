@@ -96,7 +96,7 @@ std::shared_ptr<Partition> PartitionTable::note_refused(AbsentBatch refused, Tim
   if (partition != nullptr) return partition;
   while (!absent_.empty() &&
          (absent_.size() == kAbsentBatchesMax || now - absent_.front().at >= RefusedBatches::kKept)) {
-    dropped_at_ = absent_.front().at;
+    dropped_.note(absent_.front().at, absent_.front().batch.header.has(protocol::kTransactionalBit));
     absent_.pop_front();
   }
   absent_.push_back({std::move(refused), now});
@@ -106,6 +106,7 @@ std::shared_ptr<Partition> PartitionTable::note_refused(AbsentBatch refused, Tim
 void PartitionTable::insert(std::shared_ptr<Partition> partition) {
   MutexLock absent_lock(absent_mutex_);
   // Passes on earlier refused batches before others can find the partition.
+  if (dropped_.any) partition->inherit(dropped_);
   std::erase_if(absent_, [&](const Absent& one) {
     const AbsentBatch& batch = one.batch;
     const bool is_of_it =
@@ -114,7 +115,6 @@ void PartitionTable::insert(std::shared_ptr<Partition> partition) {
     if (is_of_it) partition->note_refused(batch.header, batch.reason);
     return is_of_it;
   });
-  if (dropped_at_) partition->note_dropped_refusal(*dropped_at_);
   WriteLock lock(*this);
   std::unique_ptr<Topic>& topic = by_id_[partition->topic_id()];
   if (topic == nullptr) {

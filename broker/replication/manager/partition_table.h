@@ -62,7 +62,7 @@ class PartitionTable {
   };
   Mutex absent_mutex_;  // taken before a stripe's and before a partition's mutex
   std::deque<Absent> absent_ GUARDED_BY(absent_mutex_);
-  std::optional<TimePoint> dropped_at_ GUARDED_BY(absent_mutex_);  // of the latest refusal that has left `absent_`
+  DroppedRefusals dropped_ GUARDED_BY(absent_mutex_);  // those that have left `absent_`
 };
 
 }  // namespace millrace::replication

@@ -105,6 +105,49 @@ TEST_F(PartitionTableTest, a_partition_takes_nothing_that_was_sent_behind_what_w
   }
 }
 
+TEST_F(PartitionTableTest, a_transaction_does_not_open_behind_a_reused_sequence_whose_refusal_was_dropped) {
+  auto log = storage::Log::open(machine_.fs, {.directory = "/data/t",
+                                              .topic = "t",
+                                              .partition = PartitionIndex{0},
+                                              .topic_id = first_,
+                                              .config = {},
+                                              .clock = &machine_.clock,
+                                              .files = &machine_.files});
+  ASSERT_TRUE(log);
+  const auto partition = make("t", first_, 0, std::move(*log));
+  partition->set_state(testing::led_by(BrokerId{1}));
+  const auto batch = [](int32_t sequence) {
+    return testing::make_batch({.values = {"v"},
+                                .producer = ProducerId{7},
+                                .producer_epoch = ProducerEpoch{0},
+                                .first_sequence = Sequence{sequence},
+                                .attributes = protocol::kTransactionalBit});
+  };
+  const auto header = [&](int32_t sequence) { return protocol::BatchHeader::decode(batch(sequence).data()); };
+  const auto write = [&](int32_t sequence) -> Result<Appended> {
+    TRY_ASSIGN(const uint64_t guard, partition->begin_transaction(header(sequence)));
+    const TransactionWrite transaction{.guard = guard};
+    return partition->append(batch(sequence), Acks::leader, nullptr, &transaction);
+  };
+  ASSERT_TRUE(write(0));
+  ASSERT_TRUE(partition->end_transaction({.producer = ProducerId{7}, .epoch = ProducerEpoch{0}, .marker = {}}));
+
+  for (size_t i = 0; i <= PartitionTable::kAbsentBatchesMax; ++i) {
+    table_.note_refused(
+        {.topic = i == 0 ? "t" : "other", .topic_id = {}, .partition = PartitionIndex{0}, .header = header(0)},
+        machine_.clock.now());
+  }
+  table_.insert(partition);
+  const Result<Appended> behind = write(1);
+  ASSERT_FALSE(behind);
+  EXPECT_EQ(behind.error().code, Errc::not_enough_replicas);
+  EXPECT_TRUE(write(1));
+  EXPECT_TRUE(write(2));
+  ASSERT_TRUE(
+      partition->end_transaction({.producer = ProducerId{7}, .epoch = ProducerEpoch{0}, .marker = {.commits = true}}));
+  EXPECT_TRUE(write(3)) << "sequences are not reused after a commit";
+}
+
 TEST_F(PartitionTableTest, readers_and_a_writer_may_meet) {
   const auto stays = make("stays", first_, 0);
   table_.insert(stays);
