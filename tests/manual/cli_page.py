@@ -91,6 +91,8 @@ def parse_option(left: str, right: str) -> Option:
 
 def read_command(program: str, *words: str) -> Command:
     page = subprocess.run([program, *words, "--help"], capture_output=True, encoding="utf-8", timeout=20, check=True).stdout
+    # CLI11 2.4 prints a default in brackets, and 2.1 after an equals sign.
+    page = re.sub(r"\b((?:TEXT|U?INT)\S*) \[(\S+)\](?: (?= \w+:|\n))?", r"\1=\2", page)
     head, *blocks = re.split(r"\n{2,}", page.strip())
     summary, usage = head.split("\nUsage: ")
     command = Command(" ".join(("millrace", *words)), summary, usage)
