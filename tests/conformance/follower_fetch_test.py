@@ -26,7 +26,7 @@ class FollowerFetch(unittest.TestCase):
         self.admin = AdminClient({"bootstrap.servers": self.cluster.bootstrap})
         self.admin.create_topics([NewTopic(TOPIC, PARTITIONS, 3)])[TOPIC].result(WAIT_SECONDS_MAX)
         until(lambda: all(len(p.isrs) == 3 for p in self.partitions().values()), "all are in sync")
-        self.producer = Producer({"bootstrap.servers": self.cluster.bootstrap, "acks": "all"})
+        self.producer = Producer({"bootstrap.servers": self.cluster.bootstrap, "enable.idempotence": True})
 
     def partitions(self):
         return self.admin.list_topics(TOPIC, timeout=WAIT_SECONDS_MAX).topics[TOPIC].partitions

@@ -139,7 +139,7 @@ class Isolation(unittest.TestCase):
         survivor = self.dice.choice(self.brokers)
         print(f"broker {self.brokers.index(survivor)} stays", flush=True)
         partition = self.led_by("kept", survivor)
-        producer = Producer({"bootstrap.servers": self.bootstrap, "acks": "all"})
+        producer = Producer({"bootstrap.servers": self.bootstrap, "enable.idempotence": True})
         for i in range(500):
             producer.produce("kept", b"%d" % i, partition=partition)
         self.assertEqual(producer.flush(WAIT_SECONDS_MAX), 0)
