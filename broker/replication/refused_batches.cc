@@ -8,7 +8,8 @@
 namespace millrace::replication {
 namespace {
 
-constexpr Duration kRetriedWithin = std::chrono::minutes(1);  // By default, producers back off for at most 5 s.
+// By default, producers back off for at most 5 s, and a transaction that waits for room times out after 60 s.
+constexpr Duration kRetriedWithin = std::chrono::seconds(30);
 
 bool log_has(Sequence sequence, RefusedBatches::Next next) {
   return next && *next != kNoSequence && storage::precedes(sequence, *next);
@@ -123,6 +124,7 @@ std::optional<Errc> RefusedBatches::reason_before(const protocol::BatchHeader& b
   }
   const Errc reason = earlier->reason;
   earlier->newest = sequence;
+  if (may_be_reused(batch, sequence, next)) earlier->is_transactional = true;
   extend(earlier, sequence, now);
   return reason;
 }

@@ -71,7 +71,7 @@ class RefusedBatches {
     Sequence first, last;  // base sequences of the earliest and the latest refused batch
     Errc reason;
     TimePoint at;                      // of the latest refusal
-    bool is_transactional = false;     // set by add() only, or dropped entries would cause new ones without end
+    bool is_transactional = false;     // not set for a mere precaution, or dropping it would cause new ones without end
     std::optional<Sequence> newest{};  // newest of the later batches that have arrived since
   };
   using Place = std::vector<Refused>::iterator;

@@ -219,6 +219,21 @@ TEST_F(RefusedBatchesTest, transactions_that_were_held_back_do_not_prolong_the_d
   EXPECT_EQ(reason_before(in_transaction(6)), std::nullopt);
 }
 
+TEST_F(RefusedBatchesTest, a_reused_sequence_that_an_old_entry_held_back_counts_as_a_transactional_refusal) {
+  next_ = Sequence(2);
+  refuse(in_transaction(2));
+  refuse_others(RefusedBatches::kProducersMax);
+  now_ += RefusedBatches::kKept - std::chrono::seconds(1);
+  EXPECT_EQ(reason_before(in_transaction(2)), kTooFew);
+
+  next_ = Sequence(6);  // Another leader has accepted the next batches, and the producer has aborted them.
+  now_ += std::chrono::seconds(1);
+  EXPECT_EQ(reason_before(in_transaction(4)), kTooFew);
+  now_ += std::chrono::minutes(1);
+  refuse_others(RefusedBatches::kProducersMax);
+  EXPECT_EQ(reason_before(in_transaction(6)), kTooFew);
+}
+
 TEST_F(RefusedBatchesTest, a_batch_that_was_held_back_and_is_then_refused_holds_up_what_follows_again) {
   next_ = std::nullopt;
   refuse(batch(3));  // another leader accepts it
@@ -235,7 +250,7 @@ TEST_F(RefusedBatchesTest, producers_that_were_held_back_and_do_not_return_make_
   refuse(in_transaction(4));
   EXPECT_EQ(reason_before(in_transaction(6)), kTooFew);
 
-  now_ += std::chrono::minutes(1);
+  now_ += std::chrono::seconds(30);
   next_ = std::nullopt;
   EXPECT_EQ(reason_before(batch(5, 0, 8)), kTooFew);
   EXPECT_EQ(reason_before(batch(5, 0, 8)), std::nullopt);
