@@ -223,7 +223,8 @@ void ProducerState::limit(size_t producers_max) {
   silent.reserve(producers_.size());
   for (const auto& [id, producer] : producers_) {
     if (producer.open_from != kNoOffset) continue;
-    silent.emplace_back(producer.count == 0 ? producer.marker_at : producer.newest()->last_offset, id);
+    const auto* newest = producer.newest();
+    silent.emplace_back(newest == nullptr ? producer.marker_at : newest->last_offset, id);
   }
   // An eighth more than needed, so that the search is not repeated for every new producer.
   const size_t excess = std::min(silent.size(), silent.size() - producers_max + producers_max / 8);
