@@ -7,7 +7,6 @@ import scenarios  # This comes first, because it switches to the newer clients.
 from mirror_test_support import Millrace, Mirror, consume, main, texts, wait
 from scenarios import paused
 from secure import AUTHORIZER, Client, acl, add_listeners, new_file
-from tiered import metric
 
 PASSWORD = "secret-of-the-mirror"
 
@@ -82,7 +81,7 @@ class BetweenMillraceClusters(scenarios.Copying):
         self.assertEqual(self.target.bounds(topic), (0, 5))
         mirror("resume")
         mirror.copies(topic)
-        self.assertGreater(metric("mirror_copied_bytes_total", self.target.broker), 0)
+        self.target.wait_for_metric("mirror_copied_bytes_total")
 
     def test_only_a_forced_deletion_removes_a_mirror_that_copies_and_its_topics_become_writable(self) -> None:
         topic = self.source.create(self.name)

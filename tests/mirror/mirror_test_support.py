@@ -13,9 +13,9 @@ sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "conformance")
 from cluster_test_support import PROPERTIES, QUIET  # This comes first, because it switches to the newer clients.
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, TopicPartition
-from harness import BINARIES, Cluster, run, show, until
+from harness import BINARIES, Broker, Cluster, run, show, until
 from sides import Fields, Side
-from tiered import new_cluster_id
+from tiered import metric, new_cluster_id
 
 CONCURRENT_TESTS_MAX = 12
 REPLICATED = {"default_replication_factor": 3, "min_insync_replicas": 2, "offsets_topic_replication_factor": 3,
@@ -35,6 +35,13 @@ class Millrace(Side):
         for broker in self.brokers:
             broker.properties["millrace_cluster_id"] = self.id
         super().__init__(self.cluster.bootstrap)
+
+    def wait_for_metric(self, name: str) -> None:
+        """Waits until millrace_NAME is above 0. Brokers measure their mirrors once a second, so a new mirror has no metrics yet."""
+        def is_positive(broker: Broker) -> bool:
+            return f"\nmillrace_{name}{{" in broker.get("/metrics") and metric(name, broker) > 0
+
+        wait(lambda: any(map(is_positive, self.brokers)), f"millrace_{name} is above 0")
 
     def start(self) -> "Millrace":
         self.cluster.start()

@@ -120,7 +120,7 @@ class Histories(FromKafka):
         self.source.write(other, "b")
         mirror.copies(other)
         self.assertEqual(consume(self.target, topic), texts(a=5))
-        wait(lambda: metric("mirror_halted_partitions", *self.target.brokers) >= 1, "the halt has a metric")
+        self.target.wait_for_metric("mirror_halted_partitions")
 
     def test_a_copy_that_has_missed_a_tombstone_halts_and_is_made_again(self) -> None:
         topic = self.source.create(self.name, **COMPACTED, delete_retention_ms=100)
