@@ -95,11 +95,7 @@ Status Partition::check_writable(const protocol::BatchHeader* batch) const {
 Error Partition::refused(const protocol::BatchHeader& batch, Error why) {
   const bool passes = why.code != Errc::out_of_order_sequence && why.code != Errc::invalid_producer_epoch &&
                       why.code != Errc::invalid_txn_state;
-  if (passes && log_ != nullptr) {
-    // A used sequence may be a harmless late copy, so the batches behind it get an error that producers retry.
-    const Errc reason = why.code == Errc::duplicate_sequence ? Errc::not_enough_replicas : why.code;
-    refused_.add(batch, reason, next_sequence_of(*log_, batch), clock_.now());
-  }
+  if (passes && log_ != nullptr) refused_.add(batch, why.code, next_sequence_of(*log_, batch), clock_.now());
   return why;
 }
 
@@ -124,10 +120,17 @@ Result<Appended> Partition::append(Bytes batch, Acks acks, std::vector<int32_t>*
     if (Status appendable = check_appendable(acks); !appendable) return refused(header, std::move(appendable).error());
     config = config_.log;
   }
-  TRY_ASSIGN(storage::CheckedBatch checked,
-             storage::check_client_batch(
-                 std::move(batch), config, clock_.wall_ms(), bad,
-                 transaction != nullptr ? storage::Transactional::allowed : storage::Transactional::refused, schemas));
+  Result<storage::CheckedBatch> valid = storage::check_client_batch(
+      std::move(batch), config, clock_.wall_ms(), bad,
+      transaction != nullptr ? storage::Transactional::allowed : storage::Transactional::refused, schemas);
+  if (!valid) {
+    // Producers send a corrupt batch again, and the Java client sends one that is too large again in parts.
+    MutexLock lock(mutex_);
+    const Errc code = valid.error().code;
+    if (code == Errc::corrupt) refused_.add_corrupt(header.producer_id, transaction != nullptr, clock_.now());
+    return code == Errc::message_too_large ? refused(header, std::move(valid).error()) : std::move(valid).error();
+  }
+  storage::CheckedBatch& checked = *valid;
   const size_t size = checked.bytes.size();
   Appended appended;
   DeferredWork after;

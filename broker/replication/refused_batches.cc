@@ -25,6 +25,13 @@ bool may_follow_a_gap(Sequence sequence, RefusedBatches::Next next) {
   return next ? *next != kNoSequence && storage::precedes(*next, sequence) : sequence != Sequence(0);
 }
 
+// Only a second attempt ends a refusal. Without one, a producer that keeps its epoch would be refused forever.
+Errc as_retriable(Errc reason) {
+  const bool is_retriable = reason == Errc::not_leader || reason == Errc::unknown_topic_or_partition ||
+                            reason == Errc::storage_offline || reason == Errc::io || is_shortage(reason);
+  return is_retriable ? reason : Errc::not_enough_replicas;
+}
+
 }  // namespace
 
 void DroppedRefusals::note(TimePoint refused_at, bool is_transactional) {
@@ -90,9 +97,18 @@ void RefusedBatches::add(const protocol::BatchHeader& refused, Errc reason, Next
           .epoch = refused.producer_epoch,
           .first = sequence,
           .last = sequence,
-          .reason = reason,
+          .reason = as_retriable(reason),
           .at = now,
           .is_transactional = is_transactional});
+}
+
+void RefusedBatches::add_corrupt(ProducerId named, bool is_transactional, TimePoint now) {
+  if (named == kNoProducerId) return;
+  dropped_.note(now, is_transactional);
+  // The producer may have sent its earliest batch again, so the batches behind it must wait once more.
+  for (Refused& one : refused_) {
+    if (one.producer == named) one.newest.reset();
+  }
 }
 
 std::optional<Errc> RefusedBatches::reason_before(const protocol::BatchHeader& batch, Next next, bool follows_abort,

@@ -32,7 +32,8 @@ struct DroppedRefusals {
 
 // Remembers, for each idempotent producer, the last batch that was refused for a temporary reason: a full disk, too few
 // replicas in sync, another leader. Later batches of that producer are refused for the same reason, so that the
-// producer sends all of them again in order.
+// producer sends all of them again in order. If producers do not retry after that error, the later batches get
+// not_enough_replicas instead.
 //
 // An out-of-order-sequence error instead would make the producer begin a new epoch (librdkafka and the Java client,
 // KIP-360). It would then send batches again as new ones that other partitions have already appended but not
@@ -57,6 +58,8 @@ class RefusedBatches {
 
   // `now` must not decrease.
   void add(const protocol::BatchHeader& refused, Errc reason, Next next, TimePoint now);
+  // For a batch that fails its checksum. Its header may name the wrong producer, so it counts as a dropped refusal.
+  void add_corrupt(ProducerId named, bool is_transactional, TimePoint now);
   // Takes over refusals that were dropped before this list existed.
   void inherit(const DroppedRefusals& dropped) { dropped_ = dropped; }
   // Returns the reason why a batch that belongs before `batch` is missing, or nothing if no refusal explains the gap.

@@ -48,6 +48,31 @@ TEST_F(RefusedBatchesTest, what_was_sent_behind_a_refused_batch_is_refused_for_t
   EXPECT_TRUE(refused_.empty());
 }
 
+// librdkafka aborts after such an error, and begins its next transaction with the next sequence in the same epoch.
+TEST_F(RefusedBatchesTest, an_error_that_producers_do_not_retry_is_not_passed_on_to_later_batches) {
+  for (const Errc reason : {Errc::policy_violation, Errc::message_too_large, Errc::duplicate_sequence}) {
+    refuse(in_transaction(6), reason);
+    EXPECT_EQ(reason_before(in_transaction(7)), kTooFew);
+    EXPECT_EQ(reason_before(in_transaction(7)), std::nullopt);
+  }
+}
+
+TEST_F(RefusedBatchesTest, a_corrupt_batch_holds_up_other_producers_once_and_only_after_a_gap) {
+  refused_.add_corrupt(kNoProducerId, false, now_);
+  EXPECT_TRUE(refused_.empty());
+  refused_.add_corrupt(ProducerId(8), false, now_);
+  EXPECT_EQ(reason_before(batch(6)), std::nullopt);
+  EXPECT_EQ(reason_before(in_transaction(6)), std::nullopt);
+  EXPECT_EQ(reason_before(batch(9)), kTooFew);
+  refused_.add_corrupt(ProducerId(8), false, now_);
+  EXPECT_EQ(reason_before(batch(9)), std::nullopt);
+}
+
+TEST_F(RefusedBatchesTest, a_corrupt_batch_of_a_transaction_may_have_reused_its_sequence) {
+  refused_.add_corrupt(ProducerId(7), true, now_);
+  EXPECT_EQ(reason_before(in_transaction(6)), kTooFew);
+}
+
 TEST_F(RefusedBatchesTest, a_transaction_waits_for_its_refused_batch_although_the_log_has_that_sequence) {
   refuse(in_transaction(4));
   EXPECT_EQ(reason_before(in_transaction(6)), kFull);
