@@ -40,16 +40,26 @@ void DroppedRefusals::note(TimePoint refused_at, bool is_transactional) {
 }
 
 // First removes entries without further use: too old ones, those of an earlier producer epoch, and those whose batches
-// the log has received in another way.
+// the log has received in another way. If the log does not know the producer, its entry moves to the new epoch instead:
+// the Java client renumbers its batches in flight, and may send a fresh one before them.
 RefusedBatches::Place RefusedBatches::find(const protocol::BatchHeader& batch, Next next, TimePoint now) {
   if (dropped_.any && now - *dropped_.any >= kKept) dropped_.any.reset();
   if (dropped_.transactional && now - *dropped_.transactional >= kKept) dropped_.transactional.reset();
-  std::erase_if(refused_, [&](const Refused& one) {
-    return now - one.at >= kKept || (one.producer == batch.producer_id && one.epoch < batch.producer_epoch);
-  });
-  const auto found = std::find_if(refused_.begin(), refused_.end(), [&](const Refused& one) {
+  const auto is_current = [&](const Refused& one) {
     return one.producer == batch.producer_id && one.epoch == batch.producer_epoch;
-  });
+  };
+  const auto is_outdated = [&](const Refused& one) {
+    return one.producer == batch.producer_id && one.epoch < batch.producer_epoch;
+  };
+  std::erase_if(refused_, [&](const Refused& one) { return now - one.at >= kKept; });
+  if (const auto old = std::find_if(refused_.begin(), refused_.end(), is_outdated);
+      !next && old != refused_.end() && std::none_of(refused_.begin(), refused_.end(), is_current)) {
+    old->epoch = batch.producer_epoch;
+    old->first = old->last = Sequence(0);
+    old->newest.reset();
+  }
+  std::erase_if(refused_, is_outdated);
+  const auto found = std::find_if(refused_.begin(), refused_.end(), is_current);
   if (found == refused_.end() || !next || *next == found->first || may_be_reused(batch, found->first, next)) {
     return found;
   }

@@ -57,6 +57,16 @@ TEST_F(RefusedBatchesTest, an_error_that_producers_do_not_retry_is_not_passed_on
   }
 }
 
+TEST_F(RefusedBatchesTest, a_producer_that_the_log_does_not_know_must_begin_its_new_epoch_with_its_first_batch) {
+  next_.reset();
+  refuse(batch(0), Errc::message_too_large);
+  EXPECT_EQ(reason_before(batch(70)), kTooFew);
+  EXPECT_EQ(reason_before(batch(64, 1)), kTooFew);
+  EXPECT_EQ(reason_before(batch(48, 2)), kTooFew);
+  EXPECT_EQ(reason_before(batch(0, 2)), std::nullopt);
+  EXPECT_TRUE(refused_.empty());
+}
+
 TEST_F(RefusedBatchesTest, a_corrupt_batch_holds_up_other_producers_once_and_only_after_a_gap) {
   refused_.add_corrupt(kNoProducerId, false, now_);
   EXPECT_TRUE(refused_.empty());

@@ -101,6 +101,12 @@ class ResentBatches(unittest.TestCase):
         run(KAFKA_TOOL, "kafka-console-producer", "--bootstrap-server", proxy.address, "--topic", "t", input=b"\n".join(values) + b"\n")
         self.assert_stored(proxy, values)
 
+    def test_the_java_client_begins_a_new_epoch_after_a_record_that_is_too_large(self) -> None:
+        proxy, values = self.start(), [b"%08d" % number + 592 * b"x" for number in range(300)]
+        run(KAFKA_TOOL, "kafka-console-producer", "--bootstrap-server", proxy.address, "--topic", "t", "--batch-size", 8000,
+            input=b"\n".join([2 * BATCH_BYTES_MAX * b"x", *values]) + b"\n")
+        self.assert_stored(proxy, values)
+
 
 if __name__ == "__main__":
     unittest.main()
