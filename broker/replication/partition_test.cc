@@ -259,7 +259,7 @@ Bytes numbered(int32_t sequence, size_t bytes = 1) {
 // librdkafka would take the acknowledgement of the second batch for that of the first, too.
 TEST_F(PartitionTest, a_new_producers_second_batch_does_not_overtake_a_corrupt_one_however_often_that_comes) {
   constexpr size_t kProducerIdEnd = 50, kValue = 67;
-  for (const size_t at : {kProducerIdEnd, kValue, kValue}) {
+  for (const size_t at : {kValue, kProducerIdEnd, kProducerIdEnd, kValue}) {
     Bytes corrupt = numbered(0);
     corrupt.mutable_data()[at] ^= std::byte{1};
     EXPECT_EQ(code(partition_->append(corrupt, Acks::all)), Errc::corrupt);

@@ -115,10 +115,8 @@ void RefusedBatches::add(const protocol::BatchHeader& refused, Errc reason, Next
 void RefusedBatches::add_corrupt(ProducerId named, bool is_transactional, TimePoint now) {
   if (named == kNoProducerId) return;
   dropped_.note(now, is_transactional);
-  // The producer may have sent its earliest batch again, so the batches behind it must wait once more.
-  for (Refused& one : refused_) {
-    if (one.producer == named) one.newest.reset();
-  }
+  for (const Refused& one : refused_) dropped_.note(one.at, one.is_transactional);
+  refused_.clear();
 }
 
 std::optional<Errc> RefusedBatches::reason_before(const protocol::BatchHeader& batch, Next next, bool follows_abort,

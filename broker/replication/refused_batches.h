@@ -58,7 +58,8 @@ class RefusedBatches {
 
   // `now` must not decrease.
   void add(const protocol::BatchHeader& refused, Errc reason, Next next, TimePoint now);
-  // For a batch that fails its checksum. Its header may name the wrong producer, so it counts as a dropped refusal.
+  // For a batch that fails its checksum. It may be the first or a repeated attempt of any producer, whichever it names.
+  // So all refusals count as dropped, and each batch that may follow a gap is refused once more.
   void add_corrupt(ProducerId named, bool is_transactional, TimePoint now);
   // Takes over refusals that were dropped before this list existed.
   void inherit(const DroppedRefusals& dropped) { dropped_ = dropped; }

@@ -74,12 +74,26 @@ TEST_F(RefusedBatchesTest, a_corrupt_batch_holds_up_other_producers_once_and_onl
   EXPECT_EQ(reason_before(batch(6)), std::nullopt);
   EXPECT_EQ(reason_before(in_transaction(6)), std::nullopt);
   EXPECT_EQ(reason_before(batch(9)), kTooFew);
-  refused_.add_corrupt(ProducerId(8), false, now_);
   EXPECT_EQ(reason_before(batch(9)), std::nullopt);
+}
+
+TEST_F(RefusedBatchesTest, the_second_of_two_corrupt_batches_is_not_taken_for_the_first) {
+  next_.reset();
+  refused_.add_corrupt(ProducerId(7), false, now_);
+  refused_.add_corrupt(ProducerId(7), false, now_);
+  EXPECT_EQ(reason_before(batch(2)), kTooFew);
+  refused_.add_corrupt(ProducerId(7), false, now_);
+  EXPECT_EQ(reason_before(batch(1)), kTooFew);
 }
 
 TEST_F(RefusedBatchesTest, a_corrupt_batch_of_a_transaction_may_have_reused_its_sequence) {
   refused_.add_corrupt(ProducerId(7), true, now_);
+  EXPECT_EQ(reason_before(in_transaction(6)), kTooFew);
+}
+
+TEST_F(RefusedBatchesTest, a_corrupt_batch_does_not_hide_another_producers_reused_sequence) {
+  refuse(in_transaction(4));
+  refused_.add_corrupt(ProducerId(8), false, now_);
   EXPECT_EQ(reason_before(in_transaction(6)), kTooFew);
 }
 
