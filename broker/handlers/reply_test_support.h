@@ -37,7 +37,8 @@ class ReplyCatcher final : public ReplySink {
     is_held = false;
     waited_in_vain = in_vain;
   }
-  bool may_hold = false, is_held = false, waited_in_vain = false;
+  void drop_later_requests() override { drops_later_requests = true; }
+  bool may_hold = false, is_held = false, waited_in_vain = false, drops_later_requests = false;
   bool is_closed() const { return closed_; }
 
   std::optional<Outcome> outcome() const { return outcome_; }

@@ -124,11 +124,11 @@ Result<Appended> Partition::append(Bytes batch, Acks acks, std::vector<int32_t>*
       std::move(batch), config, clock_.wall_ms(), bad,
       transaction != nullptr ? storage::Transactional::allowed : storage::Transactional::refused, schemas);
   if (!valid) {
-    // Producers send a corrupt batch again, and the Java client sends one that is too large again in parts.
-    MutexLock lock(mutex_);
-    const Errc code = valid.error().code;
-    if (code == Errc::corrupt) refused_.add_corrupt(header.producer_id, transaction != nullptr, clock_.now());
-    return code == Errc::message_too_large ? refused(header, std::move(valid).error()) : std::move(valid).error();
+    if (valid.error().code == Errc::message_too_large) {
+      MutexLock lock(mutex_);
+      if (log_ != nullptr) refused_.add_too_large(header, next_sequence_of(*log_, header), clock_.now());
+    }
+    return std::move(valid).error();
   }
   storage::CheckedBatch& checked = *valid;
   const size_t size = checked.bytes.size();

@@ -249,35 +249,24 @@ TEST_F(PartitionTest, what_a_producer_sent_behind_a_refused_batch_comes_again_be
   EXPECT_TRUE(send(3, 1)->info.duplicate);
 }
 
-Bytes numbered(int32_t sequence, size_t bytes = 1) {
-  return make_batch({.values = {std::string(bytes, static_cast<char>('a' + sequence))},
-                     .producer = ProducerId{7},
-                     .producer_epoch = ProducerEpoch{0},
-                     .first_sequence = Sequence{sequence}});
-}
-
-// librdkafka would take the acknowledgement of the second batch for that of the first, too.
-TEST_F(PartitionTest, a_new_producers_second_batch_does_not_overtake_a_corrupt_one_however_often_that_comes) {
-  constexpr size_t kProducerIdEnd = 50, kValue = 67;
-  for (const size_t at : {kValue, kProducerIdEnd, kProducerIdEnd, kValue}) {
-    Bytes corrupt = numbered(0);
-    corrupt.mutable_data()[at] ^= std::byte{1};
-    EXPECT_EQ(code(partition_->append(corrupt, Acks::all)), Errc::corrupt);
-    EXPECT_EQ(code(partition_->append(numbered(1), Acks::all)), Errc::not_enough_replicas) << at;
-  }
-  EXPECT_TRUE(partition_->append(numbered(0), Acks::all));
-  EXPECT_TRUE(partition_->append(numbered(1), Acks::all));
-  EXPECT_EQ(read(0), Values({"a", "b"}));
-}
-
 TEST_F(PartitionTest, a_new_producers_second_batch_waits_for_the_parts_of_one_that_was_too_large) {
+  const auto send = [&](int32_t sequence, Values values) {
+    return partition_->append(make_batch({.values = std::move(values),
+                                          .producer = ProducerId{7},
+                                          .producer_epoch = ProducerEpoch{0},
+                                          .first_sequence = Sequence{sequence}}),
+                              Acks::all);
+  };
   PartitionConfig config;
   config.log.batch_bytes_max = 500;
   partition_->set_config(config);
-  EXPECT_EQ(code(partition_->append(numbered(0, 1000), Acks::all)), Errc::message_too_large);
-  EXPECT_EQ(code(partition_->append(numbered(2), Acks::all)), Errc::not_enough_replicas);
-  for (const int32_t sequence : {0, 1, 2}) EXPECT_TRUE(partition_->append(numbered(sequence), Acks::all));
-  EXPECT_EQ(read(0), Values({"a", "b", "c"}));
+  const std::string a(300, 'a'), b(300, 'b');
+  EXPECT_EQ(code(send(0, {a, b})), Errc::message_too_large);
+  EXPECT_EQ(code(send(2, {"c"})), Errc::not_enough_replicas);
+  EXPECT_TRUE(send(0, {a}));
+  EXPECT_TRUE(send(1, {b}));
+  EXPECT_TRUE(send(2, {"c"}));
+  EXPECT_EQ(read(0), Values({a, b, "c"}));
 }
 
 TEST_F(PartitionTest, another_leader_is_named_by_not_leader_and_waiting_appends_fail) {

@@ -39,19 +39,23 @@ void DroppedRefusals::note(TimePoint refused_at, bool is_transactional) {
   if (is_transactional) transactional = std::max(transactional.value_or(refused_at), refused_at);
 }
 
+void RefusedBatches::remove_expired(TimePoint now) {
+  if (dropped_.any && now - *dropped_.any >= kKept) dropped_.any.reset();
+  if (dropped_.transactional && now - *dropped_.transactional >= kKept) dropped_.transactional.reset();
+  std::erase_if(refused_, [&](const Refused& one) { return now - one.at >= kKept; });
+}
+
 // First removes entries without further use: too old ones, those of an earlier producer epoch, and those whose batches
 // the log has received in another way. If the log does not know the producer, its entry moves to the new epoch instead:
 // the Java client renumbers its batches in flight, and may send a fresh one before them.
 RefusedBatches::Place RefusedBatches::find(const protocol::BatchHeader& batch, Next next, TimePoint now) {
-  if (dropped_.any && now - *dropped_.any >= kKept) dropped_.any.reset();
-  if (dropped_.transactional && now - *dropped_.transactional >= kKept) dropped_.transactional.reset();
+  remove_expired(now);
   const auto is_current = [&](const Refused& one) {
     return one.producer == batch.producer_id && one.epoch == batch.producer_epoch;
   };
   const auto is_outdated = [&](const Refused& one) {
     return one.producer == batch.producer_id && one.epoch < batch.producer_epoch;
   };
-  std::erase_if(refused_, [&](const Refused& one) { return now - one.at >= kKept; });
   if (const auto old = std::find_if(refused_.begin(), refused_.end(), is_outdated);
       !next && old != refused_.end() && std::none_of(refused_.begin(), refused_.end(), is_current)) {
     old->epoch = batch.producer_epoch;
@@ -112,11 +116,13 @@ void RefusedBatches::add(const protocol::BatchHeader& refused, Errc reason, Next
           .is_transactional = is_transactional});
 }
 
-void RefusedBatches::add_corrupt(ProducerId named, bool is_transactional, TimePoint now) {
-  if (named == kNoProducerId) return;
-  dropped_.note(now, is_transactional);
-  for (const Refused& one : refused_) dropped_.note(one.at, one.is_transactional);
-  refused_.clear();
+// Other clients never send such a batch again, so these entries linger. They must not fill the list, because a dropped
+// refusal disturbs all producers of the partition.
+void RefusedBatches::add_too_large(const protocol::BatchHeader& refused, Next next, TimePoint now) {
+  remove_expired(now);
+  if (!next && refused.record_count > 1 && refused_.size() < kProducersMax / 2) {
+    add(refused, Errc::message_too_large, next, now);
+  }
 }
 
 std::optional<Errc> RefusedBatches::reason_before(const protocol::BatchHeader& batch, Next next, bool follows_abort,

@@ -58,9 +58,8 @@ class RefusedBatches {
 
   // `now` must not decrease.
   void add(const protocol::BatchHeader& refused, Errc reason, Next next, TimePoint now);
-  // For a batch that fails its checksum. It may be the first or a repeated attempt of any producer, whichever it names.
-  // So all refusals count as dropped, and each batch that may follow a gap is refused once more.
-  void add_corrupt(ProducerId named, bool is_transactional, TimePoint now);
+  // The Java client sends such a batch again in parts. If the log knows the producer, its sequences keep the order.
+  void add_too_large(const protocol::BatchHeader& refused, Next next, TimePoint now);
   // Takes over refusals that were dropped before this list existed.
   void inherit(const DroppedRefusals& dropped) { dropped_ = dropped; }
   // Returns the reason why a batch that belongs before `batch` is missing, or nothing if no refusal explains the gap.
@@ -80,6 +79,7 @@ class RefusedBatches {
   };
   using Place = std::vector<Refused>::iterator;
 
+  void remove_expired(TimePoint now);
   Place find(const protocol::BatchHeader& batch, Next next, TimePoint now);
   void insert(const Refused& refused);
   void extend(Place earlier, Sequence later, TimePoint now);

@@ -67,34 +67,29 @@ TEST_F(RefusedBatchesTest, a_producer_that_the_log_does_not_know_must_begin_its_
   EXPECT_TRUE(refused_.empty());
 }
 
-TEST_F(RefusedBatchesTest, a_corrupt_batch_holds_up_other_producers_once_and_only_after_a_gap) {
-  refused_.add_corrupt(kNoProducerId, false, now_);
-  EXPECT_TRUE(refused_.empty());
-  refused_.add_corrupt(ProducerId(8), false, now_);
-  EXPECT_EQ(reason_before(batch(6)), std::nullopt);
-  EXPECT_EQ(reason_before(in_transaction(6)), std::nullopt);
-  EXPECT_EQ(reason_before(batch(9)), kTooFew);
-  EXPECT_EQ(reason_before(batch(9)), std::nullopt);
+protocol::BatchHeader with_records(int32_t count, int64_t producer = 7) {
+  protocol::BatchHeader header = batch(0, 0, producer);
+  header.record_count = count;
+  return header;
 }
 
-TEST_F(RefusedBatchesTest, the_second_of_two_corrupt_batches_is_not_taken_for_the_first) {
+TEST_F(RefusedBatchesTest, a_batch_that_is_too_large_counts_only_if_it_can_be_split_and_its_producer_is_new) {
+  refused_.add_too_large(with_records(2), Sequence(0), now_);
   next_.reset();
-  refused_.add_corrupt(ProducerId(7), false, now_);
-  refused_.add_corrupt(ProducerId(7), false, now_);
+  refused_.add_too_large(with_records(1), next_, now_);
+  EXPECT_TRUE(refused_.empty());
+  refused_.add_too_large(with_records(2), next_, now_);
   EXPECT_EQ(reason_before(batch(2)), kTooFew);
-  refused_.add_corrupt(ProducerId(7), false, now_);
-  EXPECT_EQ(reason_before(batch(1)), kTooFew);
 }
 
-TEST_F(RefusedBatchesTest, a_corrupt_batch_of_a_transaction_may_have_reused_its_sequence) {
-  refused_.add_corrupt(ProducerId(7), true, now_);
-  EXPECT_EQ(reason_before(in_transaction(6)), kTooFew);
-}
-
-TEST_F(RefusedBatchesTest, a_corrupt_batch_does_not_hide_another_producers_reused_sequence) {
-  refuse(in_transaction(4));
-  refused_.add_corrupt(ProducerId(8), false, now_);
-  EXPECT_EQ(reason_before(in_transaction(6)), kTooFew);
+TEST_F(RefusedBatchesTest, batches_that_are_too_large_do_not_hold_up_other_producers_however_many_they_are) {
+  next_.reset();
+  for (int64_t producer = 100; producer < 1100; ++producer)
+    refused_.add_too_large(with_records(2, producer), next_, now_);
+  EXPECT_EQ(reason_before(batch(5)), std::nullopt);
+  now_ += RefusedBatches::kKept;
+  refused_.add_too_large(with_records(2), next_, now_);
+  EXPECT_EQ(reason_before(batch(2)), kTooFew);
 }
 
 TEST_F(RefusedBatchesTest, a_transaction_waits_for_its_refused_batch_although_the_log_has_that_sequence) {

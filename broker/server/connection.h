@@ -53,6 +53,7 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
   void count_memory(uint64_t sequence, size_t bytes) override;
   bool hold() override;
   void go_on(bool in_vain) override;
+  void drop_later_requests() override { ends_as_ = ends_as_.value_or(CloseReason::handler); }
   bool is_open() const override { return open_.load(std::memory_order_relaxed); }
 
   // For Dispatcher.

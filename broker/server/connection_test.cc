@@ -61,6 +61,19 @@ TEST_P(ConnectionTest, behind_a_last_reply_everything_that_was_asked_is_answered
   EXPECT_EQ(closed(CloseReason::sent_away), 1u);
 }
 
+TEST_P(ConnectionTest, a_request_that_still_waits_can_drop_the_later_ones) {
+  start();
+  TestClient& client = connect();
+  client.send(request(1, "wait1") + request(2, "wait and drop") + request(3, "unread"));
+  ASSERT_TRUE(until([&] { return handled_.size() >= 2; }));
+  answer("wait and drop");
+  answer("wait1");
+  EXPECT_TRUE(until([&] { return client.is_closed(); }));
+  EXPECT_EQ(client.replies(), Replies({"1:wait1", "2:wait and drop"}));
+  EXPECT_EQ(handled_.size(), 2u);
+  EXPECT_EQ(closed(CloseReason::handler), 1u);
+}
+
 TEST_P(ConnectionTest, what_a_client_waits_for_ends_when_it_leaves) {
   start();
   TestClient& client = connect();

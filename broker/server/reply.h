@@ -39,6 +39,8 @@ class ReplySink {
   // See Reply::hold.
   virtual bool hold() { return false; }
   virtual void go_on(bool in_vain) { (void)in_vain; }
+  // See Reply::drop_later_requests.
+  virtual void drop_later_requests() {}
 };
 
 // The place of a request's reply in the order of its connection. Move-only. Must be completed exactly once, on any
@@ -74,6 +76,7 @@ class ReplySlot {
   static constexpr size_t kCountedBytesMin = 4 << 10;
   bool hold() { return sink_->hold(); }
   void go_on(bool in_vain) { sink_->go_on(in_vain); }
+  void drop_later_requests() { sink_->drop_later_requests(); }
   bool is_connection_open() const { return sink_ != nullptr && sink_->is_open(); }
   int16_t version() const { return version_; }
   protocol::ApiKey api() const { return api_; }
@@ -141,6 +144,9 @@ class Reply {
   bool hold() { return slot_.hold(); }
   // Call on that loop, before the reply is sent. `in_vain`: the event did not happen.
   void go_on(bool in_vain) { slot_.go_on(in_vain); }
+  // The connection reads no further requests from now on, and closes once all replies are sent. Call on its loop,
+  // before the reply is sent.
+  void drop_later_requests() { slot_.drop_later_requests(); }
   // False once the connection is closed. The handler may then stop waiting, but must still complete the reply.
   bool is_connection_open() const { return slot_.is_connection_open(); }
 

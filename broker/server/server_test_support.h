@@ -65,6 +65,7 @@ class ServerTest : public testing::TestWithParam<uint64_t> {
     if (is_heavy) request.reply.count_memory(1 << 20);
     Reply<Text> reply(std::move(request.reply));
     if (text.starts_with("hold")) test.held_.push_back(reply.hold());
+    if (text == "wait and drop") reply.drop_later_requests();
     if (is_heavy || text.starts_with("wait") || text.starts_with("hold")) {
       test.waiting_.emplace(text, std::make_unique<Reply<Text>>(std::move(reply)));
     } else if (text.starts_with("park")) {

@@ -57,6 +57,8 @@ class PairingProxy:
         with contextlib.suppress(OSError):
             while data := server.recv(1 << 16):
                 client.sendall(data)
+        with contextlib.suppress(OSError):
+            client.shutdown(socket.SHUT_RDWR)
 
 
 class ResentBatches(unittest.TestCase):

@@ -79,6 +79,11 @@ bool holds_batch(const protocol::Records& records) {
          records.bytes().data()[protocol::kMagicAt] == std::byte{protocol::kMagic};
 }
 
+bool names_producer(const Bytes& batch) {
+  return batch.size() >= protocol::kBatchHeaderBytes &&
+         load_big_endian<int64_t>(batch.data() + protocol::kProducerIdAt) != kNoProducerId.value();
+}
+
 // Applies the protocol's rules. The log then checks the batch itself, and refuses batches that are too short or have
 // another magic number.
 Refusal refuse(const protocol::Records& records, int16_t version, bool in_transaction) {
@@ -266,11 +271,15 @@ void Produce::append(protocol::Records& records, const Place& place) {
   }
   const replication::TransactionWrite* const write = transaction_ == nullptr ? nullptr : &permit.write;
   const bool validates = found.partition->validates_schemas();
+  const bool is_idempotent = names_producer(batch);
   Result<replication::Appended> appended =
       validates ? schemas_.append(services_, *found.partition, batch, {place.topic, place.index}, acks_, bad, write)
                 : found.partition->append(std::move(batch), acks_, &bad, write);
   if (!appended) {
     if (validates && appended.error().code == Errc::would_block) return;
+    // The producer sends a corrupt batch again, and those behind it must not overtake it. The partition cannot hold
+    // them back, because the damaged header may name another producer.
+    if (is_idempotent && appended.error().code == Errc::corrupt) reply_.drop_later_requests();
     // For a record without a message, clients use the partition's message.
     for (const int32_t index : bad) answer.record_errors.push_back({.batch_index = index});
     is_cut_off_ = is_cut_off_ || found.partition->is_cut_off();

@@ -270,6 +270,20 @@ TEST_F(ProduceTest, nothing_two_batches_and_half_a_batch_are_refused) {
   EXPECT_EQ(read("t"), Values{});
 }
 
+TEST_F(ProduceTest, a_corrupt_batch_ends_the_connection_only_of_an_idempotent_producer) {
+  create("t");
+  const Bytes numbered = make_batch(
+      {.values = {"a"}, .producer = ProducerId{5}, .producer_epoch = ProducerEpoch{0}, .first_sequence = Sequence{0}});
+  for (auto [batch, is_idempotent] : {std::pair(make_batch({"a"}), false), std::pair(numbered, true)}) {
+    Bytes corrupt = Bytes::copy_of(batch.text());
+    corrupt.mutable_data()[corrupt.size() - 2] ^= std::byte{1};
+    const auto sent = produce("t", corrupt);
+    EXPECT_EQ(code(sent), ErrorCode::corrupt_message);
+    EXPECT_EQ(sent.reply->drops_later_requests, is_idempotent);
+  }
+  EXPECT_FALSE(produce("t", numbered).reply->drops_later_requests);
+}
+
 TEST_F(ProduceTest, a_wrong_checksum_is_corrupt_and_a_large_batch_too_large) {
   create("t", 1, testing::kSelf, {{"max.message.bytes", "1000"}});
   Bytes corrupt = make_batch({"a"});
