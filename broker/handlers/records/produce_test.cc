@@ -274,7 +274,7 @@ TEST_F(ProduceTest, a_corrupt_batch_ends_the_connection_only_of_an_idempotent_pr
   create("t");
   const Bytes numbered = make_batch(
       {.values = {"a"}, .producer = ProducerId{5}, .producer_epoch = ProducerEpoch{0}, .first_sequence = Sequence{0}});
-  for (auto [batch, is_idempotent] : {std::pair(make_batch({"a"}), false), std::pair(numbered, true)}) {
+  for (const auto& [batch, is_idempotent] : {std::pair(make_batch({"a"}), false), std::pair(numbered, true)}) {
     Bytes corrupt = Bytes::copy_of(batch.text());
     corrupt.mutable_data()[corrupt.size() - 2] ^= std::byte{1};
     const auto sent = produce("t", corrupt);
