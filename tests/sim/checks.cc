@@ -123,6 +123,11 @@ void Checks::look_at_quorum(SimNode& node) {
   commit = status.commit.value();
 }
 
+// A failed disk may not have stored pages that the kernel still has in memory. After a power loss they look damaged.
+bool Checks::may_be_damaged(const SimNode& node, const Place& place) {
+  return cluster_.bit_rot().has_struck(node.id(), place) || node.had_disk_error();
+}
+
 void Checks::look_at_replica(SimNode& node, const Place& place) {
   const std::shared_ptr<replication::Partition> partition = node.find(place.first, place.second);
   if (partition == nullptr) return;
@@ -142,8 +147,7 @@ void Checks::look_at_replica(SimNode& node, const Place& place) {
     cluster_.truth().started_over(place, at->log_start.value());
   }
   if (is_opened) seen = {.partition = partition, .may_be_cut = seen.may_be_cut};
-  // A failed disk may not have stored pages that the kernel still has in memory. After a power loss they look damaged.
-  const bool may_mend = cluster_.bit_rot().has_struck(node.id(), place) || node.had_disk_error();
+  const bool may_mend = may_be_damaged(node, place);
   // A replica that is not in sync may have to begin the copy of a compacted log again.
   const bool is_compacted = cluster_.topic(place.first).is_compacted || cluster_.topic(place.first).is_internal();
   const uint64_t refetches = node.run()->replication_metrics().refetches.value();
@@ -244,7 +248,8 @@ bool Checks::are_mended() {
     for (int32_t p = 0; p < topic.partitions; ++p) {
       const Place place{topic.name, p};
       for (const BrokerId id : cluster_.state(place)->replicas) {
-        if (cluster_.bit_rot().has_struck(id, place) && !is_readable(cluster_.node(id), place)) return false;
+        SimNode& node = cluster_.node(id);
+        if (may_be_damaged(node, place) && !is_readable(node, place)) return false;
       }
     }
   }

@@ -25,7 +25,7 @@ class Checks {
 
   void image_seen(BrokerId broker, const metadata::ClusterImage& image);
   void look();  // at everything, between two steps
-  // Whether replicas in which bits flipped can read all that they have: now at the latest they find out.
+  // Whether replicas that may be damaged can read all that they have: now at the latest they find out.
   bool are_mended();
   // An election has given up records of that partition: replicas that have them are cut.
   void given_up(const Place& place);
@@ -41,6 +41,7 @@ class Checks {
   void look_at_in_sync_set(const Place& place);
   void look_at_quorum(SimNode& node);
   // Whether a reader of all of it gets to its end.
+  bool may_be_damaged(const SimNode& node, const Place& place);
   bool is_readable(SimNode& node, const Place& place);
   void compare_replicas(const SimTopic& topic, const Place& place);
   std::map<int64_t, Stored> content_of(SimNode& node, const Place& place);  // all of it
