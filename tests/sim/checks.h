@@ -40,8 +40,8 @@ class Checks {
   void look_at_replica(SimNode& node, const Place& place);
   void look_at_in_sync_set(const Place& place);
   void look_at_quorum(SimNode& node);
-  // Whether a reader of all of it gets to its end.
   bool may_be_damaged(const SimNode& node, const Place& place);
+  // Whether a reader of all of it gets to its end.
   bool is_readable(SimNode& node, const Place& place);
   void compare_replicas(const SimTopic& topic, const Place& place);
   std::map<int64_t, Stored> content_of(SimNode& node, const Place& place);  // all of it
