@@ -3,10 +3,10 @@
 import unittest
 
 # This comes first, because it switches to the newer clients.
-from backup_test_support import ARCHIVED_RECORDS, LASTING_PACKS, UNTIERED, BackupTest, time_text
+from tests.backup.backup_test_support import ARCHIVED_RECORDS, LASTING_PACKS, UNTIERED, BackupTest, time_text
 
-from cluster_test_support import ON_THREE, value
-from tiered import LATEST, eventually, metric
+from tests.support.cluster_test_support import ON_THREE, value
+from tests.support.tiered import LATEST, eventually, metric
 
 
 class Faults(BackupTest):

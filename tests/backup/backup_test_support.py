@@ -3,11 +3,11 @@
 import datetime
 import time
 
-from tiered_test_support import PROPERTIES, TieredTest  # This comes first, because it switches to the newer clients.
+from tests.tiers.tiered_test_support import PROPERTIES, TieredTest  # This comes first, because it switches to the newer clients.
 
 from confluent_kafka import OFFSET_BEGINNING, KafkaError
-from harness import until
-from tiered import LATEST, eventually, metric, new_cluster_id
+from tests.support.harness import until
+from tests.support.tiered import LATEST, eventually, metric, new_cluster_id
 
 NAME = "shop/orders"
 ARCHIVED_RECORDS = 4500  # This many records move from packs to the archive of their partition.

@@ -6,15 +6,15 @@ import time
 import unittest
 
 # This comes first, because it switches to the newer clients.
-from backup_test_support import ARCHIVED_RECORDS, COMPACTED, LASTING_PACKS, NAME, UNTIERED, BackupTest, time_text
+from tests.backup.backup_test_support import ARCHIVED_RECORDS, COMPACTED, LASTING_PACKS, NAME, UNTIERED, BackupTest, time_text
 
-from admin_wire import BROKER, GROUP, Admin
-from cluster_test_support import ON_ONE_EACH, ON_THREE, value
+from tests.support.admin_wire import BROKER, GROUP, Admin
+from tests.support.cluster_test_support import ON_ONE_EACH, ON_THREE, value
 from confluent_kafka import TopicPartition
-from harness import CLUSTER_ID, WAIT_SECONDS_MAX, until
-from secure import AUTHORIZER, Client, Refused, acl, add_listeners, error_codes
-from store_proxy import StoreProxy
-from tiered import EARLIEST, EARLIEST_LOCAL, LATEST, eventually
+from tests.support.harness import CLUSTER_ID, WAIT_SECONDS_MAX, until
+from tests.support.secure import AUTHORIZER, Client, Refused, acl, add_listeners, error_codes
+from tests.support.store_proxy import StoreProxy
+from tests.support.tiered import EARLIEST, EARLIEST_LOCAL, LATEST, eventually
 
 COORDINATOR_NOT_AVAILABLE = 15
 

@@ -62,29 +62,12 @@ import subprocess
 import sys
 import time
 
-TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path[:0] = [str(TESTS / "conformance"), str(TESTS / "e2e/containers")]
-import beside_kafka  # noqa: E402
-import clusters  # noqa: E402
-import costs  # noqa: E402
-import curves  # noqa: E402
-import delays  # noqa: E402
-import encrypted  # noqa: E402
-import engine  # noqa: E402
-import failover  # noqa: E402
-import harness  # noqa: E402
-import image  # noqa: E402
-import mirrors  # noqa: E402
-import partitions  # noqa: E402
-import queues  # noqa: E402
-import reactions  # noqa: E402
-import scaling  # noqa: E402
-import threads  # noqa: E402
-import upkeep  # noqa: E402
-import uring  # noqa: E402
-import versus  # noqa: E402
-from programs import cpu_seconds, load, resident_mib  # noqa: E402
-from wire import API_VERSIONS, CREATE_TOPICS, METADATA, PRODUCE, Closed, Wire, batch, metadata, produce, text  # noqa: E402
+from tests.bench import (beside_kafka, clusters, costs, curves, delays, encrypted, failover, image, mirrors, partitions, queues, reactions,
+                         scaling, threads, upkeep, uring, versus)
+from tests.containers import engine
+from tests.support import harness
+from tests.bench.programs import cpu_seconds, load, resident_mib
+from tests.support.wire import API_VERSIONS, CREATE_TOPICS, METADATA, PRODUCE, Closed, Wire, batch, metadata, produce, text
 
 PLOTS = harness.TOP / "build/plots"
 RECORDED = harness.TOP / "docs/plots/versus.json"
@@ -223,7 +206,7 @@ def write(name, figures):
 
 
 def plotted(arguments: argparse.Namespace) -> None:
-    import plots  # other parts run with the newer clients, whose environment lacks Matplotlib
+    from tests.bench import plots  # other parts run with the newer clients, whose environment lacks Matplotlib
     if arguments.versus:
         name = "versus-tuned" if arguments.tuned else "versus"
         results = versus.measured(arguments.versus, arguments.rounds, arguments.work, arguments.tuned)
@@ -289,17 +272,15 @@ def main():
     harness.BINARIES = arguments.bin_directory.resolve()
     harness.Broker.program = harness.BINARIES / "millrace-broker"
     if arguments.tiers:
-        import tiers  # The import ends the program if MinIO is missing, which the other parts do not need.
+        from tests.bench import tiers  # The import ends the program if MinIO is missing, which the other parts do not need.
         return write("tiers.json", tiers.measured(arguments))
     if arguments.mirror:
         return write("mirror.json", mirrors.measured(arguments))
     if arguments.schemas:
-        sys.path.append(str(TESTS / "schemas"))
-        import schemas  # The import restarts the program with the newer clients.
+        from tests.bench import schemas  # The import restarts the program with the newer clients.
         return write("schemas.json", schemas.measured(arguments))
     if arguments.connect:
-        sys.path.append(str(TESTS / "connect"))
-        import connectors  # The import reads harness.BINARIES.
+        from tests.bench import connectors  # The import reads harness.BINARIES.
         results = connectors.measured(arguments)
         write("connect.json", results)
         sys.exit("\n".join(connectors.misses(results)) or None)

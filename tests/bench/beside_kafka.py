@@ -7,11 +7,9 @@ import pathlib
 import subprocess
 import uuid
 
-import apache_kafka
-import harness
-import java
-import joining
-from messages import Connection
+from tests.support import apache_kafka, harness, java
+from tests.bench import joining
+from tests.support.messages import Connection
 
 PARTS = ("transactions", "overhead", "joining")
 PARTITIONS = 4
@@ -37,7 +35,7 @@ class Parts:
 
     def __init__(self, stack):
         self.stack, self.wide_topics = stack, {}
-        libraries = java.class_path(harness.TOP / "tests/conformance/streams")
+        libraries = java.class_path(harness.TOP / "tests/streams")
         command = ["java", "-Xms512M", "-Xmx512M", "-cp", libraries, pathlib.Path(__file__).with_name("Producers.java")]
         self.producers = stack.enter_context(subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True))
 

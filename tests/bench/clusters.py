@@ -6,10 +6,10 @@ import struct
 import threading
 import time
 
-import harness
-from programs import warm_memory
-from wire import (ALTER_PARTITION_REASSIGNMENTS, CREATE_TOPICS, ELECT_LEADERS, METADATA, PRODUCE, Wire, batch, described, elect_preferred, metadata,
-                  produce, reassign, text)
+from tests.support import harness
+from tests.bench.programs import warm_memory
+from tests.support.wire import (ALTER_PARTITION_REASSIGNMENTS, CREATE_TOPICS, ELECT_LEADERS, METADATA, PRODUCE, Wire, batch, described,
+                                elect_preferred, metadata, produce, reassign, text)
 
 PRODUCE_BYTES = 200_000_000
 LATENCY_REQUESTS = 5_000

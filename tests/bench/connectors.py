@@ -13,9 +13,9 @@ import time
 from collections.abc import Callable
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, Producer, TopicPartition
-from harness import until
-from programs import cpu_seconds, is_wanted, print_rounds, resident_mib
-from support import FILE_SINK, FILE_SOURCE, STRINGS, Json, LocalConnect, connector, ready, resource
+from tests.support.harness import until
+from tests.bench.programs import cpu_seconds, is_wanted, print_rounds, resident_mib
+from tests.connect.support import FILE_SINK, FILE_SOURCE, STRINGS, Json, LocalConnect, connector, ready, resource
 
 Figures = dict[str, float]
 SINKS = ("sink-0", "sink-1", "sink-2")  # With one source, each of two workers gets two tasks, and so at least one sink.

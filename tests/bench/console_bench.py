@@ -8,18 +8,15 @@ It prints the time until Chromium shows each page, the speed of searches, and th
 import contextlib
 import functools
 import json
-import pathlib
 import statistics
-import sys
 import tempfile
 import time
 from typing import Any
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "conformance"))
-from browser import Browser
-from console import Console
-from harness import BINARIES, TOP, run, until
-from secure import Client, error_codes
+from tests.console.browser import Browser
+from tests.console.console import Console
+from tests.support.harness import BINARIES, TOP, run, until
+from tests.support.secure import Client, error_codes
 
 COUNT, BATCH, ROUNDS = 10_000, 500, 5
 # What each page shows once it has its figures.

@@ -13,10 +13,10 @@ import tempfile
 import time
 from collections.abc import Callable
 
-import harness
-import versus
-from programs import is_wanted
-from versus import Figures, Side
+from tests.support import harness
+from tests.bench import versus
+from tests.bench.programs import is_wanted
+from tests.bench.versus import Figures, Side
 
 ATTACH_SECONDS = 0.5
 # The first match counts. A sample in the kernel counts by its whole stack, and another one by its innermost function.

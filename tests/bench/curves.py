@@ -7,13 +7,12 @@ import statistics
 import uuid
 from collections.abc import Callable
 
-import harness
-import partitions
-import versus
-from messages import Connection, Layout
-from programs import is_wanted, load, requests, warm_memory
-from versus import Figures, Side
-from wire import frame
+from tests.support import harness
+from tests.bench import partitions, versus
+from tests.support.messages import Connection, Layout
+from tests.bench.programs import is_wanted, load, requests, warm_memory
+from tests.bench.versus import Figures, Side
+from tests.support.wire import frame
 
 SECONDS = 2
 CONNECTIONS = (1, 10, 100, 1000, 10_000)

@@ -17,7 +17,7 @@ import time
 from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 
-import harness
+from tests.support import harness
 
 # The addresses of opened(). All addresses are in the range for benchmarks of RFC 2544.
 LOCAL_DIRECT_HOST, DIRECT_HOST, DELAYED_HOST = "198.19.0.1", "198.19.0.2", "198.18.1.2"

@@ -9,15 +9,12 @@ from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 
-import apache_kafka
-import costs
-import delayed_link
-import harness
-import versus
-from beside_kafka import KAFKA_PROPERTIES
-from delayed_link import Network, Node
-from programs import cpu_seconds, is_wanted, load, warm_memory
-from versus import Figures, Results, Side, Topic
+from tests.support import apache_kafka, harness
+from tests.bench import costs, delayed_link, versus
+from tests.bench.beside_kafka import KAFKA_PROPERTIES
+from tests.bench.delayed_link import Network, Node
+from tests.bench.programs import cpu_seconds, is_wanted, load, warm_memory
+from tests.bench.versus import Figures, Results, Side, Topic
 
 ZONES, ZONE_MS, DISTANT_MS = 3, 2, 40
 CONGESTION_CONTROL, SEND_BUFFER_BYTES = "cubic", "4096 16384 4194304"  # the defaults of Linux

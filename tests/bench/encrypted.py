@@ -6,12 +6,11 @@ import pathlib
 import subprocess
 from collections.abc import Callable, Iterator
 
-import apache_kafka
-import harness
-from beside_kafka import KAFKA_PROPERTIES, new_topic
-from programs import cpu_seconds, requests
-from secure import Keys, add_listeners, new_file
-from wire import API_VERSIONS, frame
+from tests.support import apache_kafka, harness
+from tests.bench.beside_kafka import KAFKA_PROPERTIES, new_topic
+from tests.bench.programs import cpu_seconds, requests
+from tests.support.secure import Keys, add_listeners, new_file
+from tests.support.wire import API_VERSIONS, frame
 
 RECORDS, RECORD_BYTES = 500_000, 1024
 CONNECTIONS, STORM_SECONDS_MAX = 1000, 60

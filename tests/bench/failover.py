@@ -10,11 +10,9 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 
-import apache_kafka
-import clusters
-import harness
-import java
-from wire import METADATA, PRODUCE, Wire, batch, described, metadata, produce, produced
+from tests.support import apache_kafka, harness, java
+from tests.bench import clusters
+from tests.support.wire import METADATA, PRODUCE, Wire, batch, described, metadata, produce, produced
 
 TOPIC = "failover"
 PAUSE_SECONDS = 0.002  # between two records, and between two probes
@@ -124,11 +122,11 @@ def failures(cluster: harness.Cluster, rounds: int) -> Iterator[dict[str, float]
     if reason := apache_kafka.missing():
         print(f"SKIPPED: failover with Java: {reason}", flush=True)
     else:
-        libraries = java.class_path(harness.TOP / "tests/conformance/streams")
+        libraries = java.class_path(harness.TOP / "tests/streams")
         clients["Java", "kill"] = functools.partial(with_java, libraries, {})
         clients["Java with short timeouts", "hang"] = functools.partial(with_java, libraries, JAVA_SETTINGS)
     with contextlib.suppress(SystemExit):  # from harness.skip(), which says what is missing
-        import go_clients_test
+        from tests.clients import go_clients_test
         go_clients_test.build()
         clients["franz-go with short timeouts", "hang"] = functools.partial(with_franz_go, str(go_clients_test.PROGRAM))
     clusters.create(cluster.bootstrap, [TOPIC], 1, 3)

@@ -6,9 +6,9 @@ import socket
 import subprocess
 import time
 
-from engine import IMAGE, docker
-from harness import free_ports
-from wire import METADATA, Closed, Wire, metadata
+from tests.containers.engine import IMAGE, docker
+from tests.support.harness import free_ports
+from tests.support.wire import METADATA, Closed, Wire, metadata
 
 ANSWER_SECONDS_MAX = 30
 SLOW_SECONDS = 2

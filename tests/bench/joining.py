@@ -9,9 +9,9 @@ import time
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 
-from harness import until
-from messages import ERRORS, Connection
-from wire import text
+from tests.support.harness import until
+from tests.support.messages import ERRORS, Connection
+from tests.support.wire import text
 
 PARTITIONS = 1000  # a multiple of each number of members
 SECONDS_MAX = 120

@@ -8,13 +8,11 @@ import urllib.error
 import urllib.request
 from collections.abc import Iterator
 
-import apache_kafka
-import harness
-import java
-from mirror_source import PARTITIONS, WAIT_SECONDS_MAX
+from tests.support import apache_kafka, harness, java
+from tests.bench.mirror_source import PARTITIONS, WAIT_SECONDS_MAX
 
 MIRROR = "bench"
-CONNECT = harness.TOP / "tests/conformance/suites/connect"
+CONNECT = harness.TOP / "tests/connect/debezium"
 
 
 def run_mirror(target: str, verb: str, *options: str) -> None:

@@ -9,10 +9,9 @@ import struct
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
-import apache_kafka
-import harness
-from delayed_link import DELAYED_HOST, DIRECT_HOST, Link
-from messages import Connection
+from tests.support import apache_kafka, harness
+from tests.bench.delayed_link import DELAYED_HOST, DIRECT_HOST, Link
+from tests.support.messages import Connection
 
 PARTITIONS, RECORD_BYTES = 8, 1024
 BATCH_RECORDS = 125  # nearly the 128 KiB of the OpenMessaging benchmark

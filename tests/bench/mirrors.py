@@ -10,17 +10,13 @@ import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 
-import apache_kafka
-import clusters
-import delayed_link
-import harness
-import java
-import mirror_source
-from messages import ERRORS, Connection
-from mirror_copiers import CONNECT, Mirror, MirrorMaker, run_mirror
-from mirror_source import DEFAULT_SEND_BUFFER_BYTES, PARTITIONS, RECORD_BYTES, WAIT_SECONDS_MAX, Backlog, Source, end_offsets
-from programs import anonymous_mib, cpu_seconds, is_wanted, paced, print_rounds, warm_memory
-from wire import batch
+from tests.support import apache_kafka, harness, java
+from tests.bench import clusters, delayed_link, mirror_source
+from tests.support.messages import ERRORS, Connection
+from tests.bench.mirror_copiers import CONNECT, Mirror, MirrorMaker, run_mirror
+from tests.bench.mirror_source import DEFAULT_SEND_BUFFER_BYTES, PARTITIONS, RECORD_BYTES, WAIT_SECONDS_MAX, Backlog, Source, end_offsets
+from tests.bench.programs import anonymous_mib, cpu_seconds, is_wanted, paced, print_rounds, warm_memory
+from tests.support.wire import batch
 
 Figures = dict[str, float]
 Copier = Mirror | MirrorMaker

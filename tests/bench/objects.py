@@ -6,10 +6,10 @@ import statistics
 import subprocess
 import time
 
-import harness
-from memory_store import MemoryStore
-from store_proxy import StoreProxy
-from tiered import EARLIEST_LOCAL, LATEST, Topic, connect, eventually
+from tests.support import harness
+from tests.bench.memory_store import MemoryStore
+from tests.support.store_proxy import StoreProxy
+from tests.support.tiered import EARLIEST_LOCAL, LATEST, Topic, connect, eventually
 
 OBJECT_BYTES, RECORD_BYTES = 1024, 500
 LATENCY_SECONDS = 0.065, 0.065  # A random latency would hide the differences between a few requests.

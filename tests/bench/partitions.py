@@ -4,11 +4,11 @@ import contextlib
 import time
 from collections.abc import Callable, Iterator
 
-import harness
-import plain_file
-from messages import Connection
-from programs import is_wanted, resident_mib
-from wire import batch
+from tests.support import harness
+from tests.bench import plain_file
+from tests.support.messages import Connection
+from tests.bench.programs import is_wanted, resident_mib
+from tests.support.wire import batch
 
 COUNTS = (100, 2000, 20_000)
 OF_A_TOPIC_MAX = 100

@@ -7,8 +7,8 @@ import matplotlib
 from matplotlib.figure import Figure
 from matplotlib.ticker import EngFormatter, FormatStrFormatter, NullFormatter
 
-from curves import Curve
-from versus import OPEN_MESSAGING, SUSTAINED, Results, all_ratios, sustains
+from tests.bench.curves import Curve
+from tests.bench.versus import OPEN_MESSAGING, SUSTAINED, Results, all_ratios, sustains
 
 COLOURS = {"Millrace": "#0b6fa4", "Apache Kafka": "#c4560c", "other": "#666666"}
 LINEAR = ("brokers", "partitions", "records/s")  # their cost should be proportional to their number

@@ -10,7 +10,7 @@ import tempfile
 import time
 from collections.abc import Iterable
 
-import harness
+from tests.support import harness
 
 
 def status_mib(pid: int, field: str) -> float:

@@ -13,14 +13,13 @@ import uuid
 from collections.abc import Callable, Iterator
 from functools import partial
 
-import apache_kafka
-import harness
-import versus
-from messages import SCHEMAS, Connection
-from share_wire import Message, Record, ShareAdmin, ShareConsumer, encode_batch, ranges
-from programs import is_wanted
-from versus import Figures, Results, Side
-from wire import PRODUCE, Wire, produce, produced
+from tests.support import apache_kafka, harness
+from tests.bench import versus
+from tests.support.messages import SCHEMAS, Connection
+from tests.support.share_wire import Message, Record, ShareAdmin, ShareConsumer, encode_batch, ranges
+from tests.bench.programs import is_wanted
+from tests.bench.versus import Figures, Results, Side
+from tests.support.wire import PRODUCE, Wire, produce, produced
 
 RECORDS, TOOL_RECORDS, KEYS = 3_000_000, 1_000_000, 1000
 VALUE, BATCH_RECORDS = b"x" * 100, 125  # A batch has nearly the 16 KiB of Java's producer.

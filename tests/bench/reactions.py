@@ -8,10 +8,10 @@ import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
-import clusters
-import harness
-from messages import Connection
-from wire import API_VERSIONS, PRODUCE, Wire, batch, produce, produced
+from tests.bench import clusters
+from tests.support import harness
+from tests.support.messages import Connection
+from tests.support.wire import API_VERSIONS, PRODUCE, Wire, batch, produce, produced
 
 NOT_LEADER_OR_FOLLOWER = 6
 CONNECTIONS_MAX, FLOODS, FLOOD_CONNECTIONS = 40, 30, 50

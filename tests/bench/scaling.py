@@ -9,14 +9,13 @@ import json
 import os
 import statistics
 import subprocess
-import sys
 import threading
 import time
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from typing import Any
 
-import harness
+from tests.support import harness
 
 CPU_LIMIT = "100m"
 RECORD_BYTES = 1000
@@ -42,8 +41,7 @@ class Timeline:
 
 class Cluster:
     def __init__(self, name: str, spec: Json) -> None:
-        sys.path.insert(0, str(harness.TOP / "tests/e2e/kubernetes"))
-        import kubectl  # it ends the program without a Kubernetes cluster
+        from tests.kubernetes import kubectl  # it ends the program without a Kubernetes cluster
 
         self.kube, self.name = kubectl, name
         self.manifest = {"apiVersion": "millrace.dev/v1alpha1", "kind": "KafkaCluster", "metadata": {"name": name}, "spec": {

@@ -6,7 +6,7 @@ import struct
 import time
 
 import cramjam
-from wire import batch, crc32c
+from tests.support.wire import batch, crc32c
 
 FORMATS = ("AVRO", "PROTOBUF", "JSON")
 NOUNS = ("account", "address", "basket", "carrier", "customer", "discount", "invoice", "order", "parcel", "payment", "product", "refund")

@@ -14,13 +14,13 @@ import sys
 import time
 from collections.abc import Callable, Iterator
 
-from support import Kafka, Rest, with_registry  # This comes first, because it switches to the newer clients.
+from tests.schemas.support import Kafka, Rest, with_registry  # This comes first, because it switches to the newer clients.
 
-import clusters
-import harness
-from programs import cpu_seconds, is_wanted, print_rounds, requests, resident_mib, status_mib, warm_memory
-from schema_samples import BATCH_BYTES, FORMATS, compact, records, schema
-from wire import PRODUCE, Wire, frame, produce, produced
+from tests.bench import clusters
+from tests.support import harness
+from tests.bench.programs import cpu_seconds, is_wanted, print_rounds, requests, resident_mib, status_mib, warm_memory
+from tests.bench.schema_samples import BATCH_BYTES, FORMATS, compact, records, schema
+from tests.support.wire import PRODUCE, Wire, frame, produce, produced
 
 Figures = dict[str, float]
 Version = tuple[str, int, int]  # the format, the subject's number and the version

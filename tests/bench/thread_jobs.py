@@ -7,13 +7,13 @@ import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
-import curves
-import harness
-from memory_store import MemoryStore
-from programs import is_wanted
-from thread_usage import Usage, seconds_of, usage
-from tiered import Topic, connect, eventually, metric
-from versus import Figures, Side
+from tests.bench import curves
+from tests.support import harness
+from tests.bench.memory_store import MemoryStore
+from tests.bench.programs import is_wanted
+from tests.bench.thread_usage import Usage, seconds_of, usage
+from tests.support.tiered import Topic, connect, eventually, metric
+from tests.bench.versus import Figures, Side
 
 PARTITIONS, RECORDS, RECORD_BYTES, KEYS = 8, 40_000, 1024, 4000  # records and keys of each partition
 SEGMENT_BYTES = 16 << 20

@@ -9,7 +9,7 @@ import subprocess
 import time
 from collections.abc import Iterator
 
-from costs import ATTACH_SECONDS
+from tests.bench.costs import ATTACH_SECONDS
 
 Usage = dict[int, tuple[str, float]]  # the name and the CPU seconds, by thread ID
 WAITS, CALLS = "syscalls:sys_enter_futex", "syscalls:sys_exit_futex"

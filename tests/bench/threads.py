@@ -7,11 +7,10 @@ import contextlib
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 
-import thread_jobs
-import versus
-from programs import is_wanted, load, requests, warm_memory
-from thread_usage import CALLS, WAITS, Usage, can_count_futexes, futexes, seconds_of, usage
-from versus import Figures, Side, Topic
+from tests.bench import thread_jobs, versus
+from tests.bench.programs import is_wanted, load, requests, warm_memory
+from tests.bench.thread_usage import CALLS, WAITS, Usage, can_count_futexes, futexes, seconds_of, usage
+from tests.bench.versus import Figures, Side, Topic
 
 PARTITIONS = 48
 POOLS = ("reactor", "replication")

@@ -18,13 +18,13 @@ import sys
 import tempfile
 import time
 
-import harness
-from admin_wire import BROKER, Admin
-from minio import BUCKET, Minio
-from objects import many_objects
-from programs import cpu_seconds, warm_memory
-from store_proxy import StoreProxy
-from tiered import EARLIEST_LOCAL, EARLIEST_PENDING_UPLOAD, LATEST, Topic, connect, erase_disk, eventually, metric, new_cluster_id
+from tests.support import harness
+from tests.support.admin_wire import BROKER, Admin
+from tests.support.minio import BUCKET, Minio
+from tests.bench.objects import many_objects
+from tests.bench.programs import cpu_seconds, warm_memory
+from tests.support.store_proxy import StoreProxy
+from tests.support.tiered import EARLIEST_LOCAL, EARLIEST_PENDING_UPLOAD, LATEST, Topic, connect, erase_disk, eventually, metric, new_cluster_id
 
 MB, MIB = 1_000_000, 1 << 20
 LATENCY_SECONDS = 0.03, 0.1

@@ -7,10 +7,10 @@ import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 
-import clusters
-import harness
-from messages import Connection
-from programs import load
+from tests.bench import clusters
+from tests.support import harness
+from tests.support.messages import Connection
+from tests.bench.programs import load
 
 RATE, RECORD_BYTES = 5000, 1024
 BULK_RECORDS, KEYS = 500_000, 50_000  # the topic on which the upkeep works

@@ -5,10 +5,9 @@ import os
 import tempfile
 from collections.abc import Iterator
 
-import costs
-import harness
-import versus
-from versus import Figures
+from tests.bench import costs, versus
+from tests.support import harness
+from tests.bench.versus import Figures
 
 SECONDS = 2
 CONNECTIONS = (1, 8, 64)

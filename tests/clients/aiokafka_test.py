@@ -3,7 +3,7 @@
 import asyncio
 import unittest
 
-from harness import NO_NEWER_CLIENTS, BrokerTest, skip, use_newer_clients
+from tests.support.harness import NO_NEWER_CLIENTS, BrokerTest, skip, use_newer_clients
 
 use_newer_clients()
 try:

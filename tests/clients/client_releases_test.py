@@ -6,9 +6,9 @@ import subprocess
 import sys
 import unittest
 
-import javascript_clients_test
-import npm
-from harness import NEWER_CLIENTS, NO_NEWER_CLIENTS, SKIPPED, TOP, has_newer_clients, run
+from tests.clients import javascript_clients_test
+from tests.support import npm
+from tests.support.harness import NEWER_CLIENTS, NO_NEWER_CLIENTS, SKIPPED, TOP, has_newer_clients, run
 
 HERE = pathlib.Path(__file__).parent
 OLDER_AIOKAFKA = "0.11.0"
@@ -24,11 +24,11 @@ class OlderKafkaJsLogins(javascript_clients_test.KafkaJsLogins):
 
 
 class OtherReleases(unittest.TestCase):
-    def passes(self, python, file, **environment):
-        code = subprocess.run([python, "-B", HERE.parent / file], env={**os.environ, **environment}, timeout=FILE_SECONDS_MAX).returncode
+    def passes(self, python, module, **environment):
+        code = subprocess.run([python, "-B", "-m", f"tests.{module}", "-v"], cwd=TOP, env={**os.environ, **environment}, timeout=FILE_SECONDS_MAX).returncode
         if code == SKIPPED:
-            self.skipTest(f"{file} has printed the reason")
-        self.assertEqual(code, 0, f"{file} has failed: its output is above")
+            self.skipTest(f"{module} has printed the reason")
+        self.assertEqual(code, 0, f"{module} has failed: its output is above")
 
     def newer_python(self):
         if not has_newer_clients():
@@ -36,7 +36,7 @@ class OtherReleases(unittest.TestCase):
         return NEWER_CLIENTS / "bin/python"
 
     def test_older_franz_go_sarama_and_kafka_go(self):
-        self.passes(sys.executable, "go_clients_test.py", MILLRACE_GO_RELEASES="older")
+        self.passes(sys.executable, "clients.go_clients_test", MILLRACE_GO_RELEASES="older")
 
     def test_older_aiokafka(self):
         python, into = self.newer_python(), TOP / f"build/aiokafka-{OLDER_AIOKAFKA}"
@@ -44,12 +44,12 @@ class OtherReleases(unittest.TestCase):
             pip = run(python, "-m", "pip", "install", "--retries=2", "--timeout=20", "--target", into, f"aiokafka=={OLDER_AIOKAFKA}", check=False)
             if pip.returncode != 0:
                 self.skipTest(f"aiokafka {OLDER_AIOKAFKA} could not be installed: {pip.stderr.decode()[-300:]}")
-        self.passes(python, "aiokafka_test.py", PYTHONPATH=into)
+        self.passes(python, "clients.aiokafka_test", PYTHONPATH=into)
 
     def test_current_confluent_kafka(self):
         """The copy on three brokers sometimes hangs in the client: see docs/reference/compatibility.md."""
-        for file in ("confluent_test.py", "transactions_test.py"):
-            self.passes(self.newer_python(), file)
+        for module in ("clients.confluent_test", "transactions.transactions_test"):
+            self.passes(self.newer_python(), module)
 
 
 if __name__ == "__main__":

@@ -6,7 +6,7 @@ import pathlib
 import tempfile
 import unittest
 
-from harness import BINARIES, BrokerTest, real_text, run, skip
+from tests.support.harness import BINARIES, BrokerTest, real_text, run, skip
 
 ROUNDTRIP = pathlib.Path(os.environ.get("MILLRACE_ROUNDTRIP", BINARIES.parent / "tests/roundtrip"))
 RECORDS = int(os.environ.get("MILLRACE_ROUNDTRIP_RECORDS", 1_000_000))

@@ -7,8 +7,8 @@ import pathlib
 import shutil
 import unittest
 
-from harness import BrokerTest, Cluster, run, skip
-from npm_librdkafka import MODULES, SOURCES, build_library
+from tests.support.harness import BrokerTest, Cluster, run, skip
+from tests.clients.npm_librdkafka import MODULES, SOURCES, build_library
 
 RELEASES = [MODULES / "current", MODULES / "older"]
 NODE_HEADERS = pathlib.Path(shutil.which("node")).resolve().parents[1] / "include/node"

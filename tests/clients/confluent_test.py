@@ -6,8 +6,8 @@ import threading
 import time
 import unittest
 
-from harness import BrokerTest, skip, until
-from logins import RECORDS, Logins
+from tests.support.harness import BrokerTest, skip, until
+from tests.clients.logins import RECORDS, Logins
 
 try:
     from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition, OFFSET_BEGINNING

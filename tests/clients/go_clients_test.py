@@ -8,8 +8,8 @@ import subprocess
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from harness import TOP, BrokerTest, Cluster, run, skip
-from logins import Logins
+from tests.support.harness import TOP, BrokerTest, Cluster, run, skip
+from tests.clients.logins import Logins
 
 if not shutil.which("go"):
     skip("go is missing: install Go 1.26 or newer")

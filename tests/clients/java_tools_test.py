@@ -4,8 +4,8 @@ import re
 import struct
 import unittest
 
-from harness import BINARIES, KAFKA_TOOL, BrokerTest, need_kafka_tools, real_text, run
-from wire import FETCH, Wire, fetch
+from tests.support.harness import BINARIES, KAFKA_TOOL, BrokerTest, need_kafka_tools, real_text, run
+from tests.support.wire import FETCH, Wire, fetch
 
 need_kafka_tools()
 LINES = 1_000_000

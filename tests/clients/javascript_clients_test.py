@@ -5,9 +5,9 @@ import subprocess
 import threading
 import unittest
 
-import npm
-from harness import BrokerTest
-from logins import Logins
+from tests.support import npm
+from tests.support.harness import BrokerTest
+from tests.clients.logins import Logins
 
 SOURCES = pathlib.Path(__file__).parent / "javascript"
 SCENARIO_SECONDS_MAX = 150

@@ -3,7 +3,7 @@
 import json
 import unittest
 
-from harness import BrokerTest, need, real_text, run
+from tests.support.harness import BrokerTest, need, real_text, run
 
 need("kcat", "kcat")
 

@@ -4,8 +4,8 @@ import dataclasses
 import os
 from concurrent.futures import ThreadPoolExecutor
 
-from harness import run, until
-from secure import AUTHORIZER, Client, Issuer, Keys, acl, error_codes, key_set, new_file, secure_broker
+from tests.support.harness import run, until
+from tests.support.secure import AUTHORIZER, Client, Issuer, Keys, acl, error_codes, key_set, new_file, secure_broker
 
 CERTIFICATE = "certificate"
 USERS = {"PLAIN": "paul", "SCRAM-SHA-256": "sam", "SCRAM-SHA-512": "sue", "OAUTHBEARER": "olga", CERTIFICATE: "CN=anna"}

@@ -4,7 +4,7 @@ import os
 import pathlib
 import subprocess
 
-import npm
+from tests.support import npm
 
 SOURCES = pathlib.Path(__file__).parent / "confluent_javascript"
 MODULES = npm.install(SOURCES) / "node_modules"

@@ -17,9 +17,9 @@ import threading
 import unittest
 import urllib.request
 
-import wire
-from harness import BINARIES, Cluster, free_ports, run, until
-from secure import AUTHORIZER, OPERATIONS, Client, Refused, add_listeners, error_codes, new_file
+from tests.support import wire
+from tests.support.harness import BINARIES, Cluster, free_ports, run, until
+from tests.support.secure import AUTHORIZER, OPERATIONS, Client, Refused, add_listeners, error_codes, new_file
 
 DONE, FAILED, USAGE = 0, 1, 2
 TRANSACTIONAL = 0x10  # an attribute of batches

@@ -10,7 +10,7 @@ import threading
 import time
 import unittest
 
-from harness import BINARIES, Broker, BrokerTest, Cluster, free_ports, run, until
+from tests.support.harness import BINARIES, Broker, BrokerTest, Cluster, free_ports, run, until
 
 DONE, FAILED, USAGE = 0, 1, 2
 

@@ -9,7 +9,7 @@ import threading
 import unittest
 import urllib.error
 
-from harness import BINARIES, Broker, Cluster, run, until
+from tests.support.harness import BINARIES, Broker, Cluster, run, until
 
 MILLRACE = str(BINARIES / "millrace")
 DONE, FAILED, USAGE = 0, 1, 2

@@ -7,8 +7,8 @@ import subprocess
 import time
 import unittest
 
-from harness import BINARIES, until
-from secure import AUTHORIZER, Client, Issuer, Keys, acl, key_set, new_file, secure_broker
+from tests.support.harness import BINARIES, until
+from tests.support.secure import AUTHORIZER, Client, Issuer, Keys, acl, key_set, new_file, secure_broker
 
 DONE, FAILED, USAGE = 0, 1, 2
 AUTHORITY, STRANGER = Keys("/CN=authority"), Keys("/CN=stranger")

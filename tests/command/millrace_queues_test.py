@@ -9,9 +9,9 @@ import tempfile
 import time
 import unittest
 
-from harness import BINARIES, WAIT_SECONDS_MAX, Broker, BrokerTest, Cluster, run, until
-from secure import AUTHORIZER, Client, acl
-from share_wire import ShareConsumer
+from tests.support.harness import BINARIES, WAIT_SECONDS_MAX, Broker, BrokerTest, Cluster, run, until
+from tests.support.secure import AUTHORIZER, Client, acl
+from tests.support.share_wire import ShareConsumer
 
 DONE, FAILED, USAGE = 0, 1, 2
 ENABLE = "errors.deadletterqueue.group.enable=true"

@@ -2,8 +2,8 @@
 
 import unittest
 
-from harness import BINARIES, need, run
-from skips import require
+from tests.support.harness import BINARIES, need, run
+from tests.support.skips import require
 
 
 class Completion(unittest.TestCase):

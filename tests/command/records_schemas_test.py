@@ -7,9 +7,9 @@ import time
 import unittest
 import uuid
 
-from console import Console
-from harness import BINARIES, NO_NEWER_CLIENTS, WAIT_SECONDS_MAX, BrokerTest, free_ports, run, skip, until, use_newer_clients
-from mock_registry import MockRegistry
+from tests.console.console import Console
+from tests.support.harness import BINARIES, NO_NEWER_CLIENTS, WAIT_SECONDS_MAX, BrokerTest, free_ports, run, skip, until, use_newer_clients
+from tests.console.mock_registry import MockRegistry
 
 use_newer_clients()
 try:

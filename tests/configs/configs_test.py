@@ -8,10 +8,10 @@ import socket
 import struct
 import unittest
 
-import wire
-from admin_wire import BROKER, DELETE, DESCRIBE_CONFIGS, GROUP, SUBTRACT, TOPIC, Admin, array, text
-from harness import TOP, BrokerTest, Cluster, free_ports, run, until
-from messages import Connection
+from tests.support import wire
+from tests.support.admin_wire import BROKER, DELETE, DESCRIBE_CONFIGS, GROUP, SUBTRACT, TOPIC, Admin, array, text
+from tests.support.harness import TOP, BrokerTest, Cluster, free_ports, run, until
+from tests.support.messages import Connection
 
 TABLES = TOP / "tests/data/tables"
 UNKNOWN_TOPIC_OR_PARTITION, REPLICA_NOT_AVAILABLE, INVALID_TOPIC, UNSUPPORTED_VERSION = 3, 9, 17, 35

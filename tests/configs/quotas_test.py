@@ -4,14 +4,14 @@ import struct
 import time
 import unittest
 
-from harness import BINARIES, WAIT_SECONDS_MAX, Cluster, run, until, use_newer_clients
+from tests.support.harness import BINARIES, WAIT_SECONDS_MAX, Cluster, run, until, use_newer_clients
 
 use_newer_clients()
 
-from admin_wire import Admin
+from tests.support.admin_wire import Admin
 from confluent_kafka import Consumer, Producer, ShareConsumer, TopicPartition
-from share_wire import ShareAdmin
-from wire import Closed, Wire, create_topics, frame, metadata, text
+from tests.support.share_wire import ShareAdmin
+from tests.support.wire import Closed, Wire, create_topics, frame, metadata, text
 
 METADATA, CREATE_TOPICS, ALTER_CONFIGS = 3, 19, 33
 RATE, RECORDS = 100_000, [b"%05d" % i * 2000 for i in range(40)]  # four seconds of the rate

@@ -3,12 +3,12 @@
 import unittest
 import urllib.request
 
-from support import FILE_SINK, LocalConnect, cluster, connect, connector, ready, resource
+from tests.connect.support import FILE_SINK, LocalConnect, cluster, connect, connector, ready, resource
 
 # isort: split
 from confluent_kafka import Consumer, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
-from harness import Broker, until
+from tests.support.harness import Broker, until
 
 COMPACT = ("--set", "cleanup.policy=compact")
 

@@ -5,10 +5,10 @@ import signal
 import subprocess
 import unittest
 
-from support import BINARIES, FILE_SINK, FILE_SOURCE, LocalConnect, connect, connector, secret
+from tests.connect.support import BINARIES, FILE_SINK, FILE_SOURCE, LocalConnect, connect, connector, secret
 
 # isort: split
-from console import Console
+from tests.console.console import Console
 
 PASSWORD = "correct-horse-4711"
 

@@ -3,7 +3,7 @@
 import json
 import unittest
 
-from support import FILE_SINK, FILE_SOURCE, STRINGS, LocalConnect, connect, connector, resource, secret, until
+from tests.connect.support import FILE_SINK, FILE_SOURCE, STRINGS, LocalConnect, connect, connector, resource, secret, until
 
 PASSWORD, PLACEHOLDER = "correct-horse-4711", "${dir:/mnt/secrets/db:password}"
 LINES = "one\ntwo\nthree\n"

@@ -5,7 +5,7 @@ import os
 import signal
 import unittest
 
-from support import FILE_SINK, FILE_SOURCE, STRINGS, WAIT_SECONDS_MAX, LocalConnect, connect, connector, ready, secret, until
+from tests.connect.support import FILE_SINK, FILE_SOURCE, STRINGS, WAIT_SECONDS_MAX, LocalConnect, connect, connector, ready, secret, until
 
 WORKERS = STRINGS | {"offset.flush.interval.ms": 500}
 

@@ -2,11 +2,11 @@
 
 import unittest
 
-from views_test_support import CAUSE, POSTGRES, FixedStatuses
+from tests.connect.views_test_support import CAUSE, POSTGRES, FixedStatuses
 
 # isort: split
-from browser import Browser
-from console_test_support import SHOWN_MARKUP
+from tests.console.browser import Browser
+from tests.console.console_test_support import SHOWN_MARKUP
 
 
 class Pages(FixedStatuses):

@@ -9,15 +9,15 @@ import urllib.request
 from confluent_kafka import OFFSET_BEGINNING, Consumer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 
-import postgres
-from faults import restart_each
-from harness import Broker, Cluster, free_ports, skip, until
-from java import JavaProgram, class_path
+from tests.connect import postgres
+from tests.support.faults import restart_each
+from tests.support.harness import Broker, Cluster, free_ports, skip, until
+from tests.support.java import JavaProgram, class_path
 
 if not postgres.PROGRAMS:
     skip("PostgreSQL is missing: install the Debian package postgresql")
 
-LIBRARIES = class_path(pathlib.Path(__file__).parent / "connect")
+LIBRARIES = class_path(pathlib.Path(__file__).parent / "debezium")
 WAIT_SECONDS_MAX, HTTP_SECONDS_MAX = 240, 30
 TOPIC, PARTITIONS = "shop.public.orders", 3
 SNAPSHOT_ROWS = 1000

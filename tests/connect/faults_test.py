@@ -4,7 +4,7 @@ import json
 import time
 import unittest
 
-from support import FILE_SINK, FILE_SOURCE, LocalConnect, connect, connector, ready, secret, until
+from tests.connect.support import FILE_SINK, FILE_SOURCE, LocalConnect, connect, connector, ready, secret, until
 
 PASSWORD = "open-sesame-42"
 PLACEHOLDER = "${dir:/mnt/secrets/db:password}"

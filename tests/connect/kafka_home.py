@@ -1,10 +1,8 @@
 """Provides a directory like Apache Kafka's distribution, with the jars of Kafka Connect in libs/. Prints it when run."""
 
 import pathlib
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "conformance"))
-from java import class_path
+from tests.support.java import class_path
 
 HERE = pathlib.Path(__file__).resolve().parent
 

@@ -3,9 +3,9 @@
 import unittest
 
 import yaml
-from support import FILE_SINK, OPTIONS, LocalConnect, connector, secret
+from tests.connect.support import FILE_SINK, OPTIONS, LocalConnect, connector, secret
 
-from harness import TOP, until  # isort: skip
+from tests.support.harness import TOP, until  # isort: skip
 
 
 class Laptop(unittest.TestCase):

@@ -7,7 +7,7 @@ import signal
 import subprocess
 import tempfile
 
-from harness import STOP_SECONDS_MAX, WAIT_SECONDS_MAX, free_ports, run, until
+from tests.support.harness import STOP_SECONDS_MAX, WAIT_SECONDS_MAX, free_ports, run, until
 
 PROGRAMS = max((path.parent for path in pathlib.Path("/usr/lib/postgresql").glob("*/bin/initdb")), default=None)
 ACCOUNT = "nobody" if os.getuid() == 0 else None  # the server does not run as root

@@ -6,7 +6,7 @@ import select
 import signal
 import unittest
 
-from support import FILE_SINK, LocalConnect, cluster, connect, connector, secret
+from tests.connect.support import FILE_SINK, LocalConnect, cluster, connect, connector, secret
 
 
 class Setup(unittest.TestCase):

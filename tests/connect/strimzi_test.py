@@ -6,10 +6,10 @@ import json
 import subprocess
 import unittest
 
-from support import BINARIES, FILE_SINK, FILE_SOURCE, OPTIONS, WAIT_SECONDS_MAX, LocalConnect, secret, until
+from tests.connect.support import BINARIES, FILE_SINK, FILE_SOURCE, OPTIONS, WAIT_SECONDS_MAX, LocalConnect, secret, until
 
 # isort: split
-from harness import free_ports
+from tests.support.harness import free_ports
 
 # What Strimzi sets if a v1beta2 resource does not.
 STRIMZI_DEFAULTS = {

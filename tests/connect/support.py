@@ -12,10 +12,9 @@ import tempfile
 from collections.abc import Callable
 from typing import Any, Self
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "conformance"))
-from harness import BINARIES, until
-from java import OPTIONS
-from kafka_home import HERE, kafka_home
+from tests.support.harness import BINARIES, until
+from tests.support.java import OPTIONS
+from tests.connect.kafka_home import HERE, kafka_home
 
 Json = dict[str, Any]
 FILE_SOURCE = "org.apache.kafka.connect.file.FileStreamSourceConnector"

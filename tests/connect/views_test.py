@@ -3,8 +3,8 @@
 import subprocess
 import unittest
 
-from support import BINARIES
-from views_test_support import PASSWORD, FixedStatuses
+from tests.connect.support import BINARIES
+from tests.connect.views_test_support import PASSWORD, FixedStatuses
 
 
 def names(page):

@@ -8,12 +8,12 @@ import urllib.parse
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from unittest import mock
 
-from support import BINARIES, FILE_SINK, cluster, connect, connector, until
+from tests.connect.support import BINARIES, FILE_SINK, cluster, connect, connector, until
 
 # isort: split
-from console_test_support import MARKUP, SecuredBroker
-from harness import run
-from secure import Client, acl, new_file
+from tests.console.console_test_support import MARKUP, SecuredBroker
+from tests.support.harness import run
+from tests.support.secure import Client, acl, new_file
 
 PASSWORD = "correct-horse-4711"
 POSTGRES = "io.debezium.connector.postgresql.PostgresConnector"

@@ -2,7 +2,7 @@
 
 import unittest
 
-from support import FILE_SINK, FILE_SOURCE, STRINGS, WAIT_SECONDS_MAX, LocalConnect, cluster, connect, connector, ready, resource, secret, until
+from tests.connect.support import FILE_SINK, FILE_SOURCE, STRINGS, WAIT_SECONDS_MAX, LocalConnect, cluster, connect, connector, ready, resource, secret, until
 
 HERDER = "org.apache.kafka.connect.runtime.distributed.DistributedHerder"
 

@@ -8,7 +8,7 @@ import shutil
 import tempfile
 import urllib.parse
 
-from harness import TOP, need, skip, until
+from tests.support.harness import TOP, need, skip, until
 
 need("chromium", "chromium")
 need("chromedriver", "chromium-driver")

@@ -9,7 +9,7 @@ import ssl
 import subprocess
 import urllib.parse
 
-from harness import BINARIES, WAIT_SECONDS_MAX
+from tests.support.harness import BINARIES, WAIT_SECONDS_MAX
 
 
 class Console:

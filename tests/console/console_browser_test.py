@@ -5,12 +5,12 @@ import json
 import subprocess
 import unittest
 
-import wire
-from browser import Browser
-from console_test_support import MARKUP, SHOWN_MARKUP, SecuredBroker
-from harness import BINARIES, NEWER_CLIENTS, Broker, run, until
-from mock_registry import MockRegistry
-from secure import Client, error_codes
+from tests.support import wire
+from tests.console.browser import Browser
+from tests.console.console_test_support import MARKUP, SHOWN_MARKUP, SecuredBroker
+from tests.support.harness import BINARIES, NEWER_CLIENTS, Broker, run, until
+from tests.console.mock_registry import MockRegistry
+from tests.support.secure import Client, error_codes
 
 TRANSACTIONAL = 0x10
 MEMBER = """import confluent_kafka, json, sys

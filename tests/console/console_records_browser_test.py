@@ -3,10 +3,10 @@
 import json
 import unittest
 
-from browser import Browser
-from console_test_support import MARKUP, SecuredBroker
-from harness import BINARIES, run, until
-from secure import Client, acl, new_file
+from tests.console.browser import Browser
+from tests.console.console_test_support import MARKUP, SecuredBroker
+from tests.support.harness import BINARIES, run, until
+from tests.support.secure import Client, acl, new_file
 
 FIELDS = [{"name": "id", "type": "long"}, {"name": "at", "type": {"type": "long", "logicalType": "timestamp-millis"}},
           {"name": "note", "type": ["null", "string"], "default": None}]

@@ -6,11 +6,11 @@ import socket
 import subprocess
 import unittest
 
-from console import Console
-from console_test_support import MARKUP, SecuredBroker
-from harness import BINARIES, WAIT_SECONDS_MAX, run, until
-from mock_registry import MockRegistry
-from secure import Client, acl, new_file
+from tests.console.console import Console
+from tests.console.console_test_support import MARKUP, SecuredBroker
+from tests.support.harness import BINARIES, WAIT_SECONDS_MAX, run, until
+from tests.console.mock_registry import MockRegistry
+from tests.support.secure import Client, acl, new_file
 
 CHANGES = ("topic-create topic-alter topic-delete topic-undelete records-produce group-reset group-delete acl-add acl-remove user-set user-delete "
            "group-redrive quota-set quota-unset transaction-abort mirror-pause mirror-resume mirror-promote "

@@ -2,9 +2,9 @@
 
 import unittest
 
-from console import Console
-from harness import free_ports
-from secure import AUTHORIZER, Keys, new_file, secure_broker
+from tests.console.console import Console
+from tests.support.harness import free_ports
+from tests.support.secure import AUTHORIZER, Keys, new_file, secure_broker
 
 MARKUP = "<img src=x onerror='alert(1)'>&amp;\"\x1b[31m\u202e$(false)"
 SHOWN_MARKUP = MARKUP.replace("\x1b", "\\u001b").replace("\u202e", "\\u202e")

@@ -2,8 +2,8 @@
 
 import unittest
 
-from containers import HERE, IMAGE, ContainerTest, consume, docker
-from harness import free_ports
+from tests.containers.containers import HERE, IMAGE, ContainerTest, consume, docker
+from tests.support.harness import free_ports
 
 PUBLISHED = ("29092", "39092", "49092")  # the files' ports on the host, which may be taken
 

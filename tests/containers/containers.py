@@ -2,21 +2,19 @@
 
 import json
 import pathlib
-import sys
 import unittest
 
 HERE = pathlib.Path(__file__).resolve().parent
-TOP = HERE.parents[2]
-sys.path[:0] = [str(TOP / "tests/conformance")]
+TOP = HERE.parents[1]
 
-from engine import IMAGE, docker, missing  # noqa: E402
-from harness import show, skip, until, use_newer_clients  # noqa: E402
+from tests.containers.engine import IMAGE, docker, missing
+from tests.support.harness import show, skip, until, use_newer_clients
 
 if reason := missing():
     skip(reason)
 use_newer_clients()
 
-from confluent_kafka import Consumer, Producer  # noqa: E402
+from confluent_kafka import Consumer, Producer
 
 
 def produce(bootstrap, topic, value):

@@ -4,7 +4,7 @@ import os
 import shutil
 import subprocess
 
-from harness import run
+from tests.support.harness import run
 
 IMAGE = os.environ.get("MILLRACE_TEST_IMAGE", "millrace:dev")  # must be in the engine already
 

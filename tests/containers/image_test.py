@@ -5,9 +5,9 @@ import tempfile
 import unittest
 import urllib.request
 
-from containers import ContainerTest, docker
-from engine import IMAGE
-from harness import free_ports, until
+from tests.containers.containers import ContainerTest, docker
+from tests.containers.engine import IMAGE
+from tests.support.harness import free_ports, until
 
 STARTED = "Kafka Server started"
 

@@ -8,7 +8,7 @@ import subprocess
 import sys
 import unittest
 
-from containers import HERE, IMAGE, TOP, ContainerTest, docker
+from tests.containers.containers import HERE, IMAGE, TOP, ContainerTest, docker
 
 MODULES = HERE / "modules"
 INSTALLED = TOP / "build/testcontainers"

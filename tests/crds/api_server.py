@@ -8,13 +8,11 @@ import secrets
 import shutil
 import ssl
 import subprocess
-import sys
 import tempfile
 import urllib.request
 from collections.abc import Iterator
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "conformance"))
-from harness import STOP_SECONDS_MAX, TOP, free_ports, run, skip, until  # noqa: E402
+from tests.support.harness import STOP_SECONDS_MAX, TOP, free_ports, run, skip, until
 
 READY_SECONDS_MAX = 90
 LOG_END = 3000  # characters

@@ -14,7 +14,7 @@ import re
 import subprocess
 import unittest
 
-from api_server import api_server, need_programs
+from tests.crds.api_server import api_server, need_programs
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
 SAMPLES = sorted((TOP / "tests/crds/samples").glob("*.yaml"))

@@ -8,14 +8,12 @@ import json
 import os
 import pathlib
 import subprocess
-import sys
 import tempfile
 import unittest
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(TOP / "tests/conformance"))
-from api_server import api_server, need_programs  # noqa: E402
-from harness import BINARIES, free_ports, skip, until  # noqa: E402
+from tests.crds.api_server import api_server, need_programs
+from tests.support.harness import BINARIES, free_ports, skip, until
 
 OPERATOR = BINARIES / "millrace-operator"
 if not OPERATOR.exists():

@@ -5,8 +5,8 @@ import subprocess
 import tempfile
 import unittest
 
-from harness import KAFKA_TOOL, BrokerTest, Cluster, need_kafka_tools, run, until, use_newer_clients
-from skips import require
+from tests.support.harness import KAFKA_TOOL, BrokerTest, Cluster, need_kafka_tools, run, until, use_newer_clients
+from tests.support.skips import require
 
 use_newer_clients()
 from confluent_kafka import Consumer, ConsumerGroupState, ConsumerGroupType, KafkaError, KafkaException, Producer, TopicPartition

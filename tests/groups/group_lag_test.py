@@ -5,8 +5,8 @@ import re
 import time
 import unittest
 
-from cluster_metrics_test import Metrics
-from harness import BINARIES, Cluster, run, until
+from tests.monitoring.cluster_metrics_test import Metrics
+from tests.support.harness import BINARIES, Cluster, run, until
 from confluent_kafka import Consumer, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 

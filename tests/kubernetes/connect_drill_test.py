@@ -3,9 +3,9 @@
 import secrets
 import unittest
 
-from connect_pipeline import LISTENERS, Pipeline
-from connect_support import PLUGIN_IMAGES, WORKER_IMAGE, WORKERS, Namespace, cluster, resource
-from kubectl import condition, get, share_operator
+from tests.kubernetes.connect_pipeline import LISTENERS, Pipeline
+from tests.kubernetes.connect_support import PLUGIN_IMAGES, WORKER_IMAGE, WORKERS, Namespace, cluster, resource
+from tests.kubernetes.kubectl import condition, get, share_operator
 
 
 def setUpModule():

@@ -7,8 +7,8 @@ import secrets
 import time
 from collections.abc import Iterator
 
-from connect_support import SECONDS_MAX, Json, Namespace, as_yaml, blocks, cluster, resource, with_test_images
-from kubectl import RESOURCES, until
+from tests.kubernetes.connect_support import SECONDS_MAX, Json, Namespace, as_yaml, blocks, cluster, resource, with_test_images
+from tests.kubernetes.kubectl import RESOURCES, until
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, TopicPartition
 

@@ -2,8 +2,8 @@
 
 import unittest
 
-from connect_support import SECONDS_MAX, Namespace, as_yaml, blocks, cluster, with_test_images
-from kubectl import TOP, condition, get, share_operator
+from tests.kubernetes.connect_support import SECONDS_MAX, Namespace, as_yaml, blocks, cluster, with_test_images
+from tests.kubernetes.kubectl import TOP, condition, get, share_operator
 
 from confluent_kafka import Producer
 

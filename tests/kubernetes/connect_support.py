@@ -10,9 +10,9 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-from kubectl import RESOURCES, TOP, condition, get, kubectl, run, until
+from tests.kubernetes.kubectl import RESOURCES, TOP, condition, get, kubectl, run, until
 
-from harness import BINARIES, show, skip
+from tests.support.harness import BINARIES, show, skip
 
 Json = dict[str, Any]
 
@@ -27,7 +27,7 @@ WORKERS = {"image": WORKER_IMAGE, "resources": {"requests": {"cpu": "100m", "mem
 PLUGIN_IMAGES = {"postgres": "millrace-test/debezium:1", "file": "millrace-test/file:1"}
 
 if not any(WORKER_IMAGE in json.dumps(node["status"].get("images")) for node in get("nodes")):
-    skip("the nodes lack the images of tests/e2e/kubernetes/connect_images/build.py")
+    skip("the nodes lack the images of tests/kubernetes/connect_images/build.py")
 
 
 def blocks(heading: str, language: str = "sh") -> list[str]:

@@ -12,12 +12,12 @@ import subprocess
 import time
 import unittest
 
-from connect_pipeline import TOPIC, Pipeline
-from connect_support import SECONDS_MAX, blocks, resource
-from kubectl import get, kubectl, share_operator
+from tests.kubernetes.connect_pipeline import TOPIC, Pipeline
+from tests.kubernetes.connect_support import SECONDS_MAX, blocks, resource
+from tests.kubernetes.kubectl import get, kubectl, share_operator
 
 from confluent_kafka import TopicPartition
-from secure import new_file
+from tests.support.secure import new_file
 
 IDLE_SECONDS = 22  # two polls
 

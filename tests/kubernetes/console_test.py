@@ -7,9 +7,9 @@ import socket
 import ssl
 import unittest
 
-from kubectl import apply, condition, get, kubectl, share_operator, until
+from tests.kubernetes.kubectl import apply, condition, get, kubectl, share_operator, until
 
-import console
+from tests.console import console
 
 NAMESPACE = "console"
 HOST = "kafka.example.com"  # never resolved

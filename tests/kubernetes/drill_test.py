@@ -13,10 +13,9 @@ import unittest
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from kubectl import RESOURCES, TOP, apply, condition, get, kubectl, power, run, share_operator, until
+from tests.kubernetes.kubectl import RESOURCES, TOP, apply, condition, get, kubectl, power, run, share_operator, until
 
-import harness
-import history
+from tests.support import harness, history
 
 Json = dict[str, Any]
 

@@ -7,8 +7,8 @@ import pathlib
 import tempfile
 import unittest
 
-from game_day.checks import bounds, queue, records, truth
-from game_day.timeline import Timeline
+from tests.kubernetes.game_day.checks import bounds, queue, records, truth
+from tests.kubernetes.game_day.timeline import Timeline
 
 
 class Check(unittest.TestCase):

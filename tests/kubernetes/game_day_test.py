@@ -5,15 +5,12 @@ CONTRIBUTING.md says how to run it, and game_day/README.md lists what it checks.
 
 import os
 import random
-import sys
 import unittest
 
-from kubectl import TOP
+from tests.kubernetes.kubectl import TOP  # This comes first, because it switches to the newer clients.
 
-sys.path.append(str(TOP / "tests/monitoring"))
-
-from game_day.program import play
-from game_day.timeline import Timeline
+from tests.kubernetes.game_day.program import play
+from tests.kubernetes.game_day.timeline import Timeline
 
 
 class GameDay(unittest.TestCase):

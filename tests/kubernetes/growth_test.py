@@ -4,7 +4,7 @@ import json
 import time
 import unittest
 
-from kubectl import apply, condition, get, kubectl, share_operator, until
+from tests.kubernetes.kubectl import apply, condition, get, kubectl, share_operator, until
 
 SECONDS_MAX = 120
 AWAY_SECONDS = 5  # Kubernetes would have created the next pod by then

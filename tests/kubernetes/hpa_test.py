@@ -6,7 +6,7 @@ The test states a tiny network capacity, so that the brokers' own heartbeats sat
 import json
 import unittest
 
-from kubectl import RESOURCES, TOP, apply, condition, get, kubectl, share_operator, until
+from tests.kubernetes.kubectl import RESOURCES, TOP, apply, condition, get, kubectl, share_operator, until
 
 NAMESPACE = "hpa"
 SECONDS_MAX = 240

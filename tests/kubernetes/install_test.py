@@ -6,7 +6,7 @@ import subprocess
 import time
 import unittest
 
-from kubectl import IMAGE, TOP, apply, condition, get, kubectl, operator_metric, run, until
+from tests.kubernetes.kubectl import IMAGE, TOP, apply, condition, get, kubectl, operator_metric, run, until
 
 TOPICS = 1000
 TOPICS_SECONDS_MAX = 90  # takes 20 s on an idle machine with two cores

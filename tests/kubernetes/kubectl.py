@@ -5,21 +5,16 @@ import contextvars
 import fcntl
 import json
 import os
-import pathlib
 import re
 import shutil
 import socket
 import subprocess
-import sys
 import unittest
 from collections.abc import Iterator
 
-TOP = pathlib.Path(__file__).resolve().parents[3]
-sys.path[:0] = [str(TOP / "tests/conformance"), str(TOP / "tests/e2e")]
-
-import api_proxy  # noqa: E402
-import harness  # noqa: E402
-from harness import skip, use_newer_clients  # noqa: E402
+from tests.kubernetes import api_proxy
+from tests.support import harness
+from tests.support.harness import TOP, skip, use_newer_clients
 
 if not os.environ.get("KUBECONFIG"):
     skip("KUBECONFIG names no Kubernetes cluster")

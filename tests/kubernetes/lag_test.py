@@ -6,7 +6,7 @@ import re
 import time
 import unittest
 
-from kubectl import IMAGE, TOP, apply, condition, get, kubectl, share_operator, until
+from tests.kubernetes.kubectl import IMAGE, TOP, apply, condition, get, kubectl, share_operator, until
 
 from confluent_kafka import Consumer, Producer, TopicPartition
 

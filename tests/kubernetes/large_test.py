@@ -3,9 +3,9 @@
 import time
 import unittest
 
-from kubectl import RESOURCES, apply, condition, get, install_operator, kubectl, until
+from tests.kubernetes.kubectl import RESOURCES, apply, condition, get, install_operator, kubectl, until
 
-import history
+from tests.support import history
 
 NAME = "large"
 BROKERS = 10

@@ -6,9 +6,9 @@ import os
 import time
 import unittest
 
-from kubectl import IMAGE, RESOURCES, TOP, apply, condition, get, install_operator, kubectl, power, run, until
+from tests.kubernetes.kubectl import IMAGE, RESOURCES, TOP, apply, condition, get, install_operator, kubectl, power, run, until
 
-import history
+from tests.support import history
 from confluent_kafka.admin import AdminClient, ConfigResource
 
 READY_SECONDS_MAX = 120

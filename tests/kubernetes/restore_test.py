@@ -17,10 +17,10 @@ import unittest
 import uuid
 from typing import Any
 
-from kubectl import RESOURCES, TOP, address_for_pods, apply, get, kubectl, share_operator, until
+from tests.kubernetes.kubectl import RESOURCES, TOP, address_for_pods, apply, get, kubectl, share_operator, until
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, KafkaException, Producer, TopicPartition
-from minio import BUCKET, REGION, Minio
+from tests.support.minio import BUCKET, REGION, Minio
 
 PLACE, CLUSTER, GROUP = "kafka", "orders", "billing"
 INPUT, OUTPUTS, PARTITIONS = "orders", ("debits", "credits"), range(3)

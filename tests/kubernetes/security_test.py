@@ -10,13 +10,13 @@ import subprocess
 import time
 import unittest
 
-from kubectl import TOP, apply, condition, get, kubectl, run, share_operator, until
+from tests.kubernetes.kubectl import TOP, apply, condition, get, kubectl, run, share_operator, until
 
-import history
+from tests.support import history
 from confluent_kafka import Producer
-from harness import BINARIES
-from secure import Client, Keys, Refused, error_codes, new_file
-from wire import Closed
+from tests.support.harness import BINARIES
+from tests.support.secure import Client, Keys, Refused, error_codes, new_file
+from tests.support.wire import Closed
 
 READY_SECONDS_MAX = 180
 FOLLOW_SECONDS_MAX = 150  # if a kubelet misses a change of a Secret, it looks again after 90 s at most

@@ -12,9 +12,9 @@ import random
 import time
 import unittest
 
-from kubectl import apply, condition, get, install_operator, kubectl, until
+from tests.kubernetes.kubectl import apply, condition, get, install_operator, kubectl, until
 
-import history
+from tests.support import history
 
 NAME = "soak"
 PARTITIONS = 6

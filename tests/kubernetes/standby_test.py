@@ -8,7 +8,7 @@ import json
 import unittest
 from typing import Any
 
-from kubectl import RESOURCES, apply, condition, get, kubectl, share_operator, until
+from tests.kubernetes.kubectl import RESOURCES, apply, condition, get, kubectl, share_operator, until
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, KafkaException, Producer, TopicPartition
 

@@ -8,9 +8,9 @@ import shlex
 import time
 import unittest
 
-from kubectl import apply, condition, get, install_operator, kubectl, run, until
+from tests.kubernetes.kubectl import apply, condition, get, install_operator, kubectl, run, until
 
-import history
+from tests.support import history
 
 SECONDS_MAX = 90
 PLACE = "trouble"

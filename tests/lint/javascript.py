@@ -9,8 +9,8 @@ SOURCES = "cli/console/web"
 
 
 def node_tool(name: str) -> str:
-    sys.path.append(str(TOP / "tests/conformance"))
-    import npm
+    sys.path.append(str(TOP))
+    from tests.support import npm
 
     return str(npm.install(HERE / "web") / "node_modules/.bin" / name)
 

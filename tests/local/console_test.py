@@ -6,14 +6,12 @@ import pathlib
 import re
 import signal
 import subprocess
-import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "conformance"))
-from browser import Browser
-from harness import BINARIES, run, until
-from minio import BUCKET, REGION, Minio
+from tests.console.browser import Browser
+from tests.support.harness import BINARIES, run, until
+from tests.support.minio import BUCKET, REGION, Minio
 
 ORDER = 'syntax = "proto3";\n\n// A paid order.\nmessage Order {\n  repeated string items = 1;\n}\n'
 

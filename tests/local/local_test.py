@@ -8,21 +8,19 @@ import pathlib
 import shutil
 import signal
 import subprocess
-import sys
 import tempfile
 import unittest
 import urllib.request
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "conformance"))
-from harness import BINARIES, TOP, WAIT_SECONDS_MAX, has_newer_clients, need, run, show, until, use_newer_clients  # noqa: E402
+from tests.support.harness import BINARIES, TOP, WAIT_SECONDS_MAX, has_newer_clients, need, run, show, until, use_newer_clients
 
 need("kcat", "kcat")
 if has_newer_clients():
     use_newer_clients()  # See number_writer.py.
 try:
     import confluent_kafka  # noqa: F401
-    from group_reader import GroupReader  # noqa: E402
-    from number_writer import PARTITIONS, Writer, read_all  # noqa: E402
+    from tests.support.group_reader import GroupReader
+    from tests.support.number_writer import PARTITIONS, Writer, read_all
 except ImportError:
     Writer = None
 MILLRACE = BINARIES / "millrace"

@@ -2,14 +2,12 @@
 
 import json
 import pathlib
-import sys
 import tempfile
 import unittest
 import urllib.request
 from typing import Any
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "conformance"))
-from harness import BINARIES, Broker, free_ports, run, until
+from tests.support.harness import BINARIES, Broker, free_ports, run, until
 
 
 def millrace(*words: object, text: str = "") -> str:

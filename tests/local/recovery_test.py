@@ -6,16 +6,14 @@ import os
 import pathlib
 import re
 import shutil
-import sys
 import tempfile
 import time
 import unittest
 from typing import Any
 from unittest import mock
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "conformance"))
-from harness import BINARIES, run, until
-from minio import BUCKET, REGION, Minio
+from tests.support.harness import BINARIES, run, until
+from tests.support.minio import BUCKET, REGION, Minio
 
 
 class Recovery(unittest.TestCase):

@@ -3,14 +3,12 @@
 import json
 import pathlib
 import re
-import sys
 import tempfile
 import unittest
 import urllib.error
 import urllib.request
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "conformance"))
-from harness import BINARIES, TOP, WAIT_SECONDS_MAX, Broker, free_ports, run, until
+from tests.support.harness import BINARIES, TOP, WAIT_SECONDS_MAX, Broker, free_ports, run, until
 
 CENTS = {"name": "cents", "type": "long"}
 PAYER = {"name": "payer", "type": "string"}

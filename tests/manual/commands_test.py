@@ -1,6 +1,6 @@
 """Runs the commands and manifests of the README and the quick start as the pages have them.
 
-tests/e2e/kubernetes/install_test.py runs those for Kubernetes, and cmake/check_tree.py checks the links.
+tests/kubernetes/install_test.py runs those for Kubernetes, and cmake/check_tree.py checks the links.
 """
 
 import contextlib
@@ -9,13 +9,11 @@ import pathlib
 import re
 import signal
 import subprocess
-import sys
 import tempfile
 import unittest
 import urllib.request
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "conformance"))
-from harness import BINARIES, TOP, WAIT_SECONDS_MAX, need, until  # noqa: E402
+from tests.support.harness import BINARIES, TOP, WAIT_SECONDS_MAX, need, until
 
 need("kcat", "kcat")
 

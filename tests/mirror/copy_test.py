@@ -2,11 +2,11 @@
 
 import pathlib
 
-import scenarios  # This comes first, because it switches to the newer clients.
+from tests.mirror import scenarios  # This comes first, because it switches to the newer clients.
 
-from mirror_test_support import Millrace, Mirror, consume, main, texts, wait
-from scenarios import paused
-from secure import AUTHORIZER, Client, acl, add_listeners, new_file
+from tests.mirror.mirror_test_support import Millrace, Mirror, consume, main, texts, wait
+from tests.mirror.scenarios import paused
+from tests.support.secure import AUTHORIZER, Client, acl, add_listeners, new_file
 
 PASSWORD = "secret-of-the-mirror"
 

@@ -6,17 +6,17 @@ import subprocess
 import sys
 import threading
 
-from mirror_test_support import QUIET, Millrace, MirrorTest, main, texts, wait  # This comes first, because it switches to the newer clients.
+from tests.mirror.mirror_test_support import QUIET, Millrace, MirrorTest, main, texts, wait  # This comes first, because it switches to the newer clients.
 
-from apache_kafka import ApacheKafka
+from tests.support.apache_kafka import ApacheKafka
 from confluent_kafka import Producer
-from go_clients_test import go
-from harness import TOP, WAIT_SECONDS_MAX, run, until
-from java import OPTIONS, JavaProgram
-from secure import FILES, new_file
-from sides import Side
-from sources import PROPERTIES, started
-from streams_test import LIBRARIES, MINUTE_MS, NOTE_EVERY, PARTITIONS, SETTINGS, SOURCES, Results, time_ms, word
+from tests.clients.go_clients_test import go
+from tests.support.harness import TOP, WAIT_SECONDS_MAX, run, until
+from tests.support.java import OPTIONS, JavaProgram
+from tests.support.secure import FILES, new_file
+from tests.mirror.sides import Side
+from tests.mirror.sources import PROPERTIES, started
+from tests.streams.streams_test import LIBRARIES, MINUTE_MS, NOTE_EVERY, PARTITIONS, SETTINGS, SOURCES, Results, time_ms, word
 
 READERS = pathlib.Path(__file__).resolve().parent / "readers"
 GO_READER = TOP / "build/mirror-reader"

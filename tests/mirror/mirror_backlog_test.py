@@ -6,12 +6,12 @@ import signal
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from mirror_test_support import QUIET, Millrace, Mirror, MirrorTest, consume, main, wait  # This comes first, because it switches to the newer clients.
+from tests.mirror.mirror_test_support import QUIET, Millrace, Mirror, MirrorTest, consume, main, wait  # This comes first, because it switches to the newer clients.
 
 from confluent_kafka import Producer
-from harness import WAIT_SECONDS_MAX, until
-from scenarios import COMPACTED, paused, roll
-from sides import CODES, Fields, encode
+from tests.support.harness import WAIT_SECONDS_MAX, until
+from tests.mirror.scenarios import COMPACTED, paused, roll
+from tests.mirror.sides import CODES, Fields, encode
 
 
 def peak_mib(cluster: Millrace) -> int:

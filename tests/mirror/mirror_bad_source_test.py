@@ -8,10 +8,10 @@ import struct
 import threading
 from collections.abc import Callable, Iterator
 
-from mirror_test_support import Millrace, Mirror, MirrorTest, consume, main, texts, wait  # This comes first, because it switches to the newer clients.
+from tests.mirror.mirror_test_support import Millrace, Mirror, MirrorTest, consume, main, texts, wait  # This comes first, because it switches to the newer clients.
 
-from secure import add_listeners
-from wire import FETCH
+from tests.support.secure import add_listeners
+from tests.support.wire import FETCH
 
 Fault = Callable[[int, bytes], Iterator[bytes]]  # turns the API key and the response into what is sent
 DELAY_SECONDS_MAX = 120

@@ -8,11 +8,11 @@ import signal
 import threading
 import time
 
-from pairs import PairTest  # This comes first, because it switches to the newer clients.
+from tests.mirror.pairs import PairTest  # This comes first, because it switches to the newer clients.
 
-from mirror_test_support import Millrace, consume, main, wait
-from sides import encode
-from tiered import metric
+from tests.mirror.mirror_test_support import Millrace, consume, main, wait
+from tests.mirror.sides import encode
+from tests.support.tiered import metric
 
 SEED, SECONDS = int(os.environ.get("MILLRACE_SEED", "1")), 55
 

@@ -5,8 +5,8 @@ import subprocess
 import unittest
 from typing import Any
 
-from harness import BINARIES, WAIT_SECONDS_MAX, Broker, BrokerTest, run, until
-from secure import AUTHORIZER
+from tests.support.harness import BINARIES, WAIT_SECONDS_MAX, Broker, BrokerTest, run, until
+from tests.support.secure import AUTHORIZER
 
 RECORDS = (b"x" * 1000 + b"\n") * 2000
 

@@ -2,13 +2,13 @@
 
 import time
 
-from pairs import PairTest, disaster  # This comes first, because it switches to the newer clients.
+from tests.mirror.pairs import PairTest, disaster  # This comes first, because it switches to the newer clients.
 
-from admin_wire import Admin
-from copy_test import allow, login, secured
-from mirror_test_support import Millrace, main, wait
-from secure import acl
-from sides import Side
+from tests.support.admin_wire import Admin
+from tests.mirror.copy_test import allow, login, secured
+from tests.mirror.mirror_test_support import Millrace, main, wait
+from tests.support.secure import acl
+from tests.mirror.sides import Side
 
 ANY_ACL = {"ResourceTypeFilter": 1, "ResourceNameFilter": None, "PatternTypeFilter": 1, "PrincipalFilter": None, "HostFilter": None,
            "Operation": 1, "PermissionType": 1}

@@ -6,17 +6,17 @@ import signal
 import threading
 import time
 
-import scenarios  # This comes first, because it switches to the newer clients.
+from tests.mirror import scenarios  # This comes first, because it switches to the newer clients.
 
-from admin_wire import Admin
-from apache_kafka import ApacheKafka
+from tests.support.admin_wire import Admin
+from tests.support.apache_kafka import ApacheKafka
 from confluent_kafka import Consumer
-from mirror_test_support import QUIET, Millrace, MirrorTest, consume, main, texts, wait
-from scenarios import COMPACTED, paused, roll
-from secure import AUTHORIZER, Client, acl
-from sides import Side, Transactor, encode, values
-from sources import PROPERTIES
-from tiered import metric
+from tests.mirror.mirror_test_support import QUIET, Millrace, MirrorTest, consume, main, texts, wait
+from tests.mirror.scenarios import COMPACTED, paused, roll
+from tests.support.secure import AUTHORIZER, Client, acl
+from tests.mirror.sides import Side, Transactor, encode, values
+from tests.mirror.sources import PROPERTIES
+from tests.support.tiered import metric
 
 AUTHORIZING = {"authorizer_class_name": AUTHORIZER, "super_users": "User:ANONYMOUS"}
 DENY = 2

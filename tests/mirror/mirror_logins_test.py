@@ -2,13 +2,13 @@
 
 import pathlib
 
-from mirror_test_support import Millrace, Mirror, MirrorTest, main  # This comes first, because it switches to the newer clients.
+from tests.mirror.mirror_test_support import Millrace, Mirror, MirrorTest, main  # This comes first, because it switches to the newer clients.
 
-from apache_kafka import ApacheKafka
-from logins import CERTIFICATE, USERS, Login
-from secure import AUTHORIZER, Client, Issuer, Keys, acl, key_set, new_file
-from sides import Fields
-from sources import PROPERTIES, started
+from tests.support.apache_kafka import ApacheKafka
+from tests.clients.logins import CERTIFICATE, USERS, Login
+from tests.support.secure import AUTHORIZER, Client, Issuer, Keys, acl, key_set, new_file
+from tests.mirror.sides import Fields
+from tests.mirror.sources import PROPERTIES, started
 
 PACKAGE = "org.apache.kafka.common.security"
 SCRAM = f"{PACKAGE}.scram.ScramLoginModule required;"

@@ -6,12 +6,12 @@ import unittest
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, Producer, TopicPartition
 
-from apache_kafka import ApacheKafka
-from harness import Cluster, need_kafka_tools, until
-from java import JavaProgram, class_path
-from messages import Connection
+from tests.support.apache_kafka import ApacheKafka
+from tests.support.harness import Cluster, need_kafka_tools, until
+from tests.support.java import JavaProgram, class_path
+from tests.support.messages import Connection
 
-LIBRARIES = class_path(pathlib.Path(__file__).parent / "connect")
+LIBRARIES = class_path(pathlib.Path(__file__).parents[1] / "connect/debezium")
 WAIT_SECONDS_MAX = 240
 TOPIC, PARTITIONS, RECORDS = "orders", 2, 500  # records in each partition
 DELETED = 100  # from the start of each partition, so that the copies have other offsets

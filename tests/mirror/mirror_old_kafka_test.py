@@ -1,10 +1,10 @@
 """Mirrors of Apache Kafka 3.9 and 2.8."""
 
-import scenarios  # This comes first, because it switches to the newer clients.
+from tests.mirror import scenarios  # This comes first, because it switches to the newer clients.
 
-from mirror_test_support import Millrace, main
-from sides import Transactor
-from sources import PROPERTIES, Kafka28, Kafka39, started
+from tests.mirror.mirror_test_support import Millrace, main
+from tests.mirror.sides import Transactor
+from tests.mirror.sources import PROPERTIES, Kafka28, Kafka39, started
 
 
 class From39(scenarios.Copying):

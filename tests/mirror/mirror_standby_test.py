@@ -2,12 +2,12 @@
 
 import threading
 
-from mirror_test_support import QUIET, Millrace, MirrorTest, consume, main, texts, wait  # This comes first, because it switches to the newer clients.
+from tests.mirror.mirror_test_support import QUIET, Millrace, MirrorTest, consume, main, texts, wait  # This comes first, because it switches to the newer clients.
 
 from confluent_kafka import Producer
-from harness import WAIT_SECONDS_MAX
-from scenarios import COMPACTED, roll
-from sides import Side, Transactor, encode, now_ms, values
+from tests.support.harness import WAIT_SECONDS_MAX
+from tests.mirror.scenarios import COMPACTED, roll
+from tests.mirror.sides import Side, Transactor, encode, now_ms, values
 
 DAY_MS = 86_400_000
 RECORDS_MAX = 20_000

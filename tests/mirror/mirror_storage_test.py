@@ -3,12 +3,12 @@
 import secrets
 import time
 
-from mirror_test_support import Millrace, Mirror, MirrorTest, consume, main, texts, wait  # This comes first, because it switches to the newer clients.
+from tests.mirror.mirror_test_support import Millrace, Mirror, MirrorTest, consume, main, texts, wait  # This comes first, because it switches to the newer clients.
 
-import backup_test_support
-from sides import Side, Transactor, encode
-from tiered import EARLIEST_LOCAL, connect, metric
-from tiered_test_support import PROPERTIES, TIERED, shared_store
+from tests.backup import backup_test_support
+from tests.mirror.sides import Side, Transactor, encode
+from tests.support.tiered import EARLIEST_LOCAL, connect, metric
+from tests.tiers.tiered_test_support import PROPERTIES, TIERED, shared_store
 
 FILLER = encode([(None, b"x" * 10_000)])  # A segment has six of these.
 

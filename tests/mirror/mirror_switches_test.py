@@ -3,14 +3,14 @@
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from pairs import PairTest, crash, disaster  # This comes first, because it switches to the newer clients.
+from tests.mirror.pairs import PairTest, crash, disaster  # This comes first, because it switches to the newer clients.
 
-from admin_wire import Admin
-from mirror_bad_source_test import Proxy, framed
-from mirror_storage_test import fill
-from mirror_test_support import Millrace, Mirror, consume, main, texts, wait
-from secure import add_listeners
-from sides import Transactor
+from tests.support.admin_wire import Admin
+from tests.mirror.mirror_bad_source_test import Proxy, framed
+from tests.mirror.mirror_storage_test import fill
+from tests.mirror.mirror_test_support import Millrace, Mirror, consume, main, texts, wait
+from tests.support.secure import add_listeners
+from tests.mirror.sides import Transactor
 
 METADATA = 3
 

@@ -2,20 +2,18 @@
 
 import itertools
 import json
-import pathlib
 import sys
 import unittest
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "conformance"))
-from cluster_test_support import PROPERTIES, QUIET  # This comes first, because it switches to the newer clients.
+from tests.support.cluster_test_support import PROPERTIES, QUIET  # This comes first, because it switches to the newer clients.
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, TopicPartition
-from harness import BINARIES, Broker, Cluster, run, show, until
-from sides import Fields, Side
-from tiered import metric, new_cluster_id
+from tests.support.harness import BINARIES, Broker, Cluster, run, show, until
+from tests.mirror.sides import Fields, Side
+from tests.support.tiered import metric, new_cluster_id
 
 CONCURRENT_TESTS_MAX = 12
 REPLICATED = {"default_replication_factor": 3, "min_insync_replicas": 2, "offsets_topic_replication_factor": 3,

@@ -4,15 +4,15 @@ import secrets
 import shutil
 import time
 
-from pairs import PairTest, crash, disaster  # This comes first, because it switches to the newer clients.
+from tests.mirror.pairs import PairTest, crash, disaster  # This comes first, because it switches to the newer clients.
 
-import backup_test_support
-from mirror_storage_test import evicted, fill
-from mirror_test_support import Millrace, Mirror, consume, main, texts, wait
-from scenarios import COMPACTED, paused, roll
-from sides import Transactor, encode
-from tiered import connect, metric
-from tiered_test_support import TIERED, shared_store
+from tests.backup import backup_test_support
+from tests.mirror.mirror_storage_test import evicted, fill
+from tests.mirror.mirror_test_support import Millrace, Mirror, consume, main, texts, wait
+from tests.mirror.scenarios import COMPACTED, paused, roll
+from tests.mirror.sides import Transactor, encode
+from tests.support.tiered import connect, metric
+from tests.tiers.tiered_test_support import TIERED, shared_store
 
 
 class Truncations(PairTest):

@@ -3,10 +3,10 @@
 from collections.abc import Callable
 from typing import Any
 
-from mirror_test_support import QUIET, Millrace, Mirror, MirrorTest, wait  # This comes first, because it switches to the newer clients.
+from tests.mirror.mirror_test_support import QUIET, Millrace, Mirror, MirrorTest, wait  # This comes first, because it switches to the newer clients.
 
 from confluent_kafka import Consumer
-from sides import Side
+from tests.mirror.sides import Side
 
 
 class PairTest(MirrorTest):

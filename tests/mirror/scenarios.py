@@ -2,11 +2,11 @@
 
 import time
 
-from mirror_test_support import QUIET, Mirror, MirrorTest, consume, texts, wait  # This comes first, because it switches to the newer clients.
+from tests.mirror.mirror_test_support import QUIET, Mirror, MirrorTest, consume, texts, wait  # This comes first, because it switches to the newer clients.
 
 from confluent_kafka import Producer
-from harness import WAIT_SECONDS_MAX
-from sides import CODES, Side, Transactor, encode, now_ms, values
+from tests.support.harness import WAIT_SECONDS_MAX
+from tests.mirror.sides import CODES, Side, Transactor, encode, now_ms, values
 
 CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
 COMPACTED = {"cleanup_policy": "compact", "segment_ms": 1000, "min_cleanable_dirty_ratio": 0}

@@ -6,10 +6,10 @@ import time
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any
 
-from harness import until
-from messages import ERRORS, Connection
-from secure import error_codes
-from wire import Closed, crc32c, varint
+from tests.support.harness import until
+from tests.support.messages import ERRORS, Connection
+from tests.support.secure import error_codes
+from tests.support.wire import Closed, crc32c, varint
 
 Fields = dict[str, Any]
 Record = tuple[bytes | None, bytes | None]  # a key and a value

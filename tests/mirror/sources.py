@@ -6,9 +6,9 @@ import subprocess
 import tempfile
 from typing import Any
 
-from apache_kafka import SCRIPTS, START_SECONDS_MAX, ApacheKafka, missing
-from harness import KAFKA_FETCH_SECONDS_MAX, run, skip, until
-from sides import Side
+from tests.support.apache_kafka import SCRIPTS, START_SECONDS_MAX, ApacheKafka, missing
+from tests.support.harness import KAFKA_FETCH_SECONDS_MAX, run, skip, until
+from tests.mirror.sides import Side
 
 PROPERTIES = {"offsets_topic_num_partitions": 1, "transaction_state_log_num_partitions": 1, "log_cleaner_backoff_ms": 200,
               "log_cleaner_dedupe_buffer_size": 2 << 20, "auto_create_topics_enable": "false", "group_initial_rebalance_delay_ms": 0,

@@ -1,15 +1,12 @@
 """Runs the cases of alerts.yml with promtool, and checks that each alert has a case and a runbook."""
 
-import pathlib
 import re
-import sys
 import unittest
 
 import yaml
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "conformance"))
-from harness import TOP, run
-from prometheus import PLAIN, need_tool
+from tests.support.harness import TOP, run
+from tests.monitoring.prometheus import PLAIN, need_tool
 
 PROMTOOL = need_tool("promtool")
 CASES = TOP / "tests/monitoring/alerts.yml"

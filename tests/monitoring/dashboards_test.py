@@ -7,7 +7,6 @@ import math
 import os
 import pathlib
 import re
-import sys
 import tempfile
 import threading
 import time
@@ -16,13 +15,11 @@ from unittest import mock
 
 import yaml
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "conformance"))
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "connect"))
-from harness import BINARIES, TOP, Broker, free_ports, run, skip, until
-from minio import BUCKET, REGION, Minio
-from pod_list import pod, pod_list
-from prometheus import need_tool, prometheus, running
-from support import FILE_SINK, LocalConnect, connect, connector
+from tests.support.harness import BINARIES, TOP, Broker, free_ports, run, skip, until
+from tests.support.minio import BUCKET, REGION, Minio
+from tests.monitoring.pod_list import pod, pod_list
+from tests.monitoring.prometheus import need_tool, prometheus, running
+from tests.connect.support import FILE_SINK, LocalConnect, connect, connector
 
 try:
     from confluent_kafka import Consumer, Producer

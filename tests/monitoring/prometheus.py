@@ -13,7 +13,7 @@ import urllib.request
 from collections.abc import Iterator
 from typing import Any
 
-from harness import STOP_SECONDS_MAX, TOP, free_ports, skip, until
+from tests.support.harness import STOP_SECONDS_MAX, TOP, free_ports, skip, until
 
 PLAIN = TOP / "deploy/monitoring/prometheus"
 

@@ -8,8 +8,8 @@ import threading
 import time
 import unittest
 
-from harness import BINARIES, Broker, free_ports, run, until
-from wire import Wire, frame, metadata
+from tests.support.harness import BINARIES, Broker, free_ports, run, until
+from tests.support.wire import Wire, frame, metadata
 
 METADATA, PAUSE_SECONDS = 3, 0.3
 

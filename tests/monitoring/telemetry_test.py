@@ -6,9 +6,9 @@ import subprocess
 import sys
 import unittest
 
-from admin_wire import BROKER, Admin
-from harness import BINARIES, KAFKA_TOOL, Broker, need_kafka_tools, run, until, use_newer_clients
-from messages import Connection, unsigned_varint
+from tests.support.admin_wire import BROKER, Admin
+from tests.support.harness import BINARIES, KAFKA_TOOL, Broker, need_kafka_tools, run, until, use_newer_clients
+from tests.support.messages import Connection, unsigned_varint
 
 use_newer_clients()
 from confluent_kafka import Consumer, Producer  # noqa: E402

@@ -6,7 +6,7 @@ import re
 import shutil
 import tempfile
 
-from harness import TOP, run
+from tests.support.harness import TOP, run
 
 CACHE = TOP / "build/bare"
 RELEASE = platform.freedesktop_os_release()

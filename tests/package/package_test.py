@@ -12,13 +12,11 @@ import os
 import pathlib
 import re
 import subprocess
-import sys
 import tarfile
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "conformance"))
-import bare  # noqa: E402
-from harness import TOP, need, skip  # noqa: E402
+from tests.package import bare
+from tests.support.harness import TOP, need, skip
 
 if reason := bare.missing():
     skip(reason)

@@ -6,12 +6,12 @@ Each difference must be one that docs/reference/compatibility.md lists. MILLRACE
 import os
 import unittest
 
-from apache_kafka import ApacheKafka
-from differential import administration, groups, known, queues, records, streams, telemetry
-from differential.episode import NODE, prepare
-from differential.transcript import compare
-from harness import TOP, Broker, need_kafka_tools
-from messages import SCHEMAS
+from tests.support.apache_kafka import ApacheKafka
+from tests.protocol.differential import administration, groups, known, queues, records, streams, telemetry
+from tests.protocol.differential.episode import NODE, prepare
+from tests.protocol.differential.transcript import compare
+from tests.support.harness import TOP, Broker, need_kafka_tools
+from tests.support.messages import SCHEMAS
 
 BOUNDS = [int(seed) for seed in os.environ.get("MILLRACE_SEEDS", "0-29").split("-")]
 SEEDS = range(BOUNDS[0], BOUNDS[-1] + 1)

@@ -12,7 +12,7 @@ import unittest
 import urllib.error
 import urllib.request
 
-from harness import BINARIES, CLUSTER_ID, Broker, need, run, skip, until
+from tests.support.harness import BINARIES, CLUSTER_ID, Broker, need, run, skip, until
 
 need("kcat", "kcat")
 need("ip", "iproute2")
@@ -21,7 +21,7 @@ INSIDE = "MILLRACE_TEST_IS_ROOT"
 if os.geteuid() != 0 and not os.environ.get(INSIDE) and shutil.which("unshare") and subprocess.run(
         ["unshare", "--map-root-user", "true"], capture_output=True).returncode == 0:
     os.environ[INSIDE] = "1"
-    os.execvp("unshare", ["unshare", "--map-root-user", sys.executable, "-B", *sys.argv])
+    os.execvp("unshare", ["unshare", "--map-root-user", sys.executable, *sys.orig_argv[1:]])
 if subprocess.run(["unshare", "--net", "ip", "link", "set", "lo", "up"], capture_output=True).returncode != 0:
     skip("this machine does not allow network namespaces")
 

@@ -3,9 +3,9 @@
 import socket
 import unittest
 
-from bad_input_test import connections
-from harness import Broker, until
-from wire import API_VERSIONS, Wire
+from tests.protocol.bad_input_test import connections
+from tests.support.harness import Broker, until
+from tests.support.wire import API_VERSIONS, Wire
 
 TCP_REPAIR = 19  # A socket that is closed in this state sends nothing.
 

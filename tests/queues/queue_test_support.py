@@ -1,7 +1,7 @@
 """What the tests of queues add to a ClusterTest. The group is `workers`, and the topic is `jobs`."""
 
-from harness import until
-from share_wire import ShareAdmin, ShareConsumer
+from tests.support.harness import until
+from tests.support.share_wire import ShareAdmin, ShareConsumer
 
 
 def offsets(records):

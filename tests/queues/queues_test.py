@@ -6,13 +6,13 @@ import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from cluster_test_support import ClusterTest  # This comes first, because it switches to the newer clients.
+from tests.support.cluster_test_support import ClusterTest  # This comes first, because it switches to the newer clients.
 
-from admin_wire import BROKER, Admin
-from harness import until
-from queue_test_support import WithQueue, offsets
-from share_wire import ACCEPT, RECORD_LIMIT, REJECT, RELEASE, RENEW, Message, ranges
-from tiered import Topic
+from tests.support.admin_wire import BROKER, Admin
+from tests.support.harness import until
+from tests.queues.queue_test_support import WithQueue, offsets
+from tests.support.share_wire import ACCEPT, RECORD_LIMIT, REJECT, RELEASE, RENEW, Message, ranges
+from tests.support.tiered import Topic
 
 INVALID_REQUEST, INVALID_RECORD_STATE, SESSION_NOT_FOUND, INVALID_SESSION_EPOCH, SESSION_LIMIT_REACHED = 42, 121, 122, 123, 133
 UNKNOWN_TOPIC_OR_PARTITION, INVALID_TOPIC = 3, 17

@@ -3,12 +3,12 @@
 import time
 import unittest
 
-from tiered_test_support import TieredTest  # This comes first, because it switches to the newer clients.
+from tests.tiers.tiered_test_support import TieredTest  # This comes first, because it switches to the newer clients.
 
-from cluster_test_support import value
-from queue_test_support import WithQueue
-from share_wire import REJECT
-from tiered import Topic
+from tests.support.cluster_test_support import value
+from tests.queues.queue_test_support import WithQueue
+from tests.support.share_wire import REJECT
+from tests.support.tiered import Topic
 
 
 class TieredQueue(WithQueue, TieredTest):

@@ -11,16 +11,16 @@ import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from harness import Broker, Cluster, until, use_newer_clients
+from tests.support.harness import Broker, Cluster, until, use_newer_clients
 
 use_newer_clients()
 
 from confluent_kafka import AcknowledgeType, ShareConsumer
-from faults import restart_each
-from java import JavaProgram
-from number_writer import PARTITIONS, Writer
-from share_java_test import LIBRARIES, PROPERTIES, SOURCES
-from share_wire import ShareAdmin
+from tests.support.faults import restart_each
+from tests.support.java import JavaProgram
+from tests.support.number_writer import PARTITIONS, Writer
+from tests.queues.share_java_test import LIBRARIES, PROPERTIES, SOURCES
+from tests.support.share_wire import ShareAdmin
 
 NAME = "jobs"  # of the topic and the group
 CLIENTS, WORKERS_OF_A_CLIENT = ("java", "librdkafka"), 2

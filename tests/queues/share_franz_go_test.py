@@ -5,8 +5,8 @@ import re
 import subprocess
 import unittest
 
-from go_clients_test import go
-from harness import TOP, Broker, Cluster, show, skip
+from tests.clients.go_clients_test import go
+from tests.support.harness import TOP, Broker, Cluster, show, skip
 
 PROGRAM = TOP / "build/franz-go-tests"
 TESTS = {"TestShareGroup", "TestShareGroupETL", "TestShareGroupAckOnClose", "TestShareGroupOffsetsAdmin", "TestConsumeRegexShareSkipsInternal"}

@@ -3,12 +3,12 @@
 import time
 import unittest
 
-from cluster_test_support import ClusterTest  # This comes first, because it switches to the newer clients.
+from tests.support.cluster_test_support import ClusterTest  # This comes first, because it switches to the newer clients.
 
-from cluster_metrics_test import Metrics
-from harness import until
-from share_wire import ShareAdmin, ShareConsumer
-from tiered import Topic
+from tests.monitoring.cluster_metrics_test import Metrics
+from tests.support.harness import until
+from tests.support.share_wire import ShareAdmin, ShareConsumer
+from tests.support.tiered import Topic
 
 UNKNOWN_PARTITION, INVALID_REQUEST, NON_EMPTY_GROUP, GROUP_NOT_FOUND, GROUP_FULL = 3, 42, 68, 69, 81
 EARLIEST = {"share.auto.offset.reset": "earliest"}

@@ -1,15 +1,15 @@
 """Java's KafkaShareConsumer against one broker. share/Scenarios.java checks the records, and one JVM plays all scenarios.
 
-suites/share_tools_test.py adds three brokers, Apache Kafka's tools, and the scenarios that wait for locks to end.
+share_tools_test.py adds three brokers, Apache Kafka's tools, and the scenarios that wait for locks to end.
 """
 
 import pathlib
 import subprocess
 import unittest
 
-from harness import KAFKA_TOOL, BrokerTest, need, need_kafka_tools, run, until
-from java import OPTIONS
-from share_wire import ShareAdmin
+from tests.support.harness import KAFKA_TOOL, BrokerTest, need, need_kafka_tools, run, until
+from tests.support.java import OPTIONS
+from tests.support.share_wire import ShareAdmin
 
 need_kafka_tools()
 need("javac", "default-jdk-headless")

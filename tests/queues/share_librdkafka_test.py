@@ -10,8 +10,8 @@ import subprocess
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from harness import TOP, Cluster
-from npm_librdkafka import MAKE, MODULES, build_library
+from tests.support.harness import TOP, Cluster
+from tests.clients.npm_librdkafka import MAKE, MODULES, build_library
 
 LIBRARY = MODULES / "current/deps/librdkafka"
 RUNNER = LIBRARY / "tests/test-runner"

@@ -2,10 +2,10 @@
 
 import unittest
 
-from backup_test_support import UNTIERED, BackupTest  # This comes first, because it switches to the newer clients.
+from tests.backup.backup_test_support import UNTIERED, BackupTest  # This comes first, because it switches to the newer clients.
 
-from harness import until
-from share_wire import RELEASE, ShareAdmin, ShareConsumer
+from tests.support.harness import until
+from tests.support.share_wire import RELEASE, ShareAdmin, ShareConsumer
 
 SAFE_DOWNGRADE = 2
 

@@ -3,9 +3,9 @@
 import json
 import unittest
 
-from harness import KAFKA_TOOL, BrokerTest, Cluster, run
-from share_java_test import PROPERTIES, Scenarios
-from share_wire import ShareConsumer
+from tests.support.harness import KAFKA_TOOL, BrokerTest, Cluster, run
+from tests.queues.share_java_test import PROPERTIES, Scenarios
+from tests.support.share_wire import ShareConsumer
 
 SHORT_LOCKS = {"share.record.lock.duration.ms": 4000}
 

@@ -11,22 +11,18 @@ import random
 import signal
 import struct
 import subprocess
-import sys
 import threading
 import time
 import unittest
 
-sys.path[:0] = [str(pathlib.Path(__file__).resolve().parents[2] / "conformance"), str(pathlib.Path(__file__).resolve().parents[1])]
-
-from harness import Broker, show, until, use_newer_clients
+from tests.support.harness import Broker, show, until, use_newer_clients
 
 use_newer_clients()
 
 from confluent_kafka.admin import AdminClient, NewTopic
 
-import history
-import network
-import wire
+from tests.support import history, wire
+from tests.replication import network
 
 BROKERS, PARTITIONS = 3, 6
 WRITERS, RECORDS_PER_SECOND = 2, 400

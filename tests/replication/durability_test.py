@@ -4,10 +4,10 @@ import pathlib
 import signal
 import unittest
 
-from cluster_test_support import ClusterTest  # This comes first, because it switches to the newer clients.
+from tests.support.cluster_test_support import ClusterTest  # This comes first, because it switches to the newer clients.
 
-from harness import until
-from tiered import Topic
+from tests.support.harness import until
+from tests.support.tiered import Topic
 
 ROTATIONS = [[0, 1, 2], [1, 2, 0], [2, 0, 1]]
 

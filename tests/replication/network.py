@@ -2,7 +2,7 @@
 
 With network namespaces, each broker has its own network, and a bridge connects them. A cut gives one side a wrong
 hardware address for the other, so that its packets are lost in one direction. Without namespaces, a proxy forwards the
-connections between brokers (tests/conformance/rpc_network.py). It can cut off a broker from all others, but not a
+connections between brokers (tests/support/rpc_network.py). It can cut off a broker from all others, but not a
 single direction.
 """
 
@@ -11,8 +11,8 @@ import shutil
 import subprocess
 import sys
 
-from harness import free_ports
-from rpc_network import RpcNetwork
+from tests.support.harness import free_ports
+from tests.support.rpc_network import RpcNetwork
 
 INSIDE = "MILLRACE_CHAOS_INSIDE"  # environment variable with the kind of network of this process
 NOWHERE = "02:77:00:00:ff:ff"
@@ -30,7 +30,7 @@ def enter():
         os.environ[INSIDE] = "proxy"
         return
     os.environ[INSIDE] = "namespaces"
-    os.execvp(way[0], [*way, sys.executable, "-B", *sys.argv])
+    os.execvp(way[0], [*way, sys.executable, *sys.orig_argv[1:]])
 
 
 def run(*command):

@@ -6,7 +6,7 @@ import re
 import shutil
 import unittest
 
-from harness import BINARIES, KAFKA_TOOL, Cluster, need_kafka_tools, run, until
+from tests.support.harness import BINARIES, KAFKA_TOOL, Cluster, need_kafka_tools, run, until
 
 need_kafka_tools()
 

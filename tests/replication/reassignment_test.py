@@ -6,7 +6,7 @@ import os
 import re
 import unittest
 
-from harness import KAFKA_TOOL, Cluster, need_kafka_tools, run, until
+from tests.support.harness import KAFKA_TOOL, Cluster, need_kafka_tools, run, until
 
 need_kafka_tools()
 

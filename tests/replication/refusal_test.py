@@ -10,9 +10,9 @@ import unittest
 import urllib.error
 import urllib.request
 
-from harness import WAIT_SECONDS_MAX, CLUSTER_ID, TOP, Broker, Cluster, free_ports, until
-from number_writer import PARTITIONS, Writer
-from wire import API_VERSIONS, Closed, Wire
+from tests.support.harness import WAIT_SECONDS_MAX, CLUSTER_ID, TOP, Broker, Cluster, free_ports, until
+from tests.support.number_writer import PARTITIONS, Writer
+from tests.support.wire import API_VERSIONS, Closed, Wire
 from confluent_kafka.admin import AdminClient, NewTopic
 
 OTHER_CLUSTER_ID = "BBBBBBBBBBBBBBBBBBBBBB"

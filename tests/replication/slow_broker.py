@@ -11,7 +11,7 @@ import tempfile
 import time
 from collections.abc import Iterator
 
-from harness import Broker, run
+from tests.support.harness import Broker, run
 
 CGROUPS = pathlib.Path("/sys/fs/cgroup")
 CPU_SHARES = 100 * 1024  # so that other work on the machine adds no pauses

@@ -15,19 +15,16 @@ import sys
 import time
 import unittest
 
-sys.path[:0] = [str(pathlib.Path(__file__).resolve().parents[2] / "conformance"), str(pathlib.Path(__file__).resolve().parents[1])]
-
-from harness import WAIT_SECONDS_MAX, Cluster, skip, until, use_newer_clients
+from tests.support.harness import WAIT_SECONDS_MAX, Cluster, skip, until, use_newer_clients
 
 use_newer_clients()
 
 from confluent_kafka.admin import AdminClient, NewTopic
 
-import history
-import network
-import slow_broker
-from messages import Connection
-from tiered import metric
+from tests.support import history
+from tests.replication import network, slow_broker
+from tests.support.messages import Connection
+from tests.support.tiered import metric
 
 PARTITIONS, RECORDS_PER_SECOND = 3, 20  # of each topic
 # A broker needs about 30 millicores here. With 10, it can fall silent for a whole session, like one that hangs.

@@ -8,14 +8,14 @@ import threading
 import time
 import unittest
 
-from harness import WAIT_SECONDS_MAX, Cluster, until, use_newer_clients
+from tests.support.harness import WAIT_SECONDS_MAX, Cluster, until, use_newer_clients
 
 use_newer_clients()  # See number_writer.py.
 
 from confluent_kafka import Consumer, Producer
 from confluent_kafka.admin import AdminClient, NewTopic
-from group_reader import GroupReader
-from number_writer import PARTITIONS, Writer, read_all
+from tests.support.group_reader import GroupReader
+from tests.support.number_writer import PARTITIONS, Writer, read_all
 
 
 class ThreeBrokers(unittest.TestCase):

@@ -1,17 +1,14 @@
 """A mirror brings a schema registry with the same IDs, from its topic or through its API."""
 
-import pathlib
-import sys
 
-from support import Rest, basic, record, with_registry
+from tests.schemas.support import Rest, basic, record, with_registry
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "mirror"))
-from mirror_test_support import Millrace, Mirror, MirrorTest, main, wait
-from other_registry import OtherRegistry
-from pairs import crash, disaster
-from secure import Keys, add_listeners, new_file
-from sides import encode
-from tiered import metric
+from tests.mirror.mirror_test_support import Millrace, Mirror, MirrorTest, main, wait
+from tests.schemas.other_registry import OtherRegistry
+from tests.mirror.pairs import crash, disaster
+from tests.support.secure import Keys, add_listeners, new_file
+from tests.mirror.sides import encode
+from tests.support.tiered import metric
 
 AUTHORITY = Keys("/CN=authority")
 NOT_PERMITTED = 42205

@@ -2,12 +2,12 @@
 
 import unittest
 
-from support import Rest, basic, record
+from tests.schemas.support import Rest, basic, record
 
-import security_test
-from harness import free_ports, until
-from secure import acl
-from security_test import ANNA, AUTHORITY, ISSUERS
+from tests.security import security_test
+from tests.support.harness import free_ports, until
+from tests.support.secure import acl
+from tests.security.security_test import ANNA, AUTHORITY, ISSUERS
 
 
 class Access(security_test.SecureTest):

@@ -6,7 +6,7 @@ import select
 import socket
 import unittest
 
-from support import RegistryTest, record, subject_path
+from tests.schemas.support import RegistryTest, record, subject_path
 
 from google.protobuf.descriptor_pb2 import FileDescriptorProto
 

@@ -3,12 +3,12 @@
 import unittest
 from concurrent.futures import ThreadPoolExecutor, wait
 
-from support import Kafka, RegistryTest, record
+from tests.schemas.support import Kafka, RegistryTest, record
 
 from confluent_kafka.admin import NewTopic
-from harness import free_ports, until
-from messages import Connection
-from rpc_network import RpcNetwork
+from tests.support.harness import free_ports, until
+from tests.support.messages import Connection
+from tests.support.rpc_network import RpcNetwork
 
 
 def patiently(broker, method, target, **body):

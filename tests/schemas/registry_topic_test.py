@@ -3,11 +3,11 @@
 import json
 import unittest
 
-from support import RegistryTest, record
+from tests.schemas.support import RegistryTest, record
 
 from confluent_kafka import TopicPartition
 from confluent_kafka.admin import NewPartitions
-from harness import until
+from tests.support.harness import until
 
 EAGER = {"cleanup.policy": "compact", "segment.ms": "1", "delete.retention.ms": "0", "min.cleanable.dirty.ratio": "0"}
 

@@ -3,10 +3,10 @@
 import unittest
 import uuid
 
-from support import Kafka, RegistryTest, record
+from tests.schemas.support import Kafka, RegistryTest, record
 
 from confluent_kafka import Producer
-from harness import WAIT_SECONDS_MAX, until
+from tests.support.harness import WAIT_SECONDS_MAX, until
 
 VALUES = {"confluent.value.schema.validation": "true"}
 

@@ -2,10 +2,10 @@
 
 import unittest
 
-from support import Kafka, record, with_registry
+from tests.schemas.support import Kafka, record, with_registry
 
-from backup_test_support import NAME, BackupTest, time_text
-from harness import until
+from tests.backup.backup_test_support import NAME, BackupTest, time_text
+from tests.support.harness import until
 
 
 class Restores(BackupTest):

@@ -8,11 +8,11 @@ import shutil
 import subprocess
 import unittest
 
-from serializers_test_support import DESCRIPTORS, ClientError, Scenarios, SecureRegistry, id_in, in_each_format, price_reference, text_of
+from tests.schemas.serializers_test_support import DESCRIPTORS, ClientError, Scenarios, SecureRegistry, id_in, in_each_format, price_reference, text_of
 
-import npm
-from harness import TOP, WAIT_SECONDS_MAX, skip
-from serializers_test import python
+from tests.support import npm
+from tests.support.harness import TOP, WAIT_SECONDS_MAX, skip
+from tests.schemas.serializers_test import python
 
 HERE = pathlib.Path(__file__).resolve().parent
 BUILD_SECONDS_MAX = 900

@@ -11,20 +11,17 @@ import collections
 import http.client
 import itertools
 import os
-import pathlib
 import random
 import signal
-import sys
 import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
-from support import Kafka, RegistryTest, record
+from tests.schemas.support import Kafka, RegistryTest, record
 
-from harness import free_ports, until
-from messages import Connection
-from rpc_network import RpcNetwork
+from tests.support.harness import free_ports, until
+from tests.support.messages import Connection
+from tests.support.rpc_network import RpcNetwork
 
 SEED, ROUNDS = int(os.environ.get("MILLRACE_SEED", "1")), int(os.environ.get("MILLRACE_ROUNDS", "2"))
 BROKERS = 4

@@ -9,10 +9,9 @@ import pathlib
 import subprocess
 import unittest
 
-import harness
-import java
-from schema_oracles.avro_pairs import AvroPair
-from schema_oracles.json_pairs import JsonPair
+from tests.support import harness, java
+from tests.schemas.schema_oracles.avro_pairs import AvroPair
+from tests.schemas.schema_oracles.json_pairs import JsonPair
 
 harness.use_newer_clients()
 import jsonschema

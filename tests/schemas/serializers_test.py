@@ -1,11 +1,11 @@
-"""Confluent's serializers for Python work unchanged. suites/ has those for Go and JavaScript."""
+"""Confluent's serializers for Python work unchanged. schema_clients_test.py has those for Go and JavaScript."""
 
 import base64
 import importlib
 import sys
 import unittest
 
-from serializers_test_support import GENERATED, ClientError, Scenarios, price_reference, text_of
+from tests.schemas.serializers_test_support import GENERATED, ClientError, Scenarios, price_reference, text_of
 
 from confluent_kafka.schema_registry import Schema, SchemaReference, SchemaRegistryClient, SchemaRegistryError, header_schema_id_serializer
 from confluent_kafka.schema_registry.avro import AvroDeserializer, AvroSerializer

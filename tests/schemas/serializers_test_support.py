@@ -12,10 +12,10 @@ import sysconfig
 import tempfile
 import uuid
 
-from support import Kafka, Rest, basic, subject_path, with_registry
+from tests.schemas.support import Kafka, Rest, basic, subject_path, with_registry
 
-from harness import need, run
-from secure import Keys, new_file, secure_broker
+from tests.support.harness import need, run
+from tests.support.secure import Keys, new_file, secure_broker
 
 need("protoc", "protobuf-compiler")
 HERE = pathlib.Path(__file__).resolve().parent

@@ -3,18 +3,15 @@
 import base64
 import http.client
 import json
-import pathlib
 import ssl
-import sys
 import unittest
 import urllib.parse
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "conformance"))
-from cluster_test_support import QUIET  # This comes first, because it switches to the newer clients.
+from tests.support.cluster_test_support import QUIET  # This comes first, because it switches to the newer clients.
 
 from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource, NewTopic
-from harness import WAIT_SECONDS_MAX, Broker, Cluster, free_ports, until
+from tests.support.harness import WAIT_SECONDS_MAX, Broker, Cluster, free_ports, until
 
 
 def record(name, *fields, **more):

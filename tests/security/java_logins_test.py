@@ -3,10 +3,10 @@
 import pathlib
 import unittest
 
-from harness import run
-from java import OPTIONS, class_path
-from logins import Logins
-from secure import FILES, Client, acl, new_file
+from tests.support.harness import run
+from tests.support.java import OPTIONS, class_path
+from tests.clients.logins import Logins
+from tests.support.secure import FILES, Client, acl, new_file
 
 HERE = pathlib.Path(__file__).parent
 LIBRARIES = class_path(HERE / "connect")  # they include the client, and jose4j, which it needs for tokens

@@ -1,18 +1,18 @@
 """Kafka Streams and Kafka Connect work over SASL_SSL with only the ACLs that Apache Kafka's documentation names.
 
-The applications and their faults are those of streams_test.py and connect_test.py. The tests' own clients use a plain
+The applications and their faults are those of streams_test.py and debezium_test.py. The tests' own clients use a plain
 listener as a super user.
 """
 
 import json
 import unittest
 
-import connect_test
-import streams_test
-from faults import restart_each
-from harness import Broker, Cluster, until
-from logins import Login
-from secure import AUTHORIZER, Client, Keys, acl, add_listeners, new_file
+from tests.connect import debezium_test
+from tests.streams import streams_test
+from tests.support.faults import restart_each
+from tests.support.harness import Broker, Cluster, until
+from tests.clients.logins import Login
+from tests.support.secure import AUTHORIZER, Client, Keys, acl, add_listeners, new_file
 
 AUTHORITY = Keys("/CN=authority")
 SESSION_MS = 10_000  # so that the clients log in again on their connections
@@ -36,11 +36,11 @@ STREAMS_ACLS = [*each("streams", "ALL", "TOPIC", APPLICATION, prefixed=True),
 CONNECT_ACLS = [*each("worker", "READ", "GROUP", "connect"),
                 *each("worker", "READ WRITE CREATE", "TOPIC", "connect-config", "connect-offset", "connect-status"),
                 *each("worker", "WRITE DESCRIBE", "TRANSACTIONAL_ID", "connect-cluster-connect"),
-                *each("source", "WRITE", "TOPIC", connect_test.TOPIC),
+                *each("source", "WRITE", "TOPIC", debezium_test.TOPIC),
                 *each("source", "READ WRITE DESCRIBE", "TOPIC", "connect-offset"),
                 *each("source", "WRITE DESCRIBE", "TRANSACTIONAL_ID", "connect-orders-0"),
                 *each("sink", "READ", "GROUP", "connect-file"),
-                *each("sink", "READ", "TOPIC", connect_test.TOPIC)]
+                *each("sink", "READ", "TOPIC", debezium_test.TOPIC)]
 # Connect tries to create its topics and to check their cleanup policy. It goes on if it may not.
 CONNECT_DENIALS = {("source", "CREATE", "connect-offset"), ("source", "DESCRIBE_CONFIGS", "connect-offset"),
                    *(("worker", "DESCRIBE_CONFIGS", f"connect-{store}") for store in ("config", "offset", "status"))}
@@ -82,7 +82,7 @@ class Streams(streams_test.Streams):
         return {**super().settings(brokers), **self.cluster.login("streams"), "application.id": APPLICATION}
 
 
-class Connect(connect_test.CopiedTable):
+class Connect(debezium_test.CopiedTable):
     def worker_settings(self, brokers):
         source = brokers.login("source")
         return {**brokers.login("worker"), **{f"{client}.{name}": value for client in ("producer", "consumer", "admin") for name, value in source.items()}}
@@ -95,7 +95,7 @@ class Connect(connect_test.CopiedTable):
         self.kill_the_worker_of_the_task()
         self.compare()
         [worker] = self.workers
-        sink = {"connector.class": "org.apache.kafka.connect.file.FileStreamSinkConnector", "topics": connect_test.TOPIC, "file": str(file),
+        sink = {"connector.class": "org.apache.kafka.connect.file.FileStreamSinkConnector", "topics": debezium_test.TOPIC, "file": str(file),
                 "value.converter": "org.apache.kafka.connect.storage.StringConverter", "consumer.override.isolation.level": "read_committed",
                 "consumer.override.sasl.jaas.config": cluster.login("sink")["sasl.jaas.config"]}
         until(lambda: worker.call("PUT", "/connectors/file/config", sink), lambda: f"the sink exists {worker.log()}")

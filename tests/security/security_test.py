@@ -11,10 +11,10 @@ import subprocess
 import time
 import unittest
 
-from harness import KAFKA_TOOL, Cluster, need, need_kafka_tools, run, until
-from secure import AUTHORIZER, Client, Issuer, Keys, Refused, acl, add_listeners, error_codes, key_set, new_file, replace, secure_broker
-from skips import require
-from wire import Closed, Wire, batch
+from tests.support.harness import KAFKA_TOOL, Cluster, need, need_kafka_tools, run, until
+from tests.support.secure import AUTHORIZER, Client, Issuer, Keys, Refused, acl, add_listeners, error_codes, key_set, new_file, replace, secure_broker
+from tests.support.skips import require
+from tests.support.wire import Closed, Wire, batch
 
 need("kcat", "kcat")
 AUTHORITY = Keys("/CN=authority")

@@ -5,8 +5,8 @@ import pathlib
 import random
 import unittest
 
-from harness import KAFKA_TOOL, WAIT_SECONDS_MAX, Broker, BrokerTest, need_kafka_tools, run, skip, until
-from skips import require
+from tests.support.harness import KAFKA_TOOL, WAIT_SECONDS_MAX, Broker, BrokerTest, need_kafka_tools, run, skip, until
+from tests.support.skips import require
 
 try:
     from confluent_kafka import Consumer, KafkaError, Producer, TopicPartition, OFFSET_BEGINNING

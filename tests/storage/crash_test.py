@@ -6,7 +6,7 @@ import random
 import threading
 import unittest
 
-from harness import Broker, skip
+from tests.support.harness import Broker, skip
 
 try:
     from confluent_kafka import Consumer, KafkaError, Producer, TopicPartition, OFFSET_BEGINNING

@@ -4,11 +4,11 @@ import concurrent.futures
 import os
 import unittest
 
-from cluster_test_support import ON_ONE_EACH, ON_THREE, ClusterTest  # This comes first, because it switches to the newer clients.
+from tests.support.cluster_test_support import ON_ONE_EACH, ON_THREE, ClusterTest  # This comes first, because it switches to the newer clients.
 
-from harness import until
-from secure import AUTHORIZER, Client, acl, add_listeners, new_file
-from tiered import EARLIEST, LATEST, Topic, data_directory, erase_disk, eventually
+from tests.support.harness import until
+from tests.support.secure import AUTHORIZER, Client, acl, add_listeners, new_file
+from tests.support.tiered import EARLIEST, LATEST, Topic, data_directory, erase_disk, eventually
 
 LIST, UNDELETE, PURGE = range(3)
 TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_ID = 29, 100

@@ -2,9 +2,9 @@
 
 import unittest
 
-import streams_test
-from faults import restart_each
-from harness import Broker, Cluster
+from tests.streams import streams_test
+from tests.support.faults import restart_each
+from tests.support.harness import Broker, Cluster
 
 
 class ThreeBrokers(streams_test.Streams):

@@ -2,8 +2,8 @@
 
 import unittest
 
-from harness import Cluster, until
-from share_wire import COORDINATOR_ERRORS, ShareAdmin
+from tests.support.harness import Cluster, until
+from tests.support.share_wire import COORDINATOR_ERRORS, ShareAdmin
 
 INVALID_REQUEST, GROUP_ID_NOT_FOUND, STALE_MEMBER_EPOCH, INVALID_TOPOLOGY = 42, 69, 113, 130
 TOPIC = 2

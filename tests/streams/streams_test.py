@@ -6,9 +6,9 @@ import pathlib
 import time
 import unittest
 
-from harness import KAFKA_TOOL, Broker, need_kafka_tools, run, skip, until
-from java import JavaProgram, class_path
-from share_wire import ShareAdmin
+from tests.support.harness import KAFKA_TOOL, Broker, need_kafka_tools, run, skip, until
+from tests.support.java import JavaProgram, class_path
+from tests.support.share_wire import ShareAdmin
 
 try:
     from confluent_kafka import Consumer, Producer, TopicPartition, OFFSET_BEGINNING
@@ -16,7 +16,7 @@ try:
 except ImportError:
     skip("confluent-kafka for Python is missing: install the Debian package python3-confluent-kafka")
 
-SOURCES = pathlib.Path(__file__).parent / "streams"
+SOURCES = pathlib.Path(__file__).parent
 LIBRARIES = class_path(SOURCES)
 need_kafka_tools()
 WAIT_SECONDS_MAX = 120

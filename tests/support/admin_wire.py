@@ -3,7 +3,7 @@
 import collections
 import struct
 
-import wire
+from tests.support import wire
 
 TOPIC, BROKER, GROUP = 2, 4, 32
 SET, DELETE, APPEND, SUBTRACT = range(4)

@@ -10,8 +10,8 @@ import struct
 import subprocess
 import tempfile
 
-from harness import KAFKA_FETCH_SECONDS_MAX, KAFKA_TOOL, STOP_SECONDS_MAX, free_ports, run, until
-from java import OPTIONS
+from tests.support.harness import KAFKA_FETCH_SECONDS_MAX, KAFKA_TOOL, STOP_SECONDS_MAX, free_ports, run, until
+from tests.support.java import OPTIONS
 
 SCRIPTS = KAFKA_TOOL.parent
 START_SECONDS_MAX = 400

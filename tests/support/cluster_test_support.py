@@ -5,13 +5,13 @@ import json
 import pathlib
 import unittest
 
-from harness import BINARIES, WAIT_SECONDS_MAX, Cluster, run, show, until, use_newer_clients
+from tests.support.harness import BINARIES, WAIT_SECONDS_MAX, Cluster, run, show, until, use_newer_clients
 
 use_newer_clients()
 
-from admin_wire import BROKER, Admin
+from tests.support.admin_wire import BROKER, Admin
 from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition
-from tiered import LATEST, metric
+from tests.support.tiered import LATEST, metric
 
 RECORD_BYTES = 1000
 PROPERTIES = {"log_retention_check_interval_ms": 100, "log_segment_delete_delay_ms": 0, "log_cleaner_backoff_ms": 100,

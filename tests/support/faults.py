@@ -1,7 +1,7 @@
 """Restarts the brokers of a cluster as an operator does."""
 
-from harness import until
-from messages import Connection
+from tests.support.harness import until
+from tests.support.messages import Connection
 
 
 def wait_in_sync(broker):

@@ -5,8 +5,8 @@ import time
 
 from confluent_kafka import Consumer, KafkaError, KafkaException, TopicPartition
 
-import wire
-from harness import WAIT_SECONDS_MAX, until
+from tests.support import wire
+from tests.support.harness import WAIT_SECONDS_MAX, until
 
 WRONG_MAX = 20
 

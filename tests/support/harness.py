@@ -56,7 +56,7 @@ def use_newer_clients():
     if not has_newer_clients():
         skip(NO_NEWER_CLIENTS)
     python = str(NEWER_CLIENTS / "bin/python")
-    os.execv(python, [python, "-B", *sys.argv])
+    os.execv(python, [python, *sys.orig_argv[1:]])
 
 
 def need(command, package):

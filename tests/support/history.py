@@ -15,8 +15,8 @@ import time
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 
-import group_reader
-from harness import until
+from tests.support import group_reader
+from tests.support.harness import until
 
 PROGRESS_SECONDS_MAX = 30  # limit for the first acknowledgement in each partition after a fault
 END_SECONDS_MAX = 60

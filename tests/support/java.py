@@ -8,7 +8,7 @@ import subprocess
 import tempfile
 from collections.abc import Iterator
 
-from harness import TOP, need, show, skip
+from tests.support.harness import TOP, need, show, skip
 
 OPTIONS = ["-XX:TieredStopAtLevel=1", "-XX:CompileThresholdScaling=5", "-XX:+UseSerialGC"]  # save CPU in short runs
 INSTALL_SECONDS_MAX = 300

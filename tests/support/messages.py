@@ -9,8 +9,8 @@ import struct
 import sys
 import uuid
 
-from harness import TOP
-from wire import Wire
+from tests.support.harness import TOP
+from tests.support.wire import Wire
 
 sys.path.append(str(TOP / "broker/protocol/generator"))
 from generate import Schema  # noqa: E402

@@ -9,8 +9,8 @@ import tempfile
 import urllib.parse
 from xml.etree import ElementTree
 
-from harness import STOP_SECONDS_MAX, free_ports, need, run, skip, until
-from secure import Keys
+from tests.support.harness import STOP_SECONDS_MAX, free_ports, need, run, skip, until
+from tests.support.secure import Keys
 
 BUCKET, REGION = "millrace", "eu-test-1"
 

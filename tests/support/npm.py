@@ -3,7 +3,7 @@
 import shutil
 import subprocess
 
-from harness import TOP, need, skip
+from tests.support.harness import TOP, need, skip
 
 INSTALL_SECONDS_MAX = 300
 

@@ -8,15 +8,15 @@ import collections
 import threading
 import time
 
-from harness import WAIT_SECONDS_MAX, skip, until
+from tests.support.harness import WAIT_SECONDS_MAX, skip, until
 
 try:
     from confluent_kafka import OFFSET_BEGINNING, Consumer, Producer, TopicPartition, libversion
 except ImportError:
     skip("confluent-kafka for Python is missing: install the Debian package python3-confluent-kafka")
 
-import wire
-from messages import Connection
+from tests.support import wire
+from tests.support.messages import Connection
 
 PARTITIONS = 3
 ACKS_BETWEEN_FAULTS = 2000

@@ -12,8 +12,8 @@ import ssl
 import tempfile
 import time
 
-from harness import Broker, free_ports, need, run
-from messages import Connection
+from tests.support.harness import Broker, free_ports, need, run
+from tests.support.messages import Connection
 
 need("openssl", "openssl")
 AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"

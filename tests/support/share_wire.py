@@ -12,10 +12,10 @@ import uuid
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Any, NamedTuple
 
-from admin_wire import DELETE, GROUP, SET
-from harness import until
-from messages import Connection, read_unsigned_varint
-from wire import Closed, crc32c, varint
+from tests.support.admin_wire import DELETE, GROUP, SET
+from tests.support.harness import until
+from tests.support.messages import Connection, read_unsigned_varint
+from tests.support.wire import Closed, crc32c, varint
 
 GAP, ACCEPT, RELEASE, REJECT, RENEW = range(5)
 BATCH_OPTIMIZED, RECORD_LIMIT = range(2)

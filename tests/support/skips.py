@@ -5,7 +5,7 @@ import io
 import unittest
 from collections.abc import Callable
 
-from harness import SKIPPED
+from tests.support.harness import SKIPPED
 
 
 def require(check: Callable[..., object], *arguments: object) -> None:

@@ -7,10 +7,10 @@ import secrets
 import shutil
 import time
 
-import wire
-from harness import WAIT_SECONDS_MAX, until
-from messages import Connection
-from secure import error_codes
+from tests.support import wire
+from tests.support.harness import WAIT_SECONDS_MAX, until
+from tests.support.messages import Connection
+from tests.support.secure import error_codes
 
 LATEST, EARLIEST, MAX_TIMESTAMP, EARLIEST_LOCAL, LATEST_TIERED, EARLIEST_PENDING_UPLOAD = range(-1, -7, -1)
 

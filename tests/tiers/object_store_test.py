@@ -16,9 +16,9 @@ import time
 import unittest
 import urllib.parse
 
-from harness import BINARIES, TOP, Broker, run, until
-from minio import BUCKET, REGION, Minio
-from secure import Keys, replace
+from tests.support.harness import BINARIES, TOP, Broker, run, until
+from tests.support.minio import BUCKET, REGION, Minio
+from tests.support.secure import Keys, replace
 
 MILLRACE = BINARIES / "millrace"
 UNIT_BUILD = pathlib.Path(os.environ.get("MILLRACE_UNIT_BUILD", TOP / "build/release-tests"))

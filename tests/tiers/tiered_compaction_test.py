@@ -3,12 +3,12 @@
 import random
 import unittest
 
-from backup_test_support import NAME, BackupTest, time_text  # This comes first, because it switches to the newer clients.
+from tests.backup.backup_test_support import NAME, BackupTest, time_text  # This comes first, because it switches to the newer clients.
 
-from cluster_test_support import value
-from harness import WAIT_SECONDS_MAX, until
-from tiered import EARLIEST_LOCAL, LATEST, eventually
-from tiered_test_support import SEGMENT_RECORDS
+from tests.support.cluster_test_support import value
+from tests.support.harness import WAIT_SECONDS_MAX, until
+from tests.support.tiered import EARLIEST_LOCAL, LATEST, eventually
+from tests.tiers.tiered_test_support import SEGMENT_RECORDS
 
 EAGER = {"cleanup_policy": "compact", "min_cleanable_dirty_ratio": 0, "delete_retention_ms": 0}
 KEYS = 150

@@ -2,11 +2,11 @@
 
 import unittest
 
-from tiered_test_support import TieredTest  # This comes first, because it switches to the newer clients.
+from tests.tiers.tiered_test_support import TieredTest  # This comes first, because it switches to the newer clients.
 
-from cluster_test_support import value
-from messages import Connection
-from tiered import EARLIEST, EARLIEST_LOCAL, eventually
+from tests.support.cluster_test_support import value
+from tests.support.messages import Connection
+from tests.support.tiered import EARLIEST, EARLIEST_LOCAL, eventually
 
 
 class Faults(TieredTest):

@@ -3,13 +3,13 @@
 import time
 import unittest
 
-from tiered_test_support import SEGMENT_RECORDS, TieredTest  # This comes first, because it switches to the newer clients.
+from tests.tiers.tiered_test_support import SEGMENT_RECORDS, TieredTest  # This comes first, because it switches to the newer clients.
 
-from cluster_test_support import RECORD_BYTES, value
-from harness import until
-from messages import Connection
-from tiered import EARLIEST, EARLIEST_LOCAL, LATEST, LATEST_TIERED, erase_disk, metric
-from wire import PRODUCE, batch, produce, produced
+from tests.support.cluster_test_support import RECORD_BYTES, value
+from tests.support.harness import until
+from tests.support.messages import Connection
+from tests.support.tiered import EARLIEST, EARLIEST_LOCAL, LATEST, LATEST_TIERED, erase_disk, metric
+from tests.support.wire import PRODUCE, batch, produce, produced
 
 RECORDS = 1000
 

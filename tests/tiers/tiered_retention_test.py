@@ -4,11 +4,11 @@ import shutil
 import time
 import unittest
 
-from tiered_test_support import SEGMENT_RECORDS, TieredTest  # This comes first, because it switches to the newer clients.
+from tests.tiers.tiered_test_support import SEGMENT_RECORDS, TieredTest  # This comes first, because it switches to the newer clients.
 
-from cluster_test_support import RECORD_BYTES
-from harness import Broker, free_ports, until
-from tiered import EARLIEST, EARLIEST_LOCAL, LATEST_TIERED, data_directory, eventually, metric
+from tests.support.cluster_test_support import RECORD_BYTES
+from tests.support.harness import Broker, free_ports, until
+from tests.support.tiered import EARLIEST, EARLIEST_LOCAL, LATEST_TIERED, data_directory, eventually, metric
 
 HOUR_MS = 3_600_000
 

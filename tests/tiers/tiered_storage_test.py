@@ -3,14 +3,14 @@
 import time
 import unittest
 
-from tiered_test_support import TIERED, TieredTest  # This comes first, because it switches to the newer clients.
+from tests.tiers.tiered_test_support import TIERED, TieredTest  # This comes first, because it switches to the newer clients.
 
-from cluster_test_support import Reader, value
+from tests.support.cluster_test_support import Reader, value
 from confluent_kafka import TopicPartition
-from harness import KAFKA_TOOL, WAIT_SECONDS_MAX, need_kafka_tools, run, until
-from secure import AUTHORIZER, Client, Keys, acl, add_listeners
-from skips import require
-from tiered import EARLIEST, EARLIEST_LOCAL, EARLIEST_PENDING_UPLOAD, LATEST_TIERED, MAX_TIMESTAMP, Topic, eventually
+from tests.support.harness import KAFKA_TOOL, WAIT_SECONDS_MAX, need_kafka_tools, run, until
+from tests.support.secure import AUTHORIZER, Client, Keys, acl, add_listeners
+from tests.support.skips import require
+from tests.support.tiered import EARLIEST, EARLIEST_LOCAL, EARLIEST_PENDING_UPLOAD, LATEST_TIERED, MAX_TIMESTAMP, Topic, eventually
 
 AN_HOUR_AGO = int(time.time() - 3600) * 1000
 

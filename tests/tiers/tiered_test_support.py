@@ -4,11 +4,11 @@ import atexit
 import functools
 import secrets
 
-from cluster_test_support import RECORD_BYTES, ClusterTest  # This comes first, because it switches to the newer clients.
+from tests.support.cluster_test_support import RECORD_BYTES, ClusterTest  # This comes first, because it switches to the newer clients.
 
-from minio import Minio
-from store_proxy import StoreProxy
-from tiered import EARLIEST_LOCAL, LATEST, Topic, connect, eventually
+from tests.support.minio import Minio
+from tests.support.store_proxy import StoreProxy
+from tests.support.tiered import EARLIEST_LOCAL, LATEST, Topic, connect, eventually
 
 SEGMENT_RECORDS = 64  # A segment has at most this many records.
 PROPERTIES = {**ClusterTest.properties, "millrace_tiering_disk_percent": 100, "millrace_tiering_segment_bytes": SEGMENT_RECORDS * RECORD_BYTES,

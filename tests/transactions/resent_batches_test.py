@@ -7,7 +7,7 @@ import threading
 import unittest
 from collections.abc import Callable
 
-from harness import KAFKA_TOOL, WAIT_SECONDS_MAX, Broker, need_kafka_tools, run, until, use_newer_clients
+from tests.support.harness import KAFKA_TOOL, WAIT_SECONDS_MAX, Broker, need_kafka_tools, run, until, use_newer_clients
 
 use_newer_clients()  # librdkafka 2.0 does not send a corrupt batch again.
 from confluent_kafka import Consumer, Producer, TopicPartition  # noqa: E402

@@ -6,8 +6,8 @@ import signal
 import threading
 import unittest
 
-from harness import KAFKA_TOOL, Broker, BrokerTest, Cluster, need_kafka_tools, run, skip, until
-from skips import require
+from tests.support.harness import KAFKA_TOOL, Broker, BrokerTest, Cluster, need_kafka_tools, run, skip, until
+from tests.support.skips import require
 
 try:
     from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition, OFFSET_BEGINNING

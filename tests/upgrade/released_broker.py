@@ -3,7 +3,7 @@
 import os
 import shutil
 
-from harness import TOP, need, run, skip
+from tests.support.harness import TOP, need, run, skip
 
 BUILD_SECONDS_MAX = 3600
 

@@ -15,11 +15,11 @@ from collections.abc import Iterable, Iterator
 from unittest import mock
 
 # This comes first, because it switches to the newer clients.
-from released_data import as_text, single_broker
+from tests.upgrade.released_data import as_text, single_broker
 
-import released_state as state
-from harness import BINARIES, Broker, run
-from minio import Minio
+from tests.upgrade import released_state as state
+from tests.support.harness import BINARIES, Broker, run
+from tests.support.minio import Minio
 
 NAME = "released"  # of the backup, and the prefix of all objects
 TEN_YEARS_MS = 315_360_000_000

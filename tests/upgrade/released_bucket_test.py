@@ -7,11 +7,11 @@ import tempfile
 import unittest
 
 # This comes first, because it switches to the newer clients.
-from released_bucket import JOBS, JOBS_DONE, NAME, broker_with, lines, millrace, record, running_store
+from tests.upgrade.released_bucket import JOBS, JOBS_DONE, NAME, broker_with, lines, millrace, record, running_store
 
-import released_state as state
-from harness import TOP, run, until
-from share_wire import Client
+from tests.upgrade import released_state as state
+from tests.support.harness import TOP, run, until
+from tests.support.share_wire import Client
 
 RELEASES = sorted(file.parent for file in TOP.glob("tests/data/released/*/bucket.tar.gz"))
 

@@ -18,13 +18,13 @@ import tempfile
 import time
 from collections.abc import Iterable, Iterator
 
-from harness import BINARIES, TOP, Broker, free_ports, run, until, use_newer_clients
-from released_queue import check_share_group
-from wire import API_VERSIONS, Wire
+from tests.support.harness import BINARIES, TOP, Broker, free_ports, run, until, use_newer_clients
+from tests.upgrade.released_queue import check_share_group
+from tests.support.wire import API_VERSIONS, Wire
 
 use_newer_clients()
 
-import released_state as state  # noqa: E402
+from tests.upgrade import released_state as state  # noqa: E402
 from confluent_kafka.admin import AdminClient, ConfigResource, NewTopic  # noqa: E402
 
 MANIFEST = TOP / "tests/data/released/old-cluster.yaml"

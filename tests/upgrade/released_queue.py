@@ -1,7 +1,7 @@
 """Runs a share group on the data of a release. The records are those of released_state.py."""
 
-from harness import BINARIES, Broker, run, until
-from share_wire import Fields, Record, ShareAdmin, ShareConsumer
+from tests.support.harness import BINARIES, Broker, run, until
+from tests.support.share_wire import Fields, Record, ShareAdmin, ShareConsumer
 
 SHARE_GROUPS_LEVEL, SHARE_FETCH = 7, 78
 GROUP = "workers"

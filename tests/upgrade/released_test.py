@@ -10,8 +10,8 @@ import unittest
 
 import yaml
 from confluent_kafka.admin import AdminClient, ConfigResource, NewTopic
-from harness import BINARIES, NEWER_CLIENTS, NO_NEWER_CLIENTS, TOP, Broker, has_newer_clients
-from wire import API_VERSIONS, Wire
+from tests.support.harness import BINARIES, NEWER_CLIENTS, NO_NEWER_CLIENTS, TOP, Broker, has_newer_clients
+from tests.support.wire import API_VERSIONS, Wire
 
 RELEASED = TOP / "tests/data/released"
 RELEASES = sorted(file.parent for file in RELEASED.glob("*/names"))
@@ -87,7 +87,7 @@ class Released(unittest.TestCase):
 
     @unittest.skipUnless(has_newer_clients(), NO_NEWER_CLIENTS)
     def test_the_data_of_released_versions_opens_whole(self):
-        done = subprocess.run([NEWER_CLIENTS / "bin/python", "-B", TOP / "tests/conformance/released_data.py", "check", *RELEASES],
+        done = subprocess.run([NEWER_CLIENTS / "bin/python", "-B", "-m", "tests.upgrade.released_data", "check", *RELEASES], cwd=TOP,
                               capture_output=True, text=True, timeout=250)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 

@@ -5,16 +5,14 @@ The first run compiles the broker of that release.
 
 import contextlib
 import socket
-import sys
 import unittest
 
-import released_broker
-from harness import TOP, Broker, Cluster, until
-from logins import Login
-from secure import AUTHORIZER, Client, Keys, acl, add_listeners, error_codes
+from tests.upgrade import released_broker
+from tests.support.harness import Broker, Cluster, until
+from tests.clients.logins import Login
+from tests.support.secure import AUTHORIZER, Client, Keys, acl, add_listeners, error_codes
 
-sys.path.append(str(TOP / "tests/e2e"))
-import history  # noqa: E402
+from tests.support import history
 
 OLD_PROGRAM = released_broker.build("0e69e02")
 LEVEL_WITH_USERS = 4

@@ -4,8 +4,8 @@ import re
 import time
 import unittest
 
-from harness import WAIT_SECONDS_MAX, Cluster, skip, until
-from number_writer import PARTITIONS
+from tests.support.harness import WAIT_SECONDS_MAX, Cluster, skip, until
+from tests.support.number_writer import PARTITIONS
 
 try:
     from confluent_kafka import Consumer, Producer, TopicPartition, OFFSET_BEGINNING

@@ -3,15 +3,15 @@
 import subprocess
 import unittest
 
-from tiered_test_support import TieredTest  # This comes first, because it switches to the newer clients.
+from tests.tiers.tiered_test_support import TieredTest  # This comes first, because it switches to the newer clients.
 
-from admin_wire import Admin
-from cluster_test_support import ON_THREE, PROPERTIES, RECORD_BYTES
-from harness import KAFKA_TOOL, WAIT_SECONDS_MAX, Broker, need_kafka_tools, until
-from messages import Connection
-from share_wire import ShareAdmin
-from tiered import LATEST, Topic, eventually, metric
-from zones_test_support import CLIENTS_IN_RACK_1, QUICK_GROUPS, consumer_bytes, zone_bytes
+from tests.support.admin_wire import Admin
+from tests.support.cluster_test_support import ON_THREE, PROPERTIES, RECORD_BYTES
+from tests.support.harness import KAFKA_TOOL, WAIT_SECONDS_MAX, Broker, need_kafka_tools, until
+from tests.support.messages import Connection
+from tests.support.share_wire import ShareAdmin
+from tests.support.tiered import LATEST, Topic, eventually, metric
+from tests.zones.zones_test_support import CLIENTS_IN_RACK_1, QUICK_GROUPS, consumer_bytes, zone_bytes
 
 NEAR = {"client.rack": "rack-1"}
 NOT_LEADER_OR_FOLLOWER = 6

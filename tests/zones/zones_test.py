@@ -2,13 +2,13 @@
 
 import unittest
 
-from cluster_test_support import ON_ONE_EACH, ON_THREE, QUIET, ClusterTest, Reader  # This comes first, because it switches to the newer clients.
+from tests.support.cluster_test_support import ON_ONE_EACH, ON_THREE, QUIET, ClusterTest, Reader  # This comes first, because it switches to the newer clients.
 
-from admin_wire import APPEND, BROKER, GROUP, Admin
+from tests.support.admin_wire import APPEND, BROKER, GROUP, Admin
 from confluent_kafka import ShareConsumer
-from harness import until
-from tiered import Topic, eventually
-from zones_test_support import CLIENTS_IN_RACK_1, QUICK_GROUPS, consumer_bytes, labeled, zone_bytes
+from tests.support.harness import until
+from tests.support.tiered import Topic, eventually
+from tests.zones.zones_test_support import CLIENTS_IN_RACK_1, QUICK_GROUPS, consumer_bytes, labeled, zone_bytes
 
 RECORDS = range(50)
 INVALID_CONFIG = 40

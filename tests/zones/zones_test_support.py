@@ -2,7 +2,7 @@
 
 import re
 
-from harness import Broker
+from tests.support.harness import Broker
 
 QUICK_GROUPS = {"group_consumer_heartbeat_interval_ms": 500, "group_consumer_min_heartbeat_interval_ms": 500}
 CLIENTS_IN_RACK_1 = {"millrace_rack_networks": "127.0.0.0/8=rack-1"}

@@ -5,9 +5,9 @@ import json
 import threading
 import time
 
-from harness import NEWER_CLIENTS, NO_NEWER_CLIENTS, has_newer_clients, run
-from logins import CERTIFICATE, Login
-from secure import AUTHORIZER, Client, Issuer, Keys, add_listeners, key_set, new_file
+from tests.support.harness import NEWER_CLIENTS, NO_NEWER_CLIENTS, has_newer_clients, run
+from tests.clients.logins import CERTIFICATE, Login
+from tests.support.secure import AUTHORIZER, Client, Issuer, Keys, add_listeners, key_set, new_file
 
 
 class Unprotected:

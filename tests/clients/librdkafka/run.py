@@ -18,13 +18,11 @@ import sys
 import time
 from dataclasses import dataclass
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parent)]
-import protection  # noqa: E402
-import source  # noqa: E402
-from harness import TOP, Cluster, skip  # noqa: E402
-from wire import API_VERSIONS, Wire  # noqa: E402
+from tests.clients.librdkafka import protection, source
+from tests.support.harness import TOP, Cluster, skip
+from tests.support.wire import API_VERSIONS, Wire
 
+HERE = pathlib.Path(__file__).resolve().parent
 LOGS = source.PLACE / "logs"
 APPEAR_AS = "4.4.0"  # the version of Apache Kafka whose APIs the brokers serve; the tests only check whether it is older than 3.1
 SECONDS_MAX = 400  # for one test, or part of one

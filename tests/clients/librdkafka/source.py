@@ -3,13 +3,11 @@ contains none of it."""
 
 import glob
 import os
-import pathlib
 import shutil
 import subprocess
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
-from harness import KAFKA_FETCH_SECONDS_MAX, KAFKA_TOOL, TOP, skip  # noqa: E402
+from tests.support.harness import KAFKA_FETCH_SECONDS_MAX, KAFKA_TOOL, TOP, skip
 
 VERSION = "2.0.2-1"
 PLACE = TOP / "build/librdkafka"

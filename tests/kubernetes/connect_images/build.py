@@ -12,13 +12,11 @@ import subprocess
 import sys
 import tempfile
 
+from tests.support.java import class_path
+from tests.connect.kafka_home import kafka_home
+
 HERE = pathlib.Path(__file__).resolve().parent
-TOP = HERE.parents[3]
-sys.path[:0] = [str(TOP / "tests/conformance"), str(TOP / "tests/connect")]
-
-from java import class_path
-from kafka_home import kafka_home
-
+TOP = HERE.parents[2]
 ARCHIVES = TOP / "build/connect-images"
 RELEASE = "bookworm" if platform.freedesktop_os_release().get("VERSION_CODENAME") == "bookworm" else "trixie"
 STEP_SECONDS_MAX = 1800

@@ -7,10 +7,10 @@ import urllib.parse
 from typing import NamedTuple
 from xml.etree import ElementTree
 
-from kubectl import address_for_pods
+from tests.kubernetes.kubectl import address_for_pods
 
-from minio import BUCKET, REGION, Minio
-from store_proxy import StoreProxy
+from tests.support.minio import BUCKET, REGION, Minio
+from tests.support.store_proxy import StoreProxy
 
 MEMORY, ROOM_BYTES = "/dev/shm", 4 << 30
 

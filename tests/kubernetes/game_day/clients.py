@@ -5,11 +5,11 @@ import time
 from collections.abc import Iterable
 from typing import Any
 
-from connect_support import Json
+from tests.kubernetes.connect_support import Json
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, KafkaException, Producer, TopicPartition
 
-from game_day.checks.records import Log
+from tests.kubernetes.game_day.checks.records import Log
 
 CALL_SECONDS, READ_SECONDS = 30, 120
 

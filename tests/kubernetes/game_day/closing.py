@@ -6,12 +6,12 @@ import time
 
 from confluent_kafka import KafkaError
 
-from game_day import clients, manifests
-from game_day.acts.act import CONNECT, SCALING
-from game_day.apps import ledger
-from game_day.day import Day
-from game_day.manifests import MIRROR
-from game_day.sites import CLUSTER, Site, wait
+from tests.kubernetes.game_day import clients, manifests
+from tests.kubernetes.game_day.acts.act import CONNECT, SCALING
+from tests.kubernetes.game_day.apps import ledger
+from tests.kubernetes.game_day.day import Day
+from tests.kubernetes.game_day.manifests import MIRROR
+from tests.kubernetes.game_day.sites import CLUSTER, Site, wait
 
 BACKUP_LAG_SECONDS_MAX = 10  # docs/guides/backup.md
 

@@ -6,25 +6,25 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 
-from kubectl import kubectl
+from tests.kubernetes.kubectl import kubectl
 
-from prometheus import need_tool, prometheus
+from tests.monitoring.prometheus import need_tool, prometheus
 
-from game_day import manifests
-from game_day.apps.application import Application
-from game_day.apps.billing import Billing
-from game_day.apps.connector import Connector
-from game_day.apps.guest import Guest
-from game_day.apps.jobs import Jobs
-from game_day.apps.ledger import Ledger
-from game_day.apps.load import Load
-from game_day.apps.schemas import Schemas
-from game_day.bucket import Bucket
-from game_day.checks.truth import Span
-from game_day.evidence import Evidence
-from game_day.signals import BUCKET, SAMPLE_SECONDS, Signals
-from game_day.sites import Site, Space, wait
-from game_day.timeline import Timeline
+from tests.kubernetes.game_day import manifests
+from tests.kubernetes.game_day.apps.application import Application
+from tests.kubernetes.game_day.apps.billing import Billing
+from tests.kubernetes.game_day.apps.connector import Connector
+from tests.kubernetes.game_day.apps.guest import Guest
+from tests.kubernetes.game_day.apps.jobs import Jobs
+from tests.kubernetes.game_day.apps.ledger import Ledger
+from tests.kubernetes.game_day.apps.load import Load
+from tests.kubernetes.game_day.apps.schemas import Schemas
+from tests.kubernetes.game_day.bucket import Bucket
+from tests.kubernetes.game_day.checks.truth import Span
+from tests.kubernetes.game_day.evidence import Evidence
+from tests.kubernetes.game_day.signals import BUCKET, SAMPLE_SECONDS, Signals
+from tests.kubernetes.game_day.sites import Site, Space, wait
+from tests.kubernetes.game_day.timeline import Timeline
 
 PROMETHEUS = need_tool("prometheus")
 RECOVERY_SECONDS_MAX = 240

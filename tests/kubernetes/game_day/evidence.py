@@ -3,10 +3,10 @@
 import subprocess
 import time
 
-from kubectl import get, kubectl
+from tests.kubernetes.kubectl import get, kubectl
 
-from game_day.sites import name_of
-from game_day.timeline import Timeline
+from tests.kubernetes.game_day.sites import name_of
+from tests.kubernetes.game_day.timeline import Timeline
 
 
 class Evidence:

@@ -2,9 +2,9 @@
 
 from typing import Any
 
-from connect_support import Json, cluster, resource
+from tests.kubernetes.connect_support import Json, cluster, resource
 
-from game_day.sites import PREFIX, Site, Space
+from tests.kubernetes.game_day.sites import PREFIX, Site, Space
 
 SCRAM = [{"type": "scram-sha-512"}]
 ZONE = "topology.kubernetes.io/zone"

@@ -15,7 +15,7 @@ import tempfile
 
 COMMIT = "88025c42"
 IMAGE = f"millrace:{COMMIT}"
-TOP = pathlib.Path(__file__).resolve().parents[4]
+TOP = pathlib.Path(__file__).resolve().parents[3]
 CACHE = pathlib.Path.home() / ".cache/millrace/releases" / COMMIT
 STEP_SECONDS_MAX = 3600
 

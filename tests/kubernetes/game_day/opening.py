@@ -3,14 +3,14 @@
 import json
 import unittest
 
-from connect_support import Json
-from kubectl import IMAGE, TOP, condition, get, install_operator, run, share_operator
+from tests.kubernetes.connect_support import Json
+from tests.kubernetes.kubectl import IMAGE, TOP, condition, get, install_operator, run, share_operator
 
-from game_day import manifests, old_release
-from game_day.acts.act import ROLLOUT, writes_continue
-from game_day.apps.application import Application
-from game_day.day import Day
-from game_day.sites import CLUSTER, Site, name_of, wait
+from tests.kubernetes.game_day import manifests, old_release
+from tests.kubernetes.game_day.acts.act import ROLLOUT, writes_continue
+from tests.kubernetes.game_day.apps.application import Application
+from tests.kubernetes.game_day.day import Day
+from tests.kubernetes.game_day.sites import CLUSTER, Site, name_of, wait
 
 NEWER_FIELDS = {"rollout": {"canarySeconds": 1}, "schemaRegistry": {}}
 BACKUP_RETENTION_MS = 180_000  # The KafkaCluster's field counts in hours.

@@ -6,16 +6,16 @@ import random
 import time
 from collections.abc import Iterator
 
-import api_proxy
-from kubectl import is_waiting
+from tests.kubernetes import api_proxy
+from tests.kubernetes.kubectl import is_waiting
 
-from game_day import closing, opening
-from game_day.acts import brokers, rollouts, settings, store, topics
-from game_day.acts.act import BROKER_AWAY, CATCHING_UP, Act, acts_of, writes_continue
-from game_day.apps import load
-from game_day.day import Day
-from game_day.timeline import Timeline
-from game_day.usage import Usage
+from tests.kubernetes.game_day import closing, opening
+from tests.kubernetes.game_day.acts import brokers, rollouts, settings, store, topics
+from tests.kubernetes.game_day.acts.act import BROKER_AWAY, CATCHING_UP, Act, acts_of, writes_continue
+from tests.kubernetes.game_day.apps import load
+from tests.kubernetes.game_day.day import Day
+from tests.kubernetes.game_day.timeline import Timeline
+from tests.kubernetes.game_day.usage import Usage
 
 LANES = [acts_of(brokers, rollouts), acts_of(store, topics), [*acts_of(settings), settings.raise_or_lower_the_load]]  # up and down again
 STAGGER_SECONDS_MAX, CALM_SECONDS_MAX = 5, 30

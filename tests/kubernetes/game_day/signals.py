@@ -5,14 +5,14 @@ import datetime
 import time
 from collections.abc import Iterator
 
-from connect_support import Json
-from kubectl import get
+from tests.kubernetes.connect_support import Json
+from tests.kubernetes.kubectl import get
 
-from prometheus import Prometheus
+from tests.monitoring.prometheus import Prometheus
 
-from game_day.checks import truth
-from game_day.sites import PREFIX, name_of, wait
-from game_day.timeline import Timeline
+from tests.kubernetes.game_day.checks import truth
+from tests.kubernetes.game_day.sites import PREFIX, name_of, wait
+from tests.kubernetes.game_day.timeline import Timeline
 
 SAMPLE_SECONDS, CHECKED_SECONDS_MAX, NOTICE_SECONDS_MAX = 3, 75, 60
 KINDS = {**dict.fromkeys(("east", "west"), ("kafkaclusters", "kafkamirrors")), **dict.fromkeys(("bulk", "guest"), ("kafkatopics", "kafkausers")),

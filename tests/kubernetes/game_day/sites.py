@@ -5,10 +5,10 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-from connect_support import SECONDS_MAX, Json, Namespace
-from kubectl import condition, get, kubectl, run, until
+from tests.kubernetes.connect_support import SECONDS_MAX, Json, Namespace
+from tests.kubernetes.kubectl import condition, get, kubectl, run, until
 
-from harness import BINARIES
+from tests.support.harness import BINARIES
 
 PREFIX, CLUSTER = "game-", "orders"
 # After a renewal all clients log in at once. With a shorter timeout for that, they would keep each other from finishing.

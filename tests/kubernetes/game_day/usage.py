@@ -3,9 +3,9 @@
 import time
 from collections.abc import Iterator
 
-from game_day.checks.bounds import Bound, judge
-from game_day.day import Day
-from game_day.sites import name_of
+from tests.kubernetes.game_day.checks.bounds import Bound, judge
+from tests.kubernetes.game_day.day import Day
+from tests.kubernetes.game_day.sites import name_of
 
 MIB = 1 << 20
 OF_A_SITE = {"memory of a broker in MiB": Bound(256, 8), "open files of a broker": Bound(600, 15), "files on a volume": Bound(1000, 40),

@@ -1,6 +1,6 @@
 """Episodes of administrators: topics, configurations and quotas."""
 
-from messages import NO_ID
+from tests.support.messages import NO_ID
 
 from .episode import BROKER, GROUP, NODE, TIMEOUT_MS, TOPIC, Episode
 

@@ -3,9 +3,9 @@
 import random
 import uuid
 
-from harness import until
-from messages import ERRORS, NO_ID, Connection, as_sent
-from wire import Closed
+from tests.support.harness import until
+from tests.support.messages import ERRORS, NO_ID, Connection, as_sent
+from tests.support.wire import Closed
 
 from .transcript import Transcript
 

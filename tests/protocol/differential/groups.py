@@ -4,9 +4,9 @@ import contextlib
 import select
 import struct
 
-from harness import until
-from messages import Connection
-from wire import text
+from tests.support.harness import until
+from tests.support.messages import Connection
+from tests.support.wire import text
 
 from .episode import Episode, error_of, succeeded
 

@@ -1,8 +1,8 @@
 """Episodes of share groups."""
 
-from harness import until
-from share_wire import ACCEPT, BATCH_OPTIMIZED, GAP, RECORD_LIMIT, REJECT, RELEASE, RENEW, ShareAdmin, ShareConsumer, decode_batches
-from wire import batch
+from tests.support.harness import until
+from tests.support.share_wire import ACCEPT, BATCH_OPTIMIZED, GAP, RECORD_LIMIT, REJECT, RELEASE, RENEW, ShareAdmin, ShareConsumer, decode_batches
+from tests.support.wire import batch
 
 from .episode import TIMEOUT_MS, UNKNOWN_ID, Episode, error_of, succeeded
 from .settled import SettledGroup

@@ -2,8 +2,8 @@
 
 import collections
 
-from harness import until
-from wire import batch
+from tests.support.harness import until
+from tests.support.wire import batch
 
 from .episode import TIMEOUT_MS, Episode, succeeded
 from .groups import Offsets

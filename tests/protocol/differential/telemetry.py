@@ -3,8 +3,8 @@
 import base64
 import uuid
 
-from admin_wire import DELETE, SET
-from messages import Connection
+from tests.support.admin_wire import DELETE, SET
+from tests.support.messages import Connection
 
 from .episode import Episode, succeeded
 

@@ -5,7 +5,7 @@ import re
 import struct
 import uuid
 
-from messages import ERRORS
+from tests.support.messages import ERRORS
 
 Exchange = collections.namedtuple("Exchange", "api version request response")
 # `kafka` and `millrace` are the values at `path` of the two `responses`. `earlier` has the exchanges with Apache Kafka so far.

@@ -4,7 +4,7 @@ import java.util.*;
 import org.apache.kafka.clients.consumer.*;
 import org.apache.kafka.common.serialization.StringDeserializer;
 
-/** Does what work() in suites/share_faults_test.py does, with KafkaShareConsumer. It runs until it is killed. */
+/** Does what work() in share_faults_test.py does, with KafkaShareConsumer. It runs until it is killed. */
 public class Worker {
   public static void main(String[] arguments) throws IOException {
     var settings = new Properties();

@@ -7,10 +7,10 @@ import time
 import types
 from collections.abc import Callable, Iterator
 
-from history import PROGRESS_SECONDS_MAX
+from tests.support.history import PROGRESS_SECONDS_MAX
 
-from game_day.day import Day
-from game_day.signals import EAST
+from tests.kubernetes.game_day.day import Day
+from tests.kubernetes.game_day.signals import EAST
 
 SCALING = f"{EAST} Ready|east Millrace(BrokerDown|BrokerAbsent|ReplicasMissing|ResourceNotReady|ClusterSaturated)"
 # The requests of the operator and of the mirror to that broker fail.

@@ -6,13 +6,13 @@ import time
 from collections.abc import Iterator
 from random import Random
 
-from kubectl import get, power
+from tests.kubernetes.kubectl import get, power
 
-from game_day.acts.act import BROKER_AWAY, CONNECT, CRASH, OPERATOR, act, losing_the_operator
-from game_day.day import Day
-from game_day.manifests import BROKERS_MIN
-from game_day.signals import EAST
-from game_day.sites import CLUSTER, Site, name_of, wait
+from tests.kubernetes.game_day.acts.act import BROKER_AWAY, CONNECT, CRASH, OPERATOR, act, losing_the_operator
+from tests.kubernetes.game_day.day import Day
+from tests.kubernetes.game_day.manifests import BROKERS_MIN
+from tests.kubernetes.game_day.signals import EAST
+from tests.kubernetes.game_day.sites import CLUSTER, Site, name_of, wait
 
 LASTING = [f"{CLUSTER}-kafka-{index}" for index in range(BROKERS_MIN)]  # The autoscaler may remove the others.
 HANG_SECONDS_MAX = 45  # The kubelet restarts a broker that has hung for 50 to 60 seconds.

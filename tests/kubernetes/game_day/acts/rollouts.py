@@ -2,14 +2,14 @@
 
 from random import Random
 
-from kubectl import condition
+from tests.kubernetes.kubectl import condition
 
-from game_day.acts.act import CRASH, ROLLOUT, act
-from game_day.acts.brokers import LASTING
-from game_day.apps.schemas import SERVICE
-from game_day.day import Day
-from game_day.signals import BUCKET, EAST
-from game_day.sites import CLUSTER, is_serving, name_of, wait
+from tests.kubernetes.game_day.acts.act import CRASH, ROLLOUT, act
+from tests.kubernetes.game_day.acts.brokers import LASTING
+from tests.kubernetes.game_day.apps.schemas import SERVICE
+from tests.kubernetes.game_day.day import Day
+from tests.kubernetes.game_day.signals import BUCKET, EAST
+from tests.kubernetes.game_day.sites import CLUSTER, is_serving, name_of, wait
 
 
 @act(ROLLOUT, CRASH, f"{EAST} (RolloutFailed|Stalled)", "east MillraceRolloutFailed", is_quick=True, kills=True)

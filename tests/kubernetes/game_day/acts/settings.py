@@ -4,16 +4,16 @@ import datetime
 import time
 from random import Random
 
-from kubectl import kubectl
+from tests.kubernetes.kubectl import kubectl
 
 from confluent_kafka import KafkaError
 
-from game_day import clients, manifests
-from game_day.acts.act import CONNECT, OPERATOR, SCALING, act, losing_the_operator
-from game_day.apps import load
-from game_day.day import Day
-from game_day.manifests import MIRROR
-from game_day.sites import CLUSTER, is_serving, wait
+from tests.kubernetes.game_day import clients, manifests
+from tests.kubernetes.game_day.acts.act import CONNECT, OPERATOR, SCALING, act, losing_the_operator
+from tests.kubernetes.game_day.apps import load
+from tests.kubernetes.game_day.day import Day
+from tests.kubernetes.game_day.manifests import MIRROR
+from tests.kubernetes.game_day.sites import CLUSTER, is_serving, wait
 
 CHANGE_SECONDS_MAX = 600
 

@@ -3,14 +3,14 @@
 import time
 from random import Random
 
-from kubectl import until
+from tests.kubernetes.kubectl import until
 
-from game_day import clients
-from game_day.acts.act import act
-from game_day.acts.topics import NEW_TOPIC, scratch_topic
-from game_day.day import Day
-from game_day.signals import BUCKET, EAST
-from game_day.sites import wait
+from tests.kubernetes.game_day import clients
+from tests.kubernetes.game_day.acts.act import act
+from tests.kubernetes.game_day.acts.topics import NEW_TOPIC, scratch_topic
+from tests.kubernetes.game_day.day import Day
+from tests.kubernetes.game_day.signals import BUCKET, EAST
+from tests.kubernetes.game_day.sites import wait
 
 
 @act(BUCKET, is_quick=True)

@@ -6,16 +6,16 @@ import time
 from collections.abc import Iterator
 from random import Random
 
-from connect_support import Json
+from tests.kubernetes.connect_support import Json
 
 from confluent_kafka import TopicPartition
 
-from game_day import clients, manifests
-from game_day.acts.act import act
-from game_day.apps import ledger
-from game_day.checks import records
-from game_day.day import Day
-from game_day.sites import eventually, wait
+from tests.kubernetes.game_day import clients, manifests
+from tests.kubernetes.game_day.acts.act import act
+from tests.kubernetes.game_day.apps import ledger
+from tests.kubernetes.game_day.checks import records
+from tests.kubernetes.game_day.day import Day
+from tests.kubernetes.game_day.sites import eventually, wait
 
 GROUP = "bulk.readers"
 

@@ -6,12 +6,12 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 
-from connect_support import Json
+from tests.kubernetes.connect_support import Json
 
 from confluent_kafka import KafkaError, KafkaException
 
-from game_day.sites import Site, Space
-from game_day.timeline import Timeline
+from tests.kubernetes.game_day.sites import Site, Space
+from tests.kubernetes.game_day.timeline import Timeline
 
 RELOAD_SECONDS, STOP_SECONDS_MAX = 5, 180
 # No fault explains these errors.

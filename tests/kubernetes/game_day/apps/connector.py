@@ -3,16 +3,16 @@
 import time
 from collections.abc import Iterator
 
-from connect_support import PLUGIN_IMAGES, WORKERS, Json, resource
-from kubectl import IMAGE
+from tests.kubernetes.connect_support import PLUGIN_IMAGES, WORKERS, Json, resource
+from tests.kubernetes.kubectl import IMAGE
 
 from confluent_kafka import OFFSET_BEGINNING, TopicPartition
 
-from game_day import clients, manifests
-from game_day.apps.application import Application, Loop, Session
-from game_day.checks import records
-from game_day.sites import Site, Space, wait
-from game_day.timeline import Timeline
+from tests.kubernetes.game_day import clients, manifests
+from tests.kubernetes.game_day.apps.application import Application, Loop, Session
+from tests.kubernetes.game_day.checks import records
+from tests.kubernetes.game_day.sites import Site, Space, wait
+from tests.kubernetes.game_day.timeline import Timeline
 
 TOPIC = "shop.lines"
 # The file depends only on the time, so that a new pod has the lines of its predecessor.

@@ -3,16 +3,16 @@
 import time
 from collections.abc import Iterator
 
-from connect_support import Json
+from tests.kubernetes.connect_support import Json
 
 from confluent_kafka import KafkaError
 
-from game_day import clients, manifests
-from game_day.apps import ledger
-from game_day.apps.application import Application, Loop, Session
-from game_day.checks import records
-from game_day.sites import Site, Space
-from game_day.timeline import Timeline
+from tests.kubernetes.game_day import clients, manifests
+from tests.kubernetes.game_day.apps import ledger
+from tests.kubernetes.game_day.apps.application import Application, Loop, Session
+from tests.kubernetes.game_day.checks import records
+from tests.kubernetes.game_day.sites import Site, Space
+from tests.kubernetes.game_day.timeline import Timeline
 
 TOPIC = "guest.uploads"
 QUOTA = 2000  # bytes per second, and the size of a record

@@ -5,15 +5,15 @@ import math
 import time
 from collections.abc import Iterator
 
-from connect_support import Json, resource
+from tests.kubernetes.connect_support import Json, resource
 
 from confluent_kafka import AcknowledgeType, KafkaException, ShareConsumer
 
-from game_day import clients, manifests
-from game_day.apps.application import Application, Loop, Session
-from game_day.checks import queue, records
-from game_day.sites import Site, Space, wait
-from game_day.timeline import Timeline
+from tests.kubernetes.game_day import clients, manifests
+from tests.kubernetes.game_day.apps.application import Application, Loop, Session
+from tests.kubernetes.game_day.checks import queue, records
+from tests.kubernetes.game_day.sites import Site, Space, wait
+from tests.kubernetes.game_day.timeline import Timeline
 
 TOPIC, DEAD_LETTERS, GROUP = "shop.jobs", "dlq.shop.jobs", "shop.workers"
 PARTITIONS, KEYS, RELEASE_EVERY, REJECT_EVERY = 2, 8, 7, 23

@@ -4,15 +4,15 @@ import itertools
 import time
 from collections.abc import Iterator
 
-from connect_support import Json
+from tests.kubernetes.connect_support import Json
 
-import history
+from tests.support import history
 
-from game_day import clients, manifests
-from game_day.apps.application import Application, Loop, Session
-from game_day.checks import records
-from game_day.sites import Site, Space
-from game_day.timeline import Timeline
+from tests.kubernetes.game_day import clients, manifests
+from tests.kubernetes.game_day.apps.application import Application, Loop, Session
+from tests.kubernetes.game_day.checks import records
+from tests.kubernetes.game_day.sites import Site, Space
+from tests.kubernetes.game_day.timeline import Timeline
 
 TOPIC, PARTITIONS, GROUP = "shop.ledger", 6, "shop.readers"
 RECORDS_PER_SECOND = 20

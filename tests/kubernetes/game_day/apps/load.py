@@ -3,11 +3,11 @@
 import math
 import time
 
-from connect_support import Json
+from tests.kubernetes.connect_support import Json
 
-from game_day import clients, manifests
-from game_day.apps.application import Application, Loop, Session
-from game_day.sites import Site
+from tests.kubernetes.game_day import clients, manifests
+from tests.kubernetes.game_day.apps.application import Application, Loop, Session
+from tests.kubernetes.game_day.sites import Site
 
 TOPIC, PARTITIONS = "bulk.load", 6
 LOW, HIGH = 20_000, 700_000  # bytes per second

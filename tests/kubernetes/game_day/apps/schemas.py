@@ -12,15 +12,15 @@ import time
 from collections.abc import Iterator
 from typing import Any
 
-from connect_support import Json, resource
+from tests.kubernetes.connect_support import Json, resource
 
 from confluent_kafka import KafkaError
 
-from game_day import clients, manifests
-from game_day.apps.application import Application, Loop, Session
-from game_day.checks import records
-from game_day.sites import CLUSTER, Site, Space
-from game_day.timeline import Timeline
+from tests.kubernetes.game_day import clients, manifests
+from tests.kubernetes.game_day.apps.application import Application, Loop, Session
+from tests.kubernetes.game_day.checks import records
+from tests.kubernetes.game_day.sites import CLUSTER, Site, Space
+from tests.kubernetes.game_day.timeline import Timeline
 
 TOPIC = "shop.events"
 VERSIONS = f"/subjects/{TOPIC}-value/versions"

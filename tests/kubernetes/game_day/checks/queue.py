@@ -4,7 +4,7 @@ import dataclasses
 import math
 from collections.abc import Iterator
 
-from game_day.checks.records import Place, some
+from tests.kubernetes.game_day.checks.records import Place, some
 
 DELIVERY_LIMIT = 5
 IN_FLIGHT_SECONDS = 3  # A worker can receive a response until its request times out.
