@@ -3,7 +3,7 @@
 import datetime
 import time
 
-from tests.tiers.tiered_test_support import PROPERTIES, TieredTest  # This comes first, because it switches to the newer clients.
+from tests.tiering.tiered_test_support import PROPERTIES, TieredTest  # This comes first, because it switches to the newer clients.
 
 from confluent_kafka import OFFSET_BEGINNING, KafkaError
 from tests.support.harness import until

@@ -8,7 +8,7 @@ from tests.mirror.mirror_test_support import Millrace, Mirror, MirrorTest, consu
 from tests.backup import backup_test_support
 from tests.mirror.sides import Side, Transactor, encode
 from tests.support.tiered import EARLIEST_LOCAL, connect, metric
-from tests.tiers.tiered_test_support import PROPERTIES, TIERED, shared_store
+from tests.tiering.tiered_test_support import PROPERTIES, TIERED, shared_store
 
 FILLER = encode([(None, b"x" * 10_000)])  # A segment has six of these.
 

@@ -12,7 +12,7 @@ from tests.mirror.mirror_test_support import Millrace, Mirror, consume, main, te
 from tests.mirror.scenarios import COMPACTED, paused, roll
 from tests.mirror.sides import Transactor, encode
 from tests.support.tiered import connect, metric
-from tests.tiers.tiered_test_support import TIERED, shared_store
+from tests.tiering.tiered_test_support import TIERED, shared_store
 
 
 class Truncations(PairTest):

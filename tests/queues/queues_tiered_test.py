@@ -3,7 +3,7 @@
 import time
 import unittest
 
-from tests.tiers.tiered_test_support import TieredTest  # This comes first, because it switches to the newer clients.
+from tests.tiering.tiered_test_support import TieredTest  # This comes first, because it switches to the newer clients.
 
 from tests.support.cluster_test_support import value
 from tests.queues.queue_test_support import WithQueue

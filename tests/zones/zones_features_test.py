@@ -3,7 +3,7 @@
 import subprocess
 import unittest
 
-from tests.tiers.tiered_test_support import TieredTest  # This comes first, because it switches to the newer clients.
+from tests.tiering.tiered_test_support import TieredTest  # This comes first, because it switches to the newer clients.
 
 from tests.support.admin_wire import Admin
 from tests.support.cluster_test_support import ON_THREE, PROPERTIES, RECORD_BYTES

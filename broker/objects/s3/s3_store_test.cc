@@ -397,7 +397,7 @@ TEST_F(S3StoreTest, hanging_uploads_delay_no_read_fill_a_bounded_queue_and_end_w
   released_.set();
 }
 
-// It is disabled here because it needs a real store. tests/tiers/object_store_test.py starts one and runs it.
+// It is disabled here because it needs a real store. tests/tiering/object_store_test.py starts one and runs it.
 TEST_F(S3StoreTest, DISABLED_a_real_store_keeps_the_contract) {
   options_.environment = [](const char* name) {
     const char* const value = std::getenv(name);

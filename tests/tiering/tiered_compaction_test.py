@@ -8,7 +8,7 @@ from tests.backup.backup_test_support import NAME, BackupTest, time_text  # This
 from tests.support.cluster_test_support import value
 from tests.support.harness import WAIT_SECONDS_MAX, until
 from tests.support.tiered import EARLIEST_LOCAL, LATEST, eventually
-from tests.tiers.tiered_test_support import SEGMENT_RECORDS
+from tests.tiering.tiered_test_support import SEGMENT_RECORDS
 
 EAGER = {"cleanup_policy": "compact", "min_cleanable_dirty_ratio": 0, "delete_retention_ms": 0}
 KEYS = 150

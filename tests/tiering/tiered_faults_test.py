@@ -2,7 +2,7 @@
 
 import unittest
 
-from tests.tiers.tiered_test_support import TieredTest  # This comes first, because it switches to the newer clients.
+from tests.tiering.tiered_test_support import TieredTest  # This comes first, because it switches to the newer clients.
 
 from tests.support.cluster_test_support import value
 from tests.support.messages import Connection

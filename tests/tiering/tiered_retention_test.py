@@ -4,7 +4,7 @@ import shutil
 import time
 import unittest
 
-from tests.tiers.tiered_test_support import SEGMENT_RECORDS, TieredTest  # This comes first, because it switches to the newer clients.
+from tests.tiering.tiered_test_support import SEGMENT_RECORDS, TieredTest  # This comes first, because it switches to the newer clients.
 
 from tests.support.cluster_test_support import RECORD_BYTES
 from tests.support.harness import Broker, free_ports, until
