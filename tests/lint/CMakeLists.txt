@@ -1,17 +1,16 @@
-# The linters, and the expensive checks.
-set(python ${Python3_EXECUTABLE} -B)
-add_test(NAME lint.selection COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/lint_test.py -v)
-add_test(NAME lint.checks COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/checks_test.py -v)
-set_tests_properties(lint.selection lint.checks PROPERTIES LABELS "lint;slow" TIMEOUT 600)
-foreach(linter format ruff mypy shellcheck prettier eslint tsc)
-  add_test(NAME lint.${linter} COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/lint.py ${linter})
-  set_tests_properties(lint.${linter} PROPERTIES LABELS "lint;slow" SKIP_RETURN_CODE 77 TIMEOUT 600)
+# The linters. In the gate, clang-tidy checks the new and changed files.
+set(lint ${Python3_EXECUTABLE} -B tests/lint/lint.py)
+millrace_test(lint.selection 600 gate COMMAND ${Python3_EXECUTABLE} -B tests/lint/lint_test.py -v)
+millrace_test(lint.planted_faults 600 gate COMMAND ${Python3_EXECUTABLE} -B tests/lint/checks_test.py -v)
+foreach(linter format ruff mypy shellcheck actionlint)
+  millrace_test(lint.${linter} 600 gate COMMAND ${lint} ${linter})
 endforeach()
-set_tests_properties(lint.prettier lint.eslint lint.tsc PROPERTIES RESOURCE_LOCK web_linters)  # The first installs all three.
+foreach(linter prettier eslint tsc)
+  millrace_test(lint.${linter} 600 gate COMMAND ${lint} ${linter} LOCKS web_linters)  # The first installs all three.
+endforeach()
+millrace_test(lint.clang-tidy 7200 gate COMMAND ${lint} clang-tidy LOW_PRIORITY)
 
-# These two keep all cores busy at the lowest priority, so they use the time for which other tests wait. The second
-# runs until its deadline, so it starts after the tests that it would otherwise delay.
-add_test(NAME lint.clang-tidy COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/lint.py clang-tidy)
-add_test(NAME checks COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/checks.py --minutes 30)
-set_tests_properties(lint.clang-tidy checks PROPERTIES LABELS "lint;slow" SKIP_RETURN_CODE 77 TIMEOUT 7200 RESOURCE_LOCK compiler COST 5000)
-set_tests_properties(checks PROPERTIES LABELS "checks;slow" DEPENDS "build;build.unit;lint.clang-tidy;sim.scenarios;kubernetes.large;kubernetes.lifecycle")
+# These use the build directory of the preset `check`.
+millrace_test(lint.old-sources 7200 long-linters COMMAND ${lint} old-sources LOCKS check)
+millrace_test(lint.headers 7200 long-linters COMMAND ${lint} headers LOCKS check)
+millrace_test(lint.analyzer 7200 long-analyzer COMMAND ${lint} analyzer LOCKS check)

@@ -1,4 +1,4 @@
-"""Says which files are new, which have changed, and how recently.
+"""Says which files are new, and which have changed.
 
 A file is new if the baseline commit did not have it under any name. The other files are exempt from later checks.
 A file has changed if it differs from a later, fixed commit. The static analyzer only looks at new and changed files.
@@ -7,7 +7,6 @@ A file has changed if it differs from a later, fixed commit. The static analyzer
 import functools
 import os
 import re
-from collections.abc import Iterable
 
 from repository import LintError, Repository
 
@@ -40,14 +39,6 @@ class Changes:
         origins = self.repository.origins(self.changed_since)
         before = self.repository.contents(self.changed_since, list(origins.values()))
         return [name for name in self.repository.files() if name not in origins or differs(before[origins[name]], (self.top / name).read_bytes())]
-
-    @functools.cached_property
-    def ages(self) -> dict[str, int]:
-        return self.repository.ages()
-
-    def age(self, names: Iterable[str]) -> int:
-        """Returns the number of commits since one of these files was last edited, or 0 for edits that are not committed."""
-        return min((self.ages.get(name, 0) for name in names), default=0)
 
     def base(self) -> str:
         """Returns the commit on which the current work is based."""

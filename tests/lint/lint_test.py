@@ -138,16 +138,6 @@ class ChangedFiles(InRepository):
         self.write("source/io/b.h", "#include <map>\n")
         self.assertEqual(self.changes().changed(), ["source/io/a.cc", "source/io/b.h"])
 
-    def test_the_age_of_files_counts_the_commits_since_the_last_edit_of_one(self):
-        self.write("broker/io/a.cc", "int second;")
-        self.write("é b.cc", "int second;")
-        self.commit()
-        self.commit()
-        self.write("broker/io/posix/a.cc", "int uncommitted;")
-        self.write("untracked.cc", "int untracked;")
-        selections = (["old.py"], ["é b.cc"], ["old.py", "broker/io/a.cc"], ["broker/io/posix/a.cc"], ["untracked.cc"])
-        self.assertEqual([self.changes().age(names) for names in selections], [3, 2, 2, 0, 0])
-
 
 class Scripts(InRepository):
     def test_the_first_line_gives_the_language_of_a_file_without_a_suffix(self):

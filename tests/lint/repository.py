@@ -56,16 +56,6 @@ class Repository:
             found[name], position = output[begin:end], end + 1
         return found
 
-    def ages(self) -> dict[str, int]:
-        """Maps each committed file to the position of its last commit, from 1 for HEAD. Files with later edits are left out."""
-        found: dict[str, int] = {}
-        commits = self.run("log", "--format=%x01", "--name-only", "--no-renames", "-z", "HEAD", "--").split(b"\1")
-        for age, commit in enumerate(commits):
-            for name in fields(commit):
-                found.setdefault(name.lstrip("\n"), age)
-        edited = set(fields(self.run("diff", "--name-only", "--no-renames", "-z", "HEAD", "--")))
-        return {name: age for name, age in found.items() if name not in edited}
-
     def origins(self, commit: str) -> dict[str, str]:
         """Maps each file of the work tree that `commit` already had to the name that it had there."""
         origin = {name: name for name in fields(self.run("ls-tree", "-r", "-z", "--name-only", commit))}

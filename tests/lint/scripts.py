@@ -1,6 +1,5 @@
-"""Runs ruff, mypy and shellcheck on new scripts."""
+"""Runs ruff, mypy and shellcheck on new scripts, and actionlint on the workflows."""
 
-import os
 import re
 from pathlib import Path, PurePosixPath
 
@@ -46,18 +45,22 @@ def shellcheck(changes: Changes) -> bool:
     return not names or passes(changes.top, tool, "--norc", "--external-sources", "--source-path=SCRIPTDIR", "--", *names)
 
 
+def actionlint(changes: Changes) -> bool:
+    return passes(changes.top, system_tool("actionlint"))
+
+
 def mypy(changes: Changes) -> bool:
     tool, top = python_tool("mypy"), changes.top
     python = [name for name in changes.repository.files() if is_python(top / name)]
     names = [name for name in python if name not in changes.old and not is_test(top, name)]
     print(f"mypy: {len(names)} new files")
-    untyped = {Path(name).stem for name in python if name not in names} - {Path(name).stem for name in names}
+    modules = {name: ".".join(Path(name).with_suffix("").parts) for name in python}
     command = [tool, "--config-file", str(HERE / "mypy.ini"), "--cache-dir", "build/mypy"]
-    command += [f"--untyped-calls-exclude={module}" for module in sorted(untyped) if module.isidentifier()]
-    # Scripts extend sys.path to import from other folders. Each folder has its own run, because names of modules repeat.
-    search = sorted({str(Path(name).parent) for name in python})
+    command += [f"--untyped-calls-exclude={module}" for name, module in modules.items() if name not in names and re.fullmatch(r"[\w.]+", module)]
+    # The modules of the package `tests` are checked together. Each other folder has its own run, as its scripts import from it.
+    folders = {name: str(Path(name).parent) for name in names}
+    roots = {name: "." if name.startswith("tests/") and folder != "tests/lint" else folder for name, folder in folders.items()}
     passed = True
-    for folder in sorted({Path(name).parent for name in names}):
-        path = os.pathsep.join([str(folder), *search])
-        passed &= passes(top, "env", f"MYPYPATH={path}", *command, *(name for name in names if Path(name).parent == folder))
+    for root in sorted(set(roots.values())):
+        passed &= passes(top, "env", f"MYPYPATH={root}", *command, *(name for name in names if roots[name] == root))
     return passed

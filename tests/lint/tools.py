@@ -1,10 +1,7 @@
 """Finds and runs the programs that the checks need, and turns the result of a check into an exit status."""
 
-import functools
 import os
-import re
 import shutil
-import signal
 import subprocess
 import sys
 from collections.abc import Callable
@@ -49,22 +46,16 @@ def output_of(top: Path, *command: str) -> str:
     return done.stdout
 
 
-@functools.cache
-def version_of(program: str) -> str:
-    """The lines without a version number describe the machine."""
-    return "\n".join(line for line in output_of(TOP, program, "--version").splitlines() if re.search(r"\d\.\d", line))
-
-
-def configure(top: Path, preset: str) -> Path:
-    """Configures a build, and generates its code. Returns its directory."""
+def configure(top: Path, preset: str, *targets: str) -> Path:
+    """Configures a build, and makes the targets one after the other. Returns its directory."""
     cmake = system_tool("cmake")
     output_of(top, cmake, "--preset", preset)
-    output_of(top, cmake, "--build", "--preset", preset, "--target", "generated")
+    for target in targets:
+        output_of(top, cmake, "--build", "--preset", preset, "--target", target)
     return top / "build" / preset
 
 
 def exit_status(name: str, check: Callable[[Changes], bool]) -> int:
-    signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that the commands of checks are ended, too
     try:
         passed = check(Changes(Repository(TOP)))
     except MissingTool as reason:

@@ -1,13 +1,17 @@
 """Makes the translation units for clang-tidy from the compilation database of a build."""
 
 import dataclasses
+import functools
 import json
 import os
 import re
 import shlex
+from collections.abc import Iterable
 from pathlib import Path
 
 from repository import LintError
+
+INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]*["<]([^">\n]+)[">]', re.MULTILINE)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -52,3 +56,20 @@ def header_units(units: list[Unit], headers: set[str]) -> list[Unit]:
             raise LintError(f"No target has sources in {folder} or above it, so the flags for {files[0]} are unknown.")
         made.append(dataclasses.replace(near[0], files=files, included=True))
     return made
+
+
+def included_by(top: Path, names: Iterable[str]) -> set[str]:
+    """Returns these files, and all files of the checkout that they include by a path from the top or from their folder."""
+    found = set(names)
+    waiting = list(found)
+    while waiting:
+        more = includes_of(top, top / waiting.pop()) - found
+        found |= more
+        waiting += more
+    return found
+
+
+@functools.cache
+def includes_of(top: Path, file: Path) -> frozenset[str]:
+    candidates = (folder / name for name in INCLUDE.findall(file.read_text(errors="replace")) for folder in (top, file.parent))
+    return frozenset(os.path.relpath(one, top) for one in candidates if one.is_file())
