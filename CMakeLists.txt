@@ -21,14 +21,13 @@ find_package(Python3 REQUIRED COMPONENTS Interpreter)
 find_package(PkgConfig REQUIRED)
 # Its classes depend on the definitions with which the distribution built it, and pkg-config knows them.
 pkg_check_modules(httplib REQUIRED IMPORTED_TARGET cpp-httplib)
-# All generated code, and all precompiled headers. The checks of tests/lint need them.
+# All generated code, and all precompiled headers. clang-tidy needs them.
 add_custom_target(generated)
 add_custom_target(precompiled)
-include(MillraceChecks)
 include(MillraceCompiler)
 include(MillraceHugePages)
 include(MillracePrecompiled)
-include(MillraceUnitTests)
+include(MillraceTests)
 include(MillraceLibrary)
 include(MillraceFuzzer)
 include(MillraceProto)

@@ -128,6 +128,9 @@ function(millrace_library tree folder)
   set_property(GLOBAL PROPERTY millrace_reachable_${target} ${reachable})
 
   set(root ${tree}/${folder})  # of the paths in SRCS and TESTS
+  if(ARG_BUILT_IN)
+    set_property(GLOBAL APPEND PROPERTY millrace_folders_in_${tree}_${ARG_BUILT_IN} ${root})
+  endif()
   get_property(builds_others GLOBAL PROPERTY millrace_SRCS_in_${target} SET)
   foreach(files IN ITEMS SRCS TESTS)
     list(TRANSFORM ARG_${files} PREPEND ${folder}/ OUTPUT_VARIABLE paths)
@@ -142,10 +145,7 @@ function(millrace_library tree folder)
     endif()
   endforeach()
 
-  if(ARG_SRCS AND MILLRACE_LIBRARIES_FROM)
-    millrace_prebuilt_library(${target})
-    set(scope PUBLIC)
-  elseif(ARG_SRCS)
+  if(ARG_SRCS)
     set(cold "")
     if(ARG_COLD OR NOT tree STREQUAL "broker")
       set(cold COLD)
@@ -180,34 +180,29 @@ function(millrace_library tree folder)
       list(APPEND ARG_TESTS ${ARG_HOT_TESTS})
     endif()
     millrace_batches(units ${target}_test ${root} SRCS ${ARG_TESTS} APART ${ARG_APART})
-    millrace_unit_program(${target}_test ${hot_units} ${units})  # The linker keeps the first copy of an inline function.
+    millrace_test_program(${target}_test ${hot_units} ${units})  # The linker keeps the first copy of an inline function.
     target_link_libraries(${target}_test PRIVATE ${target} ${test_links} ${ARG_TEST_LIBS} unit_main)
     string(JOIN " " folders ${reachable} ${test_reachable})
     set_target_properties(${target}_test PROPERTIES MILLRACE_REACHABLE "${folders}")
-    millrace_check(unit ${tree}/${folder} ${target}_test)
     set(filter "")
     if(ARG_LONG AND MILLRACE_SANITIZE MATCHES "thread")
       list(JOIN ARG_LONG ":" patterns)
       set(filter --gtest_filter=-${patterns})
     endif()
-    add_test(NAME ${tree}/${folder} COMMAND ${millrace_unit_prefix}${target}_test ${filter})
-    set(timeout 600)
-    if(MILLRACE_SANITIZE)
-      set(timeout 2400)  # sanitizers make a test up to twenty times as slow
-    endif()
-    set_tests_properties(${tree}/${folder} PROPERTIES LABELS unit TIMEOUT ${timeout} FIXTURES_REQUIRED test_programs)
+    get_property(others GLOBAL PROPERTY millrace_folders_in_${target})
+    millrace_test(${tree}/${folder} 600 quick unit ${others} COMMAND ${target}_test ${filter})
     if(ARG_LONG)
-      set_tests_properties(${tree}/${folder} PROPERTIES COST 100)  # starts first, so that no core waits for it at the end
-    endif()
-    if(MILLRACE_SANITIZE MATCHES "thread")
-      set_tests_properties(${tree}/${folder} PROPERTIES ENVIRONMENT "TSAN_OPTIONS=halt_on_error=1:history_size=7:suppressions=${CMAKE_SOURCE_DIR}/cmake/tsan.supp")
+      set_tests_properties(${tree}/${folder} PROPERTIES COST 700)  # starts first, so that no core waits for it at the end
     endif()
   endif()
 
-  add_test(NAME layering.${tree}/${folder}
-           COMMAND ${Python3_EXECUTABLE} ${CMAKE_SOURCE_DIR}/cmake/check_layering.py ${CMAKE_SOURCE_DIR} ${tree}/${folder} ${reachable}
-                   --tests ${test_reachable} --parts ${ARG_PARTS})
-  set_tests_properties(layering.${tree}/${folder} PROPERTIES LABELS layering)
+  # It needs the library, so that `./dev test FOLDER` also compiles a folder that has no unit tests.
+  set(library "")
+  if(ARG_SRCS)
+    set(library ${target})
+  endif()
+  millrace_test(layering.${tree}/${folder} 60 quick NEEDS ${library}
+    COMMAND ${Python3_EXECUTABLE} cmake/check_layering.py ${CMAKE_SOURCE_DIR} ${tree}/${folder} ${reachable} --tests ${test_reachable} --parts ${ARG_PARTS})
 
   # Compiles each header alone, without the precompiled headers.
   list(TRANSFORM ARG_PARTS APPEND /*.h OUTPUT_VARIABLE patterns)

@@ -8,6 +8,5 @@ function(millrace_split_symbols program)
   add_custom_command(TARGET ${program} POST_BUILD BYPRODUCTS ${symbols} VERBATIM
     COMMAND ${CMAKE_OBJCOPY} --only-keep-debug $<TARGET_FILE:${program}> ${symbols}
     COMMAND ${CMAKE_OBJCOPY} --strip-debug --add-gnu-debuglink=${symbols} $<TARGET_FILE:${program}>)
-  add_test(NAME symbols.${program} COMMAND ${CMAKE_SOURCE_DIR}/cmake/check_symbols $<TARGET_FILE:${program}>)
-  set_tests_properties(symbols.${program} PROPERTIES LABELS "tidy;slow")
+  millrace_test(symbols.${program} 120 gate COMMAND cmake/check_symbols $<TARGET_FILE:${program}> NEEDS ${program})
 endfunction()

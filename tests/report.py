@@ -1,22 +1,17 @@
 #!/usr/bin/env python3
-"""Runs ctest, and prints the ten slowest tests, the postponed checks and all skips before its summary.
+"""Runs ctest, and prints the ten slowest tests and all skips before its summary.
 
 usage: report.py BUILD_DIRECTORY [ARGUMENT_OF_CTEST...]
 
 With CI=true, a skipped test or test case fails the run, unless a line of tests/expected-skips.txt matches it, or a line
 of the file that MILLRACE_EXPECTED_SKIPS names.
-
-It also prints the times of the phases in the file that MILLRACE_PHASES names. Each line has a name, the time of the
-beginning in seconds since 1970, and the first line of /proc/stat at that time, separated by tabs.
 """
 
-import itertools
 import os
 import re
 import subprocess
 import sys
 import tempfile
-import time
 from dataclasses import dataclass
 from pathlib import Path
 from xml.etree import ElementTree
@@ -26,7 +21,6 @@ OUTPUT_BYTES_MAX = 64 << 20  # of one test; ctest cuts longer output
 # The first form is that of our own scripts and unit tests. The second is that of `unittest -v`.
 SKIP = re.compile(r"""SKIPPED: (.*)|(?:^|\.\.\. )skipped ['"](.*)['"]$""", re.MULTILINE)
 SKIPPED_CASES = re.compile(r"^OK \(.*\bskipped=\d+", re.MULTILINE)
-POSTPONED = re.compile(r"^POSTPONED: (.*)", re.MULTILINE)  # of tests/lint/checks.py
 CUT = "since it exceeds the threshold of"
 PROGRESS = re.compile(r" *\d+/\d+ Test | +Start +\d+: ")
 SUMMARY = re.compile(r"\d+% tests passed")
@@ -37,7 +31,6 @@ class Test:
     name: str
     seconds: float
     skips: list[str]
-    postponed: list[str]
 
 
 def skips_of(case: ElementTree.Element) -> list[str]:
@@ -52,7 +45,7 @@ def skips_of(case: ElementTree.Element) -> list[str]:
 
 def read_results(file: Path) -> list[Test]:
     cases = ElementTree.fromstring(file.read_text(errors="replace")).iter("testcase")
-    return [Test(case.attrib["name"], float(case.attrib["time"]), skips_of(case), POSTPONED.findall(case.findtext("system-out", ""))) for case in cases]
+    return [Test(case.attrib["name"], float(case.attrib["time"]), skips_of(case)) for case in cases]
 
 
 def expected_skips() -> list[str]:
@@ -78,23 +71,12 @@ def run_ctest(command: list[str]) -> tuple[int, str]:
     return ctest.returncode, summary
 
 
-def phases(file: Path) -> list[str]:
-    marks = [line.split("\t") for line in file.read_text().splitlines()]
-    marks.append(["now", str(time.time()), Path("/proc/stat").read_text().splitlines()[0]])
-    lines = []
-    for (name, began, before), (_, ended, after) in itertools.pairwise(marks):
-        ticks = [int(last) - int(first) for first, last in zip(before.split()[1:9], after.split()[1:9], strict=True)]
-        _user, nice, _system, idle, waiting, *_others = (count / max(1, sum(ticks)) for count in ticks)
-        lines.append(f"{(float(ended) - float(began)) / 60:5.1f} min {idle + waiting:4.0%} idle {nice:4.0%} at low priority  {name}")
-    return lines
-
-
 def show(title: str, lines: list[str]) -> None:
     if lines:
         print(title, *lines, sep="\n  ", end="\n\n")
 
 
-def main(build: str, *arguments: str) -> int:
+def run(build: str, arguments: list[str], forbids_skips: bool) -> int:
     expected = expected_skips()
     with tempfile.TemporaryDirectory() as folder:
         results = Path(folder, "results.xml")
@@ -102,21 +84,18 @@ def main(build: str, *arguments: str) -> int:
                                      "--output-junit", str(results), "--test-output-size-passed", str(OUTPUT_BYTES_MAX),
                                      "--test-output-size-failed", str(OUTPUT_BYTES_MAX), *arguments])
         tests = read_results(results) if results.exists() else []  # There is none if ctest has only listed tests.
-    if file := os.environ.get("MILLRACE_PHASES"):
-        show("The phases so far, and their use of the CPU:", phases(Path(file)))
     slowest = sorted(tests, key=lambda test: -test.seconds)[:SLOWEST]
     show("The slowest tests:", [f"{test.seconds:6.0f} s  {test.name}" for test in slowest])
-    show("These checks did not fit before the deadline. `./dev check` runs them:", [check for test in tests for check in test.postponed])
     skips = [f"{test.name}: {reason}" for test in tests for reason in test.skips]
     unexpected = [skip for skip in skips if not any(re.search(pattern, skip) for pattern in expected)]
     show("Expected skips:", [skip for skip in skips if skip not in unexpected])
     show("Unexpected skips:", unexpected)
     print(summary, end="")
-    if (unexpected or not tests) and os.environ.get("CI") == "true":
-        print("\nThe run fails, because CI=true allows no unexpected skips." if tests else "\nThe run fails, because no test has run.")
+    if (unexpected or not tests) and forbids_skips:
+        print("\nThe run fails, because it allows no unexpected skips." if tests else "\nThe run fails, because no test has run.")
         return status or 1
     return status
 
 
 if __name__ == "__main__":
-    sys.exit(main(*sys.argv[1:]) if len(sys.argv) > 1 else __doc__)
+    sys.exit(run(sys.argv[1], sys.argv[2:], os.environ.get("CI") == "true") if len(sys.argv) > 1 else __doc__)

@@ -19,7 +19,7 @@ unittest.main(verbosity=VERBOSITY)
 """
 
 
-def report(*programs, expected="", ci="true", arguments=(), phases=""):
+def report(*programs, expected="", ci="true", arguments=()):
     with tempfile.TemporaryDirectory() as name:
         folder = pathlib.Path(name)
         lines = []
@@ -28,8 +28,7 @@ def report(*programs, expected="", ci="true", arguments=(), phases=""):
             lines += [f'add_test(t{number} "{sys.executable}" {number}.py)', f"set_tests_properties(t{number} PROPERTIES SKIP_RETURN_CODE 77)"]
         (folder / "CTestTestfile.cmake").write_text("\n".join(lines))
         (folder / "expected").write_text(expected)
-        (folder / "phases").write_text(phases)
-        environment = {**os.environ, "CI": ci, "MILLRACE_EXPECTED_SKIPS": str(folder / "expected"), "MILLRACE_PHASES": str(folder / "phases")}
+        environment = {**os.environ, "CI": ci, "MILLRACE_EXPECTED_SKIPS": str(folder / "expected")}
         done = subprocess.run([sys.executable, REPORT, folder, *arguments], env=environment, capture_output=True, text=True, timeout=120, check=False)
     return done.returncode, done.stdout + done.stderr
 
@@ -40,19 +39,10 @@ class Report(unittest.TestCase):
         self.assertEqual(status, 0, output)
         self.assertRegex(output, r"The slowest tests:\n( +\d+ s  t\d+\n){10}\n100% tests passed, 0 tests failed out of 11\n\nTotal Test time.*\n$")
 
-    def test_each_phase_lasts_until_the_next_begins(self):
-        _, output = report("pass", phases="build\t100\tcpu  1 1 1 1 1 1 1 1 0 0\ntests\t190\tcpu  3 6 2 2 2 1 1 1 0 0\n")
-        self.assertRegex(output, r" 1.5 min  20% idle  50% at low priority  build\n.* tests\n\nThe slowest tests")
-
     def test_a_failure_fails_the_run_and_shows_its_output(self):
         status, output = report("print('50% tests passed'); print('the cause'); exit(1)", "pass", ci="")
         self.assertNotEqual(status, 0)
         self.assertLess(output.index("the cause"), output.index("The slowest tests"))
-
-    def test_postponed_checks_are_listed_and_do_not_fail_the_run(self):
-        status, output = report("print('POSTPONED: thread broker/io')")
-        self.assertEqual(status, 0, output)
-        self.assertIn("`./dev check` runs them:\n  thread broker/io\n", output)
 
     def test_each_kind_of_skip_fails_the_run_in_ci(self):
         for program, reason in (("print('SKIPPED: no disk'); exit(77)", "no disk"),

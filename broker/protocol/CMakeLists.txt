@@ -60,8 +60,7 @@ target_link_libraries(protocol_values PUBLIC broker_protocol)
 millrace_compile_as(test protocol_values)
 add_dependencies(protocol_values protocol_value_sources)
 
-add_test(NAME broker/protocol/generator COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/generator/generate_test.py)
-set_tests_properties(broker/protocol/generator PROPERTIES LABELS unit)
+millrace_test(broker/protocol/generator 120 quick COMMAND ${Python3_EXECUTABLE} -B broker/protocol/generator/generate_test.py)
 
 # The corpus of these fuzzers is made of the vectors.
 add_custom_target(protocol_corpus

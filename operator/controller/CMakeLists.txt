@@ -22,4 +22,4 @@ operator_library(controller
     Rollouts.* Seeds/AnyFaults.*
   DEPS plan admin broker/schemas/client
   TEST_DEPS local sim broker/io/sim)
-set_tests_properties(operator/controller PROPERTIES COST 200)  # the longest unit test
+set_tests_properties(operator/controller PROPERTIES COST 800)  # the longest unit test

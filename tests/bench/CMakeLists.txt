@@ -1,18 +1,13 @@
 # The load programs of ./dev bench; bench.py runs them and prints.
-if(RDKAFKA_INCLUDE AND RDKAFKA_LIBRARY)
-  add_executable(load load.cc)
-  target_include_directories(load PRIVATE ${RDKAFKA_INCLUDE})
-  target_link_libraries(load PRIVATE ${RDKAFKA_LIBRARY})
-  # rd_kafka_producev()'s macros are statement expressions.
-  target_compile_options(load PRIVATE $<$<CXX_COMPILER_ID:Clang>:-Wno-gnu-statement-expression>)
-  add_executable(paced paced.cc)
-  target_include_directories(paced PRIVATE ${RDKAFKA_INCLUDE})
-  target_link_libraries(paced PRIVATE ${RDKAFKA_LIBRARY})
-  add_executable(transfer transfer.cc)
-  target_include_directories(transfer PRIVATE ${RDKAFKA_INCLUDE})
-  target_link_libraries(transfer PRIVATE ${RDKAFKA_LIBRARY})
-  set_target_properties(load paced transfer PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
-endif()
+add_executable(load load.cc)
+target_link_libraries(load PRIVATE rdkafka)
+# rd_kafka_producev()'s macros are statement expressions.
+target_compile_options(load PRIVATE $<$<CXX_COMPILER_ID:Clang>:-Wno-gnu-statement-expression>)
+add_executable(paced paced.cc)
+target_link_libraries(paced PRIVATE rdkafka)
+add_executable(transfer transfer.cc)
+target_link_libraries(transfer PRIVATE rdkafka)
+set_target_properties(load paced transfer PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 
 find_package(OpenSSL REQUIRED)
 add_executable(requests requests.cc)
@@ -41,3 +36,7 @@ target_link_libraries(bench_acls PRIVATE broker_security broker_io_posix)
 add_executable(http_floor EXCLUDE_FROM_ALL http_floor.cc)
 target_link_libraries(http_floor PRIVATE broker_http_server broker_io_posix)
 set_target_properties(http_floor PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+
+# The benchmarks assert nothing, so this test only keeps their programs and modules from going stale.
+millrace_test(bench.programs 60 gate COMMAND ${DEBIAN_PYTHON} -B -m tests.bench.bench --help
+  NEEDS load paced transfer requests floor floor_uring share_load delay_line planner_bench)

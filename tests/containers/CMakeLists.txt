@@ -1,6 +1,4 @@
 # Containers of the image of `./dev image`, in the Docker engine at DOCKER_HOST.
-foreach(test image compose testcontainers)
-  add_test(NAME containers.${test} COMMAND ${DEBIAN_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/${test}_test.py -v)
-  set_tests_properties(containers.${test} PROPERTIES LABELS "containers;slow" SKIP_RETURN_CODE 77 TIMEOUT 900 COST 900 RESOURCE_LOCK docker)
-endforeach()
-set_tests_properties(containers.image PROPERTIES RESOURCE_LOCK "docker;port_9092")
+python_test(compose 900 gate FIXTURES images.millrace LOCKS docker)
+python_test(image 900 gate FIXTURES images.millrace LOCKS docker port_9092)
+python_test(testcontainers 900 gate FIXTURES images.millrace LOCKS docker)

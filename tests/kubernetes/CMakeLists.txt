@@ -1,35 +1,53 @@
-# Clusters on real Kubernetes, whichever KUBECONFIG names. Its nodes need the image of `./dev image`.
+# Clusters on real Kubernetes, whichever KUBECONFIG names.
+foreach(images millrace connect dying old)
+  millrace_test(images.${images} 3600 setup COMMAND ${DEBIAN_PYTHON} -B -m tests.kubernetes.images ${images} NEEDS millrace millrace-broker)
+  set_tests_properties(images.${images} PROPERTIES FIXTURES_SETUP images.${images})
+endforeach()
+set_tests_properties(images.connect images.dying images.old PROPERTIES FIXTURES_REQUIRED images.millrace)  # They share its base image.
+
 # The tests of a group call share_operator() with the same values, and run side by side. Each other test has the cluster
 # to itself, because it stops nodes, the API server or the operator, or changes the installation.
 set(default_values connect console growth restore security)
 set(external_metrics hpa lag)
-set(all ${default_values} ${external_metrics} game_day install large lifecycle soak trouble)
-foreach(test IN LISTS all)
-  # The groups start last. A test that needs several slots would otherwise wait until all smaller tests are done.
-  set(companions ${test})
-  set(size COST 3000 PROCESSORS 2)
-  if(test IN_LIST default_values)
-    set(companions ${default_values})
-    set(size COST 2500)
-  elseif(test IN_LIST external_metrics)
-    set(companions ${external_metrics})
-    set(size COST 2000)
-  endif()
-  set(locks "")
-  foreach(other IN LISTS all)
-    if(NOT other IN_LIST companions)
-      list(APPEND locks kubernetes_${test}_${other} kubernetes_${other}_${test})
+set(own_cluster install large lifecycle soak trouble game_day)
+function(kubernetes_test stem timeout)
+  set(companions "")
+  foreach(group default_values external_metrics)
+    if(stem IN_LIST ${group})
+      set(companions ${${group}})
     endif()
   endforeach()
-  add_test(NAME kubernetes.${test} COMMAND ${DEBIAN_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/${test}_test.py -v)
-  set_tests_properties(kubernetes.${test} PROPERTIES LABELS "kubernetes;slow" SKIP_RETURN_CODE 77 TIMEOUT 900 ${size} RESOURCE_LOCK "${locks}")
-endforeach()
-# These limit the pause of writes during restarts, and need two cores for themselves. They run before all other tests.
-set_tests_properties(kubernetes.large kubernetes.lifecycle PROPERTIES RUN_SERIAL ON COST 20000 LABELS "alone;kubernetes;slow")
-# It is the longest of its group, so it starts first. It also needs the images of connect_images/build.py.
-set_tests_properties(kubernetes.connect PROPERTIES COST 2600 TIMEOUT 1500)
-set_tests_properties(kubernetes.soak PROPERTIES ENVIRONMENT MILLRACE_SEED=1)
+  set(locks "")
+  foreach(other IN LISTS default_values external_metrics own_cluster)
+    if(NOT other IN_LIST companions)
+      list(APPEND locks kubernetes_${stem}_${other} kubernetes_${other}_${stem})
+    endif()
+  endforeach()
+  python_test(${stem} ${timeout} ${ARGN} FIXTURES images.millrace LOCKS ${locks})
+endfunction()
+
+# These limit the pause of writes during restarts, and need two cores for themselves.
+kubernetes_test(large 900 gate alone PROPERTIES RUN_SERIAL ON)
+kubernetes_test(lifecycle 900 gate alone PROPERTIES RUN_SERIAL ON)
 # It reports each alert that none of its own faults explains, so other tests must not starve its pods or its bucket.
-set_tests_properties(kubernetes.game_day PROPERTIES RUN_SERIAL ON COST 19000 LABELS "alone;kubernetes;slow" TIMEOUT 1500
-  ENVIRONMENT MILLRACE_SEED=1)
-add_test(NAME game_day.checks COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/game_day_checks_test.py)
+kubernetes_test(game_day 1500 gate alone ENV MILLRACE_SEED=1 FIXTURES images.connect PROPERTIES RUN_SERIAL ON)
+
+# The groups start last. A test that needs several slots would otherwise wait until all smaller tests are done.
+kubernetes_test(install 900 gate PROPERTIES COST 3000 PROCESSORS 2)
+kubernetes_test(soak 900 gate ENV MILLRACE_SEED=1 PROPERTIES COST 3000 PROCESSORS 2)
+kubernetes_test(trouble 900 gate PROPERTIES COST 3000 PROCESSORS 2)
+kubernetes_test(connect 1500 gate FIXTURES images.connect PROPERTIES COST 2600)
+foreach(stem console growth restore security)
+  kubernetes_test(${stem} 900 gate PROPERTIES COST 2500)
+endforeach()
+kubernetes_test(hpa 900 gate PROPERTIES COST 2000)
+kubernetes_test(lag 900 gate PROPERTIES COST 2000)
+python_test(game_day_checks 60 gate NO_PROGRAMS)
+
+kubernetes_test(drill 2700 long-drills FIXTURES images.dying PROPERTIES RUN_SERIAL ON)
+kubernetes_test(connect_drill 2700 long-operator FIXTURES images.connect PROPERTIES RUN_SERIAL ON)
+kubernetes_test(connect_scaling 1500 long-operator FIXTURES images.connect PROPERTIES RUN_SERIAL ON)
+kubernetes_test(standby 1500 long-operator PROPERTIES RUN_SERIAL ON)
+kubernetes_test(soak 2700 long-soak AS long_soak ENV MILLRACE_SOAK_SECONDS=900 PROPERTIES RUN_SERIAL ON)
+# It looks for steady growth only in a run of more than half an hour.
+kubernetes_test(game_day 3600 long-game-day AS long_game_day ENV MILLRACE_GAME_SECONDS=1810 FIXTURES images.connect images.old PROPERTIES RUN_SERIAL ON)

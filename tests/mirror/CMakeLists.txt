@@ -1,4 +1,9 @@
-# Mirrors between Millrace clusters. The tests in suites/ need Apache Kafka or take long, and run with ./dev suites.
-add_test(NAME mirror.copy COMMAND ${DEBIAN_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/copy_test.py -v)
-set_tests_properties(mirror.copy PROPERTIES LABELS mirror SKIP_RETURN_CODE 77 TIMEOUT 300 COST 300
-  ENVIRONMENT "MILLRACE_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
+python_test(copy 300 quick gate sanitizers)
+python_test(mirror_check 120 gate)
+foreach(stem applications bad_source kafka logins maker old_kafka)
+  python_test(mirror_${stem} 1800 long-mirrors)
+endforeach()
+foreach(stem backlog chaos groups standby storage switches truncation)
+  python_test(mirror_${stem} 1800 long-mirrors)
+endforeach()
+set_property(TEST mirror.standby mirror.truncation APPEND PROPERTY LABELS sanitizers)

@@ -6,7 +6,7 @@ import signal
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from tests.mirror.mirror_test_support import QUIET, Millrace, Mirror, MirrorTest, consume, main, wait  # This comes first, because it switches to the newer clients.
+from tests.mirror.mirror_test_support import QUIET, Millrace, Mirror, MirrorTest, consume, main, wait  # This switches to the newer clients, so it comes first.
 
 from confluent_kafka import Producer
 from tests.support.harness import WAIT_SECONDS_MAX, until

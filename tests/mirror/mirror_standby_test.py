@@ -2,7 +2,7 @@
 
 import threading
 
-from tests.mirror.mirror_test_support import QUIET, Millrace, MirrorTest, consume, main, texts, wait  # This comes first, because it switches to the newer clients.
+from tests.mirror.mirror_test_support import QUIET, Millrace, MirrorTest, consume, main, texts, wait  # This switches to the newer clients, so it comes first.
 
 from confluent_kafka import Producer
 from tests.support.harness import WAIT_SECONDS_MAX

@@ -3,7 +3,7 @@
 import secrets
 import time
 
-from tests.mirror.mirror_test_support import Millrace, Mirror, MirrorTest, consume, main, texts, wait  # This comes first, because it switches to the newer clients.
+from tests.mirror.mirror_test_support import Millrace, Mirror, MirrorTest, consume, main, texts, wait  # This switches to the newer clients, so it comes first.
 
 from tests.backup import backup_test_support
 from tests.mirror.sides import Side, Transactor, encode

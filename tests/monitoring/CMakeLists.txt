@@ -1,7 +1,8 @@
+python_test(cluster_metrics 300 gate)
+python_test(slow_requests 120 gate)
+python_test(telemetry 300 gate)
+
 # The files of deploy/monitoring, and the autoscalers of deploy/kubernetes. cmake/install-tools installs Prometheus and promtool.
-foreach(test alerts dashboards keda)
-  add_test(NAME monitoring.${test} COMMAND ${own_network} ${DEBIAN_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/${test}_test.py -v)
-  set_tests_properties(monitoring.${test} PROPERTIES LABELS "monitoring;slow" SKIP_RETURN_CODE 77 TIMEOUT 600
-    ENVIRONMENT "MILLRACE_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
-endforeach()
-set_tests_properties(monitoring.dashboards PROPERTIES RESOURCE_LOCK "${default_ports}" COST 300)
+python_test(alerts 600 gate deploy NO_PROGRAMS)
+python_test(dashboards 600 gate OWN_NETWORK)
+python_test(keda 600 gate deploy NO_PROGRAMS)

@@ -1,7 +1,8 @@
 # The schema registry with real brokers.
-foreach(name mirrored restored registry_access registry_api registry_cluster registry_topic registry_validation serializers)
-  add_test(NAME schemas.${name} COMMAND ${DEBIAN_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py -v)
-  set_tests_properties(schemas.${name} PROPERTIES LABELS schemas SKIP_RETURN_CODE 77 TIMEOUT 300 COST 20
-    ENVIRONMENT "MILLRACE_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
+python_test(serializers 300 quick gate sanitizers)
+foreach(stem mirrored registry_access registry_api registry_cluster registry_topic registry_validation restored)
+  python_test(${stem} 300 gate sanitizers)
 endforeach()
-set_property(TEST schemas.restored APPEND PROPERTY LABELS slow)  # It needs MinIO.
+python_test(schema_clients 1800 long-schemas)
+python_test(schema_faults 1800 long-schemas)
+python_test(schema_formats 1800 long-schemas NEEDS schema_pairs)

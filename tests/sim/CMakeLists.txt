@@ -29,27 +29,21 @@ if(millrace_is_dev)
 endif()
 target_link_libraries(cluster_sim PRIVATE broker_app broker_io_sim broker_objects_sim operator_controller operator_local operator_sim GTest::gtest)
 
-add_test(NAME sim.seeds COMMAND cluster_sim --seed 4 --seeds 3)
-add_test(NAME sim.same_seed_same_run COMMAND cluster_sim --seeds 1 --twice)
-set_tests_properties(sim.seeds sim.same_seed_same_run PROPERTIES LABELS sim TIMEOUT 900 COST 100 FIXTURES_REQUIRED test_programs)
-millrace_check(simulation cluster_sim cluster_sim)
-# The other seeds up to 15 and the scenarios are slow, because the release build simulates much faster. As one test, they
-# take a single slot of ctest, and use the time for which other tests wait. The longest come first.
-add_test(NAME sim.scenarios COMMAND ${Python3_EXECUTABLE} -B ${PROJECT_SOURCE_DIR}/tests/lint/scenarios.py $<TARGET_FILE:cluster_sim>
-  "--balancer --seeds 3"
-  "--balancer --seed 4 --seeds 3"
-  "--seed 7 --seeds 9"
-  "--tiers --settings --seeds 4"
-  "--backup --seeds 2"
-  "--queues --seeds 4"
-  "--seed 2 --seeds 2 --twice"
-  "--mirror --seed 8")
-# ctest starts the deepest dependencies first. Without DEPENDS, the builds would overtake the tests that run alone.
-set_tests_properties(sim.scenarios PROPERTIES LABELS "sim;slow" TIMEOUT 100000 RESOURCE_LOCK compiler COST 4000
-  FIXTURES_REQUIRED test_programs DEPENDS "kubernetes.game_day;kubernetes.large;kubernetes.lifecycle")
-set_tests_properties(sim.seeds sim.same_seed_same_run sim.scenarios PROPERTIES
-  ENVIRONMENT ${millrace_huge_heap}:glibc.malloc.tcache_count=1000)
+function(simulation name lane)
+  millrace_test(sim.${name} 3600 ${lane} COMMAND cluster_sim ${ARGN} ENV ${millrace_huge_heap}:glibc.malloc.tcache_count=1000)
+endfunction()
+simulation(seeds gate --seed 4 --seeds 12)
+simulation(same_seed_same_run gate --seeds 3 --twice)
+simulation(backup gate --backup --seeds 2)
+simulation(balancer gate --balancer --seeds 6)
+simulation(mirror gate --mirror --seed 8)
+simulation(queues gate --queues --seeds 4)
+simulation(tiers gate --tiers --settings --seeds 4)
+simulation(long long-simulation --seed 16 --seconds 600)
+simulation(long_mirror long-simulation --mirror --seed 9 --seconds 600)
 
-# Checks that the bugs of `./dev mutants` still fit the source.
-add_test(NAME sim.mutants_apply COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/mutants/prove.py --check)
-set_tests_properties(sim.mutants_apply PROPERTIES LABELS sim TIMEOUT 60)
+set(prove ${Python3_EXECUTABLE} -B tests/sim/mutants/prove.py)
+millrace_test(sim.mutants_apply 60 quick COMMAND ${prove} --check)  # Each known bug still fits the source.
+foreach(share RANGE 1 4)
+  millrace_test(sim.mutants_${share} 7200 long-mutants-${share} COMMAND ${prove} --share ${share}/4 LOCKS mutants)
+endforeach()

@@ -21,7 +21,6 @@ from tests.support.minio import BUCKET, REGION, Minio
 from tests.support.secure import Keys, replace
 
 MILLRACE = BINARIES / "millrace"
-UNIT_BUILD = pathlib.Path(os.environ.get("MILLRACE_UNIT_BUILD", TOP / "build/release-tests"))
 PREFIX = "kafka/orders"
 STORE = Minio()
 
@@ -71,7 +70,7 @@ class Contract(unittest.TestCase):
     def test_large_objects_ranges_and_long_listings(self):
         own = {"MILLRACE_TEST_S3_ENDPOINT": STORE.endpoint, "MILLRACE_TEST_S3_BUCKET": BUCKET, "AWS_REGION": REGION, **STORE.credentials}
         launcher = [] if os.environ.get("MILLRACE_TEST_S3_ENDPOINT") else with_variables(own)
-        done = run(*launcher, UNIT_BUILD / "tests/broker_objects_s3_test", "--gtest_also_run_disabled_tests", "--gtest_filter=*a_real_store*",
+        done = run(*launcher, BINARIES.parent / "tests/broker_objects_s3_test", "--gtest_also_run_disabled_tests", "--gtest_filter=*a_real_store*",
                    timeout=280)
         self.assertIn(b"[  PASSED  ] 1 test", done.stdout)
 

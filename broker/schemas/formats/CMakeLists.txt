@@ -15,5 +15,5 @@ broker_library(schemas/formats COLD
 file(GLOB seeds ${CMAKE_SOURCE_DIR}/tests/data/schema_fuzz/*)
 millrace_fuzzer(schema_fuzz SRCS schema_fuzz.cc LIBS broker_schemas_formats SEEDS ${seeds})
 
-millrace_test_program(schema_pairs EXCLUDE_FROM_ALL schema_pairs.cc)  # for `./dev suites schema_formats`
+millrace_test_program(schema_pairs EXCLUDE_FROM_ALL schema_pairs.cc)  # for tests/schemas/schema_formats_test.py
 target_link_libraries(schema_pairs PRIVATE broker_schemas_formats)

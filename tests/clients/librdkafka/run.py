@@ -19,7 +19,7 @@ import time
 from dataclasses import dataclass
 
 from tests.clients.librdkafka import protection, source
-from tests.support.harness import TOP, Cluster, skip
+from tests.support.harness import TOP, Cluster
 from tests.support.wire import API_VERSIONS, Wire
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -191,11 +191,8 @@ def main():
     parser = argparse.ArgumentParser(description="runs librdkafka's tests against three brokers")
     parser.add_argument("tests", nargs="*", help="numbers or names, such as 0012 or 0045_subscribe_update; default: all that do not wait")
     parser.add_argument("--quick", action="store_true", help="run some of the tests with less data, in about a minute")
-    parser.add_argument("--built", action="store_true", help="skip the tests if librdkafka is not built yet")
     parser.add_argument("-j", "--jobs", type=int, default=os.cpu_count(), help="parallel jobs of the build")
     arguments = parser.parse_args()
-    if arguments.built and not source.BUILT.exists():
-        skip("librdkafka's tests are not built: run ./dev librdkafka once")
     source.build(arguments.jobs)
     LOGS.mkdir(exist_ok=True)
     kafka = None if arguments.quick else source.offer_kafka_tools()

@@ -26,15 +26,8 @@ def run(*words: str | pathlib.Path) -> None:
     subprocess.run(words, check=True, timeout=STEP_SECONDS_MAX)
 
 
-def build(name: str, dockerfile: str, files: dict[str, pathlib.Path]) -> None:
+def build_image(image: str, dockerfile: str, files: dict[str, pathlib.Path], archive: pathlib.Path) -> None:
     """`files` has the build context, by relative path."""
-    image, archive, stamp = f"millrace-test/{name}:1", ARCHIVES / f"{name}.tar", ARCHIVES / f"{name}.inputs"
-    inputs = hashlib.sha256((RELEASE + dockerfile).encode())
-    for path, source in sorted(files.items()):
-        inputs.update(path.encode() + source.read_bytes())
-    if archive.exists() and stamp.exists() and stamp.read_text() == inputs.hexdigest():
-        return
-    stamp.unlink(missing_ok=True)
     archive.unlink(missing_ok=True)
     with tempfile.TemporaryDirectory(prefix="millrace-image-") as directory:
         context = pathlib.Path(directory)
@@ -45,10 +38,21 @@ def build(name: str, dockerfile: str, files: dict[str, pathlib.Path]) -> None:
         arguments = ["--quiet", "-t", image, *(["--build-arg", f"DEBIAN_RELEASE={RELEASE}"] if "DEBIAN_RELEASE" in dockerfile else []), directory]
         if shutil.which("buildah"):
             run("buildah", "bud", "--layers", "--format", "docker", "--isolation", "chroot", "--network", "host", *arguments)
-            run("buildah", "push", "--quiet", image, f"docker-archive:{archive}:{image}")
+            run("buildah", "push", "--quiet", image, f"docker-archive:{archive}:{image if '/' in image else 'library/' + image}")
         else:
             run("docker", "build", *arguments)
             run("docker", "save", "-o", archive, image)
+
+
+def build(name: str, dockerfile: str, files: dict[str, pathlib.Path]) -> None:
+    archive, stamp = ARCHIVES / f"{name}.tar", ARCHIVES / f"{name}.inputs"
+    inputs = hashlib.sha256((RELEASE + dockerfile).encode())
+    for path, source in sorted(files.items()):
+        inputs.update(path.encode() + source.read_bytes())
+    if archive.exists() and stamp.exists() and stamp.read_text() == inputs.hexdigest():
+        return
+    stamp.unlink(missing_ok=True)
+    build_image(f"millrace-test/{name}:1", dockerfile, files, archive)
     stamp.write_text(inputs.hexdigest())
 
 

@@ -17,6 +17,7 @@ all mutants share one build directory.
 import argparse
 import collections
 import concurrent.futures
+import os
 import pathlib
 import re
 import shutil
@@ -190,12 +191,17 @@ def main():
     parser.add_argument("names", nargs="*", help="names of mutants; default: all")
     parser.add_argument("--check", action="store_true", help="only check that the text of each mutant is in its file exactly once")
     parser.add_argument("--seconds", type=float, default=600, help="longest simulation for each mutant (default 600)")
-    parser.add_argument("-j", "--jobs", type=int, default=1)
+    parser.add_argument("--share", metavar="N/COUNT", default="1/1", help="only the N-th of COUNT equal shares of the mutants")
+    parser.add_argument("-j", "--jobs", type=int, default=int(os.environ.get("CMAKE_BUILD_PARALLEL_LEVEL", 1)))
     arguments = parser.parse_args()
     mutants = [read(file) for file in sorted(HERE.glob("*.mutant"))]
     if unknown := set(arguments.names) - {mutant.name for mutant in mutants}:
         sys.exit("no mutant " + ", ".join(sorted(unknown)))
     mutants = [mutant for mutant in mutants if not arguments.names or mutant.name in arguments.names]
+    share, count = map(int, arguments.share.split("/"))
+    mutants = mutants[share - 1::count]
+    if not 1 <= share <= count or not mutants:
+        sys.exit(f"the share {arguments.share} has no mutants")
     if arguments.check:
         wrong = [complaint for mutant in mutants if (complaint := mutated(mutant)[1])]
         print("\n".join(wrong) or f"{len(mutants)} mutants apply")

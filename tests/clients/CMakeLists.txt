@@ -1,0 +1,16 @@
+add_executable(roundtrip roundtrip.cc)
+target_link_libraries(roundtrip PRIVATE rdkafka)
+# rd_kafka_producev()'s macros are statement expressions.
+target_compile_options(roundtrip PRIVATE ${millrace_hot_options} $<$<CXX_COMPILER_ID:Clang>:-Wno-gnu-statement-expression>)
+set_target_properties(roundtrip PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+
+python_test(confluent 300 quick gate)
+python_test(kcat 120 quick gate)
+python_test(aiokafka 300 gate)
+python_test(codecs 600 gate NEEDS roundtrip)
+python_test(go_clients 900 gate)
+python_test(java_tools 600 gate)
+python_test(javascript_clients 600 gate)
+python_test(client_releases 2400 long-clients)
+python_test(confluent_javascript 2400 long-clients)
+millrace_test(clients.librdkafka 2700 long-librdkafka COMMAND ${DEBIAN_PYTHON} -B -m tests.clients.librdkafka.run NEEDS millrace-broker)

@@ -1,0 +1,7 @@
+python_test(millrace_login 120 quick gate)
+python_test(millrace_admin 300 gate)
+python_test(millrace_command 300 gate)
+python_test(millrace_load 300 gate)
+python_test(millrace_queues 300 gate)
+python_test(other_shells 120 gate)
+python_test(records_schemas 300 gate)

@@ -1,3 +1,0 @@
-add_subdirectory(chaos)
-add_subdirectory(kubernetes)
-add_subdirectory(containers)

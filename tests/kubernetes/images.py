@@ -1,0 +1,66 @@
+#!/usr/bin/python3 -B
+"""Builds images that tests need, and loads them into the nodes of Kubernetes and into the Docker engine.
+
+usage: python3 -m tests.kubernetes.images millrace | connect | dying | old
+
+MILLRACE_TEST_LOAD_IMAGE is a command that loads the archive in its last argument into all nodes. Without it, nothing is
+built, and the nodes and the engine must have the images already.
+"""
+
+import json
+import os
+import shlex
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+from tests.kubernetes.connect_images import build as connect_images
+from tests.kubernetes.game_day import old_release
+from tests.support.harness import TOP, until
+
+STEP_SECONDS_MAX = 3000
+REPORT_SECONDS_MAX = 180
+
+
+def run(*words: str | Path) -> None:
+    subprocess.run(words, check=True, timeout=STEP_SECONDS_MAX, cwd=TOP)
+
+
+def await_report(image: str) -> None:
+    """Tests look for an image in the status of the nodes, which the kubelets update only from time to time."""
+    def is_reported() -> bool:
+        nodes = json.loads(subprocess.check_output(["kubectl", "get", "nodes", "-o", "json"], timeout=60))["items"]
+        return all(image in json.dumps(node["status"].get("images")) for node in nodes)
+
+    until(is_reported, f"all nodes report the image {image}", REPORT_SECONDS_MAX, pause_seconds=2)
+
+
+def provide(images: str, load: list[str]) -> None:
+    if images == "millrace":
+        archive = TOP / "build/millrace-image.tar"
+        run("./dev", "image")
+        run(*load, archive)
+        if shutil.which("docker") and subprocess.run(["docker", "version"], capture_output=True, check=False).returncode == 0:
+            run("docker", "load", "--quiet", "-i", archive)
+    elif images == "connect":
+        connect_images.main()
+        for archive in sorted(connect_images.ARCHIVES.glob("*.tar")):
+            run(*load, archive)
+        await_report("millrace-test/worker:1")
+    elif images == "dying":
+        archive = TOP / "build/dying-image.tar"
+        connect_images.build_image("millrace:dying", Path(__file__).with_name("dying.Dockerfile").read_text(), {}, archive)
+        run(*load, archive)
+    else:
+        run(*load, old_release.image_archive())
+        await_report(old_release.IMAGE)
+
+
+if __name__ == "__main__":
+    if sys.argv[1:] not in (["millrace"], ["connect"], ["dying"], ["old"]):
+        sys.exit(__doc__)
+    if command := os.environ.get("MILLRACE_TEST_LOAD_IMAGE"):
+        provide(sys.argv[1], shlex.split(command))
+    else:
+        print("MILLRACE_TEST_LOAD_IMAGE is not set, so the tests use the images that are there.")

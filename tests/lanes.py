@@ -1,0 +1,51 @@
+"""The lanes that run the tests. A test is in a lane if it has the lane's label in its CMakeLists.txt.
+
+The gate is QUICK and then GATE. The long lane is all of PARTS.
+"""
+
+from dataclasses import dataclass
+
+
+@dataclass(frozen=True)
+class Lane:
+    name: str
+    what: str
+    label: str
+    preset: str = "release"
+    # How many tests run at once, beyond one for each core. It is high where the tests mostly wait.
+    extra_slots: int = 0
+    needs_kubernetes: bool = False
+
+
+def part(name: str, what: str, needs_kubernetes: bool = False) -> Lane:
+    return Lane(name, what, f"long-{name}", needs_kubernetes=needs_kubernetes)
+
+
+QUICK = Lane("quick", "the unit tests, and smoke tests with real clients", "quick", "dev", extra_slots=3)
+GATE = Lane("gate", "the tests across processes, and the linters", "gate", extra_slots=3, needs_kubernetes=True)
+MUTANT_SHARES = 4
+
+# Each part takes at most 45 minutes on two cores. Split one that grows beyond that.
+PARTS = (
+    Lane("release", "the unit tests on the release build", "unit"),
+    Lane("address", "the unit tests with ASan and UBSan", "unit", "asan"),
+    Lane("address-brokers", "replication, transactions, mirrors and the registry with ASan and UBSan", "sanitizers", "asan"),
+    Lane("thread", "the unit tests with TSan", "unit", "tsan"),
+    Lane("thread-brokers", "replication, transactions, mirrors and the registry with TSan", "sanitizers", "tsan"),
+    Lane("fuzz", "each fuzzer for 20 seconds", "fuzz", "fuzz"),
+    part("analyzer", "Clang's static analyzer on new and changed sources"),
+    part("linters", "clang-tidy on the sources that the gate leaves out, and each header compiled alone"),
+    part("simulation", "simulated clusters for ten minutes"),
+    *(part(f"mutants-{share}", f"share {share} of the known bugs that the simulation must find") for share in range(1, MUTANT_SHARES + 1)),
+    part("kafka", "the comparison with Apache Kafka, Debezium, Streams, Java's logins, and an upgrade that turns on security"),
+    part("clients", "further releases of the clients"),
+    part("librdkafka", "librdkafka's own tests, which need Debian 12"),
+    part("queues", "share groups with the tests and tools of Java, librdkafka and franz-go"),
+    part("mirrors", "mirrors of Apache Kafka and of Millrace, and switches under faults"),
+    part("schemas", "the registry with other software, and under faults"),
+    part("steady", "throttled and paused brokers, of which none may be fenced"),
+    part("drills", "bad changes, a drain, the loss of a zone and a rollback", needs_kubernetes=True),
+    part("operator", "drills of Kafka Connect, and switches to a standby", needs_kubernetes=True),
+    part("soak", "random disruptions of one cluster", needs_kubernetes=True),
+    part("game-day", "all features together, with an upgrade and half an hour of faults", needs_kubernetes=True),
+)

@@ -1,0 +1,8 @@
+python_test(share_groups 300 quick gate)
+python_test(queues 300 gate)
+python_test(queues_tiered 300 gate)
+python_test(share_java 600 gate)
+python_test(share_recovery 300 gate)
+foreach(stem faults franz_go librdkafka tools)
+  python_test(share_${stem} 2700 long-queues)
+endforeach()
