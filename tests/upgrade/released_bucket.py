@@ -11,14 +11,14 @@ import pathlib
 import sys
 import tempfile
 import time
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from unittest import mock
 
 # This comes first, because it switches to the newer clients.
-from tests.upgrade.released_data import as_text, single_broker
+from tests.upgrade.released_data import as_text, lines, millrace, single_broker
 
 from tests.upgrade import released_state as state
-from tests.support.harness import BINARIES, Broker, run
+from tests.support.harness import Broker, run
 from tests.support.minio import Minio
 
 NAME = "released"  # of the backup, and the prefix of all objects
@@ -48,14 +48,6 @@ def broker_with(store: Minio, data: pathlib.Path, **properties: object) -> Itera
     with single_broker(data, **PROPERTIES, **properties, millrace_s3_endpoint=store.endpoint, millrace_s3_bucket=store.bucket,
                        millrace_s3_region=store.region) as (broker, _):
         yield broker
-
-
-def lines(values: Iterable[object]) -> str:
-    return "".join(f"{value}\n" for value in values)
-
-
-def millrace(broker: Broker, *words: object, text: str = "") -> str:
-    return str(run(BINARIES / "millrace", *words, "-b", broker.bootstrap, input=text.encode()).stdout.decode())
 
 
 def fill(broker: Broker) -> None:

@@ -7,11 +7,12 @@ import tempfile
 import unittest
 
 # This comes first, because it switches to the newer clients.
-from tests.upgrade.released_bucket import JOBS, JOBS_DONE, NAME, broker_with, lines, millrace, record, running_store
+from tests.upgrade.released_bucket import JOBS, JOBS_DONE, NAME, broker_with, record, running_store
 
 from tests.upgrade import released_state as state
 from tests.support.harness import TOP, run, until
 from tests.support.share_wire import Client
+from tests.upgrade.released_data import lines, millrace
 
 RELEASES = sorted(file.parent for file in TOP.glob("tests/data/released/*/bucket.tar.gz"))
 

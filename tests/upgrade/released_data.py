@@ -65,6 +65,14 @@ def local_cluster(data: pathlib.Path) -> Iterator[str]:
         run(*local, "down", "--data-dir", data, check=False)
 
 
+def lines(values: Iterable[object]) -> str:
+    return "".join(f"{value}\n" for value in values)
+
+
+def millrace(broker: Broker, *words: object, text: str = "") -> str:
+    return str(run(BINARIES / "millrace", *words, "-b", broker.bootstrap, input=text.encode()).stdout.decode())
+
+
 def as_text(summary: object) -> str:
     return json.dumps(summary, indent=1, sort_keys=True) + "\n"
 
