@@ -1,6 +1,6 @@
 """Records what a release stores for tiers, a backup, the trash, a share group and the journal.
 
-usage: released_bucket.py FOLDER
+usage: python3 -m tests.upgrade.released_bucket FOLDER
 
 It writes bucket.tar.gz and bucket.json, which tests/data/released/README.md describes.
 """

@@ -1,7 +1,7 @@
 """Records what a release stores and offers, and checks that the current version opens the data of releases.
 
-usage: released_data.py check FOLDER...
-       released_data.py record FOLDER
+usage: python3 -m tests.upgrade.released_data check FOLDER...
+       python3 -m tests.upgrade.released_data record FOLDER
 
 tests/data/released/README.md describes the folders.
 """

@@ -6,11 +6,12 @@ The tests read tests/data/released, which has a folder for each released commit.
 import re
 import struct
 import subprocess
+import tempfile
 import unittest
 
 import yaml
 from confluent_kafka.admin import AdminClient, ConfigResource, NewTopic
-from tests.support.harness import BINARIES, NEWER_CLIENTS, NO_NEWER_CLIENTS, TOP, Broker, has_newer_clients
+from tests.support.harness import BINARIES, NEWER_CLIENTS, NO_NEWER_CLIENTS, TOP, Broker, has_newer_clients, run
 from tests.support.wire import API_VERSIONS, Wire
 
 RELEASED = TOP / "tests/data/released"
@@ -90,6 +91,23 @@ class Released(unittest.TestCase):
         done = subprocess.run([NEWER_CLIENTS / "bin/python", "-B", "-m", "tests.upgrade.released_data", "check", *RELEASES], cwd=TOP,
                               capture_output=True, text=True, timeout=250)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
+    def run_released_mirror(self, *arguments: object) -> None:
+        if not has_newer_clients():
+            self.skipTest(NO_NEWER_CLIENTS)
+        if run(TOP / "tests/own-network", "true", check=False).returncode != 0:
+            self.skipTest("a recorded mirror is opened only in a network namespace, and this system does not allow creating one")
+        done = subprocess.run([NEWER_CLIENTS / "bin/python", "-B", "-m", "tests.upgrade.released_mirror", *arguments], cwd=TOP,
+                              capture_output=True, text=True, timeout=120)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
+    def test_the_schemas_and_mirrors_of_released_versions_open_whole(self) -> None:
+        self.run_released_mirror("check", *(release for release in RELEASES if (release / "mirror.tar.gz").exists()))
+
+    def test_a_mirror_that_this_version_records_passes_the_same_checks(self) -> None:
+        release = self.enterContext(tempfile.TemporaryDirectory(prefix="millrace-recorded-"))
+        self.run_released_mirror("record", release)
+        self.run_released_mirror("check", release)
 
     def test_a_broker_offers_every_property_api_and_metric(self):
         broker = Broker(millrace_metrics_strimzi_compatible="true").start()
