@@ -128,8 +128,8 @@ def help_pages(program: str, *command: str) -> Iterator[str]:
     """Yields the --help page of a command, and those of all its subcommands."""
     page = run(BINARIES / program, *command, "--help").stdout.decode()
     yield page
-    if subcommands := re.search(r"^Subcommands:\n((?: .*\n)*)", page, re.MULTILINE | re.IGNORECASE):
-        for subcommand in re.findall(r"^  ([a-z][\w-]*)", subcommands[1], re.MULTILINE):
+    for subcommands in re.findall(r"^(?:Subcommands|Apache Kafka's scripts.*):\n((?: .*\n)*)", page, re.MULTILINE | re.IGNORECASE):
+        for subcommand in re.findall(r"^  ([a-z][\w-]*)", subcommands, re.MULTILINE):
             yield from help_pages(program, *command, subcommand)
 
 

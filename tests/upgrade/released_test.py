@@ -8,6 +8,8 @@ import struct
 import subprocess
 import tempfile
 import unittest
+from collections.abc import Iterator
+from typing import Any
 
 import yaml
 from confluent_kafka.admin import AdminClient, ConfigResource, NewTopic
@@ -28,14 +30,26 @@ def series_of(line):
 
 
 def schema_fields(node, path=()):
-    """(path, type) of each field in the schema of a custom resource."""
-    if "type" in node:
-        yield path, node["type"]
+    """(path, type) of each field in the schema of a custom resource, and (path, value) for each value of an enum."""
+    yield path, node.get("type", "int-or-string" if node.get("x-kubernetes-int-or-string") else "any")
+    for value in node.get("enum", ()):
+        yield path, f"the value {value}"
     for name, field in node.get("properties", {}).items():
         yield from schema_fields(field, (*path, name))
     for name in ("items", "additionalProperties"):
         if isinstance(node.get(name), dict):
             yield from schema_fields(node[name], (*path, name))
+
+
+def resource_names(spec: dict[str, Any]) -> Iterator[tuple[str, str]]:
+    """Yields the names by which manifests and kubectl refer to a custom resource."""
+    yield "scope", spec["scope"]
+    for version in spec["versions"]:
+        if version["served"]:
+            yield "apiVersion", f"{spec['group']}/{version['name']}"
+    for key, names in spec["names"].items():
+        for name in names if isinstance(names, list) else [names]:
+            yield key, name
 
 
 def keys_of(node, path=()):
@@ -67,7 +81,7 @@ def help_words(text):
     for line in text.splitlines():
         if line.startswith("Usage: "):
             usage = line[7:].split(" [OPTIONS]")[0]
-        elif re.match(r"(Options|Subcommands|Positionals):", line):
+        elif re.match(r"(Options|Subcommands|Positionals|Apache Kafka's scripts).*:$", line):
             is_list = True
         elif not line.startswith("  "):
             is_list = False
@@ -126,7 +140,7 @@ class Released(unittest.TestCase):
             broker.stop()
             broker.remove()
         for names in self.each_release():
-            wanted = {word for word in (names / "properties.txt").read_text().split() if re.fullmatch(r"\w+(\.\w+)+", word)}
+            wanted = {word for word in (names / "properties.txt").read_text().split() if re.fullmatch(r"listeners|\w+(\.\w+)+", word)}
             self.assert_has(configs["properties"], wanted - NO_PROPERTIES, "properties")
             self.assert_has(configs["topic-configs"], (names / "topic-configs.txt").read_text().split(), "topic configurations")
             self.assert_has([line[7:] for line in metrics if line.startswith("# TYPE ")],
@@ -143,11 +157,14 @@ class Released(unittest.TestCase):
     def test_manifests_charts_and_calls_of_operators_keep_their_fields(self):
         for names in self.each_release():
             for file in sorted(crd.name for crd in names.glob("kafka*.yaml")):
-                fields = []
+                fields, resources = [], []
                 for text in ((TOP / "crds" / file).read_text(), (names / file).read_text()):
-                    version = yaml.safe_load(text)["spec"]["versions"][0]
+                    spec = yaml.safe_load(text)["spec"]
+                    version = spec["versions"][0]
+                    resources.append(list(resource_names(spec)))
                     fields.append(list(schema_fields(version["schema"]["openAPIV3Schema"])))
                 self.assert_has(*fields, f"fields of {file}")
+                self.assert_has(*resources, f"names of {file}")
             values = [list(keys_of(yaml.safe_load(file.read_text()))) for file in (TOP / "helm/millrace/values.yaml", names / "values.yaml")]
             self.assert_has(*values, "chart values")
             protos = [list(proto_fields(file.read_text())) for file in (TOP / "broker/rpc/wire/admin.proto", names / "admin.proto")]
