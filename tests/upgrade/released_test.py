@@ -3,6 +3,7 @@
 The tests read tests/data/released, which has a folder for each released commit.
 """
 
+import pathlib
 import re
 import struct
 import subprocess
@@ -20,6 +21,20 @@ RELEASED = TOP / "tests/data/released"
 RELEASES = sorted(file.parent for file in RELEASED.glob("*/names"))
 # Words in the list of properties that are values or topic configurations.
 NO_PROPERTIES = {"cleanup.policy", "flush.ms", "retention.ms", "x.y"}
+# Each archive that a test opens, and the summaries with which it compares the content.
+SUMMARIES = {"one.tar.gz": ("one.json", "one.more.json"), "killed.tar.gz": ("killed.json", "killed.more.json"), "three.tar.gz": ("three.json",),
+             "bucket.tar.gz": ("bucket.json",), "mirror.tar.gz": ("mirror.json", "mirror.schemas.json")}
+# Patterns of the files in names/ that a test compares with the current version.
+NAME_FILES = ("properties.txt", "topic-configs.txt", "broker-metrics.txt", "broker-series.txt", "apis.tsv", "kafka*.yaml", "values.yaml",
+              "admin.proto", "cli-help.txt")
+
+
+def checked_files(release: pathlib.Path) -> Iterator[pathlib.Path]:
+    for archive, summaries in SUMMARIES.items():
+        if (release / archive).exists():
+            yield from (release / name for name in (archive, *summaries))
+    for pattern in NAME_FILES:
+        yield from (release / "names").glob(pattern)
 
 
 def series_of(line):
@@ -99,6 +114,11 @@ class Released(unittest.TestCase):
 
     def assert_has(self, now, released, what):
         self.assertEqual(sorted(set(released) - set(now)), [], f"{what} that a released version offered are gone")
+
+    def test_every_file_of_a_release_is_checked(self) -> None:
+        checked = {RELEASED / "README.md", RELEASED / "old-cluster.yaml", *(file for release in RELEASES for file in checked_files(release))}
+        unchecked = sorted(str(file.relative_to(RELEASED)) for file in RELEASED.rglob("*") if file.is_file() and file not in checked)
+        self.assertEqual(unchecked, [], "no test reads these files: add a check, and list them in SUMMARIES or NAME_FILES")
 
     @unittest.skipUnless(has_newer_clients(), NO_NEWER_CLIENTS)
     def test_the_data_of_released_versions_opens_whole(self):
