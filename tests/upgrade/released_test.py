@@ -108,12 +108,12 @@ def help_words(text):
 class Released(unittest.TestCase):
     def each_release(self):
         self.assertTrue(RELEASES)
-        for names in RELEASES:
-            with self.subTest(commit=names.parent.name):
-                yield names / "names"
+        for release in RELEASES:
+            self.commit = release.name
+            yield release / "names"
 
     def assert_has(self, now, released, what):
-        self.assertEqual(sorted(set(released) - set(now)), [], f"{what} that a released version offered are gone")
+        self.assertEqual(sorted(set(released) - set(now)), [], f"{what} that release {self.commit} offered are gone")
 
     def test_every_file_of_a_release_is_checked(self) -> None:
         checked = {RELEASED / "README.md", RELEASED / "old-cluster.yaml", *(file for release in RELEASES for file in checked_files(release))}
