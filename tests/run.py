@@ -2,6 +2,7 @@
 
 import dataclasses
 import itertools
+import json
 import os
 import re
 import subprocess
@@ -94,11 +95,11 @@ def run_tests(arguments: list[str]) -> int:
 
 def run_long(names: list[str]) -> int:
     parts = {part.name: part for part in PARTS}
-    if names == ["--list"]:
-        print(*(f"{part.name} {'kubernetes' if part.needs_kubernetes else 'alone'}" for part in PARTS), sep="\n")
+    if names == ["--json"]:
+        print(json.dumps([dataclasses.asdict(part) for part in PARTS]))
         return 0
     if {"-h", "--help"}.intersection(names):
-        print("usage: ./dev long [PART...] | --list\n\nWithout PART, it runs all parts. Those with * need a Kubernetes cluster.\n")
+        print("usage: ./dev long [PART...] | --json\n\nWithout PART, it runs all parts. Those with * need a Kubernetes cluster.\n")
         print(*(f"  {part.name + '*' * part.needs_kubernetes:17}{part.what}" for part in PARTS), sep="\n")
         return 0
     if unknown := [name for name in names if name not in parts]:

@@ -21,17 +21,15 @@ jobs:
           - {architecture: amd64, machine: ubuntu-24.04}
           - {architecture: arm64, machine: ubuntu-24.04-arm}
     runs-on: ${{ matrix.machine }}
-    container: {image: "debian:${{ matrix.debian }}", options: --init --privileged}  # buildah mounts file systems
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends buildah ca-certificates git
       - uses: actions/checkout@v4
-        with: {fetch-depth: 0}
-      - run: git config --global --add safe.directory "$PWD"  # belongs to the user outside the container
+        with: {fetch-depth: 0, persist-credentials: false}
       - run: deploy/release/check-version "$GITHUB_REF_NAME"
-      - run: ./dev test --release
-      - run: ./dev package
-      - run: ./dev image
-        if: matrix.debian == 13
+      - uses: ./.github/actions/dev
+        with:
+          command: ./dev test --release && ./dev package ${{ matrix.debian == 13 && '&& ./dev image' || '' }}
+          debian: ${{ matrix.debian }}
+          cache: gcc
       - uses: actions/upload-artifact@v4
         with:
           name: ${{ matrix.architecture }}-${{ matrix.debian }}

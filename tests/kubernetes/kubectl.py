@@ -27,6 +27,7 @@ IMAGE = os.environ.get("MILLRACE_TEST_IMAGE", "millrace:dev")  # must be on the 
 # A pod without a request has the least weight. It then waits whenever the operator on its node computes.
 RESOURCES = {"requests": {"cpu": "100m"}}
 INSTALL_SECONDS_MAX = 200
+NO_POWER_SWITCH = "MILLRACE_TEST_NODE_OFF and _ON name no programs that take the power from nodes"
 is_waiting = contextvars.ContextVar("is_waiting", default=False)
 
 
@@ -83,7 +84,7 @@ def power(what, node):
     which get the number at the end of the node's name."""
     program = os.environ.get(f"MILLRACE_TEST_NODE_{what}")
     if not program:
-        raise unittest.SkipTest("MILLRACE_TEST_NODE_OFF and _ON name no programs that take the power from nodes")
+        raise unittest.SkipTest(NO_POWER_SWITCH)
     run(program, re.search(r"[0-9]+$", node)[0])
 
 

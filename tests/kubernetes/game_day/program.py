@@ -2,12 +2,13 @@
 
 import contextlib
 import functools
+import os
 import random
 import time
 from collections.abc import Iterator
 
 from tests.kubernetes import api_proxy
-from tests.kubernetes.kubectl import is_waiting
+from tests.kubernetes.kubectl import NO_POWER_SWITCH, is_waiting
 
 from tests.kubernetes.game_day import closing, opening
 from tests.kubernetes.game_day.acts import brokers, rollouts, settings, store, topics
@@ -60,6 +61,9 @@ def play(timeline: Timeline, seed: int, seconds: float, names: list[str]) -> Non
     """With 0 seconds, the day is short and plays each of its acts once. `names` can select the acts."""
     dice, is_short, is_old = random.Random(seed), not seconds, opening.has_old_image()
     lanes = [[act for act in lane if (act.name in names if names else act.is_quick or not is_short)] for lane in LANES]
+    if not os.environ.get("MILLRACE_TEST_NODE_OFF") and any(act.cuts_power for lane in lanes for act in lane):
+        print(f"SKIPPED: {NO_POWER_SWITCH}", flush=True)
+        lanes = [[act for act in lane if not act.cuts_power] for lane in lanes]
     unplayed = {act.name for lane in lanes for act in lane}
     assert unplayed >= set(names), f"there are no acts {set(names) - unplayed}"
     assert is_short or is_old, "the nodes lack the image that game_day/old_release.py builds"

@@ -35,6 +35,7 @@ class Act:
     is_alone: bool = False  # gets a round of its own
     kills: bool = False
     stops_writes: bool = False
+    cuts_power: bool = False
 
 
 def act(*may_raise: str, **traits: bool) -> Callable[[Perform], Act]:

@@ -84,7 +84,7 @@ def hang_the_majority(day: Day, dice: Random) -> None:
                            seconds=15, notice_seconds=HANG_SECONDS_MAX - 15)
 
 
-@act(BROKER_AWAY, STANDBY_AWAY, CONNECT, OPERATOR, "shop KafkaConnect/east Warning:NodeLost", kills=True)
+@act(BROKER_AWAY, STANDBY_AWAY, CONNECT, OPERATOR, "shop KafkaConnect/east Warning:NodeLost", kills=True, cuts_power=True)
 def cut_the_power_of_a_zone(day: Day, dice: Random) -> None:
     node = name_of(dice.choice(get("nodes")))
     day.timeline.note(f"  the victim is {node}")
