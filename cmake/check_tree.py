@@ -8,7 +8,7 @@ usage: check_tree.py TOP
 - Links between pages lead to existing files and headings. Pages that comments name exist.
 - docs/reference/compatibility.md has the APIs and versions of broker/handlers/handlers.cc.
 - docs/operate/upgrade.md has the feature levels of broker/metadata/image/features.h.
-- CONTRIBUTING.md names the folders that are fully optimized.
+- cmake/README.md names the folders that are fully optimized.
 - The addresses of pages that files of earlier releases name still exist.
 - The CMakeLists.txt of a folder lists each .cc file, also each *_test.cc.
 - Only io/ and base/ read clocks, sleep, start threads, create randomness or open files.
@@ -95,7 +95,7 @@ def check_link(source, line, base, link):
 
 
 def check_links():
-    pages = [*top.glob("*.md"), *(page for tree in ("docs", *TREES, "helm", "tests") for page in sorted((top / tree).rglob("*.md")))]
+    pages = [*top.glob("*.md"), *(page for tree in ("docs", *TREES, "cmake", "helm", "tests") for page in sorted((top / tree).rglob("*.md")))]
     for page in pages:
         text = re.sub(r"`[^`\n]*`", lambda code: "`" * len(code[0]), page.read_text())  # ignores links in code
         for match in re.finditer(r"\]\(([^)\s]+)\)", text):
@@ -134,9 +134,9 @@ def check_feature_levels():
 def check_hot_folders():
     libraries = (re.search(r"^broker_library\(([\w/]+)([^)]*)\)", file.read_text(), re.MULTILINE) for file in (top / "broker").rglob("CMakeLists.txt"))
     hot = {library[1] for library in libraries if library and "COLD" not in library[2].split()}
-    sentence = (top / "CONTRIBUTING.md").read_text().partition("These folders of `broker/` are hot:")[2].partition(".")[0]
+    sentence = (top / "cmake/README.md").read_text().partition("These folders of `broker/` are hot:")[2].partition(".")[0]
     for folder in sorted(hot ^ set(re.findall(r"`([\w/]+)`", sentence))):
-        problems.append(f"CONTRIBUTING.md: broker/{folder} is {'hot' if folder in hot else 'not hot'}: correct the list of hot folders")
+        problems.append(f"cmake/README.md: broker/{folder} is {'hot' if folder in hot else 'not hot'}: correct the list of hot folders")
 
 
 def check_old_addresses():

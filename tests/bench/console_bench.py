@@ -2,7 +2,7 @@
 """Measures the console with 10,000 topics and 10,000 groups on the three brokers of deploy/local.
 
 It prints the time until Chromium shows each page, the speed of searches, and the server's peak memory.
-`./dev test --slow` installs Chromium.
+Run it with `python3 -m tests.bench.console_bench`, after `./dev test console` has installed Chromium.
 """
 
 import contextlib

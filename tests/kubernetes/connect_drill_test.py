@@ -1,4 +1,4 @@
-"""Longer drills with Kafka Connect, which ctest does not run. CONTRIBUTING.md describes what they need."""
+"""Longer drills with Kafka Connect: a bad image, a new CA, new passwords, tenants and the other ways to log in."""
 
 import secrets
 import unittest

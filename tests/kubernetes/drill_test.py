@@ -1,7 +1,7 @@
 """Bad changes and outages on a cluster with three zones, TLS and SCRAM, while clients write with acks=all. Each drill ends
 with a ready or rolled-back cluster without any step of a user, and no acknowledged record is lost or duplicated.
 
-It needs exactly three nodes in different zones, takes half an hour, and is run by hand: see CONTRIBUTING.md.
+It needs exactly three nodes in different zones, and takes half an hour.
 """
 
 import base64

@@ -1,6 +1,6 @@
 """A cluster with every feature on goes through an upgrade, seeded faults and changes, a restore and a switch to its standby.
 
-CONTRIBUTING.md says how to run it, and game_day/README.md lists what it checks.
+game_day/README.md says how to run it, and lists what it checks.
 """
 
 import os

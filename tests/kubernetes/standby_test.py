@@ -1,7 +1,7 @@
 """A standby in another namespace takes over and gives back, first as planned and then after the loss of the primary.
 
 Each cluster logs in to the other with the Secret of a KafkaUser, through a listener that admits only the other's brokers.
-Run this test by hand, as CONTRIBUTING.md describes."""
+"""
 
 import base64
 import json

@@ -2,7 +2,7 @@
 millrace_test_program(other_release other_release.cc ${PROJECT_SOURCE_DIR}/broker/app/main.cc)
 target_link_libraries(other_release PRIVATE broker_app)
 
-python_test(three_brokers 300 quick gate sanitizers)
+python_test(three_brokers 300 quick gate sanitizers PROPERTIES COST 900)  # the longest of the quick tests
 python_test(durability 300 gate sanitizers)
 python_test(isolation 300 gate sanitizers)
 python_test(quorum 600 gate sanitizers)
