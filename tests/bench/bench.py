@@ -67,7 +67,8 @@ from tests.bench import (beside_kafka, clusters, costs, curves, delays, encrypte
 from tests.containers import engine
 from tests.support import harness
 from tests.bench.programs import cpu_seconds, load, resident_mib
-from tests.support.wire import API_VERSIONS, CREATE_TOPICS, METADATA, PRODUCE, Closed, Wire, batch, metadata, produce, text
+from tests.support.batches import batch
+from tests.support.wire import API_VERSIONS, CREATE_TOPICS, METADATA, PRODUCE, Closed, Wire, metadata, produce, text
 
 PLOTS = harness.TOP / "build/plots"
 RECORDED = harness.TOP / "docs/plots/versus.json"

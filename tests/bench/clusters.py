@@ -8,8 +8,8 @@ import time
 
 from tests.support import harness
 from tests.bench.programs import warm_memory
-from tests.support.wire import (ALTER_PARTITION_REASSIGNMENTS, CREATE_TOPICS, ELECT_LEADERS, METADATA, PRODUCE, Wire, batch, described,
-                                elect_preferred, metadata, produce, reassign, text)
+from tests.support.batches import batch
+from tests.support.wire import ALTER_PARTITION_REASSIGNMENTS, CREATE_TOPICS, ELECT_LEADERS, METADATA, PRODUCE, Wire, described, elect_preferred, metadata, produce, reassign, text
 
 PRODUCE_BYTES = 200_000_000
 LATENCY_REQUESTS = 5_000

@@ -12,7 +12,8 @@ from collections.abc import Callable, Iterator
 
 from tests.support import apache_kafka, harness, java
 from tests.bench import clusters
-from tests.support.wire import METADATA, PRODUCE, Wire, batch, described, metadata, produce, produced
+from tests.support.batches import batch
+from tests.support.wire import METADATA, PRODUCE, Wire, described, metadata, produce, produced
 
 TOPIC = "failover"
 PAUSE_SECONDS = 0.002  # between two records, and between two probes

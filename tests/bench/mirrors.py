@@ -16,7 +16,7 @@ from tests.support.messages import ERRORS, Connection
 from tests.bench.mirror_copiers import CONNECT, Mirror, MirrorMaker, run_mirror
 from tests.bench.mirror_source import DEFAULT_SEND_BUFFER_BYTES, PARTITIONS, RECORD_BYTES, WAIT_SECONDS_MAX, Backlog, Source, end_offsets
 from tests.bench.programs import anonymous_mib, cpu_seconds, is_wanted, paced, print_rounds, warm_memory
-from tests.support.wire import batch
+from tests.support.batches import batch
 
 Figures = dict[str, float]
 Copier = Mirror | MirrorMaker

@@ -8,7 +8,7 @@ from tests.support import harness
 from tests.bench import plain_file
 from tests.support.messages import Connection
 from tests.bench.programs import is_wanted, resident_mib
-from tests.support.wire import batch
+from tests.support.batches import batch
 
 COUNTS = (100, 2000, 20_000)
 OF_A_TOPIC_MAX = 100

@@ -15,8 +15,9 @@ from functools import partial
 
 from tests.support import apache_kafka, harness
 from tests.bench import versus
+from tests.support.batches import Message, batch
 from tests.support.messages import SCHEMAS, Connection
-from tests.support.share_wire import Message, Record, ShareAdmin, ShareConsumer, encode_batch, ranges
+from tests.support.share_wire import Record, ShareAdmin, ShareConsumer, ranges
 from tests.bench.programs import is_wanted
 from tests.bench.versus import Figures, Results, Side
 from tests.support.wire import PRODUCE, Wire, produce, produced
@@ -41,8 +42,8 @@ class Queue:
 
     def fill(self, keys: list[int]) -> "Queue":
         """Repeats the keys until the topic is full."""
-        bodies = [produce(self.topic.name, encode_batch(Message(VALUE, b"key-%03d" % key) for key in keys[first:first + BATCH_RECORDS]))
-                  for first in range(0, len(keys), BATCH_RECORDS)]
+        messages, now = [Message(VALUE, b"key-%03d" % key) for key in keys], int(time.time() * 1000)
+        bodies = [produce(self.topic.name, batch(messages[first:first + BATCH_RECORDS], now)) for first in range(0, len(keys), BATCH_RECORDS)]
         with Wire(self.topic.leader) as wire:
             for _ in range(RECORDS // len(keys)):
                 for body in bodies:

@@ -10,8 +10,9 @@ from concurrent.futures import ThreadPoolExecutor
 
 from tests.bench import clusters
 from tests.support import harness
+from tests.support.batches import batch
 from tests.support.messages import Connection
-from tests.support.wire import API_VERSIONS, PRODUCE, Wire, batch, produce, produced
+from tests.support.wire import API_VERSIONS, PRODUCE, Wire, produce, produced
 
 NOT_LEADER_OR_FOLLOWER = 6
 CONNECTIONS_MAX, FLOODS, FLOOD_CONNECTIONS = 40, 30, 50

@@ -6,12 +6,12 @@ import struct
 import time
 
 import cramjam
-from tests.support.wire import batch, crc32c
+from tests.support.batches import LZ4, batch
 
 FORMATS = ("AVRO", "PROTOBUF", "JSON")
 NOUNS = ("account", "address", "basket", "carrier", "customer", "discount", "invoice", "order", "parcel", "payment", "product", "refund")
 NAMES = [f"{noun}_{part}" for noun in NOUNS for part in ("id", "name", "code", "total", "state", "time")]
-BATCH_BYTES, BATCH_HEADER_BYTES, LZ4 = 64_000, 61, 3
+BATCH_BYTES = 64_000
 
 
 def compact(value: object) -> str:
@@ -52,14 +52,15 @@ def schema(kind: str, subject: int, version: int, is_text: bool = True) -> str:
     return write(f"Event{subject}", random.Random(subject).sample(NAMES, 24), version, is_text)
 
 
+def lz4(data: bytes) -> bytes:
+    compressor = cramjam.lz4.Compressor(level=0, content_checksum=False, block_linked=False)
+    compressor.compress(data)
+    return bytes(compressor.finish())
+
+
 def records(schema_id: int, size: int, codec: str) -> bytes:
     """One batch of BATCH_BYTES // size records. Each has the ID, and then words and numbers."""
     chance = random.Random(size)
     texts = ("".join(f"{chance.choice(NAMES)}{chance.randrange(10**6)}" for _ in range(size // 8)) for _ in range(BATCH_BYTES // size))
-    plain = batch([(struct.pack(">bi", 0, schema_id) + text.encode())[:size] for text in texts], int(time.time() * 1000))
-    if codec != "lz4":
-        return plain
-    compressor = cramjam.lz4.Compressor(level=0, content_checksum=False, block_linked=False)
-    compressor.compress(plain[BATCH_HEADER_BYTES:])
-    covered = struct.pack(">h", LZ4) + plain[23:BATCH_HEADER_BYTES] + bytes(compressor.finish())  # from the attributes on
-    return struct.pack(">qiibI", 0, len(covered) + 9, -1, 2, crc32c(covered)) + covered
+    values = [(struct.pack(">bi", 0, schema_id) + text.encode())[:size] for text in texts]
+    return batch(values, int(time.time() * 1000), **({"attributes": LZ4, "compress": lz4} if codec == "lz4" else {}))

@@ -16,7 +16,8 @@ from tests.support.admin_wire import BROKER, Admin
 from tests.bench.beside_kafka import KAFKA_PROPERTIES
 from tests.support.messages import Connection
 from tests.bench.programs import cpu_seconds, is_wanted, jit_seconds, load, paced, requests, warm_memory
-from tests.support.wire import PRODUCE, batch, frame, produce, produced
+from tests.support.batches import batch
+from tests.support.wire import PRODUCE, frame, produce, produced
 
 SECONDS, WARM_UP_SECONDS = 3, 4
 JIT_SHARE_MAX = 0.05  # of the CPU time of a JVM that has warmed up

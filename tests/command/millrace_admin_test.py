@@ -17,7 +17,7 @@ import threading
 import unittest
 import urllib.request
 
-from tests.support import wire
+from tests.support.batches import batch
 from tests.support.harness import BINARIES, Cluster, free_ports, run, until
 from tests.support.secure import AUTHORIZER, OPERATIONS, Client, Refused, add_listeners, error_codes, new_file
 
@@ -245,7 +245,7 @@ class AdminTest(unittest.TestCase):
         self.succeeds("AddPartitionsToTxn", 1, coordinator, V3AndBelowTransactionalId="live", V3AndBelowProducerId=live["ProducerId"],
                       V3AndBelowProducerEpoch=live["ProducerEpoch"], V3AndBelowTopics=[{"Name": "ledger", "Partitions": [0]}])
         for producer in ((777_777, 0, 0), (live["ProducerId"], live["ProducerEpoch"], 0)):  # No coordinator knows the first.
-            records = wire.batch([b"open"], attributes=TRANSACTIONAL, producer=producer)
+            records = batch([b"open"], attributes=TRANSACTIONAL, producer=producer)
             self.succeeds("Produce", 8, TransactionalId="live", Acks=-1, TimeoutMs=10_000,
                           TopicData=[{"Name": "ledger", "PartitionData": [{"Index": 0, "Records": records}]}])
 

@@ -10,6 +10,7 @@ import unittest
 
 from tests.support import wire
 from tests.support.admin_wire import BROKER, DELETE, DESCRIBE_CONFIGS, GROUP, SUBTRACT, TOPIC, Admin, array, text
+from tests.support.batches import GZIP, TRANSACTIONAL, batch
 from tests.support.harness import TOP, BrokerTest, Cluster, free_ports, run, until
 from tests.support.messages import Connection
 
@@ -40,12 +41,6 @@ def examples(row):
         low, high = int(edges[1]), int(edges[2] or largest)
         return [str(low), str(high)], [str(low - 1), str(high + 1), "many", ""]
     return [str(largest)], ["many", ""]
-
-
-def rewritten(batch, attributes, producer=(-1, -1, -1), encode=bytes):
-    """The batch with other attributes, another producer id, epoch and sequence, and encoded records."""
-    covered = struct.pack(">h", attributes) + batch[23:43] + struct.pack(">qhi", *producer) + batch[57:61] + encode(batch[61:])
-    return struct.pack(">qiibI", 0, len(covered) + 9, -1, 2, wire.crc32c(covered)) + covered
 
 
 class AdminTest(BrokerTest):
@@ -148,8 +143,8 @@ class Effects(AdminTest):
     properties = {"num_io_threads": 16, "transaction_state_log_num_partitions": 1, "offsets_topic_num_partitions": 1,
                   "group_share_min_record_lock_duration_ms": 1000, "group_share_delivery_count_limit": 3, "group_share_max_size": "many"}
 
-    def produce(self, batch, transaction=None):
-        return wire.produced(self.admin.call(wire.PRODUCE, 8, text(transaction) + wire.produce(self.name(), batch, acks=-1)[2:]))[0]
+    def produce(self, records, transaction=None):
+        return wire.produced(self.admin.call(wire.PRODUCE, 8, text(transaction) + wire.produce(self.name(), records, acks=-1)[2:]))[0]
 
     def segments(self):
         return len(list(pathlib.Path(self.broker.directory, "data", f"{self.name()}-0").glob("*.log")))
@@ -158,14 +153,14 @@ class Effects(AdminTest):
         topic = self.topic(max_decompressed_message_bytes=56)  # a record has 6 bytes beside its value
         for codec in ("producer", "lz4"):
             self.set(TOPIC, topic, {"compression.type": codec})
-            self.assertEqual(self.produce(rewritten(wire.batch([bytes(50)] * 3), 1, encode=gzip.compress)), 0)
-            self.assertEqual(self.produce(rewritten(wire.batch([bytes(51), b""]), 1, encode=gzip.compress)), INVALID_RECORD)
-            self.assertEqual(self.produce(wire.batch([bytes(51)])), 0)
+            self.assertEqual(self.produce(batch([bytes(50)] * 3, attributes=GZIP, compress=gzip.compress)), 0)
+            self.assertEqual(self.produce(batch([bytes(51), b""], attributes=GZIP, compress=gzip.compress)), INVALID_RECORD)
+            self.assertEqual(self.produce(batch([bytes(51)])), 0)
 
     def test_the_internal_segment_size_replaces_the_public_one(self):
         self.topic(internal_segment_bytes="+2000", retention_ms=-1)
         for _ in range(6):
-            self.assertEqual(self.produce(wire.batch([bytes(800)])), 0)
+            self.assertEqual(self.produce(batch([bytes(800)])), 0)
         self.assertEqual(self.segments(), 3)
 
     def test_internal_topics_ignore_the_internal_segment_size(self):
@@ -188,16 +183,16 @@ class Effects(AdminTest):
     def test_jitter_starts_segments_before_their_time(self):
         self.topic(segment_ms=100_000, segment_jitter_ms=100_000, retention_ms=-1)
         for second in range(0, 101, 10):
-            self.assertEqual(self.produce(wire.batch([b"x"], timestamp=1000 * second)), 0)
+            self.assertEqual(self.produce(batch([b"x"], timestamp=1000 * second)), 0)
         self.assertGreater(self.segments(), 1)
 
     def test_the_verification_of_transactions_can_be_turned_off(self):
         self.topic()
         self.admin.call(wire.FIND_COORDINATOR, 1, text("unknown") + b"\1")
-        batch = rewritten(wire.batch([b"x"]), 0x10, producer=(7, 0, 0))
-        until(lambda: self.produce(batch, "unknown") == INVALID_PRODUCER_ID_MAPPING, "the coordinator refuses the producer")
+        records = batch([b"x"], attributes=TRANSACTIONAL, producer=(7, 0, 0))
+        until(lambda: self.produce(records, "unknown") == INVALID_PRODUCER_ID_MAPPING, "the coordinator refuses the producer")
         self.set(BROKER, "", {"transaction.partition.verification.enable": "false"})
-        self.assertEqual(self.produce(batch, "unknown"), 0)
+        self.assertEqual(self.produce(records, "unknown"), 0)
 
     def test_a_property_without_effect_is_named_once_and_described_as_such(self):
         topic = self.topic(preallocate="false")

@@ -5,7 +5,7 @@ import json
 import subprocess
 import unittest
 
-from tests.support import wire
+from tests.support.batches import batch
 from tests.console.browser import Browser
 from tests.console.console_test_support import MARKUP, SHOWN_MARKUP, SecuredBroker
 from tests.support.harness import BINARIES, NEWER_CLIENTS, Broker, run, until
@@ -308,7 +308,7 @@ class Pages(SecuredBroker):
             live = succeeds("InitProducerId", 1, TransactionalId=MARKUP, TransactionTimeoutMs=900_000)
             succeeds("AddPartitionsToTxn", 1, V3AndBelowTransactionalId=MARKUP, V3AndBelowProducerId=live["ProducerId"],
                      V3AndBelowProducerEpoch=live["ProducerEpoch"], V3AndBelowTopics=[{"Name": "ledger", "Partitions": [0]}])
-            orphan = wire.batch([b"open"], attributes=TRANSACTIONAL, producer=(2**63 - 1, 0, 0))
+            orphan = batch([b"open"], attributes=TRANSACTIONAL, producer=(2**63 - 1, 0, 0))
             succeeds("Produce", 8, TransactionalId="lost", Acks=-1, TimeoutMs=10_000,
                      TopicData=[{"Name": "ledger", "PartitionData": [{"Index": 0, "Records": orphan}]}])
         page = self.log_in()

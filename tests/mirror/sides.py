@@ -1,22 +1,20 @@
 """Reads and writes one cluster of a mirror with plain requests, whether it is Millrace or Apache Kafka."""
 
-import dataclasses
-import struct
 import time
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any
 
+from tests.support.batches import CONTROL, NO_PRODUCER, TRANSACTIONAL, Batch, Message, batch, batches_in
 from tests.support.harness import until
 from tests.support.messages import ERRORS, Connection
 from tests.support.secure import error_codes
-from tests.support.wire import Closed, crc32c, varint
+from tests.support.wire import Closed
 
 Fields = dict[str, Any]
 Record = tuple[bytes | None, bytes | None]  # a key and a value
 CODES = {name: code for code, name in ERRORS.items()}
-TOPIC_RESOURCE, TRANSACTIONAL, CONTROL = 2, 0x10, 0x20
+TOPIC_RESOURCE = 2
 LATEST, EARLIEST = -1, -2
-NO_PRODUCER = (-1, -1, -1)
 
 
 def now_ms() -> int:
@@ -29,36 +27,7 @@ def values(label: str, count: int) -> list[Record]:
 
 def encode(records: Sequence[Record], producer: tuple[int, int, int] = NO_PRODUCER, attributes: int = 0, time_ms: int | None = None) -> bytes:
     """`producer` is an ID, an epoch and the first sequence number."""
-    def field(data: bytes | None) -> bytes:
-        return varint(-1) if data is None else varint(len(data)) + data
-
-    time_ms = time_ms or now_ms()
-    covered = struct.pack(">hiqqqhii", attributes, len(records) - 1, time_ms, time_ms, *producer, len(records))
-    covered += b"".join(field(b"\0\0" + varint(index) + field(key) + field(value) + b"\0") for index, (key, value) in enumerate(records))
-    return struct.pack(">qiibI", 0, len(covered) + 9, -1, 2, crc32c(covered)) + covered
-
-
-@dataclasses.dataclass(frozen=True)
-class Batch:
-    offset: int
-    end: int
-    epoch: int
-    attributes: int
-    producer: int
-    count: int
-    data: bytes = dataclasses.field(repr=False)
-
-
-def decode(data: bytes) -> list[Batch]:
-    """Returns the whole batches."""
-    batches, at = [], 0
-    while len(data) - at >= 61:
-        offset, length, epoch, _, _, attributes, delta, _, _, producer, _, _, count = struct.unpack_from(">qiibIhiqqqhii", data, at)
-        if at + 12 + length > len(data):
-            break
-        batches.append(Batch(offset, offset + delta + 1, epoch, attributes, producer, count, data[at:at + 12 + length]))
-        at += 12 + length
-    return batches
+    return batch([Message(value, key) for key, value in records], time_ms or now_ms(), attributes=attributes, producer=producer)
 
 
 def configs_of(configs: dict[str, object]) -> list[Fields]:
@@ -194,14 +163,14 @@ class Side:
             if at < end:
                 wanted = [{"Topic": topic, "Partitions": [{"Partition": partition, "FetchOffset": at, "PartitionMaxBytes": 1 << 20}]}]
                 answer = self.ask("Fetch", 11, self.leader(topic, partition), MaxWaitMs=500, MinBytes=1, Topics=wanted)["Responses"][0]["Partitions"][0]
-                found.extend(decode(answer["Records"] or b""))
+                found.extend(batches_in(answer["Records"] or b""))
                 at = max(at, answer["LogStartOffset"], found[-1].end if found else 0)
                 if answer["ErrorCode"] == CODES["OFFSET_OUT_OF_RANGE"]:
                     at = max(at, self.offset(topic, EARLIEST, partition))
             return at >= end
 
         until(has_ended, lambda: f"{topic}-{partition} is read from {at} to {end}", pause_seconds=0.001)
-        return [batch for batch in found if batch.count]
+        return [one for one in found if one.count]
 
     def log(self, topic: str) -> list[tuple[tuple[int, int], list[Batch]]]:
         """Returns the first offset, the end and the batches of each partition."""
@@ -244,7 +213,7 @@ class Transactor:
         self._demand("EndTxn", TransactionalId=self.name, ProducerId=self.id, ProducerEpoch=self.epoch, Committed=commits)
 
         def has_marker(topic: str, partition: int) -> bool:
-            return bool([batch for batch in self.side.batches(topic, partition) if batch.producer == self.id][-1].attributes & CONTROL)
+            return bool([one for one in self.side.batches(topic, partition) if one.producer == self.id][-1].attributes & CONTROL)
 
         until(lambda: all(has_marker(*place) for place in self.open), "the transaction has its markers")
         self.open.clear()

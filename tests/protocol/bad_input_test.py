@@ -10,9 +10,9 @@ import subprocess
 import time
 import unittest
 
+from tests.support.batches import batch
 from tests.support.harness import BINARIES, WAIT_SECONDS_MAX, Broker, BrokerTest, free_ports, until
-from tests.support.wire import (API_VERSIONS, CREATE_TOPICS, FETCH, METADATA, PRODUCE, Closed, Wire, batch, create_topics, fetch, frame, metadata,
-                                produce, produced, text)
+from tests.support.wire import API_VERSIONS, CREATE_TOPICS, FETCH, METADATA, PRODUCE, Closed, Wire, create_topics, fetch, frame, metadata, produce, produced, text
 
 CORRUPT_MESSAGE, UNSUPPORTED_VERSION, INVALID_RECORD, MESSAGE_TOO_LARGE, INVALID_TOPIC = 2, 35, 87, 10, 17
 IDLE_CONNECTIONS = 10_000

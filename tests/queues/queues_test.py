@@ -11,7 +11,8 @@ from tests.support.cluster_test_support import ClusterTest  # This comes first, 
 from tests.support.admin_wire import BROKER, Admin
 from tests.support.harness import until
 from tests.queues.queue_test_support import WithQueue, offsets
-from tests.support.share_wire import ACCEPT, RECORD_LIMIT, REJECT, RELEASE, RENEW, Message, ranges
+from tests.support.batches import Message
+from tests.support.share_wire import ACCEPT, RECORD_LIMIT, REJECT, RELEASE, RENEW, ranges
 from tests.support.tiered import Topic
 
 INVALID_REQUEST, INVALID_RECORD_STATE, SESSION_NOT_FOUND, INVALID_SESSION_EPOCH, SESSION_LIMIT_REACHED = 42, 121, 122, 123, 133

@@ -9,7 +9,6 @@ import os
 import pathlib
 import random
 import signal
-import struct
 import subprocess
 import threading
 import time
@@ -22,6 +21,7 @@ use_newer_clients()
 from confluent_kafka.admin import AdminClient, NewTopic
 
 from tests.support import history, wire
+from tests.support.batches import BATCH_HEADER
 from tests.replication import network
 
 BROKERS, PARTITIONS = 3, 6
@@ -32,7 +32,6 @@ DISK_BYTES = 64 << 20
 CLUSTER_ID = "AAAAAAAAAAAAAAAAAAAAAA"
 TOPIC = "chaos"
 Batch = collections.namedtuple("Batch", "first last leader_epoch producer producer_epoch sequence")
-BATCH_HEADER = struct.Struct(">qiibIhiqqqhii")  # of a record batch, as in Kafka's protocol guide
 
 
 class ChaosBroker(Broker):

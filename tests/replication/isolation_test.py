@@ -12,10 +12,11 @@ import urllib.error
 import urllib.request
 
 from tests.support.admin_wire import array
+from tests.support.batches import batch
 from tests.support.harness import WAIT_SECONDS_MAX, Broker, CLUSTER_ID, free_ports, show, until
 from tests.support.rpc_network import RpcNetwork
 from tests.support.number_writer import PARTITIONS, Writer, read_all
-from tests.support.wire import CREATE_TOPICS, PRODUCE, Wire, batch, create_topics, produce, produced, text
+from tests.support.wire import CREATE_TOPICS, PRODUCE, Wire, create_topics, produce, produced, text
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition, OFFSET_BEGINNING
 from confluent_kafka.admin import AdminClient, NewTopic
 

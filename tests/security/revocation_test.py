@@ -8,7 +8,7 @@ import unittest
 from tests.support.harness import Cluster, run, until
 from tests.support.secure import Client, Issuer, Keys, Refused, acl, add_listeners, error_codes, key_set, new_file, replace
 from tests.security.security_test import ANNA, AUTHORITY, BROKEN, ISSUERS, LISTENERS, SERVER, SecureTest, properties
-from tests.support.wire import batch
+from tests.support.batches import batch
 
 INVALID_CONFIG, TOPIC_DENIED, CLUSTER_DENIED = 40, 29, 31
 

@@ -11,10 +11,11 @@ import subprocess
 import time
 import unittest
 
+from tests.support.batches import batch
 from tests.support.harness import KAFKA_TOOL, Cluster, need, need_kafka_tools, run, until
 from tests.support.secure import AUTHORIZER, Client, Issuer, Keys, Refused, acl, add_listeners, error_codes, key_set, new_file, replace, secure_broker
 from tests.support.skips import require
-from tests.support.wire import Closed, Wire, batch
+from tests.support.wire import Closed, Wire
 
 need("kcat", "kcat")
 AUTHORITY = Keys("/CN=authority")

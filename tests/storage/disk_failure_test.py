@@ -11,8 +11,9 @@ import subprocess
 import tempfile
 import unittest
 
+from tests.support.batches import batch
 from tests.support.harness import BINARIES, READY_SECONDS_MAX, STOP_SECONDS_MAX, free_ports, until
-from tests.support.wire import METADATA, PRODUCE, Wire, batch, metadata, produce, produced
+from tests.support.wire import METADATA, PRODUCE, Wire, metadata, produce, produced
 
 FATAL_DISK_ERROR = 3
 STORAGE_ERROR = 56

@@ -6,9 +6,9 @@ import subprocess
 import time
 import unittest
 
+from tests.support.batches import batch
 from tests.support.harness import Broker, need, run, until
-from tests.support.wire import (CREATE_TOPICS, FIND_COORDINATOR, INIT_PRODUCER_ID, METADATA, PRODUCE, Wire, batch, create_topics, metadata, produce,
-                                produced, text)
+from tests.support.wire import CREATE_TOPICS, FIND_COORDINATOR, INIT_PRODUCER_ID, METADATA, PRODUCE, Wire, create_topics, metadata, produce, produced, text
 
 need("kcat", "kcat")
 STORAGE_ERROR = 56

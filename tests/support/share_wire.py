@@ -4,37 +4,26 @@ Nothing happens in the background: a consumer sends no heartbeat and no acknowle
 """
 
 import contextlib
-import gzip
-import io
-import struct
 import time
 import uuid
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from typing import Any, NamedTuple
 
 from tests.support.admin_wire import DELETE, GROUP, SET
+from tests.support.batches import Headers, Message, batch, messages_in
 from tests.support.harness import until
-from tests.support.messages import Connection, read_unsigned_varint
-from tests.support.wire import Closed, crc32c, varint
+from tests.support.messages import Connection
+from tests.support.wire import Closed
 
 GAP, ACCEPT, RELEASE, REJECT, RENEW = range(5)
 BATCH_OPTIMIZED, RECORD_LIMIT = range(2)
 NO_ANSWER = 13  # NETWORK_EXCEPTION. The request may or may not have taken effect.
 COORDINATOR_ERRORS, LEADER_ERRORS = {14, 15, 16}, {3, 5, 6, 74, 75, 100}
 DYNAMIC_GROUP_CONFIG = 8
-BATCH_HEADER = struct.Struct(">qiibIhiqqqhii")
-CODEC_MASK, GZIP, CONTROL_BATCH = 0x07, 1, 0x20
 
 Fields = dict[str, Any]
-Headers = tuple[tuple[str, bytes | None], ...]
 Place = tuple[str, int]  # a topic's name and a partition
 Ranges = Mapping[Place, list[tuple[int, int, list[int]]]]  # first offset, last offset, types of acknowledgement
-
-
-class Message(NamedTuple):
-    value: bytes | None
-    key: bytes | None = None
-    headers: Headers = ()
 
 
 class Record(NamedTuple):
@@ -45,42 +34,6 @@ class Record(NamedTuple):
     value: bytes | None = None
     key: bytes | None = None
     headers: Headers = ()
-
-
-def encode_batch(messages: Iterable[Message | bytes], timestamp: int | None = None) -> bytes:
-    def sized(data: bytes | None) -> bytes:
-        return bytes(varint(-1) if data is None else varint(len(data)) + data)
-
-    records: list[bytes] = []
-    for one in messages:
-        value, key, headers = Message(one) if isinstance(one, bytes) else one
-        records.append(sized(b"\0\0" + varint(len(records)) + sized(key) + sized(value) + varint(len(headers))
-                             + b"".join(sized(name.encode()) + sized(content) for name, content in headers)))
-    at = int(time.time() * 1000) if timestamp is None else timestamp
-    covered = struct.pack(">hiqqqhii", 0, len(records) - 1, at, at, -1, -1, -1, len(records)) + b"".join(records)
-    return struct.pack(">qiibI", 0, len(covered) + 9, -1, 2, crc32c(covered)) + covered
-
-
-def decode_batches(data: bytes) -> Iterator[tuple[int, Message]]:
-    """Yields offsets and records. Skips transaction markers and a truncated last batch. The only known codec is gzip."""
-    def number() -> int:
-        zigzag = int(read_unsigned_varint(body))
-        return (zigzag >> 1) ^ -(zigzag & 1)
-
-    def sized() -> bytes | None:
-        return None if (size := number()) < 0 else body.read(size)
-
-    begin = 0
-    while begin + BATCH_HEADER.size <= len(data):
-        base, length, _, _, _, attributes, *_, count = BATCH_HEADER.unpack_from(data, begin)
-        payload, begin = data[begin + BATCH_HEADER.size:begin + 12 + length], begin + 12 + length
-        if begin > len(data) or attributes & CONTROL_BATCH:
-            continue
-        assert attributes & CODEC_MASK <= GZIP, f"codec {attributes & CODEC_MASK} is not supported"
-        body = io.BytesIO(gzip.decompress(payload) if attributes & CODEC_MASK else payload)
-        for _ in range(count):
-            _length, _attributes, _time, delta, key, value = number(), body.read(1), number(), number(), sized(), sized()
-            yield base + delta, Message(value, key, tuple(((sized() or b"").decode(), sized()) for _ in range(number())))
 
 
 def ranges(records: Iterable[Record], kind: int = ACCEPT) -> Ranges:
@@ -164,7 +117,8 @@ class ShareAdmin(Client):
 
     def produce(self, topic: str, messages: Iterable[Message | bytes], partition: int = 0, timestamp: int | None = None) -> int:
         """Writes one batch and returns its first offset. A change of leader during the call can write it twice."""
-        data = [{"Name": topic, "PartitionData": [{"Index": partition, "Records": encode_batch(messages, timestamp)}]}]
+        records = batch(messages, int(time.time() * 1000) if timestamp is None else timestamp)
+        data = [{"Name": topic, "PartitionData": [{"Index": partition, "Records": records}]}]
 
         def attempt() -> Fields | None:
             answer = self.ask(self.leader(topic, partition), "Produce", 9, Acks=-1, TimeoutMs=15_000, TopicData=data)
@@ -253,7 +207,7 @@ class ShareConsumer(Client):
         self.exchange("ShareFetch", acks or {}, places, {"MaxWaitMs": 100, "MinBytes": 1, "MaxRecords": 500, "BatchSize": 500, **fields})
         records = []
         for place, part in (one for answer in self.answers for one in self.parts(answer)):
-            messages = dict(decode_batches(part["Records"] or b""))
+            messages = dict(messages_in(part["Records"] or b""))
             for acquired in part["AcquiredRecords"]:
                 for offset in range(acquired["FirstOffset"], acquired["LastOffset"] + 1):
                     if offset in messages:

@@ -5,11 +5,12 @@ import unittest
 
 from tests.tiering.tiered_test_support import SEGMENT_RECORDS, TieredTest  # This comes first, because it switches to the newer clients.
 
+from tests.support.batches import batch
 from tests.support.cluster_test_support import RECORD_BYTES, value
 from tests.support.harness import until
 from tests.support.messages import Connection
 from tests.support.tiered import EARLIEST, EARLIEST_LOCAL, LATEST, LATEST_TIERED, erase_disk, metric
-from tests.support.wire import PRODUCE, batch, produce, produced
+from tests.support.wire import PRODUCE, produce, produced
 
 RECORDS = 1000
 

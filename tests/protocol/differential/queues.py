@@ -1,8 +1,8 @@
 """Episodes of share groups."""
 
+from tests.support.batches import batch, messages_in
 from tests.support.harness import until
-from tests.support.share_wire import ACCEPT, BATCH_OPTIMIZED, GAP, RECORD_LIMIT, REJECT, RELEASE, RENEW, ShareAdmin, ShareConsumer, decode_batches
-from tests.support.wire import batch
+from tests.support.share_wire import ACCEPT, BATCH_OPTIMIZED, GAP, RECORD_LIMIT, REJECT, RELEASE, RENEW, ShareAdmin, ShareConsumer
 
 from .episode import TIMEOUT_MS, UNKNOWN_ID, Episode, error_of, succeeded
 from .settled import SettledGroup
@@ -73,7 +73,7 @@ class ShareRecords(Episode):
         """Keeps what a client takes from the response. A broker may split ranges, add other records and omit idle partitions."""
         if api == "ShareFetch" and response:
             for part in self.parts(response):
-                messages = dict(decode_batches(part.pop("Records") or b""))
+                messages = dict(messages_in(part.pop("Records") or b""))
                 part["AcquiredRecords"] = [(offset, one["DeliveryCount"], messages.get(offset))
                                            for one in part["AcquiredRecords"] for offset in range(one["FirstOffset"], one["LastOffset"] + 1)]
             if not any(part["AcknowledgementBatches"] for topic in fields["Topics"] for part in topic["Partitions"]):

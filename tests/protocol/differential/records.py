@@ -2,8 +2,8 @@
 
 import collections
 
+from tests.support.batches import batch
 from tests.support.harness import until
-from tests.support.wire import batch
 
 from .episode import TIMEOUT_MS, Episode, succeeded
 from .groups import Offsets

@@ -4,8 +4,8 @@ Their coordinators work in the background, so the number of epochs and the heart
 After each heartbeat the members therefore continue off the record until the group is stable. Descriptions show the result.
 """
 
+from tests.support.batches import batch
 from tests.support.harness import until
-from tests.support.wire import batch
 
 from .episode import TIMEOUT_MS, succeeded
 from .groups import Offsets
