@@ -57,7 +57,6 @@ import json
 import os
 import pathlib
 import statistics
-import struct
 import subprocess
 import sys
 import time
@@ -67,8 +66,9 @@ from tests.bench import (beside_kafka, clusters, costs, curves, delays, encrypte
 from tests.containers import engine
 from tests.support import harness
 from tests.bench.programs import cpu_seconds, load, resident_mib
+from tests.support.admin_wire import new_topics
 from tests.support.batches import batch
-from tests.support.wire import API_VERSIONS, CREATE_TOPICS, METADATA, PRODUCE, Closed, Wire, metadata, produce, text
+from tests.support.messages import Closed, Connection, frame, produce_frame
 
 PLOTS = harness.TOP / "build/plots"
 RECORDED = harness.TOP / "docs/plots/versus.json"
@@ -77,6 +77,7 @@ SIZES = (100, 1024, 10240)
 THROUGHPUT_BYTES = 400_000_000  # payload of one run, which takes seconds
 LATENCY_REQUESTS = 20_000
 RECEIVE_SECONDS_MAX = 30
+ALL_TOPICS = frame("Metadata", 4, Topics=None)
 
 
 def start_ms():
@@ -93,7 +94,7 @@ def start_ms():
     try:
         while time.perf_counter() - begin < RECEIVE_SECONDS_MAX:
             try:
-                Wire(broker.bootstrap).call(METADATA, 4, metadata())
+                Connection(broker.bootstrap).ask_raw(ALL_TOPICS)
                 return (time.perf_counter() - begin) * 1000
             except (OSError, Closed):
                 continue
@@ -107,10 +108,10 @@ def memory():
     broker = harness.Broker(num_partitions="1").start()
     try:
         pid, figures = broker.process.pid, {}
-        Wire(broker.bootstrap).call(METADATA, 4, metadata())
+        Connection(broker.bootstrap).ask_raw(ALL_TOPICS)
         figures["idle MiB"] = resident_mib(pid)
-        wire = Wire(broker.bootstrap)
-        wire.call(CREATE_TOPICS, 2, struct.pack(">i", 1) + text("many") + struct.pack(">ihiiib", 1000, 1, 0, 0, 60000, 0))
+        wire = Connection(broker.bootstrap)
+        wire.ask("CreateTopics", 2, **new_topics(["many"], 1000, timeout_ms=60_000))
         figures["1,000 idle partitions MiB"] = resident_mib(pid)
         load("produce", broker.bootstrap, "fill", 10240, GIB // 10240)
         figures["after 1 GiB produced MiB"] = resident_mib(pid)
@@ -122,7 +123,7 @@ def memory():
 
 def throughput(bootstrap, pid, size, round_number):
     topic, records = f"throughput-{size}-{round_number}", THROUGHPUT_BYTES // size
-    Wire(bootstrap).call(METADATA, 4, metadata([topic]))
+    Connection(bootstrap).metadata(topic)
     rows = {}
     for mode in ("produce", "consume"):
         before = cpu_seconds(pid) if pid else 0
@@ -136,14 +137,14 @@ def throughput(bootstrap, pid, size, round_number):
 def latency(bootstrap):
     """Latency of Produce with 100 B and acks=1, and of ApiVersions. There is one request at a time."""
     rows = {}
-    wire = Wire(bootstrap)
-    wire.call(METADATA, 4, metadata(["latency"]))
-    requests = {"produce 100 B": (PRODUCE, 8, produce("latency", batch([b"x" * 100], int(time.time() * 1000)))), "ApiVersions": (API_VERSIONS, 0, b"")}
+    wire = Connection(bootstrap)
+    wire.metadata("latency")
+    requests = {"produce 100 B": produce_frame("latency", batch([b"x" * 100], int(time.time() * 1000))), "ApiVersions": frame("ApiVersions", 0)}
     for name, request in requests.items():
         times = []
         for _ in range(LATENCY_REQUESTS):
             begin = time.perf_counter()
-            wire.call(*request)
+            wire.ask_raw(request)
             times.append((time.perf_counter() - begin) * 1e6)
         times = sorted(times[LATENCY_REQUESTS // 10:])  # the first tenth is warm-up
         for label, share in (("p50", 0.5), ("p99", 0.99), ("p99.9", 0.999)):

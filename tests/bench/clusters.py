@@ -2,14 +2,14 @@
 
 import itertools
 import signal
-import struct
 import threading
 import time
 
 from tests.support import harness
 from tests.bench.programs import warm_memory
+from tests.support.admin_wire import Admin, new_topics
 from tests.support.batches import batch
-from tests.support.wire import ALTER_PARTITION_REASSIGNMENTS, CREATE_TOPICS, ELECT_LEADERS, METADATA, PRODUCE, Wire, described, elect_preferred, metadata, produce, reassign, text
+from tests.support.messages import Connection, frame, partitions_in, produce_frame
 
 PRODUCE_BYTES = 200_000_000
 LATENCY_REQUESTS = 5_000
@@ -21,16 +21,17 @@ MANY_TOPICS, IDLE_TOPICS, IDLE_PARTITIONS = 1000, 5, 1000
 
 
 def create(bootstrap, names, partitions, replicas):
-    """CreateTopics v2, in one request."""
-    topics = b"".join(text(name) + struct.pack(">ihii", partitions, replicas, 0, 0) for name in names)
-    with Wire(bootstrap.split(",")[0]) as wire:
-        wire.socket.settimeout(SETTLE_SECONDS_MAX)
-        wire.call(CREATE_TOPICS, 2, struct.pack(">i", len(names)) + topics + struct.pack(">ib", SETTLE_SECONDS_MAX * 1000, 0))
+    """Creates the topics in one request, and returns the seconds that it took."""
+    request = frame("CreateTopics", 2, **new_topics(names, partitions, replicas, SETTLE_SECONDS_MAX * 1000))
+    begin = time.monotonic()
+    with Connection(bootstrap.split(",")[0], seconds_max=SETTLE_SECONDS_MAX) as wire:
+        wire.ask_raw(request)
+    return time.monotonic() - begin
 
 
 def partitions_of(cluster, name):
-    with Wire(cluster.brokers[0].bootstrap) as wire:
-        return described(wire.call(METADATA, 4, metadata([name])))
+    with Connection(cluster.brokers[0].bootstrap) as wire:
+        return partitions_in(wire.metadata(name))
 
 
 def wait_in_sync(cluster, name, replicas):
@@ -43,11 +44,11 @@ def wait_in_sync(cluster, name, replicas):
 def lead(cluster, name, broker):
     """Makes `broker` the leader of the topic's only partition. All brokers have a replica of it."""
     others = [i for i in range(len(cluster.brokers)) if i != broker]
-    with Wire(cluster.brokers[0].bootstrap) as wire:
-        wire.call(ALTER_PARTITION_REASSIGNMENTS, 0, reassign(name, {0: [broker, *others]}))  # the first replica is the preferred leader
+    with Admin(cluster.brokers[0].bootstrap) as admin:
+        admin.reassign(name, {0: [broker, *others]})  # the first replica is the preferred leader
 
         def leads():
-            wire.call(ELECT_LEADERS, 1, elect_preferred(name, [0]))
+            admin.elect_preferred(name, [0])
             return partitions_of(cluster, name)[0].leader == broker
         harness.until(leads, f"broker {broker} leads {name}", SETTLE_SECONDS_MAX)
 
@@ -82,12 +83,12 @@ def latency(cluster):
         name = f"latency-{replicas}"
         create(cluster.bootstrap, [name], 1, replicas)
         leader = wait_in_sync(cluster, name, replicas)[0].leader
-        body = produce(name, batch([b"x" * 100], int(time.time() * 1000)), acks=-1)
+        request = produce_frame(name, batch([b"x" * 100], int(time.time() * 1000)), acks=-1)
         times = []
-        with Wire(cluster.brokers[leader].bootstrap) as wire:
+        with Connection(cluster.brokers[leader].bootstrap) as wire:
             for _ in range(LATENCY_REQUESTS):
                 begin = time.perf_counter()
-                wire.call(PRODUCE, 8, body)
+                wire.ask_raw(request)
                 times.append((time.perf_counter() - begin) * 1e6)
         times = sorted(times[LATENCY_REQUESTS // 10:])
         yield {f"RF {replicas} acks=all 100 B {label} us": times[int(len(times) * share)] for label, share in (("p50", 0.5), ("p99", 0.99), ("p99.9", 0.999))}
@@ -184,9 +185,7 @@ def gaps(cluster, rounds):
 
 
 def many(cluster, resident_mib, cpu_seconds):
-    begin = time.monotonic()
-    create(cluster.bootstrap, [f"many-{i}" for i in range(MANY_TOPICS)], 1, 3)
-    yield {f"CreateTopics of {MANY_TOPICS:,} s": time.monotonic() - begin}
+    yield {f"CreateTopics of {MANY_TOPICS:,} s": create(cluster.bootstrap, [f"many-{i}" for i in range(MANY_TOPICS)], 1, 3)}
     begin = time.monotonic()
     for i in range(IDLE_TOPICS):
         create(cluster.bootstrap, [f"idle-{i}"], IDLE_PARTITIONS, 3)

@@ -9,10 +9,9 @@ from collections.abc import Callable
 
 from tests.support import harness
 from tests.bench import partitions, versus
-from tests.support.messages import Connection, Layout
+from tests.support.messages import Connection, frame
 from tests.bench.programs import is_wanted, load, requests, warm_memory
 from tests.bench.versus import Figures, Side
-from tests.support.wire import frame
 
 SECONDS = 2
 CONNECTIONS = (1, 10, 100, 1000, 10_000)
@@ -21,7 +20,7 @@ RECORD_BYTES = (10, 100, 1000, 10_000, 100_000, 1_000_000, 10 << 20)
 BROKERS = (1, 3, 5, 7)
 PARTITIONS = (1, 100, 2000, 20_000)
 BULK_BYTES, BULK_RECORDS_MAX = 200_000_000, 2_000_000
-OFFSET_COMMIT, GROUP_CONNECTIONS = 8, 8
+GROUP_CONNECTIONS = 8
 Curve = dict[str, dict[str, dict[int, float]]]  # by figure, broker and size
 
 
@@ -42,10 +41,9 @@ def groups(side: Side, count: int) -> Figures:
 
         harness.until(lambda: connection.ask("FindCoordinator", 2, Key=ids[0])["ErrorCode"] == 0, "there is a coordinator")
         harness.until(lambda: connection.ask("ListGroups", 2)["ErrorCode"] == 0, "the coordinator has loaded its groups")
-        layout = Layout("OffsetCommit", "request", 7)
         commits = ({"GroupId": group, "GenerationIdOrMemberEpoch": -1, "GroupInstanceId": None, "Topics": offsets} for group in ids)
         before = side.cpu()
-        done = requests("repeat", topic.leader, SECONDS, GROUP_CONNECTIONS, (frame(OFFSET_COMMIT, 7, layout.write(layout.message, one)) for one in commits))
+        done = requests("repeat", topic.leader, SECONDS, GROUP_CONNECTIONS, (frame("OffsetCommit", 7, **one) for one in commits))
         used = side.cpu() - before
         assert committed(ids[0]) == [1], "the commits have failed"
     return {"commits/s": done["per_s"], "CPU µs a commit": used / done["responses"] * 1e6}

@@ -9,8 +9,8 @@ from collections.abc import Callable, Iterator
 from tests.support import apache_kafka, harness
 from tests.bench.beside_kafka import KAFKA_PROPERTIES, new_topic
 from tests.bench.programs import cpu_seconds, requests
+from tests.support.messages import frame
 from tests.support.secure import Keys, add_listeners, new_file
-from tests.support.wire import API_VERSIONS, frame
 
 RECORDS, RECORD_BYTES = 500_000, 1024
 CONNECTIONS, STORM_SECONDS_MAX = 1000, 60
@@ -25,7 +25,7 @@ def one_round(plain: str, address: str, authority: Keys, records: pathlib.Path, 
             subprocess.run([*kcat, "-t", topic, *arguments], stdout=subprocess.DEVNULL, check=True, timeout=300)
             figures[f"TLS {mode} CPU s/GB"] = (cpu() - before) / (RECORDS * RECORD_BYTES / 1e9)
     before = cpu()
-    storm = requests("handshakes", address, STORM_SECONDS_MAX, CONNECTIONS, [frame(API_VERSIONS, 0, b"")])
+    storm = requests("handshakes", address, STORM_SECONDS_MAX, CONNECTIONS, [frame("ApiVersions", 0)])
     return {**figures, "TLS handshakes/s": storm["per_s"], "TLS handshake CPU ms": (cpu() - before) / CONNECTIONS * 1000}
 
 

@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterator
 from tests.support import apache_kafka, harness, java
 from tests.bench import clusters
 from tests.support.batches import batch
-from tests.support.wire import METADATA, PRODUCE, Wire, described, metadata, produce, produced
+from tests.support.messages import Connection, decode_response, frame, partitions_in, produce_frame, produced
 
 TOPIC = "failover"
 PAUSE_SECONDS = 0.002  # between two records, and between two probes
@@ -91,12 +91,13 @@ def moment_of(condition: Callable[[], object], what: str) -> float:
 def one_failure(cluster: harness.Cluster, client: Client, victim: int, fault: str, delay: float) -> dict[str, float]:
     """The producer is new, so that it has no back-off left from an earlier failure."""
     with contextlib.ExitStack() as stack:
-        survivors = {number: stack.enter_context(Wire(one.bootstrap)) for number, one in enumerate(cluster.brokers) if number != victim}
+        survivors = {number: stack.enter_context(Connection(one.bootstrap)) for number, one in enumerate(cluster.brokers) if number != victim}
         writer = stack.enter_context(contextlib.closing(Writer(client, cluster.bootstrap)))
-        request = produce(TOPIC, batch([b"x" * 100], int(time.time() * 1000)), acks=-1)
+        request = produce_frame(TOPIC, batch([b"x" * 100], int(time.time() * 1000)), acks=-1)
+        probe = frame("Metadata", 4, Topics=[{"Name": TOPIC}])
 
         def new_leaders() -> set[int]:
-            return {described(wire.call(METADATA, 4, metadata([TOPIC])))[0].leader for wire in survivors.values()} & survivors.keys()
+            return {partitions_in(decode_response("Metadata", 4, wire.ask_raw(probe)))[0].leader for wire in survivors.values()} & survivors.keys()
 
         writer.wait()
         time.sleep(delay)
@@ -109,7 +110,7 @@ def one_failure(cluster: harness.Cluster, client: Client, victim: int, fault: st
             stack.callback(cluster.brokers[victim].process.send_signal, signal.SIGCONT)
         writer.watch()
         named = moment_of(new_leaders, "there is a new leader")
-        served = moment_of(lambda: any(produced(survivors[one].call(PRODUCE, 8, request))[0] == 0 for one in new_leaders()), "it takes a record")
+        served = moment_of(lambda: any(produced(survivors[one].ask_raw(request))[0] == 0 for one in new_leaders()), "it takes a record")
         acknowledged = writer.wait()
     return {f"{fault} to Metadata": named - failed, "Metadata to raw Produce": served - named, "raw Produce to producer": acknowledged - served,
             f"{fault} to producer": acknowledged - failed}

@@ -8,17 +8,18 @@ import time
 
 from tests.containers.engine import IMAGE, docker
 from tests.support.harness import free_ports
-from tests.support.wire import METADATA, Closed, Wire, metadata
+from tests.support.messages import Closed, Connection, frame
 
 ANSWER_SECONDS_MAX = 30
 SLOW_SECONDS = 2
+ALL_TOPICS = frame("Metadata", 4, Topics=None)
 FAULTS = "container starts that failed or took over 2 s"
 NETCAT = ["bash", "-c", "while echo | nc -N -l 9092; do :; done"]
 
 
 def ask_broker(address):
-    with Wire(address) as wire:
-        wire.call(METADATA, 4, metadata())
+    with Connection(address) as wire:
+        wire.ask_raw(ALL_TOPICS)
 
 
 def ask_netcat(address):

@@ -10,8 +10,7 @@ import uuid
 from concurrent.futures import ThreadPoolExecutor
 
 from tests.support.harness import until
-from tests.support.messages import ERRORS, Connection
-from tests.support.wire import text
+from tests.support.messages import ERRORS, Connection, subscription
 
 PARTITIONS = 1000  # a multiple of each number of members
 SECONDS_MAX = 120
@@ -42,11 +41,11 @@ def accepted(response, *passing):
 
 
 def classic(group, connection):
-    subscription = struct.pack(">hi", 0, 1) + text(group.topic) + struct.pack(">i", -1)
+    metadata = subscription(group.topic)
     me = {"GroupId": group.name, "MemberId": ""}
     while not group.ended.is_set():
         joined = connection.ask("JoinGroup", 5, **me, SessionTimeoutMs=SESSION_MS, RebalanceTimeoutMs=SESSION_MS, ProtocolType="consumer",
-                                Protocols=[{"Name": "roundrobin", "Metadata": subscription}])
+                                Protocols=[{"Name": "roundrobin", "Metadata": metadata}])
         me["MemberId"], members = joined["MemberId"], joined["Members"]
         if not accepted(joined, "MEMBER_ID_REQUIRED"):
             continue

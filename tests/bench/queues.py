@@ -16,11 +16,10 @@ from functools import partial
 from tests.support import apache_kafka, harness
 from tests.bench import versus
 from tests.support.batches import Message, batch
-from tests.support.messages import SCHEMAS, Connection
+from tests.support.messages import SCHEMAS, Connection, produce_frame, produced
 from tests.support.share_wire import Record, ShareAdmin, ShareConsumer, ranges
 from tests.bench.programs import is_wanted
 from tests.bench.versus import Figures, Results, Side
-from tests.support.wire import PRODUCE, Wire, produce, produced
 
 RECORDS, TOOL_RECORDS, KEYS = 3_000_000, 1_000_000, 1000
 VALUE, BATCH_RECORDS = b"x" * 100, 125  # A batch has nearly the 16 KiB of Java's producer.
@@ -43,12 +42,12 @@ class Queue:
     def fill(self, keys: list[int]) -> "Queue":
         """Repeats the keys until the topic is full."""
         messages, now = [Message(VALUE, b"key-%03d" % key) for key in keys], int(time.time() * 1000)
-        bodies = [produce(self.topic.name, batch(messages[first:first + BATCH_RECORDS], now)) for first in range(0, len(keys), BATCH_RECORDS)]
-        with Wire(self.topic.leader) as wire:
+        frames = [produce_frame(self.topic.name, batch(messages[first:first + BATCH_RECORDS], now)) for first in range(0, len(keys), BATCH_RECORDS)]
+        with Connection(self.topic.leader) as wire:
             for _ in range(RECORDS // len(keys)):
-                for body in bodies:
-                    wire.send(PRODUCE, 8, body)
-                codes = {produced(wire.receive()[1])[0] for _ in bodies}
+                for frame in frames:
+                    wire.send_raw(frame)
+                codes = {produced(wire.receive()[1])[0] for _ in frames}
                 assert codes == {0}, codes
         harness.until(lambda: self.topic.ends() == [RECORDS], "all replicas have the records")
         return self

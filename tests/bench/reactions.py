@@ -11,10 +11,10 @@ from concurrent.futures import ThreadPoolExecutor
 from tests.bench import clusters
 from tests.support import harness
 from tests.support.batches import batch
-from tests.support.messages import Connection
-from tests.support.wire import API_VERSIONS, PRODUCE, Wire, produce, produced
+from tests.support.messages import Connection, frame, produce_frame, produced
 
 NOT_LEADER_OR_FOLLOWER = 6
+WRITE = produce_frame("t", batch([b"x"]), acks=-1)
 CONNECTIONS_MAX, FLOODS, FLOOD_CONNECTIONS = 40, 30, 50
 FETCH_WAIT_MS = 10_000
 PARK_SECONDS = 0.2  # A fetch has reached the broker by then.
@@ -38,14 +38,14 @@ def answer_in_a_flood() -> float:
         broker = harness.Broker(max_connections=CONNECTIONS_MAX)
         stack.callback(broker.remove)
         broker.start()
-        held = [stack.enter_context(Wire(broker.bootstrap)) for _ in range(CONNECTIONS_MAX)]
-        times = []
+        held = [stack.enter_context(Connection(broker.bootstrap)) for _ in range(CONNECTIONS_MAX)]
+        request, times = frame("ApiVersions", 0), []
         for _ in range(FLOODS):
             with contextlib.ExitStack() as flood:
                 for _ in range(FLOOD_CONNECTIONS):
                     flood.enter_context(socket.create_connection((broker.host, broker.kafka_port), harness.WAIT_SECONDS_MAX))
                 begin = time.monotonic()
-                held[0].call(API_VERSIONS, 0, b"")
+                held[0].ask_raw(request)
                 times.append(time.monotonic() - begin)
         return max(times)
 
@@ -64,8 +64,8 @@ def replicated() -> Iterator[tuple[harness.Broker, list[harness.Broker]]]:
 
 
 def write(leader: harness.Broker) -> int:
-    with Wire(leader.bootstrap) as wire:
-        return int(produced(wire.call(PRODUCE, 8, produce("t", batch([b"x"]), acks=-1)))[0])
+    with Connection(leader.bootstrap) as wire:
+        return int(produced(wire.ask_raw(WRITE))[0])
 
 
 def read_at_a_follower() -> float:

@@ -20,7 +20,7 @@ from tests.bench import clusters
 from tests.support import harness
 from tests.bench.programs import cpu_seconds, is_wanted, print_rounds, requests, resident_mib, status_mib, warm_memory
 from tests.bench.schema_samples import BATCH_BYTES, FORMATS, compact, records, schema
-from tests.support.wire import PRODUCE, Wire, frame, produce, produced
+from tests.support.messages import Connection, produce_frame, produced
 
 Figures = dict[str, float]
 Version = tuple[str, int, int]  # the format, the subject's number and the version
@@ -203,7 +203,7 @@ def registrations(kind: str, level: str, arguments: argparse.Namespace) -> Itera
 
 
 def writes(size: int, codec: str, arguments: argparse.Namespace) -> Iterator[Figures]:
-    valid, unknown = (produce("orders", records(schema_id, size, codec)) for schema_id in (1, 2))
+    valid, unknown = (produce_frame("orders", records(schema_id, size, codec)) for schema_id in (1, 2))
     count = BATCH_BYTES // size
 
     def run(name: str) -> Figures:
@@ -213,11 +213,11 @@ def writes(size: int, codec: str, arguments: argparse.Namespace) -> Iterator[Fig
             else:
                 assert with_registry(broker).start().rest.register("orders-value", schema("AVRO", 0, 1)) == 1
             assert Kafka(broker.bootstrap).create("orders", {"confluent.value.schema.validation": "true"} if name == "validation" else {}) is None
-            with Wire(broker.bootstrap) as wire:
-                harness.until(lambda: produced(wire.call(PRODUCE, 8, valid))[0] == 0, "the topic accepts a batch")
-                done = under_load(broker.process.pid, "repeat", broker.kafka_port, arguments.run_seconds, PRODUCE_CONNECTIONS, [frame(PRODUCE, 8, valid)])
-                assert produced(wire.call(PRODUCE, 8, valid)) == (0, (done["responses"] + 1) * count), "batches were refused"
-                assert (produced(wire.call(PRODUCE, 8, unknown))[0] != 0) == (name == "validation"), "validation is not as configured"
+            with Connection(broker.bootstrap) as wire:
+                harness.until(lambda: produced(wire.ask_raw(valid))[0] == 0, "the topic accepts a batch")
+                done = under_load(broker.process.pid, "repeat", broker.kafka_port, arguments.run_seconds, PRODUCE_CONNECTIONS, [valid])
+                assert produced(wire.ask_raw(valid)) == (0, (done["responses"] + 1) * count), "batches were refused"
+                assert (produced(wire.ask_raw(unknown))[0] != 0) == (name == "validation"), "validation is not as configured"
         return {"1,000 records/s": done["per_s"] * count / 1000, "CPU ns a record": done["cpu_us"] / count * 1000,
                 "generator, % of a core": done["generator_percent"]}
 

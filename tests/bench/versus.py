@@ -14,10 +14,9 @@ from tests.support import apache_kafka, harness
 from tests.bench import plain_file
 from tests.support.admin_wire import BROKER, Admin
 from tests.bench.beside_kafka import KAFKA_PROPERTIES
-from tests.support.messages import Connection
+from tests.support.messages import Connection, produce_frame, produced
 from tests.bench.programs import cpu_seconds, is_wanted, jit_seconds, load, paced, requests, warm_memory
 from tests.support.batches import batch
-from tests.support.wire import PRODUCE, frame, produce, produced
 
 SECONDS, WARM_UP_SECONDS = 3, 4
 JIT_SHARE_MAX = 0.05  # of the CPU time of a JVM that has warmed up
@@ -70,15 +69,14 @@ class Topic:
     def writes(self, leader: str) -> list[bytes]:
         """For each partition of the leader, a Produce request with one record of 100 B and acks=all."""
         record = batch([b"x" * 100], int(time.time() * 1000))
-        return [frame(PRODUCE, 8, produce(self.name, record, -1, index)) for index in self.led_by(leader)]
+        return [produce_frame(self.name, record, -1, index) for index in self.led_by(leader)]
 
     def prime(self) -> int:
         """Writes a record to each partition, so that its files exist. Returns their number."""
         for leader in self.leaders:
             with Connection(leader) as connection:
                 for request in self.writes(leader):
-                    connection.send_raw(request)
-                    assert produced(connection.receive()[1])[0] == 0, "a first record has failed"
+                    assert produced(connection.ask_raw(request))[0] == 0, "a first record has failed"
         return self.partitions
 
 

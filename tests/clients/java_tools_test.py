@@ -1,11 +1,11 @@
 """Apache Kafka's own command-line tools against the broker."""
 
 import re
-import struct
 import unittest
 
+from tests.support.batches import CODEC_MASK, batches_in
 from tests.support.harness import BINARIES, KAFKA_TOOL, BrokerTest, need_kafka_tools, real_text, run
-from tests.support.wire import FETCH, Wire, fetch
+from tests.support.messages import Connection
 
 need_kafka_tools()
 LINES = 1_000_000
@@ -34,10 +34,10 @@ class JavaTools(BrokerTest):
 
     def codec_at(self, topic, offset):
         """The codec of the stored batch, from the low bits of its attributes."""
-        with Wire(self.bootstrap) as wire:
-            answer = wire.call(FETCH, 4, fetch(topic, offset))
-        batch = 4 + 4 + 2 + len(topic) + 4 + 4 + 2 + 8 + 8 + 4 + 4
-        return struct.unpack_from(">h", answer, batch + 21)[0] & 7
+        wanted = [{"Topic": topic, "Partitions": [{"FetchOffset": offset, "PartitionMaxBytes": 1 << 20}]}]
+        with Connection(self.bootstrap) as connection:
+            records = connection.ask("Fetch", 4, Topics=wanted)["Responses"][0]["Partitions"][0]["Records"]
+        return next(batches_in(records)).attributes & CODEC_MASK
 
     def test_a_million_lines_of_real_text_come_back_byte_for_byte_a_fifth_with_each_codec(self):
         topic, text = self.create(), [line.decode("latin-1").encode() for line in real_text(LINES // len(CODECS))]

@@ -5,11 +5,9 @@ import gzip
 import pathlib
 import re
 import socket
-import struct
 import unittest
 
-from tests.support import wire
-from tests.support.admin_wire import BROKER, DELETE, DESCRIBE_CONFIGS, GROUP, SUBTRACT, TOPIC, Admin, array, text
+from tests.support.admin_wire import BROKER, DELETE, GROUP, SUBTRACT, TOPIC, Admin
 from tests.support.batches import GZIP, TRANSACTIONAL, batch
 from tests.support.harness import TOP, BrokerTest, Cluster, free_ports, run, until
 from tests.support.messages import Connection
@@ -19,7 +17,6 @@ UNKNOWN_TOPIC_OR_PARTITION, REPLICA_NOT_AVAILABLE, INVALID_TOPIC, UNSUPPORTED_VE
 INVALID_CONFIG, INVALID_REQUEST, INVALID_PRODUCER_ID_MAPPING, LOG_DIR_NOT_FOUND, INVALID_RECORD = 40, 42, 49, 57, 87
 OF_TOPIC, OF_BROKER, OF_ALL_BROKERS, STATIC, DEFAULT, OF_GROUP = 1, 2, 3, 4, 5, 8
 NAMED, DEFAULT_ENTITY, ANY = range(3)
-OFFSET_COMMIT = 8
 
 
 def table(kind):
@@ -49,7 +46,7 @@ class AdminTest(BrokerTest):
         self.addCleanup(self.admin.socket.close)
 
     def topic(self, **values):
-        self.admin.call(wire.CREATE_TOPICS, 0, wire.create_topics([self.name()]))
+        self.admin.create_topics(self.name())
         self.set(TOPIC, self.name(), {name.replace("_", "."): value for name, value in values.items()})
         return self.name()
 
@@ -144,7 +141,7 @@ class Effects(AdminTest):
                   "group_share_min_record_lock_duration_ms": 1000, "group_share_delivery_count_limit": 3, "group_share_max_size": "many"}
 
     def produce(self, records, transaction=None):
-        return wire.produced(self.admin.call(wire.PRODUCE, 8, text(transaction) + wire.produce(self.name(), records, acks=-1)[2:]))[0]
+        return self.admin.produce(self.name(), records, acks=-1, TransactionalId=transaction)[0]
 
     def segments(self):
         return len(list(pathlib.Path(self.broker.directory, "data", f"{self.name()}-0").glob("*.log")))
@@ -164,20 +161,22 @@ class Effects(AdminTest):
         self.assertEqual(self.segments(), 3)
 
     def test_internal_topics_ignore_the_internal_segment_size(self):
-        offsets = array([text(self.topic()) + array([struct.pack(">iq", 0, 1) + text("m" * 2000)])])
-        commit = text("g") + struct.pack(">i", -1) + text("") + struct.pack(">q", -1) + offsets
-        self.admin.call(wire.FIND_COORDINATOR, 0, text("g"))
-        until(lambda: self.admin.call(OFFSET_COMMIT, 2, commit).endswith(bytes(2)), "the commit succeeds")
+        topics = [{"Name": self.topic(), "Partitions": [{"CommittedOffset": 1, "CommittedMetadata": "m" * 2000}]}]
+
+        def commit():
+            return self.admin.ask("OffsetCommit", 2, GroupId="g", Topics=topics)["Topics"][0]["Partitions"][0]["ErrorCode"]
+
+        self.admin.ask("FindCoordinator", 0, Key="g")
+        until(lambda: commit() == 0, "the commit succeeds")
         self.set(TOPIC, "__consumer_offsets", {"internal.segment.bytes": 1024})
-        self.assertEqual(self.admin.call(OFFSET_COMMIT, 2, commit)[-2:], bytes(2))
+        self.assertEqual(commit(), 0)
 
     def test_a_subtraction_does_not_empty_a_cleanup_policy_that_the_topic_inherits(self):
         self.assertEqual(self.admin.alter(TOPIC, self.topic(), {"cleanup.policy": "delete"}, SUBTRACT).code, INVALID_CONFIG)
 
     def test_one_request_describes_a_limited_number_of_properties(self):
-        resources = [bytes([GROUP]) + text("g") + array([text("none")])] * 15_000
-        answer = self.admin.ask(DESCRIBE_CONFIGS, 1, array(resources) + bytes(1))
-        codes = [(answer.outcome().code, answer.take("b"), answer.string(), answer.items())[0] for _ in answer.items()]
+        resources = [{"ResourceType": GROUP, "ResourceName": "g", "ConfigurationKeys": ["none"]}] * 15_000
+        codes = [result["ErrorCode"] for result in self.admin.ask("DescribeConfigs", 1, Resources=resources)["Results"]]
         self.assertEqual((codes[9_999], codes[-1]), (0, INVALID_REQUEST))
 
     def test_jitter_starts_segments_before_their_time(self):
@@ -188,7 +187,7 @@ class Effects(AdminTest):
 
     def test_the_verification_of_transactions_can_be_turned_off(self):
         self.topic()
-        self.admin.call(wire.FIND_COORDINATOR, 1, text("unknown") + b"\1")
+        self.admin.ask("FindCoordinator", 1, Key="unknown", KeyType=1)
         records = batch([b"x"], attributes=TRANSACTIONAL, producer=(7, 0, 0))
         until(lambda: self.produce(records, "unknown") == INVALID_PRODUCER_ID_MAPPING, "the coordinator refuses the producer")
         self.set(BROKER, "", {"transaction.partition.verification.enable": "false"})
@@ -322,7 +321,7 @@ class ThreeBrokers(unittest.TestCase):
                           for admin, broker in zip(self.admins(), self.cluster.brokers))
 
         for admin in self.admins():
-            admin.call(wire.CREATE_TOPICS, 0, wire.create_topics(["t"]))
+            admin.create_topics("t")
         until(lambda: answers("data", 0) == [0, REPLICA_NOT_AVAILABLE, REPLICA_NOT_AVAILABLE], "one broker has the replica")
         self.assertEqual(answers("data", 1), [UNKNOWN_TOPIC_OR_PARTITION] * 3)
         self.assertEqual(answers("other", 0), [LOG_DIR_NOT_FOUND] * 3)

@@ -1,6 +1,5 @@
 """Quotas slow stock clients down, and lose nothing. Times have only lower bounds, which hold on a busy machine, too."""
 
-import struct
 import time
 import unittest
 
@@ -8,12 +7,11 @@ from tests.support.harness import BINARIES, WAIT_SECONDS_MAX, Cluster, run, unti
 
 use_newer_clients()
 
-from tests.support.admin_wire import Admin
+from tests.support.admin_wire import BROKER, Admin, new_topics
 from confluent_kafka import Consumer, Producer, ShareConsumer, TopicPartition
+from tests.support.messages import Closed, Connection
 from tests.support.share_wire import ShareAdmin
-from tests.support.wire import Closed, Wire, create_topics, frame, metadata, text
 
-METADATA, CREATE_TOPICS, ALTER_CONFIGS = 3, 19, 33
 RATE, RECORDS = 100_000, [b"%05d" % i * 2000 for i in range(40)]  # four seconds of the rate
 
 
@@ -32,22 +30,25 @@ class Quotas(unittest.TestCase):
         self.assertEqual(self.admin.alter_quotas(entity, {key: value}).code, 0)
         # Brokers apply changes in order, so a later topic proves that they have the quota.
         marker = f"marker-{time.monotonic_ns()}"
-        self.admin.call(CREATE_TOPICS, 0, create_topics([marker]))
+        self.admin.create_topics(marker)
         for broker in self.cluster.brokers:
-            until(lambda: marker.encode() in self.ask(broker, METADATA, 4, metadata()), "the broker has the quota")
+            until(lambda: marker in [topic["Name"] for topic in self.metadata(broker).get("Topics", [])], "the broker has the quota")
 
     def limit(self, entity, key, value):
         self.addCleanup(self.alter, entity, key, None)
         self.alter(entity, key, value)
 
-    def ask(self, broker, key, version, body, client=b"test"):
+    def ask(self, broker, client_id, api, version, **fields):
         """The answer on a new connection; empty if the broker closes that."""
-        with Wire(broker.bootstrap) as wire:
+        with Connection(broker.bootstrap) as connection:
+            connection.client_id = client_id
             try:
-                wire.send_raw(frame(key, version, body, client=client))
-                return wire.receive()[1]
+                return connection.ask(api, version, **fields)
             except Closed:
-                return b""
+                return {}
+
+    def metadata(self, broker, client_id=b"test"):
+        return self.ask(broker, client_id, "Metadata", 4, Topics=None)
 
     def settings(self, client):
         self.throttles = []
@@ -118,29 +119,29 @@ class Quotas(unittest.TestCase):
     def test_the_controller_adds_up_the_mutations_that_all_brokers_forward(self):
         self.limit({"client-id": "maker"}, "controller_mutation_rate", 0.001)
         for i, broker in enumerate(self.cluster.brokers):
-            answer = self.ask(broker, CREATE_TOPICS, 3, create_topics([f"made-{i}"]) + b"\0", b"maker")
-            self.assertAlmostEqual(struct.unpack_from(">i", answer)[0] / 1000, 1000 * (i + 1), delta=WAIT_SECONDS_MAX)
+            answer = self.ask(broker, b"maker", "CreateTopics", 3, **new_topics([f"made-{i}"]))
+            self.assertAlmostEqual(answer["ThrottleTimeMs"] / 1000, 1000 * (i + 1), delta=WAIT_SECONDS_MAX)
 
     def test_request_time_pauses_a_client_for_a_second_also_if_its_id_is_not_text(self):
         self.limit({"client-id": "test"}, "request_percentage", 1000)
         self.limit({"client-id": None}, "request_percentage", 0.000001)
-        throttle = until(lambda: struct.unpack_from(">i", self.ask(self.broker, METADATA, 4, metadata(), b"\xff"))[0], "a throttle")
+        throttle = until(lambda: self.metadata(self.broker, b"\xff")["ThrottleTimeMs"], "a throttle")
         self.assertLessEqual(throttle, 1000)
         self.assertIn('quota_tokens{quota="request_percentage",user="",client_id="%FF"}', self.metrics())
 
     def test_an_address_that_connects_too_often_is_refused(self):
         self.limit({"ip": "127.0.0.1"}, "connection_creation_rate", 2)
-        until(lambda: not self.ask(self.broker, METADATA, 4, metadata()), "a connection is closed")
+        until(lambda: not self.metadata(self.broker), "a connection is closed")
         self.assertRegex(self.metrics(), r'throttles_total\{quota="connection_creation_rate"\} [1-9]')
 
     def test_limits_on_connections_change_while_the_broker_runs(self):
         def configure(**values):
-            changes = b"".join(text(name.replace("_", ".")) + text(value) for name, value in values.items())
-            answer = self.admin.call(ALTER_CONFIGS, 0, struct.pack(">ib", 1, 4) + text("0") + struct.pack(">i", len(values)) + changes + b"\0")
-            self.assertEqual(answer[8:10], b"\0\0", answer)
+            changes = [{"Name": name.replace("_", "."), "Value": value} for name, value in values.items()]
+            answer = self.admin.ask("AlterConfigs", 0, Resources=[{"ResourceType": BROKER, "ResourceName": "0", "Configs": changes}])
+            self.assertEqual(answer["Responses"][0]["ErrorCode"], 0, answer)
 
         def connects():
-            return self.ask(self.broker, METADATA, 4, metadata())
+            return self.metadata(self.broker)
 
         self.addCleanup(configure)
         configure(max_connections_per_ip_overrides="127.0.0.1:0")

@@ -15,8 +15,8 @@ from tests.kubernetes.kubectl import TOP, apply, condition, get, kubectl, run, s
 from tests.support import history
 from confluent_kafka import Producer
 from tests.support.harness import BINARIES
+from tests.support.messages import Closed
 from tests.support.secure import Client, Keys, Refused, error_codes, new_file
-from tests.support.wire import Closed
 
 READY_SECONDS_MAX = 180
 FOLLOW_SECONDS_MAX = 150  # if a kubelet misses a change of a Secret, it looks again after 90 s at most

@@ -10,8 +10,8 @@ from collections.abc import Callable, Iterator
 
 from tests.mirror.mirror_test_support import Millrace, Mirror, MirrorTest, consume, main, texts, wait  # This switches to the newer clients, so it comes first.
 
+from tests.support.messages import SCHEMAS
 from tests.support.secure import add_listeners
-from tests.support.wire import FETCH
 
 Fault = Callable[[int, bytes], Iterator[bytes]]  # turns the API key and the response into what is sent
 DELAY_SECONDS_MAX = 120
@@ -27,7 +27,7 @@ def faithful(_: int, response: bytes) -> Iterator[bytes]:
 
 
 def of_fetches(fault: Callable[[bytes], Iterator[bytes]]) -> Fault:
-    return lambda api, response: fault(response) if api == FETCH else faithful(api, response)
+    return lambda api, response: fault(response) if api == SCHEMAS["Fetch"].key else faithful(api, response)
 
 
 class Proxy:

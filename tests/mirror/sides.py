@@ -6,9 +6,8 @@ from typing import Any
 
 from tests.support.batches import CONTROL, NO_PRODUCER, TRANSACTIONAL, Batch, Message, batch, batches_in
 from tests.support.harness import until
-from tests.support.messages import ERRORS, Connection
+from tests.support.messages import ERRORS, Closed, Connection
 from tests.support.secure import error_codes
-from tests.support.wire import Closed
 
 Fields = dict[str, Any]
 Record = tuple[bytes | None, bytes | None]  # a key and a value

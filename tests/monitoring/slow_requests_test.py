@@ -9,9 +9,9 @@ import time
 import unittest
 
 from tests.support.harness import BINARIES, Broker, free_ports, run, until
-from tests.support.wire import Wire, frame, metadata
+from tests.support.messages import Connection, frame
 
-METADATA, PAUSE_SECONDS = 3, 0.3
+PAUSE_SECONDS = 0.3
 
 
 class SlowRequests(unittest.TestCase):
@@ -21,13 +21,13 @@ class SlowRequests(unittest.TestCase):
         cls.addClassCleanup(cls.broker.remove)
         cls.broker.start()
         cls.address = f"{cls.broker.host}:{cls.broker.http_port}"
-        request = frame(METADATA, 4, metadata(), client=b"snail\xff\x1b")
-        with Wire(cls.broker.bootstrap) as wire:
-            wire.send_raw(request[:10])
+        request = frame("Metadata", 4, Topics=None, client_id=b"snail\xff\x1b")
+        with Connection(cls.broker.bootstrap) as connection:
+            connection.send_raw(request[:10])
             until(lambda: "server_received_bytes_total 10\n" in cls.broker.get("/metrics"), "the broker has the first bytes")
             time.sleep(PAUSE_SECONDS + 0.1)
-            wire.send_raw(request[10:])
-            wire.receive()
+            connection.send_raw(request[10:])
+            connection.receive()
         until(lambda: json.loads(cls.broker.get("/slow"))["requests"], "the request is listed")
 
     def slow(self, *arguments):

@@ -1,5 +1,6 @@
 """Input that no correct client sends. Each case has a defined answer, and the broker continues to serve other clients."""
 
+import functools
 import os
 import resource
 import select
@@ -10,21 +11,24 @@ import subprocess
 import time
 import unittest
 
+from tests.support.admin_wire import Admin
 from tests.support.batches import batch
 from tests.support.harness import BINARIES, WAIT_SECONDS_MAX, Broker, BrokerTest, free_ports, until
-from tests.support.wire import API_VERSIONS, CREATE_TOPICS, FETCH, METADATA, PRODUCE, Closed, Wire, create_topics, fetch, frame, metadata, produce, produced, text
+from tests.support.messages import Closed, Connection, encode, frame, produce_frame, raw_frame
 
 CORRUPT_MESSAGE, UNSUPPORTED_VERSION, INVALID_RECORD, MESSAGE_TOO_LARGE, INVALID_TOPIC = 2, 35, 87, 10, 17
 IDLE_CONNECTIONS = 10_000
+METADATA, API_VERSIONS = 3, 18
+ALL_TOPICS = encode("MetadataRequest", 4, Topics=None)
 
 
 class Frames(BrokerTest):
     def tearDown(self):
-        with Wire(self.bootstrap) as wire:
-            self.assertEqual(struct.unpack_from(">h", wire.call(API_VERSIONS, 0, b""))[0], 0, "the broker no longer serves")
+        with Connection(self.bootstrap) as wire:
+            self.assertEqual(wire.ask("ApiVersions", 0)["ErrorCode"], 0, "the broker no longer serves")
 
     def assert_closed(self, data):
-        with Wire(self.bootstrap) as wire:
+        with Connection(self.bootstrap) as wire:
             with self.assertRaises(Closed):
                 wire.send_raw(data)
                 wire.receive()
@@ -39,29 +43,29 @@ class Frames(BrokerTest):
         self.assert_closed(struct.pack(">i", 0))
 
     def test_a_body_that_ends_early_closes_the_connection(self):
-        self.assert_closed(frame(METADATA, 4, struct.pack(">i", 3) + text("one")))
+        self.assert_closed(raw_frame(METADATA, 4, struct.pack(">i", 3) + b"\0\3one"))
 
     def test_an_announced_array_larger_than_the_frame_is_refused_without_the_memory(self):
-        self.assert_closed(frame(METADATA, 4, struct.pack(">i", 0x7FFFFFFF)))
+        self.assert_closed(raw_frame(METADATA, 4, struct.pack(">i", 0x7FFFFFFF)))
 
     def test_a_small_frame_of_a_million_empty_elements_is_refused(self):
         # Metadata v9 with a compact array of topics, each with an empty name and no tags. Decoded it takes 100 MB.
-        self.assert_closed(frame(METADATA, 9, b"\x00" + b"\x81\x80\x7b" + b"\x01\x00" * 2_015_232 + b"\x00" * 8))
+        self.assert_closed(raw_frame(METADATA, 9, b"\x00" + b"\x81\x80\x7b" + b"\x01\x00" * 2_015_232 + b"\x00" * 8))
 
     def test_bytes_after_the_body_are_ignored_as_kafka_ignores_them(self):
-        with Wire(self.bootstrap) as wire:  # librdkafka 2.16 sends such bytes
-            self.assertGreater(len(wire.call(METADATA, 4, metadata() + b"extra")), 0)
-            self.assertGreater(len(wire.call(METADATA, 4, metadata())), 0)
+        with Connection(self.bootstrap) as wire:  # librdkafka 2.16 sends such bytes
+            self.assertGreater(len(wire.ask_raw(raw_frame(METADATA, 4, ALL_TOPICS + b"extra"))), 0)
+            self.assertGreater(len(wire.ask_raw(raw_frame(METADATA, 4, ALL_TOPICS))), 0)
 
     def test_an_unknown_api_key_closes_the_connection(self):
-        self.assert_closed(frame(999, 0, b""))
+        self.assert_closed(raw_frame(999, 0, b""))
 
     def test_an_unsupported_version_closes_the_connection(self):
-        self.assert_closed(frame(METADATA, 99, metadata()))
+        self.assert_closed(raw_frame(METADATA, 99, ALL_TOPICS))
 
     def test_a_newer_api_versions_request_is_told_which_versions_there_are(self):
-        with Wire(self.bootstrap) as wire:
-            code, count, key = struct.unpack_from(">hih", wire.call(API_VERSIONS, 120, b"\x00whatever this is"))
+        with Connection(self.bootstrap) as wire:
+            code, count, key = struct.unpack_from(">hih", wire.ask_raw(raw_frame(API_VERSIONS, 120, b"\x00whatever this is")))
             self.assertEqual((code, count, key), (UNSUPPORTED_VERSION, 1, API_VERSIONS))
 
     def test_an_http_request_closes_the_connection(self):
@@ -71,43 +75,44 @@ class Frames(BrokerTest):
         self.assert_closed(bytes.fromhex("16030100c8010000c40303") + os.urandom(190))
 
     def test_a_request_cut_in_the_middle_is_forgotten_when_the_client_leaves(self):
-        with Wire(self.bootstrap) as wire:
-            wire.send_raw(frame(METADATA, 4, metadata())[:10])
+        with Connection(self.bootstrap) as wire:
+            wire.send_raw(frame("Metadata", 4, Topics=None)[:10])
 
     def test_pipelined_requests_are_answered_in_order(self):
-        with Wire(self.bootstrap) as wire:
-            wire.send_raw(b"".join(frame(API_VERSIONS, 0, b"", correlation=i) for i in range(100)))
+        with Connection(self.bootstrap) as wire:
+            wire.send_raw(b"".join(frame("ApiVersions", 0, correlation=i) for i in range(100)))
             self.assertEqual([wire.receive()[0] for _ in range(100)], list(range(100)))
 
     def test_a_request_that_arrives_byte_by_byte_is_answered(self):
-        with Wire(self.bootstrap) as wire:
-            for byte in frame(API_VERSIONS, 0, b""):
+        with Connection(self.bootstrap) as wire:
+            for byte in frame("ApiVersions", 0):
                 wire.send_raw(bytes([byte]))
             self.assertEqual(wire.receive()[0], 7)
 
     def test_topic_names_that_are_not_allowed_are_refused(self):
         for name in ("", ".", "..", "a/b", "a b", "ü", "x" * 250):
-            with Wire(self.bootstrap) as wire:
-                answer = wire.call(METADATA, 4, metadata([name]))
-                self.assertIn(struct.pack(">h", INVALID_TOPIC) + text(name) if name.isascii() else struct.pack(">h", INVALID_TOPIC), answer, name)
+            with Connection(self.bootstrap) as wire:
+                self.assertEqual([(topic["Name"], topic["ErrorCode"]) for topic in wire.metadata(name)["Topics"]], [(name, INVALID_TOPIC)])
+
+    def test_a_topic_name_that_is_not_utf_8_is_refused(self):
+        with Connection(self.bootstrap) as wire:
+            self.assertIn(struct.pack(">h", INVALID_TOPIC), wire.ask_raw(frame("Metadata", 4, Topics=[{"Name": b"\xc3"}])))
 
     def test_topics_of_names_that_are_not_allowed_are_not_created(self):
         names = ["", ".", "..", "a/b", "a b", "a\0b", "x" * 250]
-        with Wire(self.bootstrap) as wire:
-            answer = wire.call(CREATE_TOPICS, 0, create_topics(names))
-        for name in names:
-            self.assertIn(text(name) + struct.pack(">h", INVALID_TOPIC), answer, repr(name))
+        with Admin(self.bootstrap) as admin:
+            self.assertEqual(admin.create_topics(*names), dict.fromkeys(names, INVALID_TOPIC))
 
 
 class Batches(BrokerTest):
     def setUp(self):
         self.topic = self.name()
-        with Wire(self.bootstrap) as wire:
-            until(lambda: struct.pack(">hh", 0, len(self.topic)) in wire.call(METADATA, 4, metadata([self.topic])), "the topic is ready")
+        with Connection(self.bootstrap) as wire:
+            wire.auto_create(self.topic)
 
     def answer(self, *batches):
-        with Wire(self.bootstrap) as wire:
-            return produced(wire.call(PRODUCE, 8, produce(self.topic, b"".join(batches))))
+        with Connection(self.bootstrap) as wire:
+            return wire.produce(self.topic, b"".join(batches))
 
     def assert_refused(self, code, *batches):
         self.assertEqual(self.answer(*batches), (code, -1))
@@ -140,15 +145,15 @@ class Batches(BrokerTest):
         self.assert_refused(INVALID_RECORD, b"")
 
     def test_with_acks_0_a_refused_batch_closes_the_connection(self):
-        with Wire(self.bootstrap) as wire:
-            wire.send(PRODUCE, 8, produce(self.topic, batch([b"x"], crc=1), acks=0))
+        with Connection(self.bootstrap) as wire:
+            wire.send_raw(produce_frame(self.topic, batch([b"x"], crc=1), acks=0))
             with self.assertRaises(Closed):
                 wire.receive()
 
     def test_with_acks_0_a_good_batch_gets_no_answer_and_is_there(self):
-        with Wire(self.bootstrap) as wire:
-            wire.send(PRODUCE, 8, produce(self.topic, batch([b"x"]), acks=0), correlation=1)
-            wire.send(API_VERSIONS, 0, b"", correlation=2)
+        with Connection(self.bootstrap) as wire:
+            wire.send_raw(produce_frame(self.topic, batch([b"x"]), acks=0, correlation=1))
+            wire.request("ApiVersions", 0, correlation=2)
             self.assertEqual(wire.receive()[0], 2)
         self.assertEqual(self.answer(batch([b"y"])), (0, 1))
 
@@ -167,49 +172,48 @@ class Crowds(BrokerTest):
         try:
             for _ in range(IDLE_CONNECTIONS):
                 crowd.append(socket.create_connection((host, int(port)), timeout=20))
-            with Wire(broker.bootstrap) as wire:
-                self.assertEqual(struct.unpack_from(">h", wire.call(API_VERSIONS, 0, b""))[0], 0)
+            with Connection(broker.bootstrap) as wire:
+                self.assertEqual(wire.ask("ApiVersions", 0)["ErrorCode"], 0)
         finally:
             for one in crowd:
                 one.close()
         self.assertEqual(broker.stop(), 0)
 
     def test_a_client_that_never_reads_does_not_hold_up_others(self):
-        with Wire(self.bootstrap, receive_buffer=4096) as deaf:
+        with Connection(self.bootstrap, receive_buffer=4096) as deaf:
             deaf.socket.settimeout(2)
             try:
                 for i in range(20_000):  # more responses than the socket buffers hold
-                    deaf.send_raw(frame(API_VERSIONS, 0, b"", correlation=i))
+                    deaf.send_raw(frame("ApiVersions", 0, correlation=i))
             except (Closed, TimeoutError):
                 pass  # the broker has stopped reading from it, or dropped it
-            with Wire(self.bootstrap) as other:
-                self.assertEqual(struct.unpack_from(">h", other.call(API_VERSIONS, 0, b""))[0], 0)
+            with Connection(self.bootstrap) as other:
+                self.assertEqual(other.ask("ApiVersions", 0)["ErrorCode"], 0)
 
     def test_a_client_that_asks_for_records_and_never_reads_costs_little_memory(self):
         broker = Broker().start()
         self.addCleanup(broker.remove)
-        with Wire(broker.bootstrap) as wire:
-            wire.call(METADATA, 4, metadata(["many"]))
+        with Connection(broker.bootstrap) as wire:
+            wire.metadata("many")
             small, offsets = batch([b"x" * 10_000]), 0
             while offsets < 400:
-                offsets += produced(wire.call(PRODUCE, 8, produce("many", small)))[0] == 0
+                offsets += wire.produce("many", small)[0] == 0
         before = resident_mib(broker)
-        deaf = [Wire(broker.bootstrap, receive_buffer=4096) for _ in range(10)]
+        deaf = [Connection(broker.bootstrap, receive_buffer=4096) for _ in range(10)]
         try:
             for one in deaf:
                 one.socket.setblocking(False)
                 for i in range(10_000):
                     # Some responses are file ranges, some are copied into memory, and some requests wait.
-                    four = b"".join([frame(FETCH, 4, fetch("many")), frame(FETCH, 4, fetch("many", i % 400, 12_000)),
-                                     frame(FETCH, 4, fetch("many", offsets, wait_ms=500)), frame(METADATA, 4, metadata())])
+                    four = fetch("many") + fetch("many", i % 400, 12_000) + fetch("many", offsets, wait_ms=500) + frame("Metadata", 4, Topics=None)
                     try:
                         if one.socket.send(four) != len(four):
                             break  # the broker no longer reads
                     except BlockingIOError:
                         break
-            with Wire(broker.bootstrap) as other:
+            with Connection(broker.bootstrap) as other:
                 for i in range(200):
-                    self.assertEqual(produced(other.call(PRODUCE, 8, produce("many", small))), (0, offsets + i))
+                    self.assertEqual(other.produce("many", small), (0, offsets + i))
             self.assertLess(resident_mib(broker) - before, 48)
         finally:
             for one in deaf:
@@ -219,7 +223,7 @@ class Crowds(BrokerTest):
     def test_a_flood_of_connections_is_closed_at_the_limit_while_clients_are_served(self):
         broker = Broker(max_connections="40").start()
         self.addCleanup(broker.remove)
-        client = Wire(broker.bootstrap)
+        client = Connection(broker.bootstrap)
         self.addCleanup(client.socket.close)
         host, port = broker.bootstrap.split(":")
         held = [socket.create_connection((host, int(port))) for _ in range(39)]
@@ -227,7 +231,7 @@ class Crowds(BrokerTest):
         refused = 0
         for _ in range(30):
             crowd = [socket.create_connection((host, int(port))) for _ in range(50)]
-            self.assertEqual(struct.unpack_from(">h", client.call(API_VERSIONS, 0, b""))[0], 0)
+            self.assertEqual(client.ask("ApiVersions", 0)["ErrorCode"], 0)
             for one in crowd:
                 one.settimeout(10)
                 try:
@@ -259,21 +263,21 @@ class Silence(unittest.TestCase):
     def test_a_connection_that_is_silent_too_long_is_closed_and_one_that_speaks_is_not(self):
         broker = Broker(connections_max_idle_ms="1500").start()
         self.addCleanup(broker.remove)
-        with Wire(broker.bootstrap) as silent, Wire(broker.bootstrap) as busy:
+        with Connection(broker.bootstrap) as silent, Connection(broker.bootstrap) as busy:
             deadline = time.monotonic() + WAIT_SECONDS_MAX
             while not select.select([silent.socket], [], [], 0.25)[0]:  # until the broker closes the silent connection
-                busy.call(API_VERSIONS, 0, b"")
+                busy.ask("ApiVersions", 0)
                 self.assertLess(time.monotonic(), deadline)
             with self.assertRaises(Closed):
                 silent.read(1)
-            busy.call(API_VERSIONS, 0, b"")
+            busy.ask("ApiVersions", 0)
         self.assertEqual(broker.stop(), 0)
 
     def test_the_brokers_side_of_a_connection_has_a_keepalive_timer(self):
         broker = Broker().start()
         self.addCleanup(broker.remove)
-        with Wire(broker.bootstrap) as wire:
-            wire.call(API_VERSIONS, 0, b"")
+        with Connection(broker.bootstrap) as wire:
+            wire.ask("ApiVersions", 0)
             here = "%04X" % wire.socket.getsockname()[1]
             there = "%04X" % broker.kafka_port  # another connection may have used this port before
 
@@ -281,6 +285,12 @@ class Silence(unittest.TestCase):
                 with open("/proc/net/tcp") as table:
                     return [row[5].split(":")[0] for row in map(str.split, table) if row[1].endswith(":" + there) and row[2].endswith(":" + here)]
             until(lambda: timers() == ["02"], lambda: f"the only timer is that of keepalive, not {timers()}")
+
+
+@functools.cache
+def fetch(topic, offset=0, bytes_max=1 << 20, wait_ms=0):
+    wanted = [{"Topic": topic, "Partitions": [{"FetchOffset": offset, "PartitionMaxBytes": bytes_max}]}]
+    return frame("Fetch", 4, MaxWaitMs=wait_ms, MinBytes=1, MaxBytes=bytes_max, Topics=wanted)
 
 
 def resident_mib(broker):
@@ -296,8 +306,8 @@ def connections(broker):
 
 def serves(broker):
     try:
-        with Wire(broker.bootstrap) as wire:
-            return struct.unpack_from(">h", wire.call(API_VERSIONS, 0, b""))[0] == 0
+        with Connection(broker.bootstrap) as wire:
+            return wire.ask("ApiVersions", 0)["ErrorCode"] == 0
     except (Closed, OSError):
         return False
 

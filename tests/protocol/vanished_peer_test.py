@@ -5,7 +5,7 @@ import unittest
 
 from tests.protocol.bad_input_test import connections
 from tests.support.harness import Broker, until
-from tests.support.wire import API_VERSIONS, Wire
+from tests.support.messages import Connection
 
 TCP_REPAIR = 19  # A socket that is closed in this state sends nothing.
 
@@ -14,10 +14,10 @@ class VanishedPeer(unittest.TestCase):
     def test_a_peer_that_vanished_without_a_word_is_forgotten(self):
         broker = Broker(connections_max_idle_ms="3000").start()
         self.addCleanup(broker.remove)
-        with Wire(broker.bootstrap) as wire:
-            wire.call(API_VERSIONS, 0, b"")
+        with Connection(broker.bootstrap) as connection:
+            connection.ask("ApiVersions", 0)
             try:
-                wire.socket.setsockopt(socket.IPPROTO_TCP, TCP_REPAIR, 1)
+                connection.socket.setsockopt(socket.IPPROTO_TCP, TCP_REPAIR, 1)
             except OSError as error:
                 self.skipTest(f"TCP_REPAIR: {error}: this needs permission to administer the network")
         self.assertEqual(connections(broker), 1)

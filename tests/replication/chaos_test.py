@@ -20,8 +20,10 @@ use_newer_clients()
 
 from confluent_kafka.admin import AdminClient, NewTopic
 
-from tests.support import history, wire
+from tests.support import history
+from tests.support.admin_wire import ELECTION_NOT_NEEDED, Admin
 from tests.support.batches import BATCH_HEADER
+from tests.support.messages import Closed, Connection, partitions_in
 from tests.replication import network
 
 BROKERS, PARTITIONS = 3, 6
@@ -151,9 +153,9 @@ class Chaos(unittest.TestCase):
             try:
                 seen = []
                 for broker in self.brokers:
-                    with wire.Wire(broker.bootstrap) as connection:
-                        seen.append(wire.described(connection.call(wire.METADATA, 4, wire.metadata([TOPIC]))))
-            except (wire.Closed, OSError):
+                    with Connection(broker.bootstrap) as connection:
+                        seen.append(partitions_in(connection.metadata(TOPIC)))
+            except (Closed, OSError):
                 return False
             return len(seen[0]) == PARTITIONS and seen[0] == seen[1] == seen[2] and seen
         return until(views, lambda: f"all brokers see the same partitions\n{self.logs()}", IN_SYNC_SECONDS_MAX)[0]
@@ -216,22 +218,22 @@ class Chaos(unittest.TestCase):
 
         self.suffer(f"full disk of broker {broker.id}", broker.fill_disk, SESSION_SECONDS, end)
 
-    def ask(self, key, version, body, codes_of, done):
+    def ask(self, request, argument, done):
         """Sends a request to any broker. It must succeed, even while the controller moves to another broker."""
-        with wire.Wire(self.dice.choice(self.brokers).bootstrap) as connection:
-            codes = codes_of(connection.call(key, version, body))
-        self.assertLessEqual(codes, done, f"answer to request {key}, seed {self.seed}\n{'' if codes <= done else self.logs()}")
+        with Admin(self.dice.choice(self.brokers).bootstrap) as admin:
+            codes = request(admin, TOPIC, argument)
+        self.assertLessEqual(codes, done, f"answer to {request.__name__}, seed {self.seed}\n{'' if codes <= done else self.logs()}")
 
     def place(self, choose):
         """Assigns new replicas to each partition. `choose` derives them from the present ones."""
         replicas = {p: choose(partition.replicas) for p, partition in self.topic().items()}
-        self.ask(wire.ALTER_PARTITION_REASSIGNMENTS, 0, wire.reassign(TOPIC, replicas), wire.reassigned, {0})
+        self.ask(Admin.reassign, replicas, {0})
         return replicas
 
     def leaders_moved(self, _):
         def move():
             wanted = self.place(lambda replicas: replicas[1:] + replicas[:1])
-            self.ask(wire.ELECT_LEADERS, 1, wire.elect_preferred(TOPIC, list(wanted)), wire.elected, {0, wire.ELECTION_NOT_NEEDED})
+            self.ask(Admin.elect_preferred, wanted, {0, ELECTION_NOT_NEEDED})
             until(lambda: all(partition.leader == wanted[p][0] for p, partition in self.topic().items()),
                   lambda: f"each partition is led by the broker it was given to\n{self.logs()}", IN_SYNC_SECONDS_MAX)
 

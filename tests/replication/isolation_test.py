@@ -4,26 +4,24 @@ quorum is lost."""
 import os
 import random
 import signal
-import struct
 import threading
 import time
 import unittest
 import urllib.error
 import urllib.request
 
-from tests.support.admin_wire import array
+from tests.support.admin_wire import Admin
 from tests.support.batches import batch
 from tests.support.harness import WAIT_SECONDS_MAX, Broker, CLUSTER_ID, free_ports, show, until
+from tests.support.messages import Connection
 from tests.support.rpc_network import RpcNetwork
 from tests.support.number_writer import PARTITIONS, Writer, read_all
-from tests.support.wire import CREATE_TOPICS, PRODUCE, Wire, create_topics, produce, produced, text
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition, OFFSET_BEGINNING
 from confluent_kafka.admin import AdminClient, NewTopic
 
 SESSION_SECONDS = 2
 NOT_LEADER_OR_FOLLOWER, REQUEST_TIMED_OUT = 6, 7
 FORWARD_SECONDS_MAX = 30
-OFFSET_COMMIT = 8
 
 
 class Isolation(unittest.TestCase):
@@ -79,9 +77,8 @@ class Isolation(unittest.TestCase):
 
     def write(self, broker, name, partition, acks):
         """The error code of one Produce request to this broker."""
-        with Wire(broker.bootstrap) as wire:
-            wire.socket.settimeout(WAIT_SECONDS_MAX)
-            return produced(wire.call(PRODUCE, 8, produce(name, batch([b"-1"]), acks, partition)))[0]
+        with Connection(broker.bootstrap, seconds_max=WAIT_SECONDS_MAX) as connection:
+            return connection.produce(name, batch([b"-1"]), acks, partition)[0]
 
     def test_the_minority_refuses_writes_says_why_and_heals_by_itself(self):
         self.make_topic("cut")
@@ -151,10 +148,8 @@ class Isolation(unittest.TestCase):
         self.assertEqual(self.ready(survivor)[0], 503)
 
         began = time.monotonic()
-        with Wire(survivor.bootstrap) as wire:
-            wire.socket.settimeout(WAIT_SECONDS_MAX)
-            answer = wire.call(CREATE_TOPICS, 0, create_topics(["new"]))
-        self.assertEqual(struct.unpack(">h", answer[-2:])[0], REQUEST_TIMED_OUT, answer)
+        with Admin(survivor.bootstrap, seconds_max=WAIT_SECONDS_MAX) as admin:
+            self.assertEqual(admin.create_topics("new"), {"new": REQUEST_TIMED_OUT})
         print(f"CreateTopics timed out after {time.monotonic() - began:.1f} s", flush=True)
         self.assertLess(time.monotonic() - began, FORWARD_SECONDS_MAX + 15)
         self.assertEqual(self.read_from(survivor, "kept", partition, 500), [b"%d" % i for i in range(500)])
@@ -230,12 +225,11 @@ class LostController(unittest.TestCase):
     def test_no_commit_overtakes_an_earlier_one_that_the_client_would_repeat(self):
         until(self.is_isolated, self.coordinator.log)
         offsets = range(10, 25)
-        with Wire(self.coordinator.bootstrap) as wire:
+        with Connection(self.coordinator.bootstrap) as connection:
             for offset in offsets:  # They span the second for which the coordinator is in doubt.
-                topics = array([text("read") + array([struct.pack(">iq", 0, offset) + text("")])])
-                wire.send(OFFSET_COMMIT, 2, text(self.group) + struct.pack(">i", -1) + text("") + struct.pack(">q", -1) + topics)
+                connection.request("OffsetCommit", 2, GroupId=self.group, Topics=[{"Name": "read", "Partitions": [{"CommittedOffset": offset}]}])
                 time.sleep(0.1)
-            self.assertEqual([wire.receive()[1][-1] for _ in offsets], [0] * len(offsets))
+            self.assertEqual([connection.response()["Topics"][0]["Partitions"][0]["ErrorCode"] for _ in offsets], [0] * len(offsets))
         self.assertEqual(self.consumer.committed([TopicPartition("read", 0)], WAIT_SECONDS_MAX)[0].offset, offsets[-1])
 
 

@@ -11,8 +11,8 @@ import urllib.error
 import urllib.request
 
 from tests.support.harness import WAIT_SECONDS_MAX, CLUSTER_ID, TOP, Broker, Cluster, free_ports, until
+from tests.support.messages import Closed, Connection
 from tests.support.number_writer import PARTITIONS, Writer
-from tests.support.wire import API_VERSIONS, Closed, Wire
 from confluent_kafka.admin import AdminClient, NewTopic
 
 OTHER_CLUSTER_ID = "BBBBBBBBBBBBBBBBBBBBBB"
@@ -169,8 +169,8 @@ class NeverServed(unittest.TestCase):
             self.addCleanup(cluster.remove)
             broker = cluster.brokers[0].launch()  # alone, it has no quorum
             until(lambda broker=broker: 'listener="rpc"' in broker.log(), broker.log)
-            with Wire(broker.bootstrap) as client:
-                client.send(API_VERSIONS, 0, b"")
+            with Connection(broker.bootstrap) as client:
+                client.request("ApiVersions", 0)
                 self.assertEqual(broker.stop(), 0, broker.log())
                 self.assertRaises(Closed, client.receive)
 

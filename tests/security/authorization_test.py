@@ -8,9 +8,8 @@ import uuid
 
 from tests.support.batches import batch
 from tests.support.harness import TOP, until
-from tests.support.messages import SCHEMAS, as_sent
+from tests.support.messages import SCHEMAS, Closed, as_sent
 from tests.support.secure import AUTHORIZER, OPERATIONS, RESOURCES, Client, acl, error_codes, new_file, secure_broker
-from tests.support.wire import Closed
 
 TABLE = TOP / "tests/data/tables/authorization.tsv"
 Row = collections.namedtuple("Row", "key api versions step condition resource name operation allowed_by code scope at deny_logged notes")

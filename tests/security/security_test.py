@@ -13,9 +13,9 @@ import unittest
 
 from tests.support.batches import batch
 from tests.support.harness import KAFKA_TOOL, Cluster, need, need_kafka_tools, run, until
+from tests.support.messages import Closed, Connection
 from tests.support.secure import AUTHORIZER, Client, Issuer, Keys, Refused, acl, add_listeners, error_codes, key_set, new_file, replace, secure_broker
 from tests.support.skips import require
-from tests.support.wire import Closed, Wire
 
 need("kcat", "kcat")
 AUTHORITY = Keys("/CN=authority")
@@ -24,7 +24,6 @@ ANNA = Keys("/O=shop/CN=Anna", AUTHORITY)
 ISSUERS = [Issuer(algorithm) for algorithm in ("RS256", "ES256", "ES384")]
 LISTENERS = {"MUTUAL": "SSL", "SECURE": "SASL_SSL", "SASL": "SASL_PLAINTEXT"}
 ILLEGAL_SASL_STATE, LOGIN_FAILED = 34, 58
-PUT_USER = 20001
 BROKEN = (Closed, ssl.SSLError, ConnectionError)
 
 
@@ -265,10 +264,8 @@ class Logins(SecureTest):
 
     def test_a_broker_without_an_authorizer_takes_the_user_of_an_operator(self):
         self.start({"authorizer.class.name": ""})
-        # The header's tags; name and owner; no former owner, credentials, aliases, ACLs or quotas.
-        body = b"\0" + b"\5anna" + b"\4a/b" + b"\1\0\1\0\0\0\0\1\1\1\0"
-        with Wire(self.broker.bootstrap) as connection:
-            self.assertEqual(connection.call(PUT_USER, 0, body)[:3], b"\0\0\0")  # the header's tags, and no error
+        with Connection(self.broker.bootstrap) as connection:
+            self.assertEqual(connection.ask("PutUser", 0, Name="anna", Owner="a/b")["ErrorCode"], 0)
 
     def test_users_and_acls_survive_a_crash(self):
         self.start()

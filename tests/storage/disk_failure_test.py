@@ -6,14 +6,13 @@ import resource
 import shutil
 import signal
 import socket
-import struct
 import subprocess
 import tempfile
 import unittest
 
 from tests.support.batches import batch
 from tests.support.harness import BINARIES, READY_SECONDS_MAX, STOP_SECONDS_MAX, free_ports, until
-from tests.support.wire import METADATA, PRODUCE, Wire, metadata, produce, produced
+from tests.support.messages import Connection
 
 FATAL_DISK_ERROR = 3
 STORAGE_ERROR = 56
@@ -51,21 +50,17 @@ class DiskFailure(unittest.TestCase):
             process.wait()
         process.stderr.close()
 
-    def make_topic(self, name):
-        with Wire(self.bootstrap) as wire:
-            until(lambda: struct.pack(">hh", 0, len(name)) in wire.call(METADATA, 4, metadata([name])), f"{name} is ready")
-
     def test_a_metadata_log_that_cannot_be_written_ends_the_process_with_3_and_one_line(self):
         process = self.start()
-        self.make_topic("before")
-        with Wire(self.bootstrap) as wire:
-            self.assertEqual(produced(wire.call(PRODUCE, 8, produce("before", batch([b"kept"])))), (0, 0))
+        with Connection(self.bootstrap) as connection:
+            connection.auto_create("before")
+            self.assertEqual(connection.produce("before", batch([b"kept"])), (0, 0))
         resource.prlimit(process.pid, resource.RLIMIT_FSIZE, (0, 0))
-        with Wire(self.bootstrap) as wire:
+        with Connection(self.bootstrap) as connection:
             # If only a partition fails, it returns an error and the broker keeps running.
-            self.assertEqual(produced(wire.call(PRODUCE, 8, produce("before", batch([b"lost"]))))[0], STORAGE_ERROR)
+            self.assertEqual(connection.produce("before", batch([b"lost"]))[0], STORAGE_ERROR)
             self.assertIsNone(process.poll())
-            wire.send(METADATA, 4, metadata(["after"]))
+            connection.request("Metadata", 4, Topics=[{"Name": "after"}])
             code = process.wait(STOP_SECONDS_MAX)
         said = process.communicate()[1].decode().splitlines()
         self.assertEqual(code, FATAL_DISK_ERROR, said)
@@ -73,8 +68,8 @@ class DiskFailure(unittest.TestCase):
         self.assertTrue(said[-1].endswith("; check the disk, then restart the broker"), said[-1])
 
         again = self.start()
-        with Wire(self.bootstrap) as wire:
-            self.assertEqual(produced(wire.call(PRODUCE, 8, produce("before", batch([b"next"])))), (0, 1), "what was acknowledged is there")
+        with Connection(self.bootstrap) as connection:
+            self.assertEqual(connection.produce("before", batch([b"next"])), (0, 1), "what was acknowledged is there")
         again.send_signal(signal.SIGTERM)
         self.assertEqual(again.wait(STOP_SECONDS_MAX), 0)
 

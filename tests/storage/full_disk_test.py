@@ -1,14 +1,14 @@
 """A broker on a small file system that fills up. These tests need permission to mount."""
 
 import os
-import struct
 import subprocess
 import time
 import unittest
 
+from tests.support.admin_wire import new_topics
 from tests.support.batches import batch
 from tests.support.harness import Broker, need, run, until
-from tests.support.wire import CREATE_TOPICS, FIND_COORDINATOR, INIT_PRODUCER_ID, METADATA, PRODUCE, Wire, create_topics, metadata, produce, produced, text
+from tests.support.messages import Connection
 
 need("kcat", "kcat")
 STORAGE_ERROR = 56
@@ -25,15 +25,17 @@ class FullDisk(unittest.TestCase):
         self.addCleanup(run, "umount", "-l", self.data)
         self.broker.start()
 
-    def call(self, key, version, body):
-        with Wire(self.broker.bootstrap) as wire:
-            return wire.call(key, version, body)
+    def ask(self, api, version, **fields):
+        with Connection(self.broker.bootstrap) as connection:
+            return connection.ask(api, version, **fields)
 
     def produce(self, topic, records):
-        return produced(self.call(PRODUCE, 8, produce(topic, records)))
+        with Connection(self.broker.bootstrap) as connection:
+            return connection.produce(topic, records)
 
     def make_topic(self, name):
-        until(lambda: struct.pack(">hh", 0, len(name)) in self.call(METADATA, 4, metadata([name])), f"{name} is there")
+        with Connection(self.broker.bootstrap) as connection:
+            connection.auto_create(name)
 
     def fill(self):
         """Another program uses up the remaining space."""
@@ -78,11 +80,11 @@ class FullDisk(unittest.TestCase):
         self.assertEqual(self.produce("old", batch([b"kept"])), (0, 0))
         self.fill()
         # The first write of each kind uses space that was reserved for it.
-        code, producer = struct.unpack_from(">hq", self.call(INIT_PRODUCER_ID, 0, struct.pack(">hi", -1, 1000)), 4)
-        self.assertEqual(code, 0)
-        self.assertGreaterEqual(producer, 0)
+        given = self.ask("InitProducerId", 0, TransactionalId=None, TransactionTimeoutMs=1000)
+        self.assertEqual(given["ErrorCode"], 0)
+        self.assertGreaterEqual(given["ProducerId"], 0)
         self.make_topic("new")
-        until(lambda: struct.unpack_from(">h", self.call(FIND_COORDINATOR, 0, text("group")))[0] == 0, "the group has a coordinator")
+        until(lambda: self.ask("FindCoordinator", 0, Key="group")["ErrorCode"] == 0, "the group has a coordinator")
         for topic in ("old", "new"):
             self.assertEqual(self.produce(topic, batch([b"refused"]))[0], STORAGE_ERROR)
         self.assertIn("the disk is full", self.broker.get("/readyz"))
@@ -96,7 +98,7 @@ class FullDisk(unittest.TestCase):
         def refused():
             self.fill()
             names = [f"more-{time.monotonic_ns()}-{i}" for i in range(20)]
-            return self.call(CREATE_TOPICS, 0, create_topics(names))[-2:] == struct.pack(">h", STORAGE_ERROR)
+            return self.ask("CreateTopics", 0, **new_topics(names))["Topics"][-1]["ErrorCode"] == STORAGE_ERROR
         until(refused, "new topics are refused")
         self.broker.kill()
         self.restart_on_a_full_disk()

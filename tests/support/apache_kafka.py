@@ -5,13 +5,12 @@ import base64
 import os
 import pathlib
 import shutil
-import socket
-import struct
 import subprocess
 import tempfile
 
 from tests.support.harness import KAFKA_FETCH_SECONDS_MAX, KAFKA_TOOL, STOP_SECONDS_MAX, free_ports, run, until
 from tests.support.java import OPTIONS
+from tests.support.messages import Closed, Connection
 
 SCRIPTS = KAFKA_TOOL.parent
 START_SECONDS_MAX = 400
@@ -35,12 +34,10 @@ def random_id() -> str:
 
 def brokers_known_at(host: str, port: int) -> int:
     """Returns the number of brokers in the node's response to Metadata, or 0 if the node does not respond."""
-    request = struct.pack(">hhihi", 3, 1, 0, -1, 0)  # Version 1, without a client id and without topics.
     try:
-        with socket.create_connection((host, port), timeout=2) as connection, connection.makefile("rb") as response:
-            connection.sendall(struct.pack(">i", len(request)) + request)
-            return int.from_bytes(response.read(12)[8:], "big")
-    except OSError:
+        with Connection(f"{host}:{port}", seconds_max=2) as connection:
+            return len(connection.ask("Metadata", 1, Topics=[])["Brokers"])
+    except (OSError, Closed):
         return 0
 
 

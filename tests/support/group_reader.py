@@ -5,7 +5,7 @@ import time
 
 from confluent_kafka import Consumer, KafkaError, KafkaException, TopicPartition
 
-from tests.support import wire
+from tests.support.admin_wire import ELECTION_NOT_NEEDED, Admin
 from tests.support.harness import WAIT_SECONDS_MAX, until
 
 WRONG_MAX = 20
@@ -100,9 +100,9 @@ class GroupReader:
         """Moves leadership back to the preferred replicas, as brokers do every five minutes. Then waits until records
         written from now on are committed. Without this, librdkafka could report that all brokers are down: it counts
         a stopped broker as down until the next connection, and does not connect to brokers that lead nothing."""
-        with wire.Wire(bootstrap) as connection:
-            codes = wire.elected(connection.call(wire.ELECT_LEADERS, 1, wire.elect_preferred(self.topic, list(range(self.partitions)))))
-        assert codes <= {0, wire.ELECTION_NOT_NEEDED}, codes
+        with Admin(bootstrap) as admin:
+            codes = admin.elect_preferred(self.topic, range(self.partitions))
+        assert codes <= {0, ELECTION_NOT_NEEDED}, codes
         ends = [self.end_of(partition, explain) for partition in range(self.partitions)]
         until(lambda: self.wrong or all(confirmed > end for confirmed, end in zip(self.confirmed, ends)),
               lambda: f"the group has read on from {ends} (now {self.confirmed})\n{explain()}")

@@ -1,45 +1,56 @@
-"""Any request and response of Kafka's protocol as a dictionary, with the field names of broker/protocol/schemas.
+"""The tests' client of Kafka's protocol. Requests and responses are dictionaries, with the field names of broker/protocol/schemas.
 
 A request may leave out fields, which then have their defaults. Fields that its version lacks are not sent.
+Benchmarks encode a request beforehand with frame(), and tests of bad input wrap their own bytes with raw_frame().
 """
 
+import collections
+import functools
 import io
 import re
+import socket
 import struct
 import sys
 import uuid
 
-from tests.support.harness import TOP
-from tests.support.wire import Wire
+from tests.support.harness import TOP, until
 
 sys.path.append(str(TOP / "broker/protocol/generator"))
 from generate import Schema  # noqa: E402
 
-SCHEMAS = {schema.api: schema for schema in map(Schema, (TOP / "broker/protocol/schemas").glob("*.schema")) if schema.api}
+ALL_SCHEMAS = [Schema(path) for path in (TOP / "broker/protocol/schemas").glob("*.schema")]
+SCHEMAS = {schema.api: schema for schema in ALL_SCHEMAS if schema.api}
+MESSAGES = {message.name: message for schema in ALL_SCHEMAS for message in schema.messages}
 ERRORS = {int(code): name.upper() for name, code in re.findall(r"X\((\w+), (-?\d+)\)", (TOP / "broker/protocol/error_code.h").read_text())}
 NUMBERS = {"bool": ">?", "int8": ">b", "int16": ">h", "uint16": ">H", "int32": ">i", "uint32": ">I", "int64": ">q", "float64": ">d"}
 NO_ID = uuid.UUID(int=0)
+RECEIVE_SECONDS_MAX = 20
+
+Partition = collections.namedtuple("Partition", "leader replicas in_sync")
+
+
+class Closed(Exception):
+    """The broker closed the connection."""
 
 
 class Layout:
-    """One version of a request or response. It reads tagged fields, but writes none."""
+    """One version of a message. It reads tagged fields, but writes none."""
 
-    def __init__(self, api, kind, version):
-        self.message = next(message for message in SCHEMAS[api].messages if message.kind == kind)
+    def __init__(self, name, version):
+        self.message = MESSAGES[name]
         self.structs = {one.name: one for one in self.message.structs}
         self.version = version
         self.flexible = self.message.flexible is not None and version >= self.message.flexible
+        self.untagged = {shape: [field for field in shape.fields if self.has(field.versions) and field.tag is None]
+                         for shape in (self.message, *self.message.structs)}
 
     def has(self, versions):
         return versions is not None and versions[0] <= self.version <= versions[1]
 
-    def untagged(self, shape):
-        return [field for field in shape.fields if self.has(field.versions) and field.tag is None]
-
     def write(self, shape, values):
         unknown = set(values) - {field.name for field in shape.fields}
         assert not unknown, f"{shape.name} has no fields {unknown}"
-        return b"".join(self.write_field(field, values) for field in self.untagged(shape)) + b"\0" * self.flexible
+        return b"".join(self.write_field(field, values) for field in self.untagged[shape]) + b"\0" * self.flexible
 
     def write_field(self, field, values):
         value = values.get(field.name)
@@ -66,7 +77,7 @@ class Layout:
         return unsigned_varint(length + 1) if self.flexible else struct.pack(form, length)
 
     def read(self, shape, data):
-        values = {field.name: self.read_field(field, data) for field in self.untagged(shape)}
+        values = {field.name: self.read_field(field, data) for field in self.untagged[shape]}
         for _ in range(read_unsigned_varint(data) if self.flexible else 0):
             tag, content = read_unsigned_varint(data), io.BytesIO(data.read(read_unsigned_varint(data)))
             values.update({field.name: self.read_field(field, content) for field in shape.fields if field.tag == tag})
@@ -96,6 +107,9 @@ class Layout:
         return read_unsigned_varint(data) - 1 if self.flexible else read_number(data, form)
 
 
+layout_of = functools.cache(Layout)
+
+
 def default(field):
     if field.default == "null":
         return None
@@ -121,29 +135,124 @@ def read_unsigned_varint(data):
     return byte if byte < 0x80 else byte & 0x7F | read_unsigned_varint(data) << 7
 
 
+def encode(name, version, **fields):
+    layout = layout_of(name, version)
+    return layout.write(layout.message, fields)
+
+
 def as_sent(api, version, fields):
     """The request as the broker sees it."""
-    layout = Layout(api, "request", version)
+    layout = layout_of(f"{api}Request", version)
     return layout.read(layout.message, io.BytesIO(layout.write(layout.message, fields)))
 
 
-class Connection(Wire):
-    """Has at most one request in flight."""
+def raw_frame(key, version, rest, correlation=7, client_id=b"test"):
+    """`rest` is everything after the client ID, including the tagged fields of a flexible header."""
+    payload = struct.pack(">hhih", key, version, correlation, len(client_id)) + client_id + rest
+    return struct.pack(">i", len(payload)) + payload
+
+
+def frame(api, version, correlation=7, client_id=b"test", **fields):
+    rest = b"\0" * layout_of(f"{api}Request", version).flexible + encode(f"{api}Request", version, **fields)
+    return raw_frame(SCHEMAS[api].key, version, rest, correlation, client_id)
+
+
+def decode_response(api, version, rest):
+    """`rest` is everything after the correlation ID."""
+    layout, data = layout_of(f"{api}Response", version), io.BytesIO(rest)
+    if layout.flexible and api != "ApiVersions":
+        assert data.read(1) == b"\0", "the header has tagged fields"
+    values = layout.read(layout.message, data)
+    assert not data.read(), f"bytes follow the response to {api} {version}"
+    return values
+
+
+def produce_frame(topic, records, acks=1, partition=0, **fields):
+    data = [{"Name": topic, "PartitionData": [{"Index": partition, "Records": records}]}]
+    return frame("Produce", 8, Acks=acks, TimeoutMs=10_000, TopicData=data, **fields)
+
+
+def produced(rest):
+    """The error code and the base offset in the response to a produce_frame()."""
+    answer = decode_response("Produce", 8, rest)["Responses"][0]["PartitionResponses"][0]
+    return answer["ErrorCode"], answer["BaseOffset"]
+
+
+def partitions_in(metadata):
+    """The partitions of the first topic in a Metadata response: {index: Partition}."""
+    return {one["PartitionIndex"]: Partition(one["LeaderId"], one["ReplicaNodes"], one["IsrNodes"]) for one in metadata["Topics"][0]["Partitions"]}
+
+
+def subscription(topic):
+    """The metadata with which a consumer joins a classic group. It starts with its version."""
+    return bytes(2) + encode("ConsumerProtocolSubscription", 0, Topics=[topic])
+
+
+class Connection:
+    client_id = b"test"
+
+    def __init__(self, bootstrap, receive_buffer=None, seconds_max=RECEIVE_SECONDS_MAX):
+        host, port = bootstrap.split(":")
+        self.socket = socket.socket()
+        if receive_buffer:
+            self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, receive_buffer)
+        self.socket.settimeout(seconds_max)
+        self.socket.connect((host, int(port)))
+        self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.socket.close()
+
+    def send_raw(self, data):
+        try:
+            self.socket.sendall(data)
+        except ConnectionError as error:
+            raise Closed from error
+
+    def read(self, size):
+        parts = b""
+        while len(parts) < size:
+            try:
+                got = self.socket.recv(size - len(parts))
+            except ConnectionError as error:
+                raise Closed from error
+            if not got:
+                raise Closed
+            parts += got
+        return parts
+
+    def receive(self):
+        """The correlation ID of the next response, and the bytes after it."""
+        answer = self.read(struct.unpack(">i", self.read(4))[0])
+        return struct.unpack(">i", answer[:4])[0], answer[4:]
+
+    def ask_raw(self, request):
+        """Sends a frame, and does not decode the response."""
+        self.send_raw(request)
+        return self.receive()[1]
 
     def request(self, api, version, **fields):
-        layout = Layout(api, "request", version)
+        """Requests that are in flight together must have the same API and version."""
         self.awaited = api, version
-        self.send(SCHEMAS[api].key, version, b"\0" * layout.flexible + layout.write(layout.message, fields))
+        self.send_raw(frame(api, version, client_id=self.client_id, **fields))
 
     def response(self):
-        api, version = self.awaited
-        layout, data = Layout(api, "response", version), io.BytesIO(self.receive()[1])
-        if layout.flexible and api != "ApiVersions":
-            assert data.read(1) == b"\0", "the header has tagged fields"
-        values = layout.read(layout.message, data)
-        assert not data.read(), f"bytes follow the response to {api} {version}"
-        return values
+        return decode_response(*self.awaited, self.receive()[1])
 
     def ask(self, api, version, **fields):
         self.request(api, version, **fields)
         return self.response()
+
+    def produce(self, topic, records, acks=1, partition=0, **fields):
+        """Returns the error code and the base offset."""
+        return produced(self.ask_raw(produce_frame(topic, records, acks, partition, client_id=self.client_id, **fields)))
+
+    def metadata(self, topic):
+        """Allows the broker to create the topic."""
+        return self.ask("Metadata", 4, Topics=[{"Name": topic}])
+
+    def auto_create(self, topic):
+        until(lambda: self.metadata(topic)["Topics"][0]["ErrorCode"] == 0, f"{topic} is ready")

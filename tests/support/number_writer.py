@@ -15,8 +15,7 @@ try:
 except ImportError:
     skip("confluent-kafka for Python is missing: install the Debian package python3-confluent-kafka")
 
-from tests.support import wire
-from tests.support.messages import Connection
+from tests.support.messages import Closed, Connection
 
 PARTITIONS = 3
 ACKS_BETWEEN_FAULTS = 2000
@@ -29,7 +28,7 @@ def view_of(address, topic):
             partitions = connection.ask("Metadata", 4, Topics=[{"Name": topic}], AllowAutoTopicCreation=False)["Topics"][0]["Partitions"]
             latest = [{"PartitionIndex": one["PartitionIndex"], "Timestamp": -1} for one in partitions]
             ends = connection.ask("ListOffsets", 5, ReplicaId=-1, Topics=[{"Name": topic, "Partitions": latest}])["Topics"][0]["Partitions"]
-    except (OSError, wire.Closed) as error:
+    except (OSError, Closed) as error:
         return f"{address}: {error!r}"
     return (f"{address}: leaders {[one['LeaderId'] for one in partitions]}, in sync {[one['IsrNodes'] for one in partitions]}, "
             f"ends {[one['Offset'] for one in ends]}, error codes {[one['ErrorCode'] for one in ends]}")

@@ -12,8 +12,7 @@ from typing import Any, NamedTuple
 from tests.support.admin_wire import DELETE, GROUP, SET
 from tests.support.batches import Headers, Message, batch, messages_in
 from tests.support.harness import until
-from tests.support.messages import Connection
-from tests.support.wire import Closed
+from tests.support.messages import Closed, Connection
 
 GAP, ACCEPT, RELEASE, REJECT, RENEW = range(5)
 BATCH_OPTIMIZED, RECORD_LIMIT = range(2)

@@ -7,9 +7,8 @@ import secrets
 import shutil
 import time
 
-from tests.support import wire
 from tests.support.harness import WAIT_SECONDS_MAX, until
-from tests.support.messages import Connection
+from tests.support.messages import Connection, partitions_in
 from tests.support.secure import error_codes
 
 LATEST, EARLIEST, MAX_TIMESTAMP, EARLIEST_LOCAL, LATEST_TIERED, EARLIEST_PENDING_UPLOAD = range(-1, -7, -1)
@@ -88,8 +87,7 @@ class Topic:
         self._demand("AlterPartitionReassignments", 0, Topics=[{"Name": self.name, "Partitions": moves}])
 
     def described(self, broker=None):
-        topic = self._ask("Metadata", 4, broker, Topics=[{"Name": self.name}], AllowAutoTopicCreation=False)["Topics"][0]
-        return {one["PartitionIndex"]: wire.Partition(one["LeaderId"], one["ReplicaNodes"], one["IsrNodes"]) for one in topic["Partitions"]}
+        return partitions_in(self._ask("Metadata", 4, broker, Topics=[{"Name": self.name}], AllowAutoTopicCreation=False))
 
     def is_on(self, placements):
         """Returns whether each running broker reports exactly these replicas, all in sync."""

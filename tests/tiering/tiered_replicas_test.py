@@ -10,7 +10,6 @@ from tests.support.cluster_test_support import RECORD_BYTES, value
 from tests.support.harness import until
 from tests.support.messages import Connection
 from tests.support.tiered import EARLIEST, EARLIEST_LOCAL, LATEST, LATEST_TIERED, erase_disk, metric
-from tests.support.wire import PRODUCE, produce, produced
 
 RECORDS = 1000
 
@@ -31,7 +30,7 @@ class Replicas(TieredTest):
 
     def send_batch(self, topic):
         with Connection(topic.leader().bootstrap) as connection:
-            self.assertEqual(produced(connection.call(PRODUCE, 8, produce(topic.name, self.batch, acks=-1))), (0, 10))
+            self.assertEqual(connection.produce(topic.name, self.batch, acks=-1), (0, 10))
 
     def move(self, topic, replicas):
         topic.move([replicas])

@@ -12,15 +12,14 @@ import os
 import pathlib
 import re
 import signal
-import struct
 import subprocess
 import sys
 import time
 from dataclasses import dataclass
 
 from tests.clients.librdkafka import protection, source
-from tests.support.harness import TOP, Cluster
-from tests.support.wire import API_VERSIONS, Wire
+from tests.support.harness import Cluster
+from tests.support.messages import SCHEMAS, Connection
 
 HERE = pathlib.Path(__file__).resolve().parent
 LOGS = source.PLACE / "logs"
@@ -172,13 +171,9 @@ class Runner:
 
 def served_apis(bootstrap):
     """The names of the APIs that the brokers serve, as in the schemas."""
-    names = {}
-    for schema in (TOP / "broker/protocol/schemas").glob("*.schema"):
-        names.update((int(key), name) for key, name in re.findall(r"^api (\d+) (\w+)", schema.read_text(), re.M))
-    with Wire(bootstrap.partition(",")[0]) as wire:
-        body = wire.call(API_VERSIONS, 0, b"")  # the response: error, count, then key and versions of each API
-    keys = struct.unpack_from(f">{3 * struct.unpack_from('>i', body, 2)[0]}h", body, 6)[::3]
-    return {names[key] for key in keys if key in names}
+    with Connection(bootstrap.partition(",")[0]) as connection:
+        keys = {api["ApiKey"] for api in connection.ask("ApiVersions", 0)["ApiKeys"]}
+    return {name for name, schema in SCHEMAS.items() if schema.key in keys}
 
 
 def needless(waits, bootstrap):

@@ -4,8 +4,7 @@ import random
 import uuid
 
 from tests.support.harness import until
-from tests.support.messages import ERRORS, NO_ID, Connection, as_sent
-from tests.support.wire import Closed
+from tests.support.messages import ERRORS, NO_ID, Closed, Connection, as_sent
 
 from .transcript import Transcript
 

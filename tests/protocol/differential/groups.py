@@ -2,11 +2,9 @@
 
 import contextlib
 import select
-import struct
 
 from tests.support.harness import until
-from tests.support.messages import Connection
-from tests.support.wire import text
+from tests.support.messages import Connection, subscription
 
 from .episode import Episode, error_of, succeeded
 
@@ -85,10 +83,10 @@ class ClassicGroups(Members):
         return self.connection.ask("DescribeGroups", 5, Groups=[self.name])["Groups"][0]["GroupState"]
 
     def join_request(self, member):
-        subscription = struct.pack(">hi", 0, 1) + text(self.mostly(*self.topics)) + struct.pack(">i", -1)
+        metadata = subscription(self.mostly(*self.topics))
         version = max(self.version("JoinGroup"), 5 if member.instance else 0)
         return version, {"GroupId": self.name, "SessionTimeoutMs": SESSION_MS, "RebalanceTimeoutMs": SESSION_MS, "MemberId": member.id,
-                         "GroupInstanceId": member.instance, "ProtocolType": "consumer", "Protocols": [{"Name": "range", "Metadata": subscription}]}
+                         "GroupInstanceId": member.instance, "ProtocolType": "consumer", "Protocols": [{"Name": "range", "Metadata": metadata}]}
 
     def join(self):
         member = self.pick(*self.members)
