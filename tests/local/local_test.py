@@ -16,15 +16,14 @@ from tests.support.harness import BINARIES, TOP, WAIT_SECONDS_MAX, has_newer_cli
 
 need("kcat", "kcat")
 if has_newer_clients():
-    use_newer_clients()  # See number_writer.py.
+    use_newer_clients()  # See history.py.
 try:
     import confluent_kafka  # noqa: F401
-    from tests.support.group_reader import GroupReader
-    from tests.support.number_writer import PARTITIONS, Writer, read_all
+    from tests.support.history import GroupReader, flood, judge
 except ImportError:
-    Writer = None
+    flood = None
 MILLRACE = BINARIES / "millrace"
-needs_client = unittest.skipIf(Writer is None, "confluent-kafka for Python is missing: install the Debian package python3-confluent-kafka")
+needs_client = unittest.skipIf(flood is None, "confluent-kafka for Python is missing: install the Debian package python3-confluent-kafka")
 
 
 class LocalCluster(unittest.TestCase):
@@ -387,15 +386,9 @@ class ThreeBrokers(LocalCluster):
         self.millrace("delete", "cluster", "local", "--data-dir", self.data)
         until(lambda: not any(os.path.exists(f"/proc/{pid}") for pid in pids), "the brokers end")
 
-    def check(self, writer, topic):
-        self.assertEqual(writer.end(), 0, "records were neither acknowledged nor failed")
-        self.assertEqual(writer.failed, [])
-        values = read_all(self.status()["bootstrap"], topic, writer.sent)
-        for partition, read in values.items():
-            self.assertEqual(read, sorted(set(read)), f"partition {partition} has records twice or out of order")
-        missing = set(writer.acked) - {value for read in values.values() for value in read}
-        self.assertEqual(missing, set(), "acknowledged records are missing")
-        return values
+    def check(self, writer, group=None):
+        writer.end()
+        self.assertEqual(judge(writer.history, self.status()["bootstrap"], group, self.logs), [])
 
     def test_the_plan_and_the_list_of_brokers_show_load(self):
         self.up()
@@ -484,19 +477,19 @@ class ThreeBrokers(LocalCluster):
     @needs_client
     def test_each_broker_killed_in_turn_is_seen_and_healed_and_neither_writer_nor_group_notices(self):
         self.up()
-        writer = Writer(self.status()["bootstrap"], "events", self.logs)
-        reader = GroupReader(self.status()["bootstrap"], "events", PARTITIONS).start()
+        writer = flood(self.status()["bootstrap"], "events")
+        reader = GroupReader(writer.history, self.status()["bootstrap"], is_strict=True).start()
         self.addCleanup(reader.end)
         operator = json.loads(pathlib.Path(self.data, "up.json").read_text())["pid"]
         try:
-            writer.wait_for_more()
+            writer.wait_for_more(self.logs)
             for broker in range(3):
-                reader.read_from_all(self.status()["brokers"][broker]["kafka"], writer.explain)
+                reader.read_from_all(self.status()["brokers"][broker]["kafka"], lambda: writer.explain(self.logs))
                 pid, since = self.pids()[broker], self.ready_since()
                 os.kill(operator, signal.SIGSTOP)  # It would restart the broker before the group has found a new coordinator.
                 try:
                     os.kill(pid, signal.SIGKILL)
-                    reader.commit_again(writer.explain)
+                    reader.commit_again(lambda: writer.explain(self.logs))
                 finally:
                     os.kill(operator, signal.SIGCONT)
                 # The broker can be back between two looks at the status.
@@ -505,10 +498,10 @@ class ThreeBrokers(LocalCluster):
                 self.wait_for("a new process", lambda: self.pids()[broker] not in (None, pid))
                 self.wait_for_ready()
                 self.wait_for("all are in sync", lambda: self.in_sync("events"))
-                writer.wait_for_more()
+                writer.wait_for_more(self.logs)
         finally:
             writer.ended.set()
-        reader.check(self.check(writer, "events"), self.logs)
+        self.check(writer, reader)
         table = self.local("status").stdout.decode()
         rows = [line.split() for line in table.splitlines() if line.split()[:1] in (["0"], ["1"], ["2"])]
         self.assertEqual([(row[1], row[-1]) for row in rows], [("ready", "1")] * 3, table)  # one restart each
@@ -516,9 +509,9 @@ class ThreeBrokers(LocalCluster):
     @needs_client
     def test_a_broker_whose_volume_was_emptied_while_it_was_down_is_healed_and_no_record_is_lost(self):
         self.up()
-        writer = Writer(self.status()["bootstrap"], "events", self.logs)
+        writer = flood(self.status()["bootstrap"], "events")
         try:
-            writer.wait_for_more()
+            writer.wait_for_more(self.logs)
             pid = self.pids()[1]
             os.kill(pid, signal.SIGSTOP)  # it must be down before another one starts
             shutil.rmtree(self.claim(1))
@@ -526,20 +519,20 @@ class ThreeBrokers(LocalCluster):
             self.wait_for("a new process", lambda: self.pids()[1] not in (None, pid))
             self.wait_for_ready()
             self.wait_for("all are in sync", lambda: self.in_sync("events"))
-            writer.wait_for_more()
+            writer.wait_for_more(self.logs)
             self.wait_for("three voters", lambda: self.voters() == [0, 1, 2])
         finally:
             writer.ended.set()
-        self.check(writer, "events")
+        self.check(writer)
 
     @needs_client
     def test_a_changed_configuration_restarts_one_broker_after_the_other_under_permits_and_writers_notice_no_error(self):
         self.up()
         before = self.pids()
-        writer = Writer(self.status()["bootstrap"], "events", self.logs)
+        writer = flood(self.status()["bootstrap"], "events")
         least_ready, done, held = 3, set(), []
         try:
-            writer.wait_for_more()
+            writer.wait_for_more(self.logs)
             self.edit("cluster.yaml", "  listeners:", "  config: {auto.create.topics.enable: false}\n  rollout: {canarySeconds: 1}\n  listeners:")
             self.millrace("apply", "-f", self.manifests, "--data-dir", self.data)
 
@@ -554,10 +547,10 @@ class ThreeBrokers(LocalCluster):
                         all(b["pid"] not in (None, before[b["id"]]) for b in status["brokers"]))
             self.wait_for("all brokers were restarted", rolled)
             self.wait_for("all are in sync", lambda: self.in_sync("events"))
-            writer.wait_for_more()
+            writer.wait_for_more(self.logs)
         finally:
             writer.ended.set()
-        self.check(writer, "events")
+        self.check(writer)
         self.assertEqual(least_ready, 2, "never were two brokers away")
         self.assertTrue(done > {(3, 3)}, done)
         self.assertTrue(all(len(ids) <= 1 for ids in held), held)
@@ -581,9 +574,9 @@ class ThreeBrokers(LocalCluster):
     @needs_client
     def test_a_broker_is_added_gets_replicas_and_leaves_again_with_nothing_lost(self):
         self.up()
-        writer = Writer(self.status()["bootstrap"], "events", self.logs)
+        writer = flood(self.status()["bootstrap"], "events")
         try:
-            writer.wait_for_more()
+            writer.wait_for_more(self.logs)
             before = self.pids()
             self.scale(3, 4)
             self.wait_for_ready(4)
@@ -591,15 +584,15 @@ class ThreeBrokers(LocalCluster):
             self.assertEqual(self.members(self.status()["bootstrap"]), [0, 1, 2, 3])
             self.wait_for("replicas move to it", lambda: self.partitions(3) > 0)
             self.wait_for("all is even", lambda: self.condition("Progressing")["reason"] == "UpToDate")
-            writer.wait_for_more()
+            writer.wait_for_more(self.logs)
             self.scale(4, 3)
             self.wait_for("broker 3 has left", lambda: [row["id"] for row in self.brokers()] == [0, 1, 2])
             self.wait_for_ready()
             self.wait_for("all are in sync", lambda: self.in_sync("events"))
-            writer.wait_for_more()
+            writer.wait_for_more(self.logs)
         finally:
             writer.ended.set()
-        self.check(writer, "events")
+        self.check(writer)
         self.assertEqual(self.members(self.status()["bootstrap"]), [0, 1, 2])
         self.assertEqual(self.pids(), before)
         self.assertTrue(os.path.exists(self.claim(3)), "what is on its disk is kept")
@@ -607,7 +600,7 @@ class ThreeBrokers(LocalCluster):
         self.wait_for_ready(4)
         self.wait_for("replicas move to it again", lambda: self.partitions(3) > 0)
         self.wait_for("all is even again", lambda: self.condition("Progressing")["reason"] == "UpToDate")
-        self.check(writer, "events")
+        self.check(writer)
 
     def test_a_quorum_of_five_follows_five_brokers(self):
         self.edit("cluster.yaml", "replicas: 3", "replicas: 5")

@@ -6,58 +6,35 @@ from tests.mirror.mirror_test_support import QUIET, Millrace, MirrorTest, consum
 
 from confluent_kafka import Producer
 from tests.support.harness import WAIT_SECONDS_MAX
+from tests.support.history import History, Writer
 from tests.mirror.scenarios import COMPACTED, roll
-from tests.mirror.sides import Side, Transactor, encode, now_ms, values
+from tests.mirror.sides import Transactor, encode, now_ms, values
 
 DAY_MS = 86_400_000
-RECORDS_MAX = 20_000
-
-
-class Writer:
-    """An idempotent producer that writes to three partitions until it is stopped, and notes which records were acknowledged."""
-
-    def __init__(self, side: Side, topic: str, label: str) -> None:
-        self.acknowledged: set[str] = set()
-        self.stops = threading.Event()
-        self.producer = Producer({"bootstrap.servers": side.bootstrap, "enable.idempotence": True, **QUIET})
-        self.thread = threading.Thread(target=self._write, args=(topic, label), daemon=True)
-        self.thread.start()
-
-    def _write(self, topic: str, label: str) -> None:
-        for number in range(RECORDS_MAX):
-            self.producer.produce(topic, f"{label}-{number}", partition=number % 3,
-                                  on_delivery=lambda error, message: error or self.acknowledged.add(message.value().decode()))
-            self.producer.poll(0)
-            if self.stops.wait(0.01):
-                return
-
-    def goes_on(self) -> None:
-        count = len(self.acknowledged)
-        wait(lambda: len(self.acknowledged) > count + 50, "records are acknowledged")
-
-    def stop(self) -> set[str]:
-        self.stops.set()
-        self.thread.join()
-        assert self.producer.flush(WAIT_SECONDS_MAX) == 0
-        return self.acknowledged
 
 
 class UnderLoad(MirrorTest):
+    def goes_on(self, writer: Writer) -> None:
+        writer.wait_for_more(lambda: "", 51)
+        self.assertEqual(writer.history.wrong, [])
+
     def test_each_acknowledged_record_survives_crashes_on_both_sides_and_two_switches(self) -> None:
         first, second = self.own(Millrace(3)), self.own(Millrace(3))
         topic, acknowledged = first.create(self.name, 3), set()
         forth = self.mirror(source=first, target=second)
         for mirror, label in ((forth, "first"), (forth.reverse(), "second")):
-            writer = Writer(mirror.source, topic, label)
-            self.addCleanup(writer.stops.set)
+            writer = Writer(History(topic, 3), mirror.source.bootstrap, label, 100).start()
+            self.addCleanup(writer.ended.set)
             for side in (first, second):
-                writer.goes_on()
+                self.goes_on(writer)
                 leader = next(broker for broker in side.brokers if broker.bootstrap == side.leader(topic))
                 leader.kill()
-                writer.goes_on()
+                self.goes_on(writer)
                 leader.start()
             self.assertEqual(mirror("promote", "--wait", "--timeout", "1m")["promoted"], [topic])  # The writer has not stopped.
-            acknowledged |= writer.stop()
+            writer.end()
+            self.assertEqual(writer.left, 0, writer.history.wrong)  # The old primary refuses the last records.
+            acknowledged |= writer.history.acked_values()
             mirror.reverse().copies(topic)
             self.assertEqual(sorted(value for partition in range(3) for value in consume(mirror.target, topic, partition)), sorted(acknowledged))
             self.assertEqual([name for side in (first, second) for name in side.topics() if ".diverged." in name], [])

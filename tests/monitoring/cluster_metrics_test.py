@@ -4,7 +4,7 @@ import re
 import unittest
 
 from tests.support.harness import WAIT_SECONDS_MAX, Broker, Cluster, until
-from tests.support.number_writer import PARTITIONS
+from tests.support.history import PARTITIONS
 from confluent_kafka import Producer
 from confluent_kafka.admin import AdminClient, NewTopic
 

@@ -17,8 +17,8 @@ use_newer_clients()
 
 from confluent_kafka import AcknowledgeType, ShareConsumer
 from tests.support.faults import restart_each
+from tests.support.history import PARTITIONS, flood
 from tests.support.java import JavaProgram
-from tests.support.number_writer import PARTITIONS, Writer
 from tests.queues.share_java_test import LIBRARIES, PROPERTIES, SOURCES
 from tests.support.share_wire import ShareAdmin
 
@@ -69,7 +69,7 @@ class Faults(unittest.TestCase):
         self.admin.create_topic(NAME, PARTITIONS)
         self.admin.configure(NAME, {"share.auto.offset.reset": "earliest", "share.delivery.count.limit": 10})
         self.start_workers()
-        self.writer = Writer(self.cluster.bootstrap, NAME, self.cluster.logs)
+        self.writer = flood(self.cluster.bootstrap, NAME)
         self.addCleanup(self.writer.end)
         self.wait_for_progress()
 
@@ -100,7 +100,8 @@ class Faults(unittest.TestCase):
         self.journal.read()
         goals = {client: self.journal.counts[client, "confirmed"] + CONFIRMED_BETWEEN_FAULTS for client in CLIENTS}
         self.wait(lambda: all(self.journal.counts[client, "confirmed"] >= goal for client, goal in goals.items()), "both clients make progress")
-        later = range(self.writer.sent, self.writer.sent + 10 * PARTITIONS)
+        sent = sum(self.writer.next)
+        later = range(sent, sent + 10 * PARTITIONS)
         self.wait(lambda: self.journal.numbers["accepted"].issuperset(later), "each partition delivers new records")
 
     def kill_all(self):
@@ -110,11 +111,13 @@ class Faults(unittest.TestCase):
         self.wait_for_progress()
 
     def finish(self):
-        self.assertEqual((self.writer.end(), self.writer.failed), (0, []))
+        self.writer.end()
+        self.assertEqual(self.writer.history.wrong, [])
+        acked = set(map(int, self.writer.history.acked_values()))
         self.wait(lambda: [lag for _, lag in self.admin.offsets(NAME).values()] == [0] * PARTITIONS, "the group has no lag")
         self.journal.read()
-        self.assertEqual(sorted(set(self.writer.acked) ^ self.journal.numbers["accepted"])[:20], [])
-        print(f"{len(self.writer.acked)} records: {dict(self.journal.counts)}", flush=True)
+        self.assertEqual(sorted(acked ^ self.journal.numbers["accepted"])[:20], [])
+        print(f"{len(acked)} records: {dict(self.journal.counts)}", flush=True)
 
     def test_the_only_broker_is_killed(self):
         self.start(1)

@@ -13,9 +13,9 @@ import urllib.request
 from tests.support.admin_wire import Admin
 from tests.support.batches import batch
 from tests.support.harness import WAIT_SECONDS_MAX, Broker, CLUSTER_ID, free_ports, show, until
+from tests.support.history import PARTITIONS, flood, judge
 from tests.support.messages import Connection
 from tests.support.rpc_network import RpcNetwork
-from tests.support.number_writer import PARTITIONS, Writer, read_all
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition, OFFSET_BEGINNING
 from confluent_kafka.admin import AdminClient, NewTopic
 
@@ -86,9 +86,9 @@ class Isolation(unittest.TestCase):
         cut = self.dice.choice(self.brokers)
         print(f"broker {self.brokers.index(cut)} is cut off", flush=True)
         probed = self.led_by("probe", cut)
-        writer = Writer(self.bootstrap, "cut", self.logs)
+        writer = flood(self.bootstrap, "cut")
         self.addCleanup(writer.end)
-        writer.wait_for_more()
+        writer.wait_for_more(self.logs)
 
         self.network.cut(self.brokers.index(cut))
         began = time.monotonic()
@@ -113,7 +113,7 @@ class Isolation(unittest.TestCase):
         self.assertIn("no controller is reachable", why)
         self.assertIn("refuse writes", why)
         self.assertEqual(cut.log().count("refusing writes"), 1, cut.log())
-        writer.wait_for_more()  # the other brokers continue
+        writer.wait_for_more(self.logs)  # the other brokers continue
         others = [broker for broker in self.brokers if broker is not cut]
         for broker in others:
             self.assertEqual(self.ready(broker)[0], 200)
@@ -123,14 +123,9 @@ class Isolation(unittest.TestCase):
         until(lambda: self.ready(cut)[0] == 200, self.logs)
         until(lambda: self.all_in_sync("cut") and self.all_in_sync("probe"), self.logs)
         self.assertEqual(cut.log().count("a controller is reachable again"), 1, cut.log())
-        writer.wait_for_more()
-        self.assertEqual(writer.end(), 0)
-        self.assertEqual(writer.failed, [])
-        values = read_all(self.bootstrap, "cut", writer.sent)
-        for partition, read in values.items():
-            self.assertEqual(read, sorted(set(read)), f"partition {partition} has records twice or out of order, seed {self.seed}")
-        missing = set(writer.acked) - {value for read in values.values() for value in read}
-        self.assertEqual(missing, set(), f"acknowledged records are missing, seed {self.seed}")
+        writer.wait_for_more(self.logs)
+        writer.end()
+        self.assertEqual(judge(writer.history, self.bootstrap, None, self.logs), [], f"seed {self.seed}")
 
     def test_with_the_quorum_lost_what_is_committed_is_read_on_and_all_is_well_when_it_returns(self):
         self.make_topic("kept")

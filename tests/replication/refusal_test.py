@@ -11,8 +11,8 @@ import urllib.error
 import urllib.request
 
 from tests.support.harness import WAIT_SECONDS_MAX, CLUSTER_ID, TOP, Broker, Cluster, free_ports, until
+from tests.support.history import PARTITIONS, flood
 from tests.support.messages import Closed, Connection
-from tests.support.number_writer import PARTITIONS, Writer
 from confluent_kafka.admin import AdminClient, NewTopic
 
 OTHER_CLUSTER_ID = "BBBBBBBBBBBBBBBBBBBBBB"
@@ -37,9 +37,9 @@ class Refusal(unittest.TestCase):
         self.admin.create_topics([NewTopic("kept", PARTITIONS, 3)])["kept"].result(WAIT_SECONDS_MAX)
         until(lambda: all(len(partition.isrs) == 3 for partition in self.partitions()), self.cluster.logs)
         self.before = self.state()
-        self.writer = Writer(self.cluster.bootstrap, "kept", self.cluster.logs)
+        self.writer = flood(self.cluster.bootstrap, "kept")
         self.addCleanup(self.writer.end)
-        self.writer.wait_for_more()
+        self.writer.wait_for_more(self.cluster.logs)
 
     def partitions(self):
         return self.admin.list_topics("kept", timeout=WAIT_SECONDS_MAX).topics["kept"].partitions.values()
@@ -76,9 +76,9 @@ class Refusal(unittest.TestCase):
         self.assertGreater(told, 0, self.cluster.logs())
 
     def nobody_was_disturbed(self):
-        self.writer.wait_for_more()
-        self.assertEqual(self.writer.end(), 0)
-        self.assertEqual(self.writer.failed, [])
+        self.writer.wait_for_more(self.cluster.logs)
+        self.writer.end()
+        self.assertEqual(self.writer.history.wrong, [])
         self.assertEqual(self.state(), self.before)
 
     def test_of_another_cluster(self):
@@ -131,9 +131,9 @@ class Refusal(unittest.TestCase):
         self.says_once([broker for broker in self.cluster.brokers if broker is not old], f"a later process has registered as broker {id}")
         self.cluster.brokers[id] = new
         until(lambda: all(len(partition.isrs) == 3 for partition in self.partitions()), self.cluster.logs)
-        self.writer.wait_for_more()
-        self.assertEqual(self.writer.end(), 0)
-        self.assertEqual(self.writer.failed, [])
+        self.writer.wait_for_more(self.cluster.logs)
+        self.writer.end()
+        self.assertEqual(self.writer.history.wrong, [])
 
     def test_of_an_incompatible_version_while_the_next_release_is_let_in(self):
         stranger = self.stranger(node_id="7")

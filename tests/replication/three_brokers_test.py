@@ -1,6 +1,7 @@
 """Three brokers as one cluster. Requests reach the controller on any broker, and the loss of one broker loses no
 acknowledged record."""
 
+import functools
 import os
 import random
 import shutil
@@ -10,12 +11,11 @@ import unittest
 
 from tests.support.harness import WAIT_SECONDS_MAX, Cluster, until, use_newer_clients
 
-use_newer_clients()  # See number_writer.py.
+use_newer_clients()  # See history.py.
 
 from confluent_kafka import Consumer, Producer
 from confluent_kafka.admin import AdminClient, NewTopic
-from tests.support.group_reader import GroupReader
-from tests.support.number_writer import PARTITIONS, Writer, read_all
+from tests.support.history import PARTITIONS, GroupReader, flood, judge
 
 
 class ThreeBrokers(unittest.TestCase):
@@ -40,15 +40,16 @@ class ThreeBrokers(unittest.TestCase):
         partitions = self.metadata(self.cluster.brokers[0], name).topics[name].partitions.values()
         return len(partitions) == PARTITIONS and all(len(partition.isrs) == 3 for partition in partitions)
 
-    def check(self, writer, topic):
-        self.assertEqual(writer.end(), 0, "records were neither acknowledged nor failed")
-        self.assertEqual(writer.failed, [])
-        values = read_all(self.cluster.bootstrap, topic, writer.sent)
-        for partition, read in values.items():
-            self.assertEqual(read, sorted(set(read)), f"partition {partition} has records twice or out of order, seed {self.seed}")
-        missing = set(writer.acked) - {value for read in values.values() for value in read}
-        self.assertEqual(missing, set(), f"acknowledged records are missing, seed {self.seed}")
-        return values
+    def check(self, writer, group=None):
+        writer.end()
+        self.assertEqual(judge(writer.history, self.cluster.bootstrap, group, lambda: writer.explain(self.logs)), [], f"seed {self.seed}")
+
+    def gap_during(self, writer, fault):
+        writer.history.begin_gap()
+        fault()
+        writer.wait_for_more(self.logs)
+        writer.history.wait_for_acks(1, lambda: writer.explain(self.logs))
+        return writer.history.longest()
 
     def test_any_broker_takes_requests_for_the_controller(self):
         for i, broker in enumerate(self.cluster.brokers):
@@ -62,31 +63,32 @@ class ThreeBrokers(unittest.TestCase):
     def test_each_broker_is_killed_once_while_an_idempotent_producer_writes_and_a_group_reads(self):
         dice = random.Random(self.seed)
         self.make_topic(self.cluster.brokers[0], "killed")
-        writer = Writer(self.cluster.bootstrap, "killed", self.logs)
+        writer = flood(self.cluster.bootstrap, "killed")
         self.addCleanup(writer.end)
-        writer.wait_for_more()
-        reader = GroupReader(self.cluster.bootstrap, "killed", PARTITIONS).start()
+        writer.wait_for_more(self.logs)
+        reader = GroupReader(writer.history, self.cluster.bootstrap, is_strict=True).start()
         self.addCleanup(reader.end)
+        explain = functools.partial(writer.explain, self.logs)
         for victim in dice.sample(self.cluster.brokers, 3):
-            reader.read_from_all(victim.bootstrap, writer.explain)
-            gap = writer.gap_during(victim.kill)
+            reader.read_from_all(victim.bootstrap, explain)
+            gap = self.gap_during(writer, victim.kill)
             print(f"longest time without an acknowledgement after kill -9: {gap:.2f} s", flush=True)
-            reader.commit_again(writer.explain)
+            reader.commit_again(explain)
             victim.start()
-            until(lambda: self.all_in_sync("killed"), lambda: f"the broker that came back is in sync again\n{writer.explain()}")
-        reader.check(self.check(writer, "killed"), writer.explain)
+            until(lambda: self.all_in_sync("killed"), lambda: f"the broker that came back is in sync again\n{writer.explain(self.logs)}")
+        self.check(writer, reader)
 
     def test_each_broker_is_stopped_once_while_an_idempotent_producer_writes(self):
         self.make_topic(self.cluster.brokers[0], "stopped")
-        writer = Writer(self.cluster.bootstrap, "stopped", self.logs)
+        writer = flood(self.cluster.bootstrap, "stopped")
         self.addCleanup(writer.end)
-        writer.wait_for_more()
+        writer.wait_for_more(self.logs)
         for broker in self.cluster.brokers:
-            gap = writer.gap_during(lambda broker=broker: self.assertEqual(broker.stop(), 0, broker.log()))
+            gap = self.gap_during(writer, lambda broker=broker: self.assertEqual(broker.stop(), 0, broker.log()))
             print(f"longest time without an acknowledgement during a stop: {gap:.3f} s", flush=True)
             broker.start()
-            until(lambda: self.all_in_sync("stopped"), lambda: f"the broker that came back is in sync again\n{writer.explain()}")
-        self.check(writer, "stopped")
+            until(lambda: self.all_in_sync("stopped"), lambda: f"the broker that came back is in sync again\n{writer.explain(self.logs)}")
+        self.check(writer)
 
     def votes(self, broker):
         """True if the leader of the metadata quorum has this broker as a voter with the whole log."""
@@ -95,9 +97,9 @@ class ThreeBrokers(unittest.TestCase):
 
     def test_a_broker_that_lost_its_data_directory_gets_everything_from_the_others(self):
         self.make_topic(self.cluster.brokers[0], "emptied")
-        writer = Writer(self.cluster.bootstrap, "emptied", self.logs)
+        writer = flood(self.cluster.bootstrap, "emptied")
         self.addCleanup(writer.end)
-        writer.wait_for_more()
+        writer.wait_for_more(self.logs)
         victim = random.Random(self.seed).randrange(3)
         broker, other = self.cluster.brokers[victim], self.cluster.brokers[victim - 1]
         data, former = os.path.join(broker.directory, "data"), os.path.join(broker.directory, "former")
@@ -106,11 +108,11 @@ class ThreeBrokers(unittest.TestCase):
         broker.start()
         until(lambda: self.all_in_sync("emptied"), lambda: f"its replicas are whole again\n{self.logs()}")
         until(lambda: self.votes(victim), lambda: f"it votes on metadata again\n{self.logs()}")
-        writer.wait_for_more()
+        writer.wait_for_more(self.logs)
         other.kill()  # two of three voters remain; without the vote of the new one, no in-sync set could change
         until(lambda: all((victim - 1) % 3 not in partition.isrs for partition in self.metadata(broker, "emptied").topics["emptied"].partitions.values()),
               lambda: f"the controller takes the dead broker out of the in-sync sets\n{self.logs()}")
-        writer.wait_for_more()
+        writer.wait_for_more(self.logs)
         other.start()
         until(lambda: self.all_in_sync("emptied"), lambda: f"all are in sync again\n{self.logs()}")
 
@@ -123,7 +125,7 @@ class ThreeBrokers(unittest.TestCase):
         os.rename(os.path.join(broker.directory, "new"), data)
         broker.start()
         until(lambda: self.all_in_sync("emptied"), lambda: f"all are in sync with the new directory\n{self.logs()}")
-        self.check(writer, "emptied")
+        self.check(writer)
 
     def test_an_empty_data_directory_is_refused_while_the_former_one_has_the_last_copy_of_something(self):
         admin = AdminClient({"bootstrap.servers": self.cluster.bootstrap})

@@ -5,7 +5,7 @@ import time
 import unittest
 
 from tests.support.harness import WAIT_SECONDS_MAX, Cluster, skip, until
-from tests.support.number_writer import PARTITIONS
+from tests.support.history import PARTITIONS
 
 try:
     from confluent_kafka import Consumer, Producer, TopicPartition, OFFSET_BEGINNING
