@@ -52,7 +52,7 @@ def with_program(command: list[str], clock_ahead: float, told: Told, ended: thre
         process.kill()
 
 
-class Writer:
+class AckTimer:
     """Runs a client, and notes the first acknowledgement of a record that is sent after watch()."""
 
     def __init__(self, client: Client, bootstrap: str) -> None:
@@ -92,14 +92,14 @@ def one_failure(cluster: harness.Cluster, client: Client, victim: int, fault: st
     """The producer is new, so that it has no back-off left from an earlier failure."""
     with contextlib.ExitStack() as stack:
         survivors = {number: stack.enter_context(Connection(one.bootstrap)) for number, one in enumerate(cluster.brokers) if number != victim}
-        writer = stack.enter_context(contextlib.closing(Writer(client, cluster.bootstrap)))
+        timer = stack.enter_context(contextlib.closing(AckTimer(client, cluster.bootstrap)))
         request = produce_frame(TOPIC, batch([b"x" * 100], int(time.time() * 1000)), acks=-1)
         probe = frame("Metadata", 4, Topics=[{"Name": TOPIC}])
 
         def new_leaders() -> set[int]:
             return {partitions_in(decode_response("Metadata", 4, wire.ask_raw(probe)))[0].leader for wire in survivors.values()} & survivors.keys()
 
-        writer.wait()
+        timer.wait()
         time.sleep(delay)
         assert not new_leaders(), "the leader has changed before the failure"
         failed = time.monotonic()
@@ -108,10 +108,10 @@ def one_failure(cluster: harness.Cluster, client: Client, victim: int, fault: st
         else:
             cluster.brokers[victim].process.send_signal(signal.SIGSTOP)
             stack.callback(cluster.brokers[victim].process.send_signal, signal.SIGCONT)
-        writer.watch()
+        timer.watch()
         named = moment_of(new_leaders, "there is a new leader")
         served = moment_of(lambda: any(produced(survivors[one].ask_raw(request))[0] == 0 for one in new_leaders()), "it takes a record")
-        acknowledged = writer.wait()
+        acknowledged = timer.wait()
     return {f"{fault} to Metadata": named - failed, "Metadata to raw Produce": served - named, "raw Produce to producer": acknowledged - served,
             f"{fault} to producer": acknowledged - failed}
 

@@ -25,7 +25,7 @@ START_SECONDS_MAX = 240
 RECORDS_MAX = 200_000
 
 
-class Reader:
+class ConsumerProgram:
     """One client's consumer group. It may run several times, and keeps all values that it was given."""
 
     def __init__(self, test: MirrorTest, client: str, topic: str) -> None:
@@ -97,7 +97,7 @@ class Applications(MirrorTest):
     def test_no_record_is_lost_or_read_twice(self) -> None:
         for topic, partitions in {"words": PARTITIONS, "notes": PARTITIONS, **dict.fromkeys(Results.topics, 1)}.items():
             self.source.create(topic, partitions)
-        readers, load = [Reader(self, client, "words") for client in COMMANDS], Load()
+        readers, load = [ConsumerProgram(self, client, "words") for client in COMMANDS], Load()
         load.start(self.source)
         self.addCleanup(load.stops.set)
         for reader in readers:
@@ -147,7 +147,7 @@ class Applications(MirrorTest):
     def test_each_client_resumes_at_an_offset_of_a_high_leader_epoch(self) -> None:
         # The first topic is read before the promotion, and the second after it. In the third, the committed epoch has no records.
         topics = [self.source.create(f"{self.name}-{name}", [[1, 2]]) for name in ("early", "late", "empty")]
-        readers = [Reader(self, client, topic) for topic in topics for client in COMMANDS]
+        readers = [ConsumerProgram(self, client, topic) for topic in topics for client in COMMANDS]
         for topic in topics:
             self.source.write(topic, "a")
             for turn in range(50):

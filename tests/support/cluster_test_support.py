@@ -40,7 +40,7 @@ def ask_coordinator(call):
     return until(answer, "the coordinator accepts its role")
 
 
-class Reader:
+class Collector:
     """Collects the numbers of the records in each partition. A wrong value or an offset reset fails the test."""
 
     def __init__(self, consumer, topic):
@@ -132,7 +132,7 @@ class ClusterTest(unittest.TestCase):
         until(lambda: len(set(map(bool, topic.views()))) == 1, f"the brokers agree on whether {topic.name} exists")
         consumer = self.consumer({"bootstrap.servers": topic.bootstrap(), **(settings or {})})
         consumer.assign([TopicPartition(topic.name, partition, offset) for partition in topic.partitions])
-        return Reader(consumer, topic)
+        return Collector(consumer, topic)
 
     def assert_delivers(self, reader, numbers):
         for found in reader.finish():

@@ -5,7 +5,7 @@ import unittest
 
 from tests.tiering.tiered_test_support import TIERED, TieredTest  # This comes first, because it switches to the newer clients.
 
-from tests.support.cluster_test_support import Reader, value
+from tests.support.cluster_test_support import Collector, value
 from confluent_kafka import TopicPartition
 from tests.support.harness import KAFKA_TOOL, WAIT_SECONDS_MAX, need_kafka_tools, run, until
 from tests.support.secure import AUTHORIZER, Client, Keys, acl, add_listeners
@@ -45,7 +45,7 @@ class Reads(TieredTest):
         self.start()
         topic = self.history(300, placements=[[0]] * 3)
         for protocol, first in (("classic", 0), ("consumer", 77)):
-            reader = Reader(self.consumer({"auto.offset.reset": "earliest", "group.protocol": protocol}), topic)
+            reader = Collector(self.consumer({"auto.offset.reset": "earliest", "group.protocol": protocol}), topic)
             reader.consumer.subscribe([topic.name])
             reader.poll_to_end()
             reader.consumer.commit(offsets=[TopicPartition(topic.name, index, 77) for index in topic.partitions], asynchronous=False)

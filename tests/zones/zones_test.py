@@ -2,7 +2,7 @@
 
 import unittest
 
-from tests.support.cluster_test_support import ON_ONE_EACH, ON_THREE, QUIET, ClusterTest, Reader  # This comes first, because it switches to the newer clients.
+from tests.support.cluster_test_support import ON_ONE_EACH, ON_THREE, QUIET, ClusterTest, Collector  # This comes first, to switch to the newer clients.
 
 from tests.support.admin_wire import APPEND, BROKER, GROUP, Admin
 from confluent_kafka import ShareConsumer
@@ -55,10 +55,10 @@ class Zones(ClusterTest):
         self.start(3, offsets_topic_num_partitions=3, **QUICK_GROUPS, **CLIENTS_IN_RACK_1)
         (topic, size), (other, _) = self.filled("events", ON_THREE), self.filled("other", ON_THREE)
         quiet = Topic(self.brokers, "quiet", ON_THREE)
-        twins = [Reader(self.member(group, [quiet], client_id="twin"), quiet) for group in ("left", "right")]
-        readers = [Reader(self.member("classic", [topic]), topic),
-                   Reader(self.member("modern", [other], group_protocol="consumer"), other),  # It has the same client ID.
-                   Reader(self.member("near", [topic], client_id="near", client_rack="rack-1"), topic),
+        twins = [Collector(self.member(group, [quiet], client_id="twin"), quiet) for group in ("left", "right")]
+        readers = [Collector(self.member("classic", [topic]), topic),
+                   Collector(self.member("modern", [other], group_protocol="consumer"), other),  # It has the same client ID.
+                   Collector(self.member("near", [topic], client_id="near", client_rack="rack-1"), topic),
                    self.reader(topic, settings={"client.id": "loner"})]
         with Admin(self.broker.bootstrap) as admin:
             self.assertEqual(admin.alter(GROUP, "workers", {"share.auto.offset.reset": "earliest"}).code, 0)
@@ -84,7 +84,7 @@ class Zones(ClusterTest):
     def test_a_group_is_named_even_if_its_client_id_is_long(self):
         self.start(3, offsets_topic_num_partitions=3)
         topic, size = self.filled("events", [[0]])
-        Reader(self.member("verbose", [topic], client_id="x" * 1000), topic).poll_to_end()
+        Collector(self.member("verbose", [topic], client_id="x" * 1000), topic).poll_to_end()
         eventually(lambda: consumer_bytes(self.brokers) == size, "the bytes are counted")
         self.assertEqual(consumer_bytes(self.brokers, group="verbose"), size)
 
