@@ -12,7 +12,6 @@ import json
 import pathlib
 import re
 import shutil
-import struct
 import sys
 import tempfile
 import time
@@ -20,7 +19,7 @@ from collections.abc import Iterable, Iterator
 
 from tests.support.harness import BINARIES, TOP, Broker, free_ports, run, until, use_newer_clients
 from tests.upgrade.released_queue import check_share_group
-from tests.support.wire import API_VERSIONS, Wire
+from tests.support.messages import Connection
 
 use_newer_clients()
 
@@ -153,12 +152,11 @@ def record_names(names: pathlib.Path) -> None:
     metrics = broker.get("/metrics").splitlines()
     write("broker-metrics.txt", (line.removeprefix("# TYPE ") for line in metrics if line.startswith("# TYPE ")))
     write("broker-series.txt", (series_of(line) for line in metrics if line and line[0] != "#"))
-    with Wire(broker.bootstrap) as wire:
-        answer = wire.call(API_VERSIONS, 0, b"")
+    with Connection(broker.bootstrap) as connection:
+        served = connection.ask("ApiVersions", 0)["ApiKeys"]
     broker.remove()
     apis = {file.read_text().split()[1]: file.stem for file in TOP.glob("broker/protocol/schemas/*.schema")}
-    count = struct.unpack(">i", answer[2:6])[0]
-    write("apis.tsv", (f"{apis[str(key)]}\t{low}\t{high}" for key, low, high in struct.iter_unpack(">hhh", answer[6:6 + 6 * count])))
+    write("apis.tsv", (f"{apis[str(api['ApiKey'])]}\t{api['MinVersion']}\t{api['MaxVersion']}" for api in served))
 
 
 def main(arguments: list[str]) -> int:

@@ -5,7 +5,6 @@ The tests read tests/data/released, which has a folder for each released commit.
 
 import pathlib
 import re
-import struct
 import subprocess
 import tempfile
 import unittest
@@ -15,7 +14,7 @@ from typing import Any
 import yaml
 from confluent_kafka.admin import AdminClient, ConfigResource, NewTopic
 from tests.support.harness import BINARIES, NEWER_CLIENTS, NO_NEWER_CLIENTS, TOP, Broker, has_newer_clients, run
-from tests.support.wire import API_VERSIONS, Wire
+from tests.support.messages import Connection
 
 RELEASED = TOP / "tests/data/released"
 RELEASES = sorted(file.parent for file in RELEASED.glob("*/names"))
@@ -152,10 +151,8 @@ class Released(unittest.TestCase):
             for file, kind, name in (("properties", ConfigResource.Type.BROKER, "0"), ("topic-configs", ConfigResource.Type.TOPIC, "t")):
                 configs[file] = next(iter(admin.describe_configs([ConfigResource(kind, name)]).values())).result()
             metrics = broker.get("/metrics").splitlines()
-            with Wire(broker.bootstrap) as wire:
-                answer = wire.call(API_VERSIONS, 0, b"")
-            count = struct.unpack(">i", answer[2:6])[0]
-            apis = {key: (low, high) for key, low, high in struct.iter_unpack(">hhh", answer[6:6 + 6 * count])}
+            with Connection(broker.bootstrap) as connection:
+                apis = {api["ApiKey"]: (api["MinVersion"], api["MaxVersion"]) for api in connection.ask("ApiVersions", 0)["ApiKeys"]}
         finally:
             broker.stop()
             broker.remove()
