@@ -22,7 +22,7 @@ TESTS = [Test(name, command.split(), labels.split(), []) for name, labels, comma
     ("storage.week", "tests/storage long-storage", "python3 -m tests.storage.week_test -v"),
 )]
 FILES = {"broker/io/clock.h": "", "broker/storage/log/log.cc": "", "cli/topics/verbs.cc": "", "docs/guides/a.svg": "", "LICENSE": "",
-         "tests/storage/week_test.py": "", "tests/storage/disks.py": "", "tests/support/wire.py": "",
+         "tests/storage/week_test.py": "", "tests/storage/disks.py": "", "tests/support/harness.py": "",
          "broker/storage/log/log_test.cc": "TEST(Log, opens) {}\nTEST_P(\n    Codecs, a_batch_survives) {}\n"}
 
 
@@ -60,7 +60,7 @@ class Selection(unittest.TestCase):
     def test_a_word_without_tests_is_refused(self):
         for word in ("storag", "broker/storag", "broker/storage/gone.cc", "", "/", ".."):
             self.assertRaisesRegex(Refusal, "the features are storage", self.chosen, word)
-        for word in ("LICENSE", "tests/support/wire.py"):
+        for word in ("LICENSE", "tests/support/harness.py"):
             self.assertRaisesRegex(Refusal, "no test belongs to", self.chosen, word)
 
     def test_only_files_of_unit_tests_select_cases(self):
