@@ -18,6 +18,9 @@ execute_process(COMMAND ${CMAKE_SOURCE_DIR}/tests/own-network RESULT_VARIABLE mi
 # LOW_PRIORITY  the test only computes, and uses the time for which other tests wait
 function(millrace_test name timeout)
   cmake_parse_arguments(PARSE_ARGV 2 ARG "OWN_NETWORK;LOW_PRIORITY" "" "COMMAND;NEEDS;ENV;LOCKS;FIXTURES;PROPERTIES")
+  if(NOT ARG_UNPARSED_ARGUMENTS)
+    message(FATAL_ERROR "The test ${name} has no lane. Its labels must come before the first keyword.")
+  endif()
   list(POP_FRONT ARG_COMMAND program)
   if(TARGET ${program})
     list(APPEND ARG_NEEDS ${program})
