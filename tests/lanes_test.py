@@ -6,7 +6,7 @@ import unittest
 from pathlib import Path, PurePosixPath
 
 from tests.lanes import GATE, PARTS, QUICK
-from tests.selection import read_tests
+from tests.selection import read_tests, select
 
 TOP = Path(__file__).resolve().parents[1]
 TESTS = read_tests(Path(os.environ.get("MILLRACE_BUILD", TOP / "build/dev")))
@@ -42,6 +42,9 @@ class Lanes(unittest.TestCase):
             if str(file.relative_to(folder)) not in listed or str(folder.relative_to(TOP)) not in names:
                 missing.append(str(file.relative_to(TOP)))
         self.assertEqual(missing, [], "These files are in no lane. Add each to TESTS in the CMakeLists.txt of its folder.")
+
+    def test_each_test_is_selected_by_its_name(self):
+        self.assertEqual([test.name for test in TESTS if test not in select(TESTS, TOP, test.name)], [])
 
     def test_each_registered_test_has_a_lane(self):
         self.assertEqual([test.name for test in TESTS if not {*LANES, "setup"}.intersection(test.labels)], [], f"The lanes are {sorted(LANES)}.")

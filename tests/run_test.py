@@ -13,13 +13,14 @@ TESTS = [Test(name, command.split(), labels.split(), []) for name, labels, comma
     ("broker/io", "broker/io quick unit", ""),
     ("broker/io/sim", "broker/io/sim quick unit", ""),
     ("broker/storage", "broker/storage quick unit", ""),
-    ("layering.broker/storage", "broker/storage quick", ""),
+    ("layering.broker/storage", "broker/storage quick", "python3 cmake/check_layering.py broker/storage broker/io"),
     ("replay.batch_fuzz", "broker/storage gate", ""),
     ("cli/app", "cli/app cli/topics quick unit", ""),
     ("tidy", "tests docs quick", ""),
     ("storage.crash", "tests/storage quick gate", "python3 -m tests.storage.crash_test -v"),
     ("storage.trash", "tests/storage gate", "python3 -m tests.storage.trash_test -v"),
     ("storage.week", "tests/storage long-storage", "python3 -m tests.storage.week_test -v"),
+    ("years.all", "tests/years long-years", ""),
 )]
 FILES = {"broker/io/clock.h": "", "broker/storage/log/log.cc": "", "cli/topics/verbs.cc": "", "docs/guides/a.svg": "", "LICENSE": "",
          "tests/storage/week_test.py": "", "tests/storage/disks.py": "", "tests/support/harness.py": "",
@@ -60,6 +61,7 @@ class Selection(unittest.TestCase):
     def test_a_word_without_tests_is_refused(self):
         for word in ("storag", "broker/storag", "broker/storage/gone.cc", "", "/", ".."):
             self.assertRaisesRegex(Refusal, "the features are storage", self.chosen, word)
+        self.assertRaisesRegex(Refusal, "only in the long lane; name one of them: years.all", self.chosen, "years")
         for word in ("LICENSE", "tests/support/harness.py"):
             self.assertRaisesRegex(Refusal, "no test belongs to", self.chosen, word)
 

@@ -25,8 +25,8 @@ class Test:
     required_files: list[str]
 
     def runs(self, file: PurePosixPath) -> bool:
-        """Tells whether the command names this file, which is a path from the top."""
-        return str(file) in self.command or (file.suffix == ".py" and ".".join(file.with_suffix("").parts) in self.command)
+        """Tells whether the command names this Python file, which is a path from the top."""
+        return file.suffix == ".py" and (str(file) in self.command or ".".join(file.with_suffix("").parts) in self.command)
 
     def is_under(self, folder: PurePosixPath) -> bool:
         return any(PurePosixPath(label).is_relative_to(folder) for label in self.labels)
@@ -68,6 +68,8 @@ def select(tests: list[Test], top: Path, word: str) -> list[Test]:
         found += [test for tree in TREES for test in of_folder(tests, PurePosixPath(tree, word))]
     if found := found or [test for test in tests if test.name == word]:
         return found
+    if long := [test.name for test in tests if {f"tests/{word}", word.rstrip("/")}.intersection(test.labels)]:
+        raise Refusal(f"{word} has tests only in the long lane; name one of them: {', '.join(long)}")
     features = sorted({label.split("/")[1] for test in tests for label in test.labels if label.startswith("tests/")})
     if is_path:
         raise Refusal(f"no test belongs to {word} alone; tests/README.md says what to run for it")
