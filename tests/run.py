@@ -17,6 +17,7 @@ from tests.selection import PRODUCT, Refusal, Test, gtest_filter, read_tests, se
 TOP = Path(__file__).resolve().parents[1]
 PRESETS = {"--release": "release", "--asan": "asan", "--tsan": "tsan"}
 COMPILERS = {"dev": ["dev"], "fuzz": ["build", "check"]}  # the sets of packages for presets that do not use GCC
+OPTION_WITH_VALUE = re.compile(r"-([EIjLOR]|LE|F[ACS])|--[\w-]*(regex|exclude|fixture|junit|log|parallel|repeat|timeout)[\w-]*")  # of ctest
 TEST_USAGE = """usage: ./dev test [--release | --asan | --tsan] [WHAT...] [ARGUMENT_OF_CTEST...]
        ./dev test --all | --slow [ARGUMENT_OF_CTEST...]
 
@@ -70,6 +71,12 @@ def run(lane: Lane, words: list[str], arguments: list[str], forbids_skips: bool)
     return report.run(str(folder), ["-j", str(slots), *arguments], forbids_skips)
 
 
+def run_all_cases() -> None:
+    """A lane must not pass with some of its cases, whatever the caller has set."""
+    for name in [name for name in os.environ if name.startswith("GTEST_") or name == "MILLRACE_SAMPLE"]:
+        del os.environ[name]
+
+
 def run_tests(arguments: list[str]) -> int:
     if {"-h", "--help"}.intersection(arguments):
         print(TEST_USAGE)
@@ -80,11 +87,20 @@ def run_tests(arguments: list[str]) -> int:
     if options[1:] or (words and options and options[0] not in PRESETS):
         raise Refusal(f"these arguments cannot be combined: {' '.join(options + words)}; see ./dev test --help")
     is_ci, for_ctest = os.environ.get("CI") == "true", arguments[len(words):]
+    if words and {"-R", "--tests-regex"}.intersection(for_ctest):
+        raise Refusal(f"-R cannot be combined with {words[0]}")
+    for option, word in itertools.pairwise(for_ctest):
+        if not word.startswith("-") and not OPTION_WITH_VALUE.fullmatch(option):
+            raise Refusal(f"{word} must come before the options of ctest")
     if not options and not is_ci and os.environ.setdefault("MILLRACE_SAMPLE", "1") == "1":
         print("The longest tests try a sample of their seeds and cases. Set MILLRACE_SAMPLE=0 to try all of them, as CI does.", flush=True)
     else:
         os.environ.pop("MILLRACE_SAMPLE", None)
+    if options in (["--all"], ["--slow"]):
+        run_all_cases()
     if options == ["--all"]:
+        if {"-R", "-L"}.intersection(for_ctest):
+            raise Refusal("--all runs the whole gate; to run a part of it, name that part, as ./dev test --help explains")
         return run(QUICK, [], for_ctest, is_ci) or run(GATE, [], for_ctest, is_ci)
     if options == ["--slow"]:
         return run(GATE, [], for_ctest, is_ci)
@@ -104,8 +120,7 @@ def run_long(names: list[str]) -> int:
         return 0
     if unknown := [name for name in names if name not in parts]:
         raise Refusal(f"the long lane has no part {unknown[0]}; choose from {', '.join(parts)}")
-    for name in [name for name in os.environ if name.startswith("GTEST_") or name == "MILLRACE_SAMPLE"]:
-        del os.environ[name]  # A part must not pass with some of its cases.
+    run_all_cases()
     rows, failed = [], False
     for name in names or parts:
         print(f"==== {name}: {parts[name].what}", flush=True)
