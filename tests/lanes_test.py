@@ -12,6 +12,7 @@ TOP = Path(__file__).resolve().parents[1]
 TESTS = read_tests(Path(os.environ.get("MILLRACE_BUILD", TOP / "build/dev")))
 # A part that repeats tests of another lane in another build does not count as their lane.
 LANES = {QUICK.label, GATE.label, *(part.label for part in PARTS if part.label == f"long-{part.name}")}
+PYTHON_TEST = r"_tests?\.py$|^test_.*\.py$"
 NO_SOURCES = {".git", "build", "node_modules", "millrace-data", "millrace-local"}
 
 
@@ -24,13 +25,13 @@ def files(pattern):
 class Lanes(unittest.TestCase):
     def test_each_python_test_runs_as_a_whole(self):
         whole = [test for test in TESTS if test.command and re.search(r"^-v$|_test\.py$", test.command[-1])]
-        found = [PurePosixPath(file.relative_to(TOP)) for file in files(r"_test\.py$|^test_.*\.py$")]
+        found = [PurePosixPath(file.relative_to(TOP)) for file in files(PYTHON_TEST)]
         self.assertIn(PurePosixPath("tests/lanes_test.py"), found)
         self.assertEqual([str(file) for file in found if not any(test.runs(file) for test in whole)], [],
                          "These files are in no lane. Add each to the CMakeLists.txt of its folder, as tests/README.md describes.")
 
     def test_each_python_test_starts_its_cases(self):
-        self.assertEqual([str(file) for file in files(r"_test\.py$") if not re.search(r"^ *(unittest\.)?main\(", file.read_text(), re.MULTILINE)], [],
+        self.assertEqual([str(file) for file in files(PYTHON_TEST) if not re.search(r"^ *(unittest\.)?main\(", file.read_text(), re.MULTILINE)], [],
                          "These files would pass without running a case. End each with unittest.main().")
 
     def test_each_cpp_test_is_in_the_program_of_its_folder(self):
@@ -42,6 +43,10 @@ class Lanes(unittest.TestCase):
             if str(file.relative_to(folder)) not in listed or str(folder.relative_to(TOP)) not in names:
                 missing.append(str(file.relative_to(TOP)))
         self.assertEqual(missing, [], "These files are in no lane. Add each to TESTS in the CMakeLists.txt of its folder.")
+
+    def test_there_is_no_test_in_a_language_that_no_lane_runs(self):
+        self.assertEqual([str(file) for file in files(r"(_test|\.test|\.spec|Test)\.(go|m?js|ts|java|sh)$")], [],
+                         "Start each from a Python test, and give it a name without the word test.")
 
     def test_each_test_is_selected_by_its_name(self):
         self.assertEqual([test.name for test in TESTS if test not in select(TESTS, TOP, test.name)], [])

@@ -21,6 +21,7 @@ OUTPUT_BYTES_MAX = 64 << 20  # of one test; ctest cuts longer output
 # The first form is that of our own scripts and unit tests. The second is that of `unittest -v`.
 SKIP = re.compile(r"""SKIPPED: (.*)|(?:^|\.\.\. )skipped ['"](.*)['"]$""", re.MULTILINE)
 SKIPPED_CASES = re.compile(r"^OK \(.*\bskipped=\d+", re.MULTILINE)
+NO_CASE = re.compile(r"^Ran 0 tests|^\[=+\] 0 tests from", re.MULTILINE)  # Python 3.11 and GoogleTest count that as a success.
 CUT = "since it exceeds the threshold of"
 PROGRESS = re.compile(r" *\d+/\d+ Test | +Start +\d+: ")
 SUMMARY = re.compile(r"\d+% tests passed")
@@ -36,6 +37,8 @@ class Test:
 def skips_of(case: ElementTree.Element) -> list[str]:
     output = case.findtext("system-out", "")
     reasons = [found[1] or found[2] or "no reason" for found in SKIP.finditer(output)]
+    if NO_CASE.search(output):
+        reasons.append("it ran no case")
     if CUT in output:
         reasons.append("its output is too long to be searched for skips")
     if not reasons and (case.get("status") in ("notrun", "disabled") or SKIPPED_CASES.search(output)):

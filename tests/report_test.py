@@ -46,6 +46,8 @@ class Report(unittest.TestCase):
 
     def test_each_kind_of_skip_fails_the_run_in_ci(self):
         for program, reason in (("print('SKIPPED: no disk'); exit(77)", "no disk"),
+                                ("print('Ran 0 tests in 0.000s')", "it ran no case"),
+                                ("print('[==========] 0 tests from 0 test suites ran.')", "it ran no case"),
                                 ("exit(77)", "it did not run completely"),
                                 ("print('x' * 500_000); print('SKIPPED: no disk')", "no disk"),
                                 ("import os; os.write(1, b'\\xff\\x1b\\x00\\nSKIPPED: no disk\\n')", "no disk"),

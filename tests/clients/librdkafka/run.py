@@ -210,15 +210,19 @@ def run_all(chosen, waits, also_waiting, kafka, quick):
         results.append(result)
         print(f"{result.name:50} {result.state:8} {result.seconds:8.1f} {result.what}", flush=True)
 
+    def skip_test(test, reason):
+        results.append(Result(test.name, "SKIPPED", 0, reason))
+        print(f"SKIPPED: {test.name}: {reason}", flush=True)  # tests/report.py reads these lines
+
     for kind in dict.fromkeys(t.brokers for t in chosen):
         with Brokers(*kind) as brokers:
             runner, stale = Runner(brokers, kafka, quick), needless(waits, brokers.bootstrap)
             for test in (t for t in chosen if t.brokers == kind):
                 wait = waits.get(test.name)
                 if test.name in NEED_KAFKA_TOOLS and not kafka:
-                    add(Result(test.name, "SKIPPED", 0, "Apache Kafka's tools are not here"))
+                    skip_test(test, "Apache Kafka's tools are not here")
                 elif brokers.protection.missing:
-                    add(Result(test.name, "SKIPPED", 0, brokers.protection.missing))
+                    skip_test(test, brokers.protection.missing)
                 elif not wait or also_waiting:
                     add(runner.run(test, ALL_OF.get(test.name)))
                 else:
