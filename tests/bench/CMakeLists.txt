@@ -1,11 +1,11 @@
 # The load programs of ./dev bench; bench.py runs them and prints.
-add_executable(load load.cc)
+add_executable(load EXCLUDE_FROM_ALL load.cc)
 target_link_libraries(load PRIVATE rdkafka)
 # rd_kafka_producev()'s macros are statement expressions.
 target_compile_options(load PRIVATE $<$<CXX_COMPILER_ID:Clang>:-Wno-gnu-statement-expression>)
-add_executable(paced paced.cc)
+add_executable(paced EXCLUDE_FROM_ALL paced.cc)
 target_link_libraries(paced PRIVATE rdkafka)
-add_executable(transfer transfer.cc)
+add_executable(transfer EXCLUDE_FROM_ALL transfer.cc)
 target_link_libraries(transfer PRIVATE rdkafka)
 set_target_properties(load paced transfer PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 
@@ -37,6 +37,7 @@ add_executable(http_floor EXCLUDE_FROM_ALL http_floor.cc)
 target_link_libraries(http_floor PRIVATE broker_http_server broker_io_posix)
 set_target_properties(http_floor PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 
+set(programs load paced transfer requests floor floor_uring share_load delay_line planner_bench)
+add_custom_target(benchmarks DEPENDS ${programs} http_floor)
 # The benchmarks assert nothing, so this test only keeps their programs and modules from going stale.
-millrace_test(bench.programs 60 gate COMMAND ${DEBIAN_PYTHON} -B -m tests.bench.bench --help
-  NEEDS load paced transfer requests floor floor_uring share_load delay_line planner_bench)
+millrace_test(bench.programs 60 gate COMMAND ${DEBIAN_PYTHON} -B -m tests.bench.bench --help NEEDS ${programs})

@@ -1,4 +1,4 @@
-add_executable(roundtrip roundtrip.cc)
+add_executable(roundtrip EXCLUDE_FROM_ALL roundtrip.cc)
 target_link_libraries(roundtrip PRIVATE rdkafka)
 # rd_kafka_producev()'s macros are statement expressions.
 target_compile_options(roundtrip PRIVATE ${millrace_hot_options} $<$<CXX_COMPILER_ID:Clang>:-Wno-gnu-statement-expression>)

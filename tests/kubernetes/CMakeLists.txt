@@ -1,6 +1,6 @@
 # Clusters on real Kubernetes, whichever KUBECONFIG names.
 foreach(images millrace connect dying old)
-  millrace_test(images.${images} 3600 setup COMMAND ${DEBIAN_PYTHON} -B -m tests.kubernetes.images ${images} NEEDS millrace millrace-broker)
+  millrace_test(images.${images} 3600 setup COMMAND ${DEBIAN_PYTHON} -B -m tests.kubernetes.images ${images})
   set_tests_properties(images.${images} PROPERTIES FIXTURES_SETUP images.${images})
 endforeach()
 set_tests_properties(images.connect images.dying images.old PROPERTIES FIXTURES_REQUIRED images.millrace)  # They share its base image.

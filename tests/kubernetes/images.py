@@ -3,8 +3,8 @@
 
 usage: python3 -m tests.kubernetes.images millrace | connect | dying | old
 
-MILLRACE_TEST_LOAD_IMAGE is a command that loads the archive in its last argument into all nodes. Without it, nothing is
-built, and the nodes and the engine must have the images already.
+MILLRACE_TEST_LOAD_IMAGE is a command that loads the archive in its last argument into all nodes. Without it, the nodes
+must have the images already. With MILLRACE_TEST_IMAGE, Millrace's own image is neither built nor loaded.
 """
 
 import json
@@ -36,13 +36,22 @@ def await_report(image: str) -> None:
     until(is_reported, f"all nodes report the image {image}", REPORT_SECONDS_MAX, pause_seconds=2)
 
 
+def provide_millrace(load: list[str]) -> None:
+    if shutil.which("docker") and subprocess.run(["docker", "version"], capture_output=True, check=False).returncode == 0:
+        loaders = [["docker", "load", "--quiet", "-i"], load]
+    else:
+        loaders = [load]
+    if any(loaders) and not os.environ.get("MILLRACE_TEST_IMAGE"):
+        run("./dev", "image")
+        for loader in filter(None, loaders):
+            run(*loader, TOP / "build/millrace-image.tar")
+
+
 def provide(images: str, load: list[str]) -> None:
     if images == "millrace":
-        archive = TOP / "build/millrace-image.tar"
-        run("./dev", "image")
-        run(*load, archive)
-        if shutil.which("docker") and subprocess.run(["docker", "version"], capture_output=True, check=False).returncode == 0:
-            run("docker", "load", "--quiet", "-i", archive)
+        provide_millrace(load)
+    elif not load:
+        print("MILLRACE_TEST_LOAD_IMAGE is not set, so the tests use the images that the nodes have.")
     elif images == "connect":
         connect_images.main()
         for archive in sorted(connect_images.ARCHIVES.glob("*.tar")):
@@ -60,7 +69,4 @@ def provide(images: str, load: list[str]) -> None:
 if __name__ == "__main__":
     if sys.argv[1:] not in (["millrace"], ["connect"], ["dying"], ["old"]):
         sys.exit(__doc__)
-    if command := os.environ.get("MILLRACE_TEST_LOAD_IMAGE"):
-        provide(sys.argv[1], shlex.split(command))
-    else:
-        print("MILLRACE_TEST_LOAD_IMAGE is not set, so the tests use the images that are there.")
+    provide(sys.argv[1], shlex.split(os.environ.get("MILLRACE_TEST_LOAD_IMAGE", "")))

@@ -9,6 +9,7 @@ import unittest
 from tests.kubernetes.kubectl import IMAGE, RESOURCES, TOP, apply, condition, get, install_operator, kubectl, power, run, until
 
 from tests.support import history
+from tests.support.harness import BINARIES
 from confluent_kafka.admin import AdminClient, ConfigResource
 
 READY_SECONDS_MAX = 120
@@ -341,7 +342,7 @@ class Lifecycle(unittest.TestCase):
 
     def test_the_command_line_tells_what_the_operator_does(self):
         """Uses the `millrace` of this checkout with the tests' kubeconfig."""
-        program = TOP / "build/release/bin/millrace"
+        program = BINARIES / "millrace"
         if not program.exists():
             self.skipTest(f"{program} is not built")
 

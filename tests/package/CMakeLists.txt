@@ -1,2 +1,2 @@
-# The packages of `./dev package`, made from this build and installed in a bare Debian system.
-python_test(package 1200 long-packages)
+# The packages of `./dev package`, installed in a bare Debian system.
+python_test(package 2400 long-packages NO_PROGRAMS)

@@ -40,7 +40,7 @@ def setUpModule():
     global packages
     packages = pathlib.Path(os.environ.get("MILLRACE_PACKAGES", TOP / "build/packages"))
     if "MILLRACE_PACKAGES" not in os.environ:
-        subprocess.run([TOP / "deploy/package/make"], check=True, stdout=subprocess.DEVNULL)
+        subprocess.run([TOP / "dev", "package"], check=True, stdout=subprocess.DEVNULL)
 
 
 def the_file(pattern):
