@@ -15,10 +15,12 @@ class Lane:
     # How many tests run at once, beyond one for each core. It is high where the tests mostly wait.
     extra_slots: int = 0
     needs_kubernetes: bool = False
+    # The release that GitHub runs it on. Debian 13 has Node.js 20 and a current Docker client.
+    debian: int = 12
 
 
-def part(name: str, what: str, needs_kubernetes: bool = False) -> Lane:
-    return Lane(name, what, f"long-{name}", needs_kubernetes=needs_kubernetes)
+def part(name: str, what: str, needs_kubernetes: bool = False, needs_node: bool = False) -> Lane:
+    return Lane(name, what, f"long-{name}", needs_kubernetes=needs_kubernetes, debian=13 if needs_kubernetes or needs_node else 12)
 
 
 QUICK = Lane("quick", "the unit tests, and smoke tests with real clients", "quick", "dev", extra_slots=3)
@@ -38,11 +40,11 @@ PARTS = (
     part("simulation", "more simulated clusters"),
     *(part(f"mutants-{share}", f"share {share} of the known bugs that the simulation must find") for share in range(1, MUTANT_SHARES + 1)),
     part("kafka", "the comparison with Apache Kafka, Debezium, Streams, Java's logins, and an upgrade that turns on security"),
-    part("clients", "further releases of the clients"),
+    part("clients", "further releases of the clients", needs_node=True),
     part("librdkafka", "librdkafka's own tests, which need Debian 12"),
-    part("queues", "share groups with the tests and tools of Java, librdkafka and franz-go"),
+    part("queues", "share groups with the tests and tools of Java, librdkafka and franz-go", needs_node=True),
     part("mirrors", "mirrors of Apache Kafka and of Millrace, and switches under faults"),
-    part("schemas", "the registry with other software, and under faults"),
+    part("schemas", "the registry with other software, and under faults", needs_node=True),
     part("steady", "throttled and paused brokers, of which none may be fenced"),
     part("packages", "the packages on a bare system, and the image under Testcontainers", needs_kubernetes=True),
     part("drills", "bad changes, a drain, the loss of a zone and a rollback", needs_kubernetes=True),

@@ -34,6 +34,6 @@ jobs:
       - uses: ./.github/actions/dev
         with:
           command: ./dev long ${{ matrix.part.name }}
-          debian: 12
+          debian: ${{ matrix.part.debian }}
           kubernetes: ${{ matrix.part.needs_kubernetes }}
-          cache: long-${{ matrix.part.preset }}
+          cache: long-${{ matrix.part.name }}

@@ -4,7 +4,7 @@ inputs:
   command: {description: The command, required: true}
   debian: {description: The release of Debian, default: "13"}
   kubernetes: {description: Whether the command needs a Kubernetes cluster, default: "false"}
-  cache: {description: "The name of the compiler cache. Commands that compile the same code should share one.", required: true}
+  cache: {description: "The name of the compiler cache. A new one starts from the cache gcc, which has the release build.", required: true}
 runs:
   using: composite
   steps:
@@ -14,7 +14,7 @@ runs:
         key: ccache-${{ runner.arch }}-${{ inputs.debian }}-${{ inputs.cache }}-${{ github.sha }}
         restore-keys: |
           ccache-${{ runner.arch }}-${{ inputs.debian }}-${{ inputs.cache }}-
-          ccache-${{ runner.arch }}-${{ inputs.debian }}-gate-
+          ccache-${{ runner.arch }}-${{ inputs.debian }}-gcc-
     - shell: bash
       env:
         COMMAND: ${{ inputs.command }}
