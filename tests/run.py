@@ -60,11 +60,13 @@ def run(lane: Lane, words: list[str], arguments: list[str], forbids_skips: bool)
             arguments = ["-R", f"^({'|'.join(map(re.escape, names))})$", *arguments]
         else:
             arguments = ["-L", f"^{lane.label}$", *arguments]
-        if not {"-N", "--show-only"}.intersection(arguments):
-            tests = read_tests(folder, *arguments)
-            if packages := packages_for(tests):
-                subprocess.run(["cmake/install-packages", *packages], check=True)
-            build(folder, tests)
+        tests = read_tests(folder, *(word for word in arguments if word != "-N"))
+        if "-N" in arguments:  # ctest itself would complain of each program that is not built.
+            print(*(test.name for test in tests), sep="\n")
+            return 0
+        if packages := packages_for(tests):
+            subprocess.run(["cmake/install-packages", *packages], check=True)
+        build(folder, tests)
     except subprocess.CalledProcessError as failure:
         return failure.returncode  # The command has printed the cause.
     slots = int(os.environ.get("CMAKE_BUILD_PARALLEL_LEVEL") or len(os.sched_getaffinity(0))) + lane.extra_slots
