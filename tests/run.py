@@ -29,7 +29,8 @@ Without WHAT, it runs the unit tests and a few smoke tests. WHAT is one of these
   storage.crash                      one test of any lane, by its name or its file
 
 The first options choose another build than the development build. --all runs the gate: the quick tests, and then the
-tests across processes and the linters on the release build. --slow runs only that second half."""
+tests across processes and the linters on the release build. --slow runs only that second half.
+-N only lists the tests, and --build-only only builds their programs."""
 
 
 def packages_for(tests: list[Test]) -> list[str]:
@@ -60,13 +61,15 @@ def run(lane: Lane, words: list[str], arguments: list[str], forbids_skips: bool)
             arguments = ["-R", f"^({'|'.join(map(re.escape, names))})$", *arguments]
         else:
             arguments = ["-L", f"^{lane.label}$", *arguments]
-        tests = read_tests(folder, *(word for word in arguments if word != "-N"))
+        tests = read_tests(folder, *(word for word in arguments if word not in ("-N", "--build-only")))
         if "-N" in arguments:  # ctest itself would complain of each program that is not built.
             print(*(test.name for test in tests), sep="\n")
             return 0
         if packages := packages_for(tests):
             subprocess.run(["cmake/install-packages", *packages], check=True)
         build(folder, tests)
+        if "--build-only" in arguments:
+            return 0
     except subprocess.CalledProcessError as failure:
         return failure.returncode  # The command has printed the cause.
     slots = int(os.environ.get("CMAKE_BUILD_PARALLEL_LEVEL") or len(os.sched_getaffinity(0))) + lane.extra_slots
