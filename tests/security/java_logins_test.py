@@ -9,7 +9,7 @@ from tests.clients.logins import Logins
 from tests.support.secure import FILES, Client, acl, new_file
 
 HERE = pathlib.Path(__file__).parent
-LIBRARIES = class_path(HERE / "connect")  # they include the client, and jose4j, which it needs for tokens
+LIBRARIES = class_path(HERE.parent / "connect/debezium")  # they include the client, and jose4j, which it needs for tokens
 NO_LOG = "-Dorg.slf4j.simpleLogger.defaultLogLevel=off"  # only an exception that reaches the application counts
 
 

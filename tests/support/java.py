@@ -29,10 +29,10 @@ def class_path(folder: pathlib.Path, into: pathlib.Path | None = None) -> str:
     need("javac", "default-jdk-headless")
     need("mvn", "maven")
     pom, into = folder / "pom.xml", into or TOP / "build" / folder.name
-    done = into / pom.name
+    done, wanted = into / pom.name, pom.read_bytes()  # A missing file is an error, and no reason to skip.
 
     def is_current() -> bool:
-        return done.exists() and done.read_bytes() == pom.read_bytes()
+        return done.exists() and done.read_bytes() == wanted
 
     if is_current():
         return f"{into}/*"
