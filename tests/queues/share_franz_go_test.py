@@ -10,7 +10,8 @@ from tests.support.harness import TOP, Broker, Cluster, show, skip
 
 PROGRAM = TOP / "build/franz-go-tests"
 TESTS = {"TestShareGroup", "TestShareGroupETL", "TestShareGroupAckOnClose", "TestShareGroupOffsetsAdmin", "TestConsumeRegexShareSkipsInternal"}
-PROPERTIES = {"group_share_min_record_lock_duration_ms": 1000}
+# TestShareGroupETL expects every record at its end. Its own consumers can release one record five times, which is the default limit.
+PROPERTIES = {"group_share_min_record_lock_duration_ms": 1000, "group_share_delivery_count_limit": 10}
 SECONDS_MAX = 600
 OUTPUT_END = 8000  # characters
 
@@ -23,6 +24,8 @@ class FranzGo(unittest.TestCase):
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         passed = set(re.findall(r"^--- PASS: (\w+)", done.stdout, re.M))
         if done.returncode != 0 or passed != TESTS:
+            metrics = "".join(broker.get("/metrics") for broker in getattr(brokers, "brokers", [brokers]))
+            show("\n".join(re.findall(r"^millrace_share_records_total.*", metrics, re.M)))
             self.fail(f"{sorted(TESTS - passed)} did not pass {show(done.stdout[-OUTPUT_END:])}")
 
     def test_one_broker(self):
