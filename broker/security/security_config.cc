@@ -82,7 +82,8 @@ constexpr std::array kKeys{
            "Time in milliseconds after which a client with SASL must log in again. 0 means never. A session also ends "
            "with its token."),
     number("connection.failed.authentication.delay.ms", "100", 0,
-           "Time in milliseconds before the broker answers a failed login."),
+           "Time in milliseconds before the broker answers a failed login, or closes a connection after a failed "
+           "TLS handshake."),
     number("millrace.login.timeout.ms", "15000", 100,
            "Time in milliseconds that a new connection has for the TLS handshake and for its login."),
     number("millrace.login.failures.per.second", "100", 0,

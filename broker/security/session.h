@@ -37,6 +37,7 @@ class Session final : public server::Login, public std::enable_shared_from_this<
   bool has_failed() const override { return state_ == State::failed; }
   Status check_credentials() override;
   void note_failure(const std::string& why) override { record_failure(why, {}); }
+  Duration failure_delay() const override { return guard_.settings().failure_delay; }
   void note_end() override;
   const std::vector<std::string>& mechanisms() const override { return guard_.settings().mechanisms; }
   server::LoginAnswer handshake(const std::string& mechanism, bool has_raw_tokens) override;

@@ -141,7 +141,7 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
   int64_t admitted_bytes_ = 0;          // charged for the current frame
   bool may_exceed_ = false;             // for the current frame; see Slot::may_exceed
   std::optional<CloseReason> ends_as_;  // set when reading has ended: the reason for closing after the last reply
-  bool held_ = false;                   // a request that must not be overtaken is waiting
+  bool held_ = false;                   // a request that must not be overtaken is waiting, or TLS has failed
   TimePoint no_hold_until_{};
   TimePoint muted_until_{};
   io::TimerId mute_timer_ = 0;

@@ -48,7 +48,15 @@ void Connection::fail_to_read(const Error& why) {
     return close(why.code == Errc::connection_closed ? CloseReason::peer : CloseReason::error);
   }
   info_->login->note_failure(why.context);
-  close(CloseReason::authentication, why.context);
+  if (login_timer_ == 0 || first_slot_ != slots_.size()) return close(CloseReason::authentication, why.context);
+  // With TLS 1.3, a client sends requests before it learns that its certificate is refused. A closed socket would
+  // answer them with a reset, and the client would fail at its next write instead of reading the alert.
+  held_ = true;
+  reactor_.loop().cancel(login_timer_);
+  login_timer_ = reactor_.loop().run_after(info_->login->failure_delay(), [this, detail = why.context] {
+    login_timer_ = 0;
+    close(CloseReason::authentication, detail);
+  });
 }
 
 }  // namespace millrace::server

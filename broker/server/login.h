@@ -44,6 +44,8 @@ class Login {
   virtual Status check_credentials() = 0;
   // Counts and records a failure that the connection has detected.
   virtual void note_failure(const std::string& why) = 0;
+  // The time for which a connection stays open after its login has failed.
+  virtual Duration failure_delay() const = 0;
   // Call before the stream closes. A TLS handshake that has led to no login counts against the client's address.
   virtual void note_end() = 0;
 

@@ -298,6 +298,16 @@ class Certificates(SecureTest):
         self.audit(event="login_failed", detail="revoked")
         self.audit(event="login_failed", detail="expired")
 
+    def test_a_client_that_sends_requests_before_it_reads_learns_that_its_certificate_is_refused(self):
+        self.start({"connection.failed.authentication.delay.ms": "5000"})
+        client = self.connect("MUTUAL", Keys("/O=shop/CN=anna", Keys("/CN=authority")))  # TLS 1.3 lets its handshake succeed.
+        self.audit(event="login_failed", detail="certificate is refused")
+        self.admin.ask("ApiVersions", 0)
+        for _ in range(3):
+            client.socket.sendall(b"request")
+        self.assertRaisesRegex(ssl.SSLError, "alert", client.socket.recv, 1)
+        self.assertEqual(socket.socket.recv(client.socket, 1), b"", "the broker closes the connection")
+
     def test_weak_ciphers_are_refused(self):
         def only(ciphers):
             def adjust(context):
