@@ -51,7 +51,7 @@ def configure(top: Path, preset: str, *targets: str) -> Path:
     cmake = system_tool("cmake")
     output_of(top, cmake, "--preset", preset)
     for target in targets:
-        output_of(top, cmake, "--build", "--preset", preset, "--target", target)
+        output_of(top, cmake, "--build", "--preset", preset, "--target", target, "--", "--quiet", "-k", "0")
     return top / "build" / preset
 
 

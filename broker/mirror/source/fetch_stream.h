@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "broker/base/strong_id.h"
 #include "broker/kafka_client/async_connection.h"
 #include "broker/protocol/messages/fetch.h"
 
