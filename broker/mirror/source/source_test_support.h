@@ -10,6 +10,7 @@
 #include "broker/protocol/frame.h"
 #include "broker/protocol/messages/api_versions.h"
 #include "broker/protocol/messages/metadata.h"
+#include "broker/protocol/writer.h"
 
 namespace millrace::mirror {
 

@@ -2,6 +2,7 @@
 
 #include <optional>
 
+#include "broker/kafka_client/client.h"
 #include "operator/controller/reconcile/mirror_memory.h"
 #include "operator/plan/mirrors/mirror_report.h"
 
