@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""librdkafka's own tests, unmodified, against three brokers.
+"""librdkafka's own tests against three brokers. source.py corrects one line of them, which makes a test crash.
 
 Every numbered test that needs a broker is run by itself with a time limit, in the scenario it is written for: "default" (topics are
 created on first use) or "noautocreate". Tests that wait for an API which the brokers do not have are in waiting.txt and are run only when
