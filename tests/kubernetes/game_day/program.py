@@ -32,8 +32,7 @@ def deal(dice: random.Random, lanes: list[list[Act]]) -> list[list[Act]]:
 
 def rounds_of(dice: random.Random, seconds: float, lanes: list[list[Act]]) -> Iterator[list[Act]]:
     end = time.monotonic() + seconds
-    if not seconds:
-        yield from deal(dice, lanes)
+    yield from deal(dice, lanes)  # Each act is played once, however long that takes.
     while time.monotonic() < end:
         yield from (acts for acts in deal(dice, lanes) if time.monotonic() < end)
 
@@ -64,8 +63,8 @@ def play(timeline: Timeline, seed: int, seconds: float, names: list[str]) -> Non
     if not os.environ.get("MILLRACE_TEST_NODE_OFF") and any(act.cuts_power for lane in lanes for act in lane):
         print(f"SKIPPED: {NO_POWER_SWITCH}", flush=True)
         lanes = [[act for act in lane if not act.cuts_power] for lane in lanes]
-    unplayed = {act.name for lane in lanes for act in lane}
-    assert unplayed >= set(names), f"there are no acts {set(names) - unplayed}"
+    unknown = set(names) - {act.name for lane in lanes for act in lane}
+    assert not unknown, f"there are no acts {unknown}"
     assert is_short or is_old, "the nodes lack the image that game_day/old_release.py builds"
     api_proxy.socket_path()  # The proxy ends with the thread that has started it.
     is_waiting.set(True)
@@ -76,12 +75,9 @@ def play(timeline: Timeline, seed: int, seconds: float, names: list[str]) -> Non
         opening.open_day(day, is_old)
         for acts in rounds_of(dice, seconds, lanes):
             play_round(day, dice, acts)
-            unplayed -= {act.name for act in acts}
             timeline.together({"usage": usage.measure, "calm": functools.partial(time.sleep, 0 if is_short else dice.uniform(0, CALM_SECONDS_MAX))})
         for step in closing.restore, closing.switch:
             with timeline.collecting(step.__name__):
                 step(day)
         day.signals.judge()
         usage.judge()
-        if unplayed:
-            timeline.say(f"The time was too short for {', '.join(sorted(unplayed))}.")
