@@ -31,6 +31,7 @@ ROOT = HERE.parents[2]
 COPY = ROOT / "build" / "mutants"
 PROGRAMS = COPY / "build/release/tests"
 CLUSTER_SIM, QUORUM_TEST = "cluster_sim", "broker_raft_core_test"
+ALL_IS_WELL = "all is well"
 
 
 @dataclass
@@ -122,7 +123,7 @@ def simulate(seconds, options, seeds=0, program=PROGRAMS / CLUSTER_SIM):
         return True, int(seeds_run[-1]) + 1 if seeds_run else 1, bug[1]
     if done.returncode != 0:
         return False, 0, f"cluster_sim ended with {done.returncode}: {done.stderr[-300:]}"
-    return False, 0, f"{len(seeds_run)} seeds, and all is well"
+    return False, 0, f"{len(seeds_run)} seeds, and {ALL_IS_WELL}"
 
 
 def simulate_quorum(program=PROGRAMS / QUORUM_TEST):
@@ -231,7 +232,7 @@ def sound(seeds, arguments):
             continue
         failed, seed, what = simulate(arguments.seconds, options, count)
         print(" ".join(["without a mutant", *options]) + (f": seed {seed} fails: {what}" if failed else f": {what}"))
-        all_pass = all_pass and not failed
+        all_pass = all_pass and what.endswith(ALL_IS_WELL)  # A crash finds no bug either.
     return all_pass
 
 
