@@ -22,6 +22,7 @@ OUTPUT_BYTES_MAX = 64 << 20  # of one test; ctest cuts longer output
 SKIP = re.compile(r"""SKIPPED: (.*)|(?:^|\.\.\. )skipped ['"](.*)['"]$""", re.MULTILINE)
 SKIPPED_CASES = re.compile(r"^OK \(.*\bskipped=\d+", re.MULTILINE)
 NO_CASE = re.compile(r"^Ran 0 tests|^\[=+\] 0 tests from", re.MULTILINE)  # Python 3.11 and GoogleTest count that as a success.
+EXCUSED_CASE = re.compile(r"YOU HAVE \d+ DISABLED TEST|^OK \(.*\bexpected failures=", re.MULTILINE)
 CUT = "since it exceeds the threshold of"
 PROGRESS = re.compile(r" *\d+/\d+ Test | +Start +\d+: ")
 SUMMARY = re.compile(r"\d+% tests passed")
@@ -39,6 +40,8 @@ def skips_of(case: ElementTree.Element) -> list[str]:
     reasons = [found[1] or found[2] or "no reason" for found in SKIP.finditer(output)]
     if NO_CASE.search(output):
         reasons.append("it ran no case")
+    if EXCUSED_CASE.search(output):
+        reasons.append("a case is disabled or expected to fail")
     if CUT in output:
         reasons.append("its output is too long to be searched for skips")
     if not reasons and (case.get("status") in ("notrun", "disabled") or SKIPPED_CASES.search(output)):

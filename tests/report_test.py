@@ -48,6 +48,8 @@ class Report(unittest.TestCase):
         for program, reason in (("print('SKIPPED: no disk'); exit(77)", "no disk"),
                                 ("print('Ran 0 tests in 0.000s')", "it ran no case"),
                                 ("print('[==========] 0 tests from 0 test suites ran.')", "it ran no case"),
+                                ("print('  YOU HAVE 1 DISABLED TEST')", "a case is disabled"),
+                                ("print('OK (expected failures=1)')", "a case is disabled or expected to fail"),
                                 ("exit(77)", "it did not run completely"),
                                 ("print('x' * 500_000); print('SKIPPED: no disk')", "no disk"),
                                 ("import os; os.write(1, b'\\xff\\x1b\\x00\\nSKIPPED: no disk\\n')", "no disk"),

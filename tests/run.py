@@ -18,6 +18,7 @@ TOP = Path(__file__).resolve().parents[1]
 PRESETS = {"--release": "release", "--asan": "asan", "--tsan": "tsan"}
 COMPILERS = {"dev": ["dev"], "fuzz": ["build", "check"]}  # the sets of packages for presets that do not use GCC
 OPTION_WITH_VALUE = re.compile(r"-([EIjLOR]|LE|F[ACS])|--[\w-]*(regex|exclude|fixture|junit|log|parallel|repeat|timeout)[\w-]*")  # of ctest
+SELECTS_TESTS = re.compile(r"-[EILR]|--(tests-|label-|exclude-|rerun-failed)")  # likewise
 TEST_USAGE = """usage: ./dev test [--release | --asan | --tsan] [WHAT...] [ARGUMENT_OF_CTEST...]
        ./dev test --all | --slow [ARGUMENT_OF_CTEST...]
 
@@ -101,10 +102,10 @@ def run_tests(arguments: list[str]) -> int:
         print("The longest tests try a sample of their seeds and cases. Set MILLRACE_SAMPLE=0 to try all of them, as CI does.", flush=True)
     else:
         os.environ.pop("MILLRACE_SAMPLE", None)
-    if options in (["--all"], ["--slow"]):
+    if is_ci or options in (["--all"], ["--slow"]):
         run_all_cases()
     if options == ["--all"]:
-        if {"-R", "-L"}.intersection(for_ctest):
+        if any(map(SELECTS_TESTS.match, for_ctest)):
             raise Refusal("--all runs the whole gate; to run a part of it, name that part, as ./dev test --help explains")
         return run(QUICK, [], for_ctest, is_ci) or run(GATE, [], for_ctest, is_ci)
     if options == ["--slow"]:

@@ -79,7 +79,8 @@ class Arguments(unittest.TestCase):
     def test_wrong_arguments_are_refused_before_anything_is_built(self):
         for arguments, message in ((["test", "--all", "storage"], "cannot be combined"), (["test", "--asan", "--tsan"], "cannot be combined"),
                                    (["test", "-V", "broker/storage"], "must come before"), (["test", "storage", "-R", "x"], "cannot be combined"),
-                                   (["test", "--all", "-R", "x"], "the whole gate"), (["long", "release", "adress"], "no part adress")):
+                                   (["test", "--all", "-R", "x"], "the whole gate"), (["test", "--all", "-LE", "x"], "the whole gate"),
+                                   (["long", "release", "adress"], "no part adress")):
             with contextlib.redirect_stderr(io.StringIO()) as printed:
                 self.assertEqual(run.main(*arguments), 2)
             self.assertIn(message, printed.getvalue())
