@@ -53,9 +53,10 @@ void ProduceTransaction::consider(const Services& services, const Access& access
   entry_.epoch = header.producer_epoch;
   const PartitionLookup found =
       find_partition(services, access, Operation::write, topic, topic_id, PartitionIndex{data.index});
+  // This broker may have the partition, or lead it, by the time of the append, which then would lack a guard.
+  if (found.partition == nullptr) permits_[place].error = ErrorCode::not_leader_or_follower;
   if (found.partition == nullptr || found.partition->is_internal()) return;  // append() refuses the batch
   const Result<uint64_t> guard = found.partition->begin_transaction(header);
-  // This broker may lead the partition by the time of the append, which then would lack a guard.
   if (!guard) permits_[place].error = to_error_code(guard.error().code);
   if (!guard || *guard == 0) return;
   permits_[place].write.guard = *guard;
