@@ -110,6 +110,8 @@ Result<Ack::Entry> Partition::append_from_leader(LeaderEpoch epoch, const Data::
       }
       const Result<storage::AppendInfo> info = append_replicated(piece, epoch);
       high_watermark_ = std::min(high_watermark_, log_->log_end());  // if it started over and then failed
+      // A full disk gets its space back only if the replica deletes what the leader has deleted.
+      if (!info && is_shortage(info.error().code)) TRY(learn_locked(data.high_watermark, data.log_start, removed));
       TRY(info);
       marks_.appended(log_->log_end(), piece.size());
       flush = flush || info->flush_before_ack;

@@ -63,13 +63,12 @@ Result<Log::RetentionWork> Log::enforce_retention(Offset below, Ages ages) {
   size_t remove = 0;
   for (; remove < state.segments.size(); ++remove) {
     Segment& segment = *state.segments[remove];
-    const bool is_active = remove + 1 == state.segments.size();
     if (segment.is_empty() || segment.end() > below) break;
     TRY_ASSIGN(const bool expired, is_expired(remove));
     // Includes the active segment if no records are to be kept.
     const bool over_size = config.delete_old && config.retention_bytes >= 0 &&
                            size - segment.size() >= static_cast<uint64_t>(config.retention_bytes);
-    const bool before_start = !is_active && segment.end() <= state.log_start;
+    const bool before_start = segment.end() <= state.log_start;
     if (!expired && !over_size && !before_start) break;
     size -= segment.size();
   }
@@ -82,6 +81,8 @@ Result<Log::RetentionWork> Log::enforce_retention(Offset below, Ages ages) {
   } else if (!state.active().is_empty() && now - state.active().created_ms() > state.roll_ms()) {
     // Uses the segment's age: records may have any time, even in 1970, and then each next segment would be due at once.
     TRY(unless_short(state.roll()));
+  } else if (!state.active().is_empty() && state.active().base() < state.log_start) {
+    TRY(unless_short(state.roll()));  // Otherwise new records would keep the deleted ones on the disk.
   }
   if (remove != 0) {
     TRY(state.cancel_swap());
