@@ -104,7 +104,8 @@ void BrokerLifecycle::beat() {
                                 .log_ends = options_.log_ends ? options_.log_ends() : std::vector<metadata::LogEnd>(),
                                 .tells_log_ends = options_.log_ends != nullptr,
                                 .partition_loads = options_.partition_loads ? options_.partition_loads()
-                                                                            : std::vector<metadata::PartitionLoad>()},
+                                                                            : std::vector<metadata::PartitionLoad>(),
+                                .has_lost_records = options_.has_lost_records && options_.has_lost_records()},
       options_.heartbeat, [this, alive = alive_](const Result<ControllerAnswer>& answer) {
         if (*alive) on_heartbeat(answer);
       });

@@ -75,6 +75,9 @@ class FileSystem {
   // Fails with in_use if another process, or another lock of this one, holds it.
   virtual Result<std::unique_ptr<FileLock>> lock(const std::string& path) = 0;
   virtual Result<DiskSpace> disk_space(const std::string& path) = 0;
+  // Returns a text that changes whenever the file systems in `directory` are unmounted, which may lose their unflushed
+  // writes. It holds until the machine reboots. Empty: unknown.
+  virtual std::string mount_id(const std::string& /*directory*/) { return {}; }
 };
 
 // Functions for any FileSystem.

@@ -56,6 +56,7 @@ void fill(v1::ControllerCall& call, const metadata::BrokerHeartbeat& from) {
     item.set_end(end.end.value());
   }
   to.set_tells_log_ends(from.tells_log_ends);
+  to.set_has_lost_records(from.has_lost_records);
   v1::TopicLoad* topic = nullptr;
   for (size_t i = 0; i < from.partition_loads.size(); ++i) {
     const metadata::PartitionLoad& load = from.partition_loads[i];
@@ -200,6 +201,7 @@ Result<ControllerCall> read(const v1::BrokerHeartbeat& from) {
                            .end = Offset{item.end()}});
   }
   to.tells_log_ends = from.tells_log_ends();
+  to.has_lost_records = from.has_lost_records();
   for (const v1::TopicLoad& topic : from.topic_loads()) {
     TRY_ASSIGN(const Uuid id, uuid_from_wire(topic.topic_id()));
     for (const auto& item : topic.partitions()) {

@@ -108,7 +108,7 @@ void Cluster::newest_changes(const metadata::ImagePointer& image) {
   for (const auto& node : nodes_) {
     const metadata::BrokerImage* known = image->find_broker(node->id());
     if (node->is_running() && known != nullptr && known->incarnation == node->run()->incarnation()) {
-      node->is_known_again();
+      node->is_known_again(known->fenced);
     }
   }
 }

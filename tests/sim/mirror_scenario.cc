@@ -27,7 +27,7 @@ struct MirrorScenario::Parts {
     for (const auto& node : nodes) {
       const metadata::BrokerImage* const known = image->find_broker(node->id());
       if (node->is_running() && known != nullptr && known->incarnation == node->run()->incarnation())
-        node->is_known_again();
+        node->is_known_again(known->fenced);
     }
   }
 

@@ -81,8 +81,40 @@ void SimNode::end_later(const std::string& why) {
 void SimNode::crash(const std::string& why) { end(why, false); }
 void SimNode::lose_power() { end("loses power", true); }
 
+void SimNode::lose_volume() {
+  crash("its volume drops out");
+  world_.trace.count("volumes mounted again");
+  may_have_lost_ = true;
+  fs_.lose_power();
+}
+
+void SimNode::lose_pages() {
+  crash("its writeback has failed");
+  world_.trace.count("failed writebacks");
+  may_have_lost_ = has_lost_pages_ = true;
+  for (const std::string& segment : segments()) fs_.lose_pages(segment);
+}
+
+std::vector<std::string> SimNode::segments() const {
+  std::vector<std::string> paths = fs_.files();
+  std::erase_if(paths, [](const std::string& path) {
+    const std::string directory = io::parent_path(path);
+    return !path.ends_with(".log") || directory.ends_with("metadata-0") || std::isdigit(directory.back()) == 0;
+  });
+  return paths;
+}
+
+void SimNode::check_clean_stop() {
+  if (may_hide_error_ || !fs_.exists(std::string(kDataDirectory) + "/.kafka_cleanshutdown").value_or(false)) return;
+  for (const std::string& segment : segments()) {
+    if (!fs_.is_durable(segment))
+      world_.trace.violation("the disk has all records after a clean stop", name_ + ": " + segment);
+  }
+}
+
 void SimNode::end(const std::string& why, bool power) {
   if (!run_) return;
+  may_hide_error_ = may_hide_error_ || (has_disk_error_ && fs_.calls() > dies_after_);
   world_.trace.line(name_ + (power ? "" : " crashes: ") + (power ? " loses power" : why));
   world_.trace.count(power ? "power losses" : "crashes");
   is_ending_ = true;
@@ -109,6 +141,7 @@ void SimNode::stop() {
       if (!run_ || starts != starts_) return;
       run_.reset();
       fs_.restart();
+      check_clean_stop();
     });
   });
 }

@@ -28,6 +28,9 @@ class SimNode {
   void start();
   void crash(const std::string& why);
   void lose_power();
+  // The process is killed, and unflushed writes are lost although the machine keeps running.
+  void lose_volume();
+  void lose_pages();
   void stop();  // as an operator does; a while later it is down
   void suspend(Duration time);
   void resume();
@@ -64,12 +67,17 @@ class SimNode {
   bool had_disk_error() const { return had_disk_error_; }  // in any process so far
   // It lost its power, so that what it had may be gone, and in-sync sets may name it until the cluster knows it again.
   bool may_have_lost() const { return may_have_lost_; }
-  void is_known_again() { may_have_lost_ = false; }
+  // Only the recovery of its logs tells a broker of lost pages, and that follows its registration.
+  void is_known_again(bool is_fenced) {
+    if (!is_fenced || !has_lost_pages_) may_have_lost_ = has_lost_pages_ = false;
+  }
 
  private:
   void around(NodeLoop& loop, const std::function<void()>& task);
   void end(const std::string& why, bool power);
   void cannot_go_on(const Error& why);
+  std::vector<std::string> segments() const;  // of partitions
+  void check_clean_stop();
   void end_later(const std::string& why);
 
   World& world_;
@@ -90,6 +98,8 @@ class SimNode {
   bool is_stopping_ = false;
   bool is_dark_ = false;
   bool may_have_lost_ = false;
+  bool has_lost_pages_ = false;
+  bool may_hide_error_ = false;  // a process died before it could record a disk error
   bool has_disk_error_ = false;
   bool had_disk_error_ = false;
 };

@@ -84,6 +84,7 @@ class Broker final : public control::BrokerLifecycleEvents {
   Result<raft::NodeOptions> raft_options(std::function<void(BrokerId)> on_other_log);
   metadata::RegisterBroker registration(uint16_t rpc_port) const;
   void wait_for(std::string what) EXCLUDES(mutex_);
+  bool has_unreported_loss() const { return !was_unfenced_ && replicas.partitions->has_lost_records(); }
   void on_registered(int64_t epoch) override;
   void on_not_registered(const Error& why) override;
   void on_state(bool fenced, bool isolated) override;
@@ -113,7 +114,7 @@ class Broker final : public control::BrokerLifecycleEvents {
   bool has_state_ = false;      // on_state() was called; used on the control loop
   bool has_served_ = false;     // events_.on_serving was called; used on the control loop
   std::atomic<bool> is_serving_{false}, is_stopping_{false}, was_registered_{false}, is_refused_{false};
-  std::atomic<bool> is_fenced_{true}, is_isolated_{true};
+  std::atomic<bool> is_fenced_{true}, is_isolated_{true}, was_unfenced_{false};
   std::atomic<Timestamp> isolated_since_ms_;
   mutable Mutex mutex_;
   std::string waits_for_ GUARDED_BY(mutex_) = "starts";

@@ -224,6 +224,7 @@ void Broker::apply_to_components(const metadata::ImagePointer& now) {
 // Lets clients in when the controller unfences this broker for the first time.
 void Broker::on_state(bool fenced, bool isolated) {
   is_fenced_ = fenced;
+  if (!fenced) was_unfenced_ = true;
   if (is_isolated_.exchange(isolated) != isolated) isolated_since_ms_ = isolated ? clock().wall_ms() : kNoTimestamp;
   has_state_ = true;
   if (!is_serving()) return;

@@ -290,7 +290,8 @@ void Broker::join(uint16_t rpc_port, std::function<metadata::BrokerLoad()> measu
               [this] {
                 return is_serving() ? replicas.partitions->sought_log_ends() : std::vector<metadata::LogEnd>();
               },
-          .partition_loads = [this] { return membership.partition_meter.take(); }},
+          .partition_loads = [this] { return membership.partition_meter.take(); },
+          .has_lost_records = [this] { return is_serving() && has_unreported_loss(); }},
       *this);
   membership.isr_changer = std::make_unique<control::IsrChanger>(
       client, *loops_.control, [this] { return std::pair(config_.id, membership.lifecycle->epoch()); });

@@ -81,7 +81,7 @@ Status Broker::close() {
   // Stop the flusher before closing logs: if two flushes of a file overlap, the kernel reports a disk failure to only
   // one.
   if (disk.flusher) disk.flusher->stop();
-  if (replicas.partitions) return replicas.partitions->close(membership.lifecycle->epoch());
+  if (replicas.partitions) return replicas.partitions->close(membership.lifecycle->epoch(), !has_unreported_loss());
   // If no log was opened, the logs are still clean.
   const bool is_clean = disk.dir && disk.dir->was_clean() && stage_ == Stage::waits;
   return is_clean ? disk.dir->mark_clean(disk.dir->last_epoch()) : ok();

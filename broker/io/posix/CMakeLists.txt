@@ -10,6 +10,7 @@ broker_library(io/posix
     input_stream.cc
     kernel_random.cc
     kernel_tls.cc
+    mount_id.cc
     posix_file.cc
     posix_file_system.cc
     posix_loopback_ports.cc

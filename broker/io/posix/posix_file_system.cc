@@ -1,6 +1,7 @@
 #include "broker/io/posix/posix_file_system.h"
 
 #include <cerrno>
+#include <set>
 #include <cstring>
 
 #include <dirent.h>
@@ -10,6 +11,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "broker/io/posix/mount_id.h"
 #include "broker/io/posix/posix_file.h"
 
 namespace millrace::io::posix {
@@ -154,6 +156,24 @@ Result<DiskSpace> PosixFileSystem::disk_space(const std::string& path) {
   return DiskSpace{.total_bytes = facts.f_blocks * facts.f_frsize,
                    .usable_bytes = facts.f_bavail * facts.f_frsize,
                    .used_bytes = (facts.f_blocks - facts.f_bfree) * facts.f_frsize};
+}
+
+// A subdirectory may be a link to another file system.
+std::string PosixFileSystem::mount_id(const std::string& directory) {
+  const Result<std::vector<DirectoryEntry>> entries = list(directory);
+  struct stat own {};
+  if (!entries || ::stat(directory.c_str(), &own) != 0) return {};
+  std::set<std::string> ids{mount_id_of(directory)};
+  for (const DirectoryEntry& entry : *entries) {
+    const std::string path = join_path(directory, entry.name);
+    struct stat other {};
+    if (entry.is_directory && (::stat(path.c_str(), &other) != 0 || other.st_dev != own.st_dev))
+      ids.insert(mount_id_of(path));
+  }
+  if (ids.contains("")) return {};
+  std::string all;
+  for (const std::string& id : ids) all += (all.empty() ? "" : ",") + id;
+  return all;
 }
 
 }  // namespace millrace::io::posix

@@ -18,6 +18,7 @@ class PosixFileSystem final : public FileSystem {
   Status flush_directory(const std::string& directory) override;
   Result<std::unique_ptr<FileLock>> lock(const std::string& path) override;
   Result<DiskSpace> disk_space(const std::string& path) override;
+  std::string mount_id(const std::string& directory) override;
 };
 
 }  // namespace millrace::io::posix

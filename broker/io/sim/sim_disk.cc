@@ -49,6 +49,13 @@ void SimInode::flush() {
   pending_.clear();
 }
 
+void SimInode::lose_pages() {
+  fail_flush();
+  flush();
+  durable_.resize(content_.size());
+  content_ = durable_;
+}
+
 void SimInode::flip_bit(uint64_t bit) {
   const size_t at = static_cast<size_t>(bit / 8);
   const std::byte mask{static_cast<uint8_t>(1u << (bit % 8))};

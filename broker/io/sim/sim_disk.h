@@ -26,6 +26,8 @@ class SimInode {
   void fail_flush() {
     std::erase_if(pending_, [](const Change& change) { return !change.is_truncate; });
   }
+  void lose_pages();  // The file keeps its size.
+  bool is_durable() const { return content_ == durable_; }
   void flip_bit(uint64_t bit);
 
   // Returns the file after a power loss. All flushed data survive. Of the rest survives nothing, a prefix whose last

@@ -364,10 +364,27 @@ void SimFileSystem::restart() {
 void SimFileSystem::lose_power() {
   restart();
   MutexLock lock(mutex_);
+  ++mounts_;
   names_.lose_power(random_);
   // Restored files have their old space: a file system gives freed space to others only once the removal is durable.
   const uint64_t used = used_bytes();
   others_bytes_ -= std::min(others_bytes_, used - std::min(used, total_bytes()));
+}
+
+std::string SimFileSystem::mount_id(const std::string&) {
+  MutexLock lock(mutex_);
+  return std::to_string(mounts_);
+}
+
+void SimFileSystem::lose_pages(const std::string& path) {
+  MutexLock lock(mutex_);
+  if (const auto inode = find(normalize_path(path))) (*inode)->lose_pages();
+}
+
+bool SimFileSystem::is_durable(const std::string& path) const {
+  MutexLock lock(mutex_);
+  const auto inode = find(normalize_path(path));
+  return inode && (*inode)->is_durable();
 }
 
 void SimFileSystem::flip_bit(const std::string& path, uint64_t bit) {

@@ -31,6 +31,7 @@ class SimFileSystem final : public FileSystem {
   Status flush_directory(const std::string& directory) override;
   Result<std::unique_ptr<FileLock>> lock(const std::string& path) override;
   Result<DiskSpace> disk_space(const std::string& path) override;
+  std::string mount_id(const std::string& directory) override;
 
   // Number of calls so far that changed or flushed something. Excludes reads.
   uint64_t calls() const;
@@ -62,8 +63,12 @@ class SimFileSystem final : public FileSystem {
 
   // Simulates a killed and restarted process: written data stay; open handles and locks become invalid.
   void restart();
-  // Simulates a power loss, which removes a part of the unflushed data (SimInode, SimNames).
+  // Simulates a power loss, or a volume that drops out and is mounted again. Either removes a part of the unflushed
+  // data (SimInode, SimNames).
   void lose_power();
+  // Simulates a failed writeback of the file's unflushed data, whose pages then leave the cache. They read as zeros.
+  void lose_pages(const std::string& path);
+  bool is_durable(const std::string& path) const;  // the disk has all of the file's content
   void flip_bit(const std::string& path, uint64_t bit);
 
   std::vector<std::string> files() const;  // all paths, sorted
@@ -86,6 +91,7 @@ class SimFileSystem final : public FileSystem {
   SimNames names_ GUARDED_BY(mutex_);
   std::map<std::string, uint64_t> locks_ GUARDED_BY(mutex_);  // path -> the holder's number
   uint64_t incarnation_ GUARDED_BY(mutex_) = 0;               // handles of earlier ones are invalid
+  uint64_t mounts_ GUARDED_BY(mutex_) = 0;
   uint64_t last_lock_ GUARDED_BY(mutex_) = 0;
   uint64_t calls_ GUARDED_BY(mutex_) = 0;
   uint64_t read_bytes_ GUARDED_BY(mutex_) = 0;

@@ -65,6 +65,7 @@ struct BrokerHeartbeat {
   std::vector<LogEnd> log_ends{};
   bool tells_log_ends = false;  // false for brokers of older releases
   std::vector<PartitionLoad> partition_loads{};
+  bool has_lost_records = false;  // takes back RegisterBroker::clean_start; set until the broker is first unfenced
 };
 struct BrokerHeartbeatReply {
   bool is_caught_up = false;  // the broker's image has its own registration, and so all earlier records

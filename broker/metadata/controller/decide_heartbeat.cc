@@ -142,7 +142,13 @@ Decision<Result<BrokerHeartbeatReply>> decide(const ControllerState& state, cons
   };
   if (broker.fenced) {
     reply.should_shut_down = command.want_shutdown;
-    if (!command.want_shutdown && !command.want_fence && reply.is_caught_up &&
+    if (command.has_lost_records) {
+      PartitionChanges changes(state, context);
+      changes.standing().take_away(broker.id);
+      changes.depart({broker.id}, broker.id);
+      decision.records = changes.take_records();
+    }
+    if (decision.records.empty() && !command.want_shutdown && !command.want_fence && reply.is_caught_up &&
         !accepted_loss(state.image()).is_older(broker)) {
       PartitionChanges changes(state, context);
       unfence(changes, broker.id, context.now.wall_ms);

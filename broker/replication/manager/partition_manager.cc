@@ -57,6 +57,8 @@ UnreadableReplicas PartitionManager::unreadable() const {
       .all = unopened + state_->failed_count, .led = state_->unopened_led + state_->failed_led, .unopened = unopened};
 }
 
+bool PartitionManager::has_lost_records() const { return state_->has_lost_records; }
+
 void PartitionManager::note_truncation() { ++state_->truncations; }
 
 bool PartitionManager::needs_checkpoints() const { return state_->truncations_written < state_->truncations; }

@@ -80,6 +80,8 @@ class PartitionManager {
   std::vector<UnopenedLeader> unopened_leaders() const;  // only on the thread that calls apply()
   UnreadableReplicas unreadable() const;                 // any thread; takes no lock, and may be a second old
 
+  // Whether open() has disproved LogDir::has_everything(). The controller must learn that before this broker leads.
+  bool has_lost_records() const;
   // Log ends of partitions here for which the controller seeks the longest log. Returns at most
   // kLogEndsPerHeartbeatMax; later calls return the others. Any thread.
   std::vector<metadata::LogEnd> sought_log_ends();
@@ -89,7 +91,8 @@ class PartitionManager {
   // Stops background work, flushes all logs and writes the marker of a clean stop with the epoch of this broker's
   // registration (-1: none). The background loop must no longer run the manager's tasks: call this after the loop has
   // stopped, or on its thread. Appends then fail with unknown_topic_or_partition.
-  Status close(int64_t broker_epoch = -1);
+  // Without `is_clean`, it writes no such marker.
+  Status close(int64_t broker_epoch = -1, bool is_clean = true);
 
   // For followers, on any thread. After a truncation that requires new checkpoints (Log::truncate_to()), call
   // note_truncation(), and then write_checkpoints_after_truncation() before the next append. The second call writes

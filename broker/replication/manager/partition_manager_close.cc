@@ -44,7 +44,7 @@ Status flush_together(const PartitionManagerOptions& options, io::Volume& volume
 
 }  // namespace
 
-Status PartitionManager::close(int64_t broker_epoch) {
+Status PartitionManager::close(int64_t broker_epoch, bool is_clean) {
   State& state = *state_;
   const PartitionManagerOptions& options = state.options;
   state.stopping = true;
@@ -94,7 +94,7 @@ Status PartitionManager::close(int64_t broker_epoch) {
   if (!flushed) return flushed;
   if (failed != 0) return Error{Errc::storage_offline, std::to_string(failed) + " partitions"};
   TRY(storage::remove_journal(*options.fs, options.dir->path()));
-  return options.dir->mark_clean(broker_epoch);
+  return is_clean ? options.dir->mark_clean(broker_epoch) : ok();
 }
 
 }  // namespace millrace::replication

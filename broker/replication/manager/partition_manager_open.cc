@@ -36,7 +36,10 @@ Result<std::unique_ptr<PartitionManager>> PartitionManager::open(PartitionManage
   const storage::LogDir& dir = *state->options.dir;
   state->image = image;
   state->cleaner_pace.set(*image, state->options.config);
-  if (const metadata::BrokerImage* self = image->find_broker(options.config.self)) TRY(dir.mark_running(self->epoch));
+  const metadata::BrokerImage* const self = image->find_broker(options.config.self);
+  const int64_t epoch = self != nullptr ? self->epoch : -1;
+  const bool rewrites = dir.may_have_unwritten_pages();
+  if (!rewrites) TRY(dir.mark_running(epoch));
   Checkpoints last;
   TRY_ASSIGN(last.recovery_points, dir.read_recovery_points());
   TRY_ASSIGN(last.log_starts, dir.read_log_starts());
@@ -72,6 +75,7 @@ Result<std::unique_ptr<PartitionManager>> PartitionManager::open(PartitionManage
                           .state = topic->partitions[i],
                           .was_left = true,
                           .clean = dir.was_clean(),
+                          .is_trusted = dir.has_everything() && !dir.was_clean(),
                           .recovery_point = offset_of(last.recovery_points, id),
                           .log_start = offset_of(last.log_starts, id),
                           .cleaned_to = offset_of(last.cleaner_offsets, id),
@@ -83,6 +87,8 @@ Result<std::unique_ptr<PartitionManager>> PartitionManager::open(PartitionManage
   }
   const size_t count = openings.size();
   state->open_all(std::move(openings));
+  state->has_started = true;
+  if (rewrites && state->missing.empty()) TRY(dir.mark_running(epoch));
   is_logged(state->write_checkpoints());
   kLog.info("partitions opened",
             {{"count", count - state->missing.size()}, {"failed", state->missing.size()}, {"clean", dir.was_clean()}});
@@ -191,6 +197,7 @@ void PartitionManager::State::start_over(Opening& opening) {
 
 void PartitionManager::State::postpone(Opening opening, const Error& error) {
   const bool is_transient = is_shortage(error.code);
+  if (error.code == Errc::io) options.dir->distrust();  // A flush of the recovery may have failed.
   if (is_transient) must_retry = true;
   if (!opening.give_up_at) {
     opening.give_up_at = options.clock->now() + (is_transient ? kShortagePatience : Duration());
@@ -230,6 +237,17 @@ void PartitionManager::State::note_missing() {
   for (const auto& [id, log] : unremoved) unopened.set(id, log);
 }
 
+// The broker has registered with complete logs, and can take that back only until the controller unfences it.
+Status PartitionManager::State::note_loss(const TopicPartition& id) {
+  options.dir->distrust();
+  if (has_started && !has_lost_records)
+    return Error{Errc::corrupt, "the disk has lost records; check the disk, then restart the broker"};
+  has_lost_records = true;
+  kLog.error("the disk has lost records, although it stayed mounted; other replicas take precedence",
+             {{"topic", id.topic}, {"partition", id.partition}});
+  return ok();
+}
+
 Result<std::shared_ptr<Partition>> PartitionManager::State::open_one(const Opening& opening) {
   if (Status replayed = replay_journal(storage::partition_directory_name(opening.id.topic, opening.id.partition));
       !replayed) {
@@ -259,7 +277,11 @@ Result<std::shared_ptr<Partition>> PartitionManager::State::open_one(const Openi
              has_seen_failure = true;
            },
        .remote_start = remote != nullptr ? remote->start : Offset{0},
-       .remote_end = remote != nullptr ? remote->end() : Offset{0}});
+       .remote_end = remote != nullptr ? remote->end() : Offset{0},
+       // A log from the trash may be older than the failure's record in the data directory.
+       .rewrites = options.dir->may_have_unwritten_pages() || opening.was_trashed,
+       .on_loss = opening.is_trusted ? std::function([this, id = opening.id] { return note_loss(id); }) : nullptr,
+       .written_to = opening.high_watermark});
   if (!log) return std::move(log).error();
   auto partition = std::make_shared<Partition>(PartitionOptions{.id = opening.id,
                                                                 .topic_id = opening.topic_id,

@@ -33,6 +33,8 @@ struct Opening {
   // State from the last stop; unset for a new log.
   bool was_left = false;
   bool clean = false;
+  bool is_trusted = false;  // the controller counts on its unflushed records
+  bool was_trashed = false;
   Offset recovery_point{0};
   Offset log_start{0};
   Offset cleaned_to{0};
@@ -96,6 +98,8 @@ struct PartitionManager::State {
   PartitionManagerOptions options;
   PartitionTable table;
   std::atomic<bool> stopping{false};
+  bool has_started = false;  // open() has made its attempt for each log
+  std::atomic<bool> has_lost_records{false};
   // Truncations that need checkpoints, and those that have them.
   std::atomic<uint64_t> truncations{0}, truncations_written{0};
   Mutex truncation_mutex;                     // lets one thread write them for all; precedes checkpoint_mutex
@@ -149,6 +153,7 @@ struct PartitionManager::State {
   Status vacate(Opening& opening);                     // removes the log of another topic
   void start_over(Opening& opening);                   // forgets the offsets of an earlier log
   void postpone(Opening opening, const Error& error);  // adds it to `missing`
+  Status note_loss(const TopicPartition& id);
   Result<std::shared_ptr<Partition>> open_one(const Opening& opening);
   void give_remote_log(Partition& partition, const Uuid& tier);  // from `image`
   void note_missing() EXCLUDES(checkpoint_mutex);                // call after a change of `missing`

@@ -146,6 +146,7 @@ Result<std::optional<TrashedLog>> PartitionManager::State::claim_from_trash(Open
     start_over(opening);  // the rename drops the offsets from the directory's name, so the checkpoints need them first
     opening.was_left = true;
     opening.clean = false;
+    opening.was_trashed = true;
     opening.recovery_point = found->second.recovery_point;
     opening.log_start = found->second.log_start;
     return std::optional(found->second);

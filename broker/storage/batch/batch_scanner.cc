@@ -38,6 +38,7 @@ Result<BatchScanner::Found> BatchScanner::next(Verify verify) {
   TRY_ASSIGN(const BytesView bytes, window(position_, protocol::kBatchHeaderBytes));
   if (bytes.size() < protocol::kBatchHeaderBytes) {
     reason_ = "the file ends inside a batch header";
+    is_incomplete_ = true;
     return Found::damage;
   }
   header_ = protocol::BatchHeader::decode(bytes.data());
@@ -51,6 +52,7 @@ Result<BatchScanner::Found> BatchScanner::next(Verify verify) {
   }
   if (header_.total_bytes() > end_ - position_) {
     reason_ = "the file ends inside a batch";
+    is_incomplete_ = true;
     return Found::damage;
   }
   if (verify == Verify::crc) {
@@ -97,6 +99,7 @@ Result<bool> BatchScanner::skip_damage(Offset below) {
     if (matches) {
       next_ = at;
       expected_ = candidate.base_offset;
+      is_incomplete_ = false;
       return true;
     }
     ++at;

@@ -35,6 +35,7 @@ class BatchScanner {
   uint64_t end_position() const { return next_; }       // end of the current batch
   Offset expected_offset() const { return expected_; }  // the offset after the current batch
   const char* reason() const { return reason_; }
+  bool is_incomplete() const { return is_incomplete_; }  // the damage is that the file ends inside a batch
   // Returns the marker of the current batch if it is a control batch that ends a transaction.
   Result<std::optional<protocol::EndMarker>> end_marker();
 
@@ -54,6 +55,7 @@ class BatchScanner {
   const size_t chunk_bytes_;
   protocol::BatchHeader header_;
   const char* reason_ = "";
+  bool is_incomplete_ = false;
   std::vector<std::byte> chunk_;
   uint64_t chunk_at_ = 0;
   size_t chunk_size_ = 0;

@@ -41,12 +41,12 @@ int64_t parse_clean_marker(std::string text) {
   return epoch && *epoch >= 0 ? *epoch : -1;
 }
 
-// The marker of a running broker: {"version":0,"bootId":"<id>","brokerEpoch":<epoch>}.
+// The marker of a running broker: {"version":0,"bootId":"<boot>/<mount>","brokerEpoch":<epoch>}.
 std::string running_marker_begin(std::string_view boot_id) {
   return "{\"version\":0,\"bootId\":\"" + std::string(boot_id) + "\",\"brokerEpoch\":";
 }
 
-// Returns nothing if the marker was written before the last boot, or cannot be parsed.
+// Returns nothing if the marker was written before the last boot or mount, or cannot be parsed.
 std::optional<int64_t> parse_running_marker(std::string_view text, std::string_view boot_id) {
   const std::string begin = running_marker_begin(boot_id);
   if (boot_id.empty() || !text.starts_with(begin) || !text.ends_with(kCleanEnd)) return std::nullopt;
@@ -144,7 +144,9 @@ Result<std::unique_ptr<LogDir>> LogDir::open(io::FileSystem& fs, io::Random& ran
     return with_remedy(std::move(lock).error(), path, "cannot be locked");
   }
   auto reserve = std::make_unique<DiskReserve>(fs, io::join_path(path, kReserveName), options.reserve_bytes);
-  std::unique_ptr<LogDir> dir(new LogDir(std::move(reserve), *std::move(lock), options));
+  const std::string mount = fs.mount_id(path);
+  std::string cache_id = options.boot_id.empty() || mount.empty() ? "" : options.boot_id + "/" + mount;
+  std::unique_ptr<LogDir> dir(new LogDir(std::move(reserve), *std::move(lock), options, std::move(cache_id)));
   if (auto loaded = dir->load_or_create_meta(random, options); !loaded) {
     if (loaded.error().code == Errc::permission_denied) {
       return with_remedy(std::move(loaded).error(), path, kMakeWritable);
@@ -179,9 +181,12 @@ Status LogDir::take_markers() {
   const Result<std::string> text = io::read_small_file(fs_, marker);
   if (!text && text.error().code == Errc::not_found) {
     const Result<std::string> running = io::read_small_file(fs_, io::join_path(path_, kRunningName));
-    if (!running && running.error().code == Errc::not_found) return ok();
+    if (!running && running.error().code == Errc::not_found) {
+      had_failure_ = has_served_;
+      return ok();
+    }
     TRY(running);
-    const std::optional<int64_t> epoch = parse_running_marker(*running, boot_id_);
+    const std::optional<int64_t> epoch = parse_running_marker(*running, cache_id_);
     was_kept_ = epoch.has_value();
     last_epoch_ = epoch.value_or(-1);
     return ok();
@@ -249,12 +254,15 @@ Status LogDir::write_cleaner_offsets(const OffsetCheckpoint& offsets) const {
 }
 
 Status LogDir::mark_running(int64_t epoch) const {
-  if (boot_id_.empty() || epoch < 0) return ok();
-  return io::write_file_atomically(fs_, io::join_path(path_, kRunningName),
-                                   running_marker_begin(boot_id_) + std::to_string(epoch) + std::string(kCleanEnd));
+  if (has_failure_ || epoch < 0) return ok();
+  TRY(io::write_file_atomically(fs_, io::join_path(path_, kRunningName),
+                                running_marker_begin(cache_id_) + std::to_string(epoch) + std::string(kCleanEnd)));
+  if (has_failure_) distrust();  // A flush has failed meanwhile.
+  return ok();
 }
 
 void LogDir::distrust() const {
+  has_failure_ = true;
   const Status removed = fs_.remove(io::join_path(path_, kRunningName));
   if (removed || removed.error().code == Errc::not_found) return;
   kLog.error(

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <optional>
 #include <string>
@@ -61,9 +62,11 @@ class LogDir {
   // this process.
   bool was_clean() const { return was_clean_; }
   // Whether the disk has everything that the previous process wrote: it stopped cleanly, or it crashed while the
-  // machine stayed up and the kernel kept the unflushed writes. Does not detect a volume that was forcibly detached
-  // from the running machine and attached again.
+  // file system stayed mounted and the kernel kept the unflushed writes. The recovery of a log may still disprove that.
   bool has_everything() const { return was_clean_ || was_kept_; }
+  // After a failed flush, the kernel may count pages as written that the disk lacks. A log that is opened must then
+  // write its unflushed records again. Thread-safe.
+  bool may_have_unwritten_pages() const { return had_failure_ || has_failure_; }
   // The broker epoch up to which has_everything() holds (KIP-966); -1: unknown.
   int64_t last_epoch() const { return last_epoch_; }
 
@@ -82,8 +85,8 @@ class LogDir {
   Result<OffsetCheckpoint> read_high_watermarks() const;  // of replicated partitions
   Status write_high_watermarks(const OffsetCheckpoint& offsets) const;
 
-  // Call before logs are opened. Records that this process writes to the directory under broker epoch `epoch`. Does
-  // nothing if the boot id is unknown.
+  // Records that this process writes to the directory under broker epoch `epoch`. Call before logs are opened, or, if
+  // may_have_unwritten_pages(), once all of them are open. Does nothing after distrust().
   Status mark_running(int64_t epoch) const;
   // Call after a failed write or flush: the disk may differ from what the kernel reports. Thread-safe.
   void distrust() const;
@@ -92,12 +95,13 @@ class LogDir {
   Status mark_clean(int64_t epoch) const;
 
  private:
-  LogDir(std::unique_ptr<DiskReserve> reserve, std::unique_ptr<io::FileLock> lock, const LogDirOptions& options)
+  LogDir(std::unique_ptr<DiskReserve> reserve, std::unique_ptr<io::FileLock> lock, const LogDirOptions& options,
+         std::string cache_id)
       : lock_(std::move(lock)),
         reserve_(std::move(reserve)),
         fs_(reserve_->files()),
         path_(options.path),
-        boot_id_(options.boot_id) {}
+        cache_id_(std::move(cache_id)) {}
   Status load_or_create_meta(io::Random& random, const LogDirOptions& options);
   Result<OffsetCheckpoint> read_checkpoint(std::string_view name) const;
   Status look_for_use();
@@ -108,10 +112,12 @@ class LogDir {
   io::FileSystem& fs_;
   const std::string path_;
   MetaProperties meta_;
-  const std::string boot_id_;
+  const std::string cache_id_;  // of the kernel and the mount that hold unflushed writes; empty: unknown
   bool has_served_ = false;
   bool was_clean_ = false;
   bool was_kept_ = false;
+  bool had_failure_ = false;  // before this process
+  mutable std::atomic<bool> has_failure_{false};
   int64_t last_epoch_ = -1;
 };
 

@@ -30,6 +30,23 @@ TEST_F(LogDirTest, a_new_directory_gets_an_identity_and_keeps_it) {
             "version=1\ncluster.id=c\nnode.id=1\ndirectory.id=" + id.to_string() + "\n");
 }
 
+TEST_F(LogDirTest, a_volume_that_was_mounted_again_in_the_same_boot_is_not_trusted) {
+  ASSERT_TRUE(open().value()->mark_running(7));
+  EXPECT_TRUE(open().value()->has_everything());
+  disk_.lose_power();
+  EXPECT_FALSE(open().value()->has_everything());
+}
+
+TEST_F(LogDirTest, a_failed_flush_is_not_forgotten_when_the_broker_registers_again) {
+  auto dir = open().value();
+  ASSERT_TRUE(dir->mark_running(7));
+  dir->distrust();
+  ASSERT_TRUE(dir->mark_running(8));
+  EXPECT_TRUE(dir->may_have_unwritten_pages());
+  dir.reset();
+  EXPECT_FALSE(open().value()->has_everything());
+}
+
 TEST_F(LogDirTest, without_a_cluster_id_a_new_one_is_made) {
   EXPECT_EQ(open("").value()->meta().cluster_id.size(), 22u);
 }

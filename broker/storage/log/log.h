@@ -70,6 +70,11 @@ struct LogOptions {
   std::function<void()> on_offline;  // called once, inside the call whose failure took the log offline; may be empty
   Offset remote_start{0};            // the bucket has the records in [remote_start, remote_end)
   Offset remote_end{0};
+  bool rewrites = false;  // see LogDir::may_have_unwritten_pages()
+  // Set if the log should have all that the previous process wrote, which includes the records below `written_to`.
+  // Recovery calls it before it drops anything but an incomplete last write. With an error, the log does not open.
+  std::function<Status()> on_loss{};
+  Offset written_to{0};
 };
 
 // The log of one partition on disk: segments with sparse offset and time indexes, producer state, leader epochs. It

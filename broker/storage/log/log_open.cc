@@ -157,6 +157,7 @@ Result<std::unique_ptr<Log>> Log::State::open(io::FileSystem& fs, const LogOptio
             [](const State::Snapshot& a, const State::Snapshot& b) { return a.at < b.at; });
   TRY(state->load_tier_marker(entries, bases.empty() ? Offset{0} : bases.front()));
   TRY(state->open_segments(std::move(bases)));
+  if (state->end() < options.written_to) TRY(state->report_loss());
   // The creation time of the last segment is unknown, so the time of its first record replaces it. If that record has
   // an old time, a start creates one more segment.
   if (Segment& last = state->active(); last.first_timestamp() >= 0) {

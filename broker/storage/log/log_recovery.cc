@@ -67,7 +67,8 @@ Status Log::State::open_segments(std::vector<Offset> bases) {
 // is reported and is never served. After the recovery point, the first damage ends the log.
 Status Log::State::recover_segments(size_t first) {
   // Acknowledgements rely on flushes only if every record is flushed first. Then few records are unflushed.
-  const bool rewrites = options.config.flush_messages == 1;
+  const bool rewrites = options.rewrites || options.config.flush_messages == 1;
+  const auto may_cut = [this](bool is_incomplete) { return is_incomplete ? ok() : report_loss(); };
   for (size_t i = first; i < segments.size(); ++i) {
     Segment& segment = *segments[i];
     const bool follows = i == 0 || segments[i - 1]->end() == segment.base();
@@ -75,7 +76,10 @@ Status Log::State::recover_segments(size_t first) {
       const bool was_flushed = segment.base() < options.recovery_point;
       kLog.error(was_flushed ? "records are missing between two segments" : "removing segments after a gap",
                  {{"log", name()}, {"from", segments[i - 1]->end()}, {"to", segment.base()}});
-      if (!was_flushed) return drop_segments_from(i);
+      if (!was_flushed) {
+        TRY(report_loss());
+        return drop_segments_from(i);
+      }
     }
     // Damage in the middle of flushed records stays in place in every segment, even if another segment follows.
     TRY_ASSIGN(const Segment::Recovery result,
@@ -87,7 +91,7 @@ Status Log::State::recover_segments(size_t first) {
                                                        header.base_offset < options.recovery_point &&
                                                        epochs.at(header.base_offset) != kNoLeaderEpoch;
                                  if (!is_known) assign_epoch(header.leader_epoch, header.base_offset);
-                               }));
+                               }, may_cut));
     if (i + 1 < segments.size()) TRY(segment.seal());
     metrics.recovered_bytes.add(segment.size());
     metrics.truncated_bytes.add(result.cut_bytes);

@@ -124,6 +124,7 @@ struct Log::State {
   Status load_epochs();
   Status open_segments(std::vector<Offset> bases);
   Status recover_segments(size_t first);
+  Status report_loss() const { return options.on_loss ? options.on_loss() : ok(); }
   Status load_producers(bool complete_at_end);
   std::optional<ProducerState> load_snapshot(Offset at);
   bool load_earlier_aborted(ProducerState& newest, Offset at);

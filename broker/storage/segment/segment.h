@@ -41,9 +41,10 @@ class Segment {
   // Verifies all batches, rebuilds the indexes and calls `seen` for each batch. Truncates the file durably at the first
   // damage. Exception: if intact batches that end at or below `keep_below` follow the damage, they were flushed and are
   // kept. If another segment follows, the caller must call seal(). With `rewrites`, batches from `keep_below` on are
-  // written again (rewrite_batch()).
+  // written again (rewrite_batch()). `may_cut` can refuse the truncation. It gets true if the file ends inside a batch.
   Result<Recovery> recover(Offset keep_below, bool rewrites, int32_t index_interval,
-                           const std::function<void(const protocol::BatchHeader&)>& seen);
+                           const std::function<void(const protocol::BatchHeader&)>& seen,
+                           const std::function<Status(bool is_incomplete)>& may_cut);
   // Reads the batch headers of a trusted segment, from the batch that has `from` to the last one that begins before
   // `below`.
   Status for_each_header(Offset from, const std::function<void(const protocol::BatchHeader&)>& seen,

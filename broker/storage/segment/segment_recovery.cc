@@ -131,7 +131,8 @@ Status Segment::rebuild_indexes() {
 }
 
 Result<Segment::Recovery> Segment::recover(Offset keep_below, bool rewrites, int32_t index_interval,
-                                           const std::function<void(const protocol::BatchHeader&)>& seen) {
+                                           const std::function<void(const protocol::BatchHeader&)>& seen,
+                                           const std::function<Status(bool is_incomplete)>& may_cut) {
   Recovery result;
   TRY_ASSIGN(const std::shared_ptr<io::File> file, log_.place().fs.open(path(), io::OpenMode::read_write));
   TRY_ASSIGN(const uint64_t file_size, file->size());
@@ -155,8 +156,10 @@ Result<Segment::Recovery> Segment::recover(Offset keep_below, bool rewrites, int
       result.damaged_at = scanner.expected_offset();
     }
     const uint64_t damaged_at = scanner.position();
+    const bool is_incomplete = scanner.is_incomplete();
     TRY_ASSIGN(const bool flushed_data_follows, scanner.skip_damage(keep_below));
     if (!flushed_data_follows) {
+      TRY(may_cut(is_incomplete));
       result.cut_bytes = file_size - damaged_at;
       size_ = damaged_at;
       break;

@@ -97,6 +97,7 @@ void Faults::one() {
   SimNode& other = cluster_.any_node();
   if (node.id() == stranded_) return;
   if (scope.has_disk_errors && world.random.chance(12)) return break_disk(node);
+  if (scope.loses_pages && world.random.chance(6)) return lose_pages(node);
   if (scope.has_few_descriptors && world.random.chance(8)) return take_descriptors(node);
   if (scope.has_unopened_logs && world.random.chance(10)) return refuse_logs(node);
   if (scope.moves_back && world.random.chance(10)) return move_away_and_back(node);

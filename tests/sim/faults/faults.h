@@ -62,6 +62,8 @@ class Faults {
   void full_disk(SimNode& node);
   void turn_clock(SimNode& node);
   void break_disk(SimNode& node);
+  void stop_later(SimNode& node);
+  void lose_pages(SimNode& node);
   void refuse_logs(SimNode& node);
   void refuse_new_logs(SimNode& controller, SimNode& node);
   void take_descriptors(SimNode& node);

@@ -58,7 +58,35 @@ void Faults::break_disk(SimNode& node) {
     if (phase_ != Phase::chaos || node.starts() != starts) return;
     if (node.is_running()) node.crash("restarted after a disk error");
     cluster_.revive(node);
+    if (cluster_.world().random.chance(2)) stop_later(node);
   });
+}
+
+// A clean stop shows whether the disk has the records whose flush had failed.
+void Faults::stop_later(SimNode& node) {
+  cluster_.world().later(cluster_.within(500, 2000), [this, &node] {
+    if (phase_ != Phase::chaos || !node.is_serving()) return;
+    node.stop();
+    come_back(node, cluster_.within(50, 1000));
+  });
+}
+
+// The other brokers are often killed as well, and return last. They then have records that this one must wait for.
+void Faults::lose_pages(SimNode& node) {
+  if (!node.is_running() || !may_go_down(How::power, node)) return;
+  World& world = cluster_.world();
+  if (world.random.chance(2)) {
+    node.lose_volume();
+  } else {
+    node.lose_pages();
+  }
+  come_back(node, cluster_.within(50, 500));
+  if (world.random.chance(2)) return;
+  for (const auto& other : cluster_.nodes()) {
+    if (!other->is_running() || other->id() == stranded_) continue;
+    other->crash("killed");
+    come_back(*other, cluster_.within(50, 3000));
+  }
 }
 
 // The broker restarts, and cannot open the logs of one topic until somebody repairs them and restarts it again.
