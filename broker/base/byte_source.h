@@ -18,6 +18,7 @@ class ByteSource {
   virtual Result<size_t> read_at(uint64_t position, std::span<std::byte> into) const = 0;
   // The file descriptor; -1 if there is none (simulated files).
   virtual int native_fd() const { return -1; }
+  virtual void note_read_error() const {}  // Call it if a read fails, so that the source's owner can find out.
 };
 
 // `size` bytes of `source` from `position`. They exist as long as the range does.

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -28,6 +29,12 @@ class File : public ByteSource {
   // file. After an error the size is unchanged.
   virtual Status extend(uint64_t size) = 0;
   virtual Result<uint64_t> size() const = 0;
+
+  void note_read_error() const final { had_read_error_.store(true, std::memory_order_relaxed); }
+  bool had_read_error() const { return had_read_error_.load(std::memory_order_relaxed); }
+
+ private:
+  mutable std::atomic<bool> had_read_error_{false};
 };
 
 enum class OpenMode : uint8_t {

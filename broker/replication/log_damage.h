@@ -9,7 +9,10 @@
 
 namespace millrace::replication {
 
-// Remembers the first corrupt batch of a replica's log until the log is repaired. Guarded by its Partition.
+// Whether an error of a read means that the log's records are corrupt or unreadable.
+inline bool is_damage(const Error& error) { return error.code == Errc::corrupt || error.code == Errc::io; }
+
+// Remembers the first damaged batch of a replica's log until the log is repaired. Guarded by its Partition.
 class LogDamage {
  public:
   explicit LogDamage(std::atomic<bool>* has_seen_damage) : has_seen_damage_(has_seen_damage) {}  // may be null
@@ -20,18 +23,29 @@ class LogDamage {
   }
 
   // Returns true if the log had no known damage before.
-  bool note(const storage::Log& log, Offset at) {
+  bool note(const storage::Log& log, Offset at, Errc cause = Errc::corrupt) {
     const std::optional<Offset> known = first(log);
+    may_pass_ = cause == Errc::io && (!known || may_pass_);
     first_ = std::min(at, known.value_or(at));
     if (!known && has_seen_damage_ != nullptr) *has_seen_damage_ = true;
     return !known;
   }
 
   void clear() { first_.reset(); }
+  // A read error may be transient, and may hit all replicas at once. Returns true if the records are readable again.
+  bool clear_if_readable(storage::Log& log) {
+    constexpr size_t kReadBytes = 1 << 20;
+    const std::optional<Offset> at = first(log);
+    if (!at || !may_pass_ || !log.read(*at, {.below = log.log_end(), .bytes_max = kReadBytes, .at_least_one = true}))
+      return false;
+    clear();
+    return true;
+  }
 
  private:
   std::atomic<bool>* const has_seen_damage_;
   std::optional<Offset> first_;
+  bool may_pass_ = false;  // only reads have failed
 };
 
 }  // namespace millrace::replication

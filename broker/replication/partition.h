@@ -176,7 +176,7 @@ class Partition final : public storage::Flushable,
   Status learn_locked(Offset high_watermark, Offset log_start, std::vector<std::string>& removed) REQUIRES(mutex_);
   Ack::Entry own_progress() const REQUIRES(mutex_);
   Status cut_log(Offset to, bool& needs_checkpoints) REQUIRES(mutex_);
-  bool note_damage(Offset from, DeferredWork& after)
+  bool note_damage(Offset from, const Error& cause, DeferredWork& after)
       REQUIRES(mutex_);  // returns whether other replicas have the records
   std::optional<Offset> damage_locked() const REQUIRES(mutex_);
   Offset repair_from() const REQUIRES(mutex_);  // kNoOffset if the whole log can be trusted

@@ -43,7 +43,8 @@ class PartitionAccess {
 
   // The operations require an open log.
   void plan_flush(Lock& lock, bool now) REQUIRES(mutex());    // unless `now`, the topic's settings decide when
-  void note_damage(Lock& lock, Offset at) REQUIRES(mutex());  // starts the repair of the log from another replica
+  // Starts the repair of the log from another replica.
+  void note_damage(Lock& lock, Offset at, const Error& cause) REQUIRES(mutex());
   void raise_high_watermark(Offset to) REQUIRES(mutex());
   // Deletes the committed records below `to`. The caller removes the files that are added to `removed`.
   Status advance_log_start(Lock& lock, Offset to, std::vector<std::string>& removed) REQUIRES(mutex());

@@ -46,6 +46,7 @@ Result<storage::Log::RetentionWork> Partition::enforce_retention() {
   {
     MutexLock lock(mutex_);
     if (log_ == nullptr) return Errc::unknown_topic_or_partition;
+    if (damage_.clear_if_readable(*log_)) push_slot(after);
     using Ages = storage::Log::Ages;
     const Ages ages = leads() && !tier_->has_unexpired_remote_records() ? Ages::count : Ages::left_to_leader;
     // A mirror may have ended, or lost its source, before it could move the log start.

@@ -220,8 +220,8 @@ Result<bool> Partition::correct(LeaderEpoch epoch, const Correction::Entry& answ
     if (!starts_over) {
       const Status cut = cut_log(to, needs_checkpoints);
       if (cut) return needs_checkpoints;
-      if (cut.error().code != Errc::corrupt) return cut.error();
-      note_damage(to, after);  // the replica drops these records, and some before them
+      if (!is_damage(cut.error()) || log_->is_offline()) return cut.error();
+      note_damage(to, cut.error(), after);  // the replica drops these records, and some before them
       return Error{Errc::io, "corrupt records: " + cut.error().context};
     }
     const Status over = log_->start_over(answer.leader_log_start);
@@ -239,14 +239,14 @@ Result<bool> Partition::correct(LeaderEpoch epoch, const Correction::Entry& answ
   return outcome;
 }
 
-bool Partition::note_damage(Offset from, DeferredWork& after) {
+bool Partition::note_damage(Offset from, const Error& cause, DeferredWork& after) {
   const bool is_elsewhere =
       std::any_of(state_.isr.begin(), state_.isr.end(), [this](BrokerId member) { return member != self_; });
-  if (damage_.note(*log_, from)) {
+  if (damage_.note(*log_, from, cause.code)) {
     kLog.error(is_elsewhere
                    ? "found corrupt records; fetching them again from another replica"
                    : "found corrupt records, and no other replica is in sync: clients cannot read these records",
-               {{"topic", id_.topic}, {"partition", id_.partition}, {"offset", from}});
+               {{"topic", id_.topic}, {"partition", id_.partition}, {"offset", from}, {"why", cause.to_string()}});
   }
   push_slot(after);
   check_in_sync_set(after);

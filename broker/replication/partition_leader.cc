@@ -105,7 +105,7 @@ Result<FeedData> Partition::take(Feed& feed, size_t bytes_max, bool at_least_one
   Result<FeedData> taken = [&]() -> Result<FeedData> {
     MutexLock lock(mutex_);
     Result<FeedData> data = take_locked(feed, bytes_max, at_least_one, line);
-    if (!data && data.error().code == Errc::corrupt) note_damage(feed.taken, after);
+    if (!data && is_damage(data.error())) note_damage(feed.taken, data.error(), after);
     return data;
   }();
   finish(after);
@@ -170,7 +170,7 @@ Result<Offset> Partition::feed_took(Feed& feed, BytesView batches, Offset first)
       return intact.end;
     }
     log_->distrust(intact.end);
-    note_damage(intact.end, after);
+    note_damage(intact.end, Error{Errc::corrupt, intact.reason}, after);
   }
   finish(after);
   return Error{Errc::corrupt, "at offset " + std::to_string(intact.end.value()) + ": " + intact.reason};

@@ -48,8 +48,8 @@ Result<FetchResult> Partition::fetch(Offset from, size_t bytes_max, bool at_leas
   Result<FetchResult> result = [&]() -> Result<FetchResult> {
     MutexLock lock(mutex_);
     Result<FetchResult> read = fetch_locked(from, bytes_max, at_least_one, isolation, expected, copied_bytes_max, whom);
-    if (read || read.error().code != Errc::corrupt) return read;
-    if (!note_damage(from, after)) return read;
+    if (read || !is_damage(read.error())) return read;
+    if (!note_damage(from, read.error(), after)) return read;
     // Another replica has the records. With this error, clients look for a leader again and do not treat the records as
     // lost.
     return Error{Errc::io, "corrupt records: " + read.error().context};
@@ -90,7 +90,7 @@ void Partition::check_batch(LeaderEpoch epoch, Offset at) {
     log_->distrust(at);
     const Result<storage::ReadInfo> read =
         log_->read(at, {.below = high_watermark_, .bytes_max = 1, .at_least_one = true});
-    if (!read && read.error().code == Errc::corrupt) note_damage(at, after);
+    if (!read && is_damage(read.error())) note_damage(at, read.error(), after);
   }
   finish(after);
 }

@@ -89,7 +89,7 @@ Result<TierState> TieredLog::state() {
   // Only the leader needs the position of the remote end within a segment, which costs a read.
   const Offset end = std::max(state.remote.end(), state.log_start);
   const Result<storage::TierSizes> sizes = log.tier_sizes(partition_.leads() ? end : log.segment_start(end));
-  if (!sizes && sizes.error().code == Errc::corrupt) partition_.note_damage(lock, end);
+  if (!sizes && is_damage(sizes.error())) partition_.note_damage(lock, end, sizes.error());
   TRY_ASSIGN(state.sizes, sizes);
   uploaded_bytes_ = state.sizes.uploaded;
   const Offset stable = log.segment_start(log.last_stable(partition_.high_watermark()));
@@ -135,11 +135,11 @@ Result<storage::SealedRange> TieredLog::next_upload(const TierState& state, Offs
   return partition_.log().sealed_range(from);
 }
 
-void TieredLog::note_unreadable(const TierState& state, Offset at) {
+void TieredLog::note_unreadable(const TierState& state, Offset at, const Error& cause) {
   PartitionAccess::Lock lock(partition_);
   if (!check(&state)) return;
   partition_.log().distrust(at);
-  partition_.note_damage(lock, at);
+  partition_.note_damage(lock, at, cause);
 }
 
 void TieredLog::compare_with_bucket() {

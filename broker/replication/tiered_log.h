@@ -59,7 +59,7 @@ class TieredLog {
 
   // The following calls also fail with not_leader unless the replica still has the role and the epoch of `state`.
   Result<storage::SealedRange> next_upload(const TierState& state, Offset from);
-  void note_unreadable(const TierState& state, Offset at);  // the batch at this offset is corrupt
+  void note_unreadable(const TierState& state, Offset at, const Error& cause);  // the batch at this offset is corrupt
   // Replaces the log by an empty one at the end of the remote log, and ends the transactions that are open there. The
   // caller then writes the checkpoints, as after a truncation, and calls resume_leading(). For both calls, the role in
   // `state` must be behind_bucket.

@@ -38,7 +38,7 @@ void ensure_no_records_are_lost(Step step, const TierState& state, const RemoteL
 
 // The codes not_found and corrupt are kept for the bucket.
 Error local_failure(Uploader::Job& job, Error error, Offset at) {
-  if (error.code == Errc::corrupt) job.partition.tier().note_unreadable(job.state, at);
+  if (replication::is_damage(error)) job.partition.tier().note_unreadable(job.state, at, error);
   if (error.code == Errc::offset_out_of_range) return {Errc::not_leader, "the records were deleted"};
   if (is_damage(error)) error.code = Errc::io;
   return error;

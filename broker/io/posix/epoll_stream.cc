@@ -180,6 +180,7 @@ Result<size_t> EpollStream::write_file(const SourceRange& range) {
     sent = ::sendfile(fd_, source, &position, std::min(range.size, kFileBytesPerWrite));
   } while (sent < 0 && errno == EINTR);
   if (sent > 0) return static_cast<size_t>(sent);
+  if (sent == 0 || errno == EIO) range.source->note_read_error();
   if (sent == 0) return Error{Errc::corrupt, "a log segment ends before the range that was to be sent"};
   if (errno != EAGAIN && errno != EWOULDBLOCK) return failure("send a file to");
   writable_ = false;

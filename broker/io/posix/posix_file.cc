@@ -52,6 +52,7 @@ class PosixFile final : public File {
       if (got == 0) break;
       if (got < 0) {
         if (errno == EINTR) continue;
+        note_read_error();
         return system_error(errno, "read", path_);
       }
       done += static_cast<size_t>(got);

@@ -26,7 +26,11 @@ class SimFile final : public File {
   Result<size_t> read_at(uint64_t position, std::span<std::byte> into) const override {
     MutexLock lock(fs_.mutex_);
     if (incarnation_ != fs_.incarnation_) return dead(path_);
-    if (fs_.reads_until_failure_ != SimFileSystem::kNever && fs_.reads_until_failure_-- == 0) {
+    const auto bad = fs_.bad_sectors_.find(inode_);
+    const bool is_bad = bad != fs_.bad_sectors_.end() && bad->second >= position &&
+                        bad->second < std::min<uint64_t>(position + into.size(), inode_->content().size());
+    if (is_bad || (fs_.reads_until_failure_ != SimFileSystem::kNever && fs_.reads_until_failure_-- == 0)) {
+      note_read_error();
       return Error{Errc::io, "read " + path_};
     }
     const auto& content = inode_->content();
@@ -70,6 +74,7 @@ class SimFile final : public File {
     TRY(may_change());
     TRY(fs_.begin_call("truncate " + path_));
     inode_->truncate(size);
+    std::erase_if(fs_.bad_sectors_, [&](const auto& bad) { return bad.first == inode_ && bad.second >= size; });
     return ok();
   }
 
@@ -316,6 +321,11 @@ void SimFileSystem::fail_read(uint64_t skip) {
   reads_until_failure_ = skip;
 }
 
+void SimFileSystem::fail_reads_at(const std::string& path, uint64_t position) {
+  MutexLock lock(mutex_);
+  if (const auto inode = find(normalize_path(path))) bad_sectors_[*inode] = position;
+}
+
 void SimFileSystem::fail_flushes(bool fail) {
   MutexLock lock(mutex_);
   flushes_fail_ = fail;
@@ -358,6 +368,7 @@ void SimFileSystem::restart() {
   MutexLock lock(mutex_);
   ++incarnation_;
   locks_.clear();
+  bad_sectors_.clear();
   fail_at_ = die_at_ = reads_until_failure_ = kNever;
 }
 

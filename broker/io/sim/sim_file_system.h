@@ -44,6 +44,8 @@ class SimFileSystem final : public FileSystem {
   void die_at_call(uint64_t skip);
   // Makes one read fail, after `skip` more reads.
   void fail_read(uint64_t skip);
+  // Makes all reads of that byte fail, until it is truncated or the process restarts.
+  void fail_reads_at(const std::string& path, uint64_t position);
   // Makes all flushes of files and directories fail, or ends that.
   void fail_flushes(bool fail);
   // Makes open() fail with `io` for all paths that begin with `prefix`. An empty prefix ends that.
@@ -99,6 +101,7 @@ class SimFileSystem final : public FileSystem {
   Errc fail_code_ GUARDED_BY(mutex_) = Errc::io;
   uint64_t die_at_ GUARDED_BY(mutex_) = kNever;
   uint64_t reads_until_failure_ GUARDED_BY(mutex_) = kNever;
+  std::map<std::shared_ptr<SimInode>, uint64_t> bad_sectors_ GUARDED_BY(mutex_);
   bool flushes_fail_ GUARDED_BY(mutex_) = false;
   std::string failing_prefix_ GUARDED_BY(mutex_);
   uint64_t opens_left_ GUARDED_BY(mutex_) = kNever;

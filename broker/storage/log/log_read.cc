@@ -193,6 +193,8 @@ Result<ReadInfo> Log::State::read_at(const Start& start, Offset below, const Rea
     stop = std::min(stop, end);
   }
   TRY_ASSIGN(const std::shared_ptr<io::File> file, segment.file());
+  // A range of the file is read without the log, which learns of an error only if it reads the range itself.
+  if (file->had_read_error()) segment.forget_verified();
   Bytes bytes;  // stays empty if the answer is a range of the file
   Segment::Verified verified;
   if (stop - start.position <= std::min(kCopyBytesMax, limits.copied_bytes_max)) {

@@ -72,6 +72,11 @@ bool BitRot::flip(SimNode& node, const Place& place, Offset below) {
   if (candidates.size() < 2) return false;
   auto& random = cluster_.world().random;
   const StoredBatch& chosen = candidates[random.below(candidates.size() - 1)];
+  if (random.chance(3)) {
+    fs.fail_reads_at(chosen.file, chosen.position + random.below(chosen.bytes));
+    cluster_.world().trace.line("a sector of " + chosen.file + " of " + node.name() + " cannot be read");
+    return true;
+  }
   uint64_t bit = random.below(chosen.bytes * 8);
   // No checksum covers the bytes before the magic byte, so clients cannot notice damage there. Brokers do not verify
   // each read of more than 16 KiB, and never the leader epochs in it.
