@@ -324,7 +324,7 @@ PartitionSummary Partition::summary() const {
   MutexLock lock(mutex_);
   PartitionSummary summary;
   if (log_ == nullptr) return summary;
-  summary.bytes = log_->size_bytes();
+  recent_size_bytes_ = summary.bytes = log_->size_bytes();
   summary.is_offline = log_->is_offline();
   summary.is_damaged = damage_locked().has_value();
   summary.log_start = log_->log_start();

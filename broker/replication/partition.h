@@ -88,6 +88,7 @@ class Partition final : public storage::Flushable,
   LeaderEpoch leader_epoch() const;
   BrokerId leader() const;
   uint64_t size_bytes() const;
+  uint64_t recent_size_bytes() const;  // never waits for a write, which may hang
   PartitionSummary summary() const;
   bool is_offline() const;          // its log failed; calls fail with storage_offline
   int32_t batch_bytes_max() const;  // max.message.bytes
@@ -228,6 +229,7 @@ class Partition final : public storage::Flushable,
   TransactionGuards guards_ GUARDED_BY(mutex_);
   TrafficMeter meter_ GUARDED_BY(mutex_);
   std::atomic<uint64_t> changes_{0}, states_{0}, readable_bytes_{0}, stable_bytes_{0};  // written under the mutex
+  mutable std::atomic<uint64_t> recent_size_bytes_{0};
 };
 
 }  // namespace millrace::replication

@@ -202,6 +202,14 @@ uint64_t Partition::size_bytes() const {
   return log_ == nullptr ? 0 : log_->size_bytes();
 }
 
+uint64_t Partition::recent_size_bytes() const {
+  if (mutex_.try_lock()) {
+    recent_size_bytes_ = log_ == nullptr ? 0 : log_->size_bytes();
+    mutex_.unlock();
+  }
+  return recent_size_bytes_;
+}
+
 bool Partition::is_offline() const {
   MutexLock lock(mutex_);
   return log_ != nullptr && log_->is_offline();

@@ -38,6 +38,16 @@ inline constexpr ConfigKey kDiskReserveBytes{
     .doc =
         "Disk space, in bytes, that the broker reserves for the metadata log, so that a full disk does not stop the "
         "broker. The broker reserves at most one sixteenth of the disk. 0 disables the reserve."};
+inline constexpr ConfigKey kDiskTimeoutMs{
+    .name = "millrace.disk.timeout.ms",
+    .type = ConfigType::int32,
+    .fallback = "20000",
+    .min = 1000,
+    .max = INT32_MAX,
+    .doc =
+        "Time in milliseconds after which a disk counts as hung if it has not flushed a single small write. The broker "
+        "then hands over the partitions that other replicas can lead."};
+
 inline constexpr ConfigKey kJournalBytes{
     .name = "millrace.journal.bytes",
     .type = ConfigType::int64,
@@ -50,6 +60,6 @@ inline constexpr ConfigKey kJournalBytes{
         "0 disables it."};
 
 inline constexpr std::array kStorageConfig{kOpenFilesMax, kProducerIdExpirationMs, kProducersMax, kDiskReserveBytes,
-                                           kJournalBytes};
+                                           kDiskTimeoutMs, kJournalBytes};
 
 }  // namespace millrace::storage

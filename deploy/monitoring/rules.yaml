@@ -97,6 +97,11 @@ spec:
       labels: {severity: critical}
       annotations:
         summary: '{{ $value }} partitions on broker {{ $labels.namespace }}/{{ $labels.pod }} have damaged records, and no other replica has an intact copy'
+    - alert: MillraceDiskHangs
+      expr: millrace_storage_disk_hung > 0
+      labels: {severity: critical}
+      annotations:
+        summary: 'The disk of broker {{ $labels.namespace }}/{{ $labels.pod }} completes no writes'
     - alert: MillraceJournalStopped
       expr: millrace_storage_journal_stopped > 0
       for: 15m

@@ -307,6 +307,19 @@ tests:
       exp_annotations:
         summary: 'A copy of cluster shop/orders uses the same bucket and prefix'
 
+- name: a disk hangs
+  interval: 1m
+  input_series:
+  - {series: 'millrace_storage_disk_hung{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0"}', values: 0x9 1x5}
+  alert_rule_test:
+  - {alertname: MillraceDiskHangs, eval_time: 9m}
+  - alertname: MillraceDiskHangs
+    eval_time: 11m
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: shop, millrace_dev_cluster: orders, pod: orders-kafka-0}
+      exp_annotations:
+        summary: 'The disk of broker shop/orders-kafka-0 completes no writes'
+
 - name: a journal stops briefly, and then for good
   interval: 1m
   input_series:

@@ -11,6 +11,7 @@ ConfigValues broker_config() {
   return {{"replica.lag.time.max.ms", "6000"},
           {"log.retention.check.interval.ms", "700"},
           {"log.cleaner.backoff.ms", "500"},
+          {"millrace.disk.timeout.ms", std::to_string(kDiskTimeout.count())},
           {"log.flush.offset.checkpoint.interval.ms", "1000"},
           {"replica.high.watermark.checkpoint.interval.ms", "500"},
           {"offsets.topic.num.partitions", "2"},

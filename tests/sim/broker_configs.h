@@ -7,6 +7,8 @@
 
 namespace millrace::sim {
 
+inline constexpr std::chrono::milliseconds kDiskTimeout{2000};
+
 inline constexpr std::chrono::milliseconds kConsumerSession{3000};  // of members of KIP-848
 
 // Of every broker: what takes minutes elsewhere takes seconds here.

@@ -80,6 +80,7 @@ Status BrokerRun::start() {
                            .replication = replication,
                            .quorum = quorum_loop_,
                            .quorum_disk = new_loop(),
+                           .disk_probe = new_loop(),
                            .apply = apply_loop_,
                            .control = new_loop(),
                            .transactions = transactions_loop_,
@@ -206,6 +207,7 @@ void BrokerRun::crash() {
 void BrokerRun::destroy() {
   broker_.destroy();
   broker_.disk.flusher.reset();
+  broker_.disk.probe.reset();
   broker_.disk.dir.reset();  // releases the lock
   for (auto& loop : loops_) world_.former_loops.push_back(std::move(loop));
   loops_.clear();

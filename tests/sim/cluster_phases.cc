@@ -172,7 +172,7 @@ void Cluster::see_bucket_settle() {
 void Cluster::see_service_go_on() {
   const TimePoint failed = world_.clock.now();
   const auto are_served = [&] { return clients_->waiting_since(failed).empty(); };
-  bool is_over = !run_until(are_served, kOutageMax);
+  bool is_over = !run_until(are_served, kOutageMax + faults_->time_to_notice());
   if (is_over && moved_at_ > failed) {
     // Leaders were balanced meanwhile, which happens every few seconds here. New leaders have to notice missing
     // followers.

@@ -34,9 +34,19 @@ void SimNode::around(NodeLoop& loop, const std::function<void()>& task) {
   task();
   const uint64_t calls = fs_.calls();
   if (calls > dies_after_) return end_later("died in an I/O call");
-  if (calls != before && per_write_ != Duration::zero()) {
+  if (calls != before && is_disk_hung_) {
+    hung_loops_.push_back(&loop);
+    loop.inner().pause_until(TimePoint::max());
+  } else if (calls != before && per_write_ != Duration::zero()) {
     loop.inner().pause_until(world_.clock.now() + per_write_ * static_cast<int64_t>(calls - before) + per_flush_);
   }
+}
+
+void SimNode::hang_disk(bool hangs) {
+  if (std::exchange(is_disk_hung_, hangs) != hangs)
+    world_.trace.line("the disk of " + name_ + (hangs ? " hangs" : " works again"));
+  if (hangs) return;
+  for (NodeLoop* loop : std::exchange(hung_loops_, {})) loop->inner().pause_until(suspended_until_);
 }
 
 void SimNode::configure(std::string cluster_id, std::vector<BrokerId> voters, ConfigValues values) {
@@ -118,6 +128,7 @@ void SimNode::end(const std::string& why, bool power) {
   world_.trace.line(name_ + (power ? "" : " crashes: ") + (power ? " loses power" : why));
   world_.trace.count(power ? "power losses" : "crashes");
   is_ending_ = true;
+  hang_disk(false);
   fs_.die_at_call(0);
   events_.on_gone(id(), power);
   run_->crash();

@@ -40,6 +40,8 @@ class SimNode {
   void spare();  // it does not, if it has not yet
   // A write or flush of the disk takes so long; zero: no time.
   void slow_down(Duration per_write, Duration per_flush) { per_write_ = per_write, per_flush_ = per_flush; }
+  // Each loop that writes to the disk stands still afterwards, until this is called with false.
+  void hang_disk(bool hangs);
   // So many more bytes fit on the disk, until it is emptied.
   void fill_disk(uint64_t room) { fs_.leave_free(room); }
   void empty_disk() { fs_.leave_free(io::sim::SimFileSystem::kNever); }
@@ -93,6 +95,8 @@ class SimNode {
   uint64_t dies_after_ = io::sim::SimFileSystem::kNever;
   Duration per_write_{}, per_flush_{};
   TimePoint suspended_until_{};
+  bool is_disk_hung_ = false;
+  std::vector<NodeLoop*> hung_loops_;
   bool refuses_logs_ = false;
   bool is_ending_ = false;
   bool is_stopping_ = false;

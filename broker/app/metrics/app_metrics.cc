@@ -122,6 +122,13 @@ void add_coordinator(Page& page, const coordinator::CoordinatorMetrics& m) {
              static_cast<double>(m.partitions_loaded.value()));
 }
 
+void add_hung_disk(Page& page, bool is_hung) {
+  page.gauge("millrace_storage_disk_hung",
+             "1 if the disk has completed no write within millrace.disk.timeout.ms. The broker then exports no other "
+             "metric.",
+             is_hung ? 1.0 : 0.0);
+}
+
 void add_transactions(Page& page, const transactions::TransactionMetrics& m) {
   page.counter("millrace_transactions_committed_total", "Transactions that producers committed.", m.committed);
   page.counter("millrace_transactions_aborted_total",
@@ -217,6 +224,7 @@ std::string metrics_page(const MetricSources& sources) {
              "1 if the broker cannot use its journal and flushes each partition log separately, which is slower. 0 if "
              "the journal works or is disabled.",
              sources.has_journal_stopped ? 1.0 : 0.0);
+  add_hung_disk(page, false);
   add_object_store(page, sources);
   add_server(page, *sources.server, sources.handlers);
   add_request_stages(page, sources);
@@ -236,6 +244,12 @@ std::string metrics_page(const MetricSources& sources) {
   add_zones(page, sources.zones);
   add_process(page);
   if (sources.rows) add_strimzi(page, sources);
+  return page.text();
+}
+
+std::string hung_disk_page() {
+  Page page;
+  add_hung_disk(page, true);
   return page.text();
 }
 

@@ -120,5 +120,6 @@ void add_strimzi(Page& page, const MetricSources& sources);
 
 // Returns the metrics in Prometheus' text format. app/ defines the names of all metrics of a broker, each once.
 std::string metrics_page(const MetricSources& sources);
+std::string hung_disk_page();  // replaces that page while the disk hangs
 
 }  // namespace millrace::app

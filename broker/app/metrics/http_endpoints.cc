@@ -11,6 +11,8 @@ namespace millrace::app {
 
 using Reply = std::function<void(http::ServerResponse)>;
 
+constexpr const char* kMetricsType = "text/plain; version=0.0.4; charset=utf-8";
+
 struct HttpEndpoints::State {
   ~State();
   void handle(const http::ServerRequest& request, Reply reply);
@@ -34,6 +36,12 @@ HttpEndpoints::State::~State() {
 }
 
 void HttpEndpoints::State::handle(const http::ServerRequest& request, Reply reply) {
+  if (options.is_disk_hung && options.is_disk_hung()) {
+    // A restart would not help, and would stop the partitions that only this broker has. So /healthz does not fail.
+    if (request.path == "/healthz") return reply({.body = std::string(kHungDisk) + "\n"});
+    if (request.path == "/readyz") return reply({.status = 503, .body = std::string(kHungDisk) + "\n"});
+    if (request.path == "/metrics") return reply({.type = kMetricsType, .body = options.hung_metrics});
+  }
   if (request.path == "/healthz") return reply({.body = "ok\n"});
   if (request.path == "/slow" && options.slow) return reply({.type = "application/json", .body = options.slow()});
   if (request.path == "/version") {
@@ -71,7 +79,7 @@ void HttpEndpoints::State::handle_plan(std::optional<std::string> brokers, Reply
 }
 
 http::ServerResponse HttpEndpoints::State::make_page(const std::string& path) const {
-  if (path == "/metrics") return {.type = "text/plain; version=0.0.4; charset=utf-8", .body = options.metrics()};
+  if (path == "/metrics") return {.type = kMetricsType, .body = options.metrics()};
   const std::string why = options.not_ready();
   const std::string note = options.note ? options.note() : std::string();
   return {.status = why.empty() ? 200 : 503,

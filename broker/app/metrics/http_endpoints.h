@@ -12,6 +12,8 @@
 
 namespace millrace::app {
 
+inline constexpr std::string_view kHungDisk = "the disk hangs: it has completed no write within millrace.disk.timeout.ms";
+
 struct HttpOptions {
   io::Endpoint at;                         // port 0: any free port
   std::function<std::string()> metrics;    // returns Prometheus text; called on a thread of the endpoints
@@ -22,6 +24,9 @@ struct HttpOptions {
   // Returns /plan, or /plan/N with the text of N. It may block for seconds. Empty function: no such pages.
   std::function<http::ServerResponse(std::optional<std::string_view> brokers)> plan{};
   std::function<std::unique_ptr<io::Stream>(std::unique_ptr<io::Stream>)> wrap{};  // adds TLS; may be empty
+  // While the disk hangs, the functions for the pages may never return. /metrics then has only `hung_metrics`.
+  std::function<bool()> is_disk_hung{};
+  std::string hung_metrics{};
 };
 
 // Serves /metrics, /plan, /slow, /healthz, /readyz and /version from open() until destruction. One thread has all

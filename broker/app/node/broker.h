@@ -65,6 +65,7 @@ class Broker final : public control::BrokerLifecycleEvents {
   bool is_refused() const { return is_refused_; }
   bool is_fenced() const { return is_fenced_; }
   bool is_isolated() const { return is_isolated_; }
+  bool has_hung_disk() const { return has_hung_disk_; }
   Timestamp isolated_since_ms() const { return isolated_since_ms_; }
   std::string waits_for() const EXCLUDES(mutex_);  // why the broker does not serve yet
 
@@ -99,6 +100,8 @@ class Broker final : public control::BrokerLifecycleEvents {
   void open_schemas();
   void start_serving();
   void measure_partitions();
+  void watch_disk();
+  void note_isolation();
 
   const NodeConfig& config_;
   const Platform platform_;
@@ -114,7 +117,8 @@ class Broker final : public control::BrokerLifecycleEvents {
   bool has_state_ = false;      // on_state() was called; used on the control loop
   bool has_served_ = false;     // events_.on_serving was called; used on the control loop
   std::atomic<bool> is_serving_{false}, is_stopping_{false}, was_registered_{false}, is_refused_{false};
-  std::atomic<bool> is_fenced_{true}, is_isolated_{true}, was_unfenced_{false};
+  std::atomic<bool> is_fenced_{true}, is_isolated_{true}, was_unfenced_{false}, has_hung_disk_{false};
+  uint64_t hung_checks_ = 0;  // used on the control loop
   std::atomic<Timestamp> isolated_since_ms_;
   mutable Mutex mutex_;
   std::string waits_for_ GUARDED_BY(mutex_) = "starts";

@@ -24,6 +24,7 @@
 #include "broker/server/purgatory.h"
 #include "broker/server/server.h"
 #include "broker/server/services.h"
+#include "broker/storage/disk/disk_probe.h"
 #include "broker/storage/disk/file_cache.h"
 #include "broker/storage/disk/log_dir.h"
 #include "broker/storage/log/flusher.h"
@@ -49,6 +50,7 @@ namespace millrace::app {
 // Created by Broker::open_storage().
 struct StoragePart {
   std::unique_ptr<storage::LogDir> dir;
+  std::unique_ptr<storage::DiskProbe> probe;
   storage::StorageMetrics metrics;
   std::unique_ptr<storage::FileCache> files;
   std::unique_ptr<storage::Flusher> flusher;

@@ -4,6 +4,7 @@
 
 #include "broker/app/logger.h"
 #include "broker/app/node/broker.h"
+#include "broker/storage/storage_config.h"
 #include "broker/app/node/metered_work.h"
 #include "broker/backup/backups.h"
 #include "broker/handlers/handlers.h"
@@ -180,8 +181,10 @@ void Broker::start_serving() {
   is_serving_.store(true, std::memory_order_release);
   wait_for({});
   loops_.control->post([this] {
-    if (has_state_) replicas.replicator->set_isolated(is_isolated_);  // on_state() could not set this before
+    note_isolation();  // on_state() could not do this before
+    watch_disk();
   });
+  disk.probe->start(*loops_.disk_probe);
   membership.lifecycle->hurry();
   loops_.load->post([this] { measure_partitions(); });
 }
@@ -196,6 +199,31 @@ void Broker::measure_partitions() {
   }
   membership.partition_meter.measure(clock().now(), all, requests);
   loops_.load->run_after(control::PartitionMeter::kMeasureEvery, [this] { measure_partitions(); });
+}
+
+// With a hung disk, the broker cannot append to its metadata log, and so does not learn of new leaders either.
+void Broker::note_isolation() {
+  if (has_state_) replicas.replicator->set_isolated(is_isolated_ || has_hung_disk_);
+}
+
+// Runs on the control loop, which never waits for the disk. A hang counts as a failed write, for which the lifecycle
+// hands over what other replicas can lead. The broker stays unfenced, so it keeps the partitions that only it has.
+void Broker::watch_disk() {
+  if (is_stopping_) return;
+  const std::chrono::milliseconds timeout(config_int(config_.values, storage::kDiskTimeoutMs));
+  const bool hangs = disk.probe->waiting_time() >= timeout;
+  if (has_hung_disk_.exchange(hangs) != hangs) {
+    if (hangs) {
+      kLog.error("the disk hangs; handing over what other brokers can serve", {{"waited_ms", timeout.count()}});
+    } else {
+      kLog.info("the disk completes writes again");
+    }
+    note_isolation();
+  }
+  if (hangs) ++hung_checks_;
+  if (hangs && quorum.member->leader() == config_.id)
+    quorum.member->node().transfer_leadership(std::nullopt, [](raft::Outcome) {});
+  loops_.control->run_after(storage::DiskProbe::kPause, [this] { watch_disk(); });
 }
 
 void Broker::on_image(const metadata::ImagePointer& now) {
@@ -228,7 +256,7 @@ void Broker::on_state(bool fenced, bool isolated) {
   if (is_isolated_.exchange(isolated) != isolated) isolated_since_ms_ = isolated ? clock().wall_ms() : kNoTimestamp;
   has_state_ = true;
   if (!is_serving()) return;
-  replicas.replicator->set_isolated(isolated);
+  note_isolation();
   if (fenced || isolated || std::exchange(has_served_, true)) return;
   if (events_.on_serving) events_.on_serving();
 }

@@ -105,6 +105,7 @@ Status Broker::open_storage() {
                                               .node = config_.id,
                                               .boot_id = platform_.boot_id,
                                               .reserve_bytes = reserve_bytes}));
+  disk.probe = std::make_unique<storage::DiskProbe>(fs, *platform_.clock, config_.data_dir);
   disk.files = std::make_unique<storage::FileCache>(fs, platform_.open_files.files);
   disk.flusher = std::make_unique<storage::Flusher>(fs, *platform_.clock, platform_.flusher_threads);
   disk.contacts = control::QuorumContacts::open({.fs = &disk.dir->reserve().files(),
@@ -284,7 +285,10 @@ void Broker::join(uint16_t rpc_port, std::function<metadata::BrokerLoad()> measu
           .heartbeat = std::chrono::milliseconds(config_int(config_.values, metadata::kBrokerHeartbeatIntervalMs)),
           .metrics = &quorum.metrics,
           .failed_writes =
-              [this] { return disk.metrics.append_failures.value() + disk.metrics.flush_failures.value(); },
+              [this] {
+                return disk.metrics.append_failures.value() + disk.metrics.flush_failures.value() +
+                       disk.probe->failures() + hung_checks_;
+              },
           .load = std::move(load),
           .log_ends =
               [this] {
@@ -300,7 +304,8 @@ void Broker::join(uint16_t rpc_port, std::function<metadata::BrokerLoad()> measu
                                     .clock = platform_.clock,
                                     .changes = membership.isr_changer.get(),
                                     .metrics = &replicas.metrics,
-                                    .limits = replication::LagLimits::from(config_.values, session())});
+                                    .limits = replication::LagLimits::from(config_.values, session()),
+                                    .is_stalled = [this] { return disk.probe->waiting_time() > storage::DiskProbe::kPause; }});
   wait_for("not registered: no controller has answered yet");
   membership.lifecycle->start();
 }

@@ -1,5 +1,6 @@
 #include "broker/app/node/broker_status.h"
 
+#include "broker/app/metrics/http_endpoints.h"
 #include <utility>
 
 namespace millrace::app {
@@ -44,6 +45,7 @@ std::string BrokerStatus::not_ready() const {
     const std::string refusal = broker_.is_refused() || !sources_.refusal ? std::string() : sources_.refusal();
     return refusal.empty() ? broker_.waits_for() : broker_.waits_for() + "; " + refusal;
   }
+  if (broker_.has_hung_disk()) return std::string(kHungDisk);
   if (broker_.is_isolated()) {
     const int64_t refusing = broker_.replicas.metrics.refusing_partitions.value();
     if (refusing == 0) return "no controller is reachable";
@@ -92,7 +94,7 @@ rpc::BrokerSelf BrokerStatus::self() const {
                         .now_ms = broker_.clock().wall_ms(),
                         .keys_digest = sources_.keys_digest ? sources_.keys_digest() : std::string()};
   if (broker_.is_serving()) {
-    for (const auto& partition : broker_.replicas.partitions->all()) known.log_bytes += partition->size_bytes();
+    for (const auto& partition : broker_.replicas.partitions->all()) known.log_bytes += partition->recent_size_bytes();
     known.log_bytes -= std::min(known.log_bytes, broker_.evictable_bytes());
   }
   return known;

@@ -69,7 +69,7 @@ struct Node::State {
   std::unique_ptr<EpollEventLoop> background;
   Broker broker;
   NodeSecurity security{config, fs, clock, broker.images};
-  std::unique_ptr<EpollEventLoop> quorum_disk, apply, transactions, load, mirrors, uploads, downloads;
+  std::unique_ptr<EpollEventLoop> quorum_disk, disk_probe, apply, transactions, load, mirrors, uploads, downloads;
   NodeSchemas registry;
   PeerNetwork peers{broker, security, clock, network};
   BrokerStatus status{
@@ -131,7 +131,9 @@ Status Node::State::open() {
            .version = kBuildVersion,
            .slow = [this] { return slow_page(*broker.clients.server, config.id, clock); },
            .plan = [this](auto brokers) { return plan_page(std::bind_front(&BrokerStatus::ask, &status), brokers); },
-           .wrap = security.http_wrapper()}));
+           .wrap = security.http_wrapper(),
+           .is_disk_hung = [this] { return broker.has_hung_disk(); },
+           .hung_metrics = hung_disk_page()}));
   broker.join(peers.at().port, [this] { return reported_load(); });
   return ok();
 }
@@ -168,11 +170,13 @@ void Node::State::open_load_meter() {
 
 Status Node::State::open_quorum() {
   TRY_ASSIGN(quorum_disk, EpollEventLoop::start("quorum-disk"));
+  TRY_ASSIGN(disk_probe, EpollEventLoop::start("disk-probe"));
   TRY_ASSIGN(apply, EpollEventLoop::start("metadata"));
   TRY_ASSIGN(transactions, EpollEventLoop::start("transactions"));
   TRY_ASSIGN(mirrors, EpollEventLoop::start("mirrors"));
   Loops loops{.background = background.get(),
               .quorum_disk = quorum_disk.get(),
+              .disk_probe = disk_probe.get(),
               .apply = apply.get(),
               .transactions = transactions.get(),
               .load = load.get(),
@@ -282,7 +286,7 @@ Status Node::State::stop() {
     transactions->stop();
   }
   peers.stop_loops();
-  for (EpollEventLoop* loop : {load.get(), quorum_disk.get(), apply.get(), background.get()}) {
+  for (EpollEventLoop* loop : {load.get(), quorum_disk.get(), disk_probe.get(), apply.get(), background.get()}) {
     if (loop != nullptr) loop->stop();
   }
   Status closed = broker.close();

@@ -56,6 +56,7 @@ struct Loops {
   std::vector<io::EventLoop*> replication{};  // at least one
   io::EventLoop* quorum = nullptr;
   io::EventLoop* quorum_disk = nullptr;
+  io::EventLoop* disk_probe = nullptr;
   io::EventLoop* apply = nullptr;  // applies the metadata log and publishes images
   io::EventLoop* control = nullptr;
   io::EventLoop* transactions = nullptr;  // requests of other brokers, which may write to a slow disk

@@ -103,7 +103,9 @@ void IsrKeeper::look(const std::shared_ptr<Partition>& partition) {
   const auto is_eligible = [this, own_epoch](BrokerId broker, int64_t epoch) {
     return own_epoch >= 0 && this->is_eligible(broker, epoch);
   };
-  const IsrLook outcome = partition->look_at_isr(own_epoch, options_.limits, is_eligible);
+  constexpr LagLimits kNoLimits{std::chrono::years(1), std::chrono::years(1)};
+  const bool is_stalled = options_.is_stalled && options_.is_stalled();
+  const IsrLook outcome = partition->look_at_isr(own_epoch, is_stalled ? kNoLimits : options_.limits, is_eligible);
   if (outcome.look_again) look_again(partition);
   if (!outcome.change) return;
   const IsrChange& change = *outcome.change;

@@ -29,6 +29,8 @@ struct IsrKeeperOptions {
   IsrChanges* changes = nullptr;
   ReplicationMetrics* metrics = nullptr;
   LagLimits limits;
+  // Whether this broker's own disk may be why followers lag. They then stay in sync, so that they can take over.
+  std::function<bool()> is_stalled{};
 };
 
 // Maintains the in-sync sets of the partitions that this broker leads: proposes to remove members that lag and to add

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "tests/sim/broker_configs.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/faults/bit_rot.h"
 #include "tests/sim/sim_operator.h"
@@ -98,6 +99,7 @@ void Faults::one() {
   if (node.id() == stranded_) return;
   if (scope.has_disk_errors && world.random.chance(12)) return break_disk(node);
   if (scope.loses_pages && world.random.chance(6)) return lose_pages(node);
+  if (scope.has_hung_disks && world.random.chance(10)) return hang_disk(node);
   if (scope.has_few_descriptors && world.random.chance(8)) return take_descriptors(node);
   if (scope.has_unopened_logs && world.random.chance(10)) return refuse_logs(node);
   if (scope.moves_back && world.random.chance(10)) return move_away_and_back(node);
@@ -330,6 +332,11 @@ bool Faults::fail_one() {
   knock();
   if (cluster_.scope().has_unopened_logs && world.random.chance(2)) {
     refuse_new_logs(*controller, node);
+    return true;
+  }
+  if (cluster_.scope().has_hung_disks && !world.random.chance(4)) {
+    node.hang_disk(true);
+    time_to_notice_ = kDiskTimeout + 2 * storage::DiskProbe::kPause;
     return true;
   }
   const uint64_t how = world.random.below(6);

@@ -32,6 +32,7 @@ class Faults {
   void hang_when_called(SimNode& node);  // now and then, as the operator calls it
   // While one machine has failed: the partition has one replica, which is to move there.
   bool moves_alone(const Place& place) const { return moving_alone_.contains(place); }
+  Duration time_to_notice() const { return time_to_notice_; }  // the failure of fail_one(), beyond a session
   // While one machine has failed: the partitions of a new topic whose leaders have no log.
   std::vector<std::string> led_without_log() const;
 
@@ -62,6 +63,7 @@ class Faults {
   void full_disk(SimNode& node);
   void turn_clock(SimNode& node);
   void break_disk(SimNode& node);
+  void hang_disk(SimNode& node);
   void stop_later(SimNode& node);
   void lose_pages(SimNode& node);
   void refuse_logs(SimNode& node);
@@ -89,6 +91,7 @@ class Faults {
   enum class Phase : uint8_t { chaos, repaired, one_fails };
   Phase phase_ = Phase::chaos;
   bool has_begun_ = false;
+  Duration time_to_notice_{};
   std::set<Place> moving_alone_;
   std::set<std::pair<size_t, std::string>> changed_settings_;  // with their topic, or ""
   bool has_refused_topic_ = false;

@@ -24,6 +24,15 @@ void Faults::slow_disk(SimNode& node) {
   world.later(cluster_.within(200, 3000), [&node] { node.slow_down({}, {}); });
 }
 
+void Faults::hang_disk(SimNode& node) {
+  if (!node.is_running() || !may_go_down(How::killed, node)) return;
+  cluster_.world().trace.count("disks that hang");
+  node.hang_disk(true);
+  cluster_.world().later(cluster_.within(500, 7000), [this, &node] {
+    if (phase_ == Phase::chaos) node.hang_disk(false);
+  });
+}
+
 // Brokers refuse records. Files that they must write still have space, so no broker ends.
 void Faults::full_disk(SimNode& node) {
   if (node.starts() == 0) return;  // a broker needs space for its first start
@@ -149,6 +158,7 @@ void Faults::take_descriptors(SimNode& node) {
 void Faults::repair_disk(SimNode& node) {
   constexpr uint64_t kNever = io::sim::SimFileSystem::kNever;
   node.slow_down({}, {});
+  node.hang_disk(false);
   node.empty_disk();
   node.repair_logs();
   node.fs().limit_open_files(kNever);
