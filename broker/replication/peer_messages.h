@@ -57,6 +57,7 @@ struct Hello {
   BrokerId broker = kNoBroker;
   int64_t broker_epoch = -1;  // of the sender's registration; -1 while it is not registered
   Uuid incarnation;           // of the sender's process
+  bool reads_parts = false;   // set by a transport that can receive a large message in parts
   friend bool operator==(const Hello&, const Hello&) = default;
 };
 

@@ -22,6 +22,7 @@ void fill(v1::Hello& to, const replication::Hello& from) {
   to.set_broker(from.broker.value());
   to.set_broker_epoch(from.broker_epoch);
   to.set_incarnation(to_wire(from.incarnation));
+  to.set_reads_parts(from.reads_parts);
 }
 void fill(v1::Subscribe& to, const replication::Subscribe& from) {
   for (const auto& entry : from.entries) {
@@ -142,6 +143,7 @@ Result<replication::PeerMessage> read(const v1::Hello& from) {
   hello.cluster_id = from.cluster_id();
   hello.broker = BrokerId{from.broker()};
   hello.broker_epoch = from.broker_epoch();
+  hello.reads_parts = from.reads_parts();
   TRY_ASSIGN(hello.incarnation, uuid_from_wire(from.incarnation()));
   return replication::PeerMessage(std::move(hello));
 }
@@ -259,6 +261,7 @@ Result<replication::PeerMessage> read(const v1::PeerMessage& from, const Bytes& 
       return replication::PeerMessage(replication::Ping{});
     case v1::PeerMessage::kPong:
       return replication::PeerMessage(replication::Pong{});
+    case v1::PeerMessage::kPart:
     case v1::PeerMessage::BODY_NOT_SET:
       break;
   }

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "broker/io/posix/real_clock.h"
+#include "broker/rpc/message_parts.h"
 #include "broker/rpc/peer_codec.h"
 
 namespace millrace::rpc {
@@ -17,7 +19,14 @@ class GrpcPeerLink final : public replication::PeerLink, public ByteStreamEvents
   void tell(replication::PeerLinkEvents& events) { events_ = &events; }
 
   void send(replication::PeerMessage message) override {
-    if (stream_) stream_->send(encode(message));
+    if (!stream_) return;
+    if (auto* hello = std::get_if<replication::Hello>(&message)) hello->reads_parts = true;
+    Frame frame = encode(message);
+    const size_t size = frame.size();
+    if (!peer_reads_parts_ || size <= PartWriter::kPartBytesMin) return stream_->send(std::move(frame));
+    const size_t part_bytes = writer_.part_bytes(size, clock_.now());
+    if (size <= part_bytes) return stream_->send(std::move(frame));
+    for (Frame& part : PartWriter::split(std::move(frame), part_bytes)) stream_->send(std::move(part));
   }
   size_t unsent_bytes() const override { return stream_ ? stream_->unsent_bytes() : 0; }
   void rest(Duration at_most) override {
@@ -30,8 +39,13 @@ class GrpcPeerLink final : public replication::PeerLink, public ByteStreamEvents
 
  private:
   void on_frame(Bytes frame) override {
-    auto message = decode_peer_message(frame);
+    const Result<std::optional<Bytes>> whole = reader_.add(std::move(frame));
+    if (!whole) return on_closed(whole.error());
+    if (!whole->has_value()) return events_->on_progress();
+    auto message = decode_peer_message(**whole);
     if (message) {
+      if (auto* hello = std::get_if<replication::Hello>(&*message))
+        peer_reads_parts_ = std::exchange(hello->reads_parts, false);
       events_->on_message(std::move(message).value());  // may destroy this
     } else {
       on_closed(message.error());
@@ -47,6 +61,10 @@ class GrpcPeerLink final : public replication::PeerLink, public ByteStreamEvents
   const std::function<void(Errc)> on_end_;
   std::unique_ptr<ByteStream> stream_;
   replication::PeerLinkEvents* events_ = nullptr;
+  io::posix::RealClock clock_;
+  bool peer_reads_parts_ = false;
+  PartWriter writer_;
+  PartReader reader_;
 };
 
 std::string method_of(size_t shard) { return GrpcPeerTransport::kMethod + (shard == 0 ? "" : std::to_string(shard)); }

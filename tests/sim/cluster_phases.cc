@@ -15,6 +15,8 @@
 #include "tests/sim/sim_operator.h"
 #include "tests/sim/tier_checks.h"
 
+#include "broker/replication/links/link_liveness.h"
+
 namespace millrace::sim {
 namespace {
 
@@ -97,6 +99,10 @@ Outcome Cluster::run() {
     run_until([] { return false; }, lag + kPatienceOfClients);
     if (!run_until(is_well, kSettlingMax)) trace.violation("progress after repair", describe());
   }
+  if (!trace.failed_check() && scope_.has_slow_links) {
+    see_slow_link_deliver();
+    if (!run_until(is_well, kSettlingMax)) trace.violation("progress after repair", describe());
+  }
   if (!trace.failed_check() && scope_.has_balancer) see_balancer_rest();
   if (!trace.failed_check() && backup_) backup_->restore_cluster();
   if (!trace.failed_check() && faults_->fail_one()) {
@@ -156,6 +162,22 @@ void Cluster::see_balancer_rest() {
     if (has_moved || !is_judging) active = world_.clock.now();
   }
   world_.trace.count("moves of the last balancer", moves);
+}
+
+// A change of leaders ends a subscription together with its messages, so the follower gets several attempts.
+void Cluster::see_slow_link_deliver() {
+  constexpr Duration kPerMessage = replication::kLinkTimeout + seconds(1);
+  const metadata::PartitionImage& paid = *state({"paid", 0});
+  SimNode& follower = node(paid.replicas.front() == paid.leader ? paid.replicas.back() : paid.replicas.front());
+  const auto received = [&] {
+    return follower.is_running() ? follower.run()->replication_metrics().received_bytes.value() : 0;
+  };
+  world_.peers.slow_down(follower.id(), kPerMessage);
+  run_until([] { return false; }, milliseconds(100));
+  const uint64_t before = received();
+  if (!run_until([&] { return received() != before; }, kSettlingMax))
+    world_.trace.violation("records arrive over a slow link", follower.name());
+  world_.peers.slow_down(follower.id(), {});
 }
 
 void Cluster::see_bucket_settle() {

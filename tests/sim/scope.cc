@@ -35,6 +35,7 @@ constexpr Part kParts[] = {
     {"--settings", &Scope::changes_settings, "quotas, limits and other settings that are set and removed again"},
     {"--lost-pages", &Scope::loses_pages, "volumes that drop out, and writebacks that fail, without a reboot"},
     {"--hung-disks", &Scope::has_hung_disks, "disks that complete no write for seconds, or until the end"},
+    {"--slow-links", &Scope::has_slow_links, "links on which one message with records takes seconds"},
     {"--backup", &Scope::has_backup, "backups, restores and undeletions, tiers and transactions (only on request)"},
     {"--mirror", &Scope::has_mirror, "a second cluster that mirrors the first, and transactions (only on request)"},
 };

@@ -46,6 +46,7 @@ class FollowerLink final : public PeerLinkEvents {
   bool is_open() const { return is_welcome_; }
 
   void on_message(PeerMessage message) override;
+  void on_progress() override { liveness_->progressed(); }
   void on_closed(const Error& why) override;
 
  private:

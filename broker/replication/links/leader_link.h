@@ -43,6 +43,9 @@ class LeaderLink final : public PeerLinkEvents {
   ~LeaderLink() override;
 
   void on_message(PeerMessage message) override;
+  void on_progress() override {
+    if (!is_closed_) liveness_->progressed();
+  }
   void on_closed(const Error& why) override;
 
  private:

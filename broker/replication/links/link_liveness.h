@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <functional>
 
 #include "broker/base/clock.h"
@@ -32,6 +33,8 @@ class LinkLiveness {
   LinkLiveness& operator=(const LinkLiveness&) = delete;
 
   void heard() { heard_ = clock_.now(); }
+  // Pings go on while a large message arrives, because the peer has nothing else to hear.
+  void progressed() { progressed_ = clock_.now(); }
   TimePoint last_heard() const { return heard_; }
 
  private:
@@ -39,7 +42,7 @@ class LinkLiveness {
     timer_ = loop_.run_after(kPingAfter, [this] {
       const Duration silence = clock_.now() - heard_;
       arm();
-      if (silence >= kLinkTimeout) {
+      if (std::min(silence, clock_.now() - progressed_) >= kLinkTimeout) {
         const std::function<void()> dead = dead_;  // may destroy this
         return dead();
       }
@@ -52,6 +55,7 @@ class LinkLiveness {
   const std::function<void()> ping_;
   const std::function<void()> dead_;
   TimePoint heard_;
+  TimePoint progressed_ = heard_;
   io::TimerId timer_ = 0;
 };
 

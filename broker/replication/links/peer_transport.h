@@ -20,6 +20,7 @@ class PeerLinkEvents {
  public:
   virtual ~PeerLinkEvents() = default;
   virtual void on_message(PeerMessage message) = 0;
+  virtual void on_progress() {}  // A part of the next message has arrived.
   // The last event: the peer closed the link, was unreachable or broke a rule of the transport. Not called after
   // close().
   virtual void on_closed(const Error& why) = 0;

@@ -31,6 +31,8 @@ class SimPeerNetwork {
       if (std::set{stream->ends[0].broker, stream->ends[1].broker} == std::set{a, b}) kill(stream);
     }
   }
+  // Each message with records needs that long to reach the broker, and its bytes arrive all the time. Zero ends that.
+  void slow_down(BrokerId to, Duration per_message) { slow_[to] = per_message; }
   void refuse_new_streams(bool refuses) { refuses_ = refuses; }
   void set_delay_max(Duration delay) { delay_max_ = delay; }
   // Damages a bit in one of `one_in` messages with records; 0: in none.
@@ -48,6 +50,8 @@ class SimPeerNetwork {
     bool is_held = false;                              // its link exists
     std::deque<std::pair<TimePoint, PeerMessage>> to;  // in transit to this end
     size_t bytes_to = 0;
+    std::optional<TimePoint> arrives_since{};  // the first message, on a slow link
+    TimePoint next_part{};
   };
   struct Stream {
     explicit Stream(uint64_t stream_number) : number(stream_number) {}
@@ -108,11 +112,29 @@ class SimPeerNetwork {
       }
     }
   }
+  bool is_still_arriving(const StreamPointer& stream, int side) {
+    constexpr Duration kPartInterval = std::chrono::milliseconds(300);
+    End& end = stream->ends[side];
+    const TimePoint now = scheduler_.clock().now();
+    if (batch_bytes(end.to.front().second) == 0) return false;
+    if (!end.arrives_since) end.arrives_since = now;
+    if (now - *end.arrives_since >= slow_[end.broker]) return false;
+    if (now < end.next_part) return true;
+    end.next_part = now + kPartInterval;
+    wire_->run_after(kPartInterval, [this, stream] { deliver(stream); });
+    end.loop->post([stream, side] {
+      if (stream->ends[side].is_held) stream->ends[side].events->on_progress();
+    });
+    return true;
+  }
+
   void deliver(const StreamPointer& stream) {
     for (int side = 0; side < 2; ++side) {
       End& end = stream->ends[side];
       while (!end.to.empty() && end.to.front().first <= scheduler_.clock().now() && end.is_held &&
              end.events != nullptr && !blocked_.contains({stream->ends[1 - side].broker, end.broker})) {
+        if (is_still_arriving(stream, side)) break;
+        end.arrives_since.reset();
         auto message = std::make_shared<PeerMessage>(std::move(end.to.front().second));
         end.bytes_to -= batch_bytes(*message);
         end.to.pop_front();
@@ -152,6 +174,7 @@ class SimPeerNetwork {
   std::unique_ptr<io::sim::SimEventLoop> wire_;
   std::map<BrokerId, PeerAcceptor*> acceptors_;
   std::set<std::pair<BrokerId, BrokerId>> blocked_;
+  std::map<BrokerId, Duration> slow_;
   uint64_t last_stream_ = 0;
   std::set<StreamPointer, InOrder> streams_;
   Duration delay_max_ = std::chrono::milliseconds(3);

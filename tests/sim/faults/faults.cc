@@ -100,6 +100,7 @@ void Faults::one() {
   if (scope.has_disk_errors && world.random.chance(12)) return break_disk(node);
   if (scope.loses_pages && world.random.chance(6)) return lose_pages(node);
   if (scope.has_hung_disks && world.random.chance(10)) return hang_disk(node);
+  if (scope.has_slow_links && world.random.chance(15)) return slow_links(node);
   if (scope.has_few_descriptors && world.random.chance(8)) return take_descriptors(node);
   if (scope.has_unopened_logs && world.random.chance(10)) return refuse_logs(node);
   if (scope.moves_back && world.random.chance(10)) return move_away_and_back(node);
@@ -279,6 +280,15 @@ void Faults::bad_weather() {
   });
 }
 
+void Faults::slow_links(SimNode& node) {
+  World& world = cluster_.world();
+  world.trace.count("slow links");
+  world.peers.slow_down(node.id(), cluster_.within(100, 5000));
+  world.later(cluster_.within(1000, 8000), [this, &world, &node] {
+    if (phase_ == Phase::chaos) world.peers.slow_down(node.id(), {});
+  });
+}
+
 void Faults::cut_clients(SimNode& node) {
   World& world = cluster_.world();
   world.trace.count("clients cut off");
@@ -377,6 +387,7 @@ void Faults::end() {
     a->resume();
     a->clock().set_wall_off(0);
     repair_disk(*a);
+    world.peers.slow_down(a->id(), {});
     for (const auto& b : cluster_.nodes()) mend(*a, *b);
   }
   keep_running();

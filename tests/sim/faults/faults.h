@@ -59,6 +59,7 @@ class Faults {
   void block(SimNode& from, SimNode& to, bool both);  // for a while
   void mend_later(SimNode& from, SimNode& to, bool both, Duration time);
   void bad_weather();
+  void slow_links(SimNode& node);
   void slow_disk(SimNode& node);
   void full_disk(SimNode& node);
   void turn_clock(SimNode& node);
