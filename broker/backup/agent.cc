@@ -99,7 +99,7 @@ Task<Status> Agent::prepare(Work& work) {
     if (++count % kPartitionsPerTurn == 0) co_await context_.sleep(Duration::zero());
   }
   find_gates(work);
-  work.response.now_ms = context_.clock->wall_ms();
+  work.response.now_ms = context_.clock->earliest_ms();
   co_return ok();
 }
 

@@ -34,7 +34,7 @@ Duration time_until_overdue(const Context& context, const Point& last, const std
   int64_t idle_ms = metadata::kIdleBackupIntervals *
                     std::max(parse_number<int64_t>(interval).value_or(0), context.setting(metadata::kBackupIntervalMs));
   if (names.size() > 1) idle_ms = std::max(idle_ms, names.back().time - names[names.size() - 2].time);
-  const int64_t age_ms = std::max<int64_t>(context.clock->wall_ms() - last.time, 0);
+  const int64_t age_ms = std::max<int64_t>(context.clock->earliest_ms() - last.time, 0);
   return std::chrono::milliseconds(std::max<int64_t>(std::min(idle_ms, kIdleMaxMs) * 3 / 2 - age_ms, 0));
 }
 

@@ -20,7 +20,7 @@ bool has_new_records_before(replication::Partition& partition, LeaderEpoch first
 
 std::vector<metadata::DownloadedPartition> find_overdue(const Context& context, const metadata::Restore& restore) {
   const metadata::ImagePointer image = context.images->load();
-  const Timestamp now_ms = context.clock->wall_ms();
+  const Timestamp now_ms = context.clock->earliest_ms();
   std::vector<metadata::DownloadedPartition> overdue;
   for (const auto& [name, topic] : image->topics()) {
     if (restore_id_of(*topic) != restore.id) continue;

@@ -335,7 +335,7 @@ Task<Status> Restorer::download() {
 bool Restorer::is_holding() const {
   return restore_.stage == Stage::holding &&
          (restore_.is_of_cluster() || context_.images->load()->find_topic(restore_.topic) != nullptr) &&
-         context_.clock->wall_ms() - restore_.started_ms < context_.setting(metadata::kRestoreHoldMs);
+         context_.clock->earliest_ms() - restore_.started_ms < context_.setting(metadata::kRestoreHoldMs);
 }
 
 Task<Status> Restorer::end() {

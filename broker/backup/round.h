@@ -39,7 +39,7 @@ class Round {
   const metadata::ImagePointer image_;
   Point& point_;
   const uint64_t id_ = context_.random->next();
-  std::multiset<Timestamp> clocks_{context_.clock->wall_ms()};
+  std::multiset<Timestamp> clocks_{context_.clock->earliest_ms()};
   std::map<BrokerId, RoundRequest> brokers_;  // that still take part
   std::set<Step> taken_;
   bool is_confirmed_ = false;

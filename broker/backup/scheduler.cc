@@ -106,7 +106,8 @@ Task<Status> Scheduler::check_bucket(const BackupState& state) {
 
 Task<Status> Scheduler::write_point(metadata::ImagePointer image) {
   const BackupState state = recovery_of(*image).backup;
-  const Timestamp now_ms = context_.clock->wall_ms() - clock_error_ms_;
+  if (context_.clock->earliest_ms() == 0) co_return Error{Errc::io, "the brokers have not compared their clocks yet"};
+  const Timestamp now_ms = context_.clock->earliest_ms() - clock_error_ms_;
   Point point{.time = std::max(now_ms, state.claimed + 1),
               .metadata = metadata_for_point(*image),
               .packs = last_->packs,
@@ -172,7 +173,7 @@ BackupState Scheduler::with_point(BackupState state, const Point& point) {
 // A disabled backup is deleted once its last point has expired.
 Task<Status> Scheduler::delete_disabled_backup(BackupState state) {
   pruning_problem_.clear();
-  if (state.id.is_zero() || context_.clock->wall_ms() - state.last < context_.setting(metadata::kBackupRetentionMs))
+  if (state.id.is_zero() || context_.clock->earliest_ms() - state.last < context_.setting(metadata::kBackupRetentionMs))
     co_return ok();
   if (!context_.collector->may_delete()) co_return ok();
   const BackupState emptied{.id = state.id,

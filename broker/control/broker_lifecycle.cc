@@ -105,7 +105,8 @@ void BrokerLifecycle::beat() {
                                 .tells_log_ends = options_.log_ends != nullptr,
                                 .partition_loads = options_.partition_loads ? options_.partition_loads()
                                                                             : std::vector<metadata::PartitionLoad>(),
-                                .has_lost_records = options_.has_lost_records && options_.has_lost_records()},
+                                .has_lost_records = options_.has_lost_records && options_.has_lost_records(),
+ .machine_ms = options_.cluster_clock != nullptr ? options_.cluster_clock->machine_ms() : 0},
       options_.heartbeat, [this, alive = alive_](const Result<ControllerAnswer>& answer) {
         if (*alive) on_heartbeat(answer);
       });
@@ -133,6 +134,7 @@ void BrokerLifecycle::on_heartbeat(const Result<ControllerAnswer>& answer) {
     return;
   }
   const auto& reply = std::get<metadata::BrokerHeartbeatReply>(*answer);
+  set_clock(reply.time, now);
   const TimePoint contact = sent_ - reply.confirmed_ago;
   static_cast<void>(knows_leaders());  // uses the last promise before the next one replaces it
   knowledge_.renew(contact + options_.session, reply.metadata_offset);
@@ -146,6 +148,13 @@ void BrokerLifecycle::on_heartbeat(const Result<ControllerAnswer>& answer) {
   // A broker that is fenced because it is behind sends heartbeats faster. So it is unfenced once it has caught up.
   if (std::exchange(hurried_, false)) return next_beat({});
   next_beat(reply.is_fenced ? Duration(kFencedHeartbeat) : options_.heartbeat);
+}
+
+// The time in a late answer is behind.
+void BrokerLifecycle::set_clock(const std::optional<TimeRange>& answer, TimePoint now) {
+  if (options_.cluster_clock == nullptr) return;
+  if (!answer) return options_.cluster_clock->review(options_.has_peers());
+  if (now - sent_ < ClusterClock::kTolerance / 2) options_.cluster_clock->follow(*answer);
 }
 
 void BrokerLifecycle::hand_over_if_writes_fail(TimePoint now) {

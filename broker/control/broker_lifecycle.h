@@ -6,6 +6,7 @@
 
 #include "broker/base/backoff.h"
 #include "broker/base/clock.h"
+#include "broker/control/cluster_clock.h"
 #include "broker/control/controller_client.h"
 #include "broker/control/leader_knowledge.h"
 #include "broker/metadata/commands/broker_commands.h"
@@ -34,6 +35,8 @@ struct BrokerLifecycleOptions {
   std::function<std::vector<metadata::LogEnd>()> log_ends;  // for partitions that seek the longest log; may be empty
   std::function<std::vector<metadata::PartitionLoad>()> partition_loads{};  // the next portion; may be empty
   std::function<bool()> has_lost_records{};  // see BrokerHeartbeat; may be empty
+  ClusterClock* cluster_clock = nullptr;  // may be null
+  std::function<bool()> has_peers{};  // for ClusterClock::review()
 };
 
 // Events of a broker's membership, called on the loop.
@@ -84,6 +87,7 @@ class BrokerLifecycle {
   void beat();
   void on_heartbeat(const Result<ControllerAnswer>& answer);
   void next_beat(Duration after);
+  void set_clock(const std::optional<TimeRange>& answer, TimePoint now);
   void hand_over_if_writes_fail(TimePoint now);
   void renew(TimePoint contact);
   void update(bool fenced, bool isolated);

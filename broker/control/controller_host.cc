@@ -287,6 +287,14 @@ void ControllerHost::serve(BrokerId caller, ControllerCall call, ControllerDone 
                                                 ? "no broker leads the metadata quorum"
                                                 : "broker " + std::to_string(leader.value()) + " is the controller"});
   }
+  const auto* const heartbeat = std::get_if<metadata::BrokerHeartbeat>(&call);
+  if (heartbeat != nullptr && heartbeat->machine_ms > 0 && caller != options_.config.self && options_.cluster_clock) {
+    done = [time = options_.cluster_clock->compare(caller, heartbeat->machine_ms),
+            done = std::move(done)](Result<ControllerAnswer> answer) {
+      if (answer) std::get<metadata::BrokerHeartbeatReply>(*answer).time = time;
+      done(std::move(answer));
+    };
+  }
   // Keeps the controller alive until the answer is sent.
   const char* const needs_topic = std::holds_alternative<EnsureOffsetsTopic>(call)        ? "consumer groups are"
                                   : std::holds_alternative<EnsureTransactionsTopic>(call) ? "transactions are"

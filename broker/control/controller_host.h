@@ -7,6 +7,7 @@
 #include "broker/base/mutex.h"
 #include "broker/base/once_each.h"
 #include "broker/control/balancer_runner.h"
+#include "broker/control/cluster_clock.h"
 #include "broker/control/control_metrics.h"
 #include "broker/control/quorum.h"
 #include "broker/io/event_loop.h"
@@ -31,6 +32,7 @@ struct ControllerHostOptions {
   ControlMetrics* metrics = nullptr;          // may be null
   std::function<bool()> is_short_of_space{};  // see metadata::ControllerOptions
   io::EventLoop* planning_loop = nullptr;     // runs the planner; null: `loop` does
+  ClusterClock* cluster_clock = nullptr;  // may be null
 };
 
 // Runs the cluster's controller while this broker leads the metadata quorum. The controller starts from the committed

@@ -52,7 +52,8 @@ MetadataQuorum::MetadataQuorum(MetadataQuorumOptions options)
                                                                  .on_failed = std::move(failed),
                                                                  .metrics = options_.metrics,
                                                                  .is_short_of_space = options_.is_short_of_space,
-                                                                 .planning_loop = options_.planning_loop});
+                                                                 .planning_loop = options_.planning_loop,
+ .cluster_clock = options_.cluster_clock});
 }
 
 // Answers all waiting changes of voters before the controller host is destroyed, because the answers use it.

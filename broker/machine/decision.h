@@ -13,6 +13,9 @@ namespace millrace::machine {
 struct Now {
   TimePoint monotonic;
   Timestamp wall_ms = kNoTimestamp;
+  int64_t doubt_ms = 0;  // by which wall_ms may be ahead
+
+  Timestamp earliest_ms() const { return wall_ms - doubt_ms; }  // see Clock::earliest_ms()
 };
 
 // The result of a command: the records that change the state, and the reply, which is sent once they are committed.

@@ -105,7 +105,8 @@ void RunnerCore::run() {
 
 void RunnerCore::process(std::deque<std::unique_ptr<Command>> commands) {
   if (commands.empty()) return;
-  const Now now{.monotonic = clock_.now(), .wall_ms = clock_.wall_ms()};
+  const Timestamp wall_ms = clock_.wall_ms();
+  const Now now{.monotonic = clock_.now(), .wall_ms = wall_ms, .doubt_ms = wall_ms - clock_.earliest_ms()};
   Batch batch;
   for (auto& command : commands) {
     if (failure_) {

@@ -9,7 +9,7 @@ namespace millrace::replication {
 Result<std::optional<storage::CleaningPlan>> Partition::plan_cleaning() {
   MutexLock lock(mutex_);
   if (log_ == nullptr) return Errc::unknown_topic_or_partition;
-  if (config_.compacts_from_ms > clock_.wall_ms()) return std::optional<storage::CleaningPlan>();
+  if (config_.compacts_from_ms > clock_.earliest_ms()) return std::optional<storage::CleaningPlan>();
   return log_->plan_cleaning(log_->last_stable(high_watermark_), replicated_to());
 }
 

@@ -57,6 +57,7 @@ void fill(v1::ControllerCall& call, const metadata::BrokerHeartbeat& from) {
   }
   to.set_tells_log_ends(from.tells_log_ends);
   to.set_has_lost_records(from.has_lost_records);
+  to.set_machine_ms(from.machine_ms);
   v1::TopicLoad* topic = nullptr;
   for (size_t i = 0; i < from.partition_loads.size(); ++i) {
     const metadata::PartitionLoad& load = from.partition_loads[i];
@@ -202,6 +203,7 @@ Result<ControllerCall> read(const v1::BrokerHeartbeat& from) {
   }
   to.tells_log_ends = from.tells_log_ends();
   to.has_lost_records = from.has_lost_records();
+  to.machine_ms = from.machine_ms();
   for (const v1::TopicLoad& topic : from.topic_loads()) {
     TRY_ASSIGN(const Uuid id, uuid_from_wire(topic.topic_id()));
     for (const auto& item : topic.partitions()) {
@@ -271,6 +273,10 @@ void fill(v1::ControllerAnswer& answer, const metadata::BrokerHeartbeatReply& fr
   to.set_needed_for(from.needed_for);
   to.set_confirmed_ago_ms(static_cast<uint32_t>(from.confirmed_ago.count()));
   to.set_decided(from.metadata_offset.value() + 1);
+  if (from.time) {
+    to.set_earliest_ms(from.time->earliest);
+    to.set_latest_ms(from.time->latest);
+  }
   for (const metadata::PartitionName& name : from.without_leader) {
     auto& item = *to.add_without_leader();
     item.set_topic(name.topic);
@@ -334,6 +340,7 @@ ControllerAnswer read(const v1::BrokerHeartbeatReply& from) {
                                     .needed_for = from.needed_for(),
                                     .confirmed_ago = std::chrono::milliseconds(from.confirmed_ago_ms()),
                                     .metadata_offset = Offset{from.decided() - 1}};
+  if (from.has_earliest_ms()) to.time = {from.earliest_ms(), from.latest_ms()};
   for (const auto& item : from.without_leader()) {
     to.without_leader.push_back({item.topic(), PartitionIndex{item.partition()}});
   }

@@ -41,7 +41,8 @@ Compaction::Compaction(const Context& context, Bucket& bucket, Manifests& manife
       manifests_(manifests),
       epoch_(state.leader_epoch),
       config_(*state.compaction),
-      now_ms_(context.clock->wall_ms()) {}
+      now_ms_(context.clock->earliest_ms()),
+      latest_ms_(context.clock->wall_ms()) {}
 
 bool Compaction::fits(const replication::TierState& state) const {
   return state.role == replication::TierState::Role::leads && state.leader_epoch == epoch_ && state.compaction &&
@@ -162,6 +163,7 @@ Status Compaction::copy_batch(const protocol::BatchHeader& header, const Bytes& 
   const storage::FilterRule rule{.newest = *map_,
                                  .below = end_,
                                  .now_ms = now_ms_,
+                                 .latest_ms = latest_ms_,
                                  .delete_retention_ms = config_.delete_retention_ms,
                                  .batch_bytes_max = static_cast<size_t>(std::max(config_.batch_bytes_max, 0)),
                                  .is_aborted = is_aborted,

@@ -55,7 +55,7 @@ class Compaction {
   Manifests& manifests_;
   const LeaderEpoch epoch_;
   const storage::LogConfig config_;
-  const Timestamp now_ms_;
+  const Timestamp now_ms_, latest_ms_;  // see storage::FilterRule
   std::optional<storage::OffsetMap> map_;
   Offset mapped_to_{0}, end_{0}, last_read_{0};
   uint64_t mapped_bytes_ = 0;

@@ -157,7 +157,7 @@ void TieredStorage::end_compaction_step(Led& led, Step step, const Status& outco
 Step TieredStorage::step_for(const Led& led, const TierState& state) const {
   if (led.epoch == state.leader_epoch && led.damaged_to != metadata::damaged_to(state.remote)) return Step::mark_damage;
   const bool is_damaged = led.damaged_steps >= kFailuresToRebuild && led.failures % 2 == 1;
-  const Step regular = next_step(state, context_.clock->wall_ms(), led.checks_retention);
+  const Step regular = next_step(state, context_.clock->earliest_ms(), led.checks_retention);
   // Retention may have to make room for the rebuild.
   const bool rebuilds = is_damaged || (led.needs_rebuild && regular != Step::expire);
   if (rebuilds && state.role == TierState::Role::leads) return Step::rebuild;
@@ -183,7 +183,7 @@ void TieredStorage::plan(const std::shared_ptr<replication::Partition>& partitio
     led.sweep_at = now;  // The bucket may have lost other objects, too.
   }
   led.seen_in = checks_;
-  led.is_dirty = state.role == TierState::Role::leads && may_need_compaction(state, context_.clock->wall_ms());
+  led.is_dirty = state.role == TierState::Role::leads && may_need_compaction(state, context_.clock->earliest_ms());
   led.waits_for_stable = state.uploadable_to < state.sizes.due_to;
   if (!led.is_busy) led.partition = partition;
   plan_move_check(led, state);

@@ -138,7 +138,7 @@ Task<Status> Uploader::prepare(Step step, Job& job, Revision& revision) {
 }
 
 Task<Status> Uploader::expire(Job& job, Revision& revision) {
-  const Revision::IsExpired is_expired = expiry_of(job.state, context_.clock->wall_ms());
+  const Revision::IsExpired is_expired = expiry_of(job.state, context_.clock->earliest_ms());
   co_return co_await revision.open(is_expired);
 }
 

@@ -26,7 +26,7 @@ TransactionDecision<ExpiryStep> decide_expiry(const Transactions& state, const T
   TransactionDecision<ExpiryStep> decision;
   ExpiryStep& step = decision.reply.reply;
   size_t bytes = 0;
-  for (const std::string& id : state.unused_since(now.wall_ms - config.id_expiration_ms, kExpiredIdsPerStep)) {
+  for (const std::string& id : state.unused_since(now.earliest_ms() - config.id_expiration_ms, kExpiredIdsPerStep)) {
     if (bytes >= kExpiredBytesPerStep) break;
     decision.records.push_back(transaction_tombstone(id));
     bytes += decision.records.back().key->size();

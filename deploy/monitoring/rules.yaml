@@ -108,6 +108,12 @@ spec:
       labels: {severity: warning}
       annotations:
         summary: 'Broker {{ $labels.namespace }}/{{ $labels.pod }} cannot use its journal, so flushes take longer'
+    - alert: MillraceClockWrong
+      expr: millrace_clock_error_seconds > 5
+      for: 2m
+      labels: {severity: warning}
+      annotations:
+        summary: 'The clock of broker {{ $labels.namespace }}/{{ $labels.pod }} has jumped, or differs from those of other brokers'
     - alert: MillraceBrokerCutOff
       expr: millrace_control_isolated > 0
       for: 1m

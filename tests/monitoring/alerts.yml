@@ -333,6 +333,19 @@ tests:
       exp_annotations:
         summary: 'Broker shop/orders-kafka-0 cannot use its journal, so flushes take longer'
 
+- name: a clock is wrong briefly, and then for good
+  interval: 1m
+  input_series:
+  - {series: 'millrace_clock_error_seconds{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0"}', values: 900 1x8 900x10}
+  alert_rule_test:
+  - {alertname: MillraceClockWrong, eval_time: 9m}
+  - alertname: MillraceClockWrong
+    eval_time: 14m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: shop, millrace_dev_cluster: orders, pod: orders-kafka-0}
+      exp_annotations:
+        summary: 'The clock of broker shop/orders-kafka-0 has jumped, or differs from those of other brokers'
+
 - name: a broker is cut off
   interval: 1m
   input_series:

@@ -61,6 +61,7 @@ class BrokerRun {
   bool is_stopping() const { return broker_.is_stopping(); }
   control::MetadataQuorum* quorum() { return broker_.quorum.member.get(); }
   metadata::ImagePointer image() const { return broker_.images.load(); }
+  const Clock& clock() const { return broker_.clock(); }
   const Uuid& incarnation() const { return broker_.incarnation(); }
   replication::PartitionManager* partitions() {
     return broker_.applies_images() ? broker_.replicas.partitions.get() : nullptr;

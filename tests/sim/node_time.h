@@ -24,19 +24,8 @@ class NodeClock final : public Clock {
 
   // Parts in a million that it is fast (or, negative, slow). Changes what now() says: only while nothing uses it.
   void set_drift(int64_t parts) { drift_ = parts; }
-  void set_wall_off(Timestamp by) { former_.push_back({world_.wall_ms(), std::exchange(wall_off_ms_, by)}); }
+  void set_wall_off(Timestamp by) { wall_off_ms_ = by; }
   Timestamp wall_off() const { return wall_off_ms_; }  // how far it runs ahead
-  // These two look back to a true time.
-  Timestamp latest_wall_since(Timestamp since) const {
-    Timestamp latest = wall_ms();
-    for (const Setting& setting : former_) {
-      if (setting.until >= since) latest = std::max(latest, setting.until + setting.off);
-    }
-    return latest;
-  }
-  bool is_true_since(Timestamp since) const {
-    return wall_off_ms_ == 0 && (former_.empty() || former_.back().until < since);
-  }
   // Not less than it takes this clock to show `own` more.
   Duration to_world(Duration own) const {
     if (own.count() <= 0) return {};
@@ -45,10 +34,6 @@ class NodeClock final : public Clock {
   }
 
  private:
-  struct Setting {
-    Timestamp until = 0, off = 0;
-  };
-
   Duration from_world(Duration world) const {
     return Duration(world.count() + world.count() / kMillion * drift_ + world.count() % kMillion * drift_ / kMillion);
   }
@@ -57,7 +42,27 @@ class NodeClock final : public Clock {
   const Duration start_;
   int64_t drift_ = 0;
   Timestamp wall_off_ms_ = 0;
-  std::vector<Setting> former_;
+};
+
+// The times that the brokers of one machine have gone by. The functions look back to a true time.
+class ShownTimes {
+ public:
+  void note(Timestamp shown, Timestamp true_time) {
+    if (shown < last_) peaks_.emplace_back(true_time, last_);
+    last_ = shown;
+    if (shown != true_time) wrong_at_ = true_time;
+  }
+  Timestamp latest_since(Timestamp since) const {
+    Timestamp latest = last_;
+    for (auto peak = peaks_.rbegin(); peak != peaks_.rend() && peak->first >= since; ++peak)
+      latest = std::max(latest, peak->second);
+    return latest;
+  }
+  bool are_true_since(Timestamp since) const { return wrong_at_ < since; }
+
+ private:
+  Timestamp last_ = 0, wrong_at_ = 0;
+  std::vector<std::pair<Timestamp, Timestamp>> peaks_;  // when the time went back, and from where
 };
 
 // A loop of one machine, whose timers go by the machine's clock.

@@ -7,6 +7,7 @@ namespace {
 
 // For deletions before the leader's clock was corrected. The leader may have restarted since.
 constexpr std::chrono::seconds kOnItsWay{2};
+constexpr int64_t kDriftMs = 1000;  // of monotonic clocks, since the last heartbeat
 
 }  // namespace
 
@@ -22,7 +23,9 @@ void RecordAges::look(const Place& place, int64_t retention_ms) {
   for (const auto& node : cluster_.nodes()) {
     const auto partition = node->find(place.first, place.second);
     const bool leads = partition != nullptr && partition->leader() == node->id();
-    if (leads && node->clock().wall_off() > 0) known.ahead_until = world.clock.now() + kOnItsWay;
+    if (node->clock().wall_off() != 0) wrong_clocks_.insert(node->id());
+    if (leads && wrong_clocks_.size() > 1 && node->run()->clock().earliest_ms() > world.clock.wall_ms())
+      known.ahead_until = world.clock.now() + kOnItsWay;
   }
   for (const auto& node : cluster_.nodes()) {
     const auto partition = node->find(place.first, place.second);
@@ -31,7 +34,7 @@ void RecordAges::look(const Place& place, int64_t retention_ms) {
     const int64_t start = at->log_start.value();
     const Timestamp newest = cluster_.truth().newest_between(place, known.start, start);
     known.start = start;
-    const bool is_early = newest != kNoTimestamp && world.clock.wall_ms() - newest < retention_ms;
+    const bool is_early = newest != kNoTimestamp && world.clock.wall_ms() - newest < retention_ms - kDriftMs;
     world.trace.count(is_early ? "times that records were deleted early" : "times that old records were deleted");
     if (!is_early || world.clock.now() <= known.ahead_until) continue;
     world.trace.violation("records stay for retention.ms", node->name() + " has " + to_string(place) + " from offset " +

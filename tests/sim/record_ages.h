@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 
 #include "tests/sim/truth.h"
 
@@ -11,8 +12,7 @@ namespace millrace::sim {
 
 class Cluster;
 
-// Records stay for retention.ms, unless their leader's clock runs ahead: then it deletes them early, and all replicas
-// follow it.
+// Records stay for retention.ms, unless the clocks of several machines were wrong and have misled their leader.
 class RecordAges {
  public:
   explicit RecordAges(Cluster& cluster) : cluster_(cluster) {}
@@ -28,6 +28,7 @@ class RecordAges {
 
   Cluster& cluster_;
   std::map<Place, Known> known_;
+  std::set<BrokerId> wrong_clocks_;  // so far
 };
 
 }  // namespace millrace::sim

@@ -36,6 +36,7 @@ constexpr Part kParts[] = {
     {"--lost-pages", &Scope::loses_pages, "volumes that drop out, and writebacks that fail, without a reboot"},
     {"--hung-disks", &Scope::has_hung_disks, "disks that complete no write for seconds, or until the end"},
     {"--slow-links", &Scope::has_slow_links, "links on which one message with records takes seconds"},
+    {"--wrong-clock", &Scope::has_wrong_clock, "one machine whose clock is wrong by up to 45 days"},
     {"--backup", &Scope::has_backup, "backups, restores and undeletions, tiers and transactions (only on request)"},
     {"--mirror", &Scope::has_mirror, "a second cluster that mirrors the first, and transactions (only on request)"},
 };
@@ -47,7 +48,8 @@ constexpr std::pair<bool Scope::*, bool Scope::*> kApart[] = {
     {&Scope::has_unclean_elections, &Scope::has_remade_topics},
     {&Scope::has_transactions, &Scope::has_power_cuts},  // their topics do not flush
     {&Scope::has_transactions, &Scope::has_unclean_elections},
-    {&Scope::has_transactions, &Scope::has_clock_jumps},      // offsets of groups without members expire
+    {&Scope::has_backup, &Scope::has_clock_jumps},  // restore points from the future would never expire
+    {&Scope::has_mirror, &Scope::has_clock_jumps},  // the two clusters do not compare their clocks
     {&Scope::is_operated, &Scope::has_few_replicas},          // a single replica would prevent every restart
     {&Scope::is_operated, &Scope::has_own_files},             // the operator writes the files
     {&Scope::has_consumer_protocol, &Scope::has_power_cuts},  // epochs come again if records of the group are lost

@@ -30,6 +30,7 @@ SimNode::~SimNode() {
 
 // A slow disk delays the loop that used it. After a process has died in an I/O call, it does nothing more.
 void SimNode::around(NodeLoop& loop, const std::function<void()>& task) {
+  if (run_) shown_times_.note(run_->clock().wall_ms(), world_.clock.wall_ms());
   const uint64_t before = fs_.calls();
   task();
   const uint64_t calls = fs_.calls();

@@ -62,6 +62,7 @@ class SimNode {
   BrokerRun* run() { return run_.get(); }
   io::sim::SimFileSystem& fs() { return fs_; }
   NodeClock& clock() { return clock_; }
+  const ShownTimes& shown_times() const { return shown_times_; }
   std::shared_ptr<replication::Partition> find(const std::string& topic, int32_t partition) const;
   // Its disk has failed: what that left offline comes back with the next start.
   void needs_restart() { has_disk_error_ = had_disk_error_ = true; }
@@ -87,6 +88,7 @@ class SimNode {
   const std::string name_;
   io::sim::SimFileSystem fs_;
   NodeClock clock_;
+  ShownTimes shown_times_;
   io::sim::SimRandom random_;
   Machine machine_;
   std::unique_ptr<BrokerRun> run_;

@@ -225,6 +225,9 @@ std::string metrics_page(const MetricSources& sources) {
              "the journal works or is disabled.",
              sources.has_journal_stopped ? 1.0 : 0.0);
   add_hung_disk(page, false);
+  page.gauge("millrace_clock_error_seconds",
+             "Difference between this machine's clock and the time on which the brokers agree, in seconds.",
+             static_cast<double>(sources.clock_error_ms) / 1000);
   add_object_store(page, sources);
   add_server(page, *sources.server, sources.handlers);
   add_request_stages(page, sources);

@@ -56,6 +56,7 @@ struct MetricSources {
   uint64_t reserve_missing_bytes = 0;  // see storage::DiskReserve
   uint64_t stray_bytes = 0;
   bool has_journal_stopped = false;
+  int64_t clock_error_ms = 0;
   const coordinator::CoordinatorMetrics* coordinator = nullptr;
   const transactions::TransactionMetrics* transactions = nullptr;
   const server::ServerMetrics* server = nullptr;

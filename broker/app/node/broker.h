@@ -19,6 +19,8 @@ namespace millrace::app {
 // The owner calls the steps of the start and of the stop in the order of their declaration, on one thread. The stop is
 // also needed after a start that has failed.
 class Broker final : public control::BrokerLifecycleEvents {
+  control::ClusterClock clock_;  // The parts use it until they are destroyed.
+
  public:
   using Done = std::function<void()>;  // called once, on any thread
 
@@ -54,7 +56,7 @@ class Broker final : public control::BrokerLifecycleEvents {
   const NodeConfig& config() const { return config_; }
   const metadata::BrokerConfigView& config_view() const { return view_; }
   const server::ServerConfig& server_config() const { return server_config_; }
-  const Clock& clock() const { return *platform_.clock; }
+  const control::ClusterClock& clock() const { return clock_; }
   const Uuid& incarnation() const { return incarnation_; }
   Duration session() const;          // broker.session.timeout.ms
   uint64_t evictable_bytes() const;  // of uploaded segments that the broker gives up when its disk fills
@@ -104,7 +106,7 @@ class Broker final : public control::BrokerLifecycleEvents {
   void note_isolation();
 
   const NodeConfig& config_;
-  const Platform platform_;
+  const Platform platform_;  // with clock_ in place of the machine's
   const NodeEvents events_;
   const metadata::BrokerConfigView view_;
   const server::ServerConfig server_config_;

@@ -30,6 +30,11 @@ server::ServerConfig limited_by_open_files(server::ServerConfig config, const Op
   return config;
 }
 
+Platform with_clock(Platform platform, Clock& clock) {
+  platform.clock = &clock;
+  return platform;
+}
+
 // Parses millrace.metadata.log.recovery, which has the form ID@NAME.
 Result<std::optional<raft::Recovery>> recovery_of(const ConfigValues& values) {
   const std::string text = config_string(values, properties::kMetadataLogRecovery);
@@ -70,8 +75,9 @@ void warn_of_missing_store(const metadata::ImagePointer& before, const metadata:
 }  // namespace
 
 Broker::Broker(const NodeConfig& config, Platform platform, NodeEvents events)
-    : config_(config),
-      platform_(std::move(platform)),
+    : clock_(*platform.clock),
+      config_(config),
+      platform_(with_clock(std::move(platform), clock_)),
       events_(std::move(events)),
       view_{.keys = properties::all_keys(), .static_values = &config.values, .self = config.id},
       server_config_(limited_by_open_files(server::ServerConfig::from(config.values), platform_.open_files)),
@@ -205,7 +211,8 @@ Status Broker::open_quorum(Loops loops, Transports transports, std::function<voi
                                             .metrics = &quorum.metrics,
                                             .on_applied = [this] { disk.contacts->set_current(); },
                                             .is_short_of_space = [this] { return disk.dir->reserve().is_low(); },
-                                            .planning_loop = loops.load}));
+                                            .planning_loop = loops.load,
+ .cluster_clock = &clock_}));
   control::ControllerHost& host = quorum.member->host();
   host.serve_forwarded = [this](control::ForwardedRequest request, control::ControllerDone done) {
     forwarding::serve_forwarded(*quorum.forwarded, std::move(request), std::move(done));
@@ -295,7 +302,9 @@ void Broker::join(uint16_t rpc_port, std::function<metadata::BrokerLoad()> measu
                 return is_serving() ? replicas.partitions->sought_log_ends() : std::vector<metadata::LogEnd>();
               },
           .partition_loads = [this] { return membership.partition_meter.take(); },
-          .has_lost_records = [this] { return is_serving() && has_unreported_loss(); }},
+          .has_lost_records = [this] { return is_serving() && has_unreported_loss(); },
+ .cluster_clock = &clock_,
+ .has_peers = [this] { return images.load()->brokers.size() > 1; }},
       *this);
   membership.isr_changer = std::make_unique<control::IsrChanger>(
       client, *loops_.control, [this] { return std::pair(config_.id, membership.lifecycle->epoch()); });

@@ -221,6 +221,7 @@ std::string Node::State::metrics() const {
                         .partitions = {},
                         .load = reported_load(),
                         .version = kBuildVersion};
+  sources.clock_error_ms = broker.clock().error_ms();
   sources.telemetry = broker.clients.telemetry.get();
   sources.add_security = [this](Page& page) { security.add_metrics(page); };
   if (object_store) {

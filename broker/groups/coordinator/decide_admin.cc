@@ -250,7 +250,7 @@ GroupDecision<ExpiryStep> decide_expiry(const Groups& groups, const std::optiona
     const auto is_pending = [&](const std::string& topic, PartitionIndex partition) {
       return pending != nullptr && pending->contains({topic, partition});
     };
-    if (const std::optional<Expiry> expiry = expiry_of(groups, group, now.wall_ms)) {
+    if (const std::optional<Expiry> expiry = expiry_of(groups, group, now.earliest_ms())) {
       is_complete = bury_offsets(
           groups, id, burial, [&](const std::string& topic, PartitionIndex partition, const CommittedOffset& offset) {
             return expiry->is_over(topic, offset) && !is_pending(topic, partition);

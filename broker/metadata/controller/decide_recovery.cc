@@ -212,7 +212,7 @@ void forget_recovery_without_store(std::vector<machine::Record>& records, const 
   if (!has_backup(image) && recovery.restores.empty()) return;
   if (effective_broker_config(image, {.name = kObjectStoreEnableName}, context.config) == "true") return;
   const auto has_passed = [&](Timestamp since, const ConfigKey& period) {
-    return context.now.wall_ms - since >= effective_broker_int(image, period, context.config);
+    return context.now.earliest_ms() - since >= effective_broker_int(image, period, context.config);
   };
   // A cluster that wants a backup and has records in the bucket has not given the bucket up.
   const bool is_misconfigured =

@@ -126,8 +126,8 @@ bool expire_trash(std::vector<machine::Record>& records, const ControllerState& 
   std::vector<const TrashedTopic*> newest_first, on_full_disks;
   for (const auto& [id, topic] : recovery_of(image).trash) {
     const bool is_undeleted = !topic->successor.is_zero();
-    if (is_undeleted ? is_handed_over(image, *topic, context.now.wall_ms)
-                     : context.now.wall_ms - topic->deleted_ms >= retention_ms) {
+    if (is_undeleted ? is_handed_over(image, *topic, context.now.earliest_ms())
+                     : context.now.earliest_ms() - topic->deleted_ms >= retention_ms) {
       add_purge(records, *topic);
     } else if (!is_undeleted) {
       newest_first.push_back(topic.get());

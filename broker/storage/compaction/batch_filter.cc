@@ -132,7 +132,7 @@ Result<FilteredBatch> filter_batch(const BatchHeader& header, const Bytes& batch
   if (result.records_removed == 0 && !starts_horizon) return result;
   result.kind = FilteredBatch::Kind::rewritten;
   const Timestamp base_timestamp =
-      starts_horizon ? rule.now_ms + std::min(rule.delete_retention_ms, kHorizonMsMax) : header.base_timestamp;
+      starts_horizon ? rule.latest_ms + std::min(rule.delete_retention_ms, kHorizonMsMax) : header.base_timestamp;
   const auto attributes =
       static_cast<int16_t>(starts_horizon ? header.attributes | protocol::kDeleteHorizonBit : header.attributes);
   Rewriter rewriter(header, base_timestamp, attributes, std::max(rule.batch_bytes_max, batch.size()));

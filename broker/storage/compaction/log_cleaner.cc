@@ -176,6 +176,7 @@ Status LogCleaner::copy_batch() {
                           {.newest = map_,
                            .below = map_end_,
                            .now_ms = plan_.now_ms,
+                           .latest_ms = plan_.latest_ms,
                            .delete_retention_ms = plan_.config.delete_retention_ms,
                            .batch_bytes_max = static_cast<size_t>(std::max(plan_.config.batch_bytes_max, 0)),
                            .replicated_to = plan_.replicated_to,

@@ -22,6 +22,7 @@ Log::State::State(io::FileSystem& file_system, LogOptions log_options)
       place{fs, options.files == nullptr ? *own_files : *options.files, options.directory},
       epochs_file(std::make_shared<EpochsFile>(epochs_path())) {
   ENSURE(options.clock != nullptr);
+  opened_at = options.clock->now();
 }
 
 size_t Log::State::segment_of(Offset offset) const {

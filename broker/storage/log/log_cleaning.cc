@@ -26,7 +26,8 @@ Result<std::optional<CleaningPlan>> Log::plan_cleaning(Offset below, Offset repl
   CleaningPlan plan{.directory = state.options.directory,
                     .config = config,
                     .first_dirty = std::max(state.cleaned_to, state.log_start),
-                    .now_ms = state.options.clock->wall_ms(),
+                    .now_ms = state.options.clock->earliest_ms(),
+                    .latest_ms = state.options.clock->wall_ms(),
                     .generation = state.generation};
   below = std::min(below, state.flushed);
   for (size_t i = state.segment_of(state.log_start); i + 1 < state.segments.size(); ++i) {

@@ -40,8 +40,11 @@ Result<Log::RetentionWork> Log::enforce_retention(Offset below, Ages ages) {
   RetentionWork work;
   if (state.offline) return state.offline_error();
   const LogConfig& config = state.options.config;
-  const Timestamp now = state.options.clock->wall_ms();
-  state.producers.expire(now, config.producer_id_expiration_ms);
+  const Clock& clock = *state.options.clock;
+  const Timestamp now = clock.earliest_ms();
+  // The producers that open() has found count from then on, by a clock that no other broker had confirmed yet.
+  if ((clock.now() - state.opened_at) / std::chrono::milliseconds(1) >= config.producer_id_expiration_ms)
+    state.producers.expire(now, config.producer_id_expiration_ms);
   for (const auto& segment : state.segments) segment->forget_verified();
   // A log without new records since the last check keeps only the memory that it needs.
   if (state.end_at_last_retention == state.end()) {

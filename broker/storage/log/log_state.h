@@ -60,6 +60,7 @@ struct Log::State {
 
   io::FileSystem& fs;
   LogOptions options;
+  TimePoint opened_at{};
   std::unique_ptr<FileCache> own_files;         // used if the options have none
   std::unique_ptr<StorageMetrics> own_metrics;  // used if the options have none
   StorageMetrics& metrics;

@@ -92,12 +92,23 @@ groups:
     labels: {severity: critical}
     annotations:
       summary: '{{ $value }} partitions on broker {{ $labels.namespace }}/{{ $labels.pod }} have damaged records, and no other replica has an intact copy'
+  - alert: MillraceDiskHangs
+    expr: millrace_storage_disk_hung > 0
+    labels: {severity: critical}
+    annotations:
+      summary: 'The disk of broker {{ $labels.namespace }}/{{ $labels.pod }} completes no writes'
   - alert: MillraceJournalStopped
     expr: millrace_storage_journal_stopped > 0
     for: 15m
     labels: {severity: warning}
     annotations:
       summary: 'Broker {{ $labels.namespace }}/{{ $labels.pod }} cannot use its journal, so flushes take longer'
+  - alert: MillraceClockWrong
+    expr: millrace_clock_error_seconds > 5
+    for: 2m
+    labels: {severity: warning}
+    annotations:
+      summary: 'The clock of broker {{ $labels.namespace }}/{{ $labels.pod }} has jumped, or differs from those of other brokers'
   - alert: MillraceBrokerCutOff
     expr: millrace_control_isolated > 0
     for: 1m

@@ -101,6 +101,7 @@ void Faults::one() {
   if (scope.loses_pages && world.random.chance(6)) return lose_pages(node);
   if (scope.has_hung_disks && world.random.chance(10)) return hang_disk(node);
   if (scope.has_slow_links && world.random.chance(15)) return slow_links(node);
+  if (scope.has_wrong_clock && world.random.chance(10)) return turn_clock(node);
   if (scope.has_few_descriptors && world.random.chance(8)) return take_descriptors(node);
   if (scope.has_unopened_logs && world.random.chance(10)) return refuse_logs(node);
   if (scope.moves_back && world.random.chance(10)) return move_away_and_back(node);
@@ -298,10 +299,14 @@ void Faults::cut_clients(SimNode& node) {
 void Faults::turn_clock(SimNode& node) {
   World& world = cluster_.world();
   world.trace.count("clock changes");
+  constexpr Timestamp kDay = 86'400'000;
+  if (cluster_.scope().has_wrong_clock && !cluster_.scope().has_clock_jumps) {
+    if (wrong_clock_ == nullptr) wrong_clock_ = &node;
+    return wrong_clock_->clock().set_wall_off((static_cast<Timestamp>(world.random.below(7)) - 3) * 15 * kDay);
+  }
   // The times of restore points never decrease, so a clock that was far ahead would keep them from expiring.
   const int64_t off_max = cluster_.scope().has_backup ? 2000 : 100'000;
   node.clock().set_wall_off(cluster_.within(-off_max, off_max).count() / 1'000'000);
-  constexpr Timestamp kDay = 86'400'000;
   if (cluster_.scope().has_clock_jumps) {  // less than the retention of segments and offsets
     node.clock().set_wall_off((static_cast<Timestamp>(world.random.below(13)) - 6) * kDay);
   }

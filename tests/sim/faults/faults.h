@@ -92,6 +92,7 @@ class Faults {
   enum class Phase : uint8_t { chaos, repaired, one_fails };
   Phase phase_ = Phase::chaos;
   bool has_begun_ = false;
+  SimNode* wrong_clock_ = nullptr;
   Duration time_to_notice_{};
   std::set<Place> moving_alone_;
   std::set<std::pair<size_t, std::string>> changed_settings_;  // with their topic, or ""

@@ -74,7 +74,7 @@ void QueueChecks::check_delay(const Stored& stored) {
 void QueueChecks::check_backoff(const Delivery& delivery, const Fate& fate) {
   if (config_.backoff_ms == 0 || !fate.released || delivery.count <= fate.released->count) return;
   for (const auto& node : cluster_.nodes()) {
-    if (!node->clock().is_true_since(fate.released->sent_ms)) return;
+    if (!node->shown_times().are_true_since(fate.released->sent_ms)) return;
   }
   cluster_.world().trace.count("queues: back-offs checked");
   const Timestamp wanted = std::min(config_.backoff_ms << (fate.released->count - 1), QueueConfig::kBackoffMaxMs);

@@ -57,7 +57,7 @@ bool SourceLog::may_be_removed(const Stored& record) const {
 Timestamp SourceLog::latest_time(Timestamp since) const {
   Timestamp latest = INT64_MIN;
   for (const auto& [broker, until] : led_until_) {
-    if (until >= since) latest = std::max(latest, cluster_.node(broker).clock().latest_wall_since(since));
+    if (until >= since) latest = std::max(latest, cluster_.node(broker).shown_times().latest_since(since));
   }
   return latest;
 }
