@@ -13,7 +13,7 @@ broker_library(app COLD KIND node
     metrics/http_endpoints.cc metrics/plan_page.cc metrics/slow_page.cc
     node/broker_bucket.cc node/broker_mirrors.cc node/broker_serve.cc node/broker_start.cc node/broker_status.cc node/broker_stop.cc node/client_limits.cc
     node/live_listeners.cc node/metered_work.cc node/node.cc node/node_mirrors.cc node/node_objects.cc
-    node/broker_schemas.cc node/node_schemas.cc node/node_security.cc node/open_files.cc node/peer_network.cc
+    node/broker_lost_markers.cc node/broker_schemas.cc node/node_schemas.cc node/node_security.cc node/open_files.cc node/peer_network.cc
   TESTS
     config/config_file_test.cc config/foreign_data_test.cc config/image_variables_test.cc config/kafka_defaults_test.cc
     config/kafka_environment_test.cc config/node_config_test.cc

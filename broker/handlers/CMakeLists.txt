@@ -24,7 +24,7 @@ broker_library(handlers COLD KIND node
     share/describe_share_group_offsets.cc share/share_group_describe.cc
     share/share_group_heartbeat.cc
     transactions/add_offsets_to_txn.cc transactions/add_partitions_to_txn.cc transactions/describe_transactions.cc
-    transactions/end_txn.cc transactions/init_producer_id.cc transactions/list_transactions.cc
+    transactions/end_txn.cc transactions/find_transactions.cc transactions/init_producer_id.cc transactions/list_transactions.cc
     transactions/producer_ids.cc transactions/txn_offset_commit.cc transactions/write_txn_markers.cc
   HOT
     handlers.cc

@@ -147,6 +147,7 @@ std::span<const Handler> table_for_brokers() {
       serve(ApiKey::access_share_state, 0, 0, run_access_share_state),
       serve(ApiKey::mirror_step, 0, 0, run_mirror_step),
       serve(ApiKey::registry_step, 0, 0, run_registry_step),
+      serve(ApiKey::find_transactions, 0, 0, run_find_transactions),
   };
   return kTable;
 }

@@ -69,6 +69,7 @@ void run_manage_backups(RawRequest request);
 void run_manage_mirrors(RawRequest request);
 void run_manage_trash(RawRequest request);
 void run_measure_lag(RawRequest request);
+void run_find_transactions(RawRequest request);
 void run_metadata(RawRequest request);
 void run_mirror_step(RawRequest request);
 void run_offset_commit(RawRequest request);

@@ -22,6 +22,7 @@ struct TransactionEnd {
   ProducerEpoch epoch = kNoProducerEpoch;
   EndMarker marker;
   bool has_own_epoch = false;  // KIP-890 (transaction version 2): the epoch is above that of the transaction's data
+  Offset only_from = kNoOffset;  // If set, it ends only a transaction that is still open from this offset.
 };
 
 inline constexpr size_t kEndMarkerBytesMax = 256;  // of the records of its batch; much more than any writer needs

@@ -60,6 +60,8 @@ class Partition final : public storage::Flushable,
   // first, otherwise 0. Pass the guard to append() after a good answer.
   Result<uint64_t> begin_transaction(const protocol::BatchHeader& batch);
   Result<Appended> end_transaction(const protocol::TransactionEnd& end);  // appends the marker, with acks=all
+  // As the leader of a writable topic: for each open transaction, the abort that ends only this one.
+  std::vector<protocol::TransactionEnd> open_transactions() const;
   void note_refused(const protocol::BatchHeader& batch, Errc reason);     // before the partition was opened here
   void inherit(const DroppedRefusals& dropped);                           // before any call of note_refused()
   // Whether the append can be acknowledged: acks=all waits for the high watermark, flush.messages for the flush.

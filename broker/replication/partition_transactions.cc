@@ -70,6 +70,19 @@ bool Partition::takes_marker(ProducerId producer) const {
   });
 }
 
+std::vector<protocol::TransactionEnd> Partition::open_transactions() const {
+  MutexLock lock(mutex_);
+  std::vector<protocol::TransactionEnd> aborts;
+  if (log_ == nullptr || !leads() || !config_.is_writable()) return aborts;
+  for (const storage::ActiveProducer& one : log_->open_transactions()) {
+    aborts.push_back({.producer = one.id,
+                      .epoch = one.epoch,
+                      .marker = {.commits = false, .coordinator_epoch = one.coordinator_epoch},
+                      .only_from = one.transaction_start});
+  }
+  return aborts;
+}
+
 Result<Appended> Partition::end_transaction(const protocol::TransactionEnd& end) {
   Bytes marker = protocol::encode_end_marker(end, clock_.wall_ms());
   const size_t size = marker.size();
@@ -79,6 +92,10 @@ Result<Appended> Partition::end_transaction(const protocol::TransactionEnd& end)
     MutexLock lock(mutex_);
     TRY(check_appendable(Acks::all));
     TRY(backup_->check_producers());
+    const auto is_meant = [&end](const storage::ActiveProducer& one) {
+      return one.id == end.producer && one.transaction_start == end.only_from;
+    };
+    if (end.only_from != kNoOffset && std::ranges::none_of(log_->open_transactions(), is_meant)) return Errc::conflict;
     Bytes for_followers = leader_ != nullptr ? marker : Bytes();
     if (takes_marker(end.producer)) {
       TRY_ASSIGN(appended.info, log_->append_end(std::move(marker), end, state_.leader_epoch));

@@ -51,6 +51,21 @@ struct AddPartitionsCommand {
 // One code for each partition, in the order of the command.
 using PartitionsReply = std::vector<protocol::ErrorCode>;
 
+// A transaction that is open in a partition.
+struct SoughtTransaction {
+  std::string topic;
+  PartitionIndex partition;
+  ProducerId producer = kNoProducerId;
+  ProducerEpoch epoch = kNoProducerEpoch;
+  friend auto operator<=>(const SoughtTransaction&, const SoughtTransaction&) = default;
+};
+// What a coordinator knows of it. Among the answers of all coordinators, the highest one counts.
+enum class Fate : uint8_t { unknown = 0, committed = 1, awaits_marker = 2 };
+struct FatesReply {
+  protocol::ErrorCode error = protocol::ErrorCode::none;
+  std::vector<Fate> fates{};  // in the order of the command
+};
+
 struct TransactionDescription {
   protocol::ErrorCode error = protocol::ErrorCode::none;
   std::string id;

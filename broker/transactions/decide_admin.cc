@@ -26,6 +26,16 @@ bool is_listed(const std::string& id, const Transaction& transaction, const List
   return !command.ids || command.ids->matches(id);
 }
 
+// Only with KIP-890 does an epoch tell which transaction a commit belongs to.
+Fate fate_of(const SoughtTransaction& sought, const Transaction& known) {
+  const auto topic = known.partitions.find(sought.topic);
+  const bool has_partition = topic != known.partitions.end() && topic->second.contains(sought.partition);
+  if (has_partition && (is_prepared(known.state) || known.epoch <= sought.epoch)) return Fate::awaits_marker;
+  const bool has_committed = known.state == TransactionState::complete_commit && known.client_version >= kRaisesEpoch &&
+                             known.last_epoch == sought.epoch;
+  return has_committed ? Fate::committed : Fate::unknown;
+}
+
 }  // namespace
 
 TransactionDecision<TransactionDescription> decide_describe(const Transactions& state, const std::string& id) {
@@ -40,6 +50,18 @@ TransactionDecision<ListReply> decide_list(const Transactions& state, const List
     const Transaction& transaction = entry.transaction;
     if (!is_listed(id, transaction, command, now.wall_ms)) continue;
     reply.transactions.push_back({.id = id, .producer = transaction.producer, .state = transaction.state});
+  }
+  return just(std::move(reply));
+}
+
+TransactionDecision<FatesReply> decide_fates(const Transactions& state, const std::vector<SoughtTransaction>& sought) {
+  std::multimap<ProducerId, size_t> places;
+  for (size_t i = 0; i < sought.size(); ++i) places.emplace(sought[i].producer, i);
+  FatesReply reply{.fates = std::vector(sought.size(), Fate::unknown)};
+  for (const auto& [id, entry] : state.all()) {
+    const auto [first, last] = places.equal_range(entry.transaction.producer);
+    for (auto at = first; at != last; ++at)
+      reply.fates[at->second] = std::max(reply.fates[at->second], fate_of(sought[at->second], entry.transaction));
   }
   return just(std::move(reply));
 }

@@ -47,6 +47,7 @@ TransactionDecision<PartitionsReply> decide_verify(const Transactions& state, co
 TransactionDecision<ProducerReply> decide_end(const Transactions& state, const EndCommand& command, machine::Now now,
                                               ProducerId unused);
 TransactionDecision<TransactionDescription> decide_describe(const Transactions& state, const std::string& id);
+TransactionDecision<FatesReply> decide_fates(const Transactions& state, const std::vector<SoughtTransaction>& sought);
 TransactionDecision<ListReply> decide_list(const Transactions& state, const ListCommand& command, machine::Now now);
 std::vector<std::string> unknown_states(const std::vector<std::string>& names);  // those that Kafka does not have
 

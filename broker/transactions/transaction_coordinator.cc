@@ -131,6 +131,14 @@ void TransactionCoordinator::list(ListCommand command, Done<ListReply> done) {
   add({});
 }
 
+void TransactionCoordinator::find(PartitionIndex partition, std::vector<SoughtTransaction> sought,
+                                  Done<FatesReply> done) {
+  for (const auto& shard : shards_->loaded()) {
+    if (shard->partition() == partition) return shard->find(std::move(sought), std::move(done));
+  }
+  done({.error = ErrorCode::not_coordinator});
+}
+
 std::vector<std::shared_ptr<CommitGate>> TransactionCoordinator::gates() const {
   std::vector<std::shared_ptr<CommitGate>> all;
   for (const auto& shard : shards_->loaded()) all.push_back(shard->gate());

@@ -74,6 +74,8 @@ class TransactionCoordinator {
   void end(EndCommand command, Done<ProducerReply> done);
   void describe(std::string id, Done<TransactionDescription> done);  // error: transactional_id_not_found
   void list(ListCommand command, Done<ListReply> done);              // all ids in partitions led here
+  // Searches one partition of __transaction_state.
+  void find(PartitionIndex partition, std::vector<SoughtTransaction> sought, Done<FatesReply> done);
 
   // The number of partitions of __transaction_state; 0 until it exists.
   void set_partitions(int32_t count);

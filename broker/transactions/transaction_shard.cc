@@ -187,6 +187,15 @@ void TransactionShard::list(ListCommand command, Done<ListReply> done) {
       std::move(done));
 }
 
+void TransactionShard::find(std::vector<SoughtTransaction> sought, Done<FatesReply> done) {
+  run<FatesReply>(
+      {},
+      [sought = std::move(sought)](const Transactions& state, machine::Now, ProducerId) {
+        return decide_fates(state, sought);
+      },
+      [](ErrorCode error) { return FatesReply{.error = error}; }, std::move(done));
+}
+
 void TransactionShard::abort_timed_out(const std::string& id) {
   run<bool>(
       id,

@@ -36,6 +36,8 @@ class TransactionShard : public std::enable_shared_from_this<TransactionShard> {
   void end(EndCommand command, Done<ProducerReply> done);
   void describe(std::string id, Done<TransactionDescription> done);
   void list(ListCommand command, Done<ListReply> done);
+  void find(std::vector<SoughtTransaction> sought, Done<FatesReply> done);
+  PartitionIndex partition() const { return partition_; }
 
   const std::shared_ptr<CommitGate>& gate() const { return gate_; }
   bool failed() const { return runner_.failed(); }

@@ -37,6 +37,12 @@ Ledger::Ledger(Cluster& cluster) : cluster_(cluster), client_(cluster.world(), "
 
 Ledger::~Ledger() = default;
 
+void Ledger::set_fate(const Transaction& transaction, Fate fate) {
+  if (!fates_.contains(transaction) && cluster_.scope().has_power_cuts && !cluster_.is_healed())
+    doubtful_.insert(transaction);
+  fates_[transaction] = fate;
+}
+
 void Ledger::start() { create_topic(); }
 
 void Ledger::create_topic() {
@@ -87,6 +93,11 @@ void Ledger::read(int32_t partition, int64_t from) {
 void Ledger::answered(int32_t partition, int64_t from, const Result<protocol::FetchResponse>& response) {
   const bool is_good =
       response && !response->responses.empty() && response->responses[0].partitions.at(0).error_code == 0;
+  // A power cut has removed records that this look has read.
+  if (!is_good && response && !response->responses.empty() && cluster_.scope().has_power_cuts &&
+      response->responses[0].partitions.at(0).error_code == protocol::wire(ErrorCode::offset_out_of_range)) {
+    return end_look(" the log is shorter than it was");
+  }
   if (!is_good) {
     cluster_.world().timers->run_after(milliseconds(50), [this, partition, from] { read(partition, from); });
     return;
@@ -139,10 +150,10 @@ void Ledger::take_records(int32_t partition, const Bytes& batch, int64_t from) {
     const Value value = Value::parse(std::string(record.value->text()));
     const Transaction transaction{value.producer, value.number};
     const std::string here = words_for(transaction) + " in partition " + std::to_string(partition);
-    if (!there_.at(static_cast<size_t>(partition)).insert(transaction).second) {
+    if (!there_.at(static_cast<size_t>(partition)).insert(transaction).second && !doubtful_.contains(transaction)) {
       cluster_.world().trace.violation("a transaction writes once", here);
     }
-    if (fates_[transaction] == Fate::aborted) {
+    if (fates_[transaction] == Fate::aborted && !doubtful_.contains(transaction)) {
       cluster_.world().trace.violation("readers of committed data see no aborted transaction", here);
     }
   }
@@ -160,6 +171,7 @@ void Ledger::remember(int32_t partition, const Bytes& batch, int64_t offset, boo
 void Ledger::compare() {
   if (!is_final_look_) return end_look({});
   for (const auto& [transaction, fate] : fates_) {
+    if (doubtful_.contains(transaction)) continue;
     const bool is_first = there_[0].contains(transaction);
     if (is_first != there_[1].contains(transaction)) {
       return cluster_.world().trace.violation("a transaction commits everywhere or nowhere", words_for(transaction));
@@ -191,7 +203,10 @@ void Ledger::look_at_offsets(size_t which) {
                    if (one.first == producers_[which]->number()) newest = std::max(newest, one.second);
                  }
                  const int64_t offset = response->topics[0].partitions[0].committed_offset;
-                 if (offset != newest) {
+                 const auto is_sure = [&](int64_t number) {
+ return number >= 0 && !doubtful_.contains({producers_[which]->number(), number});
+ };
+                 if (offset != newest && (doubtful_.empty() || is_sure(offset) || is_sure(newest))) {
                    return cluster_.world().trace.violation(
                        "offsets commit with their transaction",
                        group + " has " + std::to_string(offset) + ", not " + std::to_string(newest));

@@ -21,6 +21,7 @@ class TransactionalProducer;
 
 // Transactions over the partitions of one topic and the offsets of groups, and a reader that checks them: all of a
 // committed transaction is there, once, and nothing of an aborted one. If the outcome is unknown, all or nothing.
+// The topic is not flushed, so of the transactions that a power cut may have hit it demands only that they end.
 // On World::timers.
 class Ledger {
  public:
@@ -37,7 +38,7 @@ class Ledger {
   explicit Ledger(Cluster& cluster);
   ~Ledger();
   void start();  // creates the topic first
-  void set_fate(const Transaction& transaction, Fate fate) { fates_[transaction] = fate; }
+  void set_fate(const Transaction& transaction, Fate fate);
   const std::map<Transaction, Fate>& fates() const { return fates_; }
   const Log& log(int32_t partition) const { return logs_.at(static_cast<size_t>(partition)); }
   // All transactions have ended, and a reader has found them as they must be.
@@ -62,6 +63,7 @@ class Ledger {
   KafkaClient client_;
   std::vector<std::unique_ptr<TransactionalProducer>> producers_;
   std::map<Transaction, Fate> fates_;
+  std::set<Transaction> doubtful_;  // begun while power cuts were possible
   std::array<Log, kPartitions> logs_;
   std::array<std::set<Transaction>, kPartitions> there_;  // by this look
   std::set<int64_t> aborted_producers_;                   // whose records are skipped now

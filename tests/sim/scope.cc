@@ -46,7 +46,8 @@ constexpr std::pair<bool Scope::*, bool Scope::*> kApart[] = {
     {&Scope::has_power_cuts, &Scope::has_bit_rot},        // together they may destroy all copies of a record
     {&Scope::has_power_cuts, &Scope::has_remade_topics},  // these topics do not flush
     {&Scope::has_unclean_elections, &Scope::has_remade_topics},
-    {&Scope::has_transactions, &Scope::has_power_cuts},  // their topics do not flush
+    {&Scope::has_backup, &Scope::has_power_cuts},  // the checks of restores need every committed transaction
+    {&Scope::has_mirror, &Scope::has_power_cuts},  // and so do those of switches
     {&Scope::has_transactions, &Scope::has_unclean_elections},
     {&Scope::has_backup, &Scope::has_clock_jumps},  // restore points from the future would never expire
     {&Scope::has_mirror, &Scope::has_clock_jumps},  // the two clusters do not compare their clocks

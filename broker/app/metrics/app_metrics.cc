@@ -135,6 +135,9 @@ void add_transactions(Page& page, const transactions::TransactionMetrics& m) {
                "Transactions that ended without a commit. They include those that timed out.", m.aborted);
   page.counter("millrace_transactions_timed_out_total",
                "Transactions that the coordinator aborted because their timeout had passed.", m.timed_out);
+  page.counter("millrace_transactions_lost_markers_total",
+               "Transactions that this broker ended in a partition, because a power loss had removed their end.",
+               m.lost_markers);
   page.counter("millrace_transactions_expired_ids_total", "Transactional ids that expired.", m.ids_expired);
   page.counter("millrace_transactions_append_failures_total", "Failed writes to the topic __transaction_state.",
                m.append_failures);

@@ -98,6 +98,7 @@ class Broker final : public control::BrokerLifecycleEvents {
   void open_tiered_storage();
   void open_backups();
   void open_coordinators();
+  void open_lost_markers();
   void open_mirrors();
   void open_schemas();
   void start_serving();

@@ -29,6 +29,7 @@
 #include "broker/storage/disk/log_dir.h"
 #include "broker/storage/log/flusher.h"
 #include "broker/tiering/tiering_metrics.h"
+#include "broker/transactions/host/lost_markers.h"
 #include "broker/transactions/host/transaction_host.h"
 
 namespace millrace::backup {
@@ -113,6 +114,7 @@ struct CoordinatorsPart {
   std::shared_ptr<zones::ZoneAccounts> zone_accounts;
   transactions::TransactionMetrics transaction_metrics;
   std::unique_ptr<transactions::TransactionHost> transactions;
+  std::unique_ptr<transactions::LostMarkers> lost_markers;
   std::unique_ptr<server::ForwardedRequests> from_peers;
   backup::BackupMetrics backup_metrics;
   std::unique_ptr<server::PeerRequests> backup_requests;

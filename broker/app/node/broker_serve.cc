@@ -103,6 +103,7 @@ void Broker::open_partitions(const metadata::ImagePointer& image, metadata::Gone
   if (transports_.objects != nullptr) open_tiered_storage();
   if (loops_.schemas != nullptr) open_schemas();
   open_coordinators();
+  open_lost_markers();
   if (transports_.objects != nullptr) open_backups();
   open_mirrors();
   loops_.apply->post([this] { start_serving(); });
@@ -178,6 +179,7 @@ void Broker::start_serving() {
   if (coordinators.backups) coordinators.backups->start();
   if (coordinators.schemas) coordinators.schemas->start();
   coordinators.zone_accounts->start();
+  coordinators.lost_markers->start();
   is_serving_.store(true, std::memory_order_release);
   wait_for({});
   loops_.control->post([this] {

@@ -200,6 +200,15 @@ void GroupCoordinator::list(ListCommand command, Done<ListReply> done) {
   }
 }
 
+void GroupCoordinator::list_transactions(
+    const std::function<void(PartitionIndex, const protocol::TransactionEnd&)>& each) {
+  for (const auto& shard : shards_->loaded()) {
+    shard->list_transactions([each, partition = shard->partition()](const std::vector<protocol::TransactionEnd>& all) {
+      for (const protocol::TransactionEnd& abort : all) each(partition, abort);
+    });
+  }
+}
+
 size_t GroupCoordinator::read_commits(const Done<AllCommits>& done) {
   size_t calls = 0;
   if (!shards_->all()) {

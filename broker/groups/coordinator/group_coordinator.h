@@ -75,6 +75,8 @@ class GroupCoordinator {
   // nothing. Repeat the call after all errors but transaction_coordinator_fenced, after which a later coordinator of
   // the transaction reports its end.
   void end_transaction(PartitionIndex partition, const protocol::TransactionEnd& end, Done<GroupErrc> done);
+  // Calls `each` for the transactions with pending offsets, with the abort that ends only this one.
+  void list_transactions(const std::function<void(PartitionIndex, const protocol::TransactionEnd&)>& each);
   void fetch_offsets(FetchOffsetsCommand command, Done<FetchOffsetsReply> done);
   void delete_offsets(DeleteOffsetsCommand command, Done<DeleteOffsetsReply> done);
   void list(ListCommand command, Done<ListReply> done);  // all groups in partitions led here

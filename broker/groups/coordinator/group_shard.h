@@ -46,6 +46,7 @@ class GroupShard : public std::enable_shared_from_this<GroupShard> {
   void commit_offsets(CommitCommand command, Done<CommitReply> done);
   void commit_in_transaction(TransactionalCommitCommand command, Done<CommitReply> done);
   void end_transaction(const protocol::TransactionEnd& end, Done<GroupErrc> done);
+  void list_transactions(Done<std::vector<protocol::TransactionEnd>> done);
   void fetch_offsets(FetchOffsetsCommand command, Done<FetchOffsetsReply> done);
   void delete_offsets(DeleteOffsetsCommand command, Done<DeleteOffsetsReply> done);
   void list(ListCommand command, Done<ListReply> done);

@@ -80,11 +80,28 @@ void GroupShard::write_pending(std::shared_ptr<const TransactionalCommitCommand>
       });
 }
 
+void GroupShard::list_transactions(Done<std::vector<protocol::TransactionEnd>> done) {
+  using Aborts = std::vector<protocol::TransactionEnd>;
+  if (failed() || !log_->is_current()) return done({});
+  run<Aborts>(
+      [](const Groups& groups, machine::Now) {
+        GroupDecision<Aborts> decision;
+        decision.reply.reply = open_transactions(groups);
+        return decision;
+      },
+      [](GroupErrc) { return Aborts(); }, std::move(done));
+}
+
 void GroupShard::end_transaction(const protocol::TransactionEnd& end, Done<GroupErrc> done) {
   // If another broker coordinates the groups by now, it may have pending offsets that are missing here.
   if (!log_->is_current()) return done(GroupErrc::not_coordinator);
   run<EndStep>(
       [self = shared_from_this(), end](const Groups& groups, machine::Now) {
+        if (end.only_from != kNoOffset && !is_still_open(groups, end)) {
+          GroupDecision<EndStep> outdated;
+          outdated.reply.reply.error = GroupErrc::transaction_coordinator_fenced;
+          return outdated;
+        }
         self->void_entries(end);
         return decide_end(groups, end, std::min(kEndBytesMax, self->log_->batch_bytes_max()));
       },

@@ -15,10 +15,32 @@ bool is_outdated(const protocol::TransactionEnd& end, const PendingOffsets::OfPr
          });
 }
 
+protocol::TransactionEnd abort_of(const Producer& producer, const PendingOffsets::OfProducer& offsets) {
+  protocol::TransactionEnd end{.producer = producer.id,
+                               .epoch = producer.epoch,
+                               .marker = {.commits = false, .coordinator_epoch = kNoLeaderEpoch.value()},
+                               .only_from = Offset{INT64_MAX}};
+  for (const auto& [place, pending] : offsets) end.only_from = std::min(end.only_from, pending.position);
+  return end;
+}
+
 }  // namespace
 
 bool ends(const protocol::TransactionEnd& end, ProducerEpoch epoch) {
   return epoch < end.epoch || (epoch == end.epoch && !end.has_own_epoch);
+}
+
+std::vector<protocol::TransactionEnd> open_transactions(const Groups& groups) {
+  std::vector<protocol::TransactionEnd> aborts;
+  for (const auto& [producer, offsets] : groups.pending_offsets().by_producer())
+    aborts.push_back(abort_of(producer, offsets));
+  return aborts;
+}
+
+bool is_still_open(const Groups& groups, const protocol::TransactionEnd& end) {
+  const auto& producers = groups.pending_offsets().by_producer();
+  const auto found = producers.find({end.producer, end.epoch});
+  return found != producers.end() && abort_of(found->first, found->second).only_from == end.only_from;
 }
 
 GroupDecision<EndStep> decide_end(const Groups& groups, const protocol::TransactionEnd& end, size_t bytes_max) {

@@ -70,6 +70,9 @@ struct EndStep {
   GroupErrc error = GroupErrc::none;
   bool more = false;
 };
+// For each transaction with pending offsets, the abort that ends only this one.
+std::vector<protocol::TransactionEnd> open_transactions(const Groups& groups);
+bool is_still_open(const Groups& groups, const protocol::TransactionEnd& end);  // from its only_from
 GroupDecision<EndStep> decide_end(const Groups& groups, const protocol::TransactionEnd& end, size_t bytes_max);
 
 // Deletes offsets, pending ones included, from item `from` on, as many as fit one step. The reply has these items only.

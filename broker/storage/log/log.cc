@@ -42,6 +42,13 @@ std::optional<Sequence> Log::next_sequence(ProducerId id, ProducerEpoch epoch) c
   return state_->producers.next_sequence(id, epoch);
 }
 std::vector<ActiveProducer> Log::producers() const { return state_->producers.active(); }
+std::vector<ActiveProducer> Log::open_transactions() const {
+  if (!state_->producers.has_open() || state_->has_lost_ends) return {};
+  std::vector<ActiveProducer> all = producers();
+  std::erase_if(all, [](const ActiveProducer& one) { return one.transaction_start == kNoOffset; });
+  return all;
+}
+
 LeaderEpoch Log::epoch_at(Offset at) const { return state_->epochs.at(at); }
 Offset Log::log_start() const { return state_->total_start(); }
 Offset Log::local_start() const { return state_->log_start; }

@@ -122,6 +122,7 @@ class Log {
   std::optional<Sequence> next_sequence(ProducerId id, ProducerEpoch epoch) const;  // see ProducerState
   std::vector<ActiveProducer> producers() const;                                    // at most `producers_max`
   bool is_open(ProducerId id, ProducerEpoch epoch) const;                           // it has a transaction in this log
+  std::vector<ActiveProducer> open_transactions() const;
   bool may_have_aborted(ProducerId id) const;                                       // see ProducerState
   // Consumers that read only committed data get the records below this offset, and with them the aborted transactions
   // that have records among them. `high_watermark` must not decrease.

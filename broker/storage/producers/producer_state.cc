@@ -147,6 +147,11 @@ bool ProducerState::is_open(ProducerId id, ProducerEpoch epoch) const {
   return found != producers_.end() && found->second.open_from != kNoOffset && found->second.epoch == epoch;
 }
 
+bool ProducerState::is_open_before(ProducerId id, ProducerEpoch epoch) const {
+  const auto found = producers_.find(id);
+  return found != producers_.end() && found->second.open_from != kNoOffset && found->second.epoch < epoch;
+}
+
 bool ProducerState::may_have_aborted(ProducerId id, Offset known_from) const {
   const auto found = producers_.find(id);
   if (found == producers_.end() || found->second.open_from != kNoOffset || found->second.newest() == nullptr)

@@ -34,7 +34,8 @@ std::vector<QueueConfig> choose_queues(Cluster& cluster) {
                                   {.group = "tasks", .topics = {any_of(shrinking)}}};
   if (random.chance(2)) queues[1].topics.push_back(any_of(whole));
   for (QueueConfig& queue : queues) {
-    if (scope.has_transactions) queue.topics.emplace_back(Ledger::kTopic);
+    // A power cut may replace records of the ledger, which keeps no histories.
+    if (scope.has_transactions && !scope.has_power_cuts) queue.topics.emplace_back(Ledger::kTopic);
     queue.reads_committed = random.chance(2);
     queue.is_ordered = random.chance(2);
     queue.obeys_due_header = random.chance(3);
