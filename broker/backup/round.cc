@@ -75,7 +75,8 @@ Task<bool> Round::take(Step step) {
       note(name_of(call.first) + ": " + message_of(response.error()));
       continue;
     }
-    if (step == Step::prepare && call.first != context_.config.self && response->now_ms != 0) clocks_.insert(response->now_ms);
+    if (step == Step::prepare && call.first != context_.config.self && response->now_ms != 0)
+      clocks_.insert(response->now_ms);
     note(response->inconsistency);
     has_work = has_work || response->has_work;
     for (const auto& each : response->changed) point_.partitions[each.first] = each.second;

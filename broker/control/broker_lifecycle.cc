@@ -94,19 +94,20 @@ void BrokerLifecycle::beat() {
   sent_ = options_.clock->now();
   // Times out when the next heartbeat is due: a later answer would say nothing that the next one does not.
   options_.client->call(
-      metadata::BrokerHeartbeat{.id = options_.registration.id,
-                                .epoch = epoch(),
-                                .metadata_offset = options_.metadata_offset(),
-                                .want_fence = false,
-                                .want_shutdown = state_ == State::shutting_down,
-                                .may_wait = sent_ < may_wait_until_,
-                                .load = options_.load ? options_.load() : metadata::BrokerLoad(),
-                                .log_ends = options_.log_ends ? options_.log_ends() : std::vector<metadata::LogEnd>(),
-                                .tells_log_ends = options_.log_ends != nullptr,
-                                .partition_loads = options_.partition_loads ? options_.partition_loads()
-                                                                            : std::vector<metadata::PartitionLoad>(),
-                                .has_lost_records = options_.has_lost_records && options_.has_lost_records(),
- .machine_ms = options_.cluster_clock != nullptr ? options_.cluster_clock->machine_ms() : 0},
+      metadata::BrokerHeartbeat{
+          .id = options_.registration.id,
+          .epoch = epoch(),
+          .metadata_offset = options_.metadata_offset(),
+          .want_fence = false,
+          .want_shutdown = state_ == State::shutting_down,
+          .may_wait = sent_ < may_wait_until_,
+          .load = options_.load ? options_.load() : metadata::BrokerLoad(),
+          .log_ends = options_.log_ends ? options_.log_ends() : std::vector<metadata::LogEnd>(),
+          .tells_log_ends = options_.log_ends != nullptr,
+          .partition_loads =
+              options_.partition_loads ? options_.partition_loads() : std::vector<metadata::PartitionLoad>(),
+          .has_lost_records = options_.has_lost_records && options_.has_lost_records(),
+          .machine_ms = options_.cluster_clock != nullptr ? options_.cluster_clock->machine_ms() : 0},
       options_.heartbeat, [this, alive = alive_](const Result<ControllerAnswer>& answer) {
         if (*alive) on_heartbeat(answer);
       });

@@ -34,9 +34,9 @@ struct BrokerLifecycleOptions {
   std::function<metadata::BrokerLoad()> load;               // empty: not measured
   std::function<std::vector<metadata::LogEnd>()> log_ends;  // for partitions that seek the longest log; may be empty
   std::function<std::vector<metadata::PartitionLoad>()> partition_loads{};  // the next portion; may be empty
-  std::function<bool()> has_lost_records{};  // see BrokerHeartbeat; may be empty
-  ClusterClock* cluster_clock = nullptr;  // may be null
-  std::function<bool()> has_peers{};  // for ClusterClock::review()
+  std::function<bool()> has_lost_records{};                                 // see BrokerHeartbeat; may be empty
+  ClusterClock* cluster_clock = nullptr;                                    // may be null
+  std::function<bool()> has_peers{};                                        // for ClusterClock::review()
 };
 
 // Events of a broker's membership, called on the loop.

@@ -32,7 +32,7 @@ struct ControllerHostOptions {
   ControlMetrics* metrics = nullptr;          // may be null
   std::function<bool()> is_short_of_space{};  // see metadata::ControllerOptions
   io::EventLoop* planning_loop = nullptr;     // runs the planner; null: `loop` does
-  ClusterClock* cluster_clock = nullptr;  // may be null
+  ClusterClock* cluster_clock = nullptr;      // may be null
 };
 
 // Runs the cluster's controller while this broker leads the metadata quorum. The controller starts from the committed

@@ -53,7 +53,7 @@ MetadataQuorum::MetadataQuorum(MetadataQuorumOptions options)
                                                                  .metrics = options_.metrics,
                                                                  .is_short_of_space = options_.is_short_of_space,
                                                                  .planning_loop = options_.planning_loop,
- .cluster_clock = options_.cluster_clock});
+                                                                 .cluster_clock = options_.cluster_clock});
 }
 
 // Answers all waiting changes of voters before the controller host is destroyed, because the answers use it.

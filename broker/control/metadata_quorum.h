@@ -28,7 +28,7 @@ struct MetadataQuorumOptions {
   std::function<void()> on_applied;           // called on the apply loop after each applied entry; may be empty
   std::function<bool()> is_short_of_space{};  // see metadata::ControllerOptions
   io::EventLoop* planning_loop = nullptr;     // see ControllerHostOptions
-  ClusterClock* cluster_clock = nullptr;  // likewise
+  ClusterClock* cluster_clock = nullptr;      // likewise
 };
 
 // This broker's part in the metadata log: a voter, or an observer that follows it. Publishes committed state as images.

@@ -29,7 +29,7 @@ broker_library(handlers COLD KIND node
   HOT
     handlers.cc
     records/fetch.cc records/fetch_operation.cc records/fetch_session.cc records/partition_lookup.cc records/produce.cc
-    records/produce_schemas.cc records/produce_transaction.cc records/replica_selector.cc
+    records/failed_batches.cc records/produce_schemas.cc records/produce_transaction.cc records/replica_selector.cc
     share/share_acknowledge.cc share/share_fetch.cc share/share_operation.cc
   TESTS
     api_versions_test.cc throttled_requests_test.cc

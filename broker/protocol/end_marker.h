@@ -21,7 +21,7 @@ struct TransactionEnd {
   ProducerId producer = kNoProducerId;
   ProducerEpoch epoch = kNoProducerEpoch;
   EndMarker marker;
-  bool has_own_epoch = false;  // KIP-890 (transaction version 2): the epoch is above that of the transaction's data
+  bool has_own_epoch = false;    // KIP-890 (transaction version 2): the epoch is above that of the transaction's data
   Offset only_from = kNoOffset;  // If set, it ends only a transaction that is still open from this offset.
 };
 

@@ -8,6 +8,8 @@
 #include "broker/replication/logger.h"
 #include "broker/replication/tiered_log.h"
 #include "broker/storage/log/journal.h"
+#include "broker/storage/producers/producer_state.h"
+#include "broker/storage/producers/sequence_order.h"
 
 namespace millrace::replication {
 
@@ -17,10 +19,6 @@ Error cut_off() {
   return {Errc::not_leader,
           "no controller has answered within broker.session.timeout.ms, and an in-sync replica does not follow this "
           "broker"};
-}
-
-RefusedBatches::Next next_sequence_of(const storage::Log& log, const protocol::BatchHeader& batch) {
-  return log.next_sequence(batch.producer_id, batch.producer_epoch);
 }
 
 }  // namespace
@@ -92,63 +90,54 @@ Status Partition::check_writable(const protocol::BatchHeader* batch) const {
   return Error{Errc::policy_violation, "topic " + id_.topic + " is read-only, because the standby cluster takes over"};
 }
 
-Error Partition::refused(const protocol::BatchHeader& batch, Error why) {
-  const bool passes = why.code != Errc::out_of_order_sequence && why.code != Errc::invalid_producer_epoch &&
-                      why.code != Errc::invalid_txn_state;
-  if (passes && log_ != nullptr) refused_.add(batch, why.code, next_sequence_of(*log_, batch), clock_.now());
-  return why;
-}
-
-void Partition::note_refused(const protocol::BatchHeader& batch, Errc reason) {
-  MutexLock lock(mutex_);
-  static_cast<void>(refused(batch, Error{reason, {}}));
-}
-
-void Partition::inherit(const DroppedRefusals& dropped) {
-  MutexLock lock(mutex_);
-  refused_.inherit(dropped);
+// The log would accept any sequence from a producer that it does not know, and tell others that they are out of order.
+// Both are right only for the earliest batch that the producer has outstanding; see docs/internals/requests.md.
+Status Partition::check_order(const protocol::BatchHeader& batch, const SendOrder& order) const {
+  if (!storage::is_idempotent(batch)) return ok();
+  if (!order.earlier_failure && order.complete_in == state_.leader_epoch) return ok();
+  const std::optional<Sequence> next = log_->next_sequence(batch.producer_id, batch.producer_epoch);
+  if (next == kNoSequence) return ok();  // the log refuses a fenced producer
+  const bool leaves_gap = next ? storage::precedes(*next, batch.base_sequence) : batch.base_sequence != Sequence(0);
+  // A transaction may reuse the sequences of an aborted one, so its missing batch leaves no gap.
+  if (order.earlier_failure && (leaves_gap || batch.has(protocol::kTransactionalBit))) {
+    return Error{*order.earlier_failure, "an earlier batch of this producer has failed"};
+  }
+  if (leaves_gap && !next) {
+    return Error{Errc::not_enough_replicas, "an earlier batch of this producer may have gone to another leader"};
+  }
+  return ok();
 }
 
 Result<Appended> Partition::append(Bytes batch, Acks acks, std::vector<int32_t>* bad,
-                                   const TransactionWrite* transaction, storage::SchemaRule* schemas) {
+                                   const TransactionWrite* transaction, storage::SchemaRule* schemas,
+                                   const SendOrder* order) {
   const protocol::BatchHeader header = batch.size() < protocol::kBatchHeaderBytes
                                            ? protocol::BatchHeader{}
                                            : protocol::BatchHeader::decode(batch.data());
   storage::LogConfig config;
   {
     MutexLock lock(mutex_);
-    if (Status appendable = check_appendable(acks); !appendable) return refused(header, std::move(appendable).error());
+    TRY(check_appendable(acks));
     config = config_.log;
   }
   Result<storage::CheckedBatch> valid = storage::check_client_batch(
       std::move(batch), config, clock_.wall_ms(), bad,
       transaction != nullptr ? storage::Transactional::allowed : storage::Transactional::refused, schemas);
-  if (!valid) {
-    if (valid.error().code == Errc::message_too_large) {
-      MutexLock lock(mutex_);
-      if (log_ != nullptr) refused_.add_too_large(header, next_sequence_of(*log_, header), clock_.now());
-    }
-    return std::move(valid).error();
-  }
+  if (!valid) return std::move(valid).error();
   storage::CheckedBatch& checked = *valid;
   const size_t size = checked.bytes.size();
   Appended appended;
   DeferredWork after;
   {
     MutexLock lock(mutex_);
-    if (Status appendable = check_appendable(acks); !appendable) return refused(header, std::move(appendable).error());
-    if (Status known = backup_->check_producers(); !known) return refused(header, std::move(known).error());
-    if (Status writable = check_writable(&header); !writable) return refused(header, std::move(writable).error());
-    if (!refused_.empty()) {
-      const bool follows_abort = transaction != nullptr && log_->may_have_aborted(header.producer_id);
-      const auto reason = refused_.reason_before(header, next_sequence_of(*log_, header), follows_abort, clock_.now());
-      if (reason) return Error{*reason, "an earlier batch of this producer was refused"};
-    }
+    TRY(check_appendable(acks));
+    TRY(backup_->check_producers());
+    TRY(check_writable(&header));
+    if (order != nullptr) TRY(check_order(header, *order));
     // Followers get the same buffer. The log writes its fields into it before any follower reads it.
     Bytes for_followers = leader_ != nullptr ? checked.bytes : Bytes();
     if (transaction != nullptr && guards_.is_too_early(header, clock_.now())) {
-      return refused(header,
-                     Error{Errc::not_enough_replicas, "an earlier batch waits for the transaction's coordinator"});
+      return Error{Errc::not_enough_replicas, "an earlier batch waits for the transaction's coordinator"};
     }
     if (transaction != nullptr && transaction->guard != 0 && guards_.holds(header.producer_id, transaction->guard)) {
       checked.opens = transaction->has_own_epoch ? storage::TransactionStart::at_sequence_zero
@@ -157,9 +146,9 @@ Result<Appended> Partition::append(Bytes batch, Acks acks, std::vector<int32_t>*
     Result<storage::AppendInfo> info = log_->append_as_leader(std::move(checked), state_.leader_epoch);
     if (!info && info.error().code == Errc::invalid_txn_state && transaction != nullptr &&
         guards_.was_forgotten(transaction->guard)) {
-      return refused(header, Error{Errc::not_enough_replicas, "the transaction must be verified again"});
+      return Error{Errc::not_enough_replicas, "the transaction must be verified again"};
     }
-    if (!info) return refused(header, std::move(info).error());
+    if (!info) return std::move(info).error();
     if (transaction != nullptr && !info->duplicate) guards_.drop(header.producer_id);
     appended.info = *info;
     account_for(appended, acks, size, std::move(for_followers), after);

@@ -17,7 +17,6 @@
 #include "broker/replication/log_damage.h"
 #include "broker/replication/log_upkeep.h"
 #include "broker/replication/partition_types.h"
-#include "broker/replication/refused_batches.h"
 #include "broker/replication/traffic_meter.h"
 #include "broker/replication/transaction_guards.h"
 
@@ -51,19 +50,18 @@ class Partition final : public storage::Flushable,
   const TieredLog& tier() const { return *tier_; }
   BackedUpLog& backup() { return *backup_; }
   // Writes offsets and leader epoch into `batch`, so the caller must hold its bytes alone. Fails with
-  // not_enough_replicas, without writing, if acks is all and the in-sync set is smaller than min.insync.replicas. If an
-  // earlier batch of the producer was refused, this one fails for the same reason (RefusedBatches). Fails with
+  // not_enough_replicas, without writing, if acks is all and the in-sync set is smaller than min.insync.replicas. Fails
+  // with a retriable error if `order` shows that the batch may overtake an earlier one of its producer, and with
   // policy_violation while a mirror makes the topic read-only.
   Result<Appended> append(Bytes batch, Acks acks, std::vector<int32_t>* bad = nullptr,
-                          const TransactionWrite* transaction = nullptr, storage::SchemaRule* schemas = nullptr);
+                          const TransactionWrite* transaction = nullptr, storage::SchemaRule* schemas = nullptr,
+                          const SendOrder* order = nullptr);
   // Call before a batch of a transaction is appended. Returns a guard if the transaction's coordinator must be asked
   // first, otherwise 0. Pass the guard to append() after a good answer.
   Result<uint64_t> begin_transaction(const protocol::BatchHeader& batch);
   Result<Appended> end_transaction(const protocol::TransactionEnd& end);  // appends the marker, with acks=all
   // As the leader of a writable topic: for each open transaction, the abort that ends only this one.
   std::vector<protocol::TransactionEnd> open_transactions() const;
-  void note_refused(const protocol::BatchHeader& batch, Errc reason);     // before the partition was opened here
-  void inherit(const DroppedRefusals& dropped);                           // before any call of note_refused()
   // Whether the append can be acknowledged: acks=all waits for the high watermark, flush.messages for the flush.
   // Returns an error if that will never happen: leadership moved, the flush failed, or the in-sync set became too small
   // (not_enough_replicas_after_append).
@@ -157,7 +155,7 @@ class Partition final : public storage::Flushable,
   bool takes_marker(ProducerId producer) const REQUIRES(mutex_);
   void account_for(Appended& appended, Acks acks, size_t size, Bytes for_followers, DeferredWork& after)
       REQUIRES(mutex_);
-  Error refused(const protocol::BatchHeader& batch, Error why) REQUIRES(mutex_);
+  Status check_order(const protocol::BatchHeader& batch, const SendOrder& order) const REQUIRES(mutex_);
   Status check_readable(LeaderEpoch expected, ReadFrom whom) const REQUIRES(mutex_);
   bool is_left_behind() const REQUIRES(mutex_);
   Offset replicated_to() const REQUIRES(mutex_);
@@ -227,7 +225,6 @@ class Partition final : public storage::Flushable,
   CommitMarks marks_ GUARDED_BY(mutex_);
   bool is_cut_off_ GUARDED_BY(mutex_) = false;              // leads but refuses writes; see look_at_isolation()
   mutable uint64_t cut_off_writes_ GUARDED_BY(mutex_) = 0;  // writes refused because of is_cut_off_
-  RefusedBatches refused_ GUARDED_BY(mutex_);
   TransactionGuards guards_ GUARDED_BY(mutex_);
   TrafficMeter meter_ GUARDED_BY(mutex_);
   std::atomic<uint64_t> changes_{0}, states_{0}, readable_bytes_{0}, stable_bytes_{0};  // written under the mutex

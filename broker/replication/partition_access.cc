@@ -20,7 +20,9 @@ Status PartitionAccess::check_leading(LeaderEpoch epoch) const {
 
 void PartitionAccess::plan_flush(Lock& lock, bool now) { partition_.plan_flush(lock.after_, now); }
 
-void PartitionAccess::note_damage(Lock& lock, Offset at, const Error& cause) { partition_.note_damage(at, cause, lock.after_); }
+void PartitionAccess::note_damage(Lock& lock, Offset at, const Error& cause) {
+  partition_.note_damage(at, cause, lock.after_);
+}
 
 void PartitionAccess::raise_high_watermark(Offset to) { partition_.raise_high_watermark(to); }
 

@@ -42,7 +42,7 @@ class PartitionAccess {
   Status check_leading(LeaderEpoch epoch) const REQUIRES(mutex());
 
   // The operations require an open log.
-  void plan_flush(Lock& lock, bool now) REQUIRES(mutex());    // unless `now`, the topic's settings decide when
+  void plan_flush(Lock& lock, bool now) REQUIRES(mutex());  // unless `now`, the topic's settings decide when
   // Starts the repair of the log from another replica.
   void note_damage(Lock& lock, Offset at, const Error& cause) REQUIRES(mutex());
   void raise_high_watermark(Offset to) REQUIRES(mutex());

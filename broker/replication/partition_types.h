@@ -80,6 +80,14 @@ struct PartitionOffsets {
 };
 
 // The result of an append, with the conditions of its acknowledgement.
+// What a client's connection knows about the batches that an idempotent producer sent before this one.
+struct SendOrder {
+  std::optional<Errc> earlier_failure;  // an earlier batch failed with this error, and has not come again
+  // No earlier batch can be on its way to another leader while the partition has this epoch. The first epoch has had no
+  // other leader.
+  LeaderEpoch complete_in{0};
+};
+
 struct Appended {
   storage::AppendInfo info;
   Offset log_start;

@@ -52,7 +52,8 @@ bool TieredLog::may_have_last_copy(Offset from) const {
 // Deleting a local segment deletes all earlier records, too, and their timestamps may be later.
 bool TieredLog::has_unexpired_remote_records() const {
   if (partition_.log().log_start() == partition_.log().local_start()) return false;
-  return !has_remote() || partition_.clock().earliest_ms() - remote_->all.ages_from <= partition_.config().log.retention_ms;
+  return !has_remote() ||
+         partition_.clock().earliest_ms() - remote_->all.ages_from <= partition_.config().log.retention_ms;
 }
 
 TierState::Role TieredLog::role() const {
@@ -84,7 +85,8 @@ Result<TierState> TieredLog::state() {
                   .retention_ms = config.delete_old ? config.retention_ms : -1,
                   .retention_bytes = config.delete_old ? config.retention_bytes : -1,
                   .object_bytes = static_cast<size_t>(config.tier.segment_bytes)};
-  if (config.compact && partition_.config().compacts_from_ms <= partition_.clock().earliest_ms()) state.compaction = config;
+  if (config.compact && partition_.config().compacts_from_ms <= partition_.clock().earliest_ms())
+    state.compaction = config;
   if (is_behind_bucket_) return state;
   // Only the leader needs the position of the remote end within a segment, which costs a read.
   const Offset end = std::max(state.remote.end(), state.log_start);

@@ -44,7 +44,8 @@ std::vector<Frame> PartWriter::split(Frame frame, size_t part_bytes) {
   size_t done = 0;
   for (const Bytes& piece : frame.tail) {
     for (size_t at = 0; at < piece.size();) {
-      if (done % part_bytes == 0) parts.push_back({.head = head_of(std::min(part_bytes, total - done), total), .tail = {}});
+      if (done % part_bytes == 0)
+        parts.push_back({.head = head_of(std::min(part_bytes, total - done), total), .tail = {}});
       const size_t size = std::min(piece.size() - at, part_bytes - done % part_bytes);
       parts.back().tail.push_back(piece.slice(at, size));
       at += size;

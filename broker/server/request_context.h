@@ -18,10 +18,11 @@ struct ClientZone;
 
 namespace millrace::server {
 
+class FailedBatches;
 class Login;
 struct ClientBuckets;
 
-// The facts about an accepted connection. Immutable but for the client's software and zone; shared by its requests,
+// The facts about an accepted connection. Immutable but for the fields so marked; shared by its requests,
 // which may outlive the connection. The connection gets another object once its client has logged in.
 struct ConnectionInfo {
   uint64_t id = 0;       // unique in this process
@@ -35,6 +36,7 @@ struct ConnectionInfo {
   mutable std::string software_name{};
   mutable std::string software_version{};
   mutable std::shared_ptr<zones::ClientZone> zone{};  // kept by zones::ClientMeter. Only for the connection's loop
+  mutable std::shared_ptr<FailedBatches> failed_batches{};  // null until one fails. Only for the connection's loop
 
   // Requests of other brokers come through no listener (ForwardedRequests::Origin::brokers).
   bool is_of_broker() const { return listener.empty(); }

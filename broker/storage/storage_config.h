@@ -59,7 +59,7 @@ inline constexpr ConfigKey kJournalBytes{
         "flush.messages=1 durable. The journal takes at most 1/64 of the disk, and is read into memory after a crash. "
         "0 disables it."};
 
-inline constexpr std::array kStorageConfig{kOpenFilesMax, kProducerIdExpirationMs, kProducersMax, kDiskReserveBytes,
-                                           kDiskTimeoutMs, kJournalBytes};
+inline constexpr std::array kStorageConfig{kOpenFilesMax,     kProducerIdExpirationMs, kProducersMax,
+                                           kDiskReserveBytes, kDiskTimeoutMs,          kJournalBytes};
 
 }  // namespace millrace::storage

@@ -37,7 +37,8 @@ Cluster::Cluster(uint64_t seed, bool print, Scope scope) : world_(seed, print), 
     topics_.push_back({.name = "lone", .partitions = 2, .replication = 1, .flushed = true});
     topics_.push_back({.name = "few", .partitions = 1, .replication = 2, .min_insync = 3, .flushed = true});
   }
-  if (scope.has_clock_jumps || scope.has_wrong_clock) topics_.push_back({.name = "brief", .partitions = 1, .retention_ms = 5000});
+  if (scope.has_clock_jumps || scope.has_wrong_clock)
+    topics_.push_back({.name = "brief", .partitions = 1, .retention_ms = 5000});
   if (scope.has_many_producers) topics_.push_back({.name = "crowd", .partitions = 1, .has_many_producers = true});
   if (scope.has_unclean_elections) {
     SimTopic& plain = topics_.at(1);

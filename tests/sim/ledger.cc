@@ -204,8 +204,8 @@ void Ledger::look_at_offsets(size_t which) {
                  }
                  const int64_t offset = response->topics[0].partitions[0].committed_offset;
                  const auto is_sure = [&](int64_t number) {
- return number >= 0 && !doubtful_.contains({producers_[which]->number(), number});
- };
+                   return number >= 0 && !doubtful_.contains({producers_[which]->number(), number});
+                 };
                  if (offset != newest && (doubtful_.empty() || is_sure(offset) || is_sure(newest))) {
                    return cluster_.world().trace.violation(
                        "offsets commit with their transaction",

@@ -49,8 +49,8 @@ constexpr std::pair<bool Scope::*, bool Scope::*> kApart[] = {
     {&Scope::has_backup, &Scope::has_power_cuts},  // the checks of restores need every committed transaction
     {&Scope::has_mirror, &Scope::has_power_cuts},  // and so do those of switches
     {&Scope::has_transactions, &Scope::has_unclean_elections},
-    {&Scope::has_backup, &Scope::has_clock_jumps},  // restore points from the future would never expire
-    {&Scope::has_mirror, &Scope::has_clock_jumps},  // the two clusters do not compare their clocks
+    {&Scope::has_backup, &Scope::has_clock_jumps},            // restore points from the future would never expire
+    {&Scope::has_mirror, &Scope::has_clock_jumps},            // the two clusters do not compare their clocks
     {&Scope::is_operated, &Scope::has_few_replicas},          // a single replica would prevent every restart
     {&Scope::is_operated, &Scope::has_own_files},             // the operator writes the files
     {&Scope::has_consumer_protocol, &Scope::has_power_cuts},  // epochs come again if records of the group are lost

@@ -12,7 +12,8 @@
 
 namespace millrace::app {
 
-inline constexpr std::string_view kHungDisk = "the disk hangs: it has completed no write within millrace.disk.timeout.ms";
+inline constexpr std::string_view kHungDisk =
+    "the disk hangs: it has completed no write within millrace.disk.timeout.ms";
 
 struct HttpOptions {
   io::Endpoint at;                         // port 0: any free port

@@ -9,8 +9,9 @@ void Broker::open_lost_markers() {
   using protocol::TransactionEnd;
   const auto report = [this](const std::string& topic, PartitionIndex partition, const TransactionEnd& end) {
     coordinators.transaction_metrics.lost_markers.add();
-    kLog.warn("ended a transaction for which no coordinator was going to write a marker",
-              {{"topic", topic}, {"partition", partition}, {"producer", end.producer}, {"committed", end.marker.commits}});
+    kLog.warn(
+        "ended a transaction for which no coordinator was going to write a marker",
+        {{"topic", topic}, {"partition", partition}, {"producer", end.producer}, {"committed", end.marker.commits}});
   };
   const auto list = [this, report](const std::function<void(transactions::OpenTransaction)>& found) {
     if (is_stopping_) return;
@@ -24,15 +25,21 @@ void Broker::open_lost_markers() {
     }
     coordinator::GroupCoordinator& groups = coordinators.groups->coordinator();
     groups.list_transactions([&groups, found, report](PartitionIndex partition, const TransactionEnd& abort) {
-      found({std::string(metadata::kOffsetsTopic), partition, abort, [&groups, partition, report](const TransactionEnd& end) {
+      found({std::string(metadata::kOffsetsTopic), partition, abort,
+             [&groups, partition, report](const TransactionEnd& end) {
                groups.end_transaction(partition, end, [partition, end, report](coordinator::GroupErrc error) {
-                 if (error == coordinator::GroupErrc::none) report(std::string(metadata::kOffsetsTopic), partition, end);
+                 if (error == coordinator::GroupErrc::none)
+                   report(std::string(metadata::kOffsetsTopic), partition, end);
                });
              }});
     });
   };
-  coordinators.lost_markers = std::make_unique<transactions::LostMarkers>(transactions::LostMarkersOptions{
-      .clock = platform_.clock, .loop = loops_.background, .images = &images, .route = quorum.peer_route.get(), .list = list});
+  coordinators.lost_markers =
+      std::make_unique<transactions::LostMarkers>(transactions::LostMarkersOptions{.clock = platform_.clock,
+                                                                                   .loop = loops_.background,
+                                                                                   .images = &images,
+                                                                                   .route = quorum.peer_route.get(),
+                                                                                   .list = list});
 }
 
 }  // namespace millrace::app

@@ -4,13 +4,13 @@
 
 #include "broker/app/logger.h"
 #include "broker/app/node/broker.h"
-#include "broker/storage/storage_config.h"
 #include "broker/app/node/metered_work.h"
 #include "broker/backup/backups.h"
 #include "broker/handlers/handlers.h"
 #include "broker/mirror/host/mirrors.h"
 #include "broker/queues/host/queues.h"
 #include "broker/schemas/host/registry.h"
+#include "broker/storage/storage_config.h"
 #include "broker/tiering/tiered_storage.h"
 #include "broker/zones/zone_accounts.h"
 

@@ -212,7 +212,7 @@ Status Broker::open_quorum(Loops loops, Transports transports, std::function<voi
                                             .on_applied = [this] { disk.contacts->set_current(); },
                                             .is_short_of_space = [this] { return disk.dir->reserve().is_low(); },
                                             .planning_loop = loops.load,
- .cluster_clock = &clock_}));
+                                            .cluster_clock = &clock_}));
   control::ControllerHost& host = quorum.member->host();
   host.serve_forwarded = [this](control::ForwardedRequest request, control::ControllerDone done) {
     forwarding::serve_forwarded(*quorum.forwarded, std::move(request), std::move(done));
@@ -303,18 +303,18 @@ void Broker::join(uint16_t rpc_port, std::function<metadata::BrokerLoad()> measu
               },
           .partition_loads = [this] { return membership.partition_meter.take(); },
           .has_lost_records = [this] { return is_serving() && has_unreported_loss(); },
- .cluster_clock = &clock_,
- .has_peers = [this] { return images.load()->brokers.size() > 1; }},
+          .cluster_clock = &clock_,
+          .has_peers = [this] { return images.load()->brokers.size() > 1; }},
       *this);
   membership.isr_changer = std::make_unique<control::IsrChanger>(
       client, *loops_.control, [this] { return std::pair(config_.id, membership.lifecycle->epoch()); });
-  membership.isr_keeper = std::make_unique<replication::IsrKeeper>(
-      replication::IsrKeeperOptions{.loop = loops_.replication.front(),
-                                    .clock = platform_.clock,
-                                    .changes = membership.isr_changer.get(),
-                                    .metrics = &replicas.metrics,
-                                    .limits = replication::LagLimits::from(config_.values, session()),
-                                    .is_stalled = [this] { return disk.probe->waiting_time() > storage::DiskProbe::kPause; }});
+  membership.isr_keeper = std::make_unique<replication::IsrKeeper>(replication::IsrKeeperOptions{
+      .loop = loops_.replication.front(),
+      .clock = platform_.clock,
+      .changes = membership.isr_changer.get(),
+      .metrics = &replicas.metrics,
+      .limits = replication::LagLimits::from(config_.values, session()),
+      .is_stalled = [this] { return disk.probe->waiting_time() > storage::DiskProbe::kPause; }});
   wait_for("not registered: no controller has answered yet");
   membership.lifecycle->start();
 }

@@ -1,7 +1,8 @@
 #include "broker/app/node/broker_status.h"
 
-#include "broker/app/metrics/http_endpoints.h"
 #include <utility>
+
+#include "broker/app/metrics/http_endpoints.h"
 
 namespace millrace::app {
 namespace {

@@ -8,6 +8,7 @@
 
 #include "broker/base/endian.h"
 #include "broker/handlers/handlers.h"
+#include "broker/handlers/records/failed_batches.h"
 #include "broker/handlers/records/leader_hints.h"
 #include "broker/handlers/records/partition_lookup.h"
 #include "broker/handlers/records/produce_schemas.h"
@@ -42,6 +43,9 @@ constexpr std::string_view kAdminClientId = "__admin_client";
 // error, the client would pause and send them again behind later records.
 constexpr std::chrono::milliseconds kArrivalWaitMax{100};
 
+// A connection remembers failed batches for all partitions of the broker, and this many more. It is closed beyond that.
+constexpr size_t kSpareFailedBatches = 1024;
+
 // Position of a partition in the request, and in the response.
 struct Place {
   size_t topic = 0;
@@ -53,6 +57,7 @@ struct Unacknowledged {
   std::shared_ptr<replication::Partition> partition;
   replication::Appended appended;
   Place place;
+  protocol::BatchHeader header;
 };
 
 struct Refusal {
@@ -79,11 +84,6 @@ bool holds_batch(const protocol::Records& records) {
          records.bytes().data()[protocol::kMagicAt] == std::byte{protocol::kMagic};
 }
 
-bool names_producer(const Bytes& batch) {
-  return batch.size() >= protocol::kBatchHeaderBytes &&
-         load_big_endian<int64_t>(batch.data() + protocol::kProducerIdAt) != kNoProducerId.value();
-}
-
 // Applies the protocol's rules. The log then checks the batch itself, and refuses batches that are too short or have
 // another magic number.
 Refusal refuse(const protocol::Records& records, int16_t version, bool in_transaction) {
@@ -99,12 +99,6 @@ Refusal refuse(const protocol::Records& records, int16_t version, bool in_transa
   if ((attributes & protocol::kTransactionalBit) != 0 && !in_transaction)
     return {ErrorCode::transactional_id_authorization_failed, "a transactional batch needs a transactional id"};
   return {};
-}
-
-// Whether the producer sends the batch again after this answer of a transaction's coordinator.
-bool is_temporary(ErrorCode code) {
-  return code == ErrorCode::not_enough_replicas || code == ErrorCode::request_timed_out ||
-         code == ErrorCode::not_leader_or_follower || code == ErrorCode::concurrent_transactions;
 }
 
 // Returns whether the partition may open soon: it is unknown here, or this broker leads it but has not opened it yet.
@@ -150,6 +144,10 @@ class Produce {
 
  private:
   void append(protocol::Records& records, const Place& place);
+  void append_to(const std::shared_ptr<replication::Partition>& partition, protocol::Records& records,
+                 const protocol::BatchHeader& header, const Place& place);
+  FailedBatches::Key key_of(const protocol::BatchHeader& header, const Place& place) const;
+  FailedBatches* failures_for(const protocol::BatchHeader& header, const Place& place);
   PartitionLookup find(const Place& place) const;
   PartitionAnswer& answer(const Place& place) {
     return response_.responses[place.topic].partition_responses[place.index];
@@ -164,6 +162,7 @@ class Produce {
   Reply<ProduceResponse> reply_;
   ProduceResponse response_;
   std::vector<Unacknowledged> waiting_;
+  std::vector<Unacknowledged> uncommitted_;  // appended, but answered with an error
   std::vector<Place> early_;
   ProduceSchemas schemas_;
   bool is_held_ = false;  // this request holds the connection
@@ -225,31 +224,53 @@ void Produce::append(protocol::Records& records, const Place& place) {
     may_hold_ = is_held_;
     if (is_held_) return early_.push_back(place);
   }
-  // Noting a refusal takes room that other producers need, and no ACL was checked for an unknown id.
+  // A client without any permission must not use up memory, and no ACL was checked for an unknown id.
   if (found.error == ErrorCode::unknown_topic_id && !access_.may_write_a_topic()) return fail(answer, found.error);
-  if (found.partition == nullptr && holds_batch(records)) {
-    const TopicAnswer& topic = response_.responses[place.topic];
-    found.partition = services_.partitions->note_refused(
-        {.topic = topic.name,
-         .topic_id = topic.topic_id,
-         .partition = PartitionIndex{answer.index},
-         .header = protocol::BatchHeader::decode(records.bytes().data()),
-         .reason = found.error == ErrorCode::not_leader_or_follower ? Errc::not_leader
-                   : found.error == ErrorCode::kafka_storage_error  ? Errc::storage_offline
-                                                                    : Errc::unknown_topic_or_partition});
-    if (found.partition != nullptr && !access_.may(on_topic(Operation::write, found.partition->id().topic))) {
-      return fail(answer, ErrorCode::topic_authorization_failed);  // it has opened since find()
-    }
+  const protocol::BatchHeader header =
+      holds_batch(records) ? protocol::BatchHeader::decode(records.bytes().data()) : protocol::BatchHeader{};
+  if (found.partition == nullptr) {
+    fail(answer, found.error);
+  } else {
+    append_to(found.partition, records, header, place);
   }
-  if (found.partition == nullptr) return fail(answer, found.error);
-  if (found.partition->is_internal() && *context_.client_id != kAdminClientId) {
+  if (FailedBatches* const failures = failures_for(header, place)) {
+    failures->note_refused(key_of(header, place), header, static_cast<ErrorCode>(answer.error_code),
+                           found.partition == nullptr ? LeaderEpoch(0) : found.partition->leader_epoch());
+  }
+}
+
+FailedBatches::Key Produce::key_of(const protocol::BatchHeader& header, const Place& place) const {
+  const TopicAnswer& topic = response_.responses[place.topic];
+  return {.topic = std::hash<std::string>{}(topic.name) ^ std::hash<Uuid>{}(topic.topic_id),
+          .partition = topic.partition_responses[place.index].index,
+          .producer = header.producer_id.value()};
+}
+
+// Returns where to note that the batch has failed, or null if its answer holds back no other batch.
+FailedBatches* Produce::failures_for(const protocol::BatchHeader& header, const Place& place) {
+  const auto code = static_cast<ErrorCode>(answer(place).error_code);
+  if (code == ErrorCode::none || header.producer_id == kNoProducerId || !FailedBatches::holds_back(code))
+    return nullptr;
+  std::shared_ptr<FailedBatches>& failures = context_.connection->failed_batches;
+  if (failures == nullptr) failures = std::make_shared<FailedBatches>();
+  const bool is_full = failures->size() >= kSpareFailedBatches + services_.partitions->open_count();
+  // A corrupt header may name another producer. On a new connection, the producer begins with its earliest batch.
+  if (!is_full && code != ErrorCode::corrupt_message) return failures.get();
+  reply_.drop_later_requests();
+  return nullptr;
+}
+
+void Produce::append_to(const std::shared_ptr<replication::Partition>& partition, protocol::Records& records,
+                        const protocol::BatchHeader& header, const Place& place) {
+  PartitionAnswer& answer = this->answer(place);
+  if (partition->is_internal() && *context_.client_id != kAdminClientId) {
     return fail(answer, ErrorCode::invalid_topic_exception, "only brokers can write to internal topics");
   }
   // Such records change the offsets of any group, and the outcome of any transaction.
-  if (found.partition->is_internal() && !access_.may(on_cluster(Operation::alter))) {
+  if (partition->is_internal() && !access_.may(on_cluster(Operation::alter))) {
     return fail(answer, ErrorCode::topic_authorization_failed, "writing to internal topics needs ALTER on the cluster");
   }
-  if (services_.schemas != nullptr && found.partition->id().topic == metadata::kSchemasTopic) {
+  if (services_.schemas != nullptr && partition->id().topic == metadata::kSchemasTopic) {
     return fail(answer, ErrorCode::invalid_topic_exception,
                 "only the brokers' schema registry can write to this topic");
   }
@@ -262,32 +283,26 @@ void Produce::append(protocol::Records& records, const Place& place) {
   std::vector<int32_t> bad;
   ProduceTransaction::Permit permit;
   if (transaction_ != nullptr) permit = transaction_->permit({place.topic, place.index});
-  if (permit.error != ErrorCode::none) {
-    // Batches behind this one must be refused as well, so that the producer sends all of them again in order.
-    if (is_temporary(permit.error)) {
-      found.partition->note_refused(protocol::BatchHeader::decode(batch.data()), Errc::not_enough_replicas);
-    }
-    return fail(answer, permit.error);
-  }
+  if (permit.error != ErrorCode::none) return fail(answer, permit.error);
   const replication::TransactionWrite* const write = transaction_ == nullptr ? nullptr : &permit.write;
-  const bool validates = found.partition->validates_schemas();
-  const bool is_idempotent = names_producer(batch);
+  const bool validates = partition->validates_schemas();
+  FailedBatches* const failures = context_.connection->failed_batches.get();
+  const replication::SendOrder order =
+      failures == nullptr ? replication::SendOrder{} : failures->order_of(key_of(header, place), header);
   Result<replication::Appended> appended =
-      validates ? schemas_.append(services_, *found.partition, batch, {place.topic, place.index}, acks_, bad, write)
-                : found.partition->append(std::move(batch), acks_, &bad, write);
+      validates ? schemas_.append(services_, *partition, batch, {place.topic, place.index}, acks_, bad, write, order)
+                : partition->append(std::move(batch), acks_, &bad, write, nullptr, &order);
   if (!appended) {
     if (validates && appended.error().code == Errc::would_block) return;
-    // The producer sends a corrupt batch again, and those behind it must not overtake it. The partition cannot hold
-    // them back, because the damaged header may name another producer.
-    if (is_idempotent && appended.error().code == Errc::corrupt) reply_.drop_later_requests();
     // For a record without a message, clients use the partition's message.
     for (const int32_t index : bad) answer.record_errors.push_back({.batch_index = index});
-    is_cut_off_ = is_cut_off_ || found.partition->is_cut_off();
+    is_cut_off_ = is_cut_off_ || partition->is_cut_off();
     return fail(answer, to_error_code(appended.error().code), std::move(appended.error().context));
   }
+  if (failures != nullptr) failures->note_appended(key_of(header, place));
   fill(answer, *appended);
   if (appended->acknowledged || acks_ == Acks::none) return;
-  waiting_.push_back({.partition = std::move(found.partition), .appended = *appended, .place = place});
+  waiting_.push_back({.partition = partition, .appended = *appended, .place = place, .header = header});
 }
 
 void Produce::refuse_all(const ProduceRequest& request, ErrorCode code) {
@@ -309,6 +324,7 @@ bool Produce::settle() {
     if (!acknowledged) {
       is_cut_off_ = is_cut_off_ || one.partition->is_cut_off();
       fail(answer(one.place), to_error_code(acknowledged.error().code), acknowledged.error().context);
+      uncommitted_.push_back(one);
     }
     return !acknowledged || *acknowledged;
   });
@@ -325,10 +341,17 @@ std::vector<WatchKey> Produce::keys() const {
 // The records may be committed later. The error tells the client that the outcome is unknown.
 void Produce::time_out() {
   for (const Unacknowledged& one : waiting_) fail(answer(one.place), ErrorCode::request_timed_out);
+  uncommitted_.insert(uncommitted_.end(), waiting_.begin(), waiting_.end());
   waiting_.clear();
 }
 
 void Produce::send() {
+  for (const Unacknowledged& one : uncommitted_) {
+    if (FailedBatches* const failures = failures_for(one.header, one.place)) {
+      failures->note_uncommitted(key_of(one.header, one.place), one.header,
+                                 static_cast<ErrorCode>(answer(one.place).error_code));
+    }
+  }
   if (acks_ == Acks::none) {
     for (const TopicAnswer& topic : response_.responses) {
       for (const PartitionAnswer& partition : topic.partition_responses) {

@@ -11,16 +11,15 @@ namespace millrace::server {
 Result<replication::Appended> ProduceSchemas::append(const Services& services, replication::Partition& partition,
                                                      const Bytes& batch, const Place& place, replication::Acks acks,
                                                      std::vector<int32_t>& bad,
-                                                     const replication::TransactionWrite* write) {
+                                                     const replication::TransactionWrite* write,
+                                                     const replication::SendOrder& order) {
   const metadata::ImagePointer image = services.images->load();
   const metadata::TopicImage* const topic = image->find_topic(partition.topic_id());
   if (topic == nullptr) return Errc::unknown_topic_or_partition;
   schemas::RecordValidation rule(services.schemas, *topic, settled_ && *settled_);
-  Result<replication::Appended> appended = partition.append(batch, acks, &bad, write, &rule);
+  Result<replication::Appended> appended = partition.append(batch, acks, &bad, write, &rule, &order);
   if (appended || appended.error().code != Errc::would_block) return appended;
   if (settled_ || doubts_.size() >= kDoubtsMax) {
-    // Producers send the batch again after this error, and those behind it must not overtake it.
-    partition.note_refused(protocol::BatchHeader::decode(batch.data()), Errc::not_enough_replicas);
     const std::string why = settled_ && !*settled_ ? ": " + settled_->error().context : "";
     return Error{Errc::not_enough_replicas, "the schema registry cannot check the batch now" + why};
   }

@@ -21,7 +21,7 @@ class ProduceSchemas {
   // Like Partition::append(), but fails with would_block if it has kept the batch.
   Result<replication::Appended> append(const Services& services, replication::Partition& partition, const Bytes& batch,
                                        const Place& place, replication::Acks acks, std::vector<int32_t>& bad,
-                                       const replication::TransactionWrite* write);
+                                       const replication::TransactionWrite* write, const replication::SendOrder& order);
 
   bool has_doubts() const { return !doubted_.empty(); }
   // The questions for Registry::settle().

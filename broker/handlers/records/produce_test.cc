@@ -355,6 +355,120 @@ TEST_F(ProduceTest, idempotent_producers_get_the_first_offset_again_and_gaps_ref
   EXPECT_EQ(read("t").size(), 2u);
 }
 
+class ProduceOrderTest : public ProduceTest {
+ protected:
+  ErrorCode write(int32_t sequence, Values values = {"v"}, int16_t epoch = 0, int64_t producer = 7) {
+    return code(produce("t", batch(sequence, std::move(values), epoch, producer)));
+  }
+  static Bytes batch(int32_t sequence, Values values = {"v"}, int16_t epoch = 0, int64_t producer = 7) {
+    return make_batch({.values = std::move(values),
+                       .producer = ProducerId{producer},
+                       .producer_epoch = ProducerEpoch{epoch},
+                       .first_sequence = Sequence{sequence}});
+  }
+  void elect(const Uuid& topic, BrokerId leader, int32_t epoch, bool is_replicated = false) {
+    metadata::PartitionImage state = replication::testing::led_by(leader, LeaderEpoch{epoch});
+    state.replicas = {testing::kSelf, testing::kOther};
+    if (is_replicated) state.isr = state.replicas;
+    record(metadata::PartitionChangeRecord{.topic = topic, .index = PartitionIndex{0}, .state = state});
+    publish();
+  }
+  void reconnect() { connection_->failed_batches.reset(); }
+};
+
+TEST_F(ProduceOrderTest, a_batch_behind_a_failed_one_gets_its_error_until_that_comes_again) {
+  create("t");
+  ASSERT_EQ(write(0), ErrorCode::none);
+  for (int attempt = 0; attempt < 2; ++attempt) {
+    machine_.fs.set_capacity(1);
+    EXPECT_EQ(write(1, {std::string(1000, 'a')}), ErrorCode::kafka_storage_error);
+    machine_.fs.set_capacity(io::sim::SimFileSystem::kNever);
+    EXPECT_EQ(write(2), ErrorCode::kafka_storage_error);
+  }
+  EXPECT_EQ(write(1), ErrorCode::none);
+  EXPECT_EQ(write(2), ErrorCode::none);
+  EXPECT_EQ(write(4), ErrorCode::out_of_order_sequence_number);
+  EXPECT_EQ(write(5), ErrorCode::out_of_order_sequence_number);
+}
+
+TEST_F(ProduceOrderTest, a_batch_does_not_overtake_one_that_came_before_its_partition) {
+  EXPECT_EQ(write(0), ErrorCode::unknown_topic_or_partition);
+  create("t");
+  EXPECT_EQ(write(1), ErrorCode::not_enough_replicas);
+  EXPECT_EQ(write(0), ErrorCode::none);
+  EXPECT_EQ(write(1), ErrorCode::none);
+}
+
+TEST_F(ProduceOrderTest, a_batch_waits_for_the_parts_of_one_that_was_too_large_also_in_a_new_epoch) {
+  create("t", 1, testing::kSelf, {{"max.message.bytes", "500"}});
+  const std::string a(300, 'a'), b(300, 'b');
+  EXPECT_EQ(write(0, {a, b}), ErrorCode::message_too_large);
+  EXPECT_EQ(write(2), ErrorCode::not_enough_replicas);
+  EXPECT_EQ(write(2, {"c"}, 1), ErrorCode::not_enough_replicas);
+  EXPECT_EQ(write(0, {a}, 1), ErrorCode::none);
+  EXPECT_EQ(write(1, {b}, 1), ErrorCode::none);
+  EXPECT_EQ(write(2, {"c"}, 1), ErrorCode::none);
+  EXPECT_EQ(read("t"), Values({a, b, "c"}));
+}
+
+TEST_F(ProduceOrderTest, a_follower_that_becomes_the_leader_between_two_batches_reports_no_gap) {
+  const Uuid id = create("t");
+  ASSERT_EQ(write(0), ErrorCode::none);
+  elect(id, testing::kOther, 4);
+  EXPECT_EQ(write(2), ErrorCode::not_leader_or_follower);
+  elect(id, testing::kSelf, 5);
+  EXPECT_EQ(write(3), ErrorCode::not_leader_or_follower);
+  for (const int32_t sequence : {1, 2, 3}) EXPECT_EQ(write(sequence), ErrorCode::none);
+}
+
+TEST_F(ProduceOrderTest, a_batch_behind_one_that_was_appended_but_not_committed_may_not_leave_a_gap) {
+  const Uuid id = create("t");
+  elect(id, testing::kSelf, 4, true);
+  const auto first = produce("t", batch(0));
+  elect(id, testing::kOther, 5);
+  scheduler_.run_for(std::chrono::milliseconds(1));
+  EXPECT_EQ(code(first), ErrorCode::not_leader_or_follower);
+  elect(id, testing::kSelf, 6);
+  EXPECT_EQ(write(2), ErrorCode::not_leader_or_follower) << "sequence 1 stands for a batch that was truncated";
+}
+
+TEST_F(ProduceOrderTest, a_producer_that_has_caught_up_with_another_leader_is_not_held_back) {
+  const Uuid id = create("t");
+  elect(id, testing::kOther, 4);
+  EXPECT_EQ(write(0), ErrorCode::not_leader_or_follower);
+  elect(id, testing::kSelf, 5);
+  ASSERT_TRUE(partition("t")->append(batch(0), replication::Acks::leader));
+  EXPECT_EQ(write(1), ErrorCode::none);
+}
+
+TEST_F(ProduceOrderTest, an_unknown_producer_may_skip_its_first_batch_only_on_its_second_attempt_with_one_leader) {
+  const Uuid id = create("t");
+  EXPECT_EQ(write(8), ErrorCode::not_enough_replicas);
+  reconnect();
+  EXPECT_EQ(write(8), ErrorCode::not_enough_replicas);
+  elect(id, testing::kSelf, 5);
+  EXPECT_EQ(write(8), ErrorCode::not_enough_replicas);
+  EXPECT_EQ(write(9), ErrorCode::not_enough_replicas);
+  EXPECT_EQ(write(8), ErrorCode::none);
+  EXPECT_EQ(write(9), ErrorCode::none);
+}
+
+TEST_F(ProduceOrderTest, the_first_leader_of_a_partition_accepts_any_first_sequence) {
+  const Uuid id = random_.uuid();
+  record(metadata::TopicRecord{.id = id, .name = "t"});
+  record(metadata::PartitionRecord{
+      .topic = id, .index = PartitionIndex{0}, .state = replication::testing::led_by(testing::kSelf, LeaderEpoch{0})});
+  publish();
+  EXPECT_EQ(write(8), ErrorCode::none);
+}
+
+TEST_F(ProduceOrderTest, a_connection_with_too_many_failed_batches_reads_no_more_requests) {
+  for (int64_t producer = 0; producer < 1024; ++producer) {
+    ASSERT_FALSE(produce("t", batch(0, {"v"}, 0, producer)).reply->drops_later_requests);
+  }
+  EXPECT_TRUE(produce("t", batch(0, {"v"}, 0, 1024)).reply->drops_later_requests);
+}
+
 TEST_F(ProduceTest, log_append_time_is_set_and_answered) {
   create("t", 1, testing::kSelf, {{"message.timestamp.type", "LogAppendTime"}});
   machine_.clock.advance(std::chrono::seconds(3));

@@ -113,6 +113,7 @@ TEST_F(ProduceTransactionTest, the_coordinator_is_asked_before_the_first_write_o
 }
 
 TEST_F(ProduceTransactionTest, old_clients_add_partitions_themselves_and_may_begin_at_any_sequence) {
+  ASSERT_EQ(write({.sequence = 7, .version = kOldWay}), ErrorCode::not_enough_replicas) << "another leader may have 6";
   ASSERT_EQ(write({.sequence = 7, .version = kOldWay}), ErrorCode::none);
   EXPECT_FALSE(gate_.asked.at(0).joins);
 }

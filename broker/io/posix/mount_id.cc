@@ -1,11 +1,11 @@
 #include "broker/io/posix/mount_id.h"
 
+#include <filesystem>
+
 #include <fcntl.h>
 #include <linux/magic.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
-
-#include <filesystem>
 
 namespace millrace::io::posix {
 namespace {
@@ -27,7 +27,8 @@ std::string sysfs_id(const std::string& type, const struct statx& file) {
 std::string mount_id_of(const std::string& path) {
   struct statfs mounted {};
   struct statx file {};
-  if (::statfs(path.c_str(), &mounted) != 0 || ::statx(AT_FDCWD, path.c_str(), 0, kUniqueMountId, &file) != 0) return {};
+  if (::statfs(path.c_str(), &mounted) != 0 || ::statx(AT_FDCWD, path.c_str(), 0, kUniqueMountId, &file) != 0)
+    return {};
   if (mounted.f_type == TMPFS_MAGIC) return "tmpfs";  // It loses all files at once.
   if (mounted.f_type == EXT4_SUPER_MAGIC || mounted.f_type == XFS_SUPER_MAGIC) {
     std::string id = sysfs_id(mounted.f_type == EXT4_SUPER_MAGIC ? "ext4" : "xfs", file);

@@ -1,8 +1,8 @@
 #include "broker/io/posix/posix_file_system.h"
 
 #include <cerrno>
-#include <set>
 #include <cstring>
+#include <set>
 
 #include <dirent.h>
 #include <fcntl.h>

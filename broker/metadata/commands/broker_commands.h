@@ -66,7 +66,7 @@ struct BrokerHeartbeat {
   bool tells_log_ends = false;  // false for brokers of older releases
   std::vector<PartitionLoad> partition_loads{};
   bool has_lost_records = false;  // takes back RegisterBroker::clean_start; set until the broker is first unfenced
-  Timestamp machine_ms = 0;  // the reading of the machine's clock; 0 from older releases
+  Timestamp machine_ms = 0;       // the reading of the machine's clock; 0 from older releases
 };
 struct BrokerHeartbeatReply {
   bool is_caught_up = false;  // the broker's image has its own registration, and so all earlier records
@@ -78,7 +78,7 @@ struct BrokerHeartbeatReply {
   // Time since a majority last confirmed this controller. Another controller may count the broker's session from that
   // moment.
   std::chrono::milliseconds confirmed_ago{};
-  Offset metadata_offset{-1};  // the newest record that this controller had decided
+  Offset metadata_offset{-1};       // the newest record that this controller had decided
   std::optional<TimeRange> time{};  // see control::ClusterClock; none from older releases
 };
 inline constexpr size_t kNamedPartitionsMax = 10;  // limit for replies that list examples

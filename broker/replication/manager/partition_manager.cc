@@ -30,9 +30,7 @@ std::shared_ptr<Partition> PartitionManager::find(const Uuid& topic_id, Partitio
   return state_->table.find(topic_id, partition);
 }
 
-std::shared_ptr<Partition> PartitionManager::note_refused(AbsentBatch refused) {
-  return state_->table.note_refused(std::move(refused), state_->options.clock->now());
-}
+size_t PartitionManager::open_count() const { return state_->table.size(); }
 
 std::vector<std::shared_ptr<Partition>> PartitionManager::all() const { return state_->table.all(); }
 

@@ -71,8 +71,8 @@ class PartitionManager {
 
   std::shared_ptr<Partition> find(std::string_view topic, PartitionIndex partition) const;
   std::shared_ptr<Partition> find(const Uuid& topic_id, PartitionIndex partition) const;
-  std::shared_ptr<Partition> note_refused(AbsentBatch refused);  // see PartitionTable::note_refused()
-  std::vector<std::shared_ptr<Partition>> all() const;           // sorted by topic and partition
+  size_t open_count() const;
+  std::vector<std::shared_ptr<Partition>> all() const;  // sorted by topic and partition
 
   // Makes the partitions here, their logs, configuration and leadership equal to `image`. If a log cannot be opened,
   // logs that, leaves the partition out of find() and tries again at the next call.

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <array>
-#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
@@ -22,7 +21,6 @@ namespace millrace::replication {
 class PartitionTable {
  public:
   static constexpr size_t kStripes = 16;
-  static constexpr size_t kAbsentBatchesMax = 1024;  // beyond that, the oldest is dropped
 
   std::shared_ptr<Partition> find(std::string_view topic, PartitionIndex index) const;
   std::shared_ptr<Partition> find(const Uuid& topic_id, PartitionIndex index) const;
@@ -31,10 +29,6 @@ class PartitionTable {
 
   void insert(std::shared_ptr<Partition> partition);  // replaces a partition with the same topic id and index
   void erase(const Partition& partition);
-
-  // Notes that a batch was refused because find() returned no partition. The partition learns of it when it is inserted
-  // (RefusedBatches). If the partition has arrived meanwhile, returns it and notes nothing.
-  std::shared_ptr<Partition> note_refused(AbsentBatch refused, TimePoint now);
 
  private:
   struct Topic {
@@ -55,14 +49,6 @@ class PartitionTable {
   std::unordered_map<Uuid, std::unique_ptr<Topic>> by_id_;
   std::unordered_map<std::string_view, Topic*> by_name_;  // keys point into the topics' names
   size_t size_ = 0;
-
-  struct Absent {
-    AbsentBatch batch;
-    TimePoint at;
-  };
-  Mutex absent_mutex_;  // taken before a stripe's and before a partition's mutex
-  std::deque<Absent> absent_ GUARDED_BY(absent_mutex_);
-  DroppedRefusals dropped_ GUARDED_BY(absent_mutex_);  // those that have left `absent_`
 };
 
 }  // namespace millrace::replication

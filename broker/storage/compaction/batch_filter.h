@@ -16,7 +16,7 @@ struct FilterRule {
   const OffsetMap& newest;  // offset of the newest record of each key in the part that is being cleaned
   Offset below;             // records from this offset on stay unchanged
   Timestamp now_ms = 0;
-  Timestamp latest_ms = now_ms;  // A tombstone's time counts from here. It is later if clocks disagree.
+  Timestamp latest_ms = now_ms;     // A tombstone's time counts from here. It is later if clocks disagree.
   int64_t delete_retention_ms = 0;  // how long a tombstone stays after compaction first met it
   size_t batch_bytes_max = 0;
   Offset replicated_to{INT64_MAX};  // tombstones and markers from here on stay: a replica may lack them

@@ -33,7 +33,7 @@ struct CleaningPlan {
   Offset replicated_to;                     // all replicas have the records below it
   std::vector<AbortedTransaction> aborted;  // those that may have records in the sources
   Timestamp now_ms = 0;                     // when the plan was made
-  Timestamp latest_ms = 0;  // see FilterRule
+  Timestamp latest_ms = 0;                  // see FilterRule
   uint64_t generation = 0;                  // number of truncations of the log before the plan
 
   double dirty_ratio() const {

@@ -123,7 +123,6 @@ class Log {
   std::vector<ActiveProducer> producers() const;                                    // at most `producers_max`
   bool is_open(ProducerId id, ProducerEpoch epoch) const;                           // it has a transaction in this log
   std::vector<ActiveProducer> open_transactions() const;
-  bool may_have_aborted(ProducerId id) const;                                       // see ProducerState
   // Consumers that read only committed data get the records below this offset, and with them the aborted transactions
   // that have records among them. `high_watermark` must not decrease.
   Offset last_stable(Offset high_watermark);

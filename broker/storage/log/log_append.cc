@@ -181,7 +181,8 @@ Result<AppendInfo> Log::append_as_leader(CheckedBatch batch, LeaderEpoch epoch) 
     state.metrics.refused_batches.add();
     return Error{Errc::invalid_txn_state, "the transaction has not begun in this partition"};
   }
-  if (batch.opens != TransactionStart::no && state.producers.is_open_before(header.producer_id, header.producer_epoch)) {
+  if (batch.opens != TransactionStart::no &&
+      state.producers.is_open_before(header.producer_id, header.producer_epoch)) {
     // That marker was lost. This transaction's marker would decide about the earlier records, too.
     return Error{Errc::not_enough_replicas, "the producer's previous transaction has not ended in this partition yet"};
   }

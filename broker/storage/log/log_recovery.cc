@@ -83,15 +83,16 @@ Status Log::State::recover_segments(size_t first) {
     }
     // Damage in the middle of flushed records stays in place in every segment, even if another segment follows.
     TRY_ASSIGN(const Segment::Recovery result,
-               segment.recover(options.recovery_point, rewrites, options.config.index_interval_bytes,
-                               [&](const protocol::BatchHeader& header) {
-                                 // The checkpoint has the epochs of flushed batches. A batch's own epoch has no
-                                 // checksum.
-                                 const bool is_known = has_flushed_epochs &&
-                                                       header.base_offset < options.recovery_point &&
-                                                       epochs.at(header.base_offset) != kNoLeaderEpoch;
-                                 if (!is_known) assign_epoch(header.leader_epoch, header.base_offset);
-                               }, may_cut));
+               segment.recover(
+                   options.recovery_point, rewrites, options.config.index_interval_bytes,
+                   [&](const protocol::BatchHeader& header) {
+                     // The checkpoint has the epochs of flushed batches. A batch's own epoch has no
+                     // checksum.
+                     const bool is_known = has_flushed_epochs && header.base_offset < options.recovery_point &&
+                                           epochs.at(header.base_offset) != kNoLeaderEpoch;
+                     if (!is_known) assign_epoch(header.leader_epoch, header.base_offset);
+                   },
+                   may_cut));
     if (i + 1 < segments.size()) TRY(segment.seal());
     metrics.recovered_bytes.add(segment.size());
     metrics.truncated_bytes.add(result.cut_bytes);

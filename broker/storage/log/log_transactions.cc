@@ -27,12 +27,6 @@ bool Log::is_open(ProducerId id, ProducerEpoch epoch) const {
   return !state_->has_lost_ends && state_->producers.is_open(id, epoch);
 }
 
-bool Log::may_have_aborted(ProducerId id) const {
-  // Retention and compaction drop what is known about aborted transactions.
-  const Offset known_from = std::max(state_->log_start, state_->active().base());
-  return state_->has_lost_ends || state_->producers.may_have_aborted(id, known_from);
-}
-
 Offset Log::last_stable(Offset high_watermark) {
   State& state = *state_;
   if (state.has_lost_ends) return state.log_start;

@@ -198,23 +198,6 @@ TEST_F(LogTransactions, sequences_of_an_aborted_transaction_are_refused_instead_
   EXPECT_TRUE(write(1, 1)->duplicate);
 }
 
-TEST_F(LogTransactions, a_producer_may_have_aborted_unless_its_last_batch_is_known_to_be_open_or_committed) {
-  const auto may_have_aborted = [this](int64_t producer) { return log().may_have_aborted(ProducerId(producer)); };
-  ASSERT_TRUE(write(1, 0));
-  ASSERT_TRUE(write(2, 0));
-  EXPECT_FALSE(may_have_aborted(1));
-  ASSERT_TRUE(end(1, false));
-  ASSERT_TRUE(end(2, true));
-  EXPECT_TRUE(may_have_aborted(1));
-  EXPECT_FALSE(may_have_aborted(2));
-  EXPECT_FALSE(may_have_aborted(3));
-  ASSERT_TRUE(write(1, 1));
-  ASSERT_TRUE(end(1, true));
-  EXPECT_FALSE(may_have_aborted(1));
-  roll();
-  EXPECT_TRUE(may_have_aborted(1)) << "compaction may have removed an abort";
-}
-
 TEST_F(LogTransactions, a_batch_that_was_truncated_with_a_marker_is_no_duplicate_when_it_comes_again) {
   ASSERT_TRUE(write(1, 0));
   ASSERT_TRUE(end(1, true));

@@ -152,16 +152,6 @@ bool ProducerState::is_open_before(ProducerId id, ProducerEpoch epoch) const {
   return found != producers_.end() && found->second.open_from != kNoOffset && found->second.epoch < epoch;
 }
 
-bool ProducerState::may_have_aborted(ProducerId id, Offset known_from) const {
-  const auto found = producers_.find(id);
-  if (found == producers_.end() || found->second.open_from != kNoOffset || found->second.newest() == nullptr)
-    return false;
-  const Offset last = found->second.newest()->last_offset;
-  if (last < known_from) return true;
-  const std::vector<AbortedTransaction> around = aborted_.between(last, last.next());
-  return std::any_of(around.begin(), around.end(), [&](const AbortedTransaction& one) { return one.producer == id; });
-}
-
 Offset ProducerState::first_undecided(Offset high_watermark) {
   // Drops in the order of the markers. An earlier marker is committed before a later one.
   while (!ended_.empty() && ended_.front().marker < high_watermark) ended_.pop_front();

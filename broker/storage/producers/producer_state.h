@@ -61,11 +61,9 @@ class ProducerState {
   void update(const protocol::BatchHeader& header, Timestamp now_ms,
               const std::optional<protocol::EndMarker>& marker = {});
 
-  bool is_open(ProducerId id, ProducerEpoch epoch) const;  // it has an open transaction of this epoch
+  bool is_open(ProducerId id, ProducerEpoch epoch) const;         // it has an open transaction of this epoch
   bool is_open_before(ProducerId id, ProducerEpoch epoch) const;  // or of an earlier one
   bool has_open() const { return !open_.empty(); }
-  // Whether the producer's last batch belongs to an aborted transaction, or lies below `known_from`.
-  bool may_have_aborted(ProducerId id, Offset known_from) const;
   // First offset of the transactions whose end is unknown or lies at or above `high_watermark`; that offset if there is
   // none. `high_watermark` must not decrease.
   Offset first_undecided(Offset high_watermark);
