@@ -22,6 +22,7 @@ std::string words_of(const raft::Member& member) {
 
 struct VoterChanges::Change {
   raft::Member member;
+  TimePoint begun;
   TimePoint deadline;
   Backoff backoff{kVoterChangePause, kVoterPauseMax};  // grows only while no caller waits
   Done done;
@@ -44,7 +45,8 @@ void VoterChanges::remove(const QuorumMemberName& voter, Duration timeout, Done 
 void VoterChanges::begin(const QuorumMemberName& voter, Duration timeout, Done done, Step first) {
   auto change = std::make_shared<Change>();
   change->member = {voter.id, voter.directory_id};
-  change->deadline = options_.clock->now() + std::clamp<Duration>(timeout, Duration::zero(), kVoterTimeoutMax);
+  change->begun = options_.clock->now();
+  change->deadline = change->begun + std::clamp<Duration>(timeout, Duration::zero(), kVoterTimeoutMax);
   change->done = std::move(done);
   change->step = first;
   if (changes_.size() >= kVoterChangesMax) {
@@ -184,14 +186,19 @@ void VoterChanges::step_remove(const std::shared_ptr<Change>& change) {
       return finish(change, Error{Errc::invalid_argument, words_of(member) + " is the only voter"});
     }
     if (const Status stands = check_majority_without(status, member); !stands) return finish(change, stands.error());
+    // A voter that failed just before the request still looks live.
+    if (!check_majority_without(status, member, change->begun + kVoterChangePause)) {
+      return step_later(change, "too few of the remaining voters have answered since the request");
+    }
   }
   ask(change, Kind::remove, member, true);
 }
 
 // The voters that remain have to commit the change. If too few of them are reachable, it would never complete, and
 // neither would any later change.
-Status VoterChanges::check_majority_without(const raft::NodeStatus& status, const raft::Member& member) const {
-  const TimePoint now = options_.clock->now();
+Status VoterChanges::check_majority_without(const raft::NodeStatus& status, const raft::Member& member,
+                                            TimePoint since) const {
+  since = std::max(since, options_.clock->now() - kVoterSilenceMax);
   size_t left = 0, live = 0;
   for (const raft::Member& voter : status.configuration.voters) {
     if (voter == member) continue;
@@ -199,7 +206,7 @@ Status VoterChanges::check_majority_without(const raft::NodeStatus& status, cons
     const auto follower = std::find_if(status.followers.begin(), status.followers.end(),
                                        [&](const auto& one) { return one.member == voter; });
     const bool is_leader = status.state.leader == voter;
-    live += is_leader || (follower != status.followers.end() && now - follower->heard <= kVoterSilenceMax);
+    live += is_leader || (follower != status.followers.end() && follower->heard >= since);
   }
   if (live >= raft::quorum_of(left)) return ok();
   return Error{Errc::policy_violation,

@@ -65,7 +65,8 @@ class VoterChanges {
              bool is_last);
   void finish(const std::shared_ptr<Change>& change, Status outcome);
   Status check_registered(const raft::Member& member) const;
-  Status check_majority_without(const raft::NodeStatus& status, const raft::Member& member) const;
+  Status check_majority_without(const raft::NodeStatus& status, const raft::Member& member,
+                                TimePoint since = TimePoint::min()) const;
 
   const VoterChangesOptions options_;
   std::list<std::shared_ptr<Change>> changes_;

@@ -186,6 +186,16 @@ TEST_P(VoterChangesTest, a_voter_that_the_others_need_stays) {
   EXPECT_EQ(wait(ask_remove(leader, {BrokerId{dead}, directory_of(dead)})), kDone);
 }
 
+TEST_P(VoterChangesTest, a_voter_stays_even_if_another_has_failed_only_just_now) {
+  for (const int id : {1, 2, 3}) start(id, {1, 2, 3});
+  for (const int id : {1, 2, 3}) register_broker(id);
+  const int leader = lead();
+  const int dead = leader == 3 ? 2 : 3;
+  const int alive = 6 - leader - dead;
+  kill(dead);
+  EXPECT_EQ(wait(ask_remove(leader, {BrokerId{alive}, directory_of(alive)})), Errc::policy_violation);
+}
+
 TEST_P(VoterChangesTest, changes_that_come_together_are_made_one_after_another) {
   start(1, {1});
   register_broker(1);
