@@ -103,6 +103,10 @@ void ShareOperation::start(queues::ShareError malformed) {
   const bool fetches = request_.budget.records > 0 && request_.budget.bytes > 0;
   const ShareSessions::Step step = services_.queues->sessions().advance(request_.group, request_.member, request_.epoch,
                                                                         request_.named, request_.forgotten, fetches);
+  if (step.evicted != nullptr) {
+    services_.queues->release(*step.evicted, /*is_clean_close=*/false);
+    services_.purgatory->wake(watch_key(step.evicted.get()));
+  }
   if (step.error != ErrorCode::none) return refuse({step.error});
   session_ = step.session;
   if (step.ended != nullptr) services_.purgatory->wake(watch_key(step.ended.get()));

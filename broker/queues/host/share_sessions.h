@@ -40,12 +40,14 @@ class ShareSessions {
   struct Step {
     protocol::ErrorCode error = protocol::ErrorCode::none;
     SessionPointer session{};
+    SessionPointer evicted{};                    // of another group, to make room; also set together with an error
     SessionPointer ended{};                      // the session that the request has closed or replaced
     std::vector<TopicIdPartition> partitions{};  // to fetch; each request begins with another one
   };
 
   explicit ShareSessions(size_t sessions_max) : sessions_max_(sessions_max) {}
 
+  // At a limit of the broker, the group that uses the most gives up a session, so that it cannot lock out the others.
   // Errors: share_session_not_found, invalid_share_session_epoch, share_session_limit_reached.
   Step advance(const std::string& group, const std::string& member, int32_t epoch,
                std::span<const TopicIdPartition> named, std::span<const TopicIdPartition> forgotten, bool fetches)
@@ -62,11 +64,18 @@ class ShareSessions {
   };
   using Entries = std::map<std::pair<std::string_view, std::string_view>, Entry>;  // the keys refer to the sessions
 
+  struct Usage {
+    size_t sessions = 0;
+    size_t partitions = 0;
+  };
+
   SessionPointer erase(Entries::iterator at) REQUIRES(mutex_);
+  SessionPointer evict_for(const std::string& group, size_t Usage::*resource, size_t more) REQUIRES(mutex_);
 
   const size_t sessions_max_;
   mutable Mutex mutex_;  // a leaf lock
   Entries entries_ GUARDED_BY(mutex_);
+  std::map<std::string, Usage> usage_ GUARDED_BY(mutex_);  // of each group that has a session
   size_t partitions_ GUARDED_BY(mutex_) = 0;
 };
 

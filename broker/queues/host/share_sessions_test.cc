@@ -45,6 +45,35 @@ TEST_F(ShareSessionsTest, sessions_and_their_partitions_are_limited) {
   EXPECT_EQ(sessions_.advance("g", "other", 0, {}, {}, true).error, ErrorCode::share_session_limit_reached);
 }
 
+TEST(ShareSessionLimits, groups_that_compete_for_sessions_end_with_equal_shares) {
+  ShareSessions sessions(5);
+  const auto open = [&](const std::string& group, int member) {
+    return sessions.advance(group, std::to_string(member), 0, {}, {}, true);
+  };
+  for (int member = 0; member < 5; ++member) ASSERT_EQ(open("large", member).error, ErrorCode::none);
+  for (int member = 0; member < 2; ++member) {
+    const ShareSessions::Step step = open("small", member);
+    ASSERT_EQ(step.error, ErrorCode::none);
+    EXPECT_EQ(step.evicted->group, "large");
+    EXPECT_TRUE(step.evicted->has_ended);
+  }
+  EXPECT_EQ(open("small", 2).error, ErrorCode::share_session_limit_reached);
+  EXPECT_EQ(open("large", 0).error, ErrorCode::share_session_limit_reached);
+  EXPECT_EQ(sessions.size(), 5u);
+}
+
+TEST(ShareSessionLimits, one_group_cannot_keep_all_partitions) {
+  ShareSessions sessions(100);
+  Partitions all;
+  for (size_t i = 0; i < ShareSessions::kPartitionsMax; ++i) all.push_back(partition(i));
+  for (size_t member = 0; member < ShareSessions::kAllPartitionsMax / all.size(); ++member) {
+    ASSERT_EQ(sessions.advance("large", std::to_string(member), 0, all, {}, false).error, ErrorCode::none);
+  }
+  const Partitions one{partition(0)};
+  EXPECT_EQ(sessions.advance("large", "more", 0, one, {}, false).error, ErrorCode::share_session_limit_reached);
+  EXPECT_EQ(sessions.advance("small", "m", 0, one, {}, false).error, ErrorCode::none);
+}
+
 }  // namespace
 
 }  // namespace millrace::queues
