@@ -35,12 +35,12 @@ class GroupPass {
       return wait("ClusterNotFound", group_.cluster.to_string() + " does not exist", plan::kResync);
     if (cluster_.is_invalid) return wait_for_cluster(cluster_.trouble);
     if (!cluster_.admits(group_.cluster, group_.name_space)) {
-      return stand_back("NamespaceNotAllowed", group_.cluster.to_string() + " accepts no groups from namespace " +
-                                                   group_.name_space +
-                                                   ": add that namespace to spec.topicNamespaces of the cluster");
+      return reject("NamespaceNotAllowed", group_.cluster.to_string() + " accepts no groups from namespace " +
+                                               group_.name_space +
+                                               ": add that namespace to spec.topicNamespaces of the cluster");
     }
     if (const std::string why = why_refused(group_.group); !why.empty()) {
-      return stand_back("NameNotAllowed", "the group cannot have the name " + group_.group + ": " + why);
+      return reject("NameNotAllowed", "the group cannot have the name " + group_.group + ": " + why);
     }
     TRY_ASSIGN(const std::optional<kube::Object> rival, first_rival(Duration::max()));
     if (rival && has_precedence(*rival, object_)) {
@@ -103,8 +103,9 @@ class GroupPass {
   }
 
   // Makes the brokers hold back the dead letters if they use a topic that has been refused since this resource set it.
-  // Without the key, they would drop the failed records. Returns whether the letters are held back.
-  Result<bool> hold_letters() {
+  // Without the key, they would drop the failed records. With a `refusal`, no topic is allowed. Returns whether the
+  // letters are held back.
+  Result<bool> hold_letters(const std::string& refusal = {}) {
     if (!keys_.contains(kLettersKey) || cluster_.is_paused) return false;
     if (cluster_.state != plan::ClusterState::reachable) return Error{Errc::connection_refused, cluster_.trouble};
     TRY_ASSIGN(const LentKafka kafka, context_.clients.of(group_.cluster, cluster_.bootstrap));
@@ -113,13 +114,23 @@ class GroupPass {
     const std::string topic = stored[kLettersKey];
     constexpr std::string_view kSuffix = metadata::kRefusedLettersSuffix;
     if (topic.empty() || topic.ends_with(kSuffix)) return !topic.empty();
-    TRY_ASSIGN(const std::string why, why_no_letters(topic));
+    TRY_ASSIGN(const std::string why, refusal.empty() ? why_no_letters(topic) : Result<std::string>(refusal));
     if (why.empty()) return false;
     const std::string held = topic.substr(0, metadata::kTopicNameBytesMax - kSuffix.size()).append(kSuffix);
     TRY(kafka->alter_config(resource, {{kLettersKey, held}}));
     write_event(kube_, object_, {true, "DeadLettersHeld", "dead letters no longer go to " + topic + ": " + why},
                 context_.now_ms);
     return true;
+  }
+
+  // A resource that loses its admission must not go on writing dead letters. It stays the manager until they are held.
+  Next reject(const char* reason, const std::string& message) {
+    if (!is_manager_ || !keys_.contains(kLettersKey)) return stand_back(reason, message);
+    TRY_ASSIGN(const std::optional<kube::Object> rival, first_rival(Duration::max()));
+    if (rival && plan::applied_keys(*rival).contains(kLettersKey)) return stand_back(reason, message);
+    if (cluster_.is_paused) return stall(reason, message);
+    if (const Result<bool> is_held = hold_letters(message); !is_held) return fail(is_held.error());
+    return stand_back(reason, message);
   }
 
   Next refuse_letters(const std::string& message) {

@@ -208,6 +208,20 @@ TEST_F(GroupPassTest, dead_letters_are_held_back_once_another_team_owns_their_to
   EXPECT_EQ(stored(), key + "=dlq.shop.millrace-refused;") << "an invalid specification does not keep the topic in use";
 }
 
+TEST_F(GroupPassTest, dead_letters_are_held_back_while_the_namespace_is_not_admitted) {
+  const std::string key = "errors.deadletterqueue.topic.name";
+  apply(cluster("{topicNamespaces: [shop]}"));
+  EXPECT_EQ(put("one", key + ": dlq.jobs", "shop"), "ready");
+  apply(cluster());
+  kafka_.fail_next("alter_config", {Errc::timed_out, "no controller"});
+  EXPECT_EQ(pass("one", "shop"), "WaitingForCluster");
+  EXPECT_EQ(pass("one", "shop"), "NamespaceNotAllowed");
+  EXPECT_EQ(stored(), key + "=dlq.jobs.millrace-refused;");
+  apply(cluster("{topicNamespaces: [shop]}"));
+  EXPECT_EQ(pass("one", "shop"), "ready");
+  EXPECT_EQ(stored(), key + "=dlq.jobs;");
+}
+
 TEST_F(GroupPassTest, a_deletion_waits_for_a_cluster_that_is_down_or_paused_but_not_for_one_that_goes) {
   put("one", "a: 1");
   set_reachable(false);
