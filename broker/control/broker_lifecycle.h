@@ -78,6 +78,10 @@ class BrokerLifecycle {
   int64_t epoch() const { return epoch_.load(std::memory_order_acquire); }  // -1 before the registration; any thread
   // Whether this broker's image is reliable about leaders; any thread. See LeaderKnowledge.
   bool knows_leaders() { return knowledge_.is_sure(options_.clock->now(), options_.metadata_offset()); }
+  // Whether the image is known to have all that the controller had decided at `time`. Any thread.
+  bool knows_metadata_of(TimePoint time) {
+    return knowledge_.sure_until(options_.metadata_offset()) >= time + options_.session;
+  }
 
  private:
   enum class State : uint8_t { registering, running, shutting_down, stopped };

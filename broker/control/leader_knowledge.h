@@ -35,6 +35,12 @@ class LeaderKnowledge {
     return now < sure_until_ || (isolated_since_ && now >= *isolated_since_ + kIsolationSettles);
   }
 
+  // The image has all that the controller had decided one session before this time.
+  TimePoint sure_until(Offset image) {
+    MutexLock lock(mutex_);
+    return image >= next_.decided ? std::max(sure_until_, next_.until) : sure_until_;
+  }
+
  private:
   struct Promise {
     TimePoint until = TimePoint::min();

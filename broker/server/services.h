@@ -101,7 +101,8 @@ struct Services {
   const security::Authorizer* authorizer = nullptr;  // null: every client may do everything
   security::Audit* audit = nullptr;                  // null: there is no audit log
   const security::DelegationSettings* delegation = nullptr;
-  std::function<bool()> knows_leaders{};  // see control::LeaderKnowledge; empty: always
+  std::function<bool()> knows_leaders{};               // see control::LeaderKnowledge; empty: always
+  std::function<bool(TimePoint)> knows_metadata_of{};  // see control::BrokerLifecycle; empty: always
 };
 
 }  // namespace millrace::server

@@ -147,6 +147,7 @@ void Broker::open_coordinators() {
                                            .knows_leaders = knows_leaders});
   server::Services& services = clients.services;
   services.knows_leaders = knows_leaders;
+  services.knows_metadata_of = [this](TimePoint time) { return membership.lifecycle->knows_metadata_of(time); };
   services.partitions = replicas.partitions.get();
   services.groups = &coordinators.groups->coordinator();
   services.transactions = &coordinators.transactions->coordinator();

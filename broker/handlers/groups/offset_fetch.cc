@@ -13,6 +13,7 @@
 #include "broker/metadata/image/recovery.h"
 #include "broker/protocol/error_code.h"
 #include "broker/server/handler.h"
+#include "broker/server/purgatory.h"
 #include "broker/server/services.h"
 
 namespace millrace::server::handlers {
@@ -26,6 +27,8 @@ using protocol::OffsetFetchResponse;
 constexpr int16_t kTopLevelErrorSince = 2;
 constexpr int16_t kGroupsSince = 8;
 constexpr int16_t kTopicIdSince = 10;
+constexpr std::chrono::milliseconds kMetadataWaitMax{3000};  // longer than the time between two heartbeats
+constexpr std::chrono::milliseconds kMetadataPollInterval{50};
 
 // One group of the request, in the same form for all versions.
 struct Asked {
@@ -234,10 +237,23 @@ OffsetFetchResponse::OffsetFetchResponseGroup group_of(const metadata::ClusterIm
   return group;
 }
 
-}  // namespace
+// Whether the client may have seen an undeleted topic that this broker does not know yet.
+bool may_miss_undeletion(const Services& services, const RequestContext& context, const OffsetFetchRequest& request) {
+  const metadata::ImagePointer image = services.images->load();
+  if (recovery_of(*image).trash.empty() || context.version >= kTopicIdSince) return false;
+  const auto names_unknown = [&](const auto& topics) {
+    return topics && std::any_of(topics->begin(), topics->end(),
+                                 [&](const auto& topic) { return image->find_topic(topic.name) == nullptr; });
+  };
+  const bool is_unknown =
+      names_unknown(request.topics) || std::any_of(request.groups.begin(), request.groups.end(),
+                                                   [&](const auto& group) { return names_unknown(group.topics); });
+  return is_unknown && services.knows_metadata_of && !services.knows_metadata_of(context.received_at);
+}
 
-void handle_offset_fetch(Services& services, RequestContext context, OffsetFetchRequest request,
-                         Reply<OffsetFetchResponse> reply) {
+void fetch_now(Services& services, const RequestContext& context, OffsetFetchRequest request,
+               Reply<OffsetFetchResponse> reply) {
+  const bool is_in_doubt = may_miss_undeletion(services, context, request);
   const int16_t version = context.version;
   const metadata::ImagePointer image = services.images->load();
   auto asked = std::make_shared<std::vector<Asked>>(asked_groups(*image, request, version));
@@ -247,6 +263,7 @@ void handle_offset_fetch(Services& services, RequestContext context, OffsetFetch
       asked->size(),
       [&](size_t i, std::function<void(FetchOffsetsReply)> done) {
         if (!access.may(on_group(Operation::describe, (*asked)[i].group))) return done({.error = kGroupDenied});
+        if (is_in_doubt) return done({.error = coordinator::GroupErrc::coordinator_load_in_progress});
         check_topics(access, (*asked)[i], version);
         fetch_offsets(*services.groups, image, command_of((*asked)[i], require_stable), std::move(done));
       },
@@ -263,6 +280,40 @@ void handle_offset_fetch(Services& services, RequestContext context, OffsetFetch
         }
         shared->send(response);
       });
+}
+
+struct WaitingFetch {
+  RequestContext context;
+  OffsetFetchRequest request;
+  Reply<OffsetFetchResponse> reply;
+};
+
+// Waits until a heartbeat has shown that this broker's metadata is as new as the request.
+void fetch_later(Services& services, const std::shared_ptr<WaitingFetch>& fetch) {
+  const TimePoint next = services.clock->now() + kMetadataPollInterval;
+  const auto finish = [&services, fetch, next](WakeReason /*reason*/) {
+    const TimePoint now = services.clock->now();
+    // The wait ends early if the client is gone, the broker shuts down or the purgatory is full.
+    const bool may_wait = now >= next && now < fetch->context.received_at + kMetadataWaitMax;
+    if (may_wait && may_miss_undeletion(services, fetch->context, fetch->request)) return fetch_later(services, fetch);
+    fetch_now(services, fetch->context, std::move(fetch->request), std::move(fetch->reply));
+  };
+  services.purgatory->park({.loop = &fetch->context.loop(),
+                            .ready = [] { return false; },
+                            .finish = finish,
+                            .client = watch_key(fetch->context.connection.get())},
+                           {}, next);
+}
+
+}  // namespace
+
+void handle_offset_fetch(Services& services, RequestContext context, OffsetFetchRequest request,
+                         Reply<OffsetFetchResponse> reply) {
+  if (!may_miss_undeletion(services, context, request)) {
+    return fetch_now(services, context, std::move(request), std::move(reply));
+  }
+  fetch_later(services,
+              std::make_shared<WaitingFetch>(WaitingFetch{std::move(context), std::move(request), std::move(reply)}));
 }
 
 void run_offset_fetch(RawRequest request) { run_typed<&handle_offset_fetch>(std::move(request)); }
