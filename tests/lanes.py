@@ -45,6 +45,7 @@ PARTS = (
     part("queues", "share groups with the tests and tools of Java, librdkafka and franz-go", needs_node=True),
     part("mirrors", "mirrors of Apache Kafka and of Millrace, and switches under faults"),
     part("schemas", "the registry with other software, and under faults", needs_node=True),
+    part("histories", "random operations of Java clients under faults, with a check for anomalies"),
     part("steady", "throttled and paused brokers, of which none may be fenced"),
     part("packages", "the packages on a bare system, and the image under Testcontainers", needs_kubernetes=True),
     part("drills", "bad changes, a drain, the loss of a zone and a rollback", needs_kubernetes=True),
