@@ -138,10 +138,10 @@ class Reads(TieredTest):
         self.write(topic, [500])
         self.assertEqual([topic.offset(query) for query in (MAX_TIMESTAMP, AN_HOUR_AGO + 9001)], [500, 500])
 
-    def test_an_empty_topic_has_no_pending_upload(self):
+    def test_the_pending_upload_of_an_empty_topic_is_at_its_start_as_in_kafka(self):
         self.start()
         topic = self.topic()
-        self.assertEqual([topic.offset(query) for query in (EARLIEST, EARLIEST_PENDING_UPLOAD)], [0, -1])
+        self.assertEqual([topic.offset(query) for query in (EARLIEST, EARLIEST_PENDING_UPLOAD)], [0, 0])
 
     def test_the_tools_of_apache_kafka_find_and_read_history(self):
         require(need_kafka_tools)

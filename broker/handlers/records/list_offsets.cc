@@ -76,10 +76,7 @@ Found find_offset(replication::Partition& partition, int64_t timestamp, Isolatio
       if (const auto remote = partition.tier().remote_log()) return at(remote->end().previous());
       break;
     case SpecialTime::earliest_pending_upload:
-      if (const auto tier = partition.tier().state()) {
-        const Offset pending = std::max(tier->remote.end(), offsets.log_start);
-        if (pending < end) return at(pending);
-      }
+      if (const auto tier = partition.tier().state()) return at(std::max(tier->remote.end(), offsets.log_start));
       break;
   }
   return Offered();
