@@ -7,7 +7,7 @@ foreach(stem report run)
 endforeach()
 
 foreach(folder unit fuzz lint sim bench
-               backup clients command configs connect console containers crds gitops groups helm histories kubernetes local manual mirror monitoring package
+               backup clients command configs connect console containers crds gitops groups helm histories kafka_suite kubernetes local manual mirror monitoring package
                protocol queues replication schemas security storage streams tiering transactions upgrade zones)
   add_subdirectory(${folder})
 endforeach()

@@ -40,6 +40,7 @@ PARTS = (
     part("simulation", "more simulated clusters"),
     *(part(f"mutants-{share}", f"share {share} of the known bugs that the simulation must find") for share in range(1, MUTANT_SHARES + 1)),
     part("kafka", "the comparison with Apache Kafka, Debezium, Streams, Java's logins, and an upgrade that turns on security"),
+    part("kafka-suite", "the cluster tests of Apache Kafka's own test jars"),
     part("clients", "further releases of the clients", needs_node=True),
     part("librdkafka", "librdkafka's own tests, which need Debian 12"),
     part("queues", "share groups with the tests and tools of Java, librdkafka and franz-go", needs_node=True),
