@@ -5,7 +5,8 @@ broker_library(storage
   SRCS
     batch/batch_check.cc batch/batch_records.cc batch/batch_scanner.cc batch/intact_batches.cc batch/record_walk.cc
     compaction/batch_filter.cc compaction/log_cleaner.cc compaction/offset_map.cc
-    disk/disk_probe.cc disk/disk_reserve.cc disk/file_cache.cc disk/log_dir.cc disk/offset_checkpoint.cc disk/spare_descriptors.cc
+    disk/bad_blocks.cc disk/disk_probe.cc disk/disk_reserve.cc disk/file_cache.cc disk/log_dir.cc
+    disk/offset_checkpoint.cc disk/spare_descriptors.cc
     journal/journal_entry.cc journal/journal_file.cc journal/journal_replay.cc
     log/flusher.cc log/leader_epochs.cc log/log.cc log/log_append.cc log/log_backlog.cc log/log_cleaning.cc
     log/log_flush.cc log/log_open.cc log/log_read.cc log/log_recovery.cc log/log_retention.cc log/log_time.cc
@@ -17,7 +18,7 @@ broker_library(storage
     batch/client_batch_vectors_test.cc batch/recompression_test.cc
     compaction/log_cleaner_crash_test.cc compaction/log_cleaner_test.cc compaction/offset_map_test.cc
     compaction/tombstones_test.cc
-    disk/disk_probe_test.cc disk/disk_reserve_test.cc disk/log_dir_test.cc
+    disk/bad_blocks_test.cc disk/disk_probe_test.cc disk/disk_reserve_test.cc disk/log_dir_test.cc
     log/flusher_test.cc log/log_append_test.cc log/log_backlog_test.cc log/log_close_test.cc log/log_compression_test.cc
     log/log_fuzz_test.cc log/log_read_compacted_test.cc log/log_read_test.cc log/log_recovery_test.cc
     log/log_retention_test.cc log/log_shortage_test.cc log/log_time_test.cc log/log_transactions_test.cc

@@ -52,6 +52,9 @@ class SimFile final : public File {
       inode_->write(position, BytesView(all).first(written));
       return fault;
     }
+    std::erase_if(fs_.bad_sectors_, [&](const auto& bad) {
+      return bad.first == inode_ && bad.second >= position && bad.second < position + all.size();
+    });
     return fs_.write(*inode_, position, all, path_);
   }
 
@@ -368,7 +371,6 @@ void SimFileSystem::restart() {
   MutexLock lock(mutex_);
   ++incarnation_;
   locks_.clear();
-  bad_sectors_.clear();
   fail_at_ = die_at_ = reads_until_failure_ = kNever;
 }
 

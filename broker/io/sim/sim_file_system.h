@@ -44,7 +44,7 @@ class SimFileSystem final : public FileSystem {
   void die_at_call(uint64_t skip);
   // Makes one read fail, after `skip` more reads.
   void fail_read(uint64_t skip);
-  // Makes all reads of that byte fail, until it is truncated or the process restarts.
+  // Makes all reads of that byte fail, until it is truncated or overwritten.
   void fail_reads_at(const std::string& path, uint64_t position);
   // Makes all flushes of files and directories fail, or ends that.
   void fail_flushes(bool fail);

@@ -8,6 +8,7 @@
 #include "broker/replication/logger.h"
 #include "broker/replication/manager/partition_manager_state.h"
 #include "broker/replication/partition_config.h"
+#include "broker/storage/disk/bad_blocks.h"
 #include "broker/storage/storage_config.h"
 
 namespace millrace::replication {
@@ -159,6 +160,8 @@ std::vector<Opening> PartitionManager::State::open_or_vacate(std::vector<Opening
   run_parallel(options.threads, openings.size(), [&](size_t i) {
     const TimePoint start = options.clock->now();
     opened[i] = prepared[i] ? open_one(openings[i]) : prepared[i].error();
+    if (prepared[i] && !opened[i] && clear_unreadable(openings[i], opened[i].error()))
+      opened[i] = open_one(openings[i]);
     if (prepared[i]) took[i] = options.clock->now() - start;
   });
   constexpr Duration kSlowOpening = std::chrono::milliseconds(100);
@@ -182,6 +185,28 @@ std::vector<Opening> PartitionManager::State::open_or_vacate(std::vector<Opening
   rest_after(std::min<Duration>(lost, options.clock->now() - began));  // attempts run in parallel
   if (has_noted_missing || !missing.empty()) note_missing();           // may wait for a write of checkpoints
   return vacated;
+}
+
+// A bad sector would keep a log from opening for ever. As zeros, it is corruption, which the leader's records repair.
+// Invariant: the error has occurred before, and another broker leads without this replica.
+bool PartitionManager::State::clear_unreadable(Opening& opening, const Error& error) {
+  const metadata::PartitionImage& state = opening.state;
+  const auto has_self = [&](const std::vector<BrokerId>& ids) {
+    return std::ranges::count(ids, options.config.self) != 0;
+  };
+  if (error.code != Errc::io || !opening.give_up_at || state.leader == kNoBroker || has_self(state.isr)) return false;
+  const std::string directory = path_of(opening.id);
+  for (const io::DirectoryEntry& entry : options.fs->list(directory).value_or(std::vector<io::DirectoryEntry>())) {
+    const std::string path = io::join_path(directory, entry.name);
+    if (entry.name == "partition.metadata" || error.context.find(path) == std::string::npos) continue;
+    const uint64_t bytes = storage::clear_bad_blocks(*options.fs, path).value_or(0);
+    if (bytes == 0) continue;
+    kLog.error("replaced unreadable blocks with zeros; the leader sends their records again",
+               {{"file", path}, {"bytes", bytes}});
+    if (!has_self(state.elr.get())) opening.is_trusted = false;
+    return true;
+  }
+  return false;
 }
 
 Status PartitionManager::State::vacate(Opening& opening) {

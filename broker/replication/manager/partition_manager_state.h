@@ -150,6 +150,7 @@ struct PartitionManager::State {
   void rest_after(Duration failed_attempts);
   void open_all(std::vector<Opening> openings);
   std::vector<Opening> open_or_vacate(std::vector<Opening> openings);
+  bool clear_unreadable(Opening& opening, const Error& error);
   Status vacate(Opening& opening);                     // removes the log of another topic
   void start_over(Opening& opening);                   // forgets the offsets of an earlier log
   void postpone(Opening opening, const Error& error);  // adds it to `missing`
