@@ -121,7 +121,6 @@ class Broker final : public control::BrokerLifecycleEvents {
   bool has_served_ = false;     // events_.on_serving was called; used on the control loop
   std::atomic<bool> is_serving_{false}, is_stopping_{false}, was_registered_{false}, is_refused_{false};
   std::atomic<bool> is_fenced_{true}, is_isolated_{true}, was_unfenced_{false}, has_hung_disk_{false};
-  uint64_t hung_checks_ = 0;  // used on the control loop
   std::atomic<Timestamp> isolated_since_ms_;
   mutable Mutex mutex_;
   std::string waits_for_ GUARDED_BY(mutex_) = "starts";

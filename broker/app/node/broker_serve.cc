@@ -209,8 +209,8 @@ void Broker::note_isolation() {
   if (has_state_) replicas.replicator->set_isolated(is_isolated_ || has_hung_disk_);
 }
 
-// Runs on the control loop, which never waits for the disk. A hang counts as a failed write, for which the lifecycle
-// hands over what other replicas can lead. The broker stays unfenced, so it keeps the partitions that only it has.
+// Runs on the control loop, which never waits for the disk. The heartbeats tell the controller of a hang. The broker
+// stays unfenced, so it keeps the partitions that only it can lead.
 void Broker::watch_disk() {
   if (is_stopping_) return;
   const std::chrono::milliseconds timeout(config_int(config_.values, storage::kDiskTimeoutMs));
@@ -222,8 +222,8 @@ void Broker::watch_disk() {
       kLog.info("the disk completes writes again");
     }
     note_isolation();
+    membership.lifecycle->hurry();
   }
-  if (hangs) ++hung_checks_;
   if (hangs && quorum.member->leader() == config_.id)
     quorum.member->node().transfer_leadership(std::nullopt, [](raft::Outcome) {});
   loops_.control->run_after(storage::DiskProbe::kPause, [this] { watch_disk(); });

@@ -272,6 +272,7 @@ void Broker::join(uint16_t rpc_port, std::function<metadata::BrokerLoad()> measu
     const replication::UnreadableReplicas unreadable = replicas.partitions->unreadable();
     measured.unreadable_replicas = unreadable.all;
     measured.unreadable_leaders = unreadable.led;
+    measured.has_hung_disk = has_hung_disk();
     measured.log_bytes = membership.partition_meter.log_bytes();
     // Evictable segments count as free space. Otherwise they would keep the operator from ever removing a broker.
     const uint64_t evictable = std::min({evictable_bytes(), measured.log_bytes.value_or(0), measured.disk_used_bytes});
@@ -294,7 +295,7 @@ void Broker::join(uint16_t rpc_port, std::function<metadata::BrokerLoad()> measu
           .failed_writes =
               [this] {
                 return disk.metrics.append_failures.value() + disk.metrics.flush_failures.value() +
-                       disk.probe->failures() + hung_checks_;
+                       disk.probe->failures();
               },
           .load = std::move(load),
           .log_ends =

@@ -33,6 +33,24 @@ TEST_F(DrainTest, everything_that_another_in_sync_replica_can_lead_goes_to_it_an
   EXPECT_EQ(cluster.records_made, 0u);
 }
 
+TEST_F(DrainTest, a_broker_whose_disk_hangs_leads_only_what_nobody_else_can) {
+  cluster.place("t", {{0, 1, 2}, {2, 0, 1}});
+  cluster.place("alone", {{0}});
+  ASSERT_TRUE(cluster(BrokerHeartbeat{.id = BrokerId{0},
+                                      .epoch = cluster.epoch(0),
+                                      .metadata_offset = cluster.state.image().applied,
+                                      .load = {.has_hung_disk = true}}));
+  EXPECT_EQ(cluster.partition("t").leader, BrokerId{1});
+  EXPECT_EQ(cluster.partition("alone").leader, BrokerId{0});
+  drain(2);
+  EXPECT_EQ(cluster.partition("t", 1).leader, BrokerId{1});
+  static_cast<void>(cluster(ElectLeaders{.kind = ElectionKind::preferred}));
+  EXPECT_EQ(cluster.partition("t").leader, BrokerId{1});
+  cluster.beat(0);
+  static_cast<void>(cluster(ElectLeaders{.kind = ElectionKind::preferred}));
+  EXPECT_EQ(cluster.partition("t").leader, BrokerId{0});
+}
+
 TEST_F(DrainTest, what_nobody_else_could_lead_stays_and_is_named) {
   cluster.place("alone", {{0}});
   cluster.place("behind", {{0, 1}});

@@ -167,6 +167,8 @@ Decision<Result<BrokerHeartbeatReply>> decide(const ControllerState& state, cons
   } else if (command.want_shutdown || broker.in_controlled_shutdown) {
     reply.needed_for = needed_for(state, command, context);
     if (reply.needed_for.empty()) shut_down(decision, reply, state, broker, context);
+  } else if (command.load.has_hung_disk) {
+    decision.records = decide(state, DrainLeadership{broker.id}, context).records;
   }
   decision.reply = std::move(reply);
   return decision;

@@ -32,6 +32,7 @@ struct BrokerLoad {
   std::optional<uint64_t> log_bytes{};  // of its replicas; a broker that reports it also reports PartitionLoad
   // Why the last check of the object store failed. "": it passed; none: there is no store, or no result yet.
   std::optional<std::string> object_store_problem{};
+  bool has_hung_disk = false;  // It then leads only the partitions that no other broker can lead.
 
   friend bool operator==(const BrokerLoad&, const BrokerLoad&) = default;
 };

@@ -10,6 +10,14 @@
 
 namespace millrace::metadata {
 
+PartitionChanges::PartitionChanges(const ControllerState& state, const DecisionContext& context, Standing standing)
+    : state_(state), context_(context), standing_(std::move(standing)) {
+  for (const auto& [id, broker] : state.image().brokers) {
+    const Liveness::Contact* contact = state.liveness.find(id);
+    if (contact != nullptr && contact->load.has_hung_disk) standing_.avoid(id);
+  }
+}
+
 PartitionRules PartitionChanges::rules(const TopicImage& topic) {
   const auto found = rules_.find(topic.id);
   if (found != rules_.end()) return found->second;

@@ -15,8 +15,7 @@ namespace millrace::metadata {
 // partition only once, because the image that it reads does not have the changes yet.
 class PartitionChanges {
  public:
-  PartitionChanges(const ControllerState& state, const DecisionContext& context, Standing standing)
-      : state_(state), context_(context), standing_(std::move(standing)) {}
+  PartitionChanges(const ControllerState& state, const DecisionContext& context, Standing standing);
   PartitionChanges(const ControllerState& state, const DecisionContext& context)
       : PartitionChanges(state, context, Standing(state.image(), context.now.wall_ms)) {}
   PartitionChanges(const PartitionChanges&) = delete;

@@ -78,7 +78,8 @@ bool elect(PartitionImage& state, const PartitionRules& rules, bool in_sync_is_l
   const Standing& brokers = *rules.brokers;
   if (in_sync_is_live) {
     const BrokerId preferred = state.replicas.front();
-    if (options.prefer_first && holds(state.isr, preferred) && brokers.leads(preferred)) {
+    if (options.prefer_first && holds(state.isr, preferred) && brokers.leads(preferred) &&
+        !brokers.is_avoided(preferred)) {
       state.leader = preferred;
     } else if (!holds(state.isr, state.leader)) {
       const BrokerId next = first_leader(state.replicas, state.isr, brokers);

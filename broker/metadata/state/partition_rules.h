@@ -20,11 +20,14 @@ class Standing {
   void bring(BrokerId id) { brokers_[id] = {.serves = true, .leads = true, .remains = true}; }
   // Treats the broker as shutting down.
   void dismiss(BrokerId id) { brokers_[id] = {.serves = true, .leads = false, .remains = false}; }
+  // Elects the broker only if no other replica can lead.
+  void avoid(BrokerId id) { brokers_[id] = {.serves = serves(id), .leads = leads(id), .is_avoided = true}; }
 
   bool serves(BrokerId id) const { return of(id).serves; }  // not fenced: may keep its leaderships
   bool leads(BrokerId id) const { return of(id).leads; }    // also not shutting down: may be elected and may be in sync
   bool remains(BrokerId id) const { return of(id).remains; }  // also has no stop permit
 
+  bool is_avoided(BrokerId id) const { return of(id).is_avoided; }
   bool is_lost(BrokerId id) const { return lost_.contains(id); }
   bool is_awaited(BrokerId id) const { return awaited_.contains(id); }  // away since the loss, perhaps with its data
 
@@ -33,6 +36,7 @@ class Standing {
     bool serves = false;
     bool leads = false;
     bool remains = false;
+    bool is_avoided = false;
   };
   State of(BrokerId id) const {
     const auto found = brokers_.find(id);

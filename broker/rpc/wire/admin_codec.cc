@@ -479,6 +479,7 @@ void encode(const metadata::BrokerLoad& from, v1::BrokerLoad& to) {
   if (from.recent) fill(*to.mutable_recent(), *from.recent);
   if (from.log_bytes) to.set_log_bytes(*from.log_bytes);
   if (from.object_store_problem) to.set_object_store_problem(*from.object_store_problem);
+  to.set_has_hung_disk(from.has_hung_disk);
 }
 metadata::BrokerLoad decode(const v1::BrokerLoad& from) {
   return {.cpu_permille = from.cpu_permille(),
@@ -490,7 +491,8 @@ metadata::BrokerLoad decode(const v1::BrokerLoad& from) {
           .recent = from.has_recent() ? std::optional(read(from.recent())) : std::nullopt,
           .log_bytes = from.has_log_bytes() ? std::optional(from.log_bytes()) : std::nullopt,
           .object_store_problem =
-              from.has_object_store_problem() ? std::optional(from.object_store_problem()) : std::nullopt};
+              from.has_object_store_problem() ? std::optional(from.object_store_problem()) : std::nullopt,
+          .has_hung_disk = from.has_hung_disk()};
 }
 
 void encode(const metadata::ClusterReport& from, v1::ClusterReport& to) {
