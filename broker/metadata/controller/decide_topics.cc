@@ -77,10 +77,10 @@ Result<std::vector<Replicas>> plan_placement(const ClusterImage& image, const Ne
 
 Status check_free(const ClusterImage& image, const std::string& name, const std::set<std::string>& folded_new) {
   TRY(check_topic_name(name));
+  if (image.find_topic(name) != nullptr) return Error{Errc::topic_already_exists, "topic " + name};
   if (name == kMetadataTopic || is_internal_topic(name)) {
     return Error{Errc::invalid_topic, name + " is an internal topic, which only brokers can create"};
   }
-  if (image.find_topic(name) != nullptr) return Error{Errc::topic_already_exists, "topic " + name};
   const std::string folded = folded_topic_name(name);
   std::string_view other;
   // Only two names that both have '.' or '_' can collide.
