@@ -19,7 +19,7 @@ inline constexpr std::array kCoordinatorConfig{
     ConfigKey{.name = "group.min.session.timeout.ms",
               .type = ConfigType::int32,
               .fallback = "6000",
-              .min = 1,
+              .min = 0,
               .max = INT32_MAX,
               .doc = "Minimum session timeout, in milliseconds, that a group member can request."},
     ConfigKey{.name = "group.max.session.timeout.ms",
