@@ -34,7 +34,7 @@ class LogDamage {
   void clear() { first_.reset(); }
   // A read error may be transient, and may hit all replicas at once. Returns true if the records are readable again.
   bool clear_if_readable(storage::Log& log) {
-    constexpr size_t kReadBytes = 1 << 20;
+    constexpr size_t kReadBytes = 128 << 20;  // more than the fetch that has failed
     const std::optional<Offset> at = first(log);
     if (!at || !may_pass_ || !log.read(*at, {.below = log.log_end(), .bytes_max = kReadBytes, .at_least_one = true}))
       return false;

@@ -275,6 +275,7 @@ Offset Partition::repair_from() const {
 }
 
 Result<bool> Partition::drop_damage() {
+  damage_.clear_if_readable(*log_);
   const Offset to = repair_from();
   if (to == kNoOffset) return false;
   if (const std::optional<Offset> damage = damage_locked()) {

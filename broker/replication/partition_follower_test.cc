@@ -165,6 +165,18 @@ TEST_F(PartitionFollowerTest, damaged_records_are_dropped_when_the_leader_says_s
   EXPECT_EQ(partition_->position(epoch_)->repair_from, kNoOffset);
 }
 
+TEST_F(PartitionFollowerTest, records_are_not_dropped_for_a_read_error_that_has_passed) {
+  image(kOther, 1);
+  ASSERT_TRUE(receive({batch_at(0, 1), batch_at(1, 1)}, 2));
+  machine_.fs.fail_read(0);
+  EXPECT_FALSE(partition_->fetch(Offset{0}, 100, true, IsolationLevel::read_uncommitted, epoch_, SIZE_MAX,
+                                 ReadFrom::any_replica));
+  EXPECT_EQ(partition_->damage(), Offset{0});
+  EXPECT_TRUE(partition_->correct(epoch_, {.action = Correction::Action::repair}));
+  EXPECT_EQ(at().log_end, Offset{2});
+  EXPECT_EQ(partition_->position(epoch_)->repair_from, kNoOffset);
+}
+
 TEST_F(PartitionFollowerTest, damaged_or_misplaced_records_are_refused) {
   image(kOther, 1);
   Bytes damaged = batch_at(0, 1);
