@@ -188,13 +188,16 @@ std::vector<Opening> PartitionManager::State::open_or_vacate(std::vector<Opening
 }
 
 // A bad sector would keep a log from opening for ever. As zeros, it is corruption, which the leader's records repair.
-// Invariant: the error has occurred before, and another broker leads without this replica.
+// Invariant: the error has lasted, another broker leads, and no election counts on this replica.
 bool PartitionManager::State::clear_unreadable(Opening& opening, const Error& error) {
   const metadata::PartitionImage& state = opening.state;
   const auto has_self = [&](const std::vector<BrokerId>& ids) {
     return std::ranges::count(ids, options.config.self) != 0;
   };
-  if (error.code != Errc::io || !opening.give_up_at || state.leader == kNoBroker || has_self(state.isr)) return false;
+  const std::chrono::milliseconds patience(config_int(*options.config.static_values, storage::kDiskTimeoutMs));
+  if (error.code != Errc::io || !opening.give_up_at || options.clock->now() < *opening.give_up_at + patience)
+    return false;
+  if (state.leader == kNoBroker || has_self(state.isr) || has_self(state.elr.get())) return false;
   const std::string directory = path_of(opening.id);
   for (const io::DirectoryEntry& entry : options.fs->list(directory).value_or(std::vector<io::DirectoryEntry>())) {
     const std::string path = io::join_path(directory, entry.name);
@@ -203,7 +206,7 @@ bool PartitionManager::State::clear_unreadable(Opening& opening, const Error& er
     if (bytes == 0) continue;
     kLog.error("replaced unreadable blocks with zeros; the leader sends their records again",
                {{"file", path}, {"bytes", bytes}});
-    if (!has_self(state.elr.get())) opening.is_trusted = false;
+    opening.is_trusted = false;
     return true;
   }
   return false;
