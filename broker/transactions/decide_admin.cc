@@ -31,9 +31,12 @@ Fate fate_of(const SoughtTransaction& sought, const Transaction& known) {
   const auto topic = known.partitions.find(sought.topic);
   const bool has_partition = topic != known.partitions.end() && topic->second.contains(sought.partition);
   if (has_partition && (is_prepared(known.state) || known.epoch <= sought.epoch)) return Fate::awaits_marker;
-  const bool has_committed = known.state == TransactionState::complete_commit && known.client_version >= kRaisesEpoch &&
-                             known.last_epoch == sought.epoch;
-  return has_committed ? Fate::committed : Fate::unknown;
+  if (known.client_version < kRaisesEpoch) return Fate::unknown;
+  // The coordinator may have lost the record that added the partition to its current transaction.
+  if (known.state == TransactionState::ongoing && known.epoch == sought.epoch) return Fate::awaits_marker;
+  if (known.last_epoch != sought.epoch) return Fate::unknown;
+  if (is_prepared(known.state)) return Fate::awaits_marker;
+  return known.state == TransactionState::complete_commit ? Fate::committed : Fate::unknown;
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "broker/protocol/messages/transaction_coordinator_records.h"
+#include "broker/transactions/decisions.h"
 #include "broker/transactions/transaction_records.h"
 
 namespace millrace::transactions {
@@ -29,6 +30,30 @@ TEST(TransactionRecords, a_record_keeps_every_field) {
   EXPECT_EQ(read->id, "id");
   EXPECT_EQ(read->value, full_transaction());
   EXPECT_EQ(read_transaction_record(transaction_tombstone("id"))->value, std::nullopt);
+}
+
+Fate fate(TransactionState is, int16_t client_version, const std::string& topic, int16_t epoch) {
+  Transaction known = full_transaction();
+  known.state = is;
+  known.client_version = client_version;
+  if (is == TransactionState::complete_commit || is == TransactionState::complete_abort) known.partitions.clear();
+  Transactions state;
+  state.apply(Offset{0}, transaction_record("id", known));
+  return decide_fates(state, {{topic, PartitionIndex{0}, known.producer, ProducerEpoch{epoch}}})
+      .reply.reply.fates.at(0);
+}
+
+TEST(Fates, a_running_transaction_is_left_alone_even_in_a_partition_that_its_coordinator_has_forgotten) {
+  EXPECT_EQ(fate(TransactionState::ongoing, 0, "a", 3), Fate::awaits_marker);
+  EXPECT_EQ(fate(TransactionState::ongoing, kRaisesEpoch, "other", 3), Fate::awaits_marker);
+  EXPECT_EQ(fate(TransactionState::prepare_commit, kRaisesEpoch, "other", 2), Fate::awaits_marker);
+}
+
+TEST(Fates, only_an_epoch_of_its_own_proves_that_a_transaction_has_committed) {
+  EXPECT_EQ(fate(TransactionState::complete_commit, kRaisesEpoch, "a", 2), Fate::committed);
+  EXPECT_EQ(fate(TransactionState::complete_commit, kRaisesEpoch, "a", 1), Fate::unknown);
+  EXPECT_EQ(fate(TransactionState::complete_abort, kRaisesEpoch, "a", 2), Fate::unknown);
+  EXPECT_EQ(fate(TransactionState::complete_commit, 0, "a", 2), Fate::unknown);
 }
 
 TEST(TransactionRecords, kafka_reads_our_records) {
