@@ -63,14 +63,17 @@ void ClusterClock::follow(const TimeRange& answer) {
 void ClusterClock::agree(const TimeRange& offsets) {
   steady_ = offsets;
   is_confirmed_ = are_close(offsets.earliest, offsets.latest);
-  compared_at_ = now();
+  reviewed_at_.reset();
   jumped_at_.reset();
   publish(offsets);
 }
 
 void ClusterClock::review(bool has_peers) {
   const MutexLock lock(mutex_);
-  if (has_peers && now() - compared_at_ < kPeerPatience) return;
+  // While there was no controller, the peers could not send their clocks.
+  if (!reviewed_at_ || now() - *reviewed_at_ > kReadingLife) alone_since_ = now();
+  reviewed_at_ = now();
+  if (has_peers && now() - alone_since_ < kPeerPatience) return;
   const int64_t own = machine_ms() - monotonic_ms();
   const bool has_jumped = steady_ && !(are_close(own, steady_->earliest) && are_close(own, steady_->latest));
   if (has_jumped && !jumped_at_) jumped_at_ = now();

@@ -22,7 +22,7 @@ class ClusterClock final : public Clock {
   static constexpr Duration kPeerPatience = std::chrono::minutes(1);  // Then a broker goes by its own clock alone.
   static constexpr Duration kJumpPatience = std::chrono::hours(1);    // Then such a broker believes a jump.
 
-  explicit ClusterClock(const Clock& machine) : machine_(machine), compared_at_(machine.now()) {}
+  explicit ClusterClock(const Clock& machine) : machine_(machine) {}
 
   TimePoint now() const override { return machine_.now(); }
   Timestamp wall_ms() const override;
@@ -51,9 +51,10 @@ class ClusterClock final : public Clock {
   std::atomic<int64_t> earliest_{kUnknown}, latest_{kUnknown};
   Mutex mutex_;  // a leaf lock, apart from logging
   std::map<BrokerId, Reading> readings_ GUARDED_BY(mutex_);
-  std::optional<TimeRange> steady_ GUARDED_BY(mutex_);  // the last result, without an unconfirmed jump
-  bool is_confirmed_ GUARDED_BY(mutex_) = false;        // Two clocks have agreed on steady_.
-  TimePoint compared_at_ GUARDED_BY(mutex_);
+  std::optional<TimeRange> steady_ GUARDED_BY(mutex_);       // the last result, without an unconfirmed jump
+  bool is_confirmed_ GUARDED_BY(mutex_) = false;             // Two clocks have agreed on steady_.
+  std::optional<TimePoint> reviewed_at_ GUARDED_BY(mutex_);  // none since the last comparison
+  TimePoint alone_since_ GUARDED_BY(mutex_);
   std::optional<TimePoint> jumped_at_ GUARDED_BY(mutex_);
   bool is_wrong_ GUARDED_BY(mutex_) = false;  // as last logged
 };

@@ -30,7 +30,12 @@ class ClusterClockTest : public testing::Test {
 TEST_F(ClusterClockTest, nothing_is_old_until_the_clock_has_been_compared_or_the_peers_stay_away) {
   clock_.review(true);
   EXPECT_EQ(clock_.earliest_ms(), 0);
-  pass(ClusterClock::kPeerPatience);
+  pass(ClusterClock::kPeerPatience);  // without a controller
+  for (Duration alone{}; alone < ClusterClock::kPeerPatience; alone += std::chrono::seconds(1)) {
+    clock_.review(true);
+    ASSERT_EQ(clock_.earliest_ms(), 0);
+    pass(std::chrono::seconds(1));
+  }
   clock_.review(true);
   expect_times(0, 0);
 }
