@@ -78,7 +78,7 @@ void TransactionalProducer::give_up(const std::string& what, int16_t error) {
 
 void TransactionalProducer::set_epoch(int64_t id, int16_t epoch) {
   if (id != id_ || epoch != epoch_) sequences_.fill(0);
-  id_ = id;
+  id_ = last_id_ = id;
   epoch_ = epoch;
 }
 
@@ -86,16 +86,23 @@ void TransactionalProducer::take_epoch() {
   protocol::InitProducerIdRequest request;
   request.transactional_id = name_;
   request.transaction_timeout_ms = kTransactionTimeoutMs;
-  client_.call(coordinator_, kInitVersion, request, kPatience,
-               [this](const Result<protocol::InitProducerIdResponse>& response) {
-                 if (!response || response->error_code != 0) {
-                   coordinator_ = kNoBroker;
-                   return again(50);
-                 }
-                 set_epoch(response->producer_id, response->producer_epoch);
-                 in_transaction_ = false;  // an earlier one has ended
-                 again(1);
-               });
+  client_.call(
+      coordinator_, kInitVersion, request, kPatience, [this](const Result<protocol::InitProducerIdResponse>& response) {
+        if (!response || response->error_code != 0) {
+          coordinator_ = kNoBroker;
+          return again(50);
+        }
+        // A power cut may remove the coordinator's newest records.
+        if (response->producer_id == last_id_ && response->producer_epoch <= epoch_ &&
+            !cluster_.scope().has_power_cuts) {
+          cluster_.world().trace.violation(
+              "a new producer fences its predecessor",
+              name_ + " gets epoch " + std::to_string(response->producer_epoch) + " after " + std::to_string(epoch_));
+        }
+        set_epoch(response->producer_id, response->producer_epoch);
+        in_transaction_ = false;  // an earlier one has ended
+        again(1);
+      });
 }
 
 void TransactionalProducer::begin() {

@@ -55,7 +55,7 @@ class TransactionalProducer {
   const Way way_;
   const std::string name_;
   BrokerId coordinator_ = kNoBroker, group_coordinator_ = kNoBroker;
-  int64_t id_ = -1;
+  int64_t id_ = -1, last_id_ = -1;  // the second stays when the producer gives up
   int16_t epoch_ = -1;
   std::array<int32_t, Ledger::kPartitions> sequences_{};
   int64_t transaction_ = 0;
