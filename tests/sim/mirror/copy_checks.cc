@@ -159,7 +159,8 @@ void CopyChecks::compare(const Pair& pair) {
     ReplicaLog copy;
     copy.read(*pair.target->node(id).find(place.first, place.second));
     const int64_t from = starts_[pair.known()];
-    std::string wrong = previous ? other_batch(*previous, copy, from) : "";
+    // A former leader may have fetched a batch before the source compacted it, and its successor afterwards.
+    std::string wrong = previous && !is_compacted(*pair.topic) ? other_batch(*previous, copy, from) : "";
     if (!wrong.empty()) {
       return cluster_.world().trace.violation("the replicas of a copy are equal",
                                               name_of(id) + ", " + to_string(place) + ": " + wrong);
