@@ -92,13 +92,16 @@ void BrokerLifecycle::on_registration(const Result<ControllerAnswer>& answer) {
 void BrokerLifecycle::beat() {
   if (state_ == State::registering || state_ == State::stopped || std::exchange(beating_, true)) return;
   sent_ = options_.clock->now();
+  const Offset metadata_offset = options_.metadata_offset();  // first, because it is -1 until a loss would be known
+  // A controller of an older release ignores the loss, so it must not unfence this broker.
+  const bool has_lost_records = options_.has_lost_records && options_.has_lost_records();
   // Times out when the next heartbeat is due: a later answer would say nothing that the next one does not.
   options_.client->call(
       metadata::BrokerHeartbeat{
           .id = options_.registration.id,
           .epoch = epoch(),
-          .metadata_offset = options_.metadata_offset(),
-          .want_fence = false,
+          .metadata_offset = metadata_offset,
+          .want_fence = has_lost_records,
           .want_shutdown = state_ == State::shutting_down,
           .may_wait = sent_ < may_wait_until_,
           .load = options_.load ? options_.load() : metadata::BrokerLoad(),
@@ -106,7 +109,7 @@ void BrokerLifecycle::beat() {
           .tells_log_ends = options_.log_ends != nullptr,
           .partition_loads =
               options_.partition_loads ? options_.partition_loads() : std::vector<metadata::PartitionLoad>(),
-          .has_lost_records = options_.has_lost_records && options_.has_lost_records(),
+          .has_lost_records = has_lost_records,
           .machine_ms = options_.cluster_clock != nullptr ? options_.cluster_clock->machine_ms() : 0},
       options_.heartbeat, [this, alive = alive_](const Result<ControllerAnswer>& answer) {
         if (*alive) on_heartbeat(answer);

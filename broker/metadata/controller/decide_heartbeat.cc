@@ -140,6 +140,7 @@ Decision<Result<BrokerHeartbeatReply>> decide(const ControllerState& state, cons
     after.searches.note(command.id, command.log_ends);
     if (std::exchange(contact.is_gone, false)) contact.was_not_gone = now;
   };
+  const bool wants_fence = command.want_fence && !command.has_lost_records;  // That is meant for older controllers.
   if (broker.fenced) {
     reply.should_shut_down = command.want_shutdown;
     if (command.has_lost_records) {
@@ -148,7 +149,7 @@ Decision<Result<BrokerHeartbeatReply>> decide(const ControllerState& state, cons
       changes.depart({broker.id}, broker.id);
       decision.records = changes.take_records();
     }
-    if (decision.records.empty() && !command.want_shutdown && !command.want_fence && reply.is_caught_up &&
+    if (decision.records.empty() && !command.want_shutdown && !wants_fence && reply.is_caught_up &&
         !accepted_loss(state.image()).is_older(broker)) {
       PartitionChanges changes(state, context);
       unfence(changes, broker.id, context.now.wall_ms);
@@ -159,7 +160,7 @@ Decision<Result<BrokerHeartbeatReply>> decide(const ControllerState& state, cons
         after.liveness.of(id).let_in = now;
       };
     }
-  } else if (command.want_fence) {
+  } else if (wants_fence) {
     PartitionChanges changes(state, context);
     reply.is_fenced = fence(changes, broker.id, context.now.wall_ms);
     reply.should_shut_down = reply.is_fenced && command.want_shutdown;

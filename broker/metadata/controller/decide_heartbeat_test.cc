@@ -131,6 +131,22 @@ TEST_F(HeartbeatTest, a_broker_that_was_said_to_be_gone_and_was_not_is_fenced_fo
   EXPECT_TRUE(cluster(BrokerGone{.id = BrokerId{1}, .epoch = cluster.epoch(1)}));
 }
 
+TEST_F(HeartbeatTest, a_broker_that_has_lost_records_is_unfenced_only_after_the_loss_is_recorded) {
+  cluster.place("t", {{0, 1}});
+  BrokerHeartbeat beat{.id = BrokerId{1}, .epoch = cluster.epoch(1), .want_fence = true};
+  ASSERT_TRUE(cluster(beat));
+  beat.id = BrokerId{0};
+  beat.epoch = cluster.epoch(0);
+  ASSERT_TRUE(cluster(beat));
+  beat.metadata_offset = cluster.image().applied;
+  beat.has_lost_records = true;
+  ASSERT_TRUE(cluster(beat));
+  EXPECT_TRUE(fenced(0));
+  ASSERT_TRUE(cluster(beat));
+  EXPECT_FALSE(fenced(0));
+  EXPECT_EQ(cluster.partition("t").leader, kNoBroker) << "broker 1 may have a longer log";
+}
+
 TEST_F(HeartbeatTest, a_broker_that_was_not_gone_gets_back_what_it_led_once_it_is_in_sync) {
   cluster.place("t", {{0, 1, 2}, {1, 0, 2}, {2, 1, 0}});
   ASSERT_TRUE(cluster(DrainLeadership{BrokerId{0}}));  // so broker 1 is not the preferred leader of all that it leads
