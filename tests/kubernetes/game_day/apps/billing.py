@@ -1,7 +1,9 @@
 """Copies the ledger exactly once into a tiered, a local and a compacted topic, with the new consumer protocol."""
 
+import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from concurrent.futures import Future
 
 from tests.kubernetes.connect_support import Json
 
@@ -20,6 +22,20 @@ LATEST = "shop.latest"
 # Transaction markers stay for a day. With the default ratio, ever more of the short segments would wait for compaction.
 COMPACTED = {"cleanup.policy": "compact", "segment.ms": 30_000, "min.cleanable.dirty.ratio": "0.05"}
 OUTPUTS = {"shop.debits": manifests.TIERED, "shop.credits": {}, LATEST: COMPACTED}
+
+
+def within_its_timeout(call: Callable[..., object], *arguments: object) -> None:
+    """librdkafka can ignore the timeout of send_offsets_to_transaction(). The manual's remedy is a restart of the application."""
+    result: Future[object] = Future()
+
+    def work() -> None:
+        try:
+            result.set_result(call(*arguments, CALL_SECONDS))
+        except Exception as error:
+            result.set_exception(error)
+
+    threading.Thread(target=work, daemon=True).start()
+    result.result(2 * CALL_SECONDS)  # Its TimeoutError is an OSError, after which the application restarts.
 
 
 class Billing(Application):
@@ -58,8 +74,8 @@ class Billing(Application):
                     writer.abort_transaction(CALL_SECONDS)
                 begin(batch)
                 offsets = {index: offset + 1 for index, offset in batch}
-                writer.send_offsets_to_transaction([TopicPartition(ledger.TOPIC, *one) for one in offsets.items()],
-                                                   reader.consumer_group_metadata(), CALL_SECONDS)
+                within_its_timeout(writer.send_offsets_to_transaction, [TopicPartition(ledger.TOPIC, *one) for one in offsets.items()],
+                                   reader.consumer_group_metadata())
                 time.sleep(0.4)  # Half of the faults and restore points then find a transaction open.
                 writer.commit_transaction(CALL_SECONDS)
                 self.commits.append((time.time(), offsets))
