@@ -71,14 +71,14 @@ GroupDecision<Unit> decide_mixed_join(const Groups& groups, const JoinCommand& c
       error != GroupErrc::none) {
     return refuse(error, command.member_id);
   }
-  auto subscription = read_subscription(command.protocols.front().metadata, *context.cluster);
-  if (!subscription) return refuse(GroupErrc::inconsistent_group_protocol, command.member_id);
   const bool is_new = command.member_id.empty();
   const std::string& id = is_new ? command.new_member_id : command.member_id;
   if (is_new && !command.instance_id && command.needs_known_id) {
     change.timers().give_id(id, now + std::chrono::milliseconds(command.session_timeout_ms), now);
     return answered(change.finish(), command.token, JoinReply{.error = GroupErrc::member_id_required, .member_id = id});
   }
+  auto subscription = read_subscription(command.protocols.front().metadata, *context.cluster);
+  if (!subscription) return refuse(GroupErrc::inconsistent_group_protocol, command.member_id);
   change.timers().given.erase(id);
 
   Profile profile{.instance_id = known != nullptr ? known->profile().instance_id : command.instance_id,

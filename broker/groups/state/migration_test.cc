@@ -98,6 +98,7 @@ TEST_F(MigrationTest, a_classic_member_joins_a_consumer_group_and_is_called_when
   beat(fresh);
   EXPECT_EQ(pulse(old), E::rebalance_in_progress);
   EXPECT_EQ(rejoin(old), "t2 t3");
+  EXPECT_EQ(now(join(JoinAs{.protocols = {{"range", ""}}, .v4 = true})).error, E::member_id_required);
   JoinAs wordy = as;
   wordy.protocols.resize(101);
   as.type = "connect";
