@@ -65,6 +65,11 @@ def results_of(tests, class_path, is_kafka):
     return [line.split("\t") for file in WORK.glob("*/results.tsv") for line in file.read_text().splitlines()]
 
 
+def known_failures():
+    """Maps each pattern of known.txt to whether its tests always fail."""
+    return {line.split()[0]: not line.endswith("?") for line in (HERE / "known.txt").read_text().splitlines() if line.startswith("  ")}
+
+
 def main():
     parser = argparse.ArgumentParser(usage=__doc__)
     parser.add_argument("--kafka", action="store_true")
@@ -75,11 +80,11 @@ def main():
     run("javac", "-proc:none", "-cp", libraries, "-d", WORK / "classes", *HERE.glob("*.java"), timeout=600)
     tests = select(list(test_classes(pathlib.Path(libraries).parent)), arguments.names)
     results = results_of(tests, f"{WORK}/classes:{libraries}", arguments.kafka)
-    known = [] if arguments.kafka else [line.strip() for line in (HERE / "known.txt").read_text().splitlines() if line.startswith("  ")]
+    known = {} if arguments.kafka else known_failures()
     failed = {name.rpartition(".")[2]: reason for name, outcome, _, reason in results if outcome == "FAILED"}
     wrong = [f"{name} fails: {reason[:600]}" for name, reason in sorted(failed.items()) if not any(fnmatch.fnmatchcase(name, one) for one in known)]
     if not arguments.names:
-        wrong += [f"{one} is in known.txt, but does not fail" for one in known if not fnmatch.filter(failed, one)]
+        wrong += [f"{one} is in known.txt, but does not fail" for one, is_certain in known.items() if is_certain and not fnmatch.filter(failed, one)]
     for reason, count in collections.Counter(reason for _, outcome, _, reason in results if outcome == "ABORTED").most_common():
         print(f"{count} do not apply: {reason}")
     print(*wrong, dict(collections.Counter(outcome for _, outcome, _, _ in results)), f"The logs are in {WORK}.", sep="\n")
