@@ -101,8 +101,8 @@ TEST_F(BalancerTest, nothing_moves_on_bad_data_and_the_report_says_why) {
       {"broker 1 has reported an impossible load",
        [](BrokerHeartbeat& beat) { beat.partition_loads.at(0).read_bytes = UINT64_MAX; }}};
   for (const auto& [words, spoil] : cases) {
-    falsify_ = [&spoil = spoil](BrokerHeartbeat& beat) {
-      if (beat.id == BrokerId{1}) spoil(beat);
+    falsify_ = [&change = spoil](BrokerHeartbeat& beat) {
+      if (beat.id == BrokerId{1}) change(beat);
     };
     EXPECT_EQ(run(seconds(400)), 0) << words;
     EXPECT_EQ(status().phase, BalancerPhase::suspended);
