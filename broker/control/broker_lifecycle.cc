@@ -157,7 +157,7 @@ void BrokerLifecycle::on_heartbeat(const Result<ControllerAnswer>& answer) {
 // The time in a late answer is behind.
 void BrokerLifecycle::set_clock(const std::optional<TimeRange>& answer, TimePoint now) {
   if (options_.cluster_clock == nullptr) return;
-  if (!answer) return options_.cluster_clock->review(options_.has_peers());
+  if (!answer) return options_.cluster_clock->review(options_.has_peers(), options_.heartbeat);
   if (now - sent_ < ClusterClock::kTolerance / 2) options_.cluster_clock->follow(*answer);
 }
 

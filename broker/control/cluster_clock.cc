@@ -68,10 +68,10 @@ void ClusterClock::agree(const TimeRange& offsets) {
   publish(offsets);
 }
 
-void ClusterClock::review(bool has_peers) {
+void ClusterClock::review(bool has_peers, Duration interval) {
   const MutexLock lock(mutex_);
   // While there was no controller, the peers could not send their clocks.
-  if (!reviewed_at_ || now() - *reviewed_at_ > kReadingLife) alone_since_ = now();
+  if (!reviewed_at_ || now() - *reviewed_at_ > interval + kReadingLife) alone_since_ = now();
   reviewed_at_ = now();
   if (has_peers && now() - alone_since_ < kPeerPatience) return;
   const int64_t own = machine_ms() - monotonic_ms();

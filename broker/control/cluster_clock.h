@@ -33,7 +33,8 @@ class ClusterClock final : public Clock {
   // On the controller: takes the reading of another broker's machine, and returns the answer for that broker.
   TimeRange compare(BrokerId broker, Timestamp reading) EXCLUDES(mutex_);
   void follow(const TimeRange& answer) EXCLUDES(mutex_);
-  void review(bool has_peers) EXCLUDES(mutex_);  // Call it regularly while no such answer arrives.
+  // Call it after each `interval` while no such answer arrives.
+  void review(bool has_peers, Duration interval = {}) EXCLUDES(mutex_);
 
  private:
   static constexpr int64_t kUnknown = INT64_MIN;

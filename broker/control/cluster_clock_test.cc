@@ -40,6 +40,15 @@ TEST_F(ClusterClockTest, nothing_is_old_until_the_clock_has_been_compared_or_the
   expect_times(0, 0);
 }
 
+TEST_F(ClusterClockTest, the_wait_for_peers_ends_even_if_heartbeats_are_rare) {
+  constexpr Duration kInterval = 3 * ClusterClock::kReadingLife;
+  for (Duration alone{}; alone <= ClusterClock::kPeerPatience; alone += kInterval) {
+    clock_.review(true, kInterval);
+    pass(kInterval);
+  }
+  expect_times(0, 0);
+}
+
 TEST_F(ClusterClockTest, two_right_clocks_outvote_the_controllers) {
   for (const Timestamp error : {kDay, -kDay}) {
     machine_.set_wall_ms(truth() + error);
