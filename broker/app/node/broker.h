@@ -68,6 +68,7 @@ class Broker final : public control::BrokerLifecycleEvents {
   bool is_fenced() const { return is_fenced_; }
   bool is_isolated() const { return is_isolated_; }
   bool has_hung_disk() const { return has_hung_disk_; }
+  bool has_unreported_loss() const { return !was_unfenced_ && replicas.partitions->has_lost_records(); }
   Timestamp isolated_since_ms() const { return isolated_since_ms_; }
   std::string waits_for() const EXCLUDES(mutex_);  // why the broker does not serve yet
 
@@ -87,7 +88,6 @@ class Broker final : public control::BrokerLifecycleEvents {
   Result<raft::NodeOptions> raft_options(std::function<void(BrokerId)> on_other_log);
   metadata::RegisterBroker registration(uint16_t rpc_port) const;
   void wait_for(std::string what) EXCLUDES(mutex_);
-  bool has_unreported_loss() const { return !was_unfenced_ && replicas.partitions->has_lost_records(); }
   void on_registered(int64_t epoch) override;
   void on_not_registered(const Error& why) override;
   void on_state(bool fenced, bool isolated) override;
@@ -121,6 +121,7 @@ class Broker final : public control::BrokerLifecycleEvents {
   bool has_served_ = false;     // events_.on_serving was called; used on the control loop
   std::atomic<bool> is_serving_{false}, is_stopping_{false}, was_registered_{false}, is_refused_{false};
   std::atomic<bool> is_fenced_{true}, is_isolated_{true}, was_unfenced_{false}, has_hung_disk_{false};
+  std::atomic<uint64_t> disk_hangs_{0};  // They count as failed writes for a controller of an older release.
   std::atomic<Timestamp> isolated_since_ms_;
   mutable Mutex mutex_;
   std::string waits_for_ GUARDED_BY(mutex_) = "starts";

@@ -217,6 +217,7 @@ void Broker::watch_disk() {
   const bool hangs = disk.probe->waiting_time() >= timeout;
   if (has_hung_disk_.exchange(hangs) != hangs) {
     if (hangs) {
+      ++disk_hangs_;
       kLog.error("the disk hangs; handing over what other brokers can serve", {{"waited_ms", timeout.count()}});
     } else {
       kLog.info("the disk completes writes again");

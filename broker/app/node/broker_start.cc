@@ -295,7 +295,7 @@ void Broker::join(uint16_t rpc_port, std::function<metadata::BrokerLoad()> measu
           .failed_writes =
               [this] {
                 return disk.metrics.append_failures.value() + disk.metrics.flush_failures.value() +
-                       disk.probe->failures();
+                       disk.probe->failures() + disk_hangs_;
               },
           .load = std::move(load),
           .log_ends =

@@ -54,6 +54,7 @@ std::string BrokerStatus::not_ready() const {
            " partitions refuse writes until a controller is reachable, because in-sync replicas do not follow this "
            "broker";
   }
+  if (broker_.has_unreported_loss()) return "the disk has lost records; restart the broker if this state lasts";
   return broker_.is_fenced() ? "the controller has not unfenced this broker yet" : "";
 }
 
