@@ -221,7 +221,8 @@ Result<bool> Partition::correct(LeaderEpoch epoch, const Correction::Entry& answ
       const Status cut = cut_log(to, needs_checkpoints);
       if (cut) return needs_checkpoints;
       if (!is_damage(cut.error()) || log_->is_offline()) return cut.error();
-      note_damage(to, cut.error(), after);  // the replica drops these records, and some before them
+      // The replica drops these records, and some before them, even if it can read them again.
+      note_damage(to, Error{Errc::corrupt, cut.error().context}, after);
       return Error{Errc::io, "corrupt records: " + cut.error().context};
     }
     const Status over = log_->start_over(answer.leader_log_start);
