@@ -22,7 +22,8 @@ struct IsrChange {
   int32_t partition_epoch = 0;  // the partition epoch that the change applies to
   std::vector<Member> isr;      // the complete new set
   // Replicas outside the new set that have lost records or will drop some. The controller must not elect them on the
-  // strength of their logs. If the list has the leader itself, another member becomes leader.
+  // strength of their logs. If the list has the leader itself, another member becomes leader. An eligible
+  // follower gives up its eligibility with a list of only itself and an empty `isr`.
   std::vector<BrokerId> damaged{};
   // Keeps the set and only gives the partition a new epoch, so that an earlier attempt that is still in transit fails.
   // The outcome is `stale` on success. A controller of an older release answers `committed` and does nothing.

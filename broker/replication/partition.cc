@@ -46,6 +46,7 @@ Partition::Partition(PartitionOptions options, std::unique_ptr<storage::Log> ope
   high_watermark_ = std::min(std::max(options.high_watermark, log_->local_start()), log_->log_end());
   if (options.high_watermark == Offset{0} && log_->log_start() != log_->log_end()) copy_.lose_track();
   if (const std::optional<Offset> damaged_at = log_->damaged_at()) damage_.note(*log_, *damaged_at);
+  if (options.damaged_at) damage_.note(*log_, std::max(*options.damaged_at, log_->local_start()));
   kept_start_ = log_->log_start();
 }
 

@@ -35,7 +35,8 @@ struct AlterPartition {
     LeaderEpoch leader_epoch;
     int32_t partition_epoch = 0;  // the epoch of the state that the change is based on
     std::vector<Member> isr;      // the new set
-    // Neither in `isr` nor eligible afterwards: they will drop records that others have.
+    // Neither in `isr` nor eligible afterwards: they will drop records that others have. An eligible follower may send
+    // a list of only itself with an empty `isr`, which leaves the in-sync set as it is.
     std::vector<BrokerId> damaged{};
     // Changes only the partition epoch, so that earlier requests still in transit fail.
     bool renews = false;

@@ -15,6 +15,12 @@ Error too_many() {
                "one request can change at most " + std::to_string(kPartitionsPerCommandMax) + " partitions"};
 }
 
+// Whether a follower gives up its eligibility, because it cannot read its log. The leader has all committed records.
+bool is_withdrawal(const AlterPartition& command, const AlterPartition::Item& item, const PartitionImage& now) {
+  return now.leader != kNoBroker && holds(now.elr, command.leader) && !item.renews && item.isr.empty() &&
+         item.damaged == std::vector{command.leader};
+}
+
 // Checks that the change comes from the partition's leader and applies to the current state.
 Status check_origin(const AlterPartition& command, const AlterPartition::Item& item, const std::string& words,
                     const PartitionImage& now) {
@@ -24,7 +30,7 @@ Status check_origin(const AlterPartition& command, const AlterPartition::Item& i
   if (item.leader_epoch < now.leader_epoch) {
     return Error{Errc::fenced_leader_epoch, words + " is at leader epoch " + std::to_string(now.leader_epoch.value())};
   }
-  if (command.leader != now.leader) {
+  if (command.leader != now.leader && !is_withdrawal(command, item, now)) {
     return Error{Errc::invalid_argument, words + " is not led by broker " + std::to_string(command.leader.value())};
   }
   if (item.partition_epoch < now.partition_epoch) {
@@ -85,7 +91,8 @@ AlteredPartition alter(PartitionChanges& changes, const ClusterImage& image, con
   const PartitionImage& now = topic->partitions[static_cast<size_t>(item.partition.value())];
   answer.state = now;
   answer.outcome = check_origin(command, item, words, now);
-  if (answer.outcome && !item.renews) answer.outcome = check_members(image, command, item, words, now);
+  const bool withdraws = is_withdrawal(command, item, now);
+  if (answer.outcome && !item.renews && !withdraws) answer.outcome = check_members(image, command, item, words, now);
   if (!answer.outcome) return answer;
   if (changes.changed(*topic, item.partition)) {
     answer.outcome = Error{Errc::invalid_update_version, words + " appears more than once in the request"};
@@ -97,7 +104,7 @@ AlteredPartition alter(PartitionChanges& changes, const ClusterImage& image, con
     answer.outcome = Error{Errc::invalid_update_version, words + " has a new partition epoch"};
   } else {
     PartitionImage wanted = now;
-    wanted.isr.clear();
+    if (!withdraws) wanted.isr.clear();
     for (const AlterPartition::Member& member : item.isr) {
       wanted.isr.push_back(member.id);
       wanted.last_known_elr = without(wanted.last_known_elr.get(), member.id);

@@ -127,6 +127,23 @@ TEST_F(PartitionsTest, who_drops_damaged_records_is_neither_in_sync_nor_eligible
   EXPECT_TRUE(cluster.partition("t").elr.empty()) << "found when it was out of sync already";
 }
 
+TEST_F(PartitionsTest, a_follower_may_give_up_its_own_eligibility_and_change_nothing_else) {
+  ASSERT_TRUE(cluster.set_isr("t", {0}));
+  const auto withdraw = [&](int32_t sender, int32_t replica) {
+    AlterPartition command = cluster.isr_change("t", {});
+    command.leader = BrokerId{sender};
+    command.epoch = cluster.epoch(sender);
+    command.partitions.front().damaged = brokers({replica});
+    return cluster(command)->partitions.front().outcome;
+  };
+  EXPECT_FALSE(withdraw(1, 2));
+  EXPECT_FALSE(withdraw(0, 0));
+  EXPECT_TRUE(withdraw(1, 1));
+  EXPECT_EQ(cluster.partition("t").leader, BrokerId{0});
+  EXPECT_EQ(cluster.partition("t").isr, brokers({0}));
+  EXPECT_EQ(cluster.partition("t").elr, brokers({2}));
+}
+
 TEST_F(PartitionsTest, a_request_changes_many_partitions_each_on_its_own) {
   for (const char* topic : {"a", "b"}) {
     NewTopic made{.name = topic, .assignments = {}};

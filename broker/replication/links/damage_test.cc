@@ -26,11 +26,31 @@ class DamageTest : public ReplicationClusterTest {
     damage_first_record(a_);
     c_.start();
   }
+  // B has a bad sector in the middle of a large record, and cannot open its log.
+  void restart_b_with_a_bad_sector(bool is_eligible) {
+    create({kA, kB});
+    for (const std::string& value : written_) append(a_, {value});
+    ASSERT_TRUE(run_until([&] { return is_level(b_); }));
+    b_.stop_cleanly();
+    controller_.fence(kB);
+    if (is_eligible) controller_.make_eligible(kB);
+    b_.fs().fail_reads_at("/data/t-0/00000000000000000000.log", 8'200);  // just behind the last header
+    b_.start();
+    ASSERT_EQ(b_.find("t"), nullptr);
+  }
+  void retry_for(seconds time) {
+    for (; time > seconds(0); --time) {
+      controller_.resend();
+      run(seconds(1));
+    }
+  }
   bool is_member(BrokerId broker) {
     const std::vector<BrokerId>& isr = state().isr;
     return std::find(isr.begin(), isr.end(), broker) != isr.end();
   }
   bool all_are_level() { return state().isr.size() == 3 && is_level(b_) && is_level(c_); }
+
+  const Values written_{std::string(8'000, 'a'), std::string(12'000, 'b')};
 };
 
 TEST_F(DamageTest, a_damaged_leader_that_nobody_can_follow_keeps_its_partition_and_disturbs_no_other) {
@@ -145,6 +165,25 @@ TEST_F(DamageTest, a_leader_with_corrupt_records_counts_its_partition_as_unreada
   damage_first_record(a_);
   EXPECT_EQ(fetch(a_, 0).error().code, Errc::corrupt);
   EXPECT_TRUE(steps_.run_until([&] { return a_.manager().unreadable().led == 1; }, seconds(2)));
+}
+
+TEST_F(DamageTest, a_replica_with_a_bad_sector_is_repaired_before_it_is_in_sync_again) {
+  restart_b_with_a_bad_sector(false);
+  retry_for(seconds(30));
+  ASSERT_TRUE(is_member(kB));
+  a_.crash();
+  controller_.fence(kA);
+  run(seconds(1));
+  EXPECT_TRUE(read(b_) == written_);
+}
+
+TEST_F(DamageTest, an_eligible_replica_with_a_lasting_bad_sector_gives_up_its_eligibility_and_is_repaired) {
+  restart_b_with_a_bad_sector(true);
+  retry_for(seconds(15));
+  EXPECT_FALSE(state().elr.empty()) << "the error may be transient";
+  retry_for(seconds(15));
+  ASSERT_TRUE(state().elr.empty() && is_member(kB));
+  EXPECT_TRUE(read(b_) == written_);
 }
 
 TEST_F(DamageTest, a_leader_without_its_log_does_not_hand_over_to_a_replica_without_one) {

@@ -149,14 +149,22 @@ void IsrKeeper::hand_over_to(IsrChange::Member follower, const Subscribe::Entry&
     const metadata::PartitionImage& state = found->second.state;
     const bool has_all = metadata::holds(state.isr, follower.broker) ||
                          (state.isr.size() == 1 && metadata::holds(state.elr.get(), follower.broker));
-    if (!has_all || state.leader_epoch != change.leader_epoch || !handing_over_.insert(place).second) return;
+    if (!has_all || state.leader_epoch != change.leader_epoch) return;
     change.partition_epoch = state.partition_epoch;
     change.damaged = {state.leader};
     for (const BrokerId member : state.isr) {
       if (member != state.leader && member != follower.broker) change.isr.push_back({.broker = member});
     }
   }
-  // After a failure, the follower's next subscription tries again.
+  propose_once(std::move(change));  // After a failure, the follower's next subscription tries again.
+}
+
+void IsrKeeper::propose_once(IsrChange change) {
+  const Place place(change.topic_id, change.partition);
+  {
+    const MutexLock lock(mutex_);
+    if (broker_epoch_.load(std::memory_order_relaxed) < 0 || !handing_over_.insert(place).second) return;
+  }
   options_.changes->propose(std::move(change), [this, handle = loop_handle_, place](IsrOutcome) {
     handle->post([this, handle, place] {
       if (!handle->is_open()) return;

@@ -51,6 +51,8 @@ class IsrKeeper final : public IsrWatch {
   // Call it when a follower, which has therefore opened its log, subscribes to a partition that is not open here. If
   // this broker leads the partition, and the follower has all acknowledged records, another replica becomes the leader.
   void hand_over_to(IsrChange::Member follower, const Subscribe::Entry& subscription);
+  // Proposes a change of a partition that is not open here, unless an earlier proposal has no answer yet.
+  void propose_once(IsrChange change);
   // The epoch of this broker's registration. The keeper proposes nothing before it is set.
   void set_broker_epoch(int64_t epoch) { broker_epoch_.store(epoch, std::memory_order_relaxed); }
   const std::atomic<int64_t>& broker_epoch() const { return broker_epoch_; }

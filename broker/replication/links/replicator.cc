@@ -98,6 +98,8 @@ void Replicator::apply(metadata::ImagePointer image) {
   before = image;
   state_->options.isr_keeper->apply(image);
   state_->options.isr_keeper->set_unopened(state_->options.partitions->unopened_leaders());
+  for (IsrChange& change : state_->options.partitions->withdrawals())
+    state_->options.isr_keeper->propose_once(std::move(change));
   state_->follower_links.apply(std::move(image));
 }
 

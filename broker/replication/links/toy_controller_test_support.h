@@ -75,6 +75,15 @@ class ToyController {
     publish();
   }
 
+  void make_eligible(BrokerId broker) {
+    change_all([&](const std::string&, PartitionIndex, metadata::PartitionImage& state) {
+      state.elr = std::vector{broker};
+      return true;
+    });
+    publish();
+  }
+  void resend() { publish(); }  // A broker then tries again to open its logs.
+
   // Sets where a broker's images go; null: images are dropped until it is set again. Sends the newest image at once.
   void set_sink(BrokerId broker, Sink sink) {
     sinks_[broker] = std::move(sink);
@@ -114,7 +123,8 @@ class ToyController {
     const metadata::TopicImage* topic = image().find_topic(change.topic_id);
     if (topic == nullptr) return IsrOutcome::stale;
     metadata::PartitionImage state = topic->partitions[static_cast<size_t>(change.partition.value())];
-    if (state.leader != from || state.leader_epoch != change.leader_epoch ||
+    const bool withdraws = change.isr.empty() && change.damaged == std::vector{from};
+    if ((state.leader != from && !withdraws) || state.leader_epoch != change.leader_epoch ||
         state.partition_epoch != change.partition_epoch) {
       return IsrOutcome::stale;
     }
@@ -125,8 +135,12 @@ class ToyController {
       if (!is_known || !alive(member.broker)) return IsrOutcome::refused;
       isr.push_back(member.broker);
     }
-    state.isr = isr;
-    if (std::find(isr.begin(), isr.end(), state.leader) == isr.end()) lead(state, isr.front());
+    if (withdraws) {
+      state.elr = {};
+    } else {
+      state.isr = isr;
+      if (std::find(isr.begin(), isr.end(), state.leader) == isr.end()) lead(state, isr.front());
+    }
     ++state.partition_epoch;
     apply(metadata::PartitionChangeRecord{.topic = topic->id, .index = change.partition, .state = state});
     publish();

@@ -5,6 +5,7 @@
 
 #include "broker/metadata/image/features.h"
 #include "broker/metadata/image/recovery.h"
+#include "broker/metadata/state/partition_rules.h"
 #include "broker/replication/logger.h"
 #include "broker/replication/manager/partition_manager_state.h"
 #include "broker/replication/partition_config.h"
@@ -47,6 +48,21 @@ std::vector<UnopenedLeader> PartitionManager::unopened_leaders() const {
                        opening.give_up_at.value_or(TimePoint())});
   }
   return leaders;
+}
+
+std::vector<IsrChange> PartitionManager::withdrawals() const {
+  const BrokerId self = state_->options.config.self;
+  std::vector<IsrChange> changes;
+  for (const auto& [id, opening] : state_->missing) {
+    if (!opening.needs_repair || !metadata::holds(opening.state.elr, self)) continue;
+    changes.push_back({.topic_id = opening.topic_id,
+                       .partition = id.partition,
+                       .leader_epoch = opening.state.leader_epoch,
+                       .partition_epoch = opening.state.partition_epoch,
+                       .isr = {},
+                       .damaged = {self}});
+  }
+  return changes;
 }
 
 UnreadableReplicas PartitionManager::unreadable() const {

@@ -16,6 +16,7 @@
 #include "broker/metadata/image/cluster_image.h"
 #include "broker/metadata/image/gone_replicas.h"
 #include "broker/metadata/image/log_end.h"
+#include "broker/replication/isr_changes.h"
 #include "broker/replication/partition.h"
 #include "broker/storage/disk/log_dir.h"
 #include "broker/storage/storage_metrics.h"
@@ -78,7 +79,9 @@ class PartitionManager {
   // logs that, leaves the partition out of find() and tries again at the next call.
   void apply(metadata::ImagePointer image);
   std::vector<UnopenedLeader> unopened_leaders() const;  // only on the thread that calls apply()
-  UnreadableReplicas unreadable() const;                 // any thread; takes no lock, and may be a second old
+  // On the same thread: the requests with which this broker leaves the eligible replicas, so that logs can be repaired.
+  std::vector<IsrChange> withdrawals() const;
+  UnreadableReplicas unreadable() const;  // any thread; takes no lock, and may be a second old
 
   // Whether open() has disproved LogDir::has_everything(). The controller must learn that before this broker leads.
   bool has_lost_records() const;

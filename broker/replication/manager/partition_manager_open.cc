@@ -5,10 +5,12 @@
 #include <utility>
 
 #include "broker/metadata/image/tiers.h"
+#include "broker/metadata/state/partition_rules.h"
 #include "broker/replication/logger.h"
 #include "broker/replication/manager/partition_manager_state.h"
 #include "broker/replication/partition_config.h"
 #include "broker/storage/disk/bad_blocks.h"
+#include "broker/storage/segment/segment_file.h"
 #include "broker/storage/storage_config.h"
 
 namespace millrace::replication {
@@ -191,13 +193,11 @@ std::vector<Opening> PartitionManager::State::open_or_vacate(std::vector<Opening
 // Invariant: the error has lasted, another broker leads, and no election counts on this replica.
 bool PartitionManager::State::clear_unreadable(Opening& opening, const Error& error) {
   const metadata::PartitionImage& state = opening.state;
-  const auto has_self = [&](const std::vector<BrokerId>& ids) {
-    return std::ranges::count(ids, options.config.self) != 0;
-  };
   const std::chrono::milliseconds patience(config_int(*options.config.static_values, storage::kDiskTimeoutMs));
-  if (error.code != Errc::io || !opening.give_up_at || options.clock->now() < *opening.give_up_at + patience)
-    return false;
-  if (state.leader == kNoBroker || has_self(state.isr) || has_self(state.elr.get())) return false;
+  opening.needs_repair = error.code == Errc::io && opening.give_up_at &&
+                         options.clock->now() >= *opening.give_up_at + patience && state.leader != kNoBroker &&
+                         !metadata::holds(state.isr, options.config.self);
+  if (!opening.needs_repair || metadata::holds(state.elr, options.config.self)) return false;
   const std::string directory = path_of(opening.id);
   for (const io::DirectoryEntry& entry : options.fs->list(directory).value_or(std::vector<io::DirectoryEntry>())) {
     const std::string path = io::join_path(directory, entry.name);
@@ -206,7 +206,10 @@ bool PartitionManager::State::clear_unreadable(Opening& opening, const Error& er
     if (bytes == 0) continue;
     kLog.error("replaced unreadable blocks with zeros; the leader sends their records again",
                {{"file", path}, {"bytes", bytes}});
-    opening.is_trusted = false;
+    opening.is_trusted = opening.clean = false;
+    // Recovery does not verify the records of older segments.
+    if (const std::optional<Offset> base = storage::parse_segment_name(entry.name, storage::kLogSuffix))
+      opening.damaged_at = std::min(*base, opening.damaged_at.value_or(*base));
     return true;
   }
   return false;
@@ -220,6 +223,7 @@ Status PartitionManager::State::vacate(Opening& opening) {
 
 void PartitionManager::State::start_over(Opening& opening) {
   opening.recovery_point = opening.log_start = opening.cleaned_to = opening.high_watermark = Offset{0};
+  opening.damaged_at.reset();
   outdated.insert(opening.id);
 }
 
@@ -322,7 +326,8 @@ Result<std::shared_ptr<Partition>> PartitionManager::State::open_one(const Openi
                                                                 .tail_budget = &tail_budget,
                                                                 .has_seen_damage = &has_seen_failure,
                                                                 .high_watermark = opening.high_watermark,
-                                                                .lost_epoch = opening.lost_epoch},
+                                                                .lost_epoch = opening.lost_epoch,
+                                                                .damaged_at = opening.damaged_at},
                                                std::move(*log));
   give_remote_log(*partition, opening.config.log.tier.id);
   partition->set_state(opening.state);
