@@ -73,7 +73,7 @@ void ClusterClock::review(bool has_peers, Duration interval) {
   // While there was no controller, the peers could not send their clocks.
   if (!reviewed_at_ || now() - *reviewed_at_ > interval + kReadingLife) alone_since_ = now();
   reviewed_at_ = now();
-  if (has_peers && now() - alone_since_ < kPeerPatience) return;
+  if (has_peers && now() - alone_since_ < std::max(kPeerPatience, 2 * interval)) return;
   const int64_t own = machine_ms() - monotonic_ms();
   const bool has_jumped = steady_ && !(are_close(own, steady_->earliest) && are_close(own, steady_->latest));
   if (has_jumped && !jumped_at_) jumped_at_ = now();
