@@ -215,9 +215,9 @@ void Broker::watch_disk() {
   if (is_stopping_) return;
   const std::chrono::milliseconds timeout(config_int(config_.values, storage::kDiskTimeoutMs));
   const bool hangs = disk.probe->waiting_time() >= timeout;
+  if (hangs) ++disk_hangs_;
   if (has_hung_disk_.exchange(hangs) != hangs) {
     if (hangs) {
-      ++disk_hangs_;
       kLog.error("the disk hangs; handing over what other brokers can serve", {{"waited_ms", timeout.count()}});
     } else {
       kLog.info("the disk completes writes again");
