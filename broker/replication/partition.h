@@ -215,6 +215,7 @@ class Partition final : public storage::Flushable,
   std::unique_ptr<LeaderState> leader_ GUARDED_BY(mutex_);      // set while it leads replicas on other brokers
   std::shared_ptr<FollowerSlot> slot_ GUARDED_BY(mutex_);       // set while a link follows the leader
   std::optional<TimePoint> unserved_since_ GUARDED_BY(mutex_);  // as a follower; unset while a leader serves it
+  int failed_cuts_ GUARDED_BY(mutex_) = 0;                      // truncations in a row
   Offset kept_start_ GUARDED_BY(mutex_), told_replicated_to_ GUARDED_BY(mutex_);  // the first: as the checkpoint has it
   LogDamage damage_ GUARDED_BY(mutex_);
   LogCopy copy_ GUARDED_BY(mutex_);

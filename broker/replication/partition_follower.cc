@@ -161,6 +161,7 @@ Status Partition::learn_locked(Offset high_watermark, Offset log_start, std::vec
 Status Partition::cut_log(Offset to, bool& needs_checkpoints) {
   const Offset flushed = log_->flushed_offset(), cleaned = log_->cleaned_to(), committed = high_watermark_;
   Status cut = log_->truncate_to(to);
+  if (cut) failed_cuts_ = 0;
   if (cut || is_shortage(cut.error().code)) {  // a shortage may have stopped it half way
     high_watermark_ = std::min(high_watermark_, log_->log_end());
     marks_.clear();
@@ -221,8 +222,10 @@ Result<bool> Partition::correct(LeaderEpoch epoch, const Correction::Entry& answ
       const Status cut = cut_log(to, needs_checkpoints);
       if (cut) return needs_checkpoints;
       if (!is_damage(cut.error()) || log_->is_offline()) return cut.error();
-      // The replica drops these records, and some before them, even if it can read them again.
-      note_damage(to, Error{Errc::corrupt, cut.error().context}, after);
+      // The replica drops these records, and some before them. After repeated failures, it does so even if it can read
+      // them.
+      constexpr int kCutAttempts = 3;
+      note_damage(to, ++failed_cuts_ < kCutAttempts ? cut.error() : Error{Errc::corrupt, cut.error().context}, after);
       return Error{Errc::io, "corrupt records: " + cut.error().context};
     }
     const Status over = log_->start_over(answer.leader_log_start);
