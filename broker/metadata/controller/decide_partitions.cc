@@ -15,7 +15,7 @@ Error too_many() {
                "one request can change at most " + std::to_string(kPartitionsPerCommandMax) + " partitions"};
 }
 
-// Whether a follower gives up its eligibility, because it cannot read its log. The leader has all committed records.
+// Whether a follower gives up its eligibility, because it cannot read its log.
 bool is_withdrawal(const AlterPartition& command, const AlterPartition::Item& item, const PartitionImage& now) {
   return now.leader != kNoBroker && holds(now.elr, command.leader) && !item.renews && item.isr.empty() &&
          item.damaged == std::vector{command.leader};
@@ -75,8 +75,16 @@ Status check_members(const ClusterImage& image, const AlterPartition& command, c
   return ok();
 }
 
-AlteredPartition alter(PartitionChanges& changes, const ClusterImage& image, const AlterPartition& command,
+// An eligible replica is needed while the leader may be unable to read its own records.
+Status check_leader_is_intact(const ControllerState& state, const std::string& words, BrokerId leader) {
+  const Liveness::Contact* contact = state.liveness.find(leader);
+  if (contact != nullptr && contact->load.unreadable_leaders == 0 && !contact->load.has_hung_disk) return ok();
+  return Error{Errc::invalid_argument, words + ": its leader may have unreadable records"};
+}
+
+AlteredPartition alter(PartitionChanges& changes, const ControllerState& state, const AlterPartition& command,
                        const AlterPartition::Item& item) {
+  const ClusterImage& image = state.image();
   AlteredPartition answer{.topic = item.topic, .partition = item.partition, .outcome = ok(), .state = {}};
   const TopicImage* topic = image.find_topic(item.topic);
   if (topic == nullptr) {
@@ -92,6 +100,7 @@ AlteredPartition alter(PartitionChanges& changes, const ClusterImage& image, con
   answer.state = now;
   answer.outcome = check_origin(command, item, words, now);
   const bool withdraws = is_withdrawal(command, item, now);
+  if (answer.outcome && withdraws) answer.outcome = check_leader_is_intact(state, words, now.leader);
   if (answer.outcome && !item.renews && !withdraws) answer.outcome = check_members(image, command, item, words, now);
   if (!answer.outcome) return answer;
   if (changes.changed(*topic, item.partition)) {
@@ -182,7 +191,7 @@ Decision<Result<AlterPartitionReply>> decide(const ControllerState& state, const
   }
   PartitionChanges changes(state, context);
   for (const AlterPartition::Item& item : command.partitions) {
-    decision.reply->partitions.push_back(alter(changes, state.image(), command, item));
+    decision.reply->partitions.push_back(alter(changes, state, command, item));
   }
   decision.records = changes.take_records();
   return decision;

@@ -138,7 +138,13 @@ TEST_F(PartitionsTest, a_follower_may_give_up_its_own_eligibility_and_change_not
   };
   EXPECT_FALSE(withdraw(1, 2));
   EXPECT_FALSE(withdraw(0, 0));
-  EXPECT_TRUE(withdraw(1, 1));
+  for (const int32_t unreadable : {1, 0}) {
+    ASSERT_TRUE(cluster(BrokerHeartbeat{.id = BrokerId{0},
+                                        .epoch = cluster.epoch(0),
+                                        .metadata_offset = cluster.image().applied,
+                                        .load = {.unreadable_leaders = unreadable}}));
+    EXPECT_EQ(static_cast<bool>(withdraw(1, 1)), unreadable == 0);
+  }
   EXPECT_EQ(cluster.partition("t").leader, BrokerId{0});
   EXPECT_EQ(cluster.partition("t").isr, brokers({0}));
   EXPECT_EQ(cluster.partition("t").elr, brokers({2}));

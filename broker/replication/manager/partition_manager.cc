@@ -54,7 +54,7 @@ std::vector<IsrChange> PartitionManager::withdrawals() const {
   const BrokerId self = state_->options.config.self;
   std::vector<IsrChange> changes;
   for (const auto& [id, opening] : state_->missing) {
-    if (!opening.needs_repair || !metadata::holds(opening.state.elr, self)) continue;
+    if (!opening.withdraws || !metadata::holds(opening.state.elr, self)) continue;
     changes.push_back({.topic_id = opening.topic_id,
                        .partition = id.partition,
                        .leader_epoch = opening.state.leader_epoch,

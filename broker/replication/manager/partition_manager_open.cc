@@ -194,22 +194,27 @@ std::vector<Opening> PartitionManager::State::open_or_vacate(std::vector<Opening
 bool PartitionManager::State::clear_unreadable(Opening& opening, const Error& error) {
   const metadata::PartitionImage& state = opening.state;
   const std::chrono::milliseconds patience(config_int(*options.config.static_values, storage::kDiskTimeoutMs));
-  opening.needs_repair = error.code == Errc::io && opening.give_up_at &&
-                         options.clock->now() >= *opening.give_up_at + patience && state.leader != kNoBroker &&
-                         !metadata::holds(state.isr, options.config.self);
-  if (!opening.needs_repair || metadata::holds(state.elr, options.config.self)) return false;
+  const TimePoint now = options.clock->now();
+  opening.withdraws = false;
+  opening.unreadable_since =
+      error.code == Errc::io ? std::optional(opening.unreadable_since.value_or(now)) : std::nullopt;
+  if (now < opening.unreadable_since.value_or(now) + patience) return false;
+  if (state.leader == kNoBroker || metadata::holds(state.isr, options.config.self)) return false;
   const std::string directory = path_of(opening.id);
   for (const io::DirectoryEntry& entry : options.fs->list(directory).value_or(std::vector<io::DirectoryEntry>())) {
     const std::string path = io::join_path(directory, entry.name);
     if (entry.name == "partition.metadata" || error.context.find(path) == std::string::npos) continue;
-    const uint64_t bytes = storage::clear_bad_blocks(*options.fs, path).value_or(0);
-    if (bytes == 0) continue;
-    kLog.error("replaced unreadable blocks with zeros; the leader sends their records again",
-               {{"file", path}, {"bytes", bytes}});
+    const std::vector<uint64_t> bad = storage::find_bad_blocks(*options.fs, path).value_or(std::vector<uint64_t>());
+    if (bad.empty()) continue;
+    opening.withdraws = metadata::holds(state.elr, options.config.self);
+    if (opening.withdraws) return false;
     opening.is_trusted = opening.clean = false;
     // Recovery does not verify the records of older segments.
     if (const std::optional<Offset> base = storage::parse_segment_name(entry.name, storage::kLogSuffix))
       opening.damaged_at = std::min(*base, opening.damaged_at.value_or(*base));
+    if (!storage::clear_blocks(*options.fs, path, bad)) return false;
+    kLog.error("replaced unreadable blocks with zeros; the leader sends their records again",
+               {{"file", path}, {"blocks", bad.size()}});
     return true;
   }
   return false;

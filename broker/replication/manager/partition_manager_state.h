@@ -39,11 +39,12 @@ struct Opening {
   Offset log_start{0};
   Offset cleaned_to{0};
   Offset high_watermark{0};
-  LeaderEpoch lost_epoch = kNoLeaderEpoch;  // see PartitionOptions
-  std::optional<TimePoint> give_up_at{};    // set by the first attempt that fails; see UnopenedLeader
-  bool was_slow = false;                    // of the last attempt
-  bool needs_repair = false;                // Read errors have lasted, and the leader can replace the records.
-  std::optional<Offset> damaged_at{};       // the first segment whose unreadable blocks were overwritten
+  LeaderEpoch lost_epoch = kNoLeaderEpoch;      // see PartitionOptions
+  std::optional<TimePoint> give_up_at{};        // set by the first attempt that fails; see UnopenedLeader
+  bool was_slow = false;                        // of the last attempt
+  std::optional<TimePoint> unreadable_since{};  // Each attempt since then has failed with an I/O error.
+  bool withdraws = false;                       // Only its eligibility keeps the log from being repaired.
+  std::optional<Offset> damaged_at{};           // the first segment whose unreadable blocks were overwritten
 };
 
 // The log of a deleted topic that can be undeleted. The name of its directory has these fields, because the checkpoint

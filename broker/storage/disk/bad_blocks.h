@@ -2,13 +2,16 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "broker/io/file_system.h"
 
 namespace millrace::storage {
 
-// Overwrites the blocks of a file that cannot be read with zeros, which makes a disk replace their sectors. The file is
-// then corrupt, and no longer unreadable. Returns the number of overwritten bytes, which are flushed.
-Result<uint64_t> clear_bad_blocks(io::FileSystem& fs, const std::string& path);
+// Returns the positions of a file's blocks that cannot be read. Fails if they are so many that the whole disk may fail.
+Result<std::vector<uint64_t>> find_bad_blocks(io::FileSystem& fs, const std::string& path);
+// Overwrites these blocks with zeros and flushes them, which makes a disk replace their sectors. The file is then
+// corrupt, and no longer unreadable.
+Status clear_blocks(io::FileSystem& fs, const std::string& path, const std::vector<uint64_t>& blocks);
 
 }  // namespace millrace::storage
