@@ -72,6 +72,7 @@ def known_failures():
 
 def main():
     parser = argparse.ArgumentParser(usage=__doc__)
+    parser.add_argument("-v", action="store_true", help="accepted as by the other tests; the output is the same")
     parser.add_argument("--kafka", action="store_true")
     parser.add_argument("names", nargs="*")
     arguments = parser.parse_args()
