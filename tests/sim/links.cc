@@ -43,6 +43,21 @@ void Links::send_once(BrokerId from, BrokerId to, std::function<void()> arrive) 
   });
 }
 
+// An outdated change rarely loses records within a run, so the rule itself is checked.
+void Links::check_answer(const control::ControllerCall& call, const control::ControllerAnswer& answer) {
+  const auto* asked = std::get_if<metadata::AlterPartition>(&call);
+  const auto* reply = std::get_if<metadata::AlterPartitionReply>(&answer);
+  if (asked == nullptr || reply == nullptr) return;
+  for (size_t i = 0; i < reply->partitions.size(); ++i) {
+    const metadata::AlteredPartition& altered = reply->partitions[i];
+    const int32_t seen = asked->partitions.at(i).partition_epoch;
+    if (!altered.outcome || !altered.state || altered.state->partition_epoch <= seen + 1) continue;
+    trace_.violation(
+        "an in-sync set changes only from the state that its leader saw",
+        "from partition epoch " + std::to_string(seen) + " to " + std::to_string(altered.state->partition_epoch));
+  }
+}
+
 void ControllerLink::settle(const std::weak_ptr<Waiting>& waiting, uint64_t number,
                             Result<control::ControllerAnswer> answer) {
   const std::shared_ptr<Waiting> held = waiting.lock();
@@ -65,8 +80,9 @@ void ControllerLink::call(BrokerId controller, control::ControllerCall call, Dur
   const auto broken = [waiting, number] { settle(waiting, number, Error{Errc::connection_closed, "the network"}); };
   const auto arrive = [&links, waiting, number, controller, broken, self = self_, call = std::move(call)] {
     control::ControllerServer* server = links.endpoint(controller).controller;
-    const auto reply = [&links, waiting, number, controller, self,
+    const auto reply = [&links, waiting, number, controller, self, call,
                         broken](const Result<control::ControllerAnswer>& answer) {
+      if (answer) links.check_answer(call, *answer);
       links.send_call(
           controller, self, [waiting, number, answer] { settle(waiting, number, answer); }, broken);
     };

@@ -6,6 +6,8 @@
 #include <set>
 #include <utility>
 
+#include "tests/sim/trace.h"
+
 #include "broker/control/controller_calls.h"
 #include "broker/io/sim/sim_event_loop.h"
 #include "broker/raft/node/node.h"
@@ -23,8 +25,8 @@ class Links {
     control::ControllerServer* controller = nullptr;
   };
 
-  Links(io::sim::SimScheduler& scheduler, uint64_t seed)
-      : scheduler_(scheduler), random_(seed), wire_(scheduler.make_loop()) {}
+  Links(io::sim::SimScheduler& scheduler, Trace& trace, uint64_t seed)
+      : scheduler_(scheduler), trace_(trace), random_(seed), wire_(scheduler.make_loop()) {}
 
   void block(BrokerId from, BrokerId to) { blocked_.insert({from, to}); }
   void unblock(BrokerId from, BrokerId to) { blocked_.erase({from, to}); }
@@ -45,6 +47,7 @@ class Links {
   void send(BrokerId from, BrokerId to, const std::function<void()>& arrive);
   // One on a connection: when the network breaks that, `from` hears of it, and the message may have arrived or not.
   void send_call(BrokerId from, BrokerId to, std::function<void()> arrive, std::function<void()> broken);
+  void check_answer(const control::ControllerCall& call, const control::ControllerAnswer& answer);
   io::sim::SimEventLoop& wire() { return *wire_; }
   uint64_t lost() const { return lost_count_; }
   uint64_t doubled() const { return doubled_count_; }
@@ -54,6 +57,7 @@ class Links {
   void send_once(BrokerId from, BrokerId to, std::function<void()> arrive);
 
   io::sim::SimScheduler& scheduler_;
+  Trace& trace_;
   io::sim::SimRandom random_;
   const std::unique_ptr<io::sim::SimEventLoop> wire_;
   std::set<std::pair<BrokerId, BrokerId>> blocked_;

@@ -20,9 +20,9 @@ struct World {
   World(uint64_t seed, bool print)
       : random(seed * 16 + 1),
         scheduler(clock, seed * 16 + 2),
-        links(scheduler, seed * 16 + 3),
-        peers(scheduler, seed * 16 + 4),
         trace(clock, print),
+        links(scheduler, trace, seed * 16 + 3),
+        peers(scheduler, seed * 16 + 4),
         timers(scheduler.make_loop()) {}
 
   io::sim::SimClock clock;
@@ -31,9 +31,9 @@ struct World {
   // Of processes that are gone: clients' streams still name them.
   std::vector<std::unique_ptr<io::EventLoop>> former_loops;
   io::sim::SimNetwork clients{scheduler};  // between clients and brokers
+  Trace trace;
   Links links;
   replication::testing::SimPeerNetwork peers;
-  Trace trace;
   std::unique_ptr<io::sim::SimEventLoop> timers;  // of what belongs to no machine
   std::unique_ptr<objects::SimBucket> bucket;     // null in a run without tiers
   ConfigValues bucket_config;                     // what all brokers add to their configuration in order to use it
