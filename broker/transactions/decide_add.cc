@@ -36,7 +36,8 @@ TransactionDecision<PartitionsReply> decide_add(const Transactions& state, const
   if (known == nullptr) return answer(command, ErrorCode::invalid_producer_id_mapping);
   // Checked before the producer, because the client may have its next id or epoch already.
   if (is_prepared(known->state)) return answer(command, ErrorCode::concurrent_transactions, Next::wait_for_markers);
-  if (known->producer != command.producer) return answer(command, ErrorCode::invalid_producer_id_mapping);
+  if (known->producer != command.producer)
+    return answer(command, error_for_other_producer(*known, command.producer, command.epoch));
   if (known->epoch != command.epoch) return answer(command, ErrorCode::producer_fenced);
   const bool is_open = known->state == TransactionState::ongoing;
   if (is_open && std::all_of(command.partitions.begin(), command.partitions.end(),
@@ -55,9 +56,9 @@ TransactionDecision<PartitionsReply> decide_add(const Transactions& state, const
 
 TransactionDecision<PartitionsReply> decide_verify(const Transactions& state, const AddPartitionsCommand& command) {
   const Transaction* const known = state.find(command.id);
-  if (known == nullptr || known->producer != command.producer) {
-    return answer(command, ErrorCode::invalid_producer_id_mapping);
-  }
+  if (known == nullptr) return answer(command, ErrorCode::invalid_producer_id_mapping);
+  if (known->producer != command.producer)
+    return answer(command, error_for_other_producer(*known, command.producer, command.epoch));
   if (known->epoch != command.epoch) return answer(command, ErrorCode::producer_fenced);
   if (is_prepared(known->state)) return answer(command, ErrorCode::concurrent_transactions);
   PartitionsReply reply;

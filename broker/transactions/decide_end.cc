@@ -22,7 +22,8 @@ bool has_ended(const Transaction& transaction, bool commits) {
 TransactionDecision<ProducerReply> end_with_same_epoch(const Transactions& state, const EndCommand& command,
                                                        machine::Now now) {
   const Transaction& known = *state.find(command.id);
-  if (known.producer != command.producer) return refuse(ErrorCode::invalid_producer_id_mapping);
+  if (known.producer != command.producer)
+    return refuse(error_for_other_producer(known, command.producer, command.epoch));
   if (known.epoch != command.epoch) return refuse(ErrorCode::producer_fenced);
   if (is_prepared(known.state)) return refuse(ErrorCode::concurrent_transactions, Next::wait_for_markers);
   if (has_ended(known, command.commits)) return repeat(known);
@@ -39,7 +40,8 @@ TransactionDecision<ProducerReply> end_with_next_epoch(const Transactions& state
   if (is_prepared(known.state)) return refuse(ErrorCode::concurrent_transactions, Next::wait_for_markers);
   const bool had_last_id =
       command.producer == known.previous_producer && command.epoch == kLastUsableEpoch && known.epoch.value() == 0;
-  if (known.producer != command.producer && !had_last_id) return refuse(ErrorCode::invalid_producer_id_mapping);
+  if (known.producer != command.producer && !had_last_id)
+    return refuse(error_for_other_producer(known, command.producer, command.epoch));
   const bool is_current = known.producer == command.producer && known.epoch == command.epoch;
   const bool is_complete =
       known.state == TransactionState::complete_commit || known.state == TransactionState::complete_abort;

@@ -23,19 +23,20 @@ Caller caller_of(const Transaction& now, const InitCommand& command) {
 
 ProducerReply no_producer(ErrorCode error) { return {.error = error}; }
 
-// The producer's next epoch, after which it has no open transaction.
+// The producer's next epoch, after which it has no open transaction. `is_in_doubt`: that epoch may have been used.
 TransactionDecision<ProducerReply> next_epoch(const InitCommand& command, Transaction next, Caller caller,
-                                              machine::Now now, ProducerId unused) {
+                                              machine::Now now, ProducerId unused, bool is_in_doubt = false) {
   next.state = TransactionState::empty;
   next.timeout_ms = command.timeout_ms;
   next.updated_at = now.wall_ms;
   next.started_at = kNoTimestamp;
   if (caller != Caller::late) {
     next.last_epoch = caller == Caller::current ? next.epoch : kNoProducerEpoch;
-    if (needs_producer_id(next)) {
+    if (needs_producer_id(next) || is_in_doubt) {
       if (unused == kNoProducerId) return just(no_producer(ErrorCode::none), Next::take_producer_id);
       next.previous_producer = std::exchange(next.producer, unused);
-      next.epoch = kNoProducerEpoch;
+      // Otherwise the epoch goes on, because clients take epoch 0 for a transactional id that was never used.
+      if (needs_producer_id(next)) next.epoch = kNoProducerEpoch;
     }
     next.epoch = next.epoch.next();
   }
@@ -54,7 +55,8 @@ TransactionDecision<ProducerReply> decide_init(const Transactions& state, const 
   if (is_prepared(known->state)) return just(no_producer(ErrorCode::concurrent_transactions), Next::wait_for_markers);
   const Caller caller = caller_of(*known, command);
   if (caller == Caller::fenced) return just(no_producer(ErrorCode::producer_fenced));
-  if (known->state != TransactionState::ongoing) return next_epoch(command, *known, caller, now, unused);
+  const bool is_in_doubt = caller == Caller::unknown && state.is_in_doubt(known->producer);
+  if (known->state != TransactionState::ongoing) return next_epoch(command, *known, caller, now, unused, is_in_doubt);
   // A late request of a producer that has begun its next transaction meanwhile. Its answer no longer counts.
   if (caller == Caller::late) return just(no_producer(ErrorCode::producer_fenced));
   // Aborts the transaction first. The epoch rises now, so that its producer can write no more, and once more afterwards

@@ -66,6 +66,12 @@ TransactionDecision<ExpiryStep> decide_expiry(const Transactions& state, const T
                                               machine::Now now);
 
 // Shared by the decisions.
+// The error for a request with another producer id than the current one.
+inline protocol::ErrorCode error_for_other_producer(const Transaction& known, ProducerId producer,
+                                                    ProducerEpoch epoch) {
+  const bool was_replaced = producer != kNoProducerId && producer == known.previous_producer && epoch < known.epoch;
+  return was_replaced ? protocol::ErrorCode::producer_fenced : protocol::ErrorCode::invalid_producer_id_mapping;
+}
 template <class Reply>
 TransactionDecision<Reply> just(Reply reply, Next next = Next::answer) {
   return {.records = {}, .reply = {.reply = std::move(reply), .next = next}, .also = {}};

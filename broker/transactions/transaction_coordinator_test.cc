@@ -46,6 +46,24 @@ TEST_F(TransactionTest, a_transaction_of_an_old_client_keeps_its_epoch) {
   EXPECT_EQ(add(first), E::none) << "the next transaction";
 }
 
+TEST_F(TransactionTest, no_epoch_is_given_out_twice_after_the_log_has_lost_its_end) {
+  const ProducerReply first = init();
+  ASSERT_EQ(init(), producer(1, 1));
+  log->records.pop_back();
+  may_lack_records = true;
+  restart();
+  may_lack_records = false;  // The next coordinator learns it from the log.
+  restart();
+  EXPECT_EQ(init(), producer(2, 1));
+  EXPECT_EQ(add(first), E::producer_fenced);
+  EXPECT_EQ(end(first, commit), error(E::producer_fenced));
+  restart();
+  EXPECT_EQ(init(), producer(2, 2));
+  may_lack_records = true;
+  restart();
+  EXPECT_EQ(init(producer(2, 2)), producer(2, 3)) << "a producer that is still running has the newest epoch";
+}
+
 TEST_F(TransactionTest, requests_are_refused_in_kafkas_order) {
   EXPECT_EQ(add(producer(1, 0)), E::invalid_producer_id_mapping);
   EXPECT_EQ(end(producer(1, 0), commit), error(E::invalid_producer_id_mapping));

@@ -60,6 +60,7 @@ TransactionShard::TransactionShard(const TransactionCoordinatorOptions& options,
       log_(std::move(log)),
       coordinator_epoch_(coordinator_epoch),
       unfinished_(unfinished_in(state)),
+      has_unrecorded_doubt_(state.has_unrecorded_doubt()),
       gate_(
           std::make_shared<CommitGate>(partition, LeaderEpoch{coordinator_epoch}, *options.clock, unfinished_.size())),
       patience_(std::make_shared<WaitLimit>(*options.clock, *options.timers, TransactionCoordinator::kPatience,
@@ -84,6 +85,7 @@ TransactionShard::TransactionShard(const TransactionCoordinatorOptions& options,
 TransactionShard::~TransactionShard() { close(ErrorCode::not_coordinator); }
 
 void TransactionShard::start() {
+  if (has_unrecorded_doubt_) record_doubt();
   for (Decided& decided : std::exchange(unfinished_, {})) send_markers(std::move(decided), CommitGate::kRecovered);
   repeat(options_.config.abort_check_interval, &TransactionShard::abort_timed_out);
   repeat(options_.config.expiry_check_interval, &TransactionShard::expire);

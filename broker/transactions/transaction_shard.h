@@ -71,12 +71,14 @@ class TransactionShard : public std::enable_shared_from_this<TransactionShard> {
   void abort_timed_out();
   void abort_timed_out(const std::string& id);
   void expire();
+  void record_doubt();
 
   const TransactionCoordinatorOptions& options_;
   const PartitionIndex partition_;
   const std::shared_ptr<machine::LogWriter> log_;
   const int32_t coordinator_epoch_;
   std::vector<Decided> unfinished_;  // at the end of the load; emptied by start()
+  const bool has_unrecorded_doubt_;  // at the end of the load
   const std::shared_ptr<CommitGate> gate_;
   const std::shared_ptr<WaitLimit> patience_;
   const std::shared_ptr<WaitLimit> marker_patience_;  // for all commands except init()

@@ -147,6 +147,22 @@ void TransactionShard::abort_timed_out() {
   });
 }
 
+// Later coordinators must know of the loss, too. The log refuses the record until enough replicas are in sync.
+void TransactionShard::record_doubt() {
+  const auto decide = [](const Transactions&, machine::Now) {
+    TransactionDecision<Unit> decision = just(Unit{});
+    decision.records.push_back(doubt_record());
+    return decision;
+  };
+  runner_.submit(decide, [self = shared_from_this()](const Result<Outcome<Unit>>& outcome) {
+    if (outcome || self->is_closed()) return;
+    constexpr Duration kPause = std::chrono::milliseconds(50);
+    self->options_.timers->run_at(self->options_.clock->now() + kPause, [weak = self->weak_from_this()] {
+      if (const Pointer alive = weak.lock(); alive && !alive->is_closed()) alive->record_doubt();
+    });
+  });
+}
+
 void TransactionShard::expire() {
   const auto decide = [this](const Transactions& state, machine::Now now) {
     return decide_expiry(state, options_.config, now);

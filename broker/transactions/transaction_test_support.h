@@ -76,6 +76,7 @@ class TransactionTest : public testing::Test {
   std::unique_ptr<TransactionCoordinator> transactions;
   int64_t producer_ids = 0;
   bool has_producer_ids = true;
+  bool may_lack_records = false;
   std::optional<std::function<void()>> held_producer_id;  // passes on the id; set by a test that wants to hold it
   int32_t terms = 0;
 
@@ -104,6 +105,7 @@ class TransactionTest : public testing::Test {
   Transactions replay() const {
     Transactions state;
     for (size_t i = 0; i < log->records.size(); ++i) state.apply(Offset{static_cast<int64_t>(i)}, log->records[i]);
+    if (may_lack_records) state.doubt_epochs();
     return state;
   }
   void load() {

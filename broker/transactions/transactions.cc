@@ -26,10 +26,20 @@ void Transactions::apply(Offset, const machine::Record& record) {
     ++unreadable_;
     return;
   }
+  if (read->id.empty()) {  // doubt_record()
+    doubt_epochs();
+    has_unrecorded_doubt_ = false;
+    return;
+  }
   erase(read->id);
   if (!read->value) return;
   if (const auto place = place_of(*read->value)) place->first->emplace(place->second, read->id);
   entries_.emplace(std::move(read->id), Entry{std::move(*read->value), changes_});
+}
+
+void Transactions::doubt_epochs() {
+  for (const auto& [id, entry] : entries_) in_doubt_.insert(entry.transaction.producer);
+  has_unrecorded_doubt_ = !entries_.empty();
 }
 
 void Transactions::erase(std::string_view id) {

@@ -37,6 +37,12 @@ class Transactions {
   uint64_t changes() const { return changes_; }
   size_t unreadable_records() const { return unreadable_; }
 
+  // Call it after the last apply() of a log that may have lost its end: partitions may then know later epochs of the
+  // current producer ids than this state does.
+  void doubt_epochs();
+  bool has_unrecorded_doubt() const { return has_unrecorded_doubt_; }  // until doubt_record() is applied
+  bool is_in_doubt(ProducerId producer) const { return in_doubt_.contains(producer); }
+
   // Return up to `max` ids, the longest due first. Their costs depend on the answer only.
   std::vector<std::string> timed_out(Timestamp now_ms, size_t max) const;
   // Those without an open transaction and without a record since `time_ms`.
@@ -52,6 +58,8 @@ class Transactions {
   Entries entries_;
   Times timeouts_;  // the end of each open transaction's timeout
   Times unused_;    // the time of the last record of each id without an open transaction
+  std::set<ProducerId> in_doubt_;
+  bool has_unrecorded_doubt_ = false;
   uint64_t changes_ = 0;
   size_t unreadable_ = 0;
 };

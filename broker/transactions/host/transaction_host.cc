@@ -1,5 +1,7 @@
 #include "broker/transactions/host/transaction_host.h"
 
+#include <algorithm>
+#include <atomic>
 #include <utility>
 
 #include "broker/base/logger.h"
@@ -41,16 +43,20 @@ class TransactionHost::Coordinator final : public machine::HostedCoordinator {
       kTransactionHostLog.warn("skipped unknown records in __transaction_state",
                                {{"partition", loaded.partition}, {"records", unreadable}});
     }
+    if (may_lack_records) state.doubt_epochs();
     transactions_.finish_load(loaded.partition, std::move(state), loaded.next, std::move(loaded.log),
                               loaded.epoch.value());
   }
+
+  std::atomic<bool> may_lack_records{false};  // Once set, it stays set, because leadership may come here later.
 
  private:
   TransactionCoordinator transactions_;
 };
 
 TransactionHost::TransactionHost(TransactionHostOptions options)
-    : peers_(*options.route),
+    : has_everything_(options.partitions->directory().has_everything()),
+      peers_(*options.route),
       markers_({.clock = options.clock, .loop = options.peers_loop, .images = options.images, .peers = &peers_}),
       gate_({.clock = options.clock,
              .loop = options.peers_loop,
@@ -72,6 +78,14 @@ TransactionHost::TransactionHost(TransactionHostOptions options)
 TransactionCoordinator& TransactionHost::coordinator() { return coordinator_->transactions(); }
 
 void TransactionHost::apply(const metadata::ImagePointer& image) {
+  // After an election that may have lost records, all other replicas are marked until they follow the new leader.
+  const auto may_lack_records = [this](const metadata::PartitionImage& state) {
+    return state.replicas.size() == 1 ? !has_everything_
+                                      : state.last_known_elr.get().size() + 1 >= state.replicas.size();
+  };
+  const metadata::TopicImage* const topic = image->find_topic(metadata::kTransactionsTopic);
+  if (topic != nullptr && std::any_of(topic->partitions.begin(), topic->partitions.end(), may_lack_records))
+    coordinator_->may_lack_records = true;
   if (const std::optional<int32_t> partitions = host_.apply(*image)) {
     coordinator_->transactions().set_partitions(*partitions);
   }

@@ -40,6 +40,7 @@ class TransactionHost {
 
  private:
   class Coordinator;
+  const bool has_everything_;  // of this broker's data directory
   server::PeerRequests peers_;
   MarkerQueue markers_;
   TransactionEntry gate_;

@@ -92,9 +92,7 @@ void TransactionalProducer::take_epoch() {
           coordinator_ = kNoBroker;
           return again(50);
         }
-        // A power cut may remove the coordinator's newest records.
-        if (response->producer_id == last_id_ && response->producer_epoch <= epoch_ &&
-            !cluster_.scope().has_power_cuts) {
+        if (response->producer_id == last_id_ && response->producer_epoch <= epoch_) {
           cluster_.world().trace.violation(
               "a new producer fences its predecessor",
               name_ + " gets epoch " + std::to_string(response->producer_epoch) + " after " + std::to_string(epoch_));
