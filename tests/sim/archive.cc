@@ -1,5 +1,6 @@
 #include "tests/sim/archive.h"
 
+#include <algorithm>
 #include <set>
 
 #include "tests/sim/cluster.h"
@@ -64,6 +65,15 @@ Archive::Listed Archive::list(const metadata::RemoteLog& log, Offset from) {
   }
   add(log.manifest, *root);
   return listed;
+}
+
+bool Archive::has_all_objects(const Place& place, Offset from) {
+  const World& world = cluster_.world();
+  const metadata::RemoteLog log = remote_log(place);
+  const std::vector<tiering::ObjectEntry> objects = list(log, from).objects;
+  return !objects.empty() && std::all_of(objects.begin(), objects.end(), [&](const tiering::ObjectEntry& object) {
+    return world.bucket->objects.contains(world.bucket_folder + tiering::key_of(log.id, object));
+  });
 }
 
 void Archive::image_changed(const metadata::ClusterImage& before, const metadata::ClusterImage& now) {

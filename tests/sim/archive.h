@@ -27,6 +27,7 @@ class Archive {
   void lose_manifest(const Place& place);   // deletes the committed manifest, or one of its pages
   std::map<std::string, Bytes> lose_all();  // empties the bucket, and returns its objects
 
+  bool has_all_objects(const Place& place, Offset from);
   metadata::RemoteLog remote_log(const Place& place) const;  // of the newest image; empty before the first commit
   // These two know only the topics of Cluster::topics(), and remember records that have been deleted since.
   const std::map<int64_t, Stored>& records(const Place& place) { return uploaded_[place].records; }

@@ -73,7 +73,9 @@ void see_moves_with_emptied_bucket(Cluster& cluster) {
   }
   cluster.run_until([] { return false; }, kMoving);
   for (const auto& [place, first] : kept) {
-    if (first_on_any_disk(cluster, place) > first) return trace.violation("the last copy stays", to_string(place));
+    // A leader may have uploaded the records again, which lets the move complete.
+    if (first_on_any_disk(cluster, place) > first && !cluster.archive().has_all_objects(place, first))
+      return trace.violation("the last copy stays", to_string(place));
   }
 
   cluster.world().bucket->objects.insert(objects.begin(), objects.end());
