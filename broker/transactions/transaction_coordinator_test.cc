@@ -61,7 +61,7 @@ TEST_F(TransactionTest, no_epoch_is_given_out_twice_after_the_log_has_lost_its_e
   EXPECT_EQ(init(), producer(2, 2));
   may_lack_records = true;
   restart();
-  EXPECT_EQ(init(producer(2, 2)), producer(2, 3)) << "a producer that is still running has the newest epoch";
+  EXPECT_EQ(init(producer(2, 2)), producer(2, 3)) << "a producer that is still running keeps its id";
 }
 
 TEST_F(TransactionTest, requests_are_refused_in_kafkas_order) {

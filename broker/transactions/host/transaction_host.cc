@@ -55,7 +55,7 @@ class TransactionHost::Coordinator final : public machine::HostedCoordinator {
 };
 
 TransactionHost::TransactionHost(TransactionHostOptions options)
-    : has_everything_(options.partitions->directory().has_everything()),
+    : has_everything_(options.partitions->directory().has_everything() && !options.partitions->has_lost_records()),
       peers_(*options.route),
       markers_({.clock = options.clock, .loop = options.peers_loop, .images = options.images, .peers = &peers_}),
       gate_({.clock = options.clock,
