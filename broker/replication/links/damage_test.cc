@@ -167,6 +167,16 @@ TEST_F(DamageTest, a_leader_with_corrupt_records_counts_its_partition_as_unreada
   EXPECT_TRUE(steps_.run_until([&] { return a_.manager().unreadable().led == 1; }, seconds(2)));
 }
 
+TEST_F(DamageTest, records_behind_damage_count_in_the_search_for_the_longest_log) {
+  create({kA});
+  for (const char* value : {"a", "b"}) append(a_, {value});
+  damage_first_record(a_);
+  ASSERT_FALSE(fetch(a_, 0));
+  controller_.seek_longest_logs();
+  run(seconds(1));
+  EXPECT_EQ(a_.manager().sought_log_ends().at(0).end, Offset{2});
+}
+
 TEST_F(DamageTest, a_replica_with_a_bad_sector_is_repaired_before_it_is_in_sync_again) {
   restart_b_with_a_bad_sector(false);
   retry_for(seconds(30));

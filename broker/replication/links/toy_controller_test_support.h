@@ -82,6 +82,13 @@ class ToyController {
     });
     publish();
   }
+  void seek_longest_logs() {
+    change_all([&](const std::string&, PartitionIndex, metadata::PartitionImage& state) {
+      state.last_known_elr = state.isr;
+      return lead(state, kNoBroker);
+    });
+    publish();
+  }
   void resend() { publish(); }  // A broker then tries again to open its logs.
 
   // Sets where a broker's images go; null: images are dropped until it is set again. Sends the newest image at once.

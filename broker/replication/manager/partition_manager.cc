@@ -159,7 +159,8 @@ std::vector<metadata::LogEnd> PartitionManager::sought_log_ends() {
     const LeaderEpoch epoch = partition->leader_epoch();
     const Result<PartitionOffsets> at = partition->offsets_of_log();
     if (!at) continue;
-    const Offset end = partition->damage().value_or(at->log_end);
+    // Intact records behind damage count. Once a shorter log has caught up with them, it repairs this one.
+    const Offset end = at->log_end;
     const LeaderEpoch last = partition->epoch_at(at->log_start < end ? end.previous() : end);
     ends.push_back({.topic = topic, .partition = index, .leader_epoch = epoch, .last_epoch = last, .end = end});
   }
