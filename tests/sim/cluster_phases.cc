@@ -63,6 +63,7 @@ Outcome Cluster::run() {
   if (queues_) queues_->start();
   if (backup_) backup_->start_clients();
   world_.links.set_weather(100, 100, 50);
+  if (scope().has_late_writes) world_.links.set_late_answers(4);
   world_.peers.set_break(3000);
   faults_->begin();
   if (backup_) run_until([] { return false; }, seconds(15));  // Its faults are further apart.

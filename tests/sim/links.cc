@@ -83,8 +83,12 @@ void ControllerLink::call(BrokerId controller, control::ControllerCall call, Dur
     const auto reply = [&links, waiting, number, controller, self, call,
                         broken](const Result<control::ControllerAnswer>& answer) {
       if (answer) links.check_answer(call, *answer);
-      links.send_call(
-          controller, self, [waiting, number, answer] { settle(waiting, number, answer); }, broken);
+      const auto send = [&links, waiting, number, controller, self, broken, answer] {
+        links.send_call(
+            controller, self, [waiting, number, answer] { settle(waiting, number, answer); }, broken);
+      };
+      if (!std::holds_alternative<control::BrokerRequest>(call) || !links.is_late()) return send();
+      links.wire().post([&links, send] { links.wire().run_after(std::chrono::milliseconds(60), send); });
     };
     if (server == nullptr) return reply(Error{Errc::connection_refused, "no broker there"});
     server->serve(self, call, reply);

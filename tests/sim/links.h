@@ -36,6 +36,9 @@ class Links {
     lost_ = lost, doubled_ = doubled, unordered_ = unordered;
   }
   void set_delay_max(Duration delay) { delay_max_ = delay; }
+  // One in so many answers to other brokers' Kafka requests is late, so that later requests overtake it; 0: none.
+  void set_late_answers(uint64_t late) { late_ = late; }
+  bool is_late() { return late_ != 0 && random_.chance(late_); }
   void open(BrokerId broker, Endpoint endpoint) { endpoints_[broker] = endpoint; }
   void close(BrokerId broker) { endpoints_.erase(broker); }
   Endpoint endpoint(BrokerId broker) const {
@@ -63,7 +66,7 @@ class Links {
   std::set<std::pair<BrokerId, BrokerId>> blocked_;
   std::map<BrokerId, Endpoint> endpoints_;
   std::map<std::pair<BrokerId, BrokerId>, TimePoint> last_;
-  uint64_t lost_ = 0, doubled_ = 0, unordered_ = 0;
+  uint64_t lost_ = 0, doubled_ = 0, unordered_ = 0, late_ = 0;
   uint64_t lost_count_ = 0, doubled_count_ = 0;
   Duration delay_max_ = std::chrono::milliseconds(3);
 };

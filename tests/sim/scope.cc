@@ -39,6 +39,7 @@ constexpr Part kParts[] = {
     {"--wrong-clock", &Scope::has_wrong_clock, "one machine whose clock is wrong by up to 45 days"},
     {"--backup", &Scope::has_backup, "backups, restores and undeletions, tiers and transactions (only on request)"},
     {"--mirror", &Scope::has_mirror, "a second cluster that mirrors the first, and transactions (only on request)"},
+    {"--late-writes", &Scope::has_late_writes, "transactions whose abort overtakes a write (only on request)"},
 };
 
 // Parts that no run has together.
@@ -85,10 +86,12 @@ Scope scope_of(uint64_t seed, Scope asked) {
   Scope scope;
   scope.has_backup = scope.has_tiers = scope.has_transactions = asked.has_backup;
   if (asked.has_mirror && !asked.has_backup) scope.has_mirror = scope.has_transactions = true;
+  scope.has_transactions |= asked.has_late_writes;
   for (const Part& part : kParts) scope.*part.is_on |= asked.*part.is_on && may_have(scope, part);
   io::sim::SimRandom random(seed * 16);
   for (const Part& part : kParts) {
-    if (part.is_on == &Scope::has_backup || part.is_on == &Scope::has_mirror) continue;
+    if (part.is_on == &Scope::has_backup || part.is_on == &Scope::has_mirror || part.is_on == &Scope::has_late_writes)
+      continue;
     if (random.chance(kOneIn) && may_have(scope, part)) scope.*part.is_on = true;
   }
   return scope;

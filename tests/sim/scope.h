@@ -36,6 +36,7 @@ struct Scope {
   bool has_wrong_clock = false;        // of one machine, by more than any retention
   bool has_backup = false;             // restores and undeletions; only on request
   bool has_mirror = false;             // a second cluster, and switches between both; only on request
+  bool has_late_writes = false;        // aborts that overtake writes; only on request
   bool is_operated = false;            // an operator starts, restarts and moves the brokers
 
   // A factor for the pauses of clients. Runs with a mirror are long, and would otherwise take minutes.

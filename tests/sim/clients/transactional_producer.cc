@@ -8,7 +8,6 @@
 #include "broker/protocol/error_code.h"
 #include "broker/protocol/messages/add_offsets_to_txn.h"
 #include "broker/protocol/messages/add_partitions_to_txn.h"
-#include "broker/protocol/messages/end_txn.h"
 #include "broker/protocol/messages/find_coordinator.h"
 #include "broker/protocol/messages/init_producer_id.h"
 #include "broker/protocol/messages/produce.h"
@@ -153,6 +152,8 @@ void TransactionalProducer::add_offsets() {
 
 void TransactionalProducer::write(int32_t partition) {
   if (partition == Ledger::kPartitions) return write_to_new_topic();
+  if (partition == 0 && way_ == Way::old && cluster_.scope().has_late_writes && cluster_.world().random.chance(3))
+    return abort_during_write();
   produce({Ledger::kTopic, partition}, sequences_.at(static_cast<size_t>(partition))++,
           [this, partition] { write(partition + 1); });
 }
@@ -170,6 +171,31 @@ void TransactionalProducer::write_to_new_topic() {
 }
 
 void TransactionalProducer::produce(const Place& place, int32_t sequence, std::function<void()> then) {
+  send_record(place, sequence, [this, then = std::move(then)](int16_t error) {
+    if (error != 0) return give_up("Produce", error);
+    then();
+  });
+}
+
+// The next transaction has the same epoch. It begins only after both answers, so the write cannot belong to it.
+void TransactionalProducer::abort_during_write() {
+  const auto finish = [this, errors = std::make_shared<std::vector<int16_t>>()](int16_t error) {
+    errors->push_back(error);
+    if (errors->size() < 2) return;
+    if (error != 0 || errors->front() != 0) return give_up("an early abort", error != 0 ? error : errors->front());
+    in_transaction_ = false;
+    again(1);
+  };
+  send_record({Ledger::kTopic, 0}, sequences_[0]++, finish);
+  cluster_.world().timers->run_after(milliseconds(5), [this, finish] {
+    client_.call(coordinator_, kOldEndVersion, end_request(false), kPatience,
+                 [finish](const Result<protocol::EndTxnResponse>& response) {
+                   finish(response ? response->error_code : kLost);
+                 });
+  });
+}
+
+void TransactionalProducer::send_record(const Place& place, int32_t sequence, std::function<void(int16_t)> done) {
   const std::string value = std::to_string(number_) + ":" + std::to_string(transaction_);
   protocol::RecordBatchBuilder builder;
   builder.producer(ProducerId{id_}, ProducerEpoch{epoch_}, Sequence{sequence})
@@ -183,11 +209,8 @@ void TransactionalProducer::produce(const Place& place, int32_t sequence, std::f
       {.name = place.first, .partition_data = {{.index = place.second, .records = builder.build()}}});
   const int16_t version = way_ == Way::old ? kOldProduceVersion : kNewProduceVersion;
   client_.call(cluster_.broker_for(place), version, request, kPatience,
-               [this, then = std::move(then)](const Result<protocol::ProduceResponse>& response) {
-                 const int16_t error =
-                     response ? response->responses.at(0).partition_responses.at(0).error_code : kLost;
-                 if (error != 0) return give_up("Produce", error);
-                 then();
+               [done = std::move(done)](const Result<protocol::ProduceResponse>& response) {
+                 done(response ? response->responses.at(0).partition_responses.at(0).error_code : kLost);
                });
 }
 
@@ -208,14 +231,19 @@ void TransactionalProducer::commit_offset() {
                });
 }
 
-void TransactionalProducer::end(bool commits) {
-  const Ledger::Transaction transaction{number_, transaction_};
-  if (commits) ledger_.set_fate(transaction, Ledger::Fate::unknown);
+protocol::EndTxnRequest TransactionalProducer::end_request(bool commits) const {
   protocol::EndTxnRequest request;
   request.transactional_id = name_;
   request.producer_id = id_;
   request.producer_epoch = epoch_;
   request.committed = commits;
+  return request;
+}
+
+void TransactionalProducer::end(bool commits) {
+  const Ledger::Transaction transaction{number_, transaction_};
+  if (commits) ledger_.set_fate(transaction, Ledger::Fate::unknown);
+  const protocol::EndTxnRequest request = end_request(commits);
   const int16_t version = way_ == Way::old ? kOldEndVersion : kNewEndVersion;
   client_.call(coordinator_, version, request, kPatience,
                [this, commits, transaction](const Result<protocol::EndTxnResponse>& response) {

@@ -12,6 +12,7 @@
 
 #include "broker/base/strong_id.h"
 #include "broker/base/uuid.h"
+#include "broker/protocol/messages/end_txn.h"
 
 namespace millrace::sim {
 
@@ -44,6 +45,9 @@ class TransactionalProducer {
   void write(int32_t partition);
   void write_to_new_topic();
   void produce(const Place& place, int32_t sequence, std::function<void()> then);
+  void send_record(const Place& place, int32_t sequence, std::function<void(int16_t error)> done);
+  void abort_during_write();
+  protocol::EndTxnRequest end_request(bool commits) const;
   void commit_offset();
   void end(bool commits);
   void set_epoch(int64_t id, int16_t epoch);
