@@ -121,8 +121,8 @@ class Broker final : public control::BrokerLifecycleEvents {
   bool has_served_ = false;     // events_.on_serving was called; used on the control loop
   std::atomic<bool> is_serving_{false}, is_stopping_{false}, was_registered_{false}, is_refused_{false};
   std::atomic<bool> is_fenced_{true}, is_isolated_{true}, was_unfenced_{false}, has_hung_disk_{false};
-  std::atomic<uint64_t> disk_hangs_{
-      0};  // Checks that find a hang count as failed writes for a controller of an older release.
+  // Checks that find a hang count as failed writes for a controller of an older release.
+  std::atomic<uint64_t> disk_hangs_{0};
   std::atomic<Timestamp> isolated_since_ms_;
   mutable Mutex mutex_;
   std::string waits_for_ GUARDED_BY(mutex_) = "starts";
