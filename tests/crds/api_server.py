@@ -83,3 +83,17 @@ def api_server() -> Iterator[pathlib.Path]:
             "users": [{"name": "admin", "user": {"token": token}}],
             "contexts": [{"name": "test", "context": {"cluster": "test", "user": "admin"}}]}))
         yield kubeconfig
+
+
+def install_crds(kubeconfig: pathlib.Path, *files: pathlib.Path) -> None:
+    """Applies the definitions, and waits until the API server serves them."""
+    kubectl = ("kubectl", "--kubeconfig", kubeconfig)
+    run(*kubectl, "apply", *(f"--filename={file}" for file in files))
+
+    # `kubectl wait` fails if a definition has no conditions yet.
+    def are_established() -> bool:
+        definitions = json.loads(run(*kubectl, "get", "customresourcedefinitions", "--output=json").stdout)["items"]
+        return all(any(condition["type"] == "Established" and condition["status"] == "True" for condition in one["status"].get("conditions") or [])
+                   for one in definitions)
+
+    until(are_established, "the definitions are established", READY_SECONDS_MAX)

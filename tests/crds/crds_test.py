@@ -14,7 +14,7 @@ import re
 import subprocess
 import unittest
 
-from tests.crds.api_server import api_server, need_programs
+from tests.crds.api_server import api_server, install_crds, need_programs
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
 SAMPLES = sorted((TOP / "tests/crds/samples").glob("*.yaml"))
@@ -26,9 +26,9 @@ need_programs()
 class Crds(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.environment = dict(os.environ, KUBECONFIG=str(cls.enterClassContext(api_server())))
-        cls.kubectl("apply", "-f", TOP / "crds")
-        cls.kubectl("wait", "--for=condition=Established", "--timeout=30s", "-f", TOP / "crds")
+        admin = cls.enterClassContext(api_server())
+        cls.environment = dict(os.environ, KUBECONFIG=str(admin))
+        install_crds(admin, TOP / "crds")
 
     @classmethod
     def kubectl(cls, *words, text=None, check=True):

@@ -12,7 +12,7 @@ import tempfile
 import unittest
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
-from tests.crds.api_server import api_server, need_programs
+from tests.crds.api_server import api_server, install_crds, need_programs
 from tests.support.harness import BINARIES, free_ports, skip, until
 
 OPERATOR = BINARIES / "millrace-operator"
@@ -37,10 +37,10 @@ class Services(unittest.TestCase):
     def setUpClass(cls):
         state = tempfile.TemporaryDirectory(prefix="millrace-services-")
         cls.addClassCleanup(state.cleanup)
-        cls.environment = dict(os.environ, KUBECONFIG=str(cls.enterClassContext(api_server())))
+        admin = cls.enterClassContext(api_server())
+        cls.environment = dict(os.environ, KUBECONFIG=str(admin))
         # The operator must work without the definitions of all other kinds.
-        cls.kubectl("apply", "-f", TOP / "crds/kafkaclusters.yaml", "-f", TOP / "crds/kafkatopics.yaml")
-        cls.kubectl("wait", "--for=condition=Established", "--timeout=30s", "crd/kafkaclusters.millrace.dev", "crd/kafkatopics.millrace.dev")
+        install_crds(admin, TOP / "crds/kafkaclusters.yaml", TOP / "crds/kafkatopics.yaml")
         kubeconfig = cls.operator_kubeconfig(state.name)
         cls.log = open(os.path.join(state.name, "operator.log"), "w+")
         cls.addClassCleanup(cls.log.close)
