@@ -19,7 +19,9 @@ class LogDamage {
 
   // Damage ends when retention or truncation removes the damaged records.
   std::optional<Offset> first(const storage::Log& log) const {
-    return first_ && *first_ >= log.local_start() && *first_ < log.log_end() ? first_ : std::nullopt;
+    const std::optional<Offset> marked = log.first_marked();
+    if (!first_ || *first_ < log.local_start() || *first_ >= log.log_end()) return marked;
+    return std::min(*first_, marked.value_or(*first_));
   }
 
   // Returns true if the log had no known damage before.
@@ -27,18 +29,21 @@ class LogDamage {
     const std::optional<Offset> known = first(log);
     may_pass_ = cause == Errc::io && (!known || may_pass_);
     first_ = std::min(at, known.value_or(at));
-    if (!known && has_seen_damage_ != nullptr) *has_seen_damage_ = true;
+    if (has_seen_damage_ != nullptr) *has_seen_damage_ = true;
     return !known;
   }
 
-  void clear() { first_.reset(); }
+  void clear(storage::Log& log) {  // once the damaged records are gone
+    first_.reset();
+    log.note_repaired();
+  }
   // A read error may be transient, and may hit all replicas at once. Returns true if the records are readable again.
   bool clear_if_readable(storage::Log& log) {
     constexpr size_t kReadBytes = 128 << 20;  // more than the fetch that has failed
     const std::optional<Offset> at = first(log);
     if (!at || !may_pass_ || !log.read(*at, {.below = log.log_end(), .bytes_max = kReadBytes, .at_least_one = true}))
       return false;
-    clear();
+    first_.reset();
     return true;
   }
 

@@ -45,8 +45,9 @@ Partition::Partition(PartitionOptions options, std::unique_ptr<storage::Log> ope
   // The stored high watermark may lie beyond the records that survived a crash.
   high_watermark_ = std::min(std::max(options.high_watermark, log_->local_start()), log_->log_end());
   if (options.high_watermark == Offset{0} && log_->log_start() != log_->log_end()) copy_.lose_track();
-  if (const std::optional<Offset> damaged_at = log_->damaged_at()) damage_.note(*log_, *damaged_at);
-  if (options.damaged_at) damage_.note(*log_, std::max(*options.damaged_at, log_->local_start()));
+  for (const std::optional<Offset> damaged_at : {log_->damaged_at(), log_->first_marked()}) {
+    if (damaged_at) damage_.note(*log_, *damaged_at);
+  }
   kept_start_ = log_->log_start();
 }
 

@@ -43,7 +43,7 @@ Status PartitionAccess::skip_to(Offset start, Offset at, const storage::LogHisto
   partition_.state_changed();
   if (!skipped) return skipped;
   ENSURE(log().local_start() == log().log_end() && log().log_end() == std::max(start, at));
-  partition_.damage_.clear();
+  partition_.damage_.clear(log());
   return ok();
 }
 

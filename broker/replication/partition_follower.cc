@@ -301,7 +301,7 @@ Result<bool> Partition::drop_damage() {
     TRY(cut_log(to, needs_checkpoints));
     copy_.lose_track();  // the leader may have compacted what this replica had
   }
-  damage_.clear();
+  damage_.clear(*log_);
   high_watermark_ = std::min(high_watermark_, log_->log_end());
   return needs_checkpoints;
 }

@@ -218,7 +218,6 @@ struct PartitionOptions {
   // The leader epoch in the image when the previous process stopped uncleanly. The log may lack records that were
   // acknowledged in that epoch, so this broker does not lead in it again if there are other replicas.
   LeaderEpoch lost_epoch = kNoLeaderEpoch;
-  std::optional<Offset> damaged_at{};  // damage that the log itself may not have found
 };
 
 }  // namespace millrace::replication

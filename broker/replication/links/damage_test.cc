@@ -187,6 +187,22 @@ TEST_F(DamageTest, a_replica_with_a_bad_sector_is_repaired_before_it_is_in_sync_
   EXPECT_TRUE(read(b_) == written_);
 }
 
+TEST_F(DamageTest, a_replica_remembers_an_overwritten_sector_until_it_is_repaired) {
+  restart_b_with_a_bad_sector(false);
+  a_.crash();  // The controller does not notice, so A still counts as the leader.
+  retry_for(seconds(30));
+  ASSERT_NE(b_.find("t"), nullptr);
+  b_.stop_cleanly();
+  b_.start();
+  EXPECT_EQ(b_.find("t")->damage(), Offset(0));
+  a_.start();
+  retry_for(seconds(5));
+  ASSERT_TRUE(is_member(kB));
+  b_.stop_cleanly();
+  b_.start();
+  EXPECT_EQ(b_.find("t")->damage(), std::nullopt);
+}
+
 TEST_F(DamageTest, an_eligible_replica_with_a_lasting_bad_sector_gives_up_its_eligibility_and_is_repaired) {
   restart_b_with_a_bad_sector(true);
   retry_for(seconds(15));

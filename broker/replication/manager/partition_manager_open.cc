@@ -210,8 +210,8 @@ bool PartitionManager::State::clear_unreadable(Opening& opening, const Error& er
     if (opening.withdraws) return false;
     opening.is_trusted = opening.clean = false;
     // Recovery does not verify the records of older segments.
-    if (const std::optional<Offset> base = storage::parse_segment_name(entry.name, storage::kLogSuffix))
-      opening.damaged_at = std::min(*base, opening.damaged_at.value_or(*base));
+    const std::optional<Offset> base = storage::parse_segment_name(entry.name, storage::kLogSuffix);
+    if (base && !storage::Log::mark_damaged(*options.fs, directory, *base)) return false;
     if (!storage::clear_blocks(*options.fs, path, bad)) return false;
     kLog.error("replaced unreadable blocks with zeros; the leader sends their records again",
                {{"file", path}, {"blocks", bad.size()}});
@@ -228,7 +228,6 @@ Status PartitionManager::State::vacate(Opening& opening) {
 
 void PartitionManager::State::start_over(Opening& opening) {
   opening.recovery_point = opening.log_start = opening.cleaned_to = opening.high_watermark = Offset{0};
-  opening.damaged_at.reset();
   outdated.insert(opening.id);
 }
 
@@ -331,8 +330,7 @@ Result<std::shared_ptr<Partition>> PartitionManager::State::open_one(const Openi
                                                                 .tail_budget = &tail_budget,
                                                                 .has_seen_damage = &has_seen_failure,
                                                                 .high_watermark = opening.high_watermark,
-                                                                .lost_epoch = opening.lost_epoch,
-                                                                .damaged_at = opening.damaged_at},
+                                                                .lost_epoch = opening.lost_epoch},
                                                std::move(*log));
   give_remote_log(*partition, opening.config.log.tier.id);
   partition->set_state(opening.state);

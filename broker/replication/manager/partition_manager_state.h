@@ -44,7 +44,6 @@ struct Opening {
   bool was_slow = false;                        // of the last attempt
   std::optional<TimePoint> unreadable_since{};  // Each attempt since then has failed with an I/O error.
   bool withdraws = false;                       // Only its eligibility keeps the log from being repaired.
-  std::optional<Offset> damaged_at{};           // the first segment whose unreadable blocks were overwritten
 };
 
 // The log of a deleted topic that can be undeleted. The name of its directory has these fields, because the checkpoint

@@ -137,6 +137,10 @@ class Log {
   uint64_t size_bytes() const;
   bool is_offline() const;
   std::optional<Offset> damaged_at() const;  // the first damage among flushed records that open() found
+  // Marks a segment of a closed log as damaged. The mark survives restarts, until note_repaired().
+  static Status mark_damaged(io::FileSystem& fs, const std::string& directory, Offset base);
+  std::optional<Offset> first_marked() const;  // the first record of the log that is in such a segment
+  void note_repaired();
   const LogConfig& config() const;
   void set_config(const LogConfig& config);
 

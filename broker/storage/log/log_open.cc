@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <utility>
 
 #include "broker/storage/disk/text_lines.h"
 #include "broker/storage/log/log_state.h"
@@ -151,6 +152,7 @@ Result<std::unique_ptr<Log>> Log::State::open(io::FileSystem& fs, const LogOptio
   for (const io::DirectoryEntry& entry : entries) {
     if (const auto base = parse_segment_name(entry.name, kLogSuffix)) bases.push_back(*base);
     if (const auto at = parse_segment_name(entry.name, kSnapshotSuffix)) state->snapshots.push_back({.at = *at});
+    if (const auto base = parse_segment_name(entry.name, kDamagedSuffix)) state->marked_damaged.push_back(*base);
   }
   std::sort(bases.begin(), bases.end());
   std::sort(state->snapshots.begin(), state->snapshots.end(),
@@ -164,7 +166,30 @@ Result<std::unique_ptr<Log>> Log::State::open(io::FileSystem& fs, const LogOptio
     last.set_created_ms(std::min(last.created_ms(), last.first_timestamp()));
   }
   state->end_at_last_retention = state->end();
-  return std::unique_ptr<Log>(new Log(std::move(state)));
+  std::sort(state->marked_damaged.begin(), state->marked_damaged.end());
+  std::unique_ptr<Log> log(new Log(std::move(state)));
+  if (!log->first_marked()) log->note_repaired();
+  return log;
+}
+
+Status Log::mark_damaged(io::FileSystem& fs, const std::string& directory, Offset base) {
+  TRY(fs.open(segment_path(directory, base, kDamagedSuffix), io::OpenMode::create));
+  return fs.flush_directory(directory);
+}
+
+std::optional<Offset> Log::first_marked() const {
+  for (const Offset base : state_->marked_damaged) {
+    const Offset at = std::max(base, state_->log_start);
+    if (at < state_->end() && segment_start(at) <= base) return at;
+  }
+  return std::nullopt;
+}
+
+// A file that stays, or returns after a power loss, causes only another repair.
+void Log::note_repaired() {
+  for (const Offset base : std::exchange(state_->marked_damaged, {}))
+    static_cast<void>(
+        static_cast<bool>(state_->fs.remove(segment_path(state_->options.directory, base, kDamagedSuffix))));
 }
 
 }  // namespace millrace::storage

@@ -78,6 +78,7 @@ struct Log::State {
   Offset flushed{0};                   // records below it survive a power loss
   bool offline = false;                // a flush failed, or an append could not be undone
   std::optional<Offset> damaged_at;    // first damaged flushed record that recovery found
+  std::vector<Offset> marked_damaged;  // base offsets of the segments that have a file with kDamagedSuffix
   uint64_t generation = 0;             // number of truncations
   uint64_t names = 0;                  // number of renames in the directory, and how many of them survive a power loss
   uint64_t names_flushed = 0;

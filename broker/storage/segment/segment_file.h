@@ -13,7 +13,7 @@ namespace millrace::storage {
 
 inline constexpr std::string_view kLogSuffix = ".log", kOffsetIndexSuffix = ".index", kTimeIndexSuffix = ".timeindex",
                                   kSnapshotSuffix = ".snapshot", kDeletedSuffix = ".deleted",
-                                  kCleanedSuffix = ".cleaned", kSwapSuffix = ".swap";
+                                  kCleanedSuffix = ".cleaned", kSwapSuffix = ".swap", kDamagedSuffix = ".damaged";
 
 // The files of a segment have plain names once they are part of the log. While compaction still writes a segment, its
 // files are named *.cleaned.
