@@ -24,6 +24,7 @@ size_t bytes_of_end(const std::string& id, Transaction transaction) {
   transaction.last_epoch = transaction.epoch;
   transaction.next_producer = transaction.producer;
   transaction.client_version = kRaisesEpoch;
+  transaction.is_in_doubt = true;
   const machine::Record record = transaction_record(id, transaction);
   return record.key->size() + record.value->size() + machine::LogWriter::kRecordOverheadMax;
 }

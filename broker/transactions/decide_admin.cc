@@ -28,15 +28,17 @@ bool is_listed(const std::string& id, const Transaction& transaction, const List
 
 // Only with KIP-890 does an epoch tell which transaction a commit belongs to.
 Fate fate_of(const SoughtTransaction& sought, const Transaction& known) {
+  const bool has_ended =
+      known.client_version >= kRaisesEpoch && was_just_replaced(known, sought.producer, sought.epoch);
+  if (has_ended && known.state == TransactionState::complete_commit) return Fate::committed;
+  if (sought.producer != known.producer) return Fate::unknown;
   const auto topic = known.partitions.find(sought.topic);
   const bool has_partition = topic != known.partitions.end() && topic->second.contains(sought.partition);
   if (has_partition && (is_prepared(known.state) || known.epoch <= sought.epoch)) return Fate::awaits_marker;
   if (known.client_version < kRaisesEpoch) return Fate::unknown;
   // The coordinator may have lost the record that added the partition to its current transaction.
   if (known.state == TransactionState::ongoing && known.epoch == sought.epoch) return Fate::awaits_marker;
-  if (known.last_epoch != sought.epoch) return Fate::unknown;
-  if (is_prepared(known.state)) return Fate::awaits_marker;
-  return known.state == TransactionState::complete_commit ? Fate::committed : Fate::unknown;
+  return has_ended && is_prepared(known.state) ? Fate::awaits_marker : Fate::unknown;
 }
 
 }  // namespace
@@ -62,9 +64,11 @@ TransactionDecision<FatesReply> decide_fates(const Transactions& state, const st
   for (size_t i = 0; i < sought.size(); ++i) places.emplace(sought[i].producer, i);
   FatesReply reply{.fates = std::vector(sought.size(), Fate::unknown)};
   for (const auto& [id, entry] : state.all()) {
-    const auto [first, last] = places.equal_range(entry.transaction.producer);
-    for (auto at = first; at != last; ++at)
-      reply.fates[at->second] = std::max(reply.fates[at->second], fate_of(sought[at->second], entry.transaction));
+    for (const ProducerId producer : {entry.transaction.producer, entry.transaction.previous_producer}) {
+      const auto [first, last] = places.equal_range(producer);
+      for (auto at = first; at != last; ++at)
+        reply.fates[at->second] = std::max(reply.fates[at->second], fate_of(sought[at->second], entry.transaction));
+    }
   }
   return just(std::move(reply));
 }

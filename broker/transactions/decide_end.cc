@@ -38,16 +38,15 @@ TransactionDecision<ProducerReply> end_with_next_epoch(const Transactions& state
   const Transaction& known = *state.find(command.id);
   // Checked before the producer, because the client may have its next id or epoch already (KAFKA-18464).
   if (is_prepared(known.state)) return refuse(ErrorCode::concurrent_transactions, Next::wait_for_markers);
-  const bool had_last_id =
-      command.producer == known.previous_producer && command.epoch == kLastUsableEpoch && known.epoch.value() == 0;
-  if (known.producer != command.producer && !had_last_id)
+  if (known.producer != command.producer && !was_just_replaced(known, command.producer, command.epoch))
     return refuse(error_for_other_producer(known, command.producer, command.epoch));
   const bool is_current = known.producer == command.producer && known.epoch == command.epoch;
   const bool is_complete =
       known.state == TransactionState::complete_commit || known.state == TransactionState::complete_abort;
   if (!is_current) {
     // The epoch also rises when a successor takes over, whose older client then keeps it at its own ends.
-    const bool has_ended_itself = command.epoch == known.last_epoch && known.client_version >= kRaisesEpoch;
+    const bool has_ended_itself =
+        was_just_replaced(known, command.producer, command.epoch) && known.client_version >= kRaisesEpoch;
     const bool is_repeat = is_complete && has_ended_itself;
     if (!is_repeat) return refuse(ErrorCode::producer_fenced);
     return has_ended(known, command.commits) ? repeat(known) : refuse(ErrorCode::invalid_txn_state);

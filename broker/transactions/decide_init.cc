@@ -16,27 +16,26 @@ enum class Caller {
 Caller caller_of(const Transaction& now, const InitCommand& command) {
   if (command.producer == kNoProducerId) return Caller::unknown;
   if (command.producer == now.producer && command.epoch == now.epoch) return Caller::current;
-  const bool had_last_epoch = command.producer == now.producer ||
-                              (command.producer == now.previous_producer && command.epoch >= kLastUsableEpoch);
-  return had_last_epoch && command.epoch == now.last_epoch ? Caller::late : Caller::fenced;
+  return was_just_replaced(now, command.producer, command.epoch) ? Caller::late : Caller::fenced;
 }
 
 ProducerReply no_producer(ErrorCode error) { return {.error = error}; }
 
-// The producer's next epoch, after which it has no open transaction. `is_in_doubt`: that epoch may have been used.
+// The producer's next epoch, after which it has no open transaction.
 TransactionDecision<ProducerReply> next_epoch(const InitCommand& command, Transaction next, Caller caller,
-                                              machine::Now now, ProducerId unused, bool is_in_doubt = false) {
+                                              machine::Now now, ProducerId unused) {
   next.state = TransactionState::empty;
   next.timeout_ms = command.timeout_ms;
   next.updated_at = now.wall_ms;
   next.started_at = kNoTimestamp;
   if (caller != Caller::late) {
     next.last_epoch = caller == Caller::current ? next.epoch : kNoProducerEpoch;
-    if (needs_producer_id(next) || is_in_doubt) {
+    if (needs_producer_id(next)) {
       if (unused == kNoProducerId) return just(no_producer(ErrorCode::none), Next::take_producer_id);
       next.previous_producer = std::exchange(next.producer, unused);
-      // Otherwise the epoch goes on, because clients take epoch 0 for a transactional id that was never used.
-      if (needs_producer_id(next)) next.epoch = kNoProducerEpoch;
+      next.is_in_doubt = false;
+      // For a new instance the epoch goes on, because clients take epoch 0 for a transactional id that was never used.
+      if (next.epoch >= kLastUsableEpoch || caller == Caller::current) next.epoch = kNoProducerEpoch;
     }
     next.epoch = next.epoch.next();
   }
@@ -55,8 +54,7 @@ TransactionDecision<ProducerReply> decide_init(const Transactions& state, const 
   if (is_prepared(known->state)) return just(no_producer(ErrorCode::concurrent_transactions), Next::wait_for_markers);
   const Caller caller = caller_of(*known, command);
   if (caller == Caller::fenced) return just(no_producer(ErrorCode::producer_fenced));
-  const bool is_in_doubt = caller == Caller::unknown && state.is_in_doubt(known->producer);
-  if (known->state != TransactionState::ongoing) return next_epoch(command, *known, caller, now, unused, is_in_doubt);
+  if (known->state != TransactionState::ongoing) return next_epoch(command, *known, caller, now, unused);
   // A late request of a producer that has begun its next transaction meanwhile. Its answer no longer counts.
   if (caller == Caller::late) return just(no_producer(ErrorCode::producer_fenced));
   // Aborts the transaction first. The epoch rises now, so that its producer can write no more, and once more afterwards

@@ -1,5 +1,6 @@
-// Decisions that no client asks for: timeouts and expiry.
+// Decisions that no client asks for: timeouts, doubts and expiry.
 
+#include "broker/machine/log_writer.h"
 #include "broker/transactions/decisions.h"
 
 namespace millrace::transactions {
@@ -19,6 +20,19 @@ TransactionDecision<bool> decide_timeout(const Transactions& state, const std::s
   if (!is_overdue) return just(false);
   if (needs_producer_id(*known) && unused == kNoProducerId) return just(false, Next::take_producer_id);
   return end_transaction(state, id, {.commits = false, .raises_epoch = true, .next_producer = unused}, now, true);
+}
+
+TransactionDecision<bool> decide_doubts(const Transactions& state, size_t bytes_max) {
+  TransactionDecision<bool> decision;
+  size_t bytes = 0;
+  for (const std::string& id : state.unrecorded_doubts()) {
+    machine::Record record = transaction_record(id, *state.find(id));
+    bytes += record.key->size() + record.value->size() + machine::LogWriter::kRecordOverheadMax;
+    if (bytes > bytes_max && !decision.records.empty()) break;
+    decision.records.push_back(std::move(record));
+  }
+  decision.reply.reply = decision.records.size() < state.unrecorded_doubts().size();
+  return decision;
 }
 
 TransactionDecision<ExpiryStep> decide_expiry(const Transactions& state, const TransactionConfig& config,

@@ -57,6 +57,8 @@ TransactionDecision<bool> decide_timeout(const Transactions& state, const std::s
 // All partitions have their markers. Does nothing if the id has had another record since `change`.
 TransactionDecision<Unit> decide_complete(const Transactions& state, const std::string& id, uint64_t change,
                                           machine::Now now);
+// Records the doubt about some ids, in one batch of at most `bytes_max`. The reply says whether more ids wait for that.
+TransactionDecision<bool> decide_doubts(const Transactions& state, size_t bytes_max);
 // Removes ids that were unused for long, in steps that fit one batch of records.
 struct ExpiryStep {
   size_t ids = 0;
@@ -69,7 +71,8 @@ TransactionDecision<ExpiryStep> decide_expiry(const Transactions& state, const T
 // The error for a request with another producer id than the current one.
 inline protocol::ErrorCode error_for_other_producer(const Transaction& known, ProducerId producer,
                                                     ProducerEpoch epoch) {
-  const bool was_replaced = producer != kNoProducerId && producer == known.previous_producer && epoch < known.epoch;
+  const bool was_replaced =
+      producer != kNoProducerId && producer == known.previous_producer && epoch < kLastUsableEpoch;
   return was_replaced ? protocol::ErrorCode::producer_fenced : protocol::ErrorCode::invalid_producer_id_mapping;
 }
 template <class Reply>

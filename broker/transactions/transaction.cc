@@ -28,7 +28,8 @@ Transaction prepared(Transaction transaction, Ending how, Timestamp now_ms) {
   transaction.updated_at = now_ms;
   transaction.client_version = how.raises_epoch ? kRaisesEpoch : int16_t{0};
   if (!how.raises_epoch) return transaction;
-  if (transaction.epoch >= kLastUsableEpoch) transaction.next_producer = how.next_producer;
+  if (needs_producer_id(transaction)) transaction.next_producer = how.next_producer;
+  transaction.is_in_doubt = false;  // Any later doubt applies to the next id.
   transaction.last_epoch = std::exchange(transaction.epoch, transaction.epoch.next());
   return transaction;
 }

@@ -50,6 +50,7 @@ struct Transaction {
   Timestamp updated_at = kNoTimestamp;  // last record
   Timestamp started_at = kNoTimestamp;  // when the first partition joined
   int16_t client_version = 0;           // kRaisesEpoch or a lower one
+  bool is_in_doubt = false;  // records were lost, so later epochs of `producer` may have been given out already
   friend bool operator==(const Transaction&, const Transaction&) = default;
 };
 
@@ -60,8 +61,16 @@ struct Ending {
   ProducerId next_producer = kNoProducerId;  // needed if needs_producer_id()
 };
 
-// Whether the epochs of the current producer id are used up, so that a higher epoch needs another id.
-inline bool needs_producer_id(const Transaction& transaction) { return transaction.epoch >= kLastUsableEpoch; }
+// Whether the current producer id has no epoch left that is surely unused, so that a higher epoch needs another id.
+inline bool needs_producer_id(const Transaction& transaction) {
+  return transaction.epoch >= kLastUsableEpoch || transaction.is_in_doubt;
+}
+
+// Whether the last change of epoch has replaced this producer id and epoch, without fencing their producer.
+inline bool was_just_replaced(const Transaction& known, ProducerId producer, ProducerEpoch epoch) {
+  return epoch != kNoProducerEpoch && epoch == known.last_epoch &&
+         producer == (known.epoch.value() == 0 ? known.previous_producer : known.producer);
+}
 
 // The transaction once its end is decided, and once every partition has its marker.
 Transaction prepared(Transaction transaction, Ending how, Timestamp now_ms);

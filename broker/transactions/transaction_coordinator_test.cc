@@ -59,9 +59,40 @@ TEST_F(TransactionTest, no_epoch_is_given_out_twice_after_the_log_has_lost_its_e
   EXPECT_EQ(end(first, commit), error(E::producer_fenced));
   restart();
   EXPECT_EQ(init(), producer(2, 2));
+}
+
+TEST_F(TransactionTest, a_running_producer_gets_no_epoch_that_its_lost_successor_had) {
+  const auto lose_successor = [this] {
+    init();
+    log->records.pop_back();
+    may_lack_records = true;
+    restart();
+    may_lack_records = false;
+  };
+  const ProducerReply first = init();
+  lose_successor();
+  EXPECT_EQ(init(first), producer(2, 0));
+  EXPECT_EQ(init(first), producer(2, 0)) << "a retry";
+  lose_successor();
+  ASSERT_EQ(add(producer(2, 0)), E::none);
+  log->records.erase(log->records.begin(), log->records.end() - 1);  // compaction
+  restart();
+  EXPECT_EQ(end(producer(2, 0), commit), producer(3, 0));
+  markers.finish();
+  EXPECT_EQ(end(producer(2, 0), commit), producer(3, 0)) << "a retry";
+  ASSERT_EQ(add(producer(3, 0)), E::none);
+  EXPECT_EQ(end(producer(3, 0), commit), producer(3, 1));
+}
+
+TEST_F(TransactionTest, a_loss_during_a_change_of_the_id_puts_the_next_id_in_doubt) {
+  const ProducerReply first = init();
   may_lack_records = true;
   restart();
-  EXPECT_EQ(init(producer(2, 2)), producer(2, 3)) << "a producer that is still running keeps its id";
+  ASSERT_EQ(add(first), E::none);
+  ASSERT_EQ(end(first, commit), producer(2, 0));
+  restart();
+  markers.finish();
+  EXPECT_EQ(init(), producer(3, 1));
 }
 
 TEST_F(TransactionTest, requests_are_refused_in_kafkas_order) {

@@ -44,6 +44,7 @@ Result<Transaction> transaction_of(const Value& value) {
   transaction.producer = ProducerId{value.producer_id};
   transaction.epoch = ProducerEpoch{value.producer_epoch};
   transaction.last_epoch = ProducerEpoch{value.last_producer_epoch};
+  transaction.is_in_doubt = value.epochs_in_doubt;
   transaction.previous_producer = ProducerId{value.previous_producer_id};
   transaction.next_producer = ProducerId{value.next_producer_id};
   transaction.timeout_ms = value.transaction_timeout_ms;
@@ -65,6 +66,7 @@ machine::Record transaction_record(const std::string& id, const Transaction& tra
   value.producer_id = transaction.producer.value();
   value.producer_epoch = transaction.epoch.value();
   value.last_producer_epoch = transaction.last_epoch.value();
+  value.epochs_in_doubt = transaction.is_in_doubt;
   value.previous_producer_id = transaction.previous_producer.value();
   value.next_producer_id = transaction.next_producer.value();
   if (transaction.next_producer != kNoProducerId) value.next_producer_epoch = 0;

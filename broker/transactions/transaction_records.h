@@ -20,8 +20,6 @@ inline constexpr size_t kIdBytesMax = INT16_MAX;  // limit of a text in a record
 // other readers skip.
 machine::Record transaction_record(const std::string& id, const Transaction& transaction);
 machine::Record transaction_tombstone(const std::string& id);
-// Says that records before it may be lost. No client can use the empty id, so other readers are not affected.
-inline machine::Record doubt_record() { return transaction_tombstone(""); }
 
 struct TransactionRecord {
   std::string id;

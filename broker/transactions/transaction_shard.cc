@@ -60,7 +60,7 @@ TransactionShard::TransactionShard(const TransactionCoordinatorOptions& options,
       log_(std::move(log)),
       coordinator_epoch_(coordinator_epoch),
       unfinished_(unfinished_in(state)),
-      has_unrecorded_doubt_(state.has_unrecorded_doubt()),
+      has_unrecorded_doubt_(!state.unrecorded_doubts().empty()),
       gate_(
           std::make_shared<CommitGate>(partition, LeaderEpoch{coordinator_epoch}, *options.clock, unfinished_.size())),
       patience_(std::make_shared<WaitLimit>(*options.clock, *options.timers, TransactionCoordinator::kPatience,

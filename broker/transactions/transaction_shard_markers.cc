@@ -147,15 +147,13 @@ void TransactionShard::abort_timed_out() {
   });
 }
 
-// Later coordinators must know of the loss, too. The log refuses the record until enough replicas are in sync.
+// Later coordinators must know of the loss, too. The log refuses the records until enough replicas are in sync.
 void TransactionShard::record_doubt() {
-  const auto decide = [](const Transactions&, machine::Now) {
-    TransactionDecision<Unit> decision = just(Unit{});
-    decision.records.push_back(doubt_record());
-    return decision;
+  const auto decide = [this](const Transactions& state, machine::Now) {
+    return decide_doubts(state, log_->batch_bytes_max());
   };
-  runner_.submit(decide, [self = shared_from_this()](const Result<Outcome<Unit>>& outcome) {
-    if (outcome || self->is_closed()) return;
+  runner_.submit(decide, [self = shared_from_this()](const Result<Outcome<bool>>& outcome) {
+    if ((outcome && !outcome->reply) || self->is_closed()) return;
     constexpr Duration kPause = std::chrono::milliseconds(50);
     self->options_.timers->run_at(self->options_.clock->now() + kPause, [weak = self->weak_from_this()] {
       if (const Pointer alive = weak.lock(); alive && !alive->is_closed()) alive->record_doubt();

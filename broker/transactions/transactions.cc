@@ -26,11 +26,7 @@ void Transactions::apply(Offset, const machine::Record& record) {
     ++unreadable_;
     return;
   }
-  if (read->id.empty()) {  // doubt_record()
-    doubt_epochs();
-    has_unrecorded_doubt_ = false;
-    return;
-  }
+  unrecorded_doubts_.erase(read->id);
   erase(read->id);
   if (!read->value) return;
   if (const auto place = place_of(*read->value)) place->first->emplace(place->second, read->id);
@@ -38,8 +34,10 @@ void Transactions::apply(Offset, const machine::Record& record) {
 }
 
 void Transactions::doubt_epochs() {
-  for (const auto& [id, entry] : entries_) in_doubt_.insert(entry.transaction.producer);
-  has_unrecorded_doubt_ = !entries_.empty();
+  for (auto& [id, entry] : entries_) {
+    if (!entry.transaction.is_in_doubt && !is_prepared(entry.transaction.state)) unrecorded_doubts_.insert(id);
+    entry.transaction.is_in_doubt = true;
+  }
 }
 
 void Transactions::erase(std::string_view id) {

@@ -40,8 +40,8 @@ class Transactions {
   // Call it after the last apply() of a log that may have lost its end: partitions may then know later epochs of the
   // current producer ids than this state does.
   void doubt_epochs();
-  bool has_unrecorded_doubt() const { return has_unrecorded_doubt_; }  // until doubt_record() is applied
-  bool is_in_doubt(ProducerId producer) const { return in_doubt_.contains(producer); }
+  // The ids in doubt whose last record does not say so, unless their transaction is about to get its final record.
+  const std::set<std::string, std::less<>>& unrecorded_doubts() const { return unrecorded_doubts_; }
 
   // Return up to `max` ids, the longest due first. Their costs depend on the answer only.
   std::vector<std::string> timed_out(Timestamp now_ms, size_t max) const;
@@ -58,8 +58,7 @@ class Transactions {
   Entries entries_;
   Times timeouts_;  // the end of each open transaction's timeout
   Times unused_;    // the time of the last record of each id without an open transaction
-  std::set<ProducerId> in_doubt_;
-  bool has_unrecorded_doubt_ = false;
+  std::set<std::string, std::less<>> unrecorded_doubts_;
   uint64_t changes_ = 0;
   size_t unreadable_ = 0;
 };

@@ -49,6 +49,22 @@ TEST(Fates, a_running_transaction_is_left_alone_even_in_a_partition_that_its_coo
   EXPECT_EQ(fate(TransactionState::prepare_commit, kRaisesEpoch, "other", 2), Fate::awaits_marker);
 }
 
+TEST(Fates, a_commit_that_has_changed_the_producer_id_belongs_to_the_previous_id) {
+  Transactions state;
+  state.apply(Offset{0}, transaction_record("id", {.producer = ProducerId{2},
+                                                   .epoch = ProducerEpoch{0},
+                                                   .last_epoch = ProducerEpoch{0},
+                                                   .previous_producer = ProducerId{1},
+                                                   .state = TransactionState::complete_commit,
+                                                   .partitions = {},
+                                                   .client_version = kRaisesEpoch}));
+  const auto first_of = [](int64_t id) {
+    return SoughtTransaction{"a", PartitionIndex{0}, ProducerId{id}, ProducerEpoch{0}};
+  };
+  EXPECT_EQ(decide_fates(state, {first_of(1), first_of(2)}).reply.reply.fates,
+            (std::vector{Fate::committed, Fate::unknown}));
+}
+
 TEST(Fates, only_an_epoch_of_its_own_proves_that_a_transaction_has_committed) {
   EXPECT_EQ(fate(TransactionState::complete_commit, kRaisesEpoch, "a", 2), Fate::committed);
   EXPECT_EQ(fate(TransactionState::complete_commit, kRaisesEpoch, "a", 1), Fate::unknown);

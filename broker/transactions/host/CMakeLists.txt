@@ -1,6 +1,6 @@
 broker_library(transactions/host COLD KIND node
   SRCS
-    lost_markers.cc marker_queue.cc transaction_host.cc
+    epoch_doubt.cc lost_markers.cc marker_queue.cc transaction_host.cc
   HOT
     transaction_entry.cc
   TESTS

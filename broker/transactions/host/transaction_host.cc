@@ -1,7 +1,5 @@
 #include "broker/transactions/host/transaction_host.h"
 
-#include <algorithm>
-#include <atomic>
 #include <utility>
 
 #include "broker/base/logger.h"
@@ -19,9 +17,10 @@ struct LoadedTransactions final : machine::HostedCoordinator::State {
 
 class TransactionHost::Coordinator final : public machine::HostedCoordinator {
  public:
-  Coordinator(const TransactionHostOptions& options, MarkerSender& markers, machine::Timers& timers,
-              machine::PartitionHost::OnFailed on_failed)
-      : transactions_({.clock = options.clock,
+  Coordinator(const TransactionHostOptions& options, const EpochDoubt& doubt, MarkerSender& markers,
+              machine::Timers& timers, machine::PartitionHost::OnFailed on_failed)
+      : doubt_(doubt),
+        transactions_({.clock = options.clock,
                        .timers = &timers,
                        .metrics = options.metrics,
                        .markers = &markers,
@@ -43,19 +42,19 @@ class TransactionHost::Coordinator final : public machine::HostedCoordinator {
       kTransactionHostLog.warn("skipped unknown records in __transaction_state",
                                {{"partition", loaded.partition}, {"records", unreadable}});
     }
-    if (may_lack_records) state.doubt_epochs();
+    if (doubt_.is_set()) state.doubt_epochs();
     transactions_.finish_load(loaded.partition, std::move(state), loaded.next, std::move(loaded.log),
                               loaded.epoch.value());
   }
 
-  std::atomic<bool> may_lack_records{false};  // Once set, it stays set, because leadership may come here later.
-
  private:
+  const EpochDoubt& doubt_;
   TransactionCoordinator transactions_;
 };
 
 TransactionHost::TransactionHost(TransactionHostOptions options)
-    : has_everything_(options.partitions->directory().has_everything() && !options.partitions->has_lost_records()),
+    : doubt_(options.partitions->directory(), *options.clock,
+             options.partitions->directory().has_everything() && !options.partitions->has_lost_records()),
       peers_(*options.route),
       markers_({.clock = options.clock, .loop = options.peers_loop, .images = options.images, .peers = &peers_}),
       gate_({.clock = options.clock,
@@ -70,7 +69,7 @@ TransactionHost::TransactionHost(TransactionHostOptions options)
              .self = options.self,
              .knows_leaders = options.knows_leaders},
             [this, &options](machine::Timers& timers, machine::PartitionHost::OnFailed on_failed) {
-              auto made = std::make_shared<Coordinator>(options, markers_, timers, std::move(on_failed));
+              auto made = std::make_shared<Coordinator>(options, doubt_, markers_, timers, std::move(on_failed));
               coordinator_ = made.get();
               return made;
             }) {}
@@ -78,14 +77,7 @@ TransactionHost::TransactionHost(TransactionHostOptions options)
 TransactionCoordinator& TransactionHost::coordinator() { return coordinator_->transactions(); }
 
 void TransactionHost::apply(const metadata::ImagePointer& image) {
-  // After an election that may have lost records, all other replicas are marked until they follow the new leader.
-  const auto may_lack_records = [this](const metadata::PartitionImage& state) {
-    return state.replicas.size() == 1 ? !has_everything_
-                                      : state.last_known_elr.get().size() + 1 >= state.replicas.size();
-  };
-  const metadata::TopicImage* const topic = image->find_topic(metadata::kTransactionsTopic);
-  if (topic != nullptr && std::any_of(topic->partitions.begin(), topic->partitions.end(), may_lack_records))
-    coordinator_->may_lack_records = true;
+  doubt_.look(*image);
   if (const std::optional<int32_t> partitions = host_.apply(*image)) {
     coordinator_->transactions().set_partitions(*partitions);
   }

@@ -3,6 +3,7 @@
 #include <functional>
 
 #include "broker/machine/host/partition_host.h"
+#include "broker/transactions/host/epoch_doubt.h"
 #include "broker/transactions/host/marker_queue.h"
 #include "broker/transactions/host/transaction_entry.h"
 #include "broker/transactions/transaction_coordinator.h"
@@ -40,7 +41,7 @@ class TransactionHost {
 
  private:
   class Coordinator;
-  const bool has_everything_;  // of this broker's data directory
+  EpochDoubt doubt_;
   server::PeerRequests peers_;
   MarkerQueue markers_;
   TransactionEntry gate_;

@@ -94,6 +94,17 @@ struct TransactionHostTest : PeersTest, replication::PartitionListener {
   std::unique_ptr<TransactionHost> host;
 };
 
+TEST_F(TransactionHostTest, doubt_about_epochs_survives_restarts_until_the_replicas_were_in_sync_for_long) {
+  EpochDoubt(*dir, clock, false).look(*builder.image());
+  EpochDoubt restarted(*dir, clock, true);
+  for (const bool is_set : {true, true, false}) {
+    restarted.look(*builder.image());
+    EXPECT_EQ(restarted.is_set(), is_set);
+    EXPECT_EQ(EpochDoubt(*dir, clock, true).is_set(), is_set);
+    clock.advance(std::chrono::minutes(6));
+  }
+}
+
 TEST_F(TransactionHostTest, a_commit_is_answered_at_once_and_its_markers_carry_the_leader_epoch) {
   const ProducerReply producer = init("id");
   commit("id", producer);
