@@ -127,6 +127,7 @@ class Cluster {
   void see_balancer_rest();
   void see_bucket_settle();
   void see_slow_link_deliver();
+  void see_full_follower_delete();
   void see_service_go_on();  // while one machine has failed
   void newest_changes(const metadata::ImagePointer& image);
   void note_moves(const metadata::ClusterImage& now);

@@ -104,6 +104,10 @@ Outcome Cluster::run() {
     see_slow_link_deliver();
     if (!run_until(is_well, kSettlingMax)) trace.violation("progress after repair", describe());
   }
+  if (!trace.failed_check() && scope_.has_full_followers) {
+    see_full_follower_delete();
+    if (!run_until(is_well, kSettlingMax)) trace.violation("progress after repair", describe());
+  }
   if (!trace.failed_check() && scope_.has_balancer) see_balancer_rest();
   if (!trace.failed_check() && backup_) backup_->restore_cluster();
   if (!trace.failed_check() && faults_->fail_one()) {
@@ -179,6 +183,31 @@ void Cluster::see_slow_link_deliver() {
   if (!run_until([&] { return received() != before; }, kSettlingMax))
     world_.trace.violation("records arrive over a slow link", follower.name());
   world_.peers.slow_down(follower.id(), {});
+}
+
+// The follower's log cannot grow, so its own retention.bytes deletes nothing.
+void Cluster::see_full_follower_delete() {
+  constexpr Duration kDeletionMax = seconds(10);
+  const Place place{"recent", 0};
+  const metadata::PartitionImage& recent = *state(place);
+  SimNode& follower = node(recent.replicas.front() == recent.leader ? recent.replicas.back() : recent.replicas.front());
+  const auto start_on = [&](BrokerId broker) -> std::optional<Offset> {
+    const auto replica = broker == kNoBroker ? nullptr : node(broker).find(place.first, place.second);
+    const auto at = replica ? replica->offsets_of_log() : Errc::not_found;
+    return at ? std::optional(at->log_start) : std::nullopt;
+  };
+  follower.fill_disk(0);
+  run_until([] { return false; }, within(500, 3000));
+  if (const std::optional<Offset> deleted_to = start_on(state(place)->leader)) {
+    world_.trace.count("full followers");
+    // The replica may have moved away meanwhile.
+    if (!run_until([&] { return start_on(follower.id()).value_or(*deleted_to) >= *deleted_to; }, kDeletionMax)) {
+      world_.trace.violation("what the leader has deleted leaves every replica",
+                             follower.name() + " starts before " + std::to_string(deleted_to->value()));
+    }
+  }
+  follower.empty_disk();
+  revive(follower);
 }
 
 void Cluster::see_bucket_settle() {

@@ -37,6 +37,7 @@ constexpr Part kParts[] = {
     {"--hung-disks", &Scope::has_hung_disks, "disks that complete no write for seconds, or until the end"},
     {"--slow-links", &Scope::has_slow_links, "links on which one message with records takes seconds"},
     {"--wrong-clock", &Scope::has_wrong_clock, "one machine whose clock is wrong by up to 45 days"},
+    {"--full-followers", &Scope::has_full_followers, "a follower whose disk is full while its leader deletes records"},
     {"--backup", &Scope::has_backup, "backups, restores and undeletions, tiers and transactions (only on request)"},
     {"--mirror", &Scope::has_mirror, "a second cluster that mirrors the first, and transactions (only on request)"},
     {"--late-writes", &Scope::has_late_writes, "transactions whose abort overtakes a write (only on request)"},

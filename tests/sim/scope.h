@@ -33,6 +33,7 @@ struct Scope {
   bool loses_pages = false;            // unflushed writes are lost although the machine keeps running
   bool has_hung_disks = false;         // writes do not return
   bool has_slow_links = false;         // a message with records takes seconds
+  bool has_full_followers = false;     // while their leaders delete records
   bool has_wrong_clock = false;        // of one machine, by more than any retention
   bool has_backup = false;             // restores and undeletions; only on request
   bool has_mirror = false;             // a second cluster, and switches between both; only on request
