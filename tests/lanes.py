@@ -47,6 +47,7 @@ PARTS = (
     part("mirrors", "mirrors of Apache Kafka and of Millrace, and switches under faults"),
     part("schemas", "the registry with other software, and under faults", needs_node=True),
     part("histories", "random operations of Java clients under faults, with a check for anomalies"),
+    part("history-mutants", "known bugs in real brokers, which that check must find"),
     part("steady", "throttled and paused brokers, of which none may be fenced"),
     part("packages", "the packages on a bare system, and the image under Testcontainers", needs_kubernetes=True),
     part("drills", "bad changes, a drain, the loss of a zone and a rollback", needs_kubernetes=True),

@@ -51,3 +51,6 @@ millrace_test(sim.mutants_apply 60 quick COMMAND ${prove} --check)  # Each known
 foreach(share RANGE 1 4)
   millrace_test(sim.mutants_${share} 7200 long-mutants-${share} COMMAND ${prove} --share ${share}/4 LOCKS mutants)
 endforeach()
+millrace_test(sim.history_mutants 7200 long-history-mutants LOCKS mutants
+              COMMAND ${prove} --histories --seconds 120 aborted_transactions_are_forgotten aborts_commit_offsets
+                      committed_readers_see_open_transactions produce_is_acknowledged_before_replication)

@@ -13,16 +13,20 @@ A mutant is a file NAME.mutant in this folder:
 Mutants of broker/raft/core first run in the quorum's own simulation, a unit test. In a second it reaches orders of
 events that are rare in whole clusters. The script never edits the checkout. It copies the files to build/mutants, where
 all mutants share one build directory.
+
+With --histories, the mutants go into real brokers instead, and the checker of tests/histories must find them.
 """
 import argparse
 import collections
 import concurrent.futures
+import contextlib
 import os
 import pathlib
 import re
 import shutil
 import subprocess
 import sys
+import tempfile
 import time
 from dataclasses import dataclass
 
@@ -139,23 +143,29 @@ def copy_of(program, mutant):
     return PROGRAMS / f"{program}.{mutant.name}"
 
 
-def plant(mutant, jobs):
-    """Builds the simulation with the mutant under its own name. Returns a text if that fails."""
+@contextlib.contextmanager
+def planted(mutant):
     files, wrong = mutated(mutant)
     if wrong:
-        return wrong
+        sys.exit(wrong)
     originals = {path: (COPY / path).read_bytes() for path in files}
     try:
         for path, text in files.items():
             write_if_other(COPY / path, text.encode())
+        yield
+    finally:
+        for path, content in originals.items():
+            write_if_other(COPY / path, content)
+
+
+def plant(mutant, jobs):
+    """Builds the simulation with the mutant under its own name. Returns a text if that fails."""
+    with planted(mutant):
         if complaint := build(jobs, mutant.programs):
             return "does not build: " + complaint
         for program in mutant.programs:
             shutil.copy(PROGRAMS / program, copy_of(program, mutant))
         return None
-    finally:
-        for path, content in originals.items():
-            write_if_other(COPY / path, content)
 
 
 def hunt(mutant, seconds):
@@ -191,6 +201,7 @@ def main():
     parser = argparse.ArgumentParser(description="adds known bugs to a copy of the source; cluster_sim must find each of them")
     parser.add_argument("names", nargs="*", help="names of mutants; default: all")
     parser.add_argument("--check", action="store_true", help="only check that the text of each mutant is in its file exactly once")
+    parser.add_argument("--histories", action="store_true", help="judge real brokers by the histories of real clients; needs root")
     parser.add_argument("--seconds", type=float, default=600, help="longest simulation for each mutant (default 600)")
     parser.add_argument("--share", metavar="N/COUNT", default="1/1", help="only the N-th of COUNT equal shares of the mutants")
     parser.add_argument("-j", "--jobs", type=int, default=int(os.environ.get("CMAKE_BUILD_PARALLEL_LEVEL", 1)))
@@ -209,6 +220,8 @@ def main():
         return bool(wrong)
     copy_sources()
     subprocess.run(["cmake", "--preset", "release"], cwd=COPY, check=True, stdout=subprocess.DEVNULL)
+    if arguments.histories:
+        return not prove_with_histories(mutants, arguments)
     survivors, seeds = 0, collections.Counter()
     print("| mutant | caught by seed | after | what was seen |\n|---|---|---|---|", flush=True)
     for mutant, caught, seed, seconds, what in prove(mutants, arguments):
@@ -217,6 +230,25 @@ def main():
         print(f"| {mutant.name} | {(seed or '-') if caught else 'NOT CAUGHT'} | {seconds:.0f} s | {what} |", flush=True)
     print(f"{len(mutants) - survivors} of {len(mutants)} caught")
     return survivors != 0 or not sound(seeds, arguments)
+
+
+def prove_with_histories(mutants, arguments):
+    """True if the checker finds an anomaly for each mutant. The long lane's part histories is the run without mutants."""
+    if complaint := build(arguments.jobs, ["millrace", "machine_faults"]):
+        sys.exit(complaint)
+    survivors = 0
+    for mutant in mutants:
+        with planted(mutant), tempfile.TemporaryDirectory(prefix="millrace-mutant-") as folder:
+            if complaint := build(arguments.jobs, ["millrace-broker"]):
+                sys.exit(complaint)
+            environment = dict(os.environ, TMPDIR=folder, MILLRACE_BIN=str(PROGRAMS.with_name("bin")), MILLRACE_HISTORY_SECONDS=str(arguments.seconds),
+                               MILLRACE_FAULTS_LIBRARY=str(next(PROGRAMS.rglob("libmachine_faults.so"))))
+            done = subprocess.run([sys.executable, "-B", "-m", "tests.histories.histories_test", "Histories.test_all_faults"], cwd=ROOT, env=environment,
+                                  capture_output=True, text=True, errors="replace", timeout=arguments.seconds + 2700)
+        anomalies = re.search(r"^AssertionError: Counter\((\{.+?\})\)", done.stderr, re.M)
+        survivors += not anomalies
+        print(f"{mutant.name}: {anomalies[1] if anomalies else 'NOT CAUGHT: ' + done.stderr[:1500]}", flush=True)
+    return survivors == 0
 
 
 def sound(seeds, arguments):
