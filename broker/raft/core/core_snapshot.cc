@@ -50,6 +50,7 @@ void Core::on(SnapshotChunkRead& event) {
   if (event.gone) return transfer.meta != snapshot_ ? begin_snapshot(to, progress) : void();
   if (event.offset == transfer.sent && !transfer.end) {
     transfer.sent += event.data.size();
+    transfer.sent_in = self->round;
     if (event.last) transfer.end = transfer.sent;
     const uint32_t crc = crc32c(event.data.view());
     send(to, SnapshotChunk{transfer.meta, event.offset, std::move(event.data), crc, event.last});
@@ -57,10 +58,11 @@ void Core::on(SnapshotChunkRead& event) {
   send_snapshot(to, progress);
 }
 
-// Called with every heartbeat. Sends pieces again if the transfer has made no progress for a while.
+// Called with every heartbeat. Sends pieces again if the transfer has made no progress for a while. Messages
+// keep their order, so until a later heartbeat is answered, the pieces may still be crossing a slow link.
 void Core::resume_snapshot(const Member& to, Progress& progress) {
   SnapshotTransfer& transfer = *progress.transfer;
-  if (now_ - transfer.moved >= options_.election_timeout_min) {
+  if (now_ - transfer.moved >= options_.election_timeout_min && progress.answered > transfer.sent_in) {
     if (transfer.meta != snapshot_) return begin_snapshot(to, progress);
     transfer.moved = now_;
     if (transfer.end && transfer.received == *transfer.end) {

@@ -18,6 +18,7 @@ struct SnapshotTransfer {
   std::optional<uint64_t> end;  // set once the last piece was sent
   bool read_under_way = false;
   TimePoint moved;  // when `received` last increased
+  HeartbeatRound sent_in{};  // the round in which the last piece was sent
 };
 
 // A leader's knowledge of one member that receives its log. Invariant: match < next.

@@ -165,6 +165,30 @@ TEST(Snapshot, does_not_silence_the_leaders_heartbeats) {
   EXPECT_EQ(solo.sent_appends(2).size(), 1u);
 }
 
+TEST(Snapshot, is_sent_again_only_once_a_later_heartbeat_has_crossed_the_link) {
+  Solo solo({1}, 3, [](Options& options) { options.trailing_entries = 0; });
+  solo.become_leader();
+  solo.append_reply(1, 2, 2);
+  solo.feed(SnapshotTaken{solo->describe(Index{2})});
+  solo.reject(2, 1, {0, 0}, 0);
+  const SnapshotTransfer& transfer = *solo->progress_of(member(2))->transfer;
+  solo.feed(SnapshotChunkRead{.reader = member(2),
+                              .term = solo->state().term,
+                              .snapshot = transfer.meta.last,
+                              .offset = 0,
+                              .data = Bytes::copy_of("piece")});
+  for (int i = 0; i < 20; ++i) {
+    solo.append_reply(1, 2, 2);
+    solo.pass(milliseconds(100));
+  }
+  EXPECT_EQ(transfer.sent, 5u) << "the link may be slow";
+  AppendReply reply;
+  reply.round = solo.sent_appends(2).back().round;
+  solo.receive(2, solo->state().term, reply);
+  solo.pass(milliseconds(50));
+  EXPECT_EQ(transfer.sent, 0u) << "the piece is lost";
+}
+
 TEST(Snapshot, holds_the_configuration_in_force_where_it_ends) {
   Solo solo({1});
   solo.become_leader();
