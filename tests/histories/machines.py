@@ -20,7 +20,7 @@ FAULTS = struct.Struct("=qqq")  # see machine_faults.cc
 DAY_SECONDS = 86_400
 REPAIR_SECONDS_MAX = 120
 PROPERTIES = {"offsets_topic_num_partitions": 3, "transaction_state_log_num_partitions": 3, "log_segment_bytes": 1 << 20,
-              "log_retention_check_interval_ms": 1000, "millrace_disk_timeout_ms": 5000, "auto_create_topics_enable": "false"}
+              "log_retention_check_interval_ms": 1000, "auto_create_topics_enable": "false"}
 Fault = Callable[[Broker], contextlib.AbstractContextManager[None]]
 
 
@@ -32,6 +32,8 @@ class Machines:
         authority, peers = Keys("/CN=authority"), Keys("/CN=brokers")
         for broker in self.brokers:
             broker.program = program
+            if program == Broker.program:  # The previous release does not know this property.
+                broker.properties["millrace_disk_timeout_ms"] = 5000
             broker.launcher = [*broker.launcher, "env", f"LD_PRELOAD={os.environ['MILLRACE_FAULTS_LIBRARY']}", f"MILLRACE_FAULTS={broker.directory}/faults"]
             pathlib.Path(broker.directory, "faults").write_bytes(FAULTS.pack(0, 0, 0))
             add_listeners(broker, SECURE="SSL").properties.update({
