@@ -133,11 +133,13 @@ bool OperatorProcess::wait_to_lead(app::Signals& signals) {
 
 void OperatorProcess::elect() {
   for (;;) {
+    const TimePoint next = clock_.now() + Leadership::kRenewEvery;
     if (const Result<bool> leads = leadership_->step(); !leads) {
       kLog.warn("cannot read or renew the lease", {{"error", leads.error().to_string()}});
     }
     const MutexLock lock(mutex_);
-    if (!is_stopping_) changed_.wait_for(mutex_, Leadership::kRenewEvery);
+    if (const Duration pause = next - clock_.now(); !is_stopping_ && pause > Duration())
+      changed_.wait_for(mutex_, pause);
     if (is_stopping_) return;
   }
 }

@@ -25,12 +25,14 @@ Result<const kube::Kind*> kind_of(std::string_view name) {
 
 ApiClient::ApiClient(ApiClientOptions options)
     : credentials_(options.access, *options.fs, *options.clock, std::move(options.run_plugin)),
+      lease_http_(options.access, credentials_, *options.clock, std::chrono::seconds(4)),
       http_(std::move(options.access), credentials_, *options.clock) {}
 ApiClient::~ApiClient() = default;
 
 Result<Object> ApiClient::exchange(const HttpRequest& request, const std::string& about) {
   (request.method == "GET" ? metrics_.reads : metrics_.writes).add();
-  const Result<HttpAnswer> answer = http_.call(request);
+  const Result<HttpAnswer> answer =
+      (request.target.starts_with("/apis/coordination.k8s.io/") ? lease_http_ : http_).call(request);
   if (!answer || answer->status == 429 || answer->status >= 500) metrics_.failures.add();
   if (!answer) return answer.error();
   return object_of(*answer, about);

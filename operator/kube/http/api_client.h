@@ -83,6 +83,7 @@ class ApiClient final : public kube::Client {
                             const Visitor& instead_of_keeping = {});
 
   Credentials credentials_;
+  Http lease_http_;  // gives up soon, so that one request that hangs does not cost the operator its lease
   Http http_;
   ApiMetrics metrics_;
 };

@@ -21,7 +21,7 @@ constexpr int kGone = 410;
 }  // namespace
 
 ApiWatch::ApiWatch(Http& http, ApiMetrics& metrics, Begin begin, std::function<void(const kube::WatchEvent&)> handler)
-    : stream_(http),
+    : stream_(http, std::chrono::seconds(kSecondsMax) + Http::kCallTimeout),
       metrics_(metrics),
       begin_(std::move(begin)),
       handler_(std::move(handler)),

@@ -87,8 +87,8 @@ Result<web::Options> client_options(const Access& access, const Identity& identi
 
 }  // namespace
 
-Http::Http(Access access, Credentials& credentials, const Clock& clock)
-    : access_(std::move(access)), credentials_(credentials), clock_(clock) {}
+Http::Http(Access access, Credentials& credentials, const Clock& clock, Duration call_timeout)
+    : access_(std::move(access)), credentials_(credentials), clock_(clock), call_timeout_(call_timeout) {}
 Http::~Http() = default;
 
 Result<Http::Connection> Http::take_idle(const Identity& identity) {
@@ -106,6 +106,8 @@ Result<Http::Connection> Http::take_idle(const Identity& identity) {
     }
   }
   TRY_ASSIGN(web::Options options, client_options(access_, identity));
+  options.silence_timeout = call_timeout_;
+  options.connect_timeout = std::min(options.connect_timeout, call_timeout_);
   return std::make_unique<web::Client>(std::move(options));
 }
 
@@ -183,7 +185,7 @@ Result<Http::Upgrade> Http::open_web_socket(const std::string& target, const std
 Result<HttpAnswer> Http::Stream::get(const std::string& target, const std::function<bool(std::string_view)>& take) {
   TRY_ASSIGN(const Identity identity, http_.credentials_.current());
   TRY_ASSIGN(web::Options options, client_options(http_.access_, identity));
-  options.silence_timeout = options.request_timeout = std::chrono::hours(1);  // TCP keepalive detects a lost server
+  options.silence_timeout = options.request_timeout = time_max_;
   web::Client client(std::move(options), &stop_);
   web::Request sent = request_for(http_.access_, identity, target);
   bool has_enough = false;

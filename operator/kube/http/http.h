@@ -57,7 +57,7 @@ class Http {
   static constexpr int kAttemptsMax = 10;
 
   // `credentials` and `clock` must outlive this object.
-  Http(Access access, Credentials& credentials, const Clock& clock);
+  Http(Access access, Credentials& credentials, const Clock& clock, Duration call_timeout = kCallTimeout);
   ~Http();
 
   // A response with any status is a success. May wait for kPatience.
@@ -73,7 +73,8 @@ class Http {
   // A separate connection for endless responses. One thread may use it; stop() is thread-safe.
   class Stream {
    public:
-    explicit Stream(Http& http) : http_(http) {}
+    // TCP keepalive does not detect a server that hangs, so a response ends with an error after `time_max`.
+    Stream(Http& http, Duration time_max) : http_(http), time_max_(time_max) {}
     // Returns at the end of the response. If the status is 200, the body goes to `take` in pieces until `take` returns
     // false. Otherwise the result has the body.
     Result<HttpAnswer> get(const std::string& target, const std::function<bool(std::string_view)>& take);
@@ -82,6 +83,7 @@ class Http {
 
    private:
     Http& http_;
+    const Duration time_max_;
     millrace::http::StopSignal stop_;
   };
 
@@ -101,6 +103,7 @@ class Http {
   const Access access_;
   Credentials& credentials_;
   const Clock& clock_;
+  const Duration call_timeout_;
   Mutex mutex_;        // a leaf
   Condition waiting_;  // calls wait here for their next attempt
   std::vector<Idle> idle_ GUARDED_BY(mutex_);

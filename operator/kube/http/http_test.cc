@@ -32,6 +32,25 @@ TEST(Http, connects_to_the_next_address_if_the_first_times_out) {
   EXPECT_THAT(server.stop(), HasSubstr("Host: api.invalid:" + std::to_string(server.port()) + "\r\n"));
 }
 
+TEST(Http, calls_and_streams_give_up_on_a_server_that_hangs) {
+  const int listener = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);  // Only its kernel answers.
+  sockaddr_in address{.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
+  socklen_t length = sizeof address;
+  ASSERT_EQ(::bind(listener, reinterpret_cast<sockaddr*>(&address), length), 0);
+  ASSERT_EQ(::listen(listener, 8), 0);
+  ASSERT_EQ(::getsockname(listener, reinterpret_cast<sockaddr*>(&address), &length), 0);
+  Access access{.host = "127.0.0.1", .port = ntohs(address.sin_port)};
+  access.is_tls = false;
+  io::sim::SimFileSystem fs;
+  io::sim::SimClock clock;
+  Credentials credentials(access, fs, clock, {});
+  constexpr Duration kShort = std::chrono::milliseconds(50);
+  Http http(access, credentials, clock, kShort);
+  EXPECT_EQ(http.call({.method = "GET", .target = "/"}).error().code, Errc::timed_out);
+  EXPECT_EQ(Http::Stream(http, kShort).get("/", [](std::string_view) { return true; }).error().code, Errc::timed_out);
+  ::close(listener);
+}
+
 TEST(Http, an_absurd_content_length_is_an_error) {
   const HalfReachableServer server(io::posix::kAbsurdLengthResponse);
   const Result<Object> topic = get_topic({.host = "127.0.0.1", .port = server.port()});
