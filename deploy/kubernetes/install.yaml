@@ -757,7 +757,7 @@ spec:
                 - {rule: "self.name == oldSelf.name", message: "connectRef.name cannot change: create a new KafkaConnector"}
                 properties:
                   name: {type: string, minLength: 1, maxLength: 40, pattern: '^[a-z]([-a-z0-9]*[a-z0-9])?$', description: "Name of the KafkaConnect."}
-              name: {type: string, minLength: 1, maxLength: 253, description: "Name of the connector in Kafka Connect. Defaults to `metadata.name`. Its offsets are stored under this name."}
+              name: {type: string, minLength: 1, maxLength: 253, pattern: '^[^/%]+$', description: "Name of the connector in Kafka Connect. Defaults to `metadata.name`. Its offsets are stored under this name. Kafka Connect cannot change or delete a connector whose name contains `/` or `%`."}
               class: {type: string, minLength: 1, maxLength: 512, description: "Class of the connector. The KafkaConnect lists the available classes in `status.plugins`."}
               version: {type: string, minLength: 1, maxLength: 128, description: "Version of the plugin, or a range of versions, if the workers have several. Defaults to the latest."}
               tasksMax: {type: integer, format: int32, minimum: 1, maximum: 1000, default: 1, description: "Maximum number of tasks."}
