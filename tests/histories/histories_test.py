@@ -64,7 +64,7 @@ class Histories(unittest.TestCase):
         self.judge()
 
     def test_an_upgrade_under_faults(self):
-        self.begin(pathlib.Path(os.environ["MILLRACE_OLD_BROKER"]))
+        self.begin(released_broker.build("88a507f7"))
         for broker in self.machines.brokers:
             self.machines.suffer(self.machines.upgrade, broker)
             self.machines.play(self.machines.process_faults(), 0)
@@ -75,7 +75,6 @@ if __name__ == "__main__":
     if network.INSIDE not in os.environ:  # The namespaces have no route to Maven Central.
         need("javac", "default-jdk-headless")
         os.environ["MILLRACE_JARS"] = run(KAFKA_TOOL.parent / "fetch", "broker", timeout=KAFKA_FETCH_SECONDS_MAX).stdout.decode().strip()
-        os.environ["MILLRACE_OLD_BROKER"] = str(released_broker.build("88a507f7"))
     network.enter()
     if os.environ[network.INSIDE] != "namespaces":
         skip("the brokers need network namespaces")
