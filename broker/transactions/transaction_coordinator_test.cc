@@ -91,6 +91,7 @@ TEST_F(TransactionTest, a_loss_during_a_change_of_the_id_puts_the_next_id_in_dou
   ASSERT_EQ(add(first), E::none);
   ASSERT_EQ(end(first, commit), producer(2, 0));
   restart();
+  EXPECT_TRUE(replay().find(kId)->is_in_doubt) << "another coordinator may write the markers";
   markers.finish();
   EXPECT_EQ(init(), producer(3, 1));
 }

@@ -26,7 +26,8 @@ void Transactions::apply(Offset, const machine::Record& record) {
     ++unreadable_;
     return;
   }
-  unrecorded_doubts_.erase(read->id);
+  // A record that only stores a doubt is no change, so that the end of a transaction goes on.
+  if (unrecorded_doubts_.erase(read->id) != 0 && read->value == *find(read->id)) return;
   erase(read->id);
   if (!read->value) return;
   if (const auto place = place_of(*read->value)) place->first->emplace(place->second, read->id);
@@ -35,7 +36,7 @@ void Transactions::apply(Offset, const machine::Record& record) {
 
 void Transactions::doubt_epochs() {
   for (auto& [id, entry] : entries_) {
-    if (!entry.transaction.is_in_doubt && !is_prepared(entry.transaction.state)) unrecorded_doubts_.insert(id);
+    if (!entry.transaction.is_in_doubt) unrecorded_doubts_.insert(id);
     entry.transaction.is_in_doubt = true;
   }
 }

@@ -40,7 +40,7 @@ class Transactions {
   // Call it after the last apply() of a log that may have lost its end: partitions may then know later epochs of the
   // current producer ids than this state does.
   void doubt_epochs();
-  // The ids in doubt whose last record does not say so, unless their transaction is about to get its final record.
+  // The ids in doubt whose last record does not say so.
   const std::set<std::string, std::less<>>& unrecorded_doubts() const { return unrecorded_doubts_; }
 
   // Return up to `max` ids, the longest due first. Their costs depend on the answer only.
