@@ -33,7 +33,7 @@ struct Options {
   size_t proposals_max = 100'000;         // the number of unanswered proposals
   size_t observers_max = 1000;            // followers of this leader outside the configuration
   size_t snapshot_chunk_bytes = 64 << 10;
-  size_t snapshot_chunks_in_flight = 16;  // pieces sent to one follower but not written there
+  size_t snapshot_chunks_in_flight = 64;  // pieces sent to one follower but not written there
   int64_t trailing_entries = 10'000;      // kept at a compaction for followers that are slightly behind
   size_t apply_bytes_max = 4 << 20;  // of entries given to the driver to apply at once; a single entry may exceed it
   size_t apply_entries_max = 8192;   // the number of such entries
