@@ -133,13 +133,13 @@ bool OperatorProcess::wait_to_lead(app::Signals& signals) {
 
 void OperatorProcess::elect() {
   for (;;) {
-    const TimePoint next = clock_.now() + Leadership::kRenewEvery;
+    Duration pause = Leadership::kRenewEvery;
     if (const Result<bool> leads = leadership_->step(); !leads) {
       kLog.warn("cannot read or renew the lease", {{"error", leads.error().to_string()}});
+      if (leadership_->leads()) pause = std::chrono::milliseconds(500);
     }
     const MutexLock lock(mutex_);
-    if (const Duration pause = next - clock_.now(); !is_stopping_ && pause > Duration())
-      changed_.wait_for(mutex_, pause);
+    if (!is_stopping_) changed_.wait_for(mutex_, pause);
     if (is_stopping_) return;
   }
 }
