@@ -174,10 +174,11 @@ public class Workload {
                 if (kind.equals("plain")) {
                     producer.flush();
                 } else if (hasLostPolled || random.nextInt(10) == 0) {
+                    if (!hasLostPolled && random.nextBoolean()) sendOffsets();
                     abort();
                     return;
                 } else {
-                    if (kind.equals("member") && !polled.isEmpty()) producer.sendOffsetsToTransaction(polled, consumer.groupMetadata());
+                    sendOffsets();
                     outcome = "unknown";
                     producer.commitTransaction();
                 }
@@ -200,6 +201,10 @@ public class Workload {
                 steps.add(read(record));
                 polled.put(new TopicPartition(TOPIC, record.partition()), new OffsetAndMetadata(record.offset() + 1));
             }
+        }
+
+        void sendOffsets() {
+            if (kind.equals("member") && !polled.isEmpty()) producer.sendOffsetsToTransaction(polled, consumer.groupMetadata());
         }
 
         void abort() {
