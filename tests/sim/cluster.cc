@@ -40,6 +40,8 @@ Cluster::Cluster(uint64_t seed, bool print, Scope scope) : world_(seed, print), 
   if (scope.has_clock_jumps || scope.has_wrong_clock)
     topics_.push_back({.name = "brief", .partitions = 1, .retention_ms = 5000});
   if (scope.has_many_producers) topics_.push_back({.name = "crowd", .partitions = 1, .has_many_producers = true});
+  if (scope.has_tiers || scope.has_full_followers)
+    topics_.push_back({.name = "trimmed", .partitions = 1, .is_trimmed = true});
   if (scope.has_unclean_elections) {
     SimTopic& plain = topics_.at(1);
     plain.min_insync = 1;
@@ -84,7 +86,6 @@ void Cluster::add_tiers() {
   world_.bucket->page_size = 20;
   world_.bucket_config = tiers_config(world_.random);
   tier_checks_ = std::make_unique<TierChecks>(*this);
-  topics_.push_back({.name = "trimmed", .partitions = 1, .is_trimmed = true});
   for (SimTopic& topic : topics_) {
     topic.is_tiered_later = topic.can_be_tiered() && world_.random.chance(4);
     // With the lower limit, retention overtakes the uploads. With the higher one, it removes pages of the manifest.

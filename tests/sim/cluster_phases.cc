@@ -185,25 +185,29 @@ void Cluster::see_slow_link_deliver() {
   world_.peers.slow_down(follower.id(), {});
 }
 
-// The follower's log cannot grow, so its own retention.bytes deletes nothing.
+// The follower keeps some of its records, so it has no reason to start over.
 void Cluster::see_full_follower_delete() {
   constexpr Duration kDeletionMax = seconds(10);
-  const Place place{"recent", 0};
-  const metadata::PartitionImage& recent = *state(place);
-  SimNode& follower = node(recent.replicas.front() == recent.leader ? recent.replicas.back() : recent.replicas.front());
-  const auto start_on = [&](BrokerId broker) -> std::optional<Offset> {
-    const auto replica = broker == kNoBroker ? nullptr : node(broker).find(place.first, place.second);
-    const auto at = replica ? replica->offsets_of_log() : Errc::not_found;
-    return at ? std::optional(at->log_start) : std::nullopt;
+  const Place place{"trimmed", 0};
+  const metadata::PartitionImage& trimmed = *state(place);
+  SimNode& follower =
+      node(trimmed.replicas.front() == trimmed.leader ? trimmed.replicas.back() : trimmed.replicas.front());
+  const auto offsets = [&] {
+    const auto replica = follower.find(place.first, place.second);
+    return replica ? replica->offsets_of_log() : Errc::not_found;
   };
   follower.fill_disk(0);
   run_until([] { return false; }, within(500, 3000));
-  if (const std::optional<Offset> deleted_to = start_on(state(place)->leader)) {
-    world_.trace.count("full followers");
-    // The replica may have moved away meanwhile.
-    if (!run_until([&] { return start_on(follower.id()).value_or(*deleted_to) >= *deleted_to; }, kDeletionMax)) {
-      world_.trace.violation("what the leader has deleted leaves every replica",
-                             follower.name() + " starts before " + std::to_string(deleted_to->value()));
+  const BrokerId leader = state(place)->leader;
+  const auto leading = leader == kNoBroker ? nullptr : node(leader).find(place.first, place.second);
+  if (const auto at = offsets(); at && leading != nullptr && at->high_watermark > at->log_start) {
+    const Offset to = at->high_watermark.previous();
+    truth_.allow_deletion(place, to.value());
+    const auto has_deleted = [&] { return !offsets() || offsets()->log_start >= to; };  // It may have moved away.
+    if (leading->delete_records(to)) {
+      world_.trace.count("full followers");
+      if (!run_until(has_deleted, kDeletionMax))
+        world_.trace.violation("what the leader has deleted leaves every replica", follower.name());
     }
   }
   follower.empty_disk();
