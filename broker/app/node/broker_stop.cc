@@ -106,8 +106,8 @@ void Broker::destroy() {
   membership.lifecycle.reset();
   membership.producer_ids.reset();
   membership.controller.reset();
+  quorum.member.reset();  // It may still answer calls of the client.
   quorum.controller_client.reset();
-  quorum.member.reset();
   coordinators.from_peers.reset();
   quorum.forwarded.reset();
 }
