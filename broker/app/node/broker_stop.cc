@@ -100,6 +100,7 @@ void Broker::destroy() {
   coordinators.groups.reset();
   replicas.tiered_storage.reset();
   coordinators.queues.reset();
+  if (disk.flusher) disk.flusher->stop();  // Its last flushes report failures to the partitions' manager.
   replicas.partitions.reset();
   membership.isr_keeper.reset();
   membership.isr_changer.reset();
