@@ -28,10 +28,10 @@ struct Options {
   // Size of the newest entries kept in memory. Entries that are not durable always stay in memory; while they exceed
   // the limit, a follower accepts no more.
   size_t cache_bytes_max = 16 << 20;
-  size_t entry_bytes_max = 1 << 20;       // of one proposed payload
-  size_t proposal_bytes_max = 32 << 20;   // of unanswered proposals; one more is `overloaded`
-  size_t proposals_max = 100'000;         // the number of unanswered proposals
-  size_t observers_max = 1000;            // followers of this leader outside the configuration
+  size_t entry_bytes_max = 1 << 20;      // of one proposed payload
+  size_t proposal_bytes_max = 32 << 20;  // of unanswered proposals; one more is `overloaded`
+  size_t proposals_max = 100'000;        // the number of unanswered proposals
+  size_t observers_max = 1000;           // followers of this leader outside the configuration
   size_t snapshot_chunk_bytes = 64 << 10;
   size_t snapshot_chunks_in_flight = 64;  // pieces sent to one follower but not written there
   int64_t trailing_entries = 10'000;      // kept at a compaction for followers that are slightly behind

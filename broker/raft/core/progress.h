@@ -17,7 +17,7 @@ struct SnapshotTransfer {
   uint64_t sent = 0;
   std::optional<uint64_t> end;  // set once the last piece was sent
   bool read_under_way = false;
-  TimePoint moved;  // when `received` last increased
+  TimePoint moved;           // when `received` last increased
   HeartbeatRound sent_in{};  // the round in which the last piece was sent
 };
 
