@@ -65,7 +65,7 @@ void Broker::open_partitions(const metadata::ImagePointer& image, metadata::Gone
       if (!is_stopping_) on_image(images.load());
     });
   };
-  // Once the logs begin to open, a restart no longer knows of a power loss.
+  // Stores the doubt first, because opening the logs overwrites the evidence of a power loss.
   transactions::EpochDoubt(*disk.dir, *platform_.clock, disk.dir->has_everything()).look(*image);
   auto opened = replication::PartitionManager::open({.fs = platform_.fs,
                                                      .clock = platform_.clock,
