@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -17,6 +18,11 @@ template <class Visitor, SameBut<NamespacePrefixes> S>
 void visit_fields(Visitor& visit, S& entry) {
   auto& [name_space, prefixes] = entry;
   visit("namespace", name_space), visit("prefixes", prefixes);
+}
+
+// Whether a list such as spec.topicNamespaces has the namespace.
+inline bool admits(const std::vector<std::string>& listed, const std::string& name_space) {
+  return std::ranges::any_of(listed, [&](const std::string& one) { return one == "*" || one == name_space; });
 }
 
 // The prefixes that a namespace may use. Not for the cluster's own namespace.

@@ -18,7 +18,7 @@ namespace {
 
 using Selectors = std::set<std::string>;
 
-// An API server whose only object is a topic, which is slow to read. It records the requests.
+// An API server whose only object is a topic. It is slow to say that its cluster is missing. It records the requests.
 class ApiRequestsTest : public testing::Test {
  protected:
   ApiRequestsTest() {
@@ -33,10 +33,8 @@ class ApiRequestsTest : public testing::Test {
       }
       if (is_watch) return wait_for_end();
       if (request.path.ends_with("/kafkaclusters/absent")) {
-        response.status = 404;
-      } else if (request.path.ends_with("/kafkatopics/slow")) {
         wait_for_end_until(clock_.now() + std::chrono::seconds(1));
-        response.set_content(kTopic, "application/json");
+        response.status = 404;
       } else {
         const std::string items = request.path.ends_with("/kafkatopics") ? kTopic : "";
         response.set_content(R"({"metadata":{"resourceVersion":"1"},"items":[)" + items + "]}", "application/json");
@@ -114,8 +112,7 @@ TEST_F(ApiRequestsTest, a_pass_that_a_stop_interrupts_writes_nothing) {
   auto runtime =
       OperatorRuntime::start({.kube = api_.get(), .clock = &clock_, .defaults = {.version = "1"}, .name_spaces = {}});
   ASSERT_TRUE(runtime.has_value()) << runtime.error().to_string();
-  selectors_of("slow list", 1);
-  writes_ = 0;  // The first pass has used the watch's object.
+  selectors_of("absent list", 1);
   runtime->reset();
   EXPECT_EQ(writes_.load(), 0);
 }

@@ -14,13 +14,15 @@ namespace millrace::app {
 namespace {
 
 TEST(MetricsText, tells_passes_by_kind_and_outcome) {
-  controller::ControllerMetrics metrics;
-  metrics.topic_passes.add(7);
-  metrics.topic_invalid.add(4);
-  metrics.topic_failures.add(1);
+  controller::EngineMetrics metrics;
+  metrics.passes["KafkaTopic"].ok.add(2);
+  metrics.passes["KafkaTopic"].invalid.add(4);
+  metrics.passes["KafkaTopic"].failed.add(1);
   metrics.pass_duration.record(std::chrono::milliseconds(3));
-  const std::string text =
-      metrics_text(metrics, std::chrono::milliseconds(2500), {{{"KafkaUser", "shop", "anna"}, 9000}});
+  const std::string text = metrics_text(
+      metrics, std::chrono::milliseconds(2500),
+      {*kube::Object::parse(
+          R"({"metadata": {"namespace": "shop", "name": "anna"}, "status": {"certificateExpires": "1970-01-01T00:00:09Z"}})")});
   EXPECT_NE(text.find("expiry_timestamp_seconds{user_namespace=\"shop\",user=\"anna\"} 9\n"), std::string::npos);
   EXPECT_NE(text.find("millrace_operator_reconciliations_total{kind=\"KafkaTopic\",outcome=\"ok\"} 2"),
             std::string::npos)

@@ -9,6 +9,8 @@
 
 #include "broker/io/posix/process_usage.h"
 #include "operator/app/metric_names.h"
+#include "operator/app/status_metrics.h"
+#include "operator/kube/time.h"
 
 namespace millrace::app {
 
@@ -27,15 +29,6 @@ ClientMetric counted(uint64_t value, std::vector<ClientMetric::Label> labels = {
   metric.label = std::move(labels);
   metric.counter.value = static_cast<double>(value);
   return metric;
-}
-
-void add_passes(MetricFamily& family, const char* kind, const Counter& passes, const Counter& failures,
-                const Counter& invalid) {
-  // Read the passes last: a pass that ends in between must not make the number of successes negative.
-  const uint64_t failed = failures.value(), rejected = invalid.value();
-  family.metric.push_back(counted(passes.value() - failed - rejected, {{"kind", kind}, {"outcome", "ok"}}));
-  family.metric.push_back(counted(failed, {{"kind", kind}, {"outcome", "failed"}}));
-  family.metric.push_back(counted(rejected, {{"kind", kind}, {"outcome", "invalid"}}));
 }
 
 MetricFamily gauge(const MetricName& name, double value) {
@@ -60,17 +53,16 @@ ClientMetric histogram(const DurationHistogram& durations) {
 
 }  // namespace
 
-std::string metrics_text(const controller::ControllerMetrics& metrics, Duration oldest_pass,
-                         const std::optional<controller::UserCertificate>& first_to_expire) {
+std::string metrics_text(const controller::EngineMetrics& metrics, Duration oldest_pass,
+                         const std::vector<kube::Object>& users) {
   MetricFamily passes = family(kReconciliations, MetricType::Counter);
-  add_passes(passes, "KafkaCluster", metrics.cluster_passes, metrics.cluster_failures, metrics.cluster_invalid);
-  add_passes(passes, "KafkaTopic", metrics.topic_passes, metrics.topic_failures, metrics.topic_invalid);
-  add_passes(passes, "KafkaUser", metrics.user_passes, metrics.user_failures, metrics.user_invalid);
-  add_passes(passes, "KafkaGroup", metrics.group_passes, metrics.group_failures, metrics.group_invalid);
-  add_passes(passes, "KafkaMirror", metrics.mirror_passes, metrics.mirror_failures, metrics.mirror_invalid);
-  add_passes(passes, "KafkaSchema", metrics.schema_passes, metrics.schema_failures, metrics.schema_invalid);
-  add_passes(passes, "KafkaConnect", metrics.connect_passes, metrics.connect_failures, metrics.connect_invalid);
-  add_passes(passes, "KafkaConnector", metrics.connector_passes, metrics.connector_failures, metrics.connector_invalid);
+  for (const char* const kind : kResourceKinds) {
+    const controller::EngineMetrics::Passes none;
+    const auto& counts = metrics.passes.contains(kind) ? metrics.passes.at(kind) : none;
+    passes.metric.push_back(counted(counts.ok.value(), {{"kind", kind}, {"outcome", "ok"}}));
+    passes.metric.push_back(counted(counts.failed.value(), {{"kind", kind}, {"outcome", "failed"}}));
+    passes.metric.push_back(counted(counts.invalid.value(), {{"kind", kind}, {"outcome", "invalid"}}));
+  }
   MetricFamily duration = family(kReconcileSeconds, MetricType::Histogram);
   duration.metric.push_back(histogram(metrics.pass_duration));
   MetricFamily dropped = family(kQueueDropped, MetricType::Counter);
@@ -79,10 +71,13 @@ std::string metrics_text(const controller::ControllerMetrics& metrics, Duration 
   MetricFamily cpu = family(kCpuSeconds, MetricType::Counter);
   cpu.metric.emplace_back().counter.value = usage.cpu_seconds;
   MetricFamily expiry = family(kUserCertificateExpiry, MetricType::Gauge);
-  if (first_to_expire) {
-    ClientMetric& metric = expiry.metric.emplace_back();
-    metric.label = {{"user_namespace", first_to_expire->user.name_space}, {"user", first_to_expire->user.name}};
-    metric.gauge.value = static_cast<double>(first_to_expire->expires_ms) / 1000;
+  for (const kube::Object& user : users) {
+    const std::optional<Timestamp> expires_ms = kube::time_of(user.text_at({"status", "certificateExpires"}));
+    const double seconds = static_cast<double>(expires_ms.value_or(0)) / 1000;
+    if (!expires_ms || (!expiry.metric.empty() && expiry.metric.front().gauge.value <= seconds)) continue;
+    expiry.metric.resize(1);
+    expiry.metric.front().label = {{"user_namespace", user.name_space()}, {"user", user.name()}};
+    expiry.metric.front().gauge.value = seconds;
   }
   return prometheus::TextSerializer().Serialize(
       {passes, duration, gauge(kOldestPass, std::chrono::duration<double>(oldest_pass).count()),

@@ -4,7 +4,8 @@
 #include "operator/app/connect_metrics.h"
 #include "operator/app/metrics_text.h"
 #include "operator/app/status_metrics.h"
-#include "operator/connect/run/supervisor.h"
+#include "operator/connect/run/kinds.h"
+#include "operator/controller/kinds/kinds.h"
 
 namespace millrace::app {
 
@@ -15,19 +16,14 @@ Result<std::unique_ptr<OperatorRuntime>> OperatorRuntime::start(const RuntimeOpt
   const admin::WireOptions wire{.network = &runtime->network_, .loop = runtime->loop_.get(), .clock = options.clock};
   runtime->kafka_ = std::make_unique<admin::WireConnector>(wire);
   runtime->brokers_ = std::make_unique<admin::GrpcClusterAdminConnector>();
-  TRY_ASSIGN(runtime->controller_, controller::Controller::start({.kube = &runtime->kube_,
-                                                                  .kafka = runtime->kafka_.get(),
-                                                                  .brokers = runtime->brokers_.get(),
-                                                                  .clock = options.clock,
-                                                                  .defaults = options.defaults,
-                                                                  .name_spaces = options.name_spaces}));
-  const kafka_connect::Context context{.kube = runtime->kube_,
-                                       .clock = *options.clock,
-                                       .wire = wire,
-                                       .settings = {options.defaults, options.kafka_home},
-                                       .metrics = runtime->controller_->shared_metrics(),
-                                       .statuses = runtime->controller_->shared_statuses()};
-  TRY_ASSIGN(runtime->connect_, kafka_connect::Supervisor::start(context, options.name_spaces));
+  std::vector<controller::Kind> kinds = controller::kafka_kinds(options.defaults);
+  kafka_connect::add_connect_kinds({{options.defaults, options.kafka_home},
+                                    [&kube = runtime->kube_, wire] { return kafka_connect::kafka_reader(kube, wire); }},
+                                   kinds);
+  TRY_ASSIGN(runtime->engine_,
+             controller::Engine::create({&runtime->kube_, runtime->kafka_.get(), runtime->brokers_.get(), options.clock,
+                                         options.defaults, options.name_spaces, std::move(kinds)}));
+  runtime->engine_->start_threads();
   return runtime;
 }
 
@@ -36,21 +32,20 @@ OperatorRuntime::~OperatorRuntime() {
   // Those calls fail although the brokers may be well, so nothing that follows from them must be written.
   kube_.freeze();
   if (loop_) loop_->stop();
-  connect_.reset();
-  controller_.reset();
+  engine_.reset();
   brokers_.reset();
   kafka_.reset();
 }
 
 std::string OperatorRuntime::metrics() const {
-  return metrics_text(controller_->metrics(), controller_->longest_pass(), controller_->first_to_expire()) +
-         metrics_text(controller_->statuses(), clock_->wall_ms()) + connect_metrics_text(connect_->resources());
+  const controller::Cache& cache = engine_->cache();
+  std::vector<kube::Object> of_connect = cache.list("KafkaConnect");
+  std::ranges::copy(cache.list("KafkaConnector"), std::back_inserter(of_connect));
+  return metrics_text(engine_->metrics(), engine_->longest_pass(), cache.list("KafkaUser")) +
+         metrics_text(cache, clock_->wall_ms()) + connect_metrics_text(of_connect);
 }
 
-std::string OperatorRuntime::why_not_ready() const {
-  const std::string why = controller_->why_not_ready();
-  return why.empty() ? connect_->why_not_ready() : why;
-}
+std::string OperatorRuntime::why_not_ready() const { return engine_->why_not_ready(); }
 
 std::string product_version() { return MILLRACE_VERSION; }
 

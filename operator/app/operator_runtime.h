@@ -10,12 +10,8 @@
 #include "broker/kafka_client/admin/wire_client.h"
 #include "operator/admin/cluster_admin.h"
 #include "operator/app/freezable_client.h"
-#include "operator/controller/reconcile/controller.h"
+#include "operator/controller/engine/engine.h"
 #include "operator/kube/client.h"
-
-namespace millrace::kafka_connect {
-class Supervisor;
-}
 
 namespace millrace::app {
 
@@ -46,8 +42,7 @@ class OperatorRuntime {
   std::unique_ptr<io::posix::EpollEventLoop> loop_;
   std::unique_ptr<admin::WireConnector> kafka_;
   std::unique_ptr<admin::ClusterAdminConnector> brokers_;
-  std::unique_ptr<controller::Controller> controller_;
-  std::shared_ptr<kafka_connect::Supervisor> connect_;
+  std::unique_ptr<controller::Engine> engine_;
 };
 
 // The version of this build, such as "0.1.0".

@@ -12,19 +12,22 @@
 namespace millrace::app {
 namespace {
 
-void add_conditions(StatusPage& page, const controller::StatusSummary& statuses) {
-  page.start(kResources);
-  for (const auto& [kind, counts] : statuses.counts) {
-    page.row(static_cast<double>(counts.ready), {{"kind", kind}, {"ready", "true"}});
-    page.row(static_cast<double>(counts.not_ready), {{"kind", kind}, {"ready", "false"}});
-  }
-  page.start(kOmittedResources);
-  for (const auto& [kind, counts] : statuses.counts) page.row(static_cast<double>(counts.omitted), {{"kind", kind}});
-  page.start(kResourceCondition);
-  for (const auto& [key, conditions] : statuses.resources) {
-    for (const controller::ResourceCondition& one : conditions) {
-      page.row(1, key, {{"kind", key.kind}, {"condition", one.type}, {"status", one.status}, {"reason", one.reason}});
-    }
+// Ready is Unknown until the operator has set it.
+void add_conditions(StatusPage& page, const kube::Object& resource) {
+  constexpr size_t kConditionsMax = 10;
+  const auto add = [&](const std::string& type, const std::string& status, const std::string& reason) {
+    page.row(1, resource.key(),
+             {{"kind", resource.kind()}, {"condition", type}, {"status", status}, {"reason", reason}});
+  };
+  if (resource.condition("Ready") == nullptr) add("Ready", "Unknown", "NotReconciled");
+  if (!resource.has({"status", "conditions"})) return;
+  std::set<std::string> types{"Ready"};
+  for (const kube::Json& json : resource.json()["status"]["conditions"]) {
+    if (!json.is_object()) continue;
+    const kube::Object one(json);
+    const std::string type = one.text_at({"type"});
+    if (&json == resource.condition("Ready") || (types.size() < kConditionsMax && types.insert(type).second))
+      add(type, one.text_at({"status"}), one.text_at({"reason"}));
   }
 }
 
@@ -70,10 +73,32 @@ void add_clusters(StatusPage& page, const std::vector<kube::Object>& clusters, T
 
 }  // namespace
 
-std::string metrics_text(const controller::StatusSummary& statuses, Timestamp now) {
+std::string metrics_text(const controller::Cache& cache, Timestamp now, size_t resources_max) {
   StatusPage page;
-  add_conditions(page, statuses);
-  add_clusters(page, statuses.clusters, now);
+  std::map<std::string, std::vector<kube::ObjectKey>> by_kind;
+  page.start(kResources);
+  for (const char* const kind : kResourceKinds) {
+    for (const bool is_ready : {false, true}) {
+      const std::vector<kube::ObjectKey> keys = cache.keys(kind, is_ready);
+      page.row(static_cast<double>(keys.size()), {{"kind", kind}, {"ready", is_ready ? "true" : "false"}});
+      by_kind[kind].insert(by_kind[kind].end(), keys.begin(), keys.end());
+    }
+  }
+  page.start(kOmittedResources);
+  std::set<kube::ObjectKey> shown;  // A resource can become ready between the two lists.
+  for (const auto& [kind, keys] : by_kind) {
+    const size_t count = std::min(keys.size(), resources_max);
+    page.row(static_cast<double>(keys.size() - count), {{"kind", kind}});
+    shown.insert(keys.begin(), keys.begin() + static_cast<std::ptrdiff_t>(count));
+  }
+  page.start(kResourceCondition);
+  std::vector<kube::Object> clusters;
+  for (const kube::ObjectKey& key : shown) {
+    const std::optional<kube::Object> resource = cache.get(key);
+    if (resource) add_conditions(page, *resource);
+    if (resource && key.kind == "KafkaCluster") clusters.push_back(*resource);
+  }
+  add_clusters(page, clusters, now);
   return page.text();
 }
 

@@ -1,14 +1,18 @@
 #pragma once
 
+#include <array>
 #include <string>
 
-#include "broker/base/clock.h"
-#include "operator/controller/reconcile/controller_statuses.h"
+#include "operator/controller/engine/cache.h"
 
 namespace millrace::app {
 
-// The conditions of resources, and the size, utilization and balance of clusters, in Prometheus' text format. A value
-// that a status lacks has no series.
-std::string metrics_text(const controller::StatusSummary& statuses, Timestamp now);
+inline constexpr std::array kResourceKinds{"KafkaCluster", "KafkaConnect", "KafkaConnector", "KafkaGroup",
+                                           "KafkaMirror",  "KafkaSchema",  "KafkaTopic",     "KafkaUser"};
+inline constexpr size_t kResourcesMax = 1000;  // of each kind in the metrics
+
+// The conditions of the resources, and the statuses of the clusters, in Prometheus' text format. If a kind has more
+// than `resources_max` resources, those that are not ready take precedence.
+std::string metrics_text(const controller::Cache& cache, Timestamp now, size_t resources_max = kResourcesMax);
 
 }  // namespace millrace::app

@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "broker/io/sim/sim_clock.h"
 #include "operator/lag/utilization.h"
 
 namespace millrace::app {
@@ -12,14 +13,15 @@ namespace {
 class StatusMetrics : public testing::Test {
  protected:
   void note(const char* kind, const char* name, const char* status) {
-    statuses_.note(kube::Object(kube::Json{{"kind", kind},
-                                           {"metadata", {{"namespace", "shop"}, {"name", name}}},
-                                           {"spec", {{"replicas", 3}}},
-                                           {"status", kube::Json::parse(status)}}));
+    statuses_.put(kube::Object(kube::Json{
+        {"kind", kind},
+        {"metadata", {{"namespace", "shop"}, {"name", name}, {"resourceVersion", std::to_string(++version_)}}},
+        {"spec", {{"replicas", 3}}},
+        {"status", kube::Json::parse(status)}}));
   }
   // Returns the value of the series whose name and labels begin with `series`, or "absent".
   std::string value(const std::string& series, Timestamp now = 0, size_t resources_max = 10) const {
-    const std::string page = metrics_text(statuses_.summary(resources_max), now);
+    const std::string page = metrics_text(statuses_, now, resources_max);
     const size_t line = page.find("\n" + series);
     if (line == std::string::npos) return "absent";
     const size_t end = page.find('\n', line + 1), begin = page.rfind(' ', end) + 1;
@@ -29,7 +31,10 @@ class StatusMetrics : public testing::Test {
     return R"(millrace_operator_resource_condition{resource_namespace="shop",name=")" + name + "\",";
   }
 
-  controller::ResourceStatuses statuses_;
+  int version_ = 0;
+  io::sim::SimClock clock_;
+  controller::Cache statuses_{clock_, [](const kube::Object&) { return controller::Target(); },
+                              [](const kube::Object*, const kube::Object*) {}};
 };
 
 TEST_F(StatusMetrics, each_condition_is_a_series_and_ready_is_never_missing) {
@@ -40,7 +45,7 @@ TEST_F(StatusMetrics, each_condition_is_a_series_and_ready_is_never_missing) {
   EXPECT_EQ(value(condition_of("typo") + R"(kind="KafkaTopic",condition="Ready",status="False",reason="InvalidSpec")"),
             "1");
   EXPECT_EQ(value(condition_of("typo") + R"(kind="KafkaTopic",condition="Stalled",status="True")"), "1");
-  statuses_.forget({"KafkaTopic", "shop", "typo"});
+  statuses_.erase(*statuses_.get({"KafkaTopic", "shop", "typo"}));
   EXPECT_EQ(value(condition_of("typo")), "absent");
 }
 

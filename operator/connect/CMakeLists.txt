@@ -3,7 +3,7 @@ operator_library(connect
   SRCS
     rest/client.cc rest/redactor.cc
     connectors/change.cc connectors/decide.cc connectors/health.cc connectors/placeholders.cc connectors/situation.cc
-    run/connectors_pass.cc run/group_runner.cc run/inventory.cc run/poller.cc run/record.cc run/sender.cc run/supervisor.cc
+    run/connect_kind.cc run/connector_kind.cc run/groups.cc run/poller.cc run/sender.cc
     kafka/connector_names.cc kafka/facts.cc kafka/permissions.cc kafka/sink_lags.cc kafka/storage_topics.cc
     kafka/tenants.cc kafka/used_topics.cc
     workers/config_files.cc workers/credentials.cc workers/group_names.cc workers/login.cc workers/objects.cc workers/observed.cc
@@ -12,7 +12,7 @@ operator_library(connect
   TESTS
     kafka/facts_test.cc kafka/permissions_test.cc
     rest/client_test.cc rest/redactor_test.cc
-    connectors/decide_test.cc run/group_runner_test.cc run/supervisor_test.cc
+    connectors/decide_test.cc run/kinds_test.cc
     workers/group_names_test.cc workers/recovery_test.cc workers/trial_test.cc workers/workers_test.cc
   DEPS controller kube/http
   LIBS millrace_re2

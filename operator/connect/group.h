@@ -54,12 +54,7 @@ struct Group {
 // The Secrets of spec.secrets that exist, by name.
 using Secrets = std::map<std::string, desired::SecretData>;
 
-// The condition Ready of a resource that is not ready. A stalled one needs its user.
-inline plan::Condition waiting(std::string reason, std::string message) {
-  return {"Ready", plan::ConditionStatus::no, std::move(reason), std::move(message)};
-}
-inline plan::Condition stalled(std::string reason, std::string message) {
-  return {"Ready", plan::ConditionStatus::no, std::move(reason), std::move(message), true};
-}
+using plan::stalled;
+using plan::waiting;
 
 }  // namespace millrace::kafka_connect

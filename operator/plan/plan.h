@@ -23,6 +23,17 @@ struct Condition {
   friend bool operator==(const Condition&, const Condition&) = default;
 };
 
+// The condition Ready. A stalled resource needs its user.
+inline Condition ready(std::string reason, std::string message = {}) {
+  return {"Ready", ConditionStatus::yes, std::move(reason), std::move(message)};
+}
+inline Condition waiting(std::string reason, std::string message) {
+  return {"Ready", ConditionStatus::no, std::move(reason), std::move(message)};
+}
+inline Condition stalled(std::string reason, std::string message) {
+  return {"Ready", ConditionStatus::no, std::move(reason), std::move(message), true};
+}
+
 // A rule that blocks the next step, and the object that it is about.
 struct Block {
   std::string rule;
@@ -64,12 +75,16 @@ std::string about(std::chrono::milliseconds time);
 struct Plan {
   std::optional<Question> ask;
   std::vector<Step> steps;
-  std::vector<Condition> conditions;
-  std::optional<Advice> advice;      // set if the specification has spec.autoscaling
-  std::optional<Condition> warning;  // all problems that block nothing
+  std::vector<Condition> conditions;  // Ready is the first. Without any, the status stays, and a deletion ends.
+  std::optional<Advice> advice;       // set if the specification has spec.autoscaling
+  std::optional<Condition> warning;   // all problems that block nothing
   std::vector<Block> blocked_by;
-  std::vector<Note> notes;  // events about `steps`, written after the steps are done
-  std::chrono::milliseconds check_again{0};
+  std::vector<Note> notes;                   // events about `steps`, written after the steps are done
+  std::chrono::milliseconds check_again{0};  // 0: kResync if there are conditions, and otherwise at once
+  std::optional<kube::Object> status{};      // without the conditions; none: those fields stay
+  std::optional<bool> has_finalizer{};       // none: it stays
+  bool is_final = false;                     // The conditions and the status describe the state after the steps.
+  std::optional<Error> error{};              // The reconciliation counts as failed.
 };
 
 // Time until the next look at a state that no watch reports.

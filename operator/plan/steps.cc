@@ -44,8 +44,7 @@ struct Words {
   std::string operator()(const DeleteClaim& step) const { return "delete claim " + step.name; }
   std::string operator()(const ReplaceVolume& step) const { return "replace the volume of claim " + step.claim; }
   std::string operator()(const ScaleCluster& step) const { return "scale to " + std::to_string(step.replicas); }
-  std::string operator()(const AddFinalizer&) const { return "add the finalizer"; }
-  std::string operator()(const DropFinalizer&) const { return "remove the finalizer"; }
+  std::string operator()(const Call& step) const { return step.what; }
   std::string operator()(const CreateTopic& step) const { return "create topic " + step.name; }
   std::string operator()(const GrowTopic& step) const {
     return "grow topic " + step.name + " to " + std::to_string(step.partitions) + " partitions";

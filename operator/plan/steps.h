@@ -1,11 +1,13 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
 #include <variant>
 
+#include "broker/base/result.h"
 #include "operator/kube/object.h"
 #include "operator/plan/replicas.h"
 
@@ -100,8 +102,6 @@ struct ReplaceVolume {  // disruptive: deletes the claim of a pod, unless a node
 struct ScaleCluster {  // changes spec.replicas through the subresource `scale`
   int32_t replicas = 0;
 };
-struct AddFinalizer {};
-struct DropFinalizer {};
 inline constexpr int32_t kReplicasOfCluster = -1;  // the cluster's default.replication.factor, as in Kafka's protocol
 struct CreateTopic {
   std::string name;
@@ -129,11 +129,18 @@ struct DeleteTopic {
   std::string name;
   std::string id;  // a new topic with the same name has another id and is kept
 };
-using Step = std::variant<ApplyObject, DeleteObject, RestartPod, ReleasePermit, DecommissionBroker, CancelDecommission,
-                          AddVoter, RemoveVoter, RemoveBroker, UnregisterBroker, MarkClaim, DeleteClaim, ReplaceVolume,
-                          GrowClaim, NoteRestart, HoldPod, LetPodGo, ReplaceSet, AlterBrokerConfig, ScaleCluster,
-                          AddFinalizer, DropFinalizer, CreateTopic, GrowTopic, ChangeReplicas, AlterTopicConfig,
-                          SetTopicOwner, DeleteTopic, ReturnLeaderships>;
+struct Clients;
+// A step that only one kind has. `resource` is the reconciled one; a step that writes it must update it.
+struct Call {
+  std::string what;  // tells the steps of one reconciliation apart
+  std::function<Status(const Clients&, kube::Object& resource)> make;
+};
+
+using Step =
+    std::variant<ApplyObject, DeleteObject, RestartPod, ReleasePermit, DecommissionBroker, CancelDecommission, AddVoter,
+                 RemoveVoter, RemoveBroker, UnregisterBroker, MarkClaim, DeleteClaim, ReplaceVolume, GrowClaim,
+                 NoteRestart, HoldPod, LetPodGo, ReplaceSet, AlterBrokerConfig, ScaleCluster, Call, CreateTopic,
+                 GrowTopic, ChangeReplicas, AlterTopicConfig, SetTopicOwner, DeleteTopic, ReturnLeaderships>;
 
 // A short description for logs and events, such as "apply StatefulSet shop/orders-kafka".
 std::string to_string(const Step& step);

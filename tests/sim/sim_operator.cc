@@ -8,6 +8,7 @@
 
 #include "operator/api/manifest.h"
 #include "operator/api/schema.h"
+#include "operator/controller/kinds/kinds.h"
 #include "operator/desired/names.h"
 
 namespace millrace::sim {
@@ -38,19 +39,6 @@ std::vector<std::string> troubles_of(Cluster& cluster) {
 }
 
 }  // namespace
-
-// The product's controller without its thread. The simulation runs its passes.
-class SimOperator::Stepped final : public controller::Controller {
- public:
-  explicit Stepped(controller::ControllerOptions options) : Controller(std::move(options)) {}
-  Status begin() { return watch_all(); }
-  void work() {
-    while (const std::optional<kube::ObjectKey> key = queue().take_due()) work_on(*key);
-  }
-  void check() {
-    while (const std::optional<kube::ObjectKey> key = checks().take_due()) check_health(*key);
-  }
-};
 
 SimOperator::SimOperator(Cluster& cluster, uint64_t seed)
     : cluster_(cluster),
@@ -97,7 +85,7 @@ void SimOperator::start() {
 }
 
 void SimOperator::begin_operator() {
-  controller_.reset();
+  engine_.reset();
   unusable_since_.clear();
   api_ = std::make_unique<kube::FaultyClient>(*store_);
   api_->on_remove([this](const kube::ObjectKey& key) {
@@ -106,13 +94,11 @@ void SimOperator::begin_operator() {
       if (is_its_pod) cluster_.check_permit(*node);
     }
   });
-  controller_ =
-      std::make_unique<Stepped>(controller::ControllerOptions{.kube = api_.get(),
-                                                              .kafka = &kafka_,
-                                                              .brokers = &brokers_,
-                                                              .clock = &cluster_.world().clock,
-                                                              .defaults = {.version = "1", .is_local = true}});
-  ENSURE(controller_->begin());
+  const desired::Defaults defaults{.version = "1", .is_local = true};
+  engine_ =
+      controller::Engine::create(
+          {api_.get(), &kafka_, &brokers_, &cluster_.world().clock, defaults, {}, controller::kafka_kinds(defaults)})
+          .value();
 }
 
 // Runs the local node and the operator as often as the product does.
@@ -122,7 +108,8 @@ void SimOperator::look() {
   ENSURE(sets_->reconcile());
   static_cast<void>(static_cast<bool>(pods_->step()));  // the status of a pod reports why it cannot start
   ENSURE(store_->pump());
-  controller_->work();
+  while (engine_->work_once()) {
+  }
   ENSURE(store_->pump());
   if (api_->is_dead()) {
     cluster_.world().trace.line("the operator starts again");
@@ -137,7 +124,8 @@ void SimOperator::check_health() {
   is_checking_ = true;
   ENSURE(store_->pump());
   const TimePoint begun = cluster_.world().clock.now();
-  controller_->check();
+  while (engine_->work_once(controller::Priority::check)) {
+  }
   if (const Duration time = cluster_.world().clock.now() - begun; time > std::chrono::seconds(1)) {
     cluster_.world().trace.line("a health check took " + std::to_string(time.count() / 1'000'000) + " ms");
   }

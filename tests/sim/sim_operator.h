@@ -9,7 +9,7 @@
 #include "broker/io/sim/sim_file_system.h"
 #include "broker/io/sim/sim_random.h"
 #include "broker/kafka_client/admin/wire_client.h"
-#include "operator/controller/reconcile/controller.h"
+#include "operator/controller/engine/engine.h"
 #include "operator/local/pods.h"
 #include "operator/local/stateful_sets.h"
 #include "operator/local/store.h"
@@ -37,7 +37,6 @@ class SimOperator {
   std::string describe();
 
  private:
-  class Stepped;
   void apply();
   void check_ready();
   void check_health();
@@ -56,7 +55,7 @@ class SimOperator {
   std::unique_ptr<local::StatefulSets> sets_;
   std::unique_ptr<local::Pods> pods_;
   std::unique_ptr<kube::FaultyClient> api_;  // the operator's way to the store
-  std::unique_ptr<Stepped> controller_;
+  std::unique_ptr<controller::Engine> engine_;
   bool is_checking_ = false;
   int64_t replicas_ = 3;
   int64_t setting_ = 700;

@@ -99,11 +99,6 @@ class ConnectorDecider {
     const bool with_offsets = spec_.deletion_policy == "DeleteWithOffsets";
     const std::optional<Change> step =
         deletes_connector() ? next_deletion_step(spec_.connector, with_offsets, attempts_) : std::nullopt;
-    if (declared_.is_abandoned) {
-      if (step)
-        result_.notes.push_back({false, "Retained", "the connector and its offsets stay in the topics of its workers"});
-      return {};
-    }
     // A request that is under way could hit a successor, or create the connector again.
     const bool is_busy = std::ranges::any_of(attempts_, [](const auto& one) { return one.second.is_running; });
     result_.has_finalizer = step || is_busy;

@@ -39,7 +39,7 @@ struct Declared {
   std::string invalid;  // why the spec is invalid; "" if it is not. The resource then has no configuration
   std::optional<plan::Condition> name_conflict;   // another resource has the connector
   std::optional<plan::Condition> group_conflict;  // another sink has its consumer group
-  bool is_abandoned = false;                      // its KafkaConnect, its namespace or its CRD is going or gone
+  bool is_abandoned = false;                      // its KafkaConnect or its namespace is going or gone
 
   static Declared from(const kube::Object& object);
   ConnectorUse use(const Situation& situation) const;

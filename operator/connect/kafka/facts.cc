@@ -11,8 +11,8 @@
 #include "operator/connect/kafka/sink_lags.h"
 #include "operator/connect/kafka/storage_topics.h"
 #include "operator/connect/kafka/used_topics.h"
+#include "operator/controller/kinds/cluster_keys.h"
 #include "operator/controller/observe/observe.h"
-#include "operator/controller/reconcile/cluster_keys.h"
 
 namespace millrace::kafka_connect {
 namespace {

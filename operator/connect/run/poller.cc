@@ -38,7 +38,7 @@ Poll Poller::poll(const Group& group) {
     if (!worker.is_ready) continue;
     ready.insert(process_of(worker));
     if (failures == kFailuresMax) continue;
-    const Rest rest = rest_at(worker.id, group.tls, &stop_);
+    const Rest rest = dial_(worker.id, group.tls, &stop_);
     const Status met = meet(worker, rest, poll);
     if (!poll.connectors) {
       poll.has_asked = true;

@@ -18,13 +18,15 @@ struct Poll {
   bool has_new_worker = false;
 };
 
+using Dial = std::function<Rest(const std::string& address, http::TlsContext, const http::StopSignal*)>;
+
 // Asks one worker for all connectors, and stays with it for as long as it answers. It asks each worker for its plugins
 // only once, because they change only with a restart. For one thread.
 class Poller {
  public:
   static constexpr int kFailuresMax = 2;  // in one poll
 
-  explicit Poller(const http::StopSignal& stop) : stop_(stop) {}
+  Poller(Dial dial, const http::StopSignal& stop) : dial_(std::move(dial)), stop_(stop) {}
   Poll poll(const Group& group);
 
  private:
@@ -34,6 +36,7 @@ class Poller {
   };
   Status meet(const Worker& worker, const Rest& rest, Poll& poll);
 
+  const Dial dial_;
   const http::StopSignal& stop_;
   size_t turn_ = 0;
   std::map<std::string, Known> known_;  // by the pod and the time since when it is ready

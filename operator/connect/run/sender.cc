@@ -7,12 +7,14 @@
 namespace millrace::kafka_connect {
 
 Sender::~Sender() {
+  const MutexLock lock(mutex_);
   for (Job& job : jobs_) {
     if (job.thread.joinable()) job.thread.join();
   }
 }
 
 bool Sender::has_room(ChangeKind kind) const {
+  const MutexLock lock(mutex_);
   const TimePoint now = clock_.now();
   const auto recent = std::ranges::count_if(jobs_, [&](const Job& job) { return now - job.since < kRecentTime; });
   return static_cast<size_t>(recent) < kRecentMax &&
@@ -22,6 +24,7 @@ bool Sender::has_room(ChangeKind kind) const {
 void Sender::send(const std::string& uid, Change change, Rest rest) {
   // The redactor needs much less than this to fill its line.
   static constexpr size_t kErrorBytesMax = 4096;
+  const MutexLock lock(mutex_);
   Attempt& attempt = attempts_[uid][change.kind];
   if (attempt.goal != change.goal) attempt = {.goal = change.goal};
   attempt.is_running = true;
@@ -29,20 +32,23 @@ void Sender::send(const std::string& uid, Change change, Rest rest) {
   job.uid = uid;
   job.kind = change.kind;
   job.since = attempt.since = clock_.now();
+  const auto run = [this, &job, make = std::move(change.make), rest = std::move(rest)] {
+    if (const Status made = make(rest); !made)
+      job.error = Error{made.error().code, made.error().context.substr(0, kErrorBytesMax)};
+    job.has_ended = true;
+    on_ended_();
+  };
+  if (!has_threads_) return run();
   try {
-    job.thread = std::thread([this, &job, make = std::move(change.make), rest = std::move(rest)] {
-      if (const Status made = make(rest); !made)
-        job.error = Error{made.error().code, made.error().context.substr(0, kErrorBytesMax)};
-      job.has_ended = true;
-      ended_.ring();
-    });
+    job.thread = std::thread(run);
   } catch (const std::system_error&) {
     job.error = Error{Errc::io, "the operator cannot start another thread"};
     job.has_ended = true;
   }
 }
 
-void Sender::collect(const std::set<std::string>& uids) {
+void Sender::collect(const std::map<std::string, std::string>& by_uid) {
+  const MutexLock lock(mutex_);
   for (auto job = jobs_.begin(); job != jobs_.end();) {
     if (!job->has_ended) {
       ++job;
@@ -56,10 +62,16 @@ void Sender::collect(const std::set<std::string>& uids) {
     attempt.error = std::move(job->error);
     job = jobs_.erase(job);
   }
-  std::erase_if(attempts_, [&](const auto& one) { return !uids.contains(one.first); });
+  std::erase_if(attempts_, [&](const auto& one) { return !by_uid.contains(one.first); });
+}
+
+Attempts Sender::attempts_of(const std::string& uid) {
+  const MutexLock lock(mutex_);
+  return attempts_[uid];
 }
 
 void Sender::forget_failures() {
+  const MutexLock lock(mutex_);
   for (auto& [uid, attempts] : attempts_) {
     for (auto& [kind, attempt] : attempts) attempt.failures = 0;
   }

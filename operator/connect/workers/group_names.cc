@@ -88,10 +88,8 @@ std::string name_held_by(const kube::Object& pod, const Group& group) {
 }
 
 bool admits_workers(const api::KafkaCluster& cluster, const std::string& name_space) {
-  if (name_space == cluster.name_space) return true;
-  return cluster.topic_namespaces &&
-         std::any_of(cluster.topic_namespaces->begin(), cluster.topic_namespaces->end(),
-                     [&](const std::string& one) { return one == "*" || one == name_space; });
+  return name_space == cluster.name_space ||
+         (cluster.topic_namespaces && api::admits(*cluster.topic_namespaces, name_space));
 }
 
 std::optional<plan::Condition> fault_of_names(const kube::Object& connect, const api::KafkaCluster& cluster) {

@@ -9,6 +9,7 @@
 #include "operator/connect/workers/objects.h"
 #include "operator/connect/workers/pod_template.h"
 #include "operator/connect/workers/worker_pod.h"
+#include "operator/controller/observe/observe.h"
 #include "operator/plan/bucket/cluster_restore.h"
 #include "operator/plan/mirrors/mirror_properties.h"
 
@@ -69,29 +70,35 @@ Status read_worker_pods(kube::Client& kube, bool is_local, Group& group, Workers
   return ok();
 }
 
-Status read_cluster_of_workers(kube::Client& kube, Group& group, WorkersObserved& seen) {
+void take_cluster(const controller::Pass& pass, Group& group, WorkersObserved& seen) {
   const std::string which = group.connect.cluster.to_string();
-  const Result<kube::Object> object = kube.get(group.connect.cluster);
-  if (!object && (object.error().code == Errc::not_found || object.error().code == Errc::permission_denied)) {
-    seen.fault = waiting("ClusterNotFound", which + (object.error().code == Errc::not_found
-                                                         ? " does not exist"
-                                                         : " is in a namespace that the operator may not read"));
-    return ok();
+  if (pass.refusal || !pass.cluster->spec) {
+    seen.fault = pass.refusal.value_or(waiting("WaitingForCluster", which + " has an invalid spec"));
+    return;
   }
-  TRY(object);
-  Result<api::KafkaCluster> cluster = api::KafkaCluster::from(*object);
-  if (!cluster) {
-    seen.fault = waiting("WaitingForCluster", which + " has an invalid spec");
-  } else if (!admits_workers(*cluster, group.connect.name_space)) {
-    seen.fault = stalled("NamespaceNotAllowed",
-                         which + " does not list namespace " + group.connect.name_space + " in spec.topicNamespaces");
-  } else {
-    if (plan::awaits_restore(*cluster))
-      seen.fault =
-          waiting("ClusterRestoring", which + " is being restored from a backup, which may have the workers' topics");
-    group.cluster = *std::move(cluster);
+  group.cluster = pass.cluster->spec;
+  if (plan::awaits_restore(*group.cluster))
+    seen.fault =
+        waiting("ClusterRestoring", which + " is being restored from a backup, which may have the workers' topics");
+}
+
+void explain_pods(kube::Client& kube, const Group& group, bool is_local, WorkersObserved& seen) {
+  const std::optional<kube::Object> set = seen.find("StatefulSet");
+  std::string since = set ? set->text_at({"metadata", "creationTimestamp"}) : "";
+  int32_t specified = 0;
+  bool may_ask = !is_local;
+  for (size_t i = 0; i < seen.pods.size(); ++i) {
+    const WorkerPod pod = worker_pod_of(seen.pods[i], group.workers[i], "", Redactor());
+    since = std::max(since, pod.created);
+    specified += pod.ordinal < group.connect.replicas ? 1 : 0;
+    if (pod.obstacle != plan::Obstacle::not_begun || !std::exchange(may_ask, false)) continue;
+    seen.unmounted_pod = i;
+    seen.mount_failure = controller::last_event(kube, "FailedMount", seen.pods[i].key(), pod.created);
   }
-  return ok();
+  if (set && specified < group.connect.replicas)
+    seen.why_no_pod = controller::last_event(kube, "FailedCreate", set->key(), since);
+  seen.is_starting =
+      group.connect.replicas > 0 && seen.pods.empty() && (!set || set->number_at({"spec", "replicas"}) == 0);
 }
 
 void choose_group_names(const std::vector<kube::Object>& others, Group& group, WorkersObserved& seen) {
@@ -119,61 +126,26 @@ std::string topic_awaiting_promotion(const kube::Object& object, const Group& gr
   return "";
 }
 
-}  // namespace
-
-std::optional<kube::Object> WorkersObserved::find(std::string_view kind) const {
-  for (const kube::Object& one : owned) {
-    if (one.kind() == kind) return one;
+// The condition Ready if a KafkaMirror copies a topic of the group, or may be about to.
+std::optional<plan::Condition> standby_of_workers(const controller::Cache& cache, const Group& group) {
+  for (const kube::Object& mirror : cache.list({group.connect.cluster, "KafkaMirror"})) {
+    const bool counts =
+        mirror.name_space() == group.connect.name_space || mirror.name_space() == group.cluster->name_space;
+    const std::string topic = counts ? topic_awaiting_promotion(mirror, group) : "";
+    if (topic.empty()) continue;
+    return waiting(
+        "Standby",
+        mirror.key()
+            .to_string()
+            .append(" selects topic ")
+            .append(topic)
+            .append(
+                ", so the workers start after its promotion. To start them now, exclude their topics from the mirror"));
   }
   return std::nullopt;
 }
 
-Result<WorkersObserved> observe_workers(kube::Client& kube, const Settings& settings,
-                                        const std::vector<kube::Object>& others, const std::string& last_record,
-                                        Group& group) {
-  const bool is_local = settings.defaults.is_local;
-  WorkersObserved seen;
-  seen.record = WorkersRecord::from(last_record);
-  TRY(read_worker_objects(kube, group.connect, settings, seen));
-  // Without a StatefulSet of its own, any pods are those of a predecessor.
-  if (seen.find("StatefulSet") || seen.record.wanted) TRY(read_worker_pods(kube, is_local, group, seen));
-  TRY(read_cluster_of_workers(kube, group, seen));
-  group.names = recorded_names(group.connect.object);
-  if (group.cluster) {
-    choose_group_names(others, group, seen);
-    TRY_ASSIGN(seen.login, read_worker_login(kube, group.connect, *group.cluster, is_local));
-    seen.login.bootstrap = steady_bootstrap(seen.record.bootstrap, seen.login.bootstrap);
-    if (!seen.fault) seen.fault = seen.login.fault;
-  }
-  if (is_local && settings.kafka_home.empty() && !seen.must_stop) {
-    seen.fault = stalled("KafkaHomeNotSet",
-                         "the workers need Java and the jars of Apache Kafka 4.2 or later. Unpack a release of Kafka "
-                         "into a directory, and run `millrace local up --kafka-home DIR`");
-    seen.must_stop = true;
-  }
-  return seen;
-}
-
-Result<std::optional<plan::Condition>> standby_of_workers(kube::Client& kube, const Group& group) {
-  for (const std::string& name_space : std::set{group.connect.name_space, group.cluster->name_space}) {
-    const Result<std::vector<kube::Object>> mirrors = kube.list("KafkaMirror", name_space, {});
-    if (!mirrors && (mirrors.error().code == Errc::not_found || mirrors.error().code == Errc::permission_denied))
-      continue;
-    TRY(mirrors);
-    for (const kube::Object& mirror : *mirrors) {
-      const std::string topic = topic_awaiting_promotion(mirror, group);
-      if (topic.empty()) continue;
-      return std::optional(waiting("Standby", mirror.key()
-                                                  .to_string()
-                                                  .append(" selects topic ")
-                                                  .append(topic)
-                                                  .append(", so the workers start after its promotion. To start them "
-                                                          "now, exclude their topics from the mirror")));
-    }
-  }
-  return std::optional<plan::Condition>();
-}
-
+// The condition Ready if a pod of another KafkaConnect still uses a name of the group.
 Result<std::optional<plan::Condition>> lingering_rival(kube::Client& kube, const Group& group) {
   // "" comes first and covers all namespaces, but the operator may be limited to some.
   std::set<std::string> name_spaces{"", group.connect.name_space, group.cluster->name_space};
@@ -192,6 +164,48 @@ Result<std::optional<plan::Condition>> lingering_rival(kube::Client& kube, const
     if (name_space.empty()) break;
   }
   return std::optional<plan::Condition>();
+}
+
+}  // namespace
+
+std::optional<kube::Object> WorkersObserved::find(std::string_view kind) const {
+  for (const kube::Object& one : owned) {
+    if (one.kind() == kind) return one;
+  }
+  return std::nullopt;
+}
+
+Result<WorkersObserved> observe_workers(const controller::Pass& pass, const Settings& settings,
+                                        const std::string& last_record, Group& group) {
+  kube::Client& kube = pass.services.kube;
+  const bool is_local = settings.defaults.is_local;
+  WorkersObserved seen;
+  seen.record = WorkersRecord::from(last_record);
+  TRY(read_worker_objects(kube, group.connect, settings, seen));
+  // Without a StatefulSet of its own, any pods are those of a predecessor.
+  if (seen.find("StatefulSet") || seen.record.wanted) TRY(read_worker_pods(kube, is_local, group, seen));
+  explain_pods(kube, group, is_local, seen);
+  take_cluster(pass, group, seen);
+  group.names = recorded_names(group.connect.object);
+  if (group.cluster) {
+    std::vector<kube::Object> others = pass.services.cache.list({group.connect.cluster, "KafkaConnect"});
+    std::erase_if(others, [&](const kube::Object& one) { return one.key() == pass.object.key(); });
+    choose_group_names(others, group, seen);
+    TRY_ASSIGN(seen.login, read_worker_login(kube, group.connect, *group.cluster, is_local));
+    seen.login.bootstrap = steady_bootstrap(seen.record.bootstrap, seen.login.bootstrap);
+    if (!seen.fault) seen.fault = seen.login.fault;
+    if (!seen.fault && seen.is_starting) {
+      TRY_ASSIGN(seen.start_obstacle, lingering_rival(kube, group));
+      if (!seen.start_obstacle) seen.start_obstacle = standby_of_workers(pass.services.cache, group);
+    }
+  }
+  if (is_local && settings.kafka_home.empty() && !seen.must_stop) {
+    seen.fault = stalled("KafkaHomeNotSet",
+                         "the workers need Java and the jars of Apache Kafka 4.2 or later. Unpack a release of Kafka "
+                         "into a directory, and run `millrace local up --kafka-home DIR`");
+    seen.must_stop = true;
+  }
+  return seen;
 }
 
 }  // namespace millrace::kafka_connect

@@ -6,6 +6,7 @@
 
 #include "operator/connect/workers/login.h"
 #include "operator/connect/workers/revisions.h"
+#include "operator/controller/engine/kind.h"
 
 // Reads what the API server knows about a group. Errors: those of kube::Client.
 namespace millrace::kafka_connect {
@@ -17,6 +18,12 @@ struct WorkersObserved {
   std::vector<kube::Object> pods;  // in the order of Group::workers
   WorkersRecord record;
   WorkerLogin login;
+  bool is_starting = false;                       // The group asks for workers, and has none.
+  std::optional<plan::Condition> start_obstacle;  // read if it is starting
+  // From Events. Each pod would cost a request, so only the first one without its volumes is explained.
+  std::string why_no_pod;
+  size_t unmounted_pod = 0;
+  std::string mount_failure;
 
   // There is at most one of each kind.
   std::optional<kube::Object> find(std::string_view kind) const;
@@ -24,13 +31,7 @@ struct WorkersObserved {
 
 // Also sets the cluster, the names and the workers of `group`, which has its KafkaConnect. `last_record` applies if
 // there is no ConfigMap.
-Result<WorkersObserved> observe_workers(kube::Client& kube, const Settings& settings,
-                                        const std::vector<kube::Object>& others, const std::string& last_record,
-                                        Group& group);
-
-// The condition Ready if a KafkaMirror copies a topic of the group, or may be about to. The group must have a cluster.
-Result<std::optional<plan::Condition>> standby_of_workers(kube::Client& kube, const Group& group);
-// The condition Ready if a pod of another KafkaConnect still uses a name of the group, which must have a cluster.
-Result<std::optional<plan::Condition>> lingering_rival(kube::Client& kube, const Group& group);
+Result<WorkersObserved> observe_workers(const controller::Pass& pass, const Settings& settings,
+                                        const std::string& last_record, Group& group);
 
 }  // namespace millrace::kafka_connect

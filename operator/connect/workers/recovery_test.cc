@@ -96,7 +96,8 @@ TEST_F(WorkersTest, after_a_rollback_the_group_has_the_properties_that_its_worke
   specify("config: {crash: x, scheduled.rebalance.max.delay.ms: 3600000, exactly.once.source.support: enabled}");
   ASSERT_TRUE(reaches("RolledBack"));
   const auto observe = [&] {
-    return *Workers(client_, clock_, settings_).observe(*api::KafkaConnect::from(get("KafkaConnect", "etl")), {});
+    EXPECT_TRUE(pass());
+    return group_;
   };
   EXPECT_EQ(observe().rebalance_delay.count(), 0);
   EXPECT_FALSE(observe().is_exactly_once);
@@ -142,7 +143,7 @@ TEST_F(WorkersTest, workers_wait_for_the_pods_of_a_deleted_rival) {
 }
 
 TEST_F(WorkersTest, a_deleted_record_is_written_back) {
-  lasting_ = std::make_unique<Workers>(client_, clock_, settings_);
+  lasting_ = std::make_unique<Workers>(settings_);
   ASSERT_TRUE(reaches("Ready"));
   specify("config: {crash: x}");
   ASSERT_TRUE(reaches("RolledBack"));

@@ -17,8 +17,8 @@
 #include "operator/connect/workers/report.h"
 #include "operator/connect/workers/trial.h"
 #include "operator/controller/execute/secrets.h"
-#include "operator/controller/observe/observe.h"
 #include "operator/desired/names.h"
+#include "operator/kube/text_hash.h"
 #include "operator/kube/time.h"
 #include "operator/plan/cluster_plan.h"
 
@@ -41,13 +41,11 @@ void take_up_spec(const api::KafkaConnect& connect, Timestamp now_ms, WorkersRec
 
 }  // namespace
 
-// One call of reconcile(). It writes the names, the record, the files and the StatefulSet in this order, and deletes
-// pods last, so that the operator can stop after any write.
-class Workers::Reconciliation {
+class Workers::Planner {
  public:
-  Reconciliation(Workers& workers, Group& group, const Evidence& evidence)
+  Planner(const Workers& workers, const controller::Context& context, Group& group, const Evidence& evidence)
       : workers_(workers),
-        kube_(workers.kube_),
+        context_(context),
         seen_(workers.seen_),
         group_(group),
         connect_(workers.specified_),
@@ -66,30 +64,25 @@ class Workers::Reconciliation {
     if (missing && !outcome_.record.wanted) outcome_.fault = missing;
     if (!outcome_.is_paused && !connect_.is_deleting) TRY(change());
     if (missing) outcome_.fault = missing;
-    return report_on_workers(group_, evidence_, seen_, scene_, outcome_);
+    WorkersReport report = report_on_workers(group_, evidence_, seen_, scene_, outcome_);
+    if (is_taking_names_) record_names(group_.names, report.status);
+    // The other notes are about the status, which a later round writes.
+    if (!steps_.empty() && !is_final_) report.plan.notes = outcome_.notes;
+    report.plan.steps = std::move(steps_);
+    report.plan.is_final = is_final_;
+    return report;
   }
 
  private:
   void look_at_pods() {
-    scene_.now_ms = workers_.clock_.wall_ms();
+    scene_.now_ms = context_.now_ms;
     scene_.replicas = connect_.replicas;
     scene_.is_local = workers_.settings_.defaults.is_local;
-    bool may_ask = !scene_.is_local;  // Each pod would cost a request, so only the first one is explained.
     for (size_t i = 0; i < seen_.pods.size(); ++i) {
-      const kube::Object& object = seen_.pods[i];
-      WorkerPod pod = worker_pod_of(object, group_.workers[i], "", evidence_.redactor);
-      if (pod.obstacle == plan::Obstacle::not_begun && std::exchange(may_ask, false)) {
-        pod =
-            worker_pod_of(object, group_.workers[i],
-                          controller::last_event(kube_, "FailedMount", object.key(), pod.created), evidence_.redactor);
-      }
-      scene_.pods.push_back(std::move(pod));
+      const std::string mount_failure = i == seen_.unmounted_pod ? seen_.mount_failure : "";
+      scene_.pods.push_back(worker_pod_of(seen_.pods[i], group_.workers[i], mount_failure, evidence_.redactor));
     }
-    const std::optional<kube::Object> set = seen_.find("StatefulSet");
-    if (!set || scene_.has_all_pods()) return;
-    std::string since = set->text_at({"metadata", "creationTimestamp"});
-    for (const WorkerPod& pod : scene_.pods) since = std::max(since, pod.created);
-    scene_.why_no_pod = controller::last_event(kube_, "FailedCreate", set->key(), since);
+    scene_.why_no_pod = seen_.why_no_pod;
   }
 
   void look_at_group() {
@@ -109,9 +102,12 @@ class Workers::Reconciliation {
     WorkersRecord& record = outcome_.record;
     const std::optional<plan::Condition> rejected = fault_of_config(connect_);
     if (rejected && !record.wanted && !seen_.must_stop) outcome_.fault = rejected;
-    if (!outcome_.fault) TRY(take_names());
-    if (!outcome_.fault) TRY(check_start());
-    if (outcome_.fault) return only_scale_down();
+    if (!outcome_.fault) take_names();
+    if (!outcome_.fault) check_start();
+    if (outcome_.fault) {
+      only_scale_down();
+      return ok();
+    }
     // The last accepted revision stays, and still gets new credentials.
     outcome_.fault = rejected;
     take_up_spec(connect_, scene_.now_ms, record);
@@ -124,48 +120,37 @@ class Workers::Reconciliation {
       outcome_.notes.push_back(
           {false, "RolloutResumed", "the task also fails without the change, so the rollout begins again"});
     }
-    for (const kube::Object& object : companions_of_workers(connect_, workers_.settings_.defaults)) TRY(apply(object));
+    for (const kube::Object& object : companions_of_workers(connect_, workers_.settings_.defaults)) apply(object);
     return roll_out();
   }
 
   // Pods start in a later pass, which sees a rival that has recorded the same names at the same time.
-  Status take_names() {
-    if (!recorded_names(connect_.object).id.empty()) return ok();
-    api::KafkaConnectStatus status = api::connect_status_of(connect_.object);
-    record_names(group_.names, status);
-    TRY_ASSIGN(group_.connect.object, kube_.update_status(connect_.object.with_status(api::to_json(status))));
+  void take_names() {
+    if (!recorded_names(connect_.object).id.empty()) return;
+    is_taking_names_ = true;
     outcome_.fault = waiting("WaitingForWorkers", "the workers' pods are being created");
-    return ok();
   }
 
   // The first worker creates the topics, with as many replicas as the cluster gives them at that time.
-  Status check_start() {
-    const std::optional<kube::Object> set = seen_.find("StatefulSet");
-    const bool begins =
-        connect_.replicas > 0 && scene_.pods.empty() && (!set || set->number_at({"spec", "replicas"}) == 0);
+  void check_start() {
     const bool is_up = available_since(group_) && group_.cluster->object.number_at({"status", "readyReplicas"}) >=
                                                       std::min(group_.cluster->replicas, 3);
-    if (seen_.login.bootstrap.empty() || (begins && !is_up && !outcome_.record.good)) {
+    if (seen_.login.bootstrap.empty() || (seen_.is_starting && !is_up && !outcome_.record.good)) {
       outcome_.fault = waiting("WaitingForCluster",
                                "the workers start when the brokers of " + connect_.cluster.to_string() + " are ready");
     }
-    if (outcome_.fault || !begins) return ok();
-    TRY_ASSIGN(outcome_.fault, lingering_rival(kube_, group_));
-    if (outcome_.fault) return ok();
-    TRY_ASSIGN(outcome_.fault, standby_of_workers(kube_, group_));
-    if (outcome_.fault) return ok();
+    if (!outcome_.fault) outcome_.fault = seen_.start_obstacle;
+    if (outcome_.fault || !seen_.is_starting) return;
     if (!outcome_.missing_acls.empty()) outcome_.fault = workers_lack_acls(group_, outcome_.missing_acls);
     if (!evidence_.kafka.topic_problem.empty()) outcome_.fault = stalled("InvalidTopic", evidence_.kafka.topic_problem);
-    return ok();
   }
 
   // Users can stop workers whatever else is wrong.
-  Status only_scale_down() {
+  void only_scale_down() {
     const std::optional<kube::Object> set = seen_.find("StatefulSet");
     const int32_t replicas = seen_.must_stop ? 0 : connect_.replicas;
     if (set && set->number_at({"spec", "replicas"}) > replicas)
-      TRY(apply(workers_stateful_set(connect_, set->json()["spec"]["template"], replicas)));
-    return ok();
+      apply(workers_stateful_set(connect_, set->json()["spec"]["template"], replicas));
   }
 
   // Returns whether this is news, and the plugins can be copied instead.
@@ -220,20 +205,32 @@ class Workers::Reconciliation {
   // After a refusal it tries again, at most once with init containers and once with the revision that worked.
   Status roll_out() {
     TRY_ASSIGN(const WorkerTemplate made, present_template());
-    TRY(apply(workers_config_map(connect_, outcome_.record.to_text())));
-    TRY(write_files(made));
     const int32_t replicas = replicas_for(made);
-    const Result<kube::Object> set = apply(workers_stateful_set(connect_, made.pod.json(), replicas));
-    if (!set && set.error().code != Errc::invalid_argument) return set.error();
-    const bool lacks_volumes =
-        has_plugin_volumes(made.pod.json()) &&
-        (set ? !has_plugin_volumes(set->json()["spec"]["template"]) : blames_image_volumes(set.error().context));
-    if (set && !lacks_volumes) return replicas == connect_.replicas ? restart_pods(made, *set) : roll_out();
+    const kube::Object wanted = workers_stateful_set(connect_, made.pod.json(), replicas);
+    const std::string what = "apply " + wanted.key().to_string() + " as " + kube::text_hash(wanted.to_text());
+    const Status applied = context_.tried.contains(what) ? context_.tried.at(what) : ok();
+    const bool is_refused = !applied && applied.error().code == Errc::invalid_argument;
+    const std::optional<kube::Object> set = is_there(wanted) ? seen_.find("StatefulSet") : std::nullopt;
+    const bool lacks_volumes = has_plugin_volumes(made.pod.json()) &&
+                               (is_refused ? blames_image_volumes(applied.error().context)
+                                           : set && !has_plugin_volumes(set->json()["spec"]["template"]));
+    if (!is_refused && !lacks_volumes) {
+      apply(workers_config_map(connect_, outcome_.record.to_text()));
+      write_files(made);
+      if (set && steps_.empty()) restart_pods(made, *set);
+      if (set) return ok();
+      steps_.emplace_back(plan::Call{what, [wanted](const plan::Clients& clients, kube::Object& resource) {
+                                       return controller::execute({.steps = {plan::ApplyObject{wanted}}},
+                                                                  {.kube = clients.kube, .applied = clients.applied},
+                                                                  resource);
+                                     }});
+      return ok();
+    }
     if (lacks_volumes && give_up_image_volumes("the API server does not support image volumes")) return roll_out();
     const std::string why =
         lacks_volumes
             ? "the API server does not support image volumes, so spec.pluginDelivery must be Auto or InitContainer"
-            : "Kubernetes refuses the StatefulSet: " + set.error().context;
+            : "Kubernetes refuses the StatefulSet: " + applied.error().context;
     if (outcome_.record.is_trying()) {
       outcome_.record.trial->evidence = why;
       return roll_out();
@@ -243,7 +240,7 @@ class Workers::Reconciliation {
   }
 
   // Keeps the files of the templates that are still in use, as far as a Secret has room for them.
-  Status write_files(const WorkerTemplate& made) {
+  void write_files(const WorkerTemplate& made) {
     constexpr size_t kOlderBytesMax = 524'288;
     const std::optional<kube::Object> stored = seen_.find("Secret");
     const std::string of_set = desired::template_hash_of(seen_.find("StatefulSet").value_or(kube::Object()));
@@ -257,10 +254,13 @@ class Workers::Reconciliation {
       bytes += content.size();
       if (bytes <= kOlderBytesMax) data.emplace(key, content);
     }
-    TRY_ASSIGN(const kube::Object written, controller::write_secret(kube_, workers_secret(connect_, data), stored));
-    remember(written);
-    workers_.are_keys_stored_ = true;
-    return ok();
+    const kube::Object wanted = workers_secret(connect_, data);
+    if (stored && controller::is_secret_current(wanted, *stored)) return;
+    steps_.emplace_back(plan::Call{"write the files of " + made.hash,
+                                   [wanted, stored](const plan::Clients& clients, kube::Object&) -> Status {
+                                     TRY(controller::write_secret(clients.kube, wanted, stored));
+                                     return ok();
+                                   }});
   }
 
   // While a Secret is missing, a pod counts as updated unless it has another reason to restart and could start again.
@@ -279,89 +279,88 @@ class Workers::Reconciliation {
     }
   }
 
-  Status restart_pods(const WorkerTemplate& made, const kube::Object& set) {
+  void restart_pods(const WorkerTemplate& made, const kube::Object& set) {
     if (missing_listed_secret(connect_, evidence_.secrets)) spare_pods(made);
     const std::string credentials = made.pod.annotation(kWorkerCredentials);
     outcome_.restarts = next_worker_restarts(scene_, outcome_.record, made.hash, credentials);
     // Kubernetes would create the pod from the previous template.
-    if (!scene_.is_local && set.number_at({"status", "observedGeneration"}) < set.generation()) return ok();
+    if (!scene_.is_local && set.number_at({"status", "observedGeneration"}) < set.generation()) return;
     // An eviction keeps a restart from coinciding with a drain. While a worker is down, the budget would refuse it.
     const bool evicts = scene_.has_all_pods() && std::all_of(scene_.pods.begin(), scene_.pods.end(),
                                                              [](const WorkerPod& pod) { return pod.serves(); });
     for (const WorkerPod* const pod : outcome_.restarts.now) {
       if (pod->is_ready && !evidence_.kafka.topic_problem.empty()) continue;  // It would not start again.
       const kube::ObjectKey key{"Pod", connect_.name_space, pod->name};
-      const Status ended = evicts ? kube_.evict(key, pod->uid) : kube_.remove(key, pod->uid);
-      if (ended) {
-        const char* const why = pod->credentials == credentials
-                                    ? " restarts with a new pod template"
-                                    : " restarts because its Secrets, credentials or brokers have changed";
-        outcome_.notes.push_back({false, "RestartingPod", std::string("pod ").append(pod->name).append(why)});
-        for (Worker& worker : group_.workers) worker.is_ready = worker.is_ready && worker.uid != pod->uid;
-      } else if (ended.error().code == Errc::overloaded) {
-        outcome_.restarts.wait = "a disruption budget allows it: " + ended.error().context;
-      } else if (ended.error().code != Errc::not_found && ended.error().code != Errc::conflict) {
-        return ended.error();
+      const std::string what = "restart pod " + pod->name;
+      if (const auto tried = context_.tried.find(what);
+          tried != context_.tried.end() && !tried->second && tried->second.error().code == Errc::overloaded) {
+        outcome_.restarts.wait = "a disruption budget allows it: " + tried->second.error().context;
+        continue;
       }
+      steps_.emplace_back(plan::Call{what, [key, evicts, uid = pod->uid](const plan::Clients& clients, kube::Object&) {
+                                       Status ended =
+                                           evicts ? clients.kube.evict(key, uid) : clients.kube.remove(key, uid);
+                                       return !ended && ended.error().code == Errc::not_found ? ok() : ended;
+                                     }});
+      const char* const why = pod->credentials == credentials
+                                  ? " restarts with a new pod template"
+                                  : " restarts because its Secrets, credentials or brokers have changed";
+      outcome_.notes.push_back({false, "RestartingPod", std::string("pod ").append(pod->name).append(why)});
+      for (Worker& worker : group_.workers) worker.is_ready = worker.is_ready && worker.uid != pod->uid;
+      is_final_ = true;
     }
-    return ok();
   }
 
-  // Returns the stored object, and makes no request if that already matches.
-  Result<kube::Object> apply(const kube::Object& wanted) {
+  bool is_there(const kube::Object& wanted) const {
     plan::ClusterObserved known;
     known.owned = seen_.owned;
     known.applied = workers_.applied_;
-    if (plan::is_there(wanted, known)) return *seen_.find(wanted.kind());
-    TRY_ASSIGN(kube::Object stored, kube_.apply(wanted, kube::kFieldManager));
-    workers_.applied_.insert_or_assign(wanted.key(), plan::applied_as(wanted, stored));
-    remember(stored);
-    return stored;
+    return plan::is_there(wanted, known);
   }
 
-  void remember(const kube::Object& stored) {
-    std::erase_if(seen_.owned, [&](const kube::Object& one) { return one.kind() == stored.kind(); });
-    seen_.owned.push_back(stored);
+  void apply(const kube::Object& wanted) {
+    if (!is_there(wanted)) steps_.emplace_back(plan::ApplyObject{wanted});
   }
 
-  Workers& workers_;
-  kube::Client& kube_;
-  WorkersObserved& seen_;
+  const Workers& workers_;
+  const controller::Context& context_;
+  const WorkersObserved& seen_;
   Group& group_;
   const api::KafkaConnect& connect_;
   const Evidence& evidence_;
   WorkersScene scene_;
   WorkersOutcome outcome_;
+  std::vector<plan::Step> steps_;
+  bool is_taking_names_ = false;
+  bool is_final_ = false;
 };
 
-Workers::Workers(kube::Client& kube, const Clock& clock, const Settings& settings)
-    : kube_(kube), clock_(clock), settings_(settings) {}
-
-// New keys stay in memory until reconcile() stores them. Deleting the Secret replaces them.
-Status Workers::read_keys(const api::KafkaConnect& connect) {
+// New keys stay in memory until a plan stores them. Deleting the Secret replaces them.
+Status Workers::read_keys(const api::KafkaConnect& connect, Timestamp now_ms) {
   const std::optional<kube::Object> secret = seen_.find("Secret");
   RestKeys keys = secret ? RestKeys::from(desired::data_of(*secret)) : are_keys_stored_ ? RestKeys() : keys_;
   are_keys_stored_ = secret.has_value();
   if (keys.data() != keys_.data() && !keys.context()) keys.certificate.clear();
-  TRY_ASSIGN(keys, renewed_keys(keys, settings_.defaults.is_local ? "" : workers_domain(connect), clock_.wall_ms()));
+  TRY_ASSIGN(keys, renewed_keys(keys, settings_.defaults.is_local ? "" : workers_domain(connect), now_ms));
   if (keys.data() == keys_.data()) return ok();
   TRY_ASSIGN(tls_, keys.context());
   keys_ = std::move(keys);
   return ok();
 }
 
-Result<Group> Workers::observe(const api::KafkaConnect& connect, const std::vector<kube::Object>& others) {
+Result<Group> Workers::observe(const controller::Pass& pass, const api::KafkaConnect& connect) {
+  applied_ = pass.kept.applied;
   Group group;
   group.connect = specified_ = connect;
   if (const auto map = seen_.find("ConfigMap")) last_record_ = map->text_at({"data", kWorkersRecordKey});
-  TRY_ASSIGN(seen_, observe_workers(kube_, settings_, others, last_record_, group));
-  TRY(read_keys(connect));
+  TRY_ASSIGN(seen_, observe_workers(pass, settings_, last_record_, group));
+  TRY(read_keys(connect, pass.now_ms));
   group.tls = tls_;
   group.principal = seen_.login.principal;
   group.credentials = seen_.login.credentials;
   if (!keys_.key.empty()) group.credentials.push_back(keys_.key);
   WorkersRecord record = seen_.record;
-  take_up_spec(connect, clock_.wall_ms(), record);
+  take_up_spec(connect, pass.now_ms, record);
   TRY_ASSIGN(const api::KafkaConnect running, revision_to_run(record, connect.rollout).applied_to(connect));
   group.connect.config = running.config;
   group.is_exactly_once = exactly_once_of(running) == "enabled";
@@ -369,8 +368,8 @@ Result<Group> Workers::observe(const api::KafkaConnect& connect, const std::vect
   return group;
 }
 
-Result<WorkersReport> Workers::reconcile(Group& group, const Evidence& evidence) {
-  return Reconciliation(*this, group, evidence).run();
+Result<WorkersReport> Workers::plan(const controller::Context& context, Group& group, const Evidence& evidence) const {
+  return Planner(*this, context, group, evidence).run();
 }
 
 std::string Workers::hash_of(const desired::SecretData& secret) const { return hash_of_secret(keys_, secret); }

@@ -10,6 +10,7 @@
 #include "operator/connect/rest/redactor.h"
 #include "operator/connect/workers/observed.h"
 #include "operator/connect/workers/rest_keys.h"
+#include "operator/controller/engine/kind.h"
 #include "operator/kube/client.h"
 #include "operator/plan/observed.h"
 
@@ -26,32 +27,31 @@ struct Evidence {
 
 struct WorkersReport {
   api::KafkaConnectStatus status;  // The caller adds the version, the plugins and the connectors.
-  plan::Plan plan;                 // Conditions with Ready first, notes for Events, and check_again. It has no steps.
+  plan::Plan plan;                 // without the status
   bool is_rolling = false;         // Workers are being replaced, so a plugin or a property may be about to arrive.
 };
 
-// Runs the workers of one KafkaConnect. For one thread. Errors: those of kube::Client. Anything that users must
-// correct is a condition instead.
+// Observes and plans the workers of one KafkaConnect. For one thread. Invariants:
+//
+// - The names, the record, the files and the StatefulSet are written in this order, and pods are deleted last, so that
+//   the operator can stop after any write.
+// - At most one ready worker restarts at a time.
+// - Anything that users must correct is a condition, and not an error.
 class Workers {
  public:
-  // The arguments must outlive this object.
-  Workers(kube::Client& kube, const Clock& clock, const Settings& settings);
+  explicit Workers(const Settings& settings) : settings_(settings) {}
 
-  // Only reads. `others` are all other KafkaConnects of the same cluster, as their watch has reported them.
-  Result<Group> observe(const api::KafkaConnect& connect, const std::vector<kube::Object>& others);
-  // Follows observe(). Applies the objects that differ, and restarts at most one ready worker. If it has to write the
-  // status first, it updates group.connect.object.
-  Result<WorkersReport> reconcile(Group& group, const Evidence& evidence);
+  // Errors: those of kube::Client.
+  Result<Group> observe(const controller::Pass& pass, const api::KafkaConnect& connect);
+  // Follows observe(). Pure. In `group`, the workers that are about to restart are no longer ready.
+  Result<WorkersReport> plan(const controller::Context& context, Group& group, const Evidence& evidence) const;
   // Follows observe(). For a comparison with Worker::secret_hashes.
   std::string hash_of(const desired::SecretData& secret) const;
 
  private:
-  class Reconciliation;
+  class Planner;
+  Status read_keys(const api::KafkaConnect& connect, Timestamp now_ms);
 
-  Status read_keys(const api::KafkaConnect& connect);
-
-  kube::Client& kube_;
-  const Clock& clock_;
   const Settings& settings_;
   api::KafkaConnect specified_;  // Group::connect may have other properties
   WorkersObserved seen_;
@@ -59,7 +59,7 @@ class Workers {
   RestKeys keys_;
   bool are_keys_stored_ = false;
   http::TlsContext tls_;  // for keys_
-  std::map<kube::ObjectKey, plan::Applied> applied_;
+  controller::AppliedObjects applied_;
 };
 
 }  // namespace millrace::kafka_connect

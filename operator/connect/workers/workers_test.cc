@@ -74,10 +74,12 @@ TEST_F(WorkersTest, objects_of_others_are_left_alone) {
 }
 
 TEST_F(WorkersTest, the_loser_of_a_race_for_a_name_stops_its_workers) {
+  put("KafkaConnect", "old", "spec: {clusterRef: {name: k}}");
+  remove("KafkaConnect", "etl");
+  clock_.advance(std::chrono::minutes(1));
+  specify("clusterRef: {name: k}, replicas: 2");
   ASSERT_TRUE(reaches("Ready"));
-  others_.emplace_back(
-      yaml("kind: KafkaConnect, metadata: {name: old, namespace: a, creationTimestamp: '2020'}, status: {groupId: "
-           "a.etl.connect}"));
+  put("KafkaConnect", "old", "status: {groupId: a.etl.connect}");
   ASSERT_TRUE(reaches("NameTaken"));
   EXPECT_EQ(pod(0).uid(), "");
   EXPECT_FALSE(get("KafkaConnect", "etl").has({"status", "groupId"}));
@@ -165,7 +167,7 @@ TEST_F(WorkersTest, a_crash_is_rolled_back_and_secrets_still_reach_the_workers) 
   ASSERT_TRUE(reaches("RolledBack"));
   EXPECT_EQ(starts_, "011110");
   EXPECT_FALSE(has(pod(0).to_text(), "/mnt/secrets/db"));
-  EXPECT_EQ(std::count(events_.begin(), events_.end(), "RolledBack"), 1);
+  EXPECT_EQ(events("RolledBack"), 1);
 
   specify("config: null");
   ASSERT_TRUE(reaches("Ready"));

@@ -13,13 +13,15 @@
 #include "broker/io/sim/sim_random.h"
 #include "operator/api/schema.h"
 #include "operator/api/yaml_json.h"
+#include "operator/connect/run/kinds.h"
 #include "operator/connect/workers/blueprint.h"
 #include "operator/connect/workers/workers.h"
-#include "operator/controller/execute/status.h"
+#include "operator/controller/engine/engine_test_support.h"
 #include "operator/desired/metadata.h"
 #include "operator/kube/kinds.h"
 #include "operator/kube/time.h"
 #include "operator/local/store.h"
+#include "operator/sim/fake_cluster.h"
 #include "operator/sim/faulty_client.h"
 
 namespace millrace::kafka_connect {
@@ -85,18 +87,32 @@ class WorkersTest : public testing::Test {
   std::string message() { return condition("Ready", "message"); }
 
   Status pass() {
-    TRY_ASSIGN(const api::KafkaConnect connect, api::KafkaConnect::from(get("KafkaConnect", "etl")));
-    Workers fresh(client_, clock_, settings_);
-    Workers& workers = lasting_ ? *lasting_ : fresh;
-    TRY_ASSIGN(Group group, workers.observe(connect, others_));
-    TRY_ASSIGN(const WorkersReport report,
-               workers.reconcile(group, {secrets_, connectors_, "4.3.1", facts_, redactor_}));
-    for (const plan::Note& note : report.plan.notes) events_.push_back(note.reason);
-    const kube::Object& object = group.connect.object;
-    TRY(controller::write_status(
-        client_, object,
-        controller::composed_status(object, api::to_json(report.status), report.plan, clock_.wall_ms())));
+    controller::Kind kind = connect_kind(std::make_shared<Groups>(ConnectOptions()));
+    Workers fresh(settings_);
+    kind.plan = [&](controller::Pass& pass) -> Result<plan::Plan> {
+      TRY_ASSIGN(const api::KafkaConnect connect, api::KafkaConnect::from(pass.object));
+      Workers& workers = lasting_ ? *lasting_ : fresh;
+      TRY_ASSIGN(group_, workers.observe(pass, connect));
+      TRY_ASSIGN(WorkersReport report, workers.plan(pass, group_, {secrets_, connectors_, "4.3.1", facts_, redactor_}));
+      report.plan.status = kube::Object(api::to_json(report.status));
+      return std::move(report.plan);
+    };
+    const controller::Kind mirrors{.name = "KafkaMirror", .parent_of = api::cluster_of};
+    const auto kafka = kafka_.connector();
+    const auto brokers = brokers_.connector();
+    controller::Reconciler engine(
+        *store_, {&client_, kafka.get(), brokers.get(), &clock_, settings_.defaults, {}, {kind, mirrors}});
+    TRY(engine.reconcile({"KafkaConnect", "a", "etl"}));
     return ok();
+  }
+
+  int64_t events(const std::string& reason) {
+    int64_t count = 0;
+    const std::vector<kube::Object> all = store_->list("Event", "a", {}).value();
+    for (const kube::Object& one : all) {
+      if (one.text_at({"reason"}) == reason) count += one.number_at({"series", "count"}, 1);
+    }
+    return count;
   }
 
   void run_pods() {
@@ -160,7 +176,9 @@ class WorkersTest : public testing::Test {
   kube::FaultyClient client_{*store_};
   Settings settings_;
   std::unique_ptr<Workers> lasting_;  // if set, the operator of all passes
-  std::vector<kube::Object> others_;
+  admin::FakeCluster kafka_;
+  admin::FakeClusterAdmin brokers_{clock_};
+  Group group_;  // of the last pass
   Secrets secrets_;
   Connectors connectors_;
   KafkaFacts facts_;
@@ -175,7 +193,6 @@ class WorkersTest : public testing::Test {
            R"(, message: "a.WrapperException: x\n\tat a\nCaused by: a.ConfigException: bad hunter22\n\tat b\n"}}}])";
   };
   std::string starts_;  // the ordinals of the pods in the order of their creation
-  Words events_;
 };
 
 }  // namespace millrace::kafka_connect

@@ -12,7 +12,6 @@
 #include "operator/desired/names.h"
 #include "operator/kube/time.h"
 #include "operator/plan/cluster_plan.h"
-#include "operator/plan/topics/topic_plan.h"
 
 namespace millrace::controller {
 
@@ -27,7 +26,7 @@ Status unless_so(Status status, Errc so_already) {
 
 class Executor {
  public:
-  Executor(const ExecutionClients& clients, kube::Object& object) : clients_(clients), object_(object) {}
+  Executor(const plan::Clients& clients, kube::Object& object) : clients_(clients), object_(object) {}
 
   Status operator()(const plan::ApplyObject& step) {
     ENSURE(clients_.applied != nullptr);
@@ -36,7 +35,7 @@ class Executor {
       return Error{stored.error().code, stored.error().context + "; correct the field in spec.template"};
     }
     TRY(stored);
-    clients_.applied->note(object_.key(), step.object.key(), plan::applied_as(step.object, *stored));
+    clients_.applied->insert_or_assign(step.object.key(), plan::applied_as(step.object, *stored));
     return ok();
   }
   Status operator()(const plan::DeleteObject& step) {
@@ -158,8 +157,7 @@ class Executor {
     return unless_so(clients_.kube.remove(pod.key(), step.pod_uid), Errc::not_found);
   }
   Status operator()(const plan::ScaleCluster& step) { return clients_.kube.scale(object_, step.replicas); }
-  Status operator()(const plan::AddFinalizer&) { return replace(object_.with_finalizer(plan::kTopicFinalizer)); }
-  Status operator()(const plan::DropFinalizer&) { return replace(object_.without_finalizer(plan::kTopicFinalizer)); }
+  Status operator()(const plan::Call& step) { return step.make(clients_, object_); }
   Status operator()(const plan::CreateTopic& step) {
     return kafka().create_topic(
         {.name = step.name, .partitions = step.partitions, .replicas = step.replicas, .config = step.config});
@@ -237,18 +235,13 @@ class Executor {
     ENSURE(clients_.brokers != nullptr);
     return *clients_.brokers;
   }
-  Status replace(const kube::Object& object) {
-    TRY_ASSIGN(object_, clients_.kube.update(object));
-    return ok();
-  }
-
-  const ExecutionClients& clients_;
+  const plan::Clients& clients_;
   kube::Object& object_;
 };
 
 }  // namespace
 
-Status execute(const plan::Plan& plan, const ExecutionClients& clients, kube::Object& object) {
+Status execute(const plan::Plan& plan, const plan::Clients& clients, kube::Object& object) {
   const std::string about = object.key().to_string();
   Executor executor(clients, object);
   Status refused = ok();
@@ -256,6 +249,7 @@ Status execute(const plan::Plan& plan, const ExecutionClients& clients, kube::Ob
     const plan::Step& step = plan.steps[i];
     const std::string words = plan::to_string(step);
     Status done = std::visit(executor, step);
+    if (clients.results != nullptr) clients.results->insert_or_assign(words, done);
     if (!done && plan::is_independent(step) && !admin::is_unreachable(done.error().code)) {
       if (refused) refused = std::move(done);
       continue;
@@ -264,7 +258,8 @@ Status execute(const plan::Plan& plan, const ExecutionClients& clients, kube::Ob
       executor.give_permits_back(std::span(plan.steps).subspan(i + 1));
       return done;
     }
-    kLog.info("step done", {{"object", about}, {"step", words}});
+    // A Call may only confirm what is so already. Its Event reports a change.
+    if (!std::holds_alternative<plan::Call>(step)) kLog.info("step done", {{"object", about}, {"step", words}});
   }
   return refused;
 }

@@ -47,6 +47,10 @@ Result<kube::Object> apply_over(kube::Client& kube, Json wanted, const kube::Obj
 
 }  // namespace
 
+bool is_secret_current(const kube::Object& wanted, const kube::Object& stored) {
+  return has_data_of(wanted, stored) && has_metadata_of(wanted, stored);
+}
+
 Result<kube::Object> write_secret(kube::Client& kube, const kube::Object& wanted,
                                   const std::optional<kube::Object>& stored) {
   if (!stored) {
@@ -54,7 +58,7 @@ Result<kube::Object> write_secret(kube::Client& kube, const kube::Object& wanted
     if (made || made.error().code != Errc::already_exists) return made;
     return Error{Errc::conflict, wanted.key().to_string() + " has been created since it was read"};
   }
-  if (has_data_of(wanted, *stored) && has_metadata_of(wanted, *stored)) return *stored;
+  if (is_secret_current(wanted, *stored)) return *stored;
   // An apply keeps the fields of other managers, such as a program that has restored the Secret. So a first apply takes
   // over those that must go, by changing them.
   Json taken = wanted.json();

@@ -4,6 +4,8 @@
 #include <optional>
 #include <string>
 
+#include "operator/desired/keys.h"
+#include "operator/desired/names.h"
 #include "operator/desired/secret.h"
 #include "operator/kube/client.h"
 
@@ -24,6 +26,15 @@ inline Result<desired::SecretData> read_secret(kube::Client& kube, const std::st
   TRY_ASSIGN(const std::optional<kube::Object> secret, find_secret(kube, name_space, name));
   return secret ? desired::data_of(*secret) : desired::SecretData();
 }
+
+// The keys with which the operator calls the brokers.
+inline Result<tls::Material> read_operator_keys(kube::Client& kube, const kube::ObjectKey& cluster) {
+  TRY_ASSIGN(const desired::SecretData keys,
+             read_secret(kube, cluster.name_space, desired::keys_secret_name(cluster.name)));
+  return desired::material_of(keys);
+}
+
+bool is_secret_current(const kube::Object& wanted, const kube::Object& stored);
 
 // Makes the Secret as `wanted`, without other keys and without other owners among Millrace's resources. Writes nothing
 // if it already matches. `stored` is the Secret as it was read. Fails with conflict if the Secret has changed since, as

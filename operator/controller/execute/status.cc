@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "operator/api/kafka_cluster_status.h"
+#include "operator/controller/execute/execute.h"
 #include "operator/kube/time.h"
 #include "operator/plan/cluster_plan.h"
 #include "operator/plan/standing.h"
@@ -95,6 +96,18 @@ Json with_conditions(Json status, const std::vector<plan::Condition>& conditions
 Result<kube::Object> write_status(kube::Client& kube, const kube::Object& object, Json status) {
   if (object.has({"status"}) && object.json()["status"] == status) return object;
   return kube.update_status(object.with_status(std::move(status)));
+}
+
+plan::Call record_status(Json fields) {
+  fields.erase("conditions");
+  return {"record the status",
+          [fields = std::move(fields)](const plan::Clients& clients, kube::Object& object) -> Status {
+            Json status = object.json().value("status", Json::object());
+            status.update(fields);
+            // The API server checks the version even if nothing changes.
+            TRY_ASSIGN(object, clients.kube.update_status(object.with_status(std::move(status))));
+            return ok();
+          }};
 }
 
 }  // namespace millrace::controller

@@ -19,4 +19,7 @@ kube::Json with_conditions(kube::Json status, const std::vector<plan::Condition>
 // was read.
 Result<kube::Object> write_status(kube::Client& kube, const kube::Object& object, kube::Json status);
 
+// A step that sets these fields of the status, and keeps the others. Its success proves that the resource was current.
+plan::Call record_status(kube::Json fields);
+
 }  // namespace millrace::controller

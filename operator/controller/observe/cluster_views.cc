@@ -1,36 +1,57 @@
 #include "operator/controller/observe/cluster_views.h"
 
-#include <algorithm>
 #include <utility>
 
-#include "operator/api/kafka_cluster.h"
 #include "operator/controller/observe/observe.h"
 #include "operator/desired/names.h"
 #include "operator/plan/bucket/cluster_restore.h"
 
 namespace millrace::controller {
 
-bool ClusterView::admits(const kube::ObjectKey& cluster, const std::string& name_space) const {
-  return name_space == cluster.name_space ||
-         std::any_of(topic_namespaces.begin(), topic_namespaces.end(),
-                     [&](const std::string& one) { return one == "*" || one == name_space; });
+namespace {
+
+Result<ClusterView> view_of(kube::Client& kube, const kube::ObjectKey& key, const Result<kube::Object>& object) {
+  ClusterView view{.key = key, .trouble = key.to_string() + " does not exist"};
+  if (!object && object.error().code == Errc::permission_denied) {
+    view.trouble = key.to_string() + " is in a namespace that the operator may not read";
+    return view;
+  }
+  if (object ? object->is_deleting() : object.error().code == Errc::not_found) return view;
+  TRY(object);
+  view.exists = true;
+  Result<api::KafkaCluster> cluster = api::KafkaCluster::from(*object);
+  if (!cluster) {
+    view.trouble = "its spec is invalid: " + cluster.error().context;
+    return view;
+  }
+  view.spec = *std::move(cluster);
+  TRY_ASSIGN(view.pods, observe_pods(kube, key.name_space, key.name));
+  view.bootstrap = bootstrap_of(*view.spec, view.pods);
+  view.trouble = view.bootstrap.empty()             ? "no broker is ready yet"
+                 : plan::awaits_restore(*view.spec) ? "it is being restored from a backup"
+                                                    : "";
+  return view;
 }
 
-std::string ClusterView::why_refused(const kube::ObjectKey& cluster, const std::string& name_space,
-                                     const std::string& topic) const {
-  return name_space == cluster.name_space ? "" : api::why_name_is_refused(prefixes, name_space, topic);
-}
+}  // namespace
 
-Result<ClusterView> ClusterViews::of(const kube::ObjectKey& cluster) {
+bool ClusterView::is_paused() const { return spec && spec->object.annotation(desired::kPaused) == "true"; }
+
+Result<std::shared_ptr<const ClusterView>> ClusterViews::of(const kube::ObjectKey& cluster, bool is_confirmed) {
   const TimePoint now = clock_.now();
   uint64_t changes = 0;
+  std::shared_ptr<const ClusterView> view;
   {
     const MutexLock lock(mutex_);
     std::erase_if(known_, [now](const auto& each) { return now - each.second.read_at >= kKept; });
-    if (const auto found = known_.find(cluster); found != known_.end()) return found->second.view;
+    if (const auto found = known_.find(cluster); found != known_.end()) view = found->second.view;
     changes = changes_;
   }
-  TRY_ASSIGN(ClusterView view, read(cluster));
+  if (view && !is_confirmed) return view;
+  const Result<kube::Object> object = kube_.get(cluster);
+  if (view && view->spec && object && object->resource_version() == view->spec->object.resource_version()) return view;
+  TRY_ASSIGN(ClusterView fresh, view_of(kube_, cluster, object));
+  view = std::make_shared<const ClusterView>(std::move(fresh));
   const MutexLock lock(mutex_);
   if (changes == changes_) known_.insert_or_assign(cluster, Known{view, now});
   return view;
@@ -40,44 +61,6 @@ void ClusterViews::forget(const kube::ObjectKey& cluster) {
   const MutexLock lock(mutex_);
   ++changes_;
   known_.erase(cluster);
-}
-
-void ClusterViews::forget_all() {
-  const MutexLock lock(mutex_);
-  ++changes_;
-  known_.clear();
-}
-
-Result<ClusterView> ClusterViews::read(const kube::ObjectKey& key) {
-  const Result<kube::Object> object = kube_.get(key);
-  if (!object && object.error().code == Errc::not_found) return ClusterView{};
-  TRY(object);
-  if (object->is_deleting()) return ClusterView{.state = plan::ClusterState::deleting};
-  ClusterView view{.state = plan::ClusterState::unreachable};
-  const Result<api::KafkaCluster> cluster = api::KafkaCluster::from(*object);
-  if (!cluster) {
-    view.trouble = cluster.error().to_string();
-    view.is_invalid = true;
-    return view;
-  }
-  view.brokers = cluster->replicas;
-  view.prefixes = cluster->namespace_prefixes;
-  view.mirror_namespaces = cluster->mirror_namespaces;
-  view.has_schema_registry = cluster->schema_registry.has_value();
-  view.is_paused = object->annotation(desired::kPaused) == "true";
-  view.topic_namespaces = cluster->topic_namespaces.value_or(std::vector<std::string>());
-  TRY_ASSIGN(const std::vector<plan::PodFacts> pods, observe_pods(kube_, key.name_space, key.name));
-  view.ready_brokers = static_cast<int32_t>(std::count_if(
-      pods.begin(), pods.end(), [](const plan::PodFacts& pod) { return pod.is_ready && !pod.is_deleting; }));
-  view.bootstrap = bootstrap_of(*cluster, pods);
-  if (view.bootstrap.empty()) {
-    view.trouble = "no broker is ready yet";
-  } else if (plan::awaits_restore(*cluster)) {
-    view.trouble = "it is being restored from a backup";
-  } else {
-    view.state = plan::ClusterState::reachable;
-  }
-  return view;
 }
 
 }  // namespace millrace::controller

@@ -19,16 +19,13 @@ Result<std::vector<plan::MirrorReport>> ask_for_mirrors(admin::Client& kafka) {
 
 }  // namespace
 
-void MirrorViews::put(const kube::Object& mirror) {
-  Result<api::KafkaMirror> read = api::KafkaMirror::from(mirror);
-  if (!read || read->is_deleting || read->paused) return forget(mirror.key());
-  const MutexLock lock(mutex_);
-  resources_[mirror.key()] = std::make_shared<const api::KafkaMirror>(*std::move(read));
-}
-
-void MirrorViews::forget(const kube::ObjectKey& mirror) {
-  const MutexLock lock(mutex_);
-  resources_.erase(mirror);
+std::vector<api::KafkaMirror> MirrorViews::active_resources(const kube::ObjectKey& cluster) const {
+  std::vector<api::KafkaMirror> active;
+  for (const kube::Object& object : resources_(cluster)) {
+    Result<api::KafkaMirror> read = api::KafkaMirror::from(object);
+    if (read && !read->is_deleting && !read->paused) active.push_back(*std::move(read));
+  }
+  return active;
 }
 
 Result<std::vector<plan::MirrorReport>> MirrorViews::list(admin::Client& kafka, const kube::ObjectKey& cluster) {
@@ -84,7 +81,7 @@ std::shared_ptr<const MirrorViews::View> MirrorViews::fresh_view_of(admin::Clien
   return view;
 }
 
-void MirrorViews::observe(admin::Client& kafka, const ClusterView& cluster, const api::KafkaTopic& topic,
+void MirrorViews::observe(admin::Client& kafka, const api::KafkaCluster& cluster, const api::KafkaTopic& topic,
                           plan::TopicObserved& observed) {
   const std::shared_ptr<const View> view = fresh_view_of(kafka, topic.cluster);
   observed.mirrors_trouble = view ? view->trouble : "the operator has too many clusters";
@@ -99,25 +96,18 @@ void MirrorViews::observe(admin::Client& kafka, const ClusterView& cluster, cons
   }
 }
 
-std::string MirrorViews::coming_mirror(const View& view, const ClusterView& cluster,
+std::string MirrorViews::coming_mirror(const View& view, const api::KafkaCluster& cluster,
                                        const api::KafkaTopic& topic) const {
   for (const auto& [name, mirror] : view.mirrors) {
     if (mirror.may_find_topics && plan::selects_topic(mirror.properties, topic.topic)) return name;
   }
-  std::vector<std::shared_ptr<const api::KafkaMirror>> resources;
-  {
-    const MutexLock lock(mutex_);
-    for (const auto& [key, resource] : resources_) {
-      if (resource->cluster == topic.cluster) resources.push_back(resource);
-    }
-  }
-  for (const auto& resource : resources) {
-    if (!plan::why_mirror_is_refused(*resource, cluster.mirror_namespaces, cluster.prefixes).empty()) continue;
-    const Result<ConfigValues> wanted = plan::mirror_properties(*resource, cluster.prefixes);
+  for (const api::KafkaMirror& resource : active_resources(topic.cluster)) {
+    if (!plan::why_mirror_is_refused(resource.name_space, cluster).empty()) continue;
+    const Result<ConfigValues> wanted = plan::mirror_properties(resource, cluster.namespace_prefixes);
     if (!wanted || !plan::selects_topic(*wanted, topic.topic)) continue;
-    const auto listed = view.mirrors.find(resource->mirror);
+    const auto listed = view.mirrors.find(resource.mirror);
     if (listed == view.mirrors.end() || !plan::selects_topic(listed->second.properties, topic.topic)) {
-      return resource->mirror;
+      return resource.mirror;
     }
   }
   return {};
@@ -125,14 +115,12 @@ std::string MirrorViews::coming_mirror(const View& view, const ClusterView& clus
 
 std::string MirrorViews::coming_import(admin::Client& kafka, const kube::ObjectKey& cluster) {
   const std::shared_ptr<const View> view = fresh_view_of(kafka, cluster);
-  const MutexLock lock(mutex_);
-  for (const auto& [key, resource] : resources_) {
-    if (resource->cluster != cluster || key.name_space != cluster.name_space || !resource->source.schema_registry)
-      continue;
+  for (const api::KafkaMirror& resource : active_resources(cluster)) {
+    if (resource.is_tenant() || !resource.source.schema_registry) continue;
     const bool is_listed =
-        view && view->mirrors.contains(resource->mirror) &&
-        view->mirrors.at(resource->mirror).properties.contains(protocol::mirror_property::kSchemasUrl);
-    if (!is_listed) return resource->mirror;
+        view && view->mirrors.contains(resource.mirror) &&
+        view->mirrors.at(resource.mirror).properties.contains(protocol::mirror_property::kSchemasUrl);
+    if (!is_listed) return resource.mirror;
   }
   return {};
 }

@@ -10,9 +10,10 @@
 
 #include "broker/base/clock.h"
 #include "broker/base/mutex.h"
+#include "operator/api/kafka_cluster.h"
 #include "operator/api/kafka_mirror.h"
-#include "operator/controller/observe/cluster_views.h"
 #include "operator/plan/mirrors/mirror_report.h"
+#include "operator/plan/topics/observed_topic.h"
 
 namespace millrace::controller {
 
@@ -24,16 +25,17 @@ class MirrorViews {
   static constexpr size_t kClustersMax = 1000;
   using Listener = std::function<void(const kube::ObjectKey& cluster)>;
 
-  // `on_change` learns of each cluster in which topics have joined or left a mirror.
-  MirrorViews(const Clock& clock, Listener on_change) : clock_(clock), on_change_(std::move(on_change)) {}
+  using Resources = std::function<std::vector<kube::Object>(const kube::ObjectKey& cluster)>;
 
-  void put(const kube::Object& mirror);
-  void forget(const kube::ObjectKey& mirror);
+  // `resources` lists the KafkaMirrors. `on_change` learns of each cluster in which topics have joined or left a
+  // mirror.
+  MirrorViews(const Clock& clock, Resources resources, Listener on_change)
+      : clock_(clock), resources_(std::move(resources)), on_change_(std::move(on_change)) {}
 
   // Asks the brokers. Errors: those of admin::Client.
   Result<std::vector<plan::MirrorReport>> list(admin::Client& kafka, const kube::ObjectKey& cluster);
   // Sets `mirror` or `mirrors_trouble` in `observed`, which has the other facts already.
-  void observe(admin::Client& kafka, const ClusterView& cluster, const api::KafkaTopic& topic,
+  void observe(admin::Client& kafka, const api::KafkaCluster& cluster, const api::KafkaTopic& topic,
                plan::TopicObserved& observed);
   // The name of a KafkaMirror that imports schemas, if the brokers may not know that yet; otherwise "".
   std::string coming_import(admin::Client& kafka, const kube::ObjectKey& cluster);
@@ -52,13 +54,15 @@ class MirrorViews {
   std::shared_ptr<const View> view_of(const kube::ObjectKey& cluster) const;
   std::shared_ptr<const View> fresh_view_of(admin::Client& kafka, const kube::ObjectKey& cluster);
   // The name of a mirror that may be about to create the topic; "" if there is none.
-  std::string coming_mirror(const View& view, const ClusterView& cluster, const api::KafkaTopic& topic) const;
+  std::string coming_mirror(const View& view, const api::KafkaCluster& cluster, const api::KafkaTopic& topic) const;
+
+  std::vector<api::KafkaMirror> active_resources(const kube::ObjectKey& cluster) const;
 
   const Clock& clock_;
+  const Resources resources_;
   const Listener on_change_;
   mutable Mutex mutex_;  // a leaf
   std::map<kube::ObjectKey, std::shared_ptr<const View>> views_ GUARDED_BY(mutex_);
-  std::map<kube::ObjectKey, std::shared_ptr<const api::KafkaMirror>> resources_ GUARDED_BY(mutex_);
 };
 
 }  // namespace millrace::controller

@@ -7,9 +7,7 @@
 
 #include "operator/api/kafka_cluster.h"
 #include "operator/api/kafka_topic.h"
-#include "operator/controller/observe/cluster_views.h"
 #include "operator/controller/observe/kafka_clients.h"
-#include "operator/controller/observe/topic_index.h"
 #include "operator/kube/client.h"
 #include "operator/plan/observed.h"
 #include "operator/plan/topics/observed_topic.h"
@@ -52,35 +50,14 @@ Result<LentBrokers> brokers_of(KafkaClients& clients, const api::KafkaCluster& c
                                const std::vector<plan::PodFacts>& pods, const std::string& cluster_id);
 // Address of a pod's broker for other brokers and operators; the host is "" while it is unknown.
 io::Endpoint rpc_address(const api::KafkaCluster& cluster, const plan::PodFacts& pod);
-struct TopicScope {
-  ClusterView cluster;
-  std::vector<std::string> name_spaces;  // namespaces that may have other KafkaTopics for the cluster's topics; "": all
-};
-// Lists the KafkaTopics into `index` if necessary. `kafka` is the client of the cluster, or null if no broker is
-// reachable.
-Result<plan::TopicObserved> observe_topic(kube::Client& kube, TopicIndex& index, const TopicScope& scope,
-                                          admin::Client* kafka, const api::KafkaTopic& topic);
-// True if the definition with this name is being deleted. Users who remove a whole installation delete it together with
-// all objects, and want to keep their topics and users. False if there is no definition, as without Kubernetes, or if
-// the operator may not read it.
-Result<bool> is_kind_going(kube::Client& kube, const std::string& name);
-// True if the cluster or its namespace is being deleted. Kubernetes empties a namespace in any order, and topics and
-// users that went before their brokers would be missing from the last restore point.
-Result<bool> is_cluster_going(kube::Client& kube, const kube::ObjectKey& cluster);
+// The namespace that owns a topic; "" if none does, or if there is no such topic.
+Result<std::string> owner_of_topic(admin::Client& kafka, const std::string& topic);
 
 plan::TopicFacts topic_facts(const admin::TopicDescription& topic, admin::Config config);
 // The current replicas of `topic`, and the brokers that can take replicas: those with ids below `brokers`, because the
 // others are leaving. Also updates `topic`; it has no value afterwards if the topic no longer exists.
 Result<plan::ReplicaPlaces> places_of(admin::Client& kafka, int32_t brokers,
                                       std::optional<admin::TopicDescription>& topic);
-// Reads all objects of the index's kind in a namespace into the index and returns them.
-Result<std::vector<kube::Object>> list_topics(kube::Client& kube, TopicIndex& index, const std::string& name_space);
-// Calls list_topics() for each namespace of the scope whose last list is older than `ago`.
-Status list_where_needed(kube::Client& kube, TopicIndex& index, const TopicScope& scope, Duration ago);
-// A deletion lists all objects again, because the watch may not have reported a new one yet. Deletions within this time
-// share one list.
-inline constexpr std::chrono::seconds kListKeptForHeirs{5};
-
 // The broker pods of a cluster, ascending by ordinal.
 Result<std::vector<plan::PodFacts>> observe_pods(kube::Client& kube, const std::string& name_space,
                                                  const std::string& cluster);

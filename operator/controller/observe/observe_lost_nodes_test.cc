@@ -2,8 +2,8 @@
 
 #include "operator/controller/execute/events.h"
 #include "operator/controller/execute/execute.h"
-#include "operator/controller/reconcile/reconciler_test_support.h"
-#include "operator/controller/reconcile/volumes_test_support.h"
+#include "operator/controller/kinds/reconciler_test_support.h"
+#include "operator/controller/kinds/volumes_test_support.h"
 
 namespace millrace::controller {
 namespace {

@@ -37,4 +37,22 @@ Result<plan::ReplicaPlaces> places_of(admin::Client& kafka, int32_t brokers,
   return places;
 }
 
+plan::TopicFacts topic_facts(const admin::TopicDescription& topic, admin::Config config) {
+  const auto count = [&](auto is_so) { return static_cast<int32_t>(std::ranges::count_if(topic.partitions, is_so)); };
+  return {.id = topic.id.to_string(),
+          .partitions = topic.partition_count(),
+          .replicas = topic.replica_count(),
+          .changing = count([](const auto& partition) { return partition.changes_replica_count(); }),
+          .leaderless = count([](const auto& partition) { return partition.leader == kNoBroker; }),
+          .config = std::move(config)};
+}
+
+Result<std::string> owner_of_topic(admin::Client& kafka, const std::string& topic) {
+  const Result<std::optional<std::string>> recorded = kafka.describe_owner(topic);
+  if (recorded) return recorded->value_or("");
+  const Errc code = recorded.error().code;
+  if (code == Errc::unknown_topic_or_partition || code == Errc::invalid_topic) return std::string();
+  return recorded.error();
+}
+
 }  // namespace millrace::controller

@@ -32,15 +32,14 @@ Status check_tenant(const api::KafkaMirror& mirror, const std::vector<api::Names
 
 }  // namespace
 
-std::string why_mirror_is_refused(const api::KafkaMirror& mirror, const std::vector<std::string>& name_spaces,
-                                  const std::vector<api::NamespacePrefixes>& prefixes) {
-  if (!mirror.is_tenant()) return {};
-  const std::string refusal = mirror.cluster.to_string() + " accepts no mirrors from namespace " + mirror.name_space;
-  if (std::ranges::count(name_spaces, "*") == 0 && std::ranges::count(name_spaces, mirror.name_space) == 0) {
+std::string why_mirror_is_refused(const std::string& name_space, const api::KafkaCluster& cluster) {
+  if (name_space == cluster.name_space) return {};
+  const std::string refusal = cluster.object.key().to_string() + " accepts no mirrors from namespace " + name_space;
+  if (!api::admits(cluster.mirror_namespaces, name_space)) {
     return refusal + ": add that namespace to spec.mirrorNamespaces of the cluster";
   }
   // Nothing else keeps a mirror from setting the offsets of another team's groups.
-  if (api::prefixes_of(prefixes, mirror.name_space).empty()) {
+  if (api::prefixes_of(cluster.namespace_prefixes, name_space).empty()) {
     return refusal + ": give that namespace a prefix in spec.namespacePrefixes of the cluster";
   }
   return {};

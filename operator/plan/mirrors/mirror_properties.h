@@ -18,8 +18,7 @@ namespace millrace::plan {
 
 // Why the cluster accepts no mirrors from the namespace of this one; "" if it does. `name_spaces` and `prefixes` are
 // from the cluster's specification.
-std::string why_mirror_is_refused(const api::KafkaMirror& mirror, const std::vector<std::string>& name_spaces,
-                                  const std::vector<api::NamespacePrefixes>& prefixes);
+std::string why_mirror_is_refused(const std::string& name_space, const api::KafkaCluster& cluster);
 
 // Error: invalid_config if the specification asks for more than its namespace may have.
 Result<ConfigValues> mirror_properties(const api::KafkaMirror& mirror,

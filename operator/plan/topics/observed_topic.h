@@ -22,9 +22,6 @@ struct TopicFacts {
   friend bool operator==(const TopicFacts&, const TopicFacts&) = default;
 };
 
-// closed: the cluster accepts no topics from the namespace of the KafkaTopic.
-enum class ClusterState : uint8_t { absent, closed, deleting, unreachable, reachable };
-
 // A mirror that controls a topic, or is about to.
 struct TopicMirror {
   std::string name;
@@ -33,17 +30,13 @@ struct TopicMirror {
 };
 
 struct TopicObserved {
-  ClusterState cluster = ClusterState::absent;
-  std::string cluster_trouble;  // why the cluster is unreachable; if it is closed, why it refuses the name, or ""
-  int32_t brokers = 0;          // from the cluster's specification; 0 without a cluster
+  int32_t brokers = 0;  // from the cluster's specification
   int32_t ready_brokers = 0;
   std::optional<TopicFacts> topic;
   std::optional<ReplicaPlaces> places;  // read if the topic has a different number of replicas than specified
-  // An older KafkaTopic that describes the same topic; "" if there is none. If this KafkaTopic is being deleted
+  // A KafkaTopic that takes precedence for the same topic; "" if there is none. If this KafkaTopic is being deleted
   // together with its topic: any other KafkaTopic that describes the topic.
   std::string rival;
-  // If this KafkaTopic is being deleted: whether all KafkaTopics are, because their definition was deleted.
-  bool is_kind_going = false;
   // The namespace that the topic records as its owner; "" if it has none yet. None: the brokers are too old for that.
   std::optional<std::string> owner{};
   std::string presumed_owner{};  // without an owner: the namespace of a KafkaTopic that manages the topic, or ""

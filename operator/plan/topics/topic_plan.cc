@@ -20,17 +20,11 @@ using kube::Json;
 
 // A topic that cannot be as specified until the user changes something.
 Plan refused(std::string reason, std::string message) {
-  Plan plan{.check_again = kResync};
-  plan.blocked_by.push_back({reason, "", message});
-  plan.conditions.push_back({std::string(kReady), ConditionStatus::no, std::move(reason), std::move(message), true});
-  return plan;
+  return {.conditions = {stalled(std::move(reason), std::move(message))}, .check_again = kResync};
 }
 
 Plan waiting(std::string reason, std::string message, std::chrono::milliseconds check_again) {
-  Plan plan = refused(std::move(reason), std::move(message));
-  plan.conditions.back().needs_user = false;
-  plan.check_again = check_again;
-  return plan;
+  return {.conditions = {plan::waiting(std::move(reason), std::move(message))}, .check_again = check_again};
 }
 
 // Topics that Kafka creates for itself, also those that Millrace does not have yet.
@@ -63,56 +57,30 @@ std::string shape(int32_t partitions, std::optional<int32_t> replicas) {
 
 Plan plan_deletion(const api::KafkaTopic& topic, const TopicObserved& observed) {
   Plan plan{.check_again = kResync};
-  if (!topic.object.has_finalizer(kTopicFinalizer)) return plan;
-  const auto let_go = [&](std::string reason, const std::string& why) {
-    plan.steps.push_back(DropFinalizer{});
+  const auto retain = [&](std::string reason, const std::string& why) {
     plan.notes.push_back({false, std::move(reason), "topic " + topic.topic + ": " + why});
     return plan;
   };
   if (topic.deletion_policy == api::DeletionPolicy::retain)
-    return let_go("Retained", "kept, because deletionPolicy is Retain");
-  if (observed.cluster == ClusterState::absent || observed.cluster == ClusterState::deleting) {
-    return let_go("ClusterGone",
-                  "not deleted, because its cluster " + topic.cluster.name + " is being deleted or no longer exists");
-  }
-  if (observed.cluster == ClusterState::closed)
-    return let_go("Retained", "kept, because its cluster accepts no topics from this namespace");
+    return retain("Retained", "kept, because deletionPolicy is Retain");
   if (!observed.rival.empty())
-    return let_go("Retained", "kept, because KafkaTopic " + observed.rival + " also describes it");
-  if (observed.cluster == ClusterState::unreachable) {
-    return waiting("WaitingForCluster",
-                   "topic " + topic.topic + " will be deleted when cluster " + topic.cluster.name +
-                       " answers: " + observed.cluster_trouble,
-                   kCheckSoon);
-  }
-  if (!observed.topic) return let_go("Deleted", "already deleted");
-  if (is_foreign(topic, observed)) return let_go("Retained", "kept, because it belongs to another namespace");
-  if (observed.mirror) return let_go("Retained", "kept, because it belongs to mirror " + observed.mirror->name);
-  if (observed.is_kind_going) {
-    return let_go("Retained", "kept, because all KafkaTopics are being deleted together with their definition");
-  }
+    return retain("Retained", "kept, because KafkaTopic " + observed.rival + " also describes it");
+  if (!observed.topic) return retain("Deleted", "already deleted");
+  if (is_foreign(topic, observed)) return retain("Retained", "kept, because it belongs to another namespace");
+  if (observed.mirror) return retain("Retained", "kept, because it belongs to mirror " + observed.mirror->name);
   // Without a recorded id, a topic that matches the specification belongs to this object. The operator may have created
   // or adopted it just before the object was deleted.
   const bool is_unrecorded = !topic.object.has({"status", "topicId"}) && has_shape(topic, *observed.topic);
   const bool is_own = is_ours(topic, *observed.topic) || is_unrecorded;
   if (!is_own || is_internal(topic.topic, observed))
-    return let_go("Retained", "kept, because this KafkaTopic did not create it");
+    return retain("Retained", "kept, because this KafkaTopic did not create it");
   if (is_protected(topic) && observed.topic->has_records) {
-    return let_go("Retained",
+    return retain("Retained",
                   "kept, because it has records and annotation " + std::string(desired::kProtect) + " is true");
   }
   plan.steps.push_back(DeleteTopic{topic.topic, observed.topic->id});
-  plan.steps.push_back(DropFinalizer{});
   plan.notes.push_back({false, "Deleted", "topic " + topic.topic + " was deleted with its KafkaTopic"});
   return plan;
-}
-
-// Adds the finalizer before the topic exists. Otherwise a deletion in between would leave the topic behind.
-void plan_finalizer(const api::KafkaTopic& topic, Plan& plan) {
-  const bool wanted = topic.deletion_policy == api::DeletionPolicy::remove;
-  const bool present = topic.object.has_finalizer(kTopicFinalizer);
-  if (wanted && !present) plan.steps.push_back(AddFinalizer{});
-  if (!wanted && present) plan.steps.push_back(DropFinalizer{});
 }
 
 void plan_config(const api::KafkaTopic& topic, const TopicFacts& facts, Plan& plan) {
@@ -165,7 +133,7 @@ Plan leave_to_mirror(const api::KafkaTopic& topic, const TopicObserved& observed
   return plan;
 }
 
-Plan plan_unless_paused(const api::KafkaTopic& topic, const TopicObserved& observed) {
+Plan plan_changes(const api::KafkaTopic& topic, const TopicObserved& observed) {
   if (topic.is_deleting) return plan_deletion(topic, observed);
   if (is_internal(topic.topic, observed)) {
     return refused("InternalTopic", "topic " + topic.topic +
@@ -185,33 +153,13 @@ Plan plan_unless_paused(const api::KafkaTopic& topic, const TopicObserved& obser
   if (!observed.rival.empty()) {
     return refused("TopicNameTaken", "topic " + topic.topic + " of cluster " + topic.cluster.name +
                                          " already belongs to KafkaTopic " + observed.rival +
-                                         ", which is older. Delete one of the two KafkaTopics; the topic is kept");
-  }
-  if (observed.cluster == ClusterState::absent || observed.cluster == ClusterState::deleting) {
-    return waiting("ClusterNotFound",
-                   "there is no KafkaCluster " + topic.cluster.name + " in namespace " + topic.cluster.name_space +
-                       "; the topic will be created when the cluster exists",
-                   kResync);
-  }
-  if (observed.cluster == ClusterState::closed && !observed.cluster_trouble.empty()) {
-    return refused("NameNotAllowed", "the topic cannot have the name " + topic.topic + ": " + observed.cluster_trouble);
-  }
-  if (observed.cluster == ClusterState::closed) {
-    return refused("NamespaceNotAllowed", "KafkaCluster " + topic.cluster.name + " in namespace " +
-                                              topic.cluster.name_space + " accepts no topics from namespace " +
-                                              topic.name_space +
-                                              ": add that namespace to spec.topicNamespaces of the cluster");
-  }
-  if (observed.cluster == ClusterState::unreachable) {
-    return waiting("WaitingForCluster",
-                   "KafkaCluster " + topic.cluster.name + " does not answer yet: " + observed.cluster_trouble,
-                   kCheckSoon);
+                                         ". Delete one of the two KafkaTopics; the topic is kept");
   }
   if (observed.mirror) return leave_to_mirror(topic, observed, *observed.mirror);
   Plan plan{.check_again = kResync};
   if (!observed.topic) {
     if (std::optional<Plan> refusal = lacks_brokers(topic, observed)) return *std::move(refusal);
-    plan_finalizer(topic, plan);
+    plan.has_finalizer = topic.deletion_policy == api::DeletionPolicy::remove;
     plan.steps.push_back(
         CreateTopic{topic.topic, topic.partitions, topic.replicas.value_or(kReplicasOfCluster), topic.config});
     if (topic.object.has({"status", "topicId"})) {
@@ -246,7 +194,7 @@ Plan plan_unless_paused(const api::KafkaTopic& topic, const TopicObserved& obser
                               "; its replication factor changes to " + std::to_string(*topic.replicas)});
     return plan;
   }
-  plan_finalizer(topic, plan);
+  plan.has_finalizer = topic.deletion_policy == api::DeletionPolicy::remove;
   if (facts.partitions < topic.partitions) {
     plan.steps.push_back(GrowTopic{topic.topic, topic.partitions});
     plan.notes.push_back({false, "Grown",
@@ -275,17 +223,8 @@ bool may_manage(const std::string& name_space, const std::string& owner, const k
 }
 
 Plan plan_topic(const api::KafkaTopic& topic, const TopicObserved& observed) {
-  Plan plan = plan_unless_paused(topic, observed);
-  const auto leaves_topic = [](const Step& step) {
-    return std::holds_alternative<AddFinalizer>(step) || std::holds_alternative<DropFinalizer>(step);
-  };
-  if (observed.is_paused && !std::all_of(plan.steps.begin(), plan.steps.end(), leaves_topic)) {
-    plan = waiting("ClusterPaused",
-                   "topic " + topic.topic + " stays as it is while annotation " + std::string(desired::kPaused) +
-                       " of KafkaCluster " + topic.cluster.name + " is true",
-                   kResync);
-  }
-  if (!observed.mirrors_trouble.empty() && !std::all_of(plan.steps.begin(), plan.steps.end(), leaves_topic)) {
+  Plan plan = plan_changes(topic, observed);
+  if (!observed.mirrors_trouble.empty() && !plan.steps.empty()) {
     plan = waiting("WaitingForCluster",
                    "KafkaCluster " + topic.cluster.name + " does not list its mirrors: " + observed.mirrors_trouble,
                    kCheckSoon);
@@ -304,11 +243,6 @@ Json topic_status(const api::KafkaTopic& topic, const TopicObserved& observed) {
     status.partitions = observed.topic->partitions;
     status.replicas = observed.topic->changing == 0 ? observed.topic->replicas : last_known(topic, "replicas");
     keys = managed_keys(topic.object, topic.config, observed.topic->config);
-  } else if (topic.object.has({"status", "topicId"}) && observed.cluster != ClusterState::reachable) {
-    // Keeps the last known values. The cluster may come back with its data, and the id then identifies its topic.
-    status.topic_id = topic.object.text_at({"status", "topicId"});
-    status.partitions = last_known(topic, "partitions");
-    status.replicas = last_known(topic, "replicas");
   }
   if (!keys.empty()) status.config_keys.emplace(keys.begin(), keys.end());
   return api::to_json(status);

@@ -22,8 +22,7 @@ inline constexpr std::string_view kTopicFinalizer = "millrace.dev/topic";
 //   (status.configKeys) are removed. Keys that others have set stay.
 // - A topic records the namespace of its KafkaTopic. Only KafkaTopics of that namespace and of the cluster's can manage
 //   it from then on.
-// - While the cluster is paused, its topics stay as they are.
-// - If two KafkaTopics describe the same topic, the older one owns it. When the older one is deleted, the other one
+// - If two KafkaTopics describe the same topic, the one that manages it keeps it. When that is deleted, the other one
 //   takes over the topic unchanged.
 // - With deletionPolicy Delete, a finalizer keeps the KafkaTopic until its topic is deleted. The finalizer is removed
 //   without deleting the topic if the cluster no longer exists, if the KafkaTopic does not own the topic, or if another

@@ -17,7 +17,6 @@ class TopicPlan : public testing::Test {
       "metadata":{"name":"payments","namespace":"shop","uid":"u1","finalizers":["millrace.dev/topic"]},
       "spec":{"clusterRef":{"name":"orders"},"partitions":3,"replicas":1},
       "status":{"topicId":"id1"}})");
-    seen_.cluster = ClusterState::reachable;
     seen_.brokers = 1;
     seen_.ready_brokers = 1;
     seen_.topic = TopicFacts{.id = "id1", .partitions = 3, .replicas = 1};
@@ -29,8 +28,13 @@ class TopicPlan : public testing::Test {
   // The steps in words, separated by ", ". Without steps, the reason why Ready is false, or "ready".
   std::string planned() {
     const Plan plan = plan_topic(topic(), seen_);
-    std::string words;
+    // In the order of the driver.
+    const bool had_finalizer = topic().object.has_finalizer(kTopicFinalizer);
+    const bool has_finalizer =
+        topic().is_deleting ? had_finalizer && !plan.conditions.empty() : plan.has_finalizer.value_or(had_finalizer);
+    std::string words = has_finalizer && !had_finalizer ? "add the finalizer" : "";
     for (const Step& step : plan.steps) words += (words.empty() ? "" : ", ") + to_string(step);
+    if (had_finalizer && !has_finalizer) words += words.empty() ? "remove the finalizer" : ", remove the finalizer";
     if (!words.empty() || plan.conditions.empty()) return words;
     return plan.conditions[0].status == ConditionStatus::yes ? "ready" : plan.conditions[0].reason;
   }
@@ -199,33 +203,11 @@ TEST_F(TopicPlan, an_existing_topic_of_another_shape_is_left_alone) {
   EXPECT_FALSE(topic_status(topic(), seen_).contains("topicId"));
 }
 
-TEST_F(TopicPlan, is_known_again_after_its_cluster_was_away_though_it_was_edited_meanwhile) {
-  const TopicObserved back = seen_;
-  for (const ClusterState state : {ClusterState::absent, ClusterState::deleting, ClusterState::unreachable}) {
-    seen_ = {.cluster = state};
-    object_["status"] = topic_status(topic(), seen_);
-    EXPECT_EQ(object_["status"]["topicId"], "id1");
-  }
-  spec()["partitions"] = 5;
-  seen_ = back;
-  EXPECT_EQ(planned(), "grow topic payments to 5 partitions");
-}
-
 TEST_F(TopicPlan, the_younger_of_two_objects_for_one_topic_is_refused_and_deletes_nothing) {
   seen_.rival = "older";
   EXPECT_EQ(planned(), "TopicNameTaken");
   mark_deleted();
   EXPECT_EQ(planned(), "remove the finalizer");
-}
-
-TEST_F(TopicPlan, waits_for_a_cluster_that_is_not_there_or_does_not_answer) {
-  seen_.topic.reset();
-  seen_.cluster = ClusterState::absent;
-  EXPECT_EQ(planned(), "ClusterNotFound");
-  seen_.cluster = ClusterState::unreachable;
-  seen_.cluster_trouble = "connection refused";
-  EXPECT_EQ(planned(), "WaitingForCluster");
-  EXPECT_EQ(plan_topic(topic(), seen_).check_again, kCheckSoon);
 }
 
 TEST_F(TopicPlan, deletion_takes_the_topic_then_lets_go) {
@@ -247,30 +229,6 @@ TEST_F(TopicPlan, deletion_of_a_protected_topic_keeps_it_while_it_has_records) {
   EXPECT_EQ(planned(), "remove the finalizer");
   seen_.topic->has_records = false;
   EXPECT_EQ(planned(), "delete topic payments, remove the finalizer");
-}
-
-TEST_F(TopicPlan, a_topic_outlives_an_object_that_goes_with_the_definition_of_its_kind) {
-  mark_deleted();
-  seen_.is_kind_going = true;
-  EXPECT_EQ(planned(), "remove the finalizer");
-}
-
-TEST_F(TopicPlan, a_cluster_that_takes_no_topics_from_here_is_left_alone) {
-  seen_.topic.reset();
-  seen_.cluster = ClusterState::closed;
-  EXPECT_EQ(planned(), "NamespaceNotAllowed");
-  mark_deleted();
-  EXPECT_EQ(planned(), "remove the finalizer");
-}
-
-TEST_F(TopicPlan, deletion_lets_go_when_the_cluster_is_gone_and_waits_while_it_is_silent) {
-  mark_deleted();
-  seen_.cluster = ClusterState::unreachable;
-  EXPECT_EQ(planned(), "WaitingForCluster");
-  seen_.cluster = ClusterState::deleting;
-  EXPECT_EQ(planned(), "remove the finalizer");
-  seen_.cluster = ClusterState::absent;
-  EXPECT_EQ(planned(), "remove the finalizer");
 }
 
 TEST_F(TopicPlan, deletion_takes_a_topic_that_was_made_a_moment_ago_and_not_yet_recorded) {
@@ -297,8 +255,9 @@ TEST_F(TopicPlan, carrying_out_a_plan_leads_to_ready_from_any_start) {
       int rounds = 0;
       while (planned() != "ready") {
         ASSERT_LT(++rounds, 3) << partitions << finalizer << planned();
+        if (plan_topic(topic(), seen_).has_finalizer == true)
+          object_["metadata"]["finalizers"] = {"millrace.dev/topic"};
         for (const Step& step : plan_topic(topic(), seen_).steps) {
-          if (std::holds_alternative<AddFinalizer>(step)) object_["metadata"]["finalizers"] = {"millrace.dev/topic"};
           if (const auto* made = std::get_if<CreateTopic>(&step)) {
             seen_.topic =
                 TopicFacts{.id = "id1", .partitions = made->partitions, .replicas = 1, .config = made->config};
@@ -311,16 +270,6 @@ TEST_F(TopicPlan, carrying_out_a_plan_leads_to_ready_from_any_start) {
       }
     }
   }
-}
-
-TEST_F(TopicPlan, a_paused_cluster_keeps_its_topics_as_they_are) {
-  seen_.is_paused = true;
-  seen_.owner = "";
-  EXPECT_EQ(planned(), "ready");
-  spec()["partitions"] = 4;
-  EXPECT_EQ(planned(), "ClusterPaused");
-  mark_deleted();
-  EXPECT_EQ(planned(), "ClusterPaused");
 }
 
 TEST_F(TopicPlan, a_boolean_in_another_spelling_is_not_sent_again) {

@@ -31,10 +31,8 @@ bool needs_predecessor(const api::KafkaTopic& topic, const std::string& topic_id
 
 void tell_of_predecessor(const api::KafkaTopic& topic, const TopicObserved& observed, Plan& plan) {
   const std::string written = written_topic_warning(topic);
-  // The status keeps the topic's ID during an outage, so nobody would look into the trash again afterwards.
-  std::string words = observed.cluster == ClusterState::unreachable ? written : "";
-  if (observed.predecessor) words = predecessor_words(topic.topic, *observed.predecessor);
-  if (words.empty()) return;
+  if (!observed.predecessor) return;
+  const std::string words = predecessor_words(topic.topic, *observed.predecessor);
   plan.conditions.push_back({std::string(kWarning), ConditionStatus::yes, kPredecessorInTrash, words});
   // The status is written only in a pass without steps.
   if (plan.steps.empty() && words != written) plan.notes.push_back({true, kPredecessorInTrash, words});

@@ -1,0 +1,132 @@
+#include "operator/controller/engine/cache.h"
+
+#include <nlohmann/json.hpp>
+#include <utility>
+
+namespace millrace::controller {
+
+namespace {
+
+// The resource versions of one kind are increasing decimal numbers.
+bool is_newer(const std::string& version, const std::string& than) {
+  return version.size() != than.size() ? version.size() > than.size() : version > than;
+}
+
+}  // namespace
+
+kube::Object Cache::Entry::read() const { return object ? *object : kube::Object(kube::Json::parse(text)); }
+
+void Cache::store(const kube::Object& object, Source source) {
+  const kube::ObjectKey key = object.key();
+  const kube::Json* const ready = object.condition("Ready");
+  Entry entry{.target = target_of_(object),
+              .uid = object.uid(),
+              .version = object.resource_version(),
+              .is_ready = ready != nullptr && kube::Object(*ready).text_at({"status"}) == "True"};
+  if (key.kind == "KafkaTopic") {
+    entry.text = object.json().dump();
+  } else {
+    entry.object = object;
+  }
+  std::optional<Entry> old;
+  {
+    const MutexLock lock(mutex_);
+    const auto found = entries_.find(key);
+    if (found == entries_.end() && source == Source::request) return;
+    if (source == Source::list && deleted_->contains(entry.uid)) return;
+    if (found != entries_.end()) {
+      // A list overrules what was known before it, because a restore of etcd takes the versions back.
+      const bool overrules = source == Source::list && std::exchange(found->second.lists, lists_) < lists_;
+      if (overrules ? entry.version == found->second.version : !is_newer(entry.version, found->second.version)) return;
+      by_target_.erase({found->second.target, key});
+      old = std::move(found->second);
+    }
+    entry.lists = lists_;
+    by_target_.emplace(entry.target, key);
+    entries_.insert_or_assign(key, std::move(entry));
+  }
+  const kube::Object before = old ? old->read() : kube::Object();
+  listener_(old ? &before : nullptr, &object);
+}
+
+void Cache::erase(const kube::Object& object) {
+  {
+    const MutexLock lock(mutex_);
+    if (deleted_) deleted_->insert(object.uid());
+    const auto found = entries_.find(object.key());
+    if (found == entries_.end() || found->second.uid != object.uid()) return;
+    by_target_.erase({found->second.target, found->first});
+    entries_.erase(found);
+  }
+  listener_(&object, nullptr);
+}
+
+Status Cache::refresh(kube::Client& kube, const std::string& kind, const std::string& name_space, Duration age) {
+  const TimePoint asked = clock_.now();
+  const MutexLock one_list(list_mutex_);
+  const auto last = listed_.find({kind, name_space});
+  if (age > Duration::zero() && last != listed_.end() && asked - last->second < age) return ok();
+  const TimePoint begun = clock_.now();
+  {
+    const MutexLock lock(mutex_);
+    ++lists_;
+    deleted_.emplace();
+  }
+  Status listed = kube.for_each(kind, name_space, [&](const kube::Object& object) { store(object, Source::list); });
+  std::vector<kube::Object> missing;
+  {
+    const MutexLock lock(mutex_);
+    deleted_.reset();
+    for (auto at = entries_.lower_bound({kind, "", ""}); listed && at != entries_.end() && at->first.kind == kind;
+         ++at) {
+      if (at->second.lists < lists_ && (name_space.empty() || at->first.name_space == name_space))
+        missing.push_back(at->second.read());
+    }
+  }
+  for (const kube::Object& object : missing) erase(object);
+  constexpr int kPausesPerList = 4;
+  if (listed) listed_[{kind, name_space}] = begun + kPausesPerList * (clock_.now() - begun);
+  return listed;
+}
+
+std::optional<kube::Object> Cache::get(const kube::ObjectKey& key) const {
+  const MutexLock lock(mutex_);
+  const auto found = entries_.find(key);
+  return found == entries_.end() ? std::nullopt : std::optional(found->second.read());
+}
+
+std::vector<kube::ObjectKey> Cache::keys(const std::string& kind, std::optional<bool> is_ready) const {
+  std::vector<kube::ObjectKey> found;
+  const MutexLock lock(mutex_);
+  for (auto at = entries_.lower_bound({kind, "", ""}); at != entries_.end() && at->first.kind == kind; ++at) {
+    if (!is_ready || *is_ready == at->second.is_ready) found.push_back(at->first);
+  }
+  return found;
+}
+
+std::vector<kube::ObjectKey> Cache::keys(const Target& target) const {
+  const auto matches = [&](const Target& one) {
+    return one.parent == target.parent && (target.kind.empty() || one.kind == target.kind) &&
+           (target.name.empty() || one.name == target.name);
+  };
+  std::vector<kube::ObjectKey> found;
+  const MutexLock lock(mutex_);
+  for (auto at = by_target_.lower_bound({target, {}}); at != by_target_.end() && matches(at->first); ++at) {
+    found.push_back(at->second);
+  }
+  return found;
+}
+
+std::vector<kube::Object> Cache::get_all(const std::vector<kube::ObjectKey>& keys) const {
+  std::vector<kube::Object> found;
+  for (const kube::ObjectKey& key : keys) {
+    if (std::optional<kube::Object> object = get(key)) found.push_back(*std::move(object));
+  }
+  return found;
+}
+
+std::vector<kube::Object> Cache::list(const std::string& kind) const { return get_all(keys(kind)); }
+
+std::vector<kube::Object> Cache::list(const Target& target) const { return get_all(keys(target)); }
+
+}  // namespace millrace::controller

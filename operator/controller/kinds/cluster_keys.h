@@ -1,0 +1,25 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "operator/controller/observe/kafka_clients.h"
+#include "operator/desired/desired.h"
+#include "operator/kube/client.h"
+#include "operator/plan/observed.h"
+
+namespace millrace::controller {
+
+struct KeptKeys {
+  bool have_changed = false;
+  bool are_renewed = false;           // the authorities are between two stages
+  std::vector<std::string> problems;  // of the Secrets that listeners name
+  bool are_new = false;               // for a while after the authorities were made for old volumes or a backup
+};
+
+// Makes and renews the Secrets of a cluster with TLS between its brokers. Reads nothing for other clusters. Errors:
+// those of kube::Client; already_exists if a Secret of another owner has one of the names.
+Result<KeptKeys> keep_keys(kube::Client& kube, KafkaClients& clients, const api::KafkaCluster& cluster,
+                           const plan::ClusterObserved& observed, const desired::Defaults& defaults, Timestamp now_ms);
+
+}  // namespace millrace::controller

@@ -1,0 +1,353 @@
+
+#include <algorithm>
+
+#include <gmock/gmock.h>
+
+#include "broker/protocol/error_code.h"
+#include "broker/protocol/mirror_api.h"
+#include "operator/controller/kinds/reconciler_test_support.h"
+#include "operator/desired/secret.h"
+
+namespace millrace::controller {
+namespace {
+
+using protocol::ErrorCode;
+using protocol::MirrorAction;
+using testing::HasSubstr;
+using Request = protocol::ManageMirrorsRequest;
+using Response = protocol::ManageMirrorsResponse;
+
+// The brokers have room for one mirror, whose source has the topic payments.
+struct MirrorPassTest : ReconcilerTest {
+  MirrorPassTest() {
+    kafka_.on_mirrors([this](const Request& request) { return answer(request); });
+    apply(cluster());
+    settle();
+  }
+
+  Result<Response> answer(const Request& request) {
+    const auto action = static_cast<MirrorAction>(request.action);
+    Response response;
+    if (action == MirrorAction::list) {
+      if (mirror_) response.mirrors.push_back(*mirror_);
+      return response;
+    }
+    calls_.push_back(request);
+    const bool is_in_use = action == MirrorAction::remove && mirror_->state != "Promoted";
+    response.error_code = static_cast<int16_t>(is_in_use ? ErrorCode::policy_violation : error_);
+    if (response.error_code != 0) return response;
+    if (action == MirrorAction::put) store(request);
+    if (action == MirrorAction::pause || action == MirrorAction::resume) {
+      set_state(action == MirrorAction::pause ? "Paused" : "Copying");
+      if (request.force) mirror_->owner.clear();
+    }
+    if (action == MirrorAction::remove) mirror_.reset();
+    if (action != MirrorAction::promote) return response;
+    if (!request.force) response.obstacles = obstacles_;
+    if (response.obstacles.empty()) set_state("Promoted");
+    if (after_promotion_) TRY(after_promotion_());
+    return response;
+  }
+  void store(const Request& request) {
+    if (!mirror_) {
+      mirror_.emplace().topics.emplace_back().name = "payments";
+      mirror_->knows_topics = true;
+      set_state("Copying");
+    }
+    mirror_->name = request.name;
+    mirror_->owner = request.owner;
+    mirror_->properties.clear();
+    for (const auto& one : request.properties) mirror_->properties.push_back({one.name, one.value});
+  }
+  void set_state(const char* state) { mirror_->state = mirror_->topics.at(0).state = state; }
+  int64_t count(MirrorAction action) const {
+    return std::ranges::count(calls_, static_cast<int8_t>(action), &Request::action);
+  }
+
+  void specify(const std::string& more, const std::string& source = "") {
+    apply("apiVersion: millrace.dev/v1alpha1\nkind: KafkaMirror\nmetadata: {name: old, namespace: " + key_.name_space +
+          "}\nspec: {clusterRef: {name: orders, namespace: default}, source: {bootstrapServers: 'old:9092', " + source +
+          "}, topics: {pattern: 'pay.*'}, " + more + "}");
+  }
+  std::string put(const std::string& more = "", const std::string& source = "") {
+    specify(more, source);
+    return pass();
+  }
+  void reconcile() {
+    clock_.advance(std::chrono::seconds(10));
+    static_cast<void>(reconciler_->reconcile(key_));
+  }
+  std::string pass() {
+    reconcile();
+    return state(key_.kind, key_.name, key_.name_space);
+  }
+  std::string remove() {
+    EXPECT_TRUE(store_->remove(key_, ""));
+    return pass();
+  }
+  std::string pass_topic() {
+    clock_.advance(MirrorViews::kKept);
+    EXPECT_TRUE(reconciler_->reconcile({"KafkaTopic", "default", "payments"}));
+    const auto object = store_->get({"KafkaTopic", "default", "payments"});
+    return object ? object->condition("Ready")->value("reason", "") : "gone";
+  }
+  void put_secret(const std::string& name_space, const std::string& password) {
+    const desired::SecretData data{{"username", "mover"}, {"password", password}};
+    ASSERT_TRUE(store_->apply(desired::secret({{"name", "login"}, {"namespace", name_space}}, data), "test"));
+  }
+  std::string phase() { return store_->get(key_)->text_at({"status", "promotion", "phase"}); }
+  std::string condition(const char* type) {
+    const kube::Object object = *store_->get(key_);
+    return object.condition(type) == nullptr ? "" : object.condition(type)->dump();
+  }
+
+  kube::ObjectKey key_{"KafkaMirror", "default", "old"};
+  std::optional<plan::MirrorReport> mirror_;
+  std::vector<Request> calls_;
+  std::vector<std::string> obstacles_;
+  ErrorCode error_ = ErrorCode::none;
+  std::function<Status()> after_promotion_;
+};
+
+TEST_F(MirrorPassTest, an_unchanged_mirror_causes_no_write_while_its_lag_varies) {
+  EXPECT_EQ(put("bytesPerSecond: 5, principals: [{from: 'User:CN=', to: 'User:'}], topicConfig: {a: 1}"), "ready");
+  EXPECT_EQ(plan::properties_of(*mirror_), (ConfigValues{{"bootstrap.servers", "old:9092"},
+                                                         {"bytes.per.second", "5"},
+                                                         {"principal.User:CN=", "User:"},
+                                                         {"topic.a", "1"},
+                                                         {"topics.pattern", "pay.*"}}));
+  mirror_->lag_ms = 0;
+  pass();
+  const int64_t writes = api_->writes();
+  mirror_->lag_ms = 2'345;
+  pass();
+  EXPECT_EQ(api_->writes(), writes);
+  EXPECT_EQ(calls_.size(), 1u);
+  mirror_->lacks_settings = true;
+  pass();
+  EXPECT_EQ(count(MirrorAction::put), 2);
+}
+
+TEST_F(MirrorPassTest, a_changed_secret_reaches_the_brokers_and_no_status_or_event) {
+  put_secret("other", "foreign");
+  EXPECT_EQ(put("", "secretRef: {name: login}"), "SecretNotFound");
+  put_secret("default", "first-password");
+  EXPECT_EQ(pass(), "ready");
+  put_secret("default", "second-password");
+  EXPECT_EQ(pass(), "ready");
+  ASSERT_EQ(calls_.size(), 2u);
+  EXPECT_THAT(calls_[1].settings.at(0).value, HasSubstr("second-password"));
+  EXPECT_EQ(put("", "secretRef: {name: login, key: admin.properties}"), "SecretKeyNotFound");
+  for (const char* kind : {"KafkaMirror", "Event"}) {
+    for (const kube::Object& object : all(kind))
+      EXPECT_THAT(object.json().dump(), testing::Not(HasSubstr("-password")));
+  }
+}
+
+TEST_F(MirrorPassTest, conditions_name_halts_and_forgotten_producers_as_printable_text) {
+  put();
+  set_state("Halted");
+  mirror_->topics[0].problem = "diverged \x1b\xff" + std::string(5000, 'x');
+  EXPECT_EQ(pass(), "Halted");
+  EXPECT_THAT(condition("Stalled"), HasSubstr("topic payments: diverged"));
+  EXPECT_LT(condition("Stalled").size(), 1200u);
+  set_state("Promoted");
+  mirror_->topics[0].records_at_source = 3;
+  EXPECT_EQ(pass(), "ready");
+  EXPECT_THAT(condition("Warning"), HasSubstr("RecordsAtSource"));
+}
+
+TEST_F(MirrorPassTest, it_ends_its_own_pause_but_not_that_of_the_command) {
+  put();
+  put("paused: true");
+  EXPECT_EQ(mirror_->state, "Paused");
+  restart_operator();
+  put("paused: false");
+  EXPECT_EQ(mirror_->state, "Copying");
+  set_state("Paused");
+  EXPECT_EQ(pass(), "PausedByCommand");
+}
+
+TEST_F(MirrorPassTest, a_promotion_waits_happens_once_and_does_not_take_the_topics_back) {
+  put();
+  obstacles_ = {"Partition payments-0 still grows."};
+  EXPECT_EQ(put("promotion: {id: 2}"), "Promoting");
+  EXPECT_THAT(condition("Ready"), HasSubstr("still grows"));
+  obstacles_.clear();
+  EXPECT_EQ(pass(), "ready");
+  EXPECT_EQ(phase(), "Completed");
+  set_state("Copying");  // the other cluster has taken over
+  restart_operator();
+  for (const char* spec : {"promotion: {id: 2, force: true}", "", "promotion: {id: 1}", "promotion: {id: 2}"}) {
+    EXPECT_EQ(put(spec), "ready");
+    EXPECT_EQ(mirror_->state, "Copying") << spec;
+  }
+  put("promotion: {id: 3}");
+  EXPECT_EQ(mirror_->state, "Promoted");
+}
+
+TEST_F(MirrorPassTest, a_restored_resource_does_not_repeat_its_promotion) {
+  set_reachable(false);
+  EXPECT_EQ(put("promotion: {id: 1, force: true}"), "WaitingForCluster");
+  set_reachable(true);
+  EXPECT_EQ(pass(), "ready");
+  EXPECT_EQ(phase(), "Ignored");
+  EXPECT_THAT(condition("Warning"), HasSubstr("PromotionIgnored"));
+  EXPECT_EQ(count(MirrorAction::promote), 0);
+}
+
+TEST_F(MirrorPassTest, a_promotion_whose_outcome_is_lost_is_never_repeated) {
+  put();
+  int id = 0;
+  for (const bool crashes : {true, false}) {
+    for (const bool is_taken_back : {false, true}) {
+      set_state("Copying");
+      after_promotion_ = [&]() -> Status {
+        if (!crashes) return Error{Errc::connection_closed, "lost"};
+        // The change makes the operator's write of the status fail.
+        TRY(store_->update(store_->get(key_)->with_finalizer("test/" + std::to_string(id))));
+        return ok();
+      };
+      specify("promotion: {force: true, id: " + std::to_string(++id) + "}");
+      reconcile();
+      EXPECT_EQ(phase(), "Waiting");
+      if (crashes) restart_operator();
+      if (is_taken_back) set_state("Copying");
+      EXPECT_EQ(pass(), is_taken_back ? "PromotionInterrupted" : "ready");
+      EXPECT_EQ(count(MirrorAction::promote), id);
+    }
+  }
+}
+
+TEST_F(MirrorPassTest, a_waiting_request_is_not_repeated_after_the_cluster_was_down_for_long) {
+  put();
+  obstacles_ = {"The source grows."};
+  EXPECT_EQ(put("promotion: {id: 1}"), "Promoting");
+  clock_.advance(std::chrono::minutes(1));
+  obstacles_.clear();
+  EXPECT_EQ(pass(), "PromotionInterrupted");
+  EXPECT_EQ(count(MirrorAction::promote), 1);
+}
+
+TEST_F(MirrorPassTest, a_tenant_does_not_adopt_the_mirror_of_an_administrator) {
+  key_.name_space = "shop";
+  apply(cluster("{mirrorNamespaces: [shop], namespacePrefixes: [{namespace: shop, prefixes: [shop.]}]}"));
+  Request by_hand;
+  by_hand.name = "shop_old";
+  store(by_hand);
+  EXPECT_EQ(put(), "MirrorNameTaken");
+  EXPECT_TRUE(calls_.empty());
+}
+
+TEST_F(MirrorPassTest, a_request_does_not_linger_on_a_cluster_that_has_nothing_to_promote) {
+  put();
+  set_state("ReadOnly");
+  obstacles_ = {"The standby takes over."};
+  EXPECT_EQ(put("promotion: {id: 1}"), "PromotionFailed");
+  set_state("Copying");
+  EXPECT_EQ(put("promotion: {id: 2}"), "Promoting");
+  EXPECT_EQ(put(), "ready");
+  EXPECT_EQ(phase(), "Cancelled");
+  EXPECT_EQ(count(MirrorAction::promote), 2);
+}
+
+TEST_F(MirrorPassTest, a_forced_promotion_needs_neither_the_source_nor_the_secret) {
+  put();
+  obstacles_ = {"The source cannot be asked."};
+  EXPECT_EQ(put("promotion: {id: 1}", "secretRef: {name: lost}"), "SecretNotFound");
+  put("promotion: {id: 1, force: true}", "secretRef: {name: lost}");
+  EXPECT_EQ(phase(), "Completed");
+}
+
+TEST_F(MirrorPassTest, a_deletion_pauses_and_releases_copies_and_removes_a_promoted_mirror) {
+  put();
+  EXPECT_EQ(remove(), "gone");
+  EXPECT_EQ(mirror_->state + mirror_->owner, "Paused");
+  EXPECT_EQ(put(), "ready");
+  EXPECT_EQ(mirror_->state + mirror_->owner, "Copyingdefault/old");
+  put("promotion: {id: 1}");
+  EXPECT_EQ(remove(), "gone");
+  EXPECT_FALSE(mirror_);
+  for (const Request& call : calls_)
+    EXPECT_FALSE(call.force && call.action == static_cast<int8_t>(MirrorAction::remove));
+}
+
+TEST_F(MirrorPassTest, a_deletion_waits_for_the_brokers) {
+  put();
+  set_reachable(false);
+  ASSERT_TRUE(store_->remove(key_, ""));
+  reconcile();
+  EXPECT_TRUE(store_->get(key_));
+  clock_.advance(std::chrono::hours(1));
+  EXPECT_EQ(pass(), "WaitingForCluster");
+  set_reachable(true);
+  EXPECT_EQ(pass(), "gone");
+  EXPECT_EQ(mirror_->state, "Paused");
+}
+
+TEST_F(MirrorPassTest, a_tenant_needs_permission_and_prefixes_and_stops_when_it_loses_them) {
+  const std::string prefixes = "namespacePrefixes: [{namespace: '*', prefixes: ['{namespace}.']}]";
+  key_.name_space = "shop";
+  apply(cluster("{topicNamespaces: ['*'], " + prefixes + "}"));
+  EXPECT_EQ(put(), "NamespaceNotAllowed");
+  apply(cluster("{mirrorNamespaces: [shop]}"));
+  EXPECT_EQ(pass(), "NamespaceNotAllowed");
+  apply(cluster("{mirrorNamespaces: [shop], " + prefixes + "}"));
+  put_secret("default", "of-the-cluster");
+  EXPECT_EQ(put("", "secretRef: {name: login}"), "SecretNotFound");
+  for (const char* spec :
+       {"acls: true", "groups: {names: [billing.a]}", "topicConfig: {millrace.owner.namespace: a}"}) {
+    EXPECT_EQ(put(spec), "InvalidSpec") << spec;
+  }
+  EXPECT_TRUE(calls_.empty());
+  EXPECT_EQ(put(), "ready");
+  EXPECT_EQ(mirror_->name, "shop_old");
+  EXPECT_EQ(plan::properties_of(*mirror_).at("tenant.prefixes"), "shop.");
+
+  apply(cluster("{mirrorNamespaces: [shop], namespacePrefixes: [{namespace: shop, prefixes: [shop.eu.]}]}"));
+  EXPECT_EQ(put("acls: true"), "InvalidSpec");
+  EXPECT_EQ(mirror_->state, "Paused") << "it has the old prefixes";
+  EXPECT_EQ(put(), "ready");
+  apply(cluster());
+  EXPECT_EQ(put("promotion: {id: 1}"), "NamespaceNotAllowed");
+  EXPECT_EQ(mirror_->state, "Paused");
+}
+
+TEST_F(MirrorPassTest, a_kafkatopic_waits_for_its_copy_and_takes_effect_after_the_promotion) {
+  error_ = ErrorCode::request_timed_out;
+  EXPECT_EQ(put(), "SourceUnreachable");
+  apply(topic("payments", "partitions: 2, config: {retention.ms: 5}"));
+  EXPECT_EQ(pass_topic(), "WaitingForMirror");
+  error_ = ErrorCode::none;
+  EXPECT_EQ(pass(), "ready");
+  const auto topics = std::exchange(mirror_->topics, {});
+  mirror_->knows_topics = false;
+  EXPECT_EQ(pass_topic(), "WaitingForMirror");
+  mirror_->topics = topics;
+  kafka_.put_topic({.name = "payments", .partitions = 2, .replicas = 1});
+  const size_t changes = kafka_.changes().size();
+  EXPECT_EQ(pass_topic(), "Mirrored");
+  set_state("ReadOnly");
+  EXPECT_EQ(pass_topic(), "ReadOnly");
+  EXPECT_EQ(kafka_.changes().size(), changes);
+  set_state("Promoted");
+  EXPECT_EQ(pass_topic(), "TopicReady");
+  EXPECT_EQ(kafka_.config("payments").at("retention.ms"), "5");
+  set_state("Copying");
+  ASSERT_TRUE(store_->remove({"KafkaTopic", "default", "payments"}, ""));
+  EXPECT_EQ(pass_topic(), "gone");
+  EXPECT_TRUE(kafka_.topic("payments"));
+}
+
+TEST_F(MirrorPassTest, a_topic_that_the_source_lacks_is_created_once_the_mirrors_are_known) {
+  put();
+  mirror_->topics.clear();
+  pass();
+  apply(topic("payments"));
+  kafka_.fail_next("describe_mirrors", {Errc::timed_out, "slow"});
+  EXPECT_EQ(pass_topic(), "WaitingForCluster");
+  EXPECT_EQ(pass_topic(), "TopicReady");
+}
+
+}  // namespace
+}  // namespace millrace::controller
