@@ -3,7 +3,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/base/logger.h"
+
 namespace millrace::transactions {
+
+namespace {
+const Logger kDoubtLog("transactions");
+}  // namespace
 
 EpochDoubt::EpochDoubt(const storage::LogDir& dir, Clock& clock, bool has_everything)
     : fs_(dir.reserve().files()),
@@ -31,8 +37,13 @@ void EpochDoubt::look(const metadata::ClusterImage& image) {
   const auto is_in_sync = [&](const metadata::PartitionImage& state) {
     return state.leader != kNoBroker && state.isr.size() == state.replicas.size() && !may_lack_records(state);
   };
-  if (std::any_of(topic->partitions.begin(), topic->partitions.end(), may_lack_records)) is_set_ = true;
-  if (is_set_ && !is_stored_) is_stored_ = io::write_file_atomically(fs_, path_, "").has_value();
+  const bool begins = std::ranges::any_of(topic->partitions, may_lack_records) && !is_set_.exchange(true);
+  if (begins) kDoubtLog.warn("__transaction_state may have lost records, so transactional producers get new IDs", {});
+  if (is_set_ && !is_stored_) {
+    const Status stored = io::write_file_atomically(fs_, path_, "");
+    is_stored_ = stored.has_value();
+    if (!stored && begins) kDoubtLog.warn("cannot record that across a restart", {{"error", stored.error().to_string()}});
+  }
   in_sync_since_ = std::all_of(topic->partitions.begin(), topic->partitions.end(), is_in_sync)
                        ? std::optional(in_sync_since_.value_or(clock_.now()))
                        : std::nullopt;
