@@ -40,6 +40,14 @@ struct SchemaObserved {
   Obstacle mirror;  // read if the registry needs a change
 };
 
+// The default context can be named or left out.
+std::string plain_subject(const std::string& subject) {
+  const auto [context, name] = registry::parts_of(subject);
+  return context.empty() ? std::string(name) : subject;
+}
+
+std::string subject_of(const kube::Object& schema) { return plain_subject(api::name_in_kafka(schema)); }
+
 // The subject's name without its context, and without -key or -value. The topic need not exist.
 std::string topic_of_subject(const std::string& subject) {
   const std::string_view name = registry::parts_of(subject).name;
@@ -108,6 +116,27 @@ Result<Obstacle> mirror_in_the_way(Pass& pass, const api::KafkaSchema& schema) {
   return observed.mirror ? wait(observed.mirror->name + " may copy the schemas of its source") : Obstacle();
 }
 
+// Whether references without versions lead from the subject back to it. Each new version would cause the next one.
+bool has_reference_cycle(const Pass& pass, const api::KafkaSchema& schema) {
+  std::set<std::string> seen;
+  for (std::vector<kube::Object> open{schema.object}; !open.empty();) {
+    const kube::Object one = open.back();
+    open.pop_back();
+    for (const kube::Json& json : one.json().value("/spec/references"_json_pointer, kube::Json::array())) {
+      const kube::Object reference(json);
+      if (reference.has({"version"})) continue;
+      const std::string target =
+          plain_subject(registry::referenced_subject(subject_of(one), reference.text_at({"subject"})));
+      if (target == subject_of(schema.object)) return true;
+      if (target.empty() || !seen.insert(target).second) continue;
+      for (const kube::Object& next : pass.services.cache.list({schema.cluster, "KafkaSchema", target})) {
+        if (next.has({"status", "subject"}) && !next.is_deleting()) open.push_back(next);
+      }
+    }
+  }
+  return false;
+}
+
 Status read_subject(Pass& pass, const api::KafkaSchema& schema, SchemaObserved& observed) {
   const registry::Client client = registry::over_kafka(*pass.kafka);
   if (schema.compatibility || schema.object.has({"status", "compatibility"})) {
@@ -132,7 +161,13 @@ Status read_subject(Pass& pass, const api::KafkaSchema& schema, SchemaObserved& 
     return ok();
   }
   TRY_ASSIGN(observed.version, registry::find_version(client, schema.subject, observed.definition, schema.normalize));
-  if (!observed.version) return ok();
+  if (!observed.version) {
+    if (!has_reference_cycle(pass, schema)) return ok();
+    observed.references = plan::stalled(
+        "ReferenceCycle", "references without versions lead from subject " + schema.subject +
+                              " back to it, so its versions would never end. Give one of these references a version");
+    return ok();
+  }
   TRY_ASSIGN(const auto latest, registry::read_version(client, schema.subject, registry::kLatest));
   observed.latest = latest.version;
   return ok();
@@ -283,7 +318,7 @@ Kind schema_kind() {
           .parent_of = api::cluster_of,
           .refusal = [](const api::KafkaCluster& cluster,
                         const kube::Object& schema) { return tenant_refusal(cluster, schema.name_space(), "schema"); },
-          .target_name = api::name_in_kafka,
+          .target_name = subject_of,
           .manager_field = "subject"};
 }
 
