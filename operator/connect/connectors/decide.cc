@@ -96,12 +96,17 @@ class ConnectorDecider {
 
   plan::Condition end() {
     if (!spec_.object.has_finalizer(kConnectorFinalizer)) return {};
-    const bool with_offsets = spec_.deletion_policy == "DeleteWithOffsets";
+    const bool with_offsets = spec_.deletion_policy == "DeleteWithOffsets" && !declared_.shares_offsets_with;
     const std::optional<Change> step =
         deletes_connector() ? next_deletion_step(spec_.connector, with_offsets, attempts_) : std::nullopt;
     // A request that is under way could hit a successor, or create the connector again.
     const bool is_busy = std::ranges::any_of(attempts_, [](const auto& one) { return one.second.is_running; });
     result_.has_finalizer = step || is_busy;
+    if (!result_.has_finalizer && declared_.shares_offsets_with) {
+      result_.notes.push_back({true, "Retained",
+                               "the offsets are kept, because " + declared_.shares_offsets_with->to_string() +
+                                   " uses the same consumer group"});
+    }
     if (!step || is_sending(ChangeKind::config))
       return waiting("Deleting", "waiting for a worker to answer the last request");
     Obstacle found = situation_.outage && !situation_.is_too_large ? situation_.outage : pause();

@@ -14,6 +14,7 @@ inline constexpr std::chrono::seconds kPollInterval{10};  // Kafka Connect has n
 // Write the finalizer and the status before sending the change. These invariants then hold at any point:
 // - A connector is changed or deleted only by the resource that has its name in status.name.
 // - Offsets are deleted only with deletionPolicy DeleteWithOffsets, and never together with a namespace or the CRD.
+//   They stay if another sink uses the same consumer group.
 // - The count of automatic restarts is never too low.
 struct Decision {
   bool has_finalizer = false;

@@ -37,9 +37,10 @@ struct Situation {
 struct Declared {
   api::KafkaConnector resource;
   std::string invalid;  // why the spec is invalid; "" if it is not. The resource then has no configuration
-  std::optional<plan::Condition> name_conflict;   // another resource has the connector
-  std::optional<plan::Condition> group_conflict;  // another sink has its consumer group
-  bool is_abandoned = false;                      // its KafkaConnect or its namespace is going or gone
+  std::optional<plan::Condition> name_conflict;        // another resource has the connector
+  std::optional<plan::Condition> group_conflict;       // another sink has its consumer group
+  std::optional<kube::ObjectKey> shares_offsets_with;  // read before its offsets are deleted
+  bool is_abandoned = false;                           // its KafkaConnect or its namespace is going or gone
 
   static Declared from(const kube::Object& object);
   ConnectorUse use(const Situation& situation) const;

@@ -78,6 +78,15 @@ Result<plan::Plan> observe_and_plan_connector(Pass& pass, Groups& groups) {
   Declared declared = Declared::from(object);
   declared.name_conflict = name_conflict(pass);
   declared.group_conflict = consumer_group_conflict(pass, groups, situation, declared);
+  if (object.is_deleting() && declared.resource.deletion_policy == "DeleteWithOffsets") {
+    // The workers delete the group of the configuration that they run.
+    const auto running = snapshot->consumer_groups.find(declared.resource.connector);
+    const std::string group =
+        running == snapshot->consumer_groups.end() ? object.text_at({"status", "consumerGroup"}) : running->second;
+    if (!group.empty() && connect)
+      declared.shares_offsets_with =
+          groups.other_user(pass.services, declared.resource, api::cluster_of(*connect), group);
+  }
   // The finalizer must be gone before the operator's Role goes with the namespace.
   declared.is_abandoned = !object.is_deleting() && (!has_workers || snapshot->is_being_deleted);
   if (declared.is_abandoned && object.has_finalizer(kConnectorFinalizer)) {
