@@ -77,7 +77,9 @@ void take_cluster(const controller::Pass& pass, Group& group, WorkersObserved& s
     return;
   }
   group.cluster = pass.cluster->spec;
-  if (plan::awaits_restore(*group.cluster))
+  // Running workers would go on from offsets that the restored cluster has never seen.
+  seen.must_stop = plan::awaits_restore(*group.cluster);
+  if (seen.must_stop)
     seen.fault =
         waiting("ClusterRestoring", which + " is being restored from a backup, which may have the workers' topics");
 }
@@ -106,7 +108,7 @@ void choose_group_names(const std::vector<kube::Object>& others, Group& group, W
   std::optional<plan::Condition> fault = fault_of_names(connect, *group.cluster);
   if (!fault) {
     fault = rival_for_names(connect, others, *group.cluster);
-    seen.must_stop = fault.has_value();
+    seen.must_stop = seen.must_stop || fault.has_value();
   }
   group.names = fault ? GroupNames() : group_names_of(connect, *group.cluster);
   if (fault) seen.fault = fault;

@@ -142,6 +142,15 @@ TEST_F(WorkersTest, workers_wait_for_the_pods_of_a_deleted_rival) {
   EXPECT_TRUE(reaches("Ready"));
 }
 
+TEST_F(WorkersTest, workers_stop_while_their_cluster_is_being_restored) {
+  ASSERT_TRUE(reaches("Ready"));
+  put("KafkaCluster", "k", "status: {restore: {stage: Pending}}");
+  ASSERT_TRUE(reaches("ClusterRestoring"));
+  EXPECT_EQ(pod(0).uid() + pod(1).uid(), "");
+  put("KafkaCluster", "k", "status: {restore: {stage: Completed}}");
+  EXPECT_TRUE(reaches("Ready"));
+}
+
 TEST_F(WorkersTest, a_deleted_record_is_written_back) {
   lasting_ = std::make_unique<Workers>(settings_);
   ASSERT_TRUE(reaches("Ready"));

@@ -50,6 +50,7 @@ struct ClusterMemory {
   Backoff pause{std::chrono::seconds(1), plan::kResync - std::chrono::seconds(1)};
 
   std::optional<Planned> running;  // whose steps the driver is carrying out
+  std::optional<TimePoint> workers_awaited_since;
   std::string last_steps;
   int repeats = 0;
   LastLook secrets, users, console;
@@ -155,6 +156,7 @@ class ClusterPass {
     Planned planned = plan_for(*cluster, objects);
     const plan::ClusterObserved& observed = planned.observed;
     Plan& plan = planned.plan;
+    wait_for_workers(planned);
     const bool has_users_left = remove_outside_users(*cluster, observed);
     if (keys->are_renewed) plan.check_again = std::min(plan.check_again, kRenewalLook);
     if (has_users_left) plan.check_again = std::min(plan.check_again, plan::kCheckMoves);
@@ -177,6 +179,29 @@ class ClusterPass {
       memory_.pause.next();
     }
     return with_status(std::move(planned), console(*cluster));
+  }
+
+  // Connect's workers must stop before brokers with another history serve, or their sources would skip the lost
+  // records. They do so when the status announces the restore. Workers on a lost node must not hold up the recovery for
+  // long.
+  void wait_for_workers(Planned& planned) {
+    constexpr std::chrono::minutes kWorkersWaitMax{2};
+    const kube::Object& object = pass_.object;
+    const auto restore = plan::restore_status(plan::followed(planned.cluster, planned.observed), planned.observed);
+    if (!restore || restore->stage != "Pending") return memory_.workers_awaited_since.reset();
+    for (const kube::Object& connect : services_.cache.list({object.key(), "KafkaConnect"})) {
+      if (connect.number_at({"status", "replicas"}) == 0) continue;
+      if (!memory_.workers_awaited_since) memory_.workers_awaited_since = pass_.now;
+      if (pass_.now - *memory_.workers_awaited_since >= kWorkersWaitMax) return;
+      const std::string words = "the restore begins when the workers of " + connect.key().to_string() + " have stopped";
+      Plan& plan = planned.plan;
+      if (!plan.steps.empty()) plan.notes.clear();
+      if (!plan.steps.empty() && !plan::awaits_restore(planned.cluster))
+        plan.notes = {{true, "VolumesLost", "all volumes are empty, and " + words}};
+      plan.steps.clear();
+      plan.check_again = plan::kCheckSoon;
+      return add_block({"WorkersStopped", connect.key().to_string(), words}, plan);
+    }
   }
 
   Result<Plan> after_steps(Planned planned) {
