@@ -193,6 +193,7 @@ final class ExternalCluster implements ClusterInstance {
     // Tests create the internal topics, and accept that they exist already. Only Millrace's brokers may create them.
     public Admin admin(Map<String, Object> settings, boolean usesController) {
         Admin real = ClusterInstance.super.admin(settings, usesController);
+        if (nodes instanceof Nodes.Kafka) return real;
         return (Admin) Proxy.newProxyInstance(Admin.class.getClassLoader(), new Class<?>[] {Admin.class}, (proxy, method, arguments) -> {
             if (method.getName().equals("createTopics")) {
                 for (Object topic : (Collection<?>) arguments[0]) {

@@ -105,8 +105,10 @@ interface Nodes {
 
         Kafka(ClusterConfig config) throws Exception {
             var builder = new KafkaClusterTestKit.Builder(new TestKitNodes.Builder().setNumControllerNodes(1).setNumBrokerNodes(config.numBrokers())
+                .setNumDisksPerBroker(config.numDisksPerBroker())
                 .setPerServerProperties(config.perServerOverrideProperties()).setBrokerListenerName(config.brokerListenerName())
                 .setBrokerSecurityProtocol(config.brokerSecurityProtocol()).setControllerSecurityProtocol(config.controllerSecurityProtocol()).build());
+            builder.setConfigProp("sasl.mechanism.inter.broker.protocol", "PLAIN");
             config.serverProperties().forEach(builder::setConfigProp);
             kit = builder.build();
             kit.format();

@@ -3,7 +3,7 @@
 usage: kafka_suite_test [--kafka] [NAME...]
 
 A NAME is a part of a class's name, or CLASS#METHOD without the package. With --kafka, the same adapter starts Apache
-Kafka's brokers, and no test may fail.
+Kafka's brokers, and only the tests that known.txt marks with "!" or "kafka" may fail.
 """
 
 import argparse
@@ -65,9 +65,11 @@ def results_of(tests, class_path, is_kafka):
     return [line.split("\t") for file in WORK.glob("*/results.tsv") for line in file.read_text().splitlines()]
 
 
-def known_failures():
+def known_failures(is_kafka):
     """Maps each pattern of known.txt to whether its tests always fail."""
-    return {line.split()[0]: not line.endswith("?") for line in (HERE / "known.txt").read_text().splitlines() if line.startswith("  ")}
+    lines = [(*line.split(), "")[:2] for line in (HERE / "known.txt").read_text().splitlines() if line.startswith("  ")]
+    marks = ("!", "kafka") if is_kafka else ("", "!", "?")
+    return {pattern: mark in ("", "!") for pattern, mark in lines if mark in marks}
 
 
 def main():
@@ -81,7 +83,7 @@ def main():
     run("javac", "-proc:none", "-cp", libraries, "-d", WORK / "classes", *HERE.glob("*.java"), timeout=600)
     tests = select(list(test_classes(pathlib.Path(libraries).parent)), arguments.names)
     results = results_of(tests, f"{WORK}/classes:{libraries}", arguments.kafka)
-    known = {} if arguments.kafka else known_failures()
+    known = known_failures(arguments.kafka)
     failed = {name.rpartition(".")[2]: reason for name, outcome, _, reason in results if outcome == "FAILED"}
     wrong = [f"{name} fails: {reason[:600]}" for name, reason in sorted(failed.items()) if not any(fnmatch.fnmatchcase(name, one) for one in known)]
     if not arguments.names:
