@@ -295,6 +295,18 @@ TEST_P(OperatorSimulation, keeps_its_invariants_and_comes_to_rest) {
   if (!HasFailure()) delete_namespaces();
 }
 
+TEST(OperatorWorld, the_topics_of_workers_get_more_replicas_in_a_larger_cluster) {
+  World world;
+  const std::string head = "apiVersion: millrace.dev/v1alpha1\nmetadata: {name: c}\nkind: ";
+  world.apply(head + "KafkaCluster\nspec: {replicas: 3, storage: {type: persistent-claim, size: 1Gi}}");
+  world.apply(head + "KafkaConnect\nspec: {clusterRef: {name: c}, config: {status.storage.replication.factor: 1}}");
+  for (const char* const name : {"default.c.connect-offsets", "default.c.connect-status"})
+    world.kafka.put_topic({.name = name, .partitions = 2, .replicas = 1});
+  for (int i = 0; i < 20; ++i) world.tick();
+  EXPECT_EQ(world.kafka.topic("default.c.connect-offsets")->replica_count(), 3);
+  EXPECT_EQ(world.kafka.topic("default.c.connect-status")->replica_count(), 1);
+}
+
 // The option --gtest_random_seed=N, with N above 0, tries 100 other seeds.
 uint32_t first_seed() { return 100 * static_cast<uint32_t>(GTEST_FLAG_GET(random_seed)); }
 INSTANTIATE_TEST_SUITE_P(Seeds, OperatorSimulation,

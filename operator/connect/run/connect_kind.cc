@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "broker/base/numbers.h"
 #include "operator/connect/connectors/decide.h"
 #include "operator/connect/connectors/health.h"
 #include "operator/connect/kafka/connector_names.h"
@@ -12,7 +13,11 @@
 #include "operator/connect/run/kinds.h"
 #include "operator/controller/engine/driver.h"
 #include "operator/controller/execute/secrets.h"
+#include "operator/controller/observe/observe.h"
+#include "operator/desired/metadata.h"
+#include "operator/desired/names.h"
 #include "operator/kube/guarded.h"
+#include "operator/plan/cluster_plan.h"
 
 namespace millrace::kafka_connect {
 namespace {
@@ -155,6 +160,35 @@ void publish(const controller::Pass& pass, const GroupState& state, const Result
     pass.services.enqueue(key, {});
 }
 
+// Workers create their topics with the cluster's default replication factor, which grows with the cluster. A topic that
+// users size themselves stays as it is. An error only postpones the change.
+Status add_replicas(controller::Pass& pass, const Group& group, plan::Plan& plan) {
+  const api::KafkaCluster& cluster = *group.cluster;
+  const auto set = cluster.config.find("default.replication.factor");
+  const int32_t wanted = set == cluster.config.end() ? desired::replicas_by_default(cluster.replicas)
+                                                     : leading_number<int32_t>(set->second).value_or(0);
+  if (pass.cluster->is_paused() || group.connect.object.annotation(desired::kPaused) == "true" ||
+      plan::ready_count(pass.cluster->pods) != cluster.replicas)
+    return ok();
+  for (const auto& [kind, topic] : {std::pair("config", group.names.config_topic),
+                                    {"offset", group.names.offset_topic},
+                                    {"status", group.names.status_topic}}) {
+    if (group.connect.config.contains(std::string(kind) + ".storage.replication.factor") ||
+        !pass.services.cache.keys({pass.cluster->key, "KafkaTopic", topic}).empty()) {
+      continue;
+    }
+    TRY_ASSIGN(admin::Client* const kafka, pass.connect());
+    TRY_ASSIGN(std::optional<admin::TopicDescription> described, kafka->describe_topic(topic));
+    if (!described || described->replica_count().value_or(wanted) >= wanted) continue;
+    TRY_ASSIGN(const plan::ReplicaPlaces places, controller::places_of(*kafka, cluster.replicas, described));
+    if (!described || std::cmp_less(places.brokers.size(), wanted)) continue;
+    plan.steps.emplace_back(plan::ChangeReplicas{topic, plan::with_replica_count(places, wanted)});
+    plan.notes.push_back({false, "ReplicasChange",
+                          "the replication factor of topic " + topic + " changes to " + std::to_string(wanted)});
+  }
+  return ok();
+}
+
 Result<plan::Plan> observe_and_plan_connect(controller::Pass& pass, Groups& groups) {
   const bool is_first_round = pass.tried.empty();
   if (is_first_round) TRY(pass.read_again());
@@ -216,6 +250,9 @@ Result<plan::Plan> observe_and_plan_connect(controller::Pass& pass, Groups& grou
     report->status.unmanaged_connectors = std::move(before.unmanaged_connectors);
     if (poll.connectors) list_connectors(poll, declared, report->status);
     report->plan.status = kube::Object(api::to_json(report->status));
+    const bool serves = report->plan.conditions.front().status == plan::ConditionStatus::yes && poll.connectors;
+    if (is_first_round && state->next.updates_lags && serves && report->plan.steps.empty())
+      static_cast<void>(add_replicas(pass, situation.group, report->plan).has_value());
   }
   const std::chrono::milliseconds poll_in = pass.now < state->hurries_until ? kPollAgain : kPollInterval;
   report->plan.check_again = read ? std::min(report->plan.check_again, poll_in) : poll_in;
