@@ -176,6 +176,21 @@ class Workers::Planner {
     }
   }
 
+  // Before version 2.2, containerd ignores the subPath of an image volume without an error. Workers that have their
+  // volumes already keep them until their next change.
+  bool copies_plugins(const api::KafkaConnect& spec, const WorkerRevision& revision) const {
+    if (spec.plugin_delivery != "Auto") return spec.plugin_delivery == "InitContainer";
+    const kube::Object set = seen_.find("StatefulSet").value_or(kube::Object());
+    const bool has_volumes =
+        set.text_at({"spec", "template", "metadata", "annotations", kWorkerRevision}) == revision.hash() &&
+        has_plugin_volumes(set.json()["spec"]["template"]);
+    const auto has_path = [](const api::ConnectPlugin& plugin) {
+      return plugin.path.find_first_not_of('/') != std::string::npos;
+    };
+    return !outcome_.record.why_no_image_volumes.empty() ||
+           (!has_volumes && std::ranges::any_of(spec.plugins, has_path));
+  }
+
   Result<WorkerTemplate> present_template() const {
     const WorkersRecord& record = outcome_.record;
     const WorkerRevision& revision = revision_to_run(record, connect_.rollout);
@@ -185,8 +200,7 @@ class Workers::Planner {
                         .names = group_.names,
                         .login = seen_.login,
                         .exactly_once = exactly_once_step(exactly_once_of(spec), scene_),
-                        .copies_plugins = spec.plugin_delivery == "InitContainer" ||
-                                          (spec.plugin_delivery == "Auto" && !record.why_no_image_volumes.empty()),
+                        .copies_plugins = copies_plugins(spec, revision),
                         .annotations = {{kWorkerRevision, revision.hash()},
                                         {kWorkerGroup, group_annotation(group_)},
                                         {kWorkerCredentials, scene_.credentials}}};

@@ -232,10 +232,18 @@ TEST_F(WorkersTest, exactly_once_is_enabled_and_disabled_in_two_steps) {
   EXPECT_EQ(steps, "ppeeppdd");
 }
 
-TEST_F(WorkersTest, plugins_are_image_volumes_until_a_node_cannot_mount_them) {
+TEST_F(WorkersTest, a_plugin_with_a_path_is_copied_unless_the_user_asks_for_image_volumes) {
   specify("plugins: [{name: p, image: i, path: /jars/}]");
   ASSERT_TRUE(reaches("Ready"));
+  EXPECT_FALSE(has_plugin_volumes(pod(0).json()));
+  specify("pluginDelivery: ImageVolume");
+  ASSERT_TRUE(reaches("RollingOut") && reaches("Ready"));
   EXPECT_PRED2(has, pod(0).json().dump(), R"("/opt/plugins/p","name":"plugin-p","readOnly":true,"subPath":"jars")");
+}
+
+TEST_F(WorkersTest, plugins_are_image_volumes_until_a_node_cannot_mount_them) {
+  specify("plugins: [{name: p, image: i}]");
+  ASSERT_TRUE(reaches("Ready"));
   EXPECT_FALSE(pod(0).has({"spec", "initContainers"}));
   fate_ = [&](int64_t ordinal) {
     return has_plugin_volumes(pod(ordinal).json())
