@@ -45,6 +45,7 @@ bool Leadership::belongs_to_others(const Object& lease) const {
 }
 
 Result<bool> Leadership::step() {
+  if (!leads()) learn_owner();                    // first, because a slow answer must not use up the time of the lease
   const TimePoint begin = options_.clock->now();  // other operators see the renewal later, so their wait ends later
   std::array<std::optional<Object>, 2> found;
   bool are_free = true;
@@ -91,6 +92,7 @@ void Leadership::learn_owner() {
   if (options_.deployment.empty() || !owner_uid_.empty()) return;
   const Result<Object> owner = options_.kube->get({"Deployment", options_.name_space, options_.deployment});
   if (!owner) {
+    if (std::exchange(has_warned_of_owner_, true)) return;
     kLog.warn("cannot read the operator's Deployment, so the lease will not be deleted with it",
               {{"error", owner.error().to_string()}});
     return;
@@ -120,7 +122,6 @@ Object Leadership::renewed(const Object& lease) const {
 
 // False if another operator was faster.
 Result<bool> Leadership::take(const Object& lease, Needed& known) {
-  if (!leads()) learn_owner();
   Result<Object> taken = options_.kube->update(renewed(lease));
   if (!taken && taken.error().code == Errc::conflict && !leads()) return false;
   if (!taken) return taken.error();

@@ -72,6 +72,7 @@ class Leadership {
   const LeadershipOptions options_;
   std::array<Needed, 2> leases_;  // the former one first
   std::string owner_uid_;         // uid of the Deployment; "": unknown
+  bool has_warned_of_owner_ = false;
   std::atomic<TimePoint> renewed_at_{kNever};
   std::atomic<bool> is_lost_{false};
 };
