@@ -51,6 +51,9 @@ inline constexpr std::string_view kHeld = "millrace.dev/volume-grows";
 // Set by users on a KafkaCluster: accepts the loss of volumes. The condition that names the lost volumes also has the
 // value.
 inline constexpr std::string_view kAcceptLoss = "millrace.dev/accept-loss";
+// Set by users on a KafkaCluster: allows a scale-down to this number of brokers, although the failure of a zone would
+// then do more harm.
+inline constexpr std::string_view kAcceptZoneRisk = "millrace.dev/accept-zone-risk";
 // Set by users on a KafkaCluster. kRestart: a new value restarts its brokers. kPaused: "true" stops the operator from
 // changing anything.
 inline constexpr std::string_view kRestart = "millrace.dev/restart";

@@ -31,18 +31,42 @@ std::string as_stored(const std::string& key, const std::string& value) {
   return checked ? checked->value : value;
 }
 
+const std::string kMinInsync = "min.insync.replicas";
+
+// Whether a cluster is shrinking below three brokers, and some still run with the default of two in-sync replicas. Its
+// topics have at most two replicas, so no broker would get a permit for the restart that lowers that default.
+bool has_outdated_minimum(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
+  const metadata::BrokerReport* const third = observed.kafka.find(2);
+  return cluster.object.number_at({"spec", "replicas"}) < 3 && (third == nullptr || third->decommission) &&
+         std::ranges::any_of(observed.pods, [](const PodFacts& pod) { return pod.default_replicas == "3"; });
+}
+
+// A value that the specification or someone else has set takes precedence over the lowered default.
+api::Config wanted_live_config(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
+  api::Config wanted = desired::live_config(cluster);
+  if (observed.live && has_outdated_minimum(cluster, observed) &&
+      (!observed.live->contains(kMinInsync) || keys_set_before(cluster, observed).contains(kMinInsync))) {
+    wanted.try_emplace(kMinInsync, "1");
+  }
+  return wanted;
+}
+
 }  // namespace
+
+bool needs_live_config(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
+  return !live_keys(cluster, observed).empty() || has_outdated_minimum(cluster, observed);
+}
 
 std::set<std::string> live_keys(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
   std::set<std::string> keys = keys_set_before(cluster, observed);
   if (observed.live) std::erase_if(keys, [&](const std::string& key) { return !observed.live->contains(key); });
-  for (const auto& [key, value] : desired::live_config(cluster)) keys.insert(key);
+  for (const auto& [key, value] : wanted_live_config(cluster, observed)) keys.insert(key);
   return keys;
 }
 
 void plan_live_config(const api::KafkaCluster& cluster, const ClusterObserved& observed, Plan& plan) {
   if (!observed.live) return;
-  const api::Config wanted = desired::live_config(cluster);
+  const api::Config wanted = wanted_live_config(cluster, observed);
   AlterBrokerConfig step;
   for (const auto& [key, value] : wanted) {
     const auto now = observed.live->find(key);

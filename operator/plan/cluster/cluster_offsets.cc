@@ -2,6 +2,8 @@
 
 #include "operator/plan/cluster/cluster_offsets.h"
 
+#include <algorithm>
+
 #include "broker/base/numbers.h"
 #include "operator/desired/metadata.h"
 #include "operator/plan/bucket/cluster_restore.h"
@@ -23,8 +25,10 @@ int32_t own_topic_replicas(const api::KafkaCluster& cluster, std::string_view to
 void plan_own_topics(const api::KafkaCluster& cluster, const api::KafkaCluster& now, const ClusterObserved& observed,
                      Plan& plan) {
   if (is_restoring_topics(observed.kafka)) return;
-  // Changes nothing while another topic prevents the cluster from shrinking.
-  const bool may_shrink = observed.widest && observed.widest->replicas <= cluster.replicas;
+  // The topics keep their replicas unless the cluster may shrink.
+  const bool is_refused =
+      std::ranges::any_of(plan.conditions, [](const Condition& one) { return one.reason == kCannotScaleDown; });
+  const bool may_shrink = observed.widest && !is_refused;
   if (cluster.replicas < now.replicas && !may_shrink) return;
   for (const auto& [name, facts] :
        {std::pair(kOffsetsTopic, &observed.offsets), std::pair(kTransactionsTopic, &observed.transactions),

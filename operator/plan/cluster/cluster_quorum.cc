@@ -79,8 +79,8 @@ NeededFacts needed_facts(const api::KafkaCluster& cluster, const ClusterObserved
   const bool may_shrink = advised < cluster.replicas;
   const bool needs_forecast = advised != cluster.replicas && cluster.replicas == now && observed.kafka.balancer;
   return {.topics = cluster.replicas < now || may_shrink,
-          .quorum = observed.kafka.is_certain() && !voters.empty() && !as_wanted,
-          .live = observed.kafka.is_certain() && !live_keys(cluster, observed).empty(),
+          .quorum = observed.kafka.is_certain() && !voters.empty() && (!as_wanted || cluster.replicas < now),
+          .live = observed.kafka.is_certain() && needs_live_config(cluster, observed),
           .offsets = observed.kafka.is_certain() && ready_count(observed.pods) >= now,
           .sizes = observed.kafka.is_certain() && (cluster.replicas < now || may_shrink),
           .forecast = needs_forecast ? std::optional(advised) : std::nullopt};

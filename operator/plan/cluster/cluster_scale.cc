@@ -8,6 +8,7 @@
 #include "broker/base/strong_id.h"
 #include "operator/desired/names.h"
 #include "operator/plan/bucket/cluster_restore.h"
+#include "operator/plan/cluster/cluster_layout.h"
 #include "operator/plan/cluster/cluster_offsets.h"
 #include "operator/plan/cluster/cluster_restart.h"
 #include "operator/plan/cluster/cluster_scale_wait.h"
@@ -63,6 +64,21 @@ std::string lack_of_room(const api::KafkaCluster& cluster, const ClusterObserved
          " % full. No broker is removed. Increase spec.storage.size or shorten the retention of topics first";
 }
 
+// Why the failure of a zone would do more harm after the scale-down. Empty if it would not, or if the user accepts
+// that.
+std::string zone_risk(const api::KafkaCluster& cluster, int32_t now, const ClusterObserved& observed) {
+  const std::string wanted = std::to_string(cluster.replicas);
+  const std::string why = why_less_safe(observed, now, cluster.replicas);
+  if (why.empty() || cluster.object.annotation(desired::kAcceptZoneRisk) == wanted) return "";
+  int32_t safe = cluster.replicas + 1;
+  while (safe < now && !why_less_safe(observed, now, safe).empty()) ++safe;
+  return "spec.replicas is " + wanted + ", but the failure of a zone would then do more harm: " + why +
+         ". No broker is removed. Set spec.replicas to " + std::to_string(safe) +
+         " or higher, or move the brokers with the lowest ids to different zones by replacing their volumes. To scale "
+         "down anyway, set annotation " +
+         std::string(desired::kAcceptZoneRisk) + " of the KafkaCluster to " + wanted;
+}
+
 std::string progress_of(int32_t broker, const metadata::DecommissionProgress& facts) {
   std::string words = name_of(BrokerId{broker}) + " is leaving: " + std::to_string(facts.partitions_left) +
                       " partitions still have a replica on it, " + std::to_string(facts.moving) + " of them are moving";
@@ -85,8 +101,9 @@ kube::Object shrunk(const ClusterObserved& observed, const api::KafkaCluster& no
 // Plans the departure of brokers, one at a time, from the highest id to the lowest.
 class Leaving {
  public:
-  Leaving(const api::KafkaCluster& now, const ClusterObserved& observed, const desired::Defaults& defaults, Plan& plan)
-      : now_(now), observed_(observed), defaults_(defaults), plan_(plan) {}
+  Leaving(int32_t wanted, const api::KafkaCluster& now, const ClusterObserved& observed,
+          const desired::Defaults& defaults, Plan& plan)
+      : wanted_(wanted), now_(now), observed_(observed), defaults_(defaults), plan_(plan) {}
 
   // All leaving brokers stop taking replicas at once, so that no replica moves twice.
   void decommission(const metadata::BrokerReport& broker) {
@@ -124,8 +141,16 @@ class Leaving {
     plan_.blocked_by.push_back({rule, name_of(BrokerId{id}), message});
   }
 
+  // Restarts wait for such a broker, which may never start. So the removals must not wait for restarts.
+  bool is_leaving_broker_down() const {
+    const auto is_up = [&](const PodFacts& pod) {
+      return pod.ordinal >= wanted_ && pod.ordinal < now_.replicas && pod.is_ready;
+    };
+    return std::ranges::count_if(observed_.pods, is_up) < now_.replicas - wanted_;
+  }
+
   void take_pod(int32_t id, const metadata::BrokerReport* broker) {
-    if (plan_.ask || has_disruptive(plan_) || !plan_.blocked_by.empty()) return;
+    if (plan_.ask || has_disruptive(plan_) || (!plan_.blocked_by.empty() && !is_leaving_broker_down())) return;
     const PodFacts* const own = observed_.find_pod(id);
     // Any other broker takes nothing away, so it need not wait for a pod that may be stuck on a lost node.
     const bool serves = own != nullptr && own->is_ready && broker != nullptr;
@@ -138,12 +163,15 @@ class Leaving {
                      name_of(BrokerId{id}) + " leaves when pod " + pod.name + " is ready again");
       }
     }
+    // A reconciliation has only one question.
+    if (serves && observed_.answer && observed_.answer->question != Question{Question::Kind::may_stop, id}) return;
     if (serves && !ask_to_stop(*own, "removal", observed_, plan_)) return;
     plan_.steps.push_back(RemoveBroker{shrunk(observed_, now_, defaults_), id});
     plan_.notes.push_back(
         {false, "RemovingBroker", name_of(BrokerId{id}) + " is removed, because it has no replicas left"});
   }
 
+  const int32_t wanted_;
   const api::KafkaCluster& now_;
   const ClusterObserved& observed_;
   const desired::Defaults& defaults_;
@@ -198,6 +226,7 @@ std::optional<int32_t> brokers_wanted(const api::KafkaCluster& cluster, const ap
   WidestTopic widest = *observed.widest;
   if (widest.replicas <= cluster.replicas) {
     if (const std::string why = lack_of_room(cluster, observed); !why.empty()) return refuse(why);
+    if (const std::string why = zone_risk(cluster, now.replicas, observed); !why.empty()) return refuse(why);
     const std::string_view own = own_topic_in_the_way(cluster, observed);
     if (own.empty()) return cluster.replicas;
     const int32_t wanted = own_topic_replicas(cluster, own);
@@ -216,7 +245,7 @@ bool may_shrink_to(const api::KafkaCluster& smaller, const ClusterObserved& obse
 void plan_scale(int32_t wanted, const api::KafkaCluster& now, const ClusterObserved& observed,
                 const desired::Defaults& defaults, Plan& plan) {
   if (!observed.kafka.is_certain()) return;
-  Leaving leaving(now, observed, defaults, plan);
+  Leaving leaving(wanted, now, observed, defaults, plan);
   int32_t highest = now.replicas - 1;
   for (const metadata::BrokerReport& broker : observed.kafka.brokers) {
     highest = std::max(highest, broker.id.value());

@@ -7,9 +7,9 @@
 // Adds and removes brokers.
 namespace millrace::plan {
 
-// The final number of brokers. It is the specified number, or the current number if topics need that many; a condition
-// then says so. Returns nothing if the number cannot be determined now; blocked_by then has the reason. `now` is
-// followed().
+// The final number of brokers. It is the specified number, or the current number if topics or zones need that many; a
+// condition then says so. Returns nothing if the number cannot be determined now; blocked_by then has the reason. `now`
+// is followed().
 std::optional<int32_t> brokers_wanted(const api::KafkaCluster& cluster, const api::KafkaCluster& now,
                                       const ClusterObserved& observed, Plan& plan);
 // Whether that number of brokers has room for all data, and for the replicas of the brokers' own topics.

@@ -1,11 +1,13 @@
 // Scaling up and down, the voters of the metadata quorum, and moves of replicas.
 
 #include <array>
+#include <random>
 
 #include "tests/unit/sample.h"
 
 #include "operator/desired/quorum.h"
 #include "operator/plan/cluster_plan_test_support.h"
+#include "operator/plan/standing.h"
 
 namespace millrace::plan {
 namespace {
@@ -390,6 +392,199 @@ TEST_F(ClusterScale, no_rebalance_begins_if_the_racks_allow_no_move) {
   broker(3).counts.replicas = broker(3).counts.in_sync = 0;
   answer_ = {};
   EXPECT_EQ(progressing().reason, "UpToDate");
+}
+
+TEST_F(ClusterScale, a_scale_down_that_gives_up_a_zone_waits_until_the_user_accepts_that) {
+  have(6, 3);
+  for (int32_t id = 0; id < 6; ++id) broker(id).rack = std::string(1, "bbacac"[id]);
+  EXPECT_EQ(steps(), Words{});
+  EXPECT_EQ(ready().reason, "CannotScaleDown");
+  EXPECT_TRUE(ready().needs_user);
+  for (const char* part : {"rack c would have no broker left", "Set spec.replicas to 5 or higher",
+                           "annotation millrace.dev/accept-zone-risk of the KafkaCluster to 3"}) {
+    EXPECT_NE(ready().message.find(part), std::string::npos) << ready().message;
+  }
+  object_["metadata"]["annotations"]["millrace.dev/accept-zone-risk"] = "4";
+  EXPECT_EQ(steps(), Words{}) << "that was about another scale-down";
+  object_["metadata"]["annotations"]["millrace.dev/accept-zone-risk"] = "3";
+  EXPECT_EQ(steps(), (Words{"decommission broker 3", "decommission broker 4", "decommission broker 5"}));
+}
+
+TEST_F(ClusterScale, the_offsets_of_groups_keep_their_replicas_while_a_scale_down_is_refused) {
+  have(3, 2);
+  for (int32_t id = 0; id < 3; ++id) broker(id).rack = std::string(1, "abc"[id]);
+  seen_.widest = WidestTopic{"payments", 2};
+  const ReplicaPlaces places{.brokers = {{0, {}}, {1, {}}},
+                             .partitions = {{.replicas = {0, 1, 2}, .in_sync = {0, 1, 2}}}};
+  seen_.offsets = OwnTopicFacts{.replicas = 3, .places = places};
+  EXPECT_EQ(steps(), Words{});
+}
+
+TEST_F(ClusterScale, a_minimum_of_in_sync_replicas_that_a_user_has_set_outlasts_a_scale_down) {
+  have(3, 2);
+  seen_.widest = WidestTopic{"payments", 2};
+  for (PodFacts& one : seen_.pods) one.default_replicas = "3";
+  broker(2).decommission = metadata::DecommissionProgress{.partitions_left = 1};
+  EXPECT_TRUE(needed_facts(cluster(), seen_).live);
+  seen_.live = api::Config{{"min.insync.replicas", "2"}};
+  EXPECT_EQ(steps(), Words{});
+  seen_.live->clear();
+  EXPECT_EQ(std::get<AlterBrokerConfig>(plan().steps.at(1)).changes.at("min.insync.replicas"), "1");
+}
+
+// Carries out plans against a model of the StatefulSet and the brokers.
+class ScaleModel : public ClusterScale {
+ protected:
+  // Plans, takes the steps, and lets a second pass.
+  Plan reconcile() {
+    ClusterObserved seen = seen_;
+    if (needed_facts(cluster(), seen).live) seen.live = live_;
+    Plan made = plan_cluster(cluster(), seen, defaults_);
+    if (made.ask) {
+      seen.answer = answer_to(*made.ask);
+      made = plan_cluster(cluster(), seen, defaults_);
+    }
+    EXPECT_FALSE(made.ask);
+    EXPECT_LE(disruptive(made), 1);
+    for (const Step& step : made.steps) std::visit([this](const auto& one) { take(one); }, step);
+    seen_.now_ms += 1'000;
+    run_pods();
+    return made;
+  }
+
+  // Whether the first brokers keep their quorum, and thus three zones, if any one zone fails.
+  bool survives_a_zone(int32_t brokers) const {
+    const std::string voters = zones_.substr(0, static_cast<size_t>(desired::voters_of(brokers)));
+    return std::ranges::all_of(voters,
+                               [&](char zone) { return 2 * std::ranges::count(voters, zone) < std::ssize(voters); });
+  }
+
+  void run_pods() {
+    const kube::Object& set = stateful_set_of(seen_.owned);
+    const auto count = static_cast<int32_t>(set.number_at({"spec", "replicas"}));
+    std::erase_if(seen_.pods, [&](const PodFacts& one) { return one.ordinal >= count; });
+    for (int32_t id = 0; id < count; ++id) {
+      if (seen_.find_pod(id) != nullptr) continue;
+      PodFacts made = pod_with(desired::template_hash_of(set), id);
+      made.default_replicas = set.text_at({"spec", "template", "metadata", "annotations", desired::kDefaultReplicas});
+      made.obstacle = id == unable_ ? obstacle_ : Obstacle::none;
+      made.is_ready = id != unable_;
+      made.node = made.obstacle == Obstacle::no_node ? "" : "node-" + std::to_string(id);
+      made.since_ms = seen_.now_ms;
+      seen_.pods.insert(seen_.pods.begin() + id, made);
+      if (!made.is_ready || seen_.kafka.find(id) != nullptr) continue;
+      seen_.kafka.brokers.push_back(live_broker(id));
+      seen_.kafka.brokers.back().directory_id = directory_of(id);
+    }
+    seen_.quorum.emplace();
+    for (metadata::BrokerReport& one : seen_.kafka.brokers) {
+      const int32_t id = one.id.value();
+      one.fenced = seen_.find_pod(id) == nullptr;
+      if (!zones_.empty()) one.rack = zones_.substr(static_cast<size_t>(id), 1);
+      if (one.decommission && one.decommission->partitions_left > 0) --one.decommission->partitions_left;
+      const bool votes = std::ranges::count(seen_.kafka.voters, id) > 0;
+      (votes ? seen_.quorum->voters : seen_.quorum->observers).push_back(member_of(id, true));
+    }
+  }
+
+  std::string zones_;    // by ordinal; empty: the brokers have no racks
+  int32_t unable_ = -1;  // the broker that cannot start
+  Obstacle obstacle_ = Obstacle::none;
+  api::Config live_;
+
+ private:
+  // Broker 0 is the controller, and has the default of its pod unless a dynamic property overrides it.
+  ControllerReply answer_to(const Question& question) {
+    const auto dynamic = live_.find("min.insync.replicas");
+    const int32_t least = dynamic != live_.end()                  ? std::stoi(dynamic->second)
+                          : seen_.pods[0].default_replicas == "3" ? 2
+                                                                  : 1;
+    const metadata::BrokerReport* const asked = seen_.kafka.find(question.broker);
+    const bool has_replicas = asked != nullptr && (!asked->decommission || asked->decommission->partitions_left > 0);
+    const int32_t replicas = seen_.widest->replicas;
+    if (question.kind != Question::Kind::may_stop || !has_replicas || replicas == 1 || replicas > least) {
+      return {.question = question, .is_granted = true};
+    }
+    return {.question = question, .refusals = {{.rule = "MinInsync", .partition = "t-0", .words = "too few"}}};
+  }
+  metadata::BrokerReport& report(int32_t id) {
+    return *std::ranges::find(seen_.kafka.brokers, BrokerId{id}, &metadata::BrokerReport::id);
+  }
+  void take(const DeleteObject& step) {
+    std::erase_if(seen_.owned, [&](const kube::Object& one) { return one.key() == step.key; });
+  }
+  void take(const ApplyObject& step) {
+    take(DeleteObject{step.object.key(), ""});
+    seen_.owned.push_back(step.object);
+  }
+  void take(const RemoveBroker& step) {
+    const metadata::BrokerReport* const gone = seen_.kafka.find(step.broker);
+    EXPECT_TRUE(gone == nullptr || (gone->decommission && gone->decommission->partitions_left == 0));
+    EXPECT_EQ(std::ranges::count(seen_.kafka.voters, step.broker), 0);
+    take(ApplyObject{step.set});
+  }
+  void take(const RestartPod& step) {
+    std::erase_if(seen_.pods, [&](const PodFacts& one) { return one.name == step.name; });
+  }
+  void take(const AlterBrokerConfig& step) {
+    for (const auto& [key, value] : step.changes) {
+      live_.erase(key);
+      if (value) live_[key] = *value;
+    }
+  }
+  void take(const DecommissionBroker& step) { report(step.broker).decommission = {{.partitions_left = 3}}; }
+  void take(const CancelDecommission& step) { report(step.broker).decommission.reset(); }
+  void take(const UnregisterBroker& step) {
+    std::erase_if(seen_.kafka.brokers, [&](const auto& one) { return one.id.value() == step.broker; });
+  }
+  void take(const AddVoter& step) { seen_.kafka.voters.push_back(step.broker); }
+  void take(const RemoveVoter& step) { std::erase(seen_.kafka.voters, step.broker); }
+  void take(const auto&) {}  // the model has neither leaders nor claims
+};
+
+// Each seed chooses zones, new brokers of which one cannot start, a change that needs a restart, and the final size.
+TEST_F(ScaleModel, never_does_a_scale_down_hang_or_give_up_a_zone_unasked) {
+  const Json first = object_;
+  for (int seed = 0; seed < 120; seed += sample_step()) {
+    std::mt19937 random(static_cast<uint32_t>(seed));
+    const auto between = [&](int32_t low, int32_t high) {
+      return low + static_cast<int32_t>(random() % static_cast<uint32_t>(high - low + 1));
+    };
+    const int32_t count = between(3, 6), added = between(0, 2);
+    const int32_t wanted = between(1, added > 0 ? count : count - 1);
+    const bool has_zones = between(0, 1) == 1, is_accepted = between(0, 2) == 0, restarts = between(0, 1) == 1;
+    zones_.clear();
+    while (has_zones && zones_.size() < 8) zones_ += "abc"[between(0, 2)];
+    unable_ = added > 0 ? count + between(0, added - 1) : -1;
+    obstacle_ = between(0, 1) == 1 ? Obstacle::no_node : Obstacle::refused;
+    SCOPED_TRACE(testing::Message() << "seed " << seed << ": " << count << " + " << added << " to " << wanted
+                                    << ", zones " << zones_ << ", restart " << restarts);
+    object_ = first;
+    seen_ = {.now_ms = 1'000'000, .kafka = {.is_reachable = true, .cluster_id = "c1", .controller = 0}};
+    live_.clear();
+    have(count, count + added);
+    seen_.widest = WidestTopic{"t", std::min(wanted, 3)};
+    seen_.pods.clear();
+    run_pods();
+    for (int i = 0; i < 3; ++i) reconcile();
+    if (restarts) spec()["config"]["num.network.threads"] = 5;
+    for (int i = between(0, 2); i > 0; --i) reconcile();
+    spec()["replicas"] = wanted;
+    if (is_accepted) object_["metadata"]["annotations"]["millrace.dev/accept-zone-risk"] = std::to_string(wanted);
+
+    Plan last = reconcile();
+    for (int i = 0; i < 80 && !(last.steps.empty() && standing_of(last.conditions).is_settled); ++i) last = reconcile();
+    const Standing standing = standing_of(last.conditions);
+    if (has_zones && !is_accepted && last.conditions.at(0).reason == kCannotScaleDown) {
+      EXPECT_TRUE(standing.note && standing.note->type == kStalled);
+      EXPECT_GE(std::ssize(seen_.kafka.brokers), count) << "no broker leaves";
+      continue;
+    }
+    EXPECT_TRUE(standing.is_settled && !standing.note) << (last.blocked_by.empty() ? "" : last.blocked_by[0].message);
+    EXPECT_EQ(std::ssize(seen_.pods), wanted);
+    EXPECT_EQ(live_, api::Config());
+    if (has_zones && !is_accepted) EXPECT_GE(survives_a_zone(wanted), survives_a_zone(count)) << "a zone was given up";
+  }
 }
 
 }  // namespace
