@@ -67,7 +67,8 @@ struct PodFacts {
   int64_t local_pid = 0;
   std::optional<Crash> crash{};
   Obstacle obstacle = Obstacle::none;
-  int64_t since_ms = -1;  // since when the pod is ready, or not ready with its present process; -1: unknown
+  int64_t since_ms = -1;    // since when the pod is ready, or not ready with its present process; -1: unknown
+  int64_t unready_ms = -1;  // since when the pod has not been ready, whatever its processes did; -1: unknown, or ready
   bool has_schema_registry = false;
 
   // Whether the pod is to be restarted now with the pod template that has this hash.

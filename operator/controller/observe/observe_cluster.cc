@@ -164,6 +164,7 @@ void add_health(const kube::Object& pod, plan::PodFacts& facts) {
   facts.obstacle = obstacle_of(pod, container);
   const Json* const ready = pod.condition("Ready");
   const std::string changed = ready == nullptr ? "" : kube::Object(*ready).text_at({"lastTransitionTime"});
+  if (!facts.is_ready) facts.unready_ms = kube::time_of(changed.empty() ? facts.created : changed).value_or(-1);
   for (const std::string& time : {facts.created, changed, container.text_at({"state", "running", "startedAt"})}) {
     facts.since_ms = std::max<int64_t>(facts.since_ms, kube::time_of(time).value_or(-1));
   }
