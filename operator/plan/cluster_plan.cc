@@ -27,6 +27,7 @@
 #include "operator/plan/cluster/cluster_restart.h"
 #include "operator/plan/cluster/cluster_room.h"
 #include "operator/plan/cluster/cluster_scale.h"
+#include "operator/plan/cluster/cluster_stall.h"
 #include "operator/plan/cluster/maintenance.h"
 #include "operator/plan/cluster/refusals.h"
 #include "operator/plan/cluster_data.h"
@@ -218,6 +219,23 @@ std::vector<kube::Object> with_services_for(int32_t brokers, const std::vector<k
   return result;
 }
 
+// Names the pods that a cluster waits for. A missing pod is named even beside other blocks, so that the status keeps
+// the time since which it has been missing.
+void block_on_pods(const api::KafkaCluster& now, const ClusterObserved& observed, Plan& plan) {
+  const bool has_blocks = !plan.blocked_by.empty();
+  int32_t missing = 0;
+  while (observed.find_pod(missing) != nullptr) ++missing;
+  const Block no_pod{"PodMade", "StatefulSet " + desired::stateful_set_name(now.name),
+                     observed.why_no_pod.empty()
+                         ? "pod " + desired::pod_name(now.name, missing) + " has not been created yet"
+                         : observed.why_no_pod};
+  for (const PodFacts& pod : observed.pods) {
+    if (pod.is_ready || has_blocks || !observed.why_no_pod.empty()) continue;
+    plan.blocked_by.push_back({"BrokerReady", "pod " + pod.name, why_not_ready(pod, now, observed)});
+  }
+  if (missing < now.replicas) plan.blocked_by.push_back(no_pod);
+}
+
 Condition progressing(bool is_outdated, bool is_leaving, bool is_ready) {
   const std::string type(kProgressing);
   if (is_outdated) {
@@ -350,6 +368,7 @@ Plan plan_cluster(const api::KafkaCluster& given, const ClusterObserved& observe
                        availability(observed),
                        {std::string(kProgressing), ConditionStatus::yes, "WaitingForAddresses", ""}};
     plan_budget(cluster, observed, plan);
+    report_stuck_brokers(now, observed, plan);
     plan.check_again = kCheckSoon;
     return plan;
   }
@@ -398,16 +417,7 @@ Plan plan_cluster(const api::KafkaCluster& given, const ClusterObserved& observe
   }
   const bool is_ready = plan.conditions.back().status == ConditionStatus::yes;
   plan.conditions.push_back(availability(observed));
-  if (!is_ready && plan.blocked_by.empty() && !observed.why_no_pod.empty()) {
-    plan.blocked_by.push_back(
-        {"PodMade", "StatefulSet " + desired::stateful_set_name(cluster.name), observed.why_no_pod});
-  }
-  if (!is_ready && plan.blocked_by.empty()) {
-    for (const PodFacts& pod : observed.pods) {
-      if (pod.is_ready) continue;
-      plan.blocked_by.push_back({"BrokerReady", "pod " + pod.name, why_not_ready(pod, cluster, observed)});
-    }
-  }
+  if (!is_ready) block_on_pods(now, observed, plan);
   const bool is_leaving = !brokers || *brokers < now.replicas;  // none: it is not known yet which replicas they have
   plan.conditions.push_back(moves ? *moves : progressing(is_outdated(seen, hash), is_leaving, is_ready));
   postponed.tell(plan, plan.conditions.back());
@@ -416,6 +426,7 @@ Plan plan_cluster(const api::KafkaCluster& given, const ClusterObserved& observe
   if (is_held_back) tell_of_held_back(now, plan);
   tell_of_object_storage(cluster, hash, observed, plan);
   tell_of_restore(now, observed, plan);
+  report_stuck_brokers(now, observed, plan);
   tell_of_earlier_backup(cluster, observed.kafka, plan);
   tell_of_backup(cluster, observed.kafka, plan);
   warn_of_secrets_and_routes(cluster, observed, plan);

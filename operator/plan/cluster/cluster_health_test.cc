@@ -2,7 +2,9 @@
 
 #include <gmock/gmock.h>
 
+#include "operator/kube/time.h"
 #include "operator/plan/cluster_plan_test_support.h"
+#include "operator/plan/standing.h"
 
 namespace millrace::plan {
 namespace {
@@ -83,6 +85,110 @@ TEST_F(ClusterHealth, the_budget_opens_again_while_the_cluster_is_paused_or_its_
   EXPECT_EQ(steps(), Words{"apply PodDisruptionBudget shop/orders-kafka"});
   spec()["version"] = "9";
   EXPECT_EQ(steps(), Words{"apply PodDisruptionBudget shop/orders-kafka"});
+}
+
+class ClusterStall : public ClusterHealth {
+ protected:
+  static constexpr int64_t kBeginMs = 1'800'000'000'000, kMinuteMs = 60'000;
+
+  PodFacts& unready(Obstacle obstacle, const std::string& trouble) {
+    PodFacts& last = seen_.pods[2] = pod(2);
+    last.is_ready = false;
+    last.obstacle = obstacle;
+    last.trouble = trouble;
+    last.since_ms = last.unready_ms = kBeginMs;
+    return last;
+  }
+  // The message of the condition Stalled; "" without it. The status keeps the beginning of each block.
+  std::string stall_after(int64_t minutes) {
+    seen_.now_ms = kBeginMs + minutes * kMinuteMs;
+    const Plan made = plan();
+    Json& blocks = object_["status"]["rollout"]["blockedBy"] = Json::array();
+    for (const Block& one : made.blocked_by) {
+      blocks.push_back({{"rule", one.rule}, {"object", one.object}, {"since", kube::time_text(kBeginMs)}});
+    }
+    const std::optional<Condition> note = standing_of(made.conditions).note;
+    return note && note->type == kStalled ? note->message : "";
+  }
+};
+
+TEST_F(ClusterStall, a_pod_that_does_not_become_ready_stalls_the_cluster_until_it_does) {
+  for (const auto& [obstacle, minutes] : {std::pair{Obstacle::no_node, 5},
+                                          {Obstacle::refused, 5},
+                                          {Obstacle::not_begun, 10},
+                                          {Obstacle::not_ready, 10},
+                                          {Obstacle::none, 10}}) {
+    unready(obstacle, "the cause");
+    EXPECT_EQ(stall_after(minutes - 1), "");
+    EXPECT_THAT(stall_after(minutes),
+                testing::AllOf(testing::HasSubstr("orders-kafka-2"), testing::HasSubstr("the cause")));
+    EXPECT_EQ(ready().reason, "BrokersNotReady");
+    seen_.pods[2] = pod(2);
+    EXPECT_EQ(stall_after(minutes), "");
+  }
+}
+
+TEST_F(ClusterStall, a_broker_that_keeps_crashing_stalls_the_cluster_also_while_its_next_process_starts) {
+  PodFacts& last = unready(Obstacle::not_ready, "the process ended: OOMKilled");
+  last.crash = Crash{.at_ms = kBeginMs, .cause = "OOMKilled"};
+  EXPECT_EQ(stall_after(3), "") << "after one crash, it recovers its logs";
+  last.crash->at_ms = last.since_ms = kBeginMs + 3 * kMinuteMs;
+  EXPECT_THAT(stall_after(3), testing::HasSubstr("OOMKilled"));
+  last.crash = Crash{.at_ms = last.since_ms = kBeginMs + 9 * kMinuteMs, .cause = "SIGKILL", .is_from_outside = true};
+  EXPECT_NE(stall_after(10), "") << "a probe ends each process";
+}
+
+TEST_F(ClusterStall, a_local_pod_that_cannot_start_stalls_the_cluster_but_the_time_of_a_stop_does_not_count) {
+  defaults_.is_local = true;
+  settle();
+  unready(Obstacle::not_begun, "ContainerCreating: the local cluster is stopped").template_hash = hash_now();
+  EXPECT_EQ(stall_after(60), "");
+  seen_.pods[2].trouble = "ContainerCreating: no space left";
+  EXPECT_THAT(stall_after(10), testing::HasSubstr("no space left"));
+}
+
+TEST_F(ClusterStall, a_pod_that_is_not_created_or_does_not_end_stalls_the_cluster) {
+  PodFacts& last = seen_.pods[2];
+  last.is_deleting = true;
+  last.ends_ms = kBeginMs;
+  EXPECT_EQ(stall_after(9), "");
+  EXPECT_THAT(stall_after(10), testing::HasSubstr("being deleted"));
+  seen_.pods.pop_back();
+  EXPECT_EQ(stall_after(0), "");
+  EXPECT_EQ(stall_after(4), "");
+  EXPECT_THAT(stall_after(5), testing::HasSubstr("orders-kafka-2"));
+  seen_.why_no_pod = "exceeded quota";
+  EXPECT_THAT(stall_after(5), testing::HasSubstr("exceeded quota"));
+}
+
+TEST_F(ClusterStall, a_long_rolling_restart_is_neither_stalled_nor_unavailable) {
+  for (PodFacts& one : seen_.pods) one.template_hash = "old";
+  int64_t minutes = 0;
+  const auto expect_no_outage = [&] {
+    EXPECT_EQ(stall_after(minutes), "") << minutes;
+    EXPECT_EQ(availability(seen_).status, ConditionStatus::yes) << minutes;
+  };
+  for (int32_t id = 0; id < 3; ++id) {
+    const auto at = static_cast<size_t>(id);
+    seen_.pods[at].is_deleting = true;
+    seen_.pods[at].ends_ms = kBeginMs + (minutes + 3) * kMinuteMs;
+    expect_no_outage();
+    minutes += 3;
+    broker(at).fenced = true;
+    seen_.pods.erase(seen_.pods.begin() + id);
+    expect_no_outage();
+    PodFacts& next = *seen_.pods.insert(seen_.pods.begin() + id, pod(id));
+    next.is_ready = false;
+    next.since_ms = next.unready_ms = kBeginMs + minutes * kMinuteMs;
+    for (const Obstacle obstacle : {Obstacle::no_node, Obstacle::not_begun, Obstacle::not_ready}) {
+      next.obstacle = obstacle;
+      minutes += 3;
+      expect_no_outage();
+    }
+    next = pod(id);
+    broker(at).fenced = false;
+    expect_no_outage();
+  }
 }
 
 }  // namespace
