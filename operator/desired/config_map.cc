@@ -147,11 +147,12 @@ kube::Object config_map(const api::KafkaCluster& cluster, const std::string& clu
     data[file] = "";  // brokers read the optional file only if this file exists, too
     data[file + ".optional"] = is_done ? "" : recovery_yaml(from);
   }
-  for (int32_t i = 0; !present.addresses.empty() && i < cluster.replicas; ++i) {
+  for (int32_t i = 0; i < cluster.replicas; ++i) {
     const bool has_all = std::all_of(cluster.listeners.begin(), cluster.listeners.end(), [&](const auto& listener) {
       return listener.type == "internal" || present.addresses.contains(external_service_name(cluster, listener, i));
     });
     const auto before = has_all ? std::nullopt : advertised_before(cluster, present.config_map, i);
+    if (!before && present.addresses.empty()) continue;
     data[advertised_file(std::to_string(i))] = before ? *before : advertised_yaml(cluster, present.addresses, i);
   }
   return kube::Object(

@@ -28,8 +28,10 @@ inline constexpr std::string_view kMadeAs = "millrace.dev/made-as";
 inline constexpr std::string_view kRollout = "millrace.dev/rollout";
 // On the ConfigMap: the number of pods that the StatefulSet keeps while new brokers, for which no node has room, wait.
 inline constexpr std::string_view kHeldAt = "millrace.dev/held-at-replicas";
-// On a Service: the hash of its settings. It shows that a setting has left the specification: a field that the operator
-// no longer wants is otherwise a field of others.
+// On each owned object: the hash of all fields that the operator has applied. It shows that a field has left the
+// specification: a field that the operator no longer wants is otherwise a field of others.
+inline constexpr std::string_view kAppliedHash = "millrace.dev/applied-hash";
+// On Services for clients and on the console's objects: the hash of their settings.
 inline constexpr std::string_view kSettings = "millrace.dev/settings-hash";
 // On the ConfigMap, the StatefulSet and claims: the cluster has had a metadata log, so its brokers must not create a
 // new one.

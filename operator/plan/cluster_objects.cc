@@ -56,14 +56,6 @@ bool is_ours(const api::KafkaCluster& cluster, const kube::Object& object) {
                      [&](const kube::Json& owner) { return owner.value("uid", "") == cluster.uid; });
 }
 
-// is_there() ignores fields that are no longer wanted, but the next plan would act on these.
-bool has_stale_state(const kube::Object& wanted, const ClusterObserved& observed) {
-  const kube::Object* const present = find_owned(observed, wanted.key());
-  const auto is_stale = [&](std::string_view name) { return present->annotation(name) != wanted.annotation(name); };
-  return present != nullptr && wanted.kind() == "ConfigMap" &&
-         (is_stale(desired::kHeldAt) || is_stale(desired::kRollout));
-}
-
 }  // namespace
 
 const kube::Object& stateful_set_of(const std::vector<kube::Object>& wanted) {
@@ -91,7 +83,7 @@ void plan_budget(const api::KafkaCluster& cluster, const ClusterObserved& observ
     };
     if (present == nullptr || differs("maxUnavailable") || differs("minAvailable") ||
         (budgets.size() > 1 && !is_there(budget, observed))) {
-      plan.steps.emplace_back(ApplyObject{budget});
+      plan.steps.emplace_back(ApplyObject{with_applied_hash(budget)});
     }
   }
   const kube::Object* const second = budget_for_pending(cluster, observed);
@@ -122,9 +114,7 @@ std::vector<kube::Object> wanted_objects(const api::KafkaCluster& now, const Clu
 
 void plan_objects(const api::KafkaCluster& cluster, const std::vector<kube::Object>& wanted,
                   const ClusterObserved& observed, Plan& plan) {
-  for (const kube::Object& object : wanted) {
-    if (!is_there(object, observed) || has_stale_state(object, observed)) plan.steps.push_back(ApplyObject{object});
-  }
+  for (const kube::Object& object : wanted) plan_apply(object, observed, plan);
   const std::string hash = desired::template_hash_of(stateful_set_of(wanted));
   for (const kube::Object& object : observed.owned) {
     if (leads_to_old_pods(object, hash, observed)) continue;
@@ -142,9 +132,7 @@ bool plan_addresses(api::KafkaCluster& now, const ClusterObserved& observed, con
   if (present.addresses.size() == services.size()) return true;
   const size_t before = plan.steps.size();
   const auto apply_services = [&] {
-    for (const kube::Object& service : services) {
-      if (!is_there(service, observed)) plan.steps.push_back(ApplyObject{service});
-    }
+    for (const kube::Object& service : services) plan_apply(service, observed, plan);
     return plan.steps.size() > before;
   };
   if (present.set == nullptr && apply_services()) return false;

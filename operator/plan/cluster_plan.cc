@@ -67,6 +67,16 @@ std::string version_of(const kube::Object& object) {
   return object.uid() + " " + version;
 }
 
+// Leaves out the claim templates of a StatefulSet, which cannot change and are copied from the stored object.
+std::string hash_of_fields(const kube::Object& wanted) {
+  Json fields = wanted.json();
+  Json& annotations = fields["metadata"]["annotations"];
+  if (annotations.is_object()) annotations.erase(std::string(desired::kAppliedHash));
+  if (annotations.empty()) fields["metadata"].erase("annotations");
+  if (fields.contains("spec")) fields["spec"].erase("volumeClaimTemplates");
+  return kube::text_hash(fields.dump());
+}
+
 const kube::Object* owned(const ClusterObserved& observed, std::string_view kind, const std::string& name) {
   const auto found = std::find_if(observed.owned.begin(), observed.owned.end(),
                                   [&](const kube::Object& one) { return one.kind() == kind && one.name() == name; });
@@ -306,20 +316,33 @@ api::KafkaCluster followed(const api::KafkaCluster& cluster, const ClusterObserv
   return result;
 }
 
+kube::Object with_applied_hash(const kube::Object& wanted) {
+  Json object = wanted.json();
+  object["metadata"]["annotations"][std::string(desired::kAppliedHash)] = hash_of_fields(wanted);
+  return kube::Object(std::move(object));
+}
+
 Applied applied_as(const kube::Object& wanted, const kube::Object& stored) {
-  return {kube::text_hash(wanted.json().dump()), version_of(stored)};
+  return {hash_of_fields(wanted), version_of(stored)};
 }
 
 bool is_there(const kube::Object& wanted, const ClusterObserved& observed) {
   const kube::Object* const present = find_owned(observed, wanted.key());
   if (present == nullptr) return false;
-  // In a peer of a NetworkPolicy, a member that is no longer wanted can admit more clients.
-  const bool may_have_more = wanted.kind() != "NetworkPolicy" || !present->has({"spec", "ingress"}) ||
-                             contains(wanted.json()["spec"]["ingress"], present->json()["spec"]["ingress"]);
+  if (present->json() == wanted.json()) return true;
+  const Applied expected = applied_as(wanted, *present);
+  // In a peer of a NetworkPolicy, a member that someone else has added can admit more clients.
+  const bool may_have_more = present->annotation(desired::kAppliedHash) == expected.wanted &&
+                             (wanted.kind() != "NetworkPolicy" || !present->has({"spec", "ingress"}) ||
+                              contains(wanted.json()["spec"]["ingress"], present->json()["spec"]["ingress"]));
   if (may_have_more && contains(present->json(), wanted.json())) return true;
   const auto last = observed.applied.find(wanted.key());
-  return last != observed.applied.end() && last->second == applied_as(wanted, *present) &&
+  return last != observed.applied.end() && last->second == expected &&
          contains(present->json()["metadata"], wanted.json()["metadata"]);
+}
+
+void plan_apply(const kube::Object& wanted, const ClusterObserved& observed, Plan& plan) {
+  if (!is_there(wanted, observed)) plan.steps.emplace_back(ApplyObject{with_applied_hash(wanted)});
 }
 
 Plan plan_cluster(const api::KafkaCluster& given, const ClusterObserved& observed, const desired::Defaults& defaults) {

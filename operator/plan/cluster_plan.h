@@ -82,8 +82,13 @@ NeededFacts needed_facts(const api::KafkaCluster& cluster, const ClusterObserved
 // the size that the cluster started with.
 int32_t own_topic_replicas(const api::KafkaCluster& cluster, std::string_view topic);
 
-// Whether the cluster owns an object that has all fields of `wanted`. Other fields may have any value.
+// Whether the cluster owns an object that has all fields of `wanted`, and none that the operator has applied before and
+// no longer wants. The fields of others may have any value.
 bool is_there(const kube::Object& wanted, const ClusterObserved& observed);
+// The object to apply for `wanted`. Its annotation kAppliedHash tells is_there() which fields the operator has applied.
+kube::Object with_applied_hash(const kube::Object& wanted);
+// Applies `wanted` unless it is_there().
+void plan_apply(const kube::Object& wanted, const ClusterObserved& observed, Plan& plan);
 // The record of an applied object, given the object that the API server has stored.
 Applied applied_as(const kube::Object& wanted, const kube::Object& stored);
 

@@ -52,6 +52,8 @@ TEST_F(ClusterPlan, what_brokers_take_while_they_run_is_told_to_them_and_taken_b
   spec().erase("config");
   EXPECT_EQ(steps(), (Words{"change log.retention.hours of all brokers"}));
   seen_.live->erase("log.retention.hours");
+  EXPECT_EQ(steps(), Words{"apply ConfigMap shop/orders-kafka-config"}) << "it forgets the property";
+  seen_.owned = wanted_objects(cluster(), seen_, defaults_);
   EXPECT_EQ(steps(), Words{});
 }
 
@@ -105,7 +107,7 @@ TEST_F(ClusterPlan, a_paused_cluster_is_left_alone) {
 }
 
 TEST_F(ClusterPlan, what_an_api_server_adds_is_no_difference_and_what_somebody_changed_is) {
-  Json service = seen_.owned[1].json();
+  Json service = with_applied_hash(seen_.owned[1]).json();
   service["metadata"]["resourceVersion"] = "7";
   service["spec"]["ports"][0]["nodePort"] = 30000;
   seen_.owned[1] = kube::Object(service);
@@ -209,7 +211,7 @@ TEST_F(ClusterPlan, a_load_balancer_without_address_holds_back_only_brokers_that
     std::erase_if(seen_.owned, [](const kube::Object& one) { return one.name().find("public") != std::string::npos; });
     std::vector<kube::Object> services;
     for (const kube::Object& service : desired::external_services(cluster(), defaults_, {})) {
-      Json given = service.json();
+      Json given = with_applied_hash(service).json();
       if (with_address-- > 0) given["status"]["loadBalancer"]["ingress"] = Json::array({{{"ip", "192.0.2.2"}}});
       services.emplace_back(std::move(given));
     }
@@ -390,6 +392,50 @@ TEST_F(ClusterPlan, a_cluster_under_deletion_is_left_to_its_owner_references) {
   object_["metadata"]["deletionTimestamp"] = "2026-01-01T00:00:00Z";
   seen_ = {};
   EXPECT_EQ(steps(), Words{});
+}
+
+class OwnedObjects : public ClusterPlanTest {
+ protected:
+  // Stores what the plan applies, with a field of the API server. No operator remembers that. Returns the kinds.
+  Words apply() {
+    Words kinds;
+    for (const Step& step : plan().steps) {
+      const auto* const applied = std::get_if<ApplyObject>(&step);
+      kinds.push_back(applied == nullptr ? to_string(step) : applied->object.kind());
+      for (kube::Object& one : seen_.owned) {
+        if (applied != nullptr && one.key() == applied->object.key()) one = as_stored(applied->object);
+      }
+    }
+    return kinds;
+  }
+  static kube::Object as_stored(const kube::Object& object) {
+    Json stored = object.json();
+    stored["metadata"]["uid"] = "u";
+    return kube::Object(std::move(stored));
+  }
+};
+
+TEST_F(OwnedObjects, a_field_that_leaves_the_specification_leaves_the_object) {
+  for (const auto& [field, kind] : {std::pair{"podMonitor", "PodMonitor"},
+                                    {"networkPolicy", "NetworkPolicy"},
+                                    {"podDisruptionBudget", "PodDisruptionBudget"}}) {
+    have_brokers(3);
+    spec()[field]["labels"] = {{"team", "a"}};
+    EXPECT_EQ(apply(), Words{kind});
+    EXPECT_EQ(apply(), Words{});
+    spec().erase(field);
+    EXPECT_EQ(apply(), Words{kind});
+    EXPECT_EQ(apply(), Words{});
+  }
+}
+
+TEST_F(OwnedObjects, the_objects_of_an_earlier_operator_are_applied_once_and_no_pod_restarts) {
+  have_brokers(3);
+  const std::string before = hash_now();
+  for (kube::Object& one : seen_.owned) one = as_stored(one);
+  EXPECT_EQ(apply().size(), seen_.owned.size());
+  EXPECT_EQ(apply(), Words{});
+  EXPECT_EQ(hash_now(), before);
 }
 
 }  // namespace

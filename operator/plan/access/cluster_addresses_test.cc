@@ -30,7 +30,7 @@ class ClusterAddresses : public ClusterPlanTest {
   }
   // As Kubernetes completes a Service.
   kube::Object whole(const kube::Object& wanted) {
-    Json service = wanted.json();
+    Json service = with_applied_hash(wanted).json();
     Json& port = service["spec"]["ports"][0];
     if (service["spec"]["type"] == "NodePort" && !port.contains("nodePort")) port["nodePort"] = next_port_++;
     if (service["spec"]["type"] == "LoadBalancer") {
@@ -135,6 +135,12 @@ TEST_F(ClusterAddresses, the_class_of_a_load_balancer_stays_and_the_status_says_
   spec()["listeners"][0]["service"] = {{"loadBalancerClass", "example.com/nlb"}};
   EXPECT_EQ(warning().reason, "CannotChangeLoadBalancerClass");
   EXPECT_NE(warning().message.find("orders-kafka-a-0, orders-kafka-a-1"), std::string::npos);
+}
+
+TEST_F(ClusterAddresses, brokers_keep_their_files_while_all_load_balancers_have_lost_their_addresses) {
+  have_listener(R"({"name":"a","port":9094,"type":"loadbalancer"})");
+  replace_by(desired::external_services(cluster(), defaults_, {}));
+  EXPECT_EQ(steps(), Words{});
 }
 
 }  // namespace

@@ -95,7 +95,7 @@ std::string progress_of(int32_t broker, const metadata::DecommissionProgress& fa
 kube::Object shrunk(const ClusterObserved& observed, const api::KafkaCluster& now, const desired::Defaults& defaults) {
   kube::Json set = stateful_set_of(wanted_objects(now, observed, defaults)).json();
   set["spec"]["replicas"] = now.replicas - 1;
-  return kube::Object(std::move(set));
+  return with_applied_hash(kube::Object(std::move(set)));
 }
 
 // Plans the departure of brokers, one at a time, from the highest id to the lowest.

@@ -38,7 +38,7 @@ ReplaceSet replaced(const api::KafkaCluster& cluster, const std::string& id, con
   spec["resources"]["requests"]["storage"] = cluster.storage.size;
   spec.erase("storageClassName");
   if (!cluster.storage.storage_class.empty()) spec["storageClassName"] = cluster.storage.storage_class;
-  return {kube::Object(std::move(anew)), present.uid()};
+  return {with_applied_hash(kube::Object(std::move(anew))), present.uid()};
 }
 
 // Replaces pending claims that differ from the specification. They cannot be changed, and contain no data. Returns
