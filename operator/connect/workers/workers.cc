@@ -313,7 +313,7 @@ class Workers::Reconciliation {
     known.owned = seen_.owned;
     known.applied = workers_.applied_;
     if (plan::is_there(wanted, known)) return *seen_.find(wanted.kind());
-    TRY_ASSIGN(kube::Object stored, kube_.apply(wanted, kube::kFieldManager));
+    TRY_ASSIGN(kube::Object stored, kube_.apply(plan::with_applied_hash(wanted), kube::kFieldManager));
     workers_.applied_.insert_or_assign(wanted.key(), plan::applied_as(wanted, stored));
     remember(stored);
     return stored;

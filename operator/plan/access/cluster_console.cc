@@ -84,7 +84,7 @@ Plan plan_console(const api::KafkaCluster& cluster, const ConsoleObserved& obser
     const std::vector<kube::Object> wanted =
         desired::console_objects(cluster, defaults, observed.files, observed.objects.missing_kinds);
     for (const kube::Object& object : wanted) {
-      if (!is_there(object, observed.objects)) plan.steps.emplace_back(ApplyObject{object});
+      plan_apply(object, observed.objects, plan);
     }
     plan.conditions.push_back(console_state(cluster, wanted.back(), observed));
   }
