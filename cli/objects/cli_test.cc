@@ -331,5 +331,44 @@ TEST_F(CliTest, what_does_not_exist_is_said_with_how_to_find_what_does) {
             "millrace: KafkaCluster default/nope does not exist; `millrace get kafkaclusters` lists those that do\n");
 }
 
+TEST_F(CliTest, describe_hides_passwords_and_get_prints_the_resource_as_it_is) {
+  file("/m/c.yaml", R"(apiVersion: millrace.dev/v1alpha1
+kind: KafkaConnector
+metadata:
+  name: sink
+  annotations: {kubectl.kubernetes.io/last-applied-configuration: '{"spec":{"config":{"db.password":"Hush-1"}}}'}
+spec:
+  connectRef: {name: etl}
+  class: Sink
+  config:
+    db.password: Hush-1
+    pin.secret: 8675309
+    api.key: Hush${dir:/mnt/secrets/s:a}Hush
+    url: jdbc:x://app:Hush-2@db/shop?ssl=true
+    sasl.jaas.config: Login required username="app" password="Hush-3";
+    other.password: ${dir:/mnt/secrets/s:password}
+---
+apiVersion: millrace.dev/v1alpha1
+kind: KafkaCluster
+metadata: {name: other}
+spec:
+  config: {ssl.key.password: Hush-4}
+  template: {pod: {spec: {containers: [{name: kafka, args: [--token=Hush-5], env: [{name: DB_PASSWORD, value: Hush-6}]}]}}}
+)");
+  ASSERT_EQ(apply_path("/m"), kDone) << err();
+  out();
+  for (const Output output : {Output::table, Output::yaml, Output::json}) {
+    EXPECT_EQ(describe(world_, {.kind = "connector", .name = "sink", .output = output}, *store_, true), kDone);
+    EXPECT_EQ(describe(world_, {.kind = "cluster", .name = "other", .output = output}, *store_, true), kDone);
+    const std::string text = out();
+    for (const char* hidden : {"Hush", "8675309"}) EXPECT_EQ(text.find(hidden), std::string::npos) << text;
+    for (const char* kept : {"app:[hidden]@db/shop", "${dir:/mnt/secrets/s:password}", "DB_PASSWORD"}) {
+      EXPECT_NE(text.find(kept), std::string::npos) << text;
+    }
+  }
+  EXPECT_EQ(get(world_, {.kind = "connectors", .output = Output::json}, *store_, true), kDone);
+  EXPECT_EQ(Json::parse(out())["items"][0]["spec"]["config"]["db.password"], "Hush-1");
+}
+
 }  // namespace
 }  // namespace millrace::cli

@@ -45,7 +45,8 @@ observed, without `VOTES`, `IN-SYNC` and `HEARD`. The load then comes from the K
 )"},
     VerbHelp{"describe", R"(
 The command shows the object's spec, status and conditions. With `-o yaml` or `-o json`, it prints
-the complete resource.
+the complete resource. Passwords in the spec appear as `[hidden]`, so do not apply this output;
+`millrace get KIND -o yaml` prints resources unchanged.
 
   $ millrace describe topic payments
 )"},

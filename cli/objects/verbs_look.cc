@@ -19,6 +19,7 @@
 #include "operator/api/kafka_schema.h"
 #include "operator/api/kafka_topic.h"
 #include "operator/api/yaml_json.h"
+#include "operator/connect/rest/redactor.h"
 #include "operator/controller/execute/status.h"
 #include "operator/kube/time.h"
 #include "operator/plan/cluster_plan.h"
@@ -42,6 +43,29 @@ void print(World& world, Output output, const Json& value) {
 Json shown(const kube::Object& object) {
   Json copy = object.json();
   copy["metadata"].erase("managedFields");  // long, and not useful to people
+  return copy;
+}
+
+// `name` is that of the field or the environment variable that has `value`.
+void hide_passwords(const std::string& name, Json& value) {
+  if (value.is_array()) {
+    for (Json& item : value) hide_passwords(name, item);
+  } else if (value.is_object()) {
+    const std::string variable = name == "env" ? kube::Object(value).text_at({"name"}) : "";
+    for (const auto& [key, member] : value.items()) hide_passwords(key == "value" ? variable : key, member);
+  } else if (!value.is_null()) {
+    const std::string text = value.is_string() ? value.get<std::string>() : value.dump();
+    if (std::string safe = kafka_connect::without_passwords(name, text); safe != text) value = std::move(safe);
+  }
+}
+
+// The text of a schema may have a field named password, but no value for it.
+Json described(const kube::Object& object) {
+  Json copy = shown(object);
+  if (object.kind() != "KafkaSchema") hide_passwords("spec", copy["spec"]);
+  if (object.has({"metadata", "annotations"})) {
+    copy["metadata"]["annotations"].erase("kubectl.kubernetes.io/last-applied-configuration");  // a copy of the spec
+  }
   return copy;
 }
 
@@ -378,7 +402,7 @@ int describe(World& world, const ObjectCommand& line, kube::Client& kube, bool i
   const Result<kube::Object> object = kube.get(key);
   if (!object) return fail_to_get(world, line, key, object.error());
   if (line.output != Output::table) {
-    print(world, line.output, shown(*object));
+    print(world, line.output, described(*object));
     return kDone;
   }
   world.out << "Kind:       " << object->kind() << "\nName:       " << object->name()
@@ -388,7 +412,7 @@ int describe(World& world, const ObjectCommand& line, kube::Client& kube, bool i
   if (object->is_deleting())
     world.out << "Deleting:   since " << object->text_at({"metadata", "deletionTimestamp"}) << "\n";
   if (!is_running) world.out << "Stopped:    status and conditions are from the last run\n";
-  print_indented(world, "Spec", object->json()["spec"]);
+  print_indented(world, "Spec", described(*object)["spec"]);
   Json status = object->has({"status"}) ? object->json()["status"] : Json::object();
   status.erase("conditions");
   if (!status.empty()) print_indented(world, "Status", status);

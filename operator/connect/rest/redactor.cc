@@ -30,6 +30,11 @@ bool is_sensitive(std::string_view name) {
                              is_ending);
 }
 
+// Both are in lower case.
+bool is_secret(std::string_view name, std::string_view value) {
+  return !trim(value).empty() && value != "true" && value != "false" && is_sensitive(name);
+}
+
 // As Java's URLEncoder does.
 std::string form_encoded(std::string_view text) {
   std::string result;
@@ -111,6 +116,13 @@ bool is_whole_word(std::string_view text, size_t at, size_t bytes) {
 
 }  // namespace
 
+std::string without_passwords(const std::string& name, const std::string& value) {
+  if (is_secret(to_lower(name), to_lower(without_placeholders(value)))) return std::string(kHidden);
+  Redactor redactor;
+  redactor.add_config({{name, value}});
+  return redactor.redacted(value);
+}
+
 void Redactor::keep(std::string_view value) {
   value = trim(value);
   if (!value.empty() && !is_full()) values_.insert(to_lower(value));
@@ -137,9 +149,10 @@ void Redactor::add_secret(std::string_view value) {
   const std::string lower = to_lower(value);
   for (const std::string& password : passwords_in(lower)) add_forms(password);
   // Workers split a value at its commas if the property is a list.
-  if (trim(value).find('\n') != kNowhere) return;
-  for (const std::string_view item : split(value, ',')) {
-    if (item.size() > kShortBytesMax) add_forms(item);
+  for (const std::string_view row : split(value, '\n')) {
+    for (const std::string_view item : split(row, ',')) {
+      if (item.size() > kShortBytesMax) add_forms(item);
+    }
   }
 }
 
@@ -147,7 +160,7 @@ void Redactor::add_config(const api::Config& config) {
   for (const auto& [given_name, given_value] : config) {
     const std::string name = to_lower(given_name);
     const std::string value = to_lower(without_placeholders(given_value));
-    if (value != "true" && value != "false" && is_sensitive(name)) add_forms(value);
+    if (is_secret(name, value)) add_forms(value);
     for (const std::string& password : passwords_in(value)) add_forms(password);
   }
 }

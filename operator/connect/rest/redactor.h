@@ -41,4 +41,8 @@ class Redactor {
   bool withholds_ = false;
 };
 
+// The value of a property or a variable for people. It is hidden if its name suggests a secret, and so are the
+// passwords inside it. References to Secrets stay.
+std::string without_passwords(const std::string& name, const std::string& value);
+
 }  // namespace millrace::kafka_connect

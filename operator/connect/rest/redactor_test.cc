@@ -61,5 +61,11 @@ TEST(Redactor, withholds_all_texts_once_it_cannot_keep_another_value) {
   EXPECT_THAT(redactor.line("anything"), testing::StartsWith("[withheld"));
 }
 
+TEST(Redactor, hides_the_items_of_a_list_of_several_lines) {
+  EXPECT_EQ(hiding({"Hush-one,Hush-two,\nHush-three , Hush-four\r\nHush-five"})
+                .line("Hush-two Hush-one Hush-four Hush-three"),
+            "[hidden] [hidden] [hidden] [hidden]");
+}
+
 }  // namespace
 }  // namespace millrace::kafka_connect
