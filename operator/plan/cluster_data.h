@@ -16,11 +16,20 @@ namespace millrace::plan {
 // its pod template.
 std::string remembered(const api::KafkaCluster& cluster, const ClusterObserved& observed, std::string_view name);
 
-// The value for annotation kHasLog. It is "" while the cluster may have no metadata log yet, and the value of kLogFrom
-// when all brokers follow that log. Once a cluster has had a log, a broker without one waits for the brokers that have
-// it, so that no empty cluster replaces the old one. Clusters with ephemeral storage have no such rule: a cluster of
-// one broker starts empty with each new pod.
-std::string has_log(const api::KafkaCluster& cluster, const ClusterObserved& observed);
+// What is known about the cluster's metadata log. Once a cluster has had a log, a broker without one waits for the
+// brokers that have it, so that no empty cluster replaces the old one. Clusters with ephemeral storage have no such
+// rule: a cluster of one broker starts empty with each new pod.
+enum class MetadataLog : uint8_t {
+  may_be_missing,  // the cluster is new, or starts anew after an accepted loss; brokers may create a log
+  exists,          // also while a recovery from a broker's log is under way
+  recovered,       // the recovery that annotation kLogFrom names has ended, and must not be repeated
+};
+MetadataLog metadata_log(const api::KafkaCluster& cluster, const ClusterObserved& observed);
+inline bool has_log(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
+  return metadata_log(cluster, observed) != MetadataLog::may_be_missing;
+}
+// The value for annotation kHasLog, which stores metadata_log(): "", "exists", or the value of kLogFrom.
+std::string metadata_log_annotation(const api::KafkaCluster& cluster, const ClusterObserved& observed);
 
 // The cluster id on the claims of the cluster's brokers, "" if there is none. With it, a KafkaCluster that is created
 // again finds its data. Claims of brokers beyond spec.replicas are ignored, because they may belong to another cluster.

@@ -35,7 +35,7 @@ desired::Present present_of(const api::KafkaCluster& now, const ClusterObserved&
       .assigned = assigned_services(now, observed, defaults),
       .live_keys = live_keys(now, observed),
       .recoveries = {},
-      .has_log = has_log(now, observed),
+      .has_log = metadata_log_annotation(now, observed),
       .has_served = has_served(now, observed),
       .has_lagging_replicas =
           observed.kafka.is_certain() ? has_lagging_replicas(observed.kafka) : allows_no_eviction(observed)};

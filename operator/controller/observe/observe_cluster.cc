@@ -268,7 +268,7 @@ plan::KeptFacts kept_facts(KafkaClients& clients, const api::KafkaCluster& clust
                            const plan::ClusterObserved& observed) {
   plan::KeptFacts kept;
   if (!observed.claims.empty()) kept.brokers = observed.claims.back().ordinal + 1;
-  const bool may_lack_some = !plan::has_log(cluster, observed).empty();
+  const bool may_lack_some = plan::has_log(cluster, observed);
   if (!may_lack_some && kept.brokers <= plan::followed(cluster, observed).replicas) return kept;
   std::vector<plan::PodFacts> running = observed.pods;
   for (plan::PodFacts& pod : running) pod.is_ready = !pod.is_deleting;

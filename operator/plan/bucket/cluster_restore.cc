@@ -44,7 +44,7 @@ bool begins_with_restore(const api::KafkaCluster& cluster) {
 // Whether the brokers have lost all volumes, and have not reported from a new metadata log yet.
 bool begins_again_with_restore(const api::KafkaCluster& now, const ClusterObserved& observed) {
   return now.restore_from && now.object.annotation(desired::kLogFrom).starts_with(desired::kNewLog) &&
-         has_log(now, observed).empty();
+         !has_log(now, observed);
 }
 
 // A second restore with this manifest would discard what the cluster has received since the first.

@@ -136,7 +136,7 @@ std::string why_not_ready(const PodFacts& pod, const api::KafkaCluster& cluster,
   if (pod.is_deleting) {
     return "the pod is being deleted; if node " + pod.node + " is lost, this ends when the node returns or is removed";
   }
-  const bool is_cut_off = !observed.kafka.is_certain() && !has_log(cluster, observed).empty();
+  const bool is_cut_off = !observed.kafka.is_certain() && has_log(cluster, observed);
   return is_cut_off ? "the broker is not ready: " + observed.kafka.trouble() : "the pod is starting";
 }
 

@@ -110,7 +110,7 @@ void free_claims(const api::KafkaCluster& cluster, const ClusterObserved& observ
 void plan_claims(const api::KafkaCluster& now, const ClusterObserved& observed, Plan& plan) {
   if (now.storage.type != api::StorageType::persistent_claim) return;
   const std::string id = cluster_id_of(now, observed);
-  const bool is_known = !has_log(now, observed).empty();
+  const bool is_known = has_log(now, observed);
   for (const ClaimFacts& claim : observed.claims) {
     if (claim.is_owned && !now.storage.delete_claim) continue;  // free_claims() handles it
     if (claim.ordinal >= now.replicas) continue;

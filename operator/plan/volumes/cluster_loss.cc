@@ -13,12 +13,6 @@
 
 namespace millrace::plan {
 
-namespace {
-
-constexpr std::string_view kYes = "exists";
-
-}  // namespace
-
 std::string remembered(const api::KafkaCluster& cluster, const ClusterObserved& observed, std::string_view name) {
   const kube::Object* const map =
       find_owned(observed, {"ConfigMap", cluster.name_space, desired::config_map_name(cluster.name)});
@@ -110,28 +104,38 @@ bool is_on_claims(const api::KafkaCluster& cluster, const ClusterObserved& obser
   });
 }
 
+// The value of annotation kLogFrom for the last recovery; "" if there was none.
+std::string last_recovery(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
+  const std::string given = cluster.object.annotation(desired::kLogFrom);
+  return given.empty() ? remembered(cluster, observed, desired::kLogFrom) : given;
+}
+
 }  // namespace
 
-std::string has_log(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
-  if (cluster.storage.type != api::StorageType::persistent_claim) return "";
-  const std::string given = cluster.object.annotation(desired::kLogFrom);
-  const std::string from = given.empty() ? remembered(cluster, observed, desired::kLogFrom) : given;
-  const std::string before = remembered(cluster, observed, desired::kHasLog);
-  if (!from.empty()) {
-    // A broker whose volume is restored later must not repeat the recovery.
-    const bool begins_anew = from.starts_with(desired::kNewLog);
-    const bool is_through = is_led(observed) && (begins_anew || ready_count(observed.pods) >= cluster.replicas);
-    return is_through || is_undone(from, observed) || before == from ? from : begins_anew ? "" : std::string(kYes);
+MetadataLog metadata_log(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
+  if (cluster.storage.type != api::StorageType::persistent_claim) return MetadataLog::may_be_missing;
+  const std::string stored = remembered(cluster, observed, desired::kHasLog);
+  if (const std::string recovery = last_recovery(cluster, observed); !recovery.empty()) {
+    const bool begins_anew = recovery.starts_with(desired::kNewLog);
+    const bool has_ended = is_led(observed) && (begins_anew || ready_count(observed.pods) >= cluster.replicas);
+    if (has_ended || is_undone(recovery, observed) || stored == recovery) return MetadataLog::recovered;
+    return begins_anew ? MetadataLog::may_be_missing : MetadataLog::exists;
   }
   const bool is_known =
-      is_led(observed) || !before.empty() || !cluster.object.text_at({"status", "clusterId"}).empty() ||
+      is_led(observed) || !stored.empty() || !cluster.object.text_at({"status", "clusterId"}).empty() ||
       !cluster.object.annotation(desired::kClusterIdAnnotation).empty() || is_on_claims(cluster, observed);
-  return is_known ? std::string(kYes) : "";
+  return is_known ? MetadataLog::exists : MetadataLog::may_be_missing;
+}
+
+std::string metadata_log_annotation(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
+  const MetadataLog log = metadata_log(cluster, observed);
+  if (log == MetadataLog::recovered) return last_recovery(cluster, observed);
+  return log == MetadataLog::exists ? "exists" : "";
 }
 
 std::optional<LostVolumes> lost_volumes(const api::KafkaCluster& now, const ClusterObserved& observed) {
   const std::vector<LogFacts>& logs = observed.kept.logs;
-  if (observed.kafka.is_certain() || logs.empty() || has_log(now, observed).empty()) return std::nullopt;
+  if (observed.kafka.is_certain() || logs.empty() || !has_log(now, observed)) return std::nullopt;
   LostVolumes lost;
   const LogFacts& newest =
       *std::max_element(logs.begin(), logs.end(), [](const LogFacts& a, const LogFacts& b) { return is_newer(b, a); });
@@ -181,9 +185,8 @@ std::string log_from(const api::KafkaCluster& now, const ClusterObserved& observ
 }
 
 std::optional<int32_t> awaited_source(const api::KafkaCluster& now, const ClusterObserved& observed) {
-  const std::string from = now.object.annotation(desired::kLogFrom);
-  if (is_led(observed) || has_log(now, observed) == from) return std::nullopt;
-  return desired::log_source(from);
+  if (is_led(observed) || metadata_log(now, observed) == MetadataLog::recovered) return std::nullopt;
+  return desired::log_source(now.object.annotation(desired::kLogFrom));
 }
 
 }  // namespace millrace::plan
