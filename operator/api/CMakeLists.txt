@@ -13,9 +13,24 @@ endforeach()
 string(APPEND crd_texts "}};\n#pragma GCC diagnostic pop\n\n}  // namespace millrace::api\n")
 file(CONFIGURE OUTPUT ${crd_header} CONTENT "@crd_texts@" @ONLY)
 
+# visit_fields() for the structs of these headers.
+set(struct_headers
+  condition.h kafka_cluster.h kafka_cluster_status.h kafka_connect.h kafka_connector.h kafka_group.h kafka_mirror.h
+  kafka_schema.h kafka_topic.h kafka_user.h listener.h namespace_prefixes.h network_peer.h object_storage.h security.h)
+list(TRANSFORM struct_headers PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
+set(fields_header ${CMAKE_BINARY_DIR}/generated/operator/api/fields.h)
+add_custom_command(OUTPUT ${fields_header}
+  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/generate_fields.py ${fields_header} ${struct_headers}
+  DEPENDS generate_fields.py ${struct_headers}
+  COMMENT "Generating the fields of custom resources"
+  VERBATIM)
+add_custom_target(api_fields DEPENDS ${fields_header})
+add_dependencies(generated api_fields)
+
 find_package(yaml-cpp REQUIRED)
 operator_library(api
   SRCS kafka_cluster.cc kafka_connect.cc kafka_group.cc kafka_mirror.cc kafka_schema.cc kafka_topic.cc kafka_user.cc listener.cc listener_rules.cc manifest.cc manifest_secret.cc namespace_prefixes.cc connect_prefixes.cc quantity.cc rules.cc schema.cc schema_tree.cc typed.cc yaml_json.cc
   TESTS listener_test.cc manifest_test.cc samples_test.cc typed_test.cc
   DEPS kube
   LIBS yaml-cpp)
+add_dependencies(operator_api api_fields)

@@ -10,7 +10,7 @@
 #include "operator/api/kafka_cluster.h"
 #include "operator/kube/object.h"
 
-// The types for crds/kafkatopics.yaml. They have the same fields as the schema, like the types in kafka_cluster.h.
+// The types for crds/kafkatopics.yaml; see kafka_cluster.h.
 namespace millrace::api {
 
 enum class DeletionPolicy : uint8_t { remove, retain };
@@ -19,11 +19,6 @@ struct ClusterRef {
   std::string name;
   std::optional<std::string> name_space;
 };
-template <class Visitor, SameBut<ClusterRef> S>
-void visit_fields(Visitor& visit, S& reference) {
-  auto& [name, name_space] = reference;
-  visit("name", name), visit("namespace", name_space);
-}
 
 struct KafkaTopicSpec {
   ClusterRef cluster_ref;
@@ -33,12 +28,6 @@ struct KafkaTopicSpec {
   Config config;
   DeletionPolicy deletion_policy = DeletionPolicy::remove;
 };
-template <class Visitor, SameBut<KafkaTopicSpec> S>
-void visit_fields(Visitor& visit, S& spec) {
-  auto& [cluster_ref, topic_name, partitions, replicas, config, deletion_policy] = spec;
-  visit("clusterRef", cluster_ref), visit("topicName", topic_name), visit("partitions", partitions);
-  visit("replicas", replicas), visit("config", config), visit("deletionPolicy", deletion_policy);
-}
 
 struct KafkaTopicStatus {
   std::optional<int64_t> observed_generation;
@@ -48,21 +37,10 @@ struct KafkaTopicStatus {
   std::optional<int32_t> replicas;
   std::optional<std::vector<std::string>> config_keys;  // set from spec.config and not removed since
 };
-template <class Visitor, SameBut<KafkaTopicStatus> S>
-void visit_fields(Visitor& visit, S& status) {
-  auto& [generation, conditions, topic_id, partitions, replicas, config_keys] = status;
-  visit("observedGeneration", generation), visit("conditions", conditions), visit("topicId", topic_id);
-  visit("partitions", partitions), visit("replicas", replicas), visit("configKeys", config_keys);
-}
+
 kube::Json to_json(const KafkaTopicStatus& status);
 
-struct KafkaTopic : KafkaTopicSpec {
-  kube::Object object;
-  std::string name_space;
-  std::string name;
-  std::string uid;
-  int64_t generation = 0;
-  bool is_deleting = false;
+struct KafkaTopic : KafkaTopicSpec, Identity {
   std::string created;  // RFC 3339; decides, with uid, which of two KafkaTopics owns a topic
   kube::ObjectKey cluster;
   std::string topic;  // name in Kafka

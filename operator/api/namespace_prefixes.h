@@ -13,11 +13,6 @@ struct NamespacePrefixes {
   std::string name_space;  // "*": all without an entry
   std::vector<std::string> prefixes;
 };
-template <class Visitor, SameBut<NamespacePrefixes> S>
-void visit_fields(Visitor& visit, S& entry) {
-  auto& [name_space, prefixes] = entry;
-  visit("namespace", name_space), visit("prefixes", prefixes);
-}
 
 // The prefixes that a namespace may use. Not for the cluster's own namespace.
 std::vector<std::string> prefixes_of(const std::vector<NamespacePrefixes>& all, const std::string& name_space);

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
-#include "operator/api/kafka_cluster_status.h"
+#include "operator/api/fields.h"
 
 namespace millrace::api {
 

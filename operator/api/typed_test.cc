@@ -9,7 +9,7 @@
 
 #include "tests/unit/source_dir.h"
 
-#include "operator/api/kafka_cluster_status.h"
+#include "operator/api/fields.h"
 #include "operator/api/schema.h"
 #include "operator/api/schema_tree.h"
 
