@@ -268,12 +268,15 @@ spec:
   - name: millrace-resources
     rules:
     # The label namespace is that of the resource, so that the alert can go to its owners. Topics and users that only wait for
-    # their cluster are left out, because the cluster has its own alert.
+    # their cluster are left out, because the cluster has its own alert. So is a rolling restart that is not stalled.
     - alert: MillraceResourceNotReady
       expr: |
         max by (kind, namespace, name) (label_replace(
           millrace_operator_resource_condition{condition="Ready",status!="True"}
           unless millrace_operator_resource_condition{kind!="KafkaCluster",reason=~"WaitingForCluster|KafkaUnreachable|PartitionsWithoutLeader"}
+          unless (millrace_operator_resource_condition{kind="KafkaCluster",reason="BrokersNotReady"}
+            and ignoring (condition, status, reason) millrace_operator_resource_condition{condition="Progressing",reason="RollingOut"}
+            unless ignoring (condition, status, reason) millrace_operator_resource_condition{condition="Stalled"})
           unless millrace_operator_resource_condition{kind="KafkaConnector",reason=~"WaitingForWorkers|ConnectorFailed|TasksFailed"},
           "namespace", "$1", "resource_namespace", "(.*)"))
       for: 15m

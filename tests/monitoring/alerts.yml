@@ -513,6 +513,25 @@ tests:
         summary: 'KafkaCluster shop/orders has not been ready for 15 minutes'
         description: The reason and the message of its condition Ready say why.
 
+- name: a rolling restart takes long, and later a broker does not come back
+  interval: 1m
+  input_series:
+  - series: 'millrace_operator_resource_condition{resource_namespace="shop",kind="KafkaCluster",name="orders",condition="Ready",status="False",reason="BrokersNotReady"}'
+    values: 1x60
+  - series: 'millrace_operator_resource_condition{resource_namespace="shop",kind="KafkaCluster",name="orders",condition="Progressing",status="True",reason="RollingOut"}'
+    values: 1x60
+  - series: 'millrace_operator_resource_condition{resource_namespace="shop",kind="KafkaCluster",name="orders",condition="Stalled",status="True",reason="BrokersNotReady"}'
+    values: _x40 1x20
+  alert_rule_test:
+  - {alertname: MillraceResourceNotReady, eval_time: 39m}
+  - alertname: MillraceResourceNotReady
+    eval_time: 56m
+    exp_alerts:
+    - exp_labels: {severity: warning, kind: KafkaCluster, namespace: shop, name: orders}
+      exp_annotations:
+        summary: 'KafkaCluster shop/orders has not been ready for 15 minutes'
+        description: The reason and the message of its condition Ready say why.
+
 - name: a change crashes a broker and is rolled back, until the spec is corrected
   interval: 1m
   input_series:
