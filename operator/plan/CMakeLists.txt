@@ -32,6 +32,6 @@ operator_library(plan
     rollout/cluster_rollout_test.cc
     mirrors/mirror_settings_test.cc
     topics/topic_plan_test.cc
-  LONG ClusterScale.never_* ClusterRestart.never_* Autoscaling.a_steady_load_*
+  LONG ClusterScale.never_* ScaleModel.never_* ClusterRestart.never_* Autoscaling.a_steady_load_*
   DEPS desired admin broker/client_settings
   LIBS millrace_re2)

@@ -37,12 +37,6 @@ int32_t most_replicas(const ClusterObserved& observed, int32_t brokers) {
   return most;
 }
 
-bool quorum_survives_a_rack(const KafkaFacts& kafka, int32_t brokers) {
-  const int32_t voters = desired::voters_of(brokers);
-  const RackSizes racks = known_sizes(kafka, voters);
-  return std::all_of(racks.begin(), racks.end(), [&](const auto& rack) { return 2 * rack.second < voters; });
-}
-
 }  // namespace
 
 RackSizes rack_sizes(const KafkaFacts& kafka, int32_t brokers) {
@@ -63,6 +57,12 @@ int32_t brokers_for(const RackSizes& racks, int32_t each) {
   int32_t brokers = 0;
   for (const auto& [rack, size] : racks) brokers += std::max(size, each);
   return brokers;
+}
+
+bool quorum_survives_a_rack(const KafkaFacts& kafka, int32_t brokers) {
+  const int32_t voters = desired::voters_of(brokers);
+  const RackSizes racks = known_sizes(kafka, voters);
+  return std::all_of(racks.begin(), racks.end(), [&](const auto& rack) { return 2 * rack.second < voters; });
 }
 
 std::string why_less_safe(const ClusterObserved& observed, int32_t now, int32_t fewer) {

@@ -8,6 +8,7 @@
 #include "broker/base/strong_id.h"
 #include "operator/desired/quorum.h"
 #include "operator/plan/cluster/cluster_autoscaling.h"
+#include "operator/plan/cluster/cluster_layout.h"
 #include "operator/plan/cluster/cluster_live.h"
 #include "operator/plan/cluster_plan.h"
 
@@ -67,6 +68,18 @@ bool may_lose_vote(int32_t id, int32_t wanted, const ClusterObserved& observed) 
   return true;
 }
 
+// Whether three voters survive the failure of any rack, and five might not. A new broker gets its rack after it has
+// registered.
+bool are_three_voters_safer(const KafkaFacts& kafka, Plan& plan) {
+  if (rack_sizes(kafka, 3).empty() || !quorum_survives_a_rack(kafka, 3)) return false;
+  if (quorum_survives_a_rack(kafka, 5)) return rack_sizes(kafka, 5).empty();
+  warn("VotersInOneZone",
+       "the metadata quorum keeps three voters, because three of the first five brokers are in one zone, and five "
+       "voters would not survive its failure. Move broker 3 or 4 to another zone by replacing its volume",
+       plan);
+  return true;
+}
+
 }  // namespace
 
 NeededFacts needed_facts(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
@@ -94,6 +107,7 @@ void plan_quorum(int32_t wanted, const ClusterObserved& observed, Plan& plan) {
   for (int32_t id = 0; id < count; ++id) {
     if (!has_voter(voters, id)) missing.push_back(id);
   }
+  if (voters.size() == 3 && missing == std::vector{3, 4} && are_three_voters_safer(observed.kafka, plan)) return;
   std::vector<int32_t> able;
   std::copy_if(missing.begin(), missing.end(), std::back_inserter(able),
                [&](int32_t id) { return may_vote(id, observed, plan); });

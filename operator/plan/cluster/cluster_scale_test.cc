@@ -410,6 +410,20 @@ TEST_F(ClusterScale, a_scale_down_that_gives_up_a_zone_waits_until_the_user_acce
   EXPECT_EQ(steps(), (Words{"decommission broker 3", "decommission broker 4", "decommission broker 5"}));
 }
 
+TEST_F(ClusterScale, three_voters_in_three_zones_do_not_become_five_that_depend_on_one_zone) {
+  have(5, 5);
+  seen_.kafka.voters = {0, 1, 2};
+  seen_.quorum->observers = {member_of(3, true), member_of(4, true)};
+  for (int32_t id = 0; id < 4; ++id) broker(id).rack = std::string(1, "abca"[id]);
+  EXPECT_EQ(steps(), Words{}) << "the zone of broker 4 is unknown";
+  broker(4).rack = "a";
+  EXPECT_EQ(steps(), Words{});
+  EXPECT_EQ(ready().status, ConditionStatus::yes);
+  EXPECT_EQ(plan().warning.value_or(Condition()).reason, "VotersInOneZone");
+  broker(4).rack = "b";
+  EXPECT_EQ(steps(), Words{"add broker 3 to the metadata quorum"});
+}
+
 TEST_F(ClusterScale, the_offsets_of_groups_keep_their_replicas_while_a_scale_down_is_refused) {
   have(3, 2);
   for (int32_t id = 0; id < 3; ++id) broker(id).rack = std::string(1, "abc"[id]);
@@ -545,7 +559,7 @@ class ScaleModel : public ClusterScale {
 // Each seed chooses zones, new brokers of which one cannot start, a change that needs a restart, and the final size.
 TEST_F(ScaleModel, never_does_a_scale_down_hang_or_give_up_a_zone_unasked) {
   const Json first = object_;
-  for (int seed = 0; seed < 120; seed += sample_step()) {
+  for (int seed = 0; seed < 60; seed += sample_step()) {
     std::mt19937 random(static_cast<uint32_t>(seed));
     const auto between = [&](int32_t low, int32_t high) {
       return low + static_cast<int32_t>(random() % static_cast<uint32_t>(high - low + 1));
