@@ -154,7 +154,7 @@ std::string why_no_refill(const api::KafkaCluster& cluster, const ClusterObserve
   for (const metadata::BrokerReport& broker : kafka.brokers) {
     if (std::string why = not_back(broker, observed.find_pod(broker.id.value()), kafka); !why.empty()) return why;
   }
-  const bool is_whole = kafka.voters.size() >= voters && kafka.silent_voters.empty();
+  const bool is_whole = kafka.voters.size() >= std::min<size_t>(voters, 3) && kafka.silent_voters.empty();
   return is_whole ? "" : "not all voters have the metadata log yet";
 }
 
