@@ -25,22 +25,22 @@ std::string wait_for_pods(const WorkersScene& scene, bool is_urgent) {
   return serving == 1 && scene.replicas > 1 && !is_urgent ? "a second worker is ready" : "";
 }
 
-std::string wait_for_trial(const WorkersScene& scene, const WorkersRecord& record) {
-  const WorkerTrial& trial = *record.trial;
+std::string wait_for_rollout(const WorkersScene& scene, const WorkersRecord& record) {
+  const WorkerRollout& rollout = *record.rollout;
   const std::string hash = record.wanted->hash();
   const auto canary = std::find_if(scene.pods.begin(), scene.pods.end(),
                                    [&](const WorkerPod& pod) { return pod.revision == hash && pod.serves(); });
   // The change may be the cure for workers that do not answer.
-  if (canary == scene.pods.end() && (trial.knows_tasks || scene.now_ms - trial.started_ms >= kAssignmentWaitMs))
+  if (canary == scene.pods.end() && (rollout.knows_tasks || scene.now_ms - rollout.started_ms >= kAssignmentWaitMs))
     return "";
   if (canary == scene.pods.end() || !scene.tasks) return "a worker reports the state of the tasks";
   if (const TaskSign* const task = task_worse_off(scene, record))
     return task->words + " runs again, or the connector is stopped";
-  if (!trial.is_proven) {
+  if (rollout.phase == plan::RolloutPhase::canary) {
     return "pod " + canary->name + " has served with the change for " + std::to_string(scene.rollout.canary_seconds) +
            " s (spec.rollout.canarySeconds)";
   }
-  return has_settled(scene, trial) ? "" : "the tasks have settled on their workers";
+  return has_settled(scene, rollout) ? "" : "the tasks have settled on their workers";
 }
 
 // Completes "the next restart waits until"; "" if a ready worker may restart.
@@ -49,16 +49,17 @@ std::string wait_for_restart(const WorkersScene& scene, const WorkersRecord& rec
   if (!scene.outage.empty() && !is_urgent) return "this is resolved: " + scene.outage;
   const int64_t quiet_ms = scene.now_ms - scene.last_ready_ms() - scene.rebalance_delay_ms;
   if (!is_first && scene.rebalance_delay_ms > 0 && quiet_ms < 0) return "scheduled.rebalance.max.delay.ms has passed";
-  if (record.is_trying()) return is_urgent && quiet_ms >= kUrgentWaitMs ? "" : wait_for_trial(scene, record);
+  if (record.is_trying()) return is_urgent && quiet_ms >= kUrgentWaitMs ? "" : wait_for_rollout(scene, record);
   const auto is_placed = [](const TaskSign& task) { return task.is_running || task.has_failed; };
   const bool are_placed = scene.tasks && std::all_of(scene.tasks->begin(), scene.tasks->end(), is_placed);
   return is_first || are_placed || quiet_ms >= kAssignmentWaitMs ? "" : "all tasks have a worker";
 }
 
 // An outage makes all workers unready, and must not give them all a change that no canary has proven.
-bool is_spared_from_trial(const WorkerPod& pod, const WorkersScene& scene, const WorkersRecord& record,
-                          bool has_chosen) {
-  if (!record.is_trying() || record.trial->is_proven || pod.revision != record.good->hash()) return false;
+bool is_spared_from_change(const WorkerPod& pod, const WorkersScene& scene, const WorkersRecord& record,
+                           bool has_chosen) {
+  if (!record.is_trying() || record.rollout->phase != plan::RolloutPhase::canary || pod.revision != record.good->hash())
+    return false;
   return has_chosen || !scene.outage.empty() || (!scene.has_all_pods() && scene.why_no_pod.empty()) ||
          std::any_of(scene.pods.begin(), scene.pods.end(), [&](const WorkerPod& other) {
            return !other.serves() && !other.is_stranded(scene.now_ms) &&
@@ -98,7 +99,7 @@ WorkerRestarts next_worker_restarts(const WorkersScene& scene, const WorkersReco
     if (pod.is_deleting) continue;
     if (pod.is_ready) {
       if (next == nullptr || rank(pod) >= rank(*next)) next = &pod;
-    } else if (is_stale || !is_spared_from_trial(pod, scene, record, !restarts.now.empty())) {
+    } else if (is_stale || !is_spared_from_change(pod, scene, record, !restarts.now.empty())) {
       restarts.now.push_back(&pod);
     }
   }

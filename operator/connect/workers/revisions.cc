@@ -22,30 +22,27 @@ std::optional<WorkerRevision> stored_revision(const kube::Object& record, const 
   return WorkerRevision{kube::Object(record.json()[name])};
 }
 
-WorkerTrial stored_trial(const kube::Object& record) {
-  const auto flag = [&](const char* name) {
-    return record.has({"trial", name}) && record.json()["trial"][name] == true;
-  };
-  WorkerTrial trial{.started_ms = record.number_at({"trial", "started"}),
-                    .knows_tasks = flag("knowsTasks"),
-                    .salt_id = record.text_at({"trial", "saltId"}),
-                    .healthy_ms = record.number_at({"trial", "healthy"}, -1),
-                    .failing_ms = record.number_at({"trial", "failing"}, -1),
-                    .missing_ms = record.number_at({"trial", "missing"}, -1),
-                    .unready_ms = record.number_at({"trial", "unready"}, -1),
-                    .blocking_ms = record.number_at({"trial", "blocking"}, -1),
-                    .calm_ms = record.number_at({"trial", "calm"}),
-                    .is_proven = flag("proven"),
-                    .has_reached_all = flag("reachedAll"),
-                    .retries = record.number_at({"trial", "retries"}),
-                    .lost_secret = record.text_at({"trial", "lostSecret"}),
-                    .evidence = record.text_at({"trial", "evidence"}),
-                    .suspect = record.text_at({"trial", "suspect"})};
-  const std::string tasks = record.text_at({"trial", "tasks"});
+WorkerRollout stored_rollout(const kube::Object& stored) {
+  const auto flag = [&](const char* name) { return stored.has({name}) && stored.json()[name] == true; };
+  WorkerRollout rollout;
+  rollout.read(stored);
+  rollout.knows_tasks = flag("knowsTasks");
+  rollout.salt_id = stored.text_at({"saltId"});
+  rollout.healthy_ms = stored.number_at({"healthy"}, -1);
+  rollout.failing_ms = stored.number_at({"failing"}, -1);
+  rollout.missing_ms = stored.number_at({"missing"}, -1);
+  rollout.unready_ms = stored.number_at({"unready"}, -1);
+  rollout.blocking_ms = stored.number_at({"blocking"}, -1);
+  rollout.calm_ms = stored.number_at({"calm"});
+  rollout.has_reached_all = flag("reachedAll");
+  rollout.retries = stored.number_at({"retries"});
+  rollout.lost_secret = stored.text_at({"lostSecret"});
+  rollout.suspect = stored.text_at({"suspect"});
+  const std::string tasks = stored.text_at({"tasks"});
   for (const std::string_view mark : split(tasks, ' ')) {
-    if (!mark.empty()) trial.tasks.emplace(mark);
+    if (!mark.empty()) rollout.tasks.emplace(mark);
   }
-  return trial;
+  return rollout;
 }
 
 }  // namespace
@@ -90,12 +87,20 @@ std::string WorkerRevision::change_from(const WorkerRevision& before) const {
   return join(changed, ", ");
 }
 
+std::string WorkersRecord::why_no_rollback(const api::Rollout& spec) const {
+  if (spec.on_failure == "Pause") return std::string(plan::kPauseIsAsked);
+  if (rollout->lost_secret.empty()) return "";
+  return "the previous spec.config needs Secret " + rollout->lost_secret +
+         ", which is missing or no longer in spec.secrets";
+}
+
 WorkersRecord WorkersRecord::from(const std::string& text) {
   const kube::Object stored = kube::Object::parse(text).value_or(kube::Object());
   WorkersRecord record{
       stored_revision(stored, "wanted"), stored_revision(stored, "good"), std::nullopt,
       stored.text_at({"restart"}),       stored.text_at({"bootstrap"}),   stored.text_at({"whyNoImageVolumes"})};
-  if (record.wanted && record.good && stored.has({"trial"})) record.trial = stored_trial(stored);
+  if (record.wanted && record.good && stored.has({"trial"}) && stored.json()["trial"].is_object())
+    record.rollout = stored_rollout(kube::Object(stored.json()["trial"]));
   return record;
 }
 
@@ -103,16 +108,16 @@ std::string WorkersRecord::to_text() const {
   Json all{{"restart", restart}, {"bootstrap", bootstrap}, {"whyNoImageVolumes", why_no_image_volumes}};
   if (wanted) all["wanted"] = wanted->fields.json();
   if (good) all["good"] = good->fields.json();
-  if (trial) {
-    all["trial"] = {
-        {"started", trial->started_ms}, {"knowsTasks", trial->knows_tasks}, {"tasks", join(trial->tasks, " ")},
-        {"healthy", trial->healthy_ms}, {"failing", trial->failing_ms},     {"missing", trial->missing_ms},
-        {"calm", trial->calm_ms},       {"proven", trial->is_proven},       {"retries", trial->retries},
-        {"evidence", trial->evidence},  {"suspect", trial->suspect},        {"reachedAll", trial->has_reached_all}};
-    all["trial"]["lostSecret"] = trial->lost_secret;
-    all["trial"]["saltId"] = trial->salt_id;
-    all["trial"]["unready"] = trial->unready_ms;
-    all["trial"]["blocking"] = trial->blocking_ms;
+  if (rollout) {
+    all["trial"] = {{"started", rollout->started_ms},     {"knowsTasks", rollout->knows_tasks},
+                    {"tasks", join(rollout->tasks, " ")}, {"healthy", rollout->healthy_ms},
+                    {"failing", rollout->failing_ms},     {"missing", rollout->missing_ms},
+                    {"calm", rollout->calm_ms},           {"saltId", rollout->salt_id},
+                    {"retries", rollout->retries},        {"unready", rollout->unready_ms},
+                    {"suspect", rollout->suspect},        {"reachedAll", rollout->has_reached_all}};
+    all["trial"]["lostSecret"] = rollout->lost_secret;
+    all["trial"]["blocking"] = rollout->blocking_ms;
+    rollout->write(all["trial"]);
   }
   return all.dump(-1, ' ', false, Json::error_handler_t::replace);
 }

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "operator/connect/group.h"
+#include "operator/plan/rollout_state.h"
 
 // What the operator remembers about a group, in its ConfigMap. It has no credentials. Pure.
 namespace millrace::kafka_connect {
@@ -24,8 +25,7 @@ struct WorkerRevision {
 };
 
 // The rollout of a revision that has not proven itself yet. Times are -1 while their state does not hold.
-struct WorkerTrial {
-  Timestamp started_ms = 0;
+struct WorkerRollout : plan::RolloutState {
   bool knows_tasks = false;
   std::set<std::string> tasks{};  // TaskSign::mark of those that ran before
   std::string salt_id{};          // WorkersScene::salt_id of these marks
@@ -35,31 +35,25 @@ struct WorkerTrial {
   Timestamp unready_ms = -1;      // since when the canary runs without being ready, in any of its pods
   Timestamp blocking_ms = -1;     // since when an unready canary keeps new credentials from other workers
   Timestamp calm_ms = 0;          // since when there is no WorkersScene::outage
-  bool is_proven = false;         // the canary has passed
   bool has_reached_all = false;   // all pods have the revision, or had it when it failed
   int64_t retries = 0;
   std::string lost_secret{};  // prevents a rollback: only the previous revision uses it, and pods cannot mount it
-
-  // After a failure:
-  std::string evidence{};
-  std::string suspect{};  // the mark of the failed task, until it has been seen with the previous revision
-
-  bool has_failed() const { return !evidence.empty(); }
+  std::string suspect{};      // the mark of the task that failed, until it has been seen with the previous revision
 };
 
 struct WorkersRecord {
   std::optional<WorkerRevision> wanted;  // the last one that the operator has accepted
   std::optional<WorkerRevision> good;    // the last one that worked
-  std::optional<WorkerTrial> trial;      // present if there are both, and they differ
+  std::optional<WorkerRollout> rollout;  // present if there are both, and they differ
   std::string restart;                   // the last value of the annotation desired::kRestart
   std::string bootstrap;
   std::string why_no_image_volumes;  // "" unless they have failed
 
-  bool has_failed() const { return trial && trial->has_failed(); }
-  bool is_trying() const { return trial && !trial->has_failed(); }
-  bool is_paused(const api::Rollout& rollout) const {
-    return has_failed() && (rollout.on_failure == "Pause" || !trial->lost_secret.empty());
-  }
+  bool has_failed() const { return rollout && rollout->has_failed(); }
+  bool is_trying() const { return rollout && !rollout->has_failed(); }
+  bool is_paused(const api::Rollout& spec) const { return has_failed() && !why_no_rollback(spec).empty(); }
+  // "" if a failure is rolled back. There must be a rollout.
+  std::string why_no_rollback(const api::Rollout& spec) const;
 
   // What is damaged counts as absent.
   static WorkersRecord from(const std::string& text);

@@ -9,21 +9,21 @@
 // Decides whether a change of the workers has proven itself or has failed. Pure.
 namespace millrace::kafka_connect {
 
-// How long a trial may delay each restart for new credentials. It suffices to find a failing task.
+// How long a rollout may delay each restart for new credentials. It suffices to find a failing task.
 inline constexpr int64_t kUrgentWaitMs = 90'000;
 
 // Takes up the spec. A new value of `restart` gives a failed revision another try.
 void want_revision(const WorkerRevision& revision, const std::string& restart, Timestamp now_ms, WorkersRecord& record);
 
 // Follows want_revision(), and updates the record by what has happened since the last call.
-void judge_trial(const WorkersScene& scene, WorkersRecord& record);
+void advance_rollout(const WorkersScene& scene, WorkersRecord& record);
 
 // The revision that new pods get.
-const WorkerRevision& revision_to_run(const WorkersRecord& record, const api::Rollout& rollout);
+const WorkerRevision& revision_to_run(const WorkersRecord& record, const api::Rollout& spec);
 
-// The first task that ran before the trial, and now has no worker or does not run on an updated one; null if none.
+// The first task that ran before the rollout, and now has no worker or does not run on an updated one; null if none.
 const TaskSign* task_worse_off(const WorkersScene& scene, const WorkersRecord& record);
 // Whether the group has been healthy for long enough to restart another worker after the canary.
-bool has_settled(const WorkersScene& scene, const WorkerTrial& trial);
+bool has_settled(const WorkersScene& scene, const WorkerRollout& rollout);
 
 }  // namespace millrace::kafka_connect

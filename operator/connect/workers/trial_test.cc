@@ -13,9 +13,9 @@ namespace millrace::kafka_connect {
 namespace {
 
 // Three workers, each with one task of its own connector, get a new image. A restarted worker is back at once.
-class WorkerTrialTest : public testing::Test {
+class WorkerRolloutTest : public testing::Test {
  protected:
-  WorkerTrialTest() {
+  WorkerRolloutTest() {
     scene_.now_ms = 1'700'000'000'000;
     scene_.replicas = 3;
     scene_.pods.resize(3);
@@ -52,7 +52,7 @@ class WorkerTrialTest : public testing::Test {
       scene_.credentials = credentials_;
       record_ = WorkersRecord::from(record_.to_text());
       want_revision(new_, restart_, scene_.now_ms, record_);
-      judge_trial(scene_, record_);
+      advance_rollout(scene_, record_);
       const std::string revision = revision_to_run(record_, scene_.rollout).hash();
       const WorkerRestarts restarts = next_worker_restarts(scene_, record_, revision + credentials_, credentials_);
       wait_ = restarts.wait;
@@ -87,21 +87,21 @@ class WorkerTrialTest : public testing::Test {
   std::function<std::string(const WorkerPod&)> trace_ = [](const WorkerPod&) { return ""; };
 };
 
-TEST_F(WorkerTrialTest, the_others_follow_the_canary_one_at_a_time) {
+TEST_F(WorkerRolloutTest, the_others_follow_the_canary_one_at_a_time) {
   EXPECT_EQ(run_for(70), "+2");
   EXPECT_EQ(run_for(10), "+1");
   EXPECT_EQ(run_for(100), "+0");
   EXPECT_EQ(record_.good->hash(), new_.hash());
 }
 
-TEST_F(WorkerTrialTest, each_restart_waits_for_the_rebalance_delay) {
+TEST_F(WorkerRolloutTest, each_restart_waits_for_the_rebalance_delay) {
   scene_.rebalance_delay_ms = 300'000;
   EXPECT_EQ(run_for(360), "+2");
   EXPECT_EQ(run_for(300), "+1");
   EXPECT_EQ(run_for(20), "+0");
 }
 
-TEST_F(WorkerTrialTest, an_unready_worker_comes_first_but_an_outage_spreads_nothing) {
+TEST_F(WorkerRolloutTest, an_unready_worker_comes_first_but_an_outage_spreads_nothing) {
   for (int32_t i = 0; i < 2; ++i) make_unready(i, plan::Obstacle::not_ready);
   scene_.outage = "no brokers";
   EXPECT_EQ(run_for(100), "");
@@ -109,14 +109,14 @@ TEST_F(WorkerTrialTest, an_unready_worker_comes_first_but_an_outage_spreads_noth
   EXPECT_EQ(run_for(10), "+0");
 }
 
-TEST_F(WorkerTrialTest, a_kill_only_restarts_the_canary_time) {
+TEST_F(WorkerRolloutTest, a_kill_only_restarts_the_canary_time) {
   EXPECT_EQ(run_for(50), "+2");
   crash(2, true);
   EXPECT_EQ(run_for(60), "");
   EXPECT_EQ(run_for(30), "+1+0");
 }
 
-TEST_F(WorkerTrialTest, a_crash_without_brokers_is_not_blamed_on_the_change) {
+TEST_F(WorkerRolloutTest, a_crash_without_brokers_is_not_blamed_on_the_change) {
   EXPECT_EQ(run_for(20), "+2");
   scene_.outage = "no brokers";
   crash(2);
@@ -126,7 +126,7 @@ TEST_F(WorkerTrialTest, a_crash_without_brokers_is_not_blamed_on_the_change) {
   EXPECT_EQ(run_for(200), "+1+0");
 }
 
-TEST_F(WorkerTrialTest, a_crash_for_lack_of_permissions_is_not_blamed_on_the_change) {
+TEST_F(WorkerRolloutTest, a_crash_for_lack_of_permissions_is_not_blamed_on_the_change) {
   EXPECT_EQ(run_for(20), "+2");
   scene_.outage = "no permissions";
   crash(2);
@@ -135,15 +135,15 @@ TEST_F(WorkerTrialTest, a_crash_for_lack_of_permissions_is_not_blamed_on_the_cha
   EXPECT_EQ(run_for(200), "+1+0");
 }
 
-TEST_F(WorkerTrialTest, a_task_that_fails_on_the_last_worker_rolls_all_back_until_the_user_asks_again) {
+TEST_F(WorkerRolloutTest, a_task_that_fails_on_the_last_worker_rolls_all_back_until_the_user_asks_again) {
   fail_task(0, "java.lang.NoSuchMethodError: m", true);
   EXPECT_EQ(run_for(600), "+2+1+0-2-1-0");
-  EXPECT_TRUE(record_.trial->evidence.starts_with("task 0 of connector 0 (NoSuchMethodError: m)"));
+  EXPECT_TRUE(record_.rollout->failure.starts_with("task 0 of connector 0 (NoSuchMethodError: m)"));
   restart_ = "again";
   EXPECT_EQ(run_for(10), "+2");
 }
 
-TEST_F(WorkerTrialTest, a_task_that_fails_after_each_automatic_restart_is_noticed) {
+TEST_F(WorkerRolloutTest, a_task_that_fails_after_each_automatic_restart_is_noticed) {
   scene_.rollout.canary_seconds = 10;
   trace_ = [&](const WorkerPod& one) {
     return one.revision == new_.hash() && scene_.now_ms / 10'000 % 3 != 0 ? "bad" : "";
@@ -151,7 +151,7 @@ TEST_F(WorkerTrialTest, a_task_that_fails_after_each_automatic_restart_is_notice
   EXPECT_EQ(run_for(300), "+2-2");
 }
 
-TEST_F(WorkerTrialTest, the_rollout_waits_for_a_database_that_is_down) {
+TEST_F(WorkerRolloutTest, the_rollout_waits_for_a_database_that_is_down) {
   fail_task(2, "a.SqlException: down\nCaused by: java.net.ConnectException: refused", true);
   EXPECT_EQ(run_for(900), "+2");
   EXPECT_TRUE(wait_.starts_with("task 0 of connector 2")) << wait_;
@@ -159,34 +159,34 @@ TEST_F(WorkerTrialTest, the_rollout_waits_for_a_database_that_is_down) {
   EXPECT_EQ(run_for(200), "+1+0");
 }
 
-TEST_F(WorkerTrialTest, a_change_is_tried_again_if_the_task_also_fails_without_it) {
+TEST_F(WorkerRolloutTest, a_change_is_tried_again_if_the_task_also_fails_without_it) {
   EXPECT_EQ(run_for(20), "+2");
   fail_task(2, "the table is gone", false);
   EXPECT_EQ(run_for(600), "-2+2+1+0");
-  EXPECT_FALSE(record_.trial.has_value());
+  EXPECT_FALSE(record_.rollout.has_value());
 }
 
-TEST_F(WorkerTrialTest, a_task_that_fails_on_an_old_worker_does_not_count) {
+TEST_F(WorkerRolloutTest, a_task_that_fails_on_an_old_worker_does_not_count) {
   EXPECT_EQ(run_for(20), "+2");
   fail_task(1, "bad", false);
   EXPECT_EQ(run_for(300), "+1+0");
 }
 
-TEST_F(WorkerTrialTest, a_task_with_a_new_configuration_does_not_count) {
+TEST_F(WorkerRolloutTest, a_task_with_a_new_configuration_does_not_count) {
   EXPECT_EQ(run_for(20), "+2");
   config_["topics"] = "other";
   fail_task(2, "bad", false);
   EXPECT_EQ(run_for(300), "+1+0");
 }
 
-TEST_F(WorkerTrialTest, new_credentials_do_not_wait_for_a_long_canary) {
+TEST_F(WorkerRolloutTest, new_credentials_do_not_wait_for_a_long_canary) {
   scene_.rollout.canary_seconds = 86'400;
   EXPECT_EQ(run_for(200), "+2");
   credentials_ = "rotated";
   EXPECT_EQ(run_for(190), "+2+1+0");
 }
 
-TEST_F(WorkerTrialTest, a_paused_change_stays_but_does_not_spread_with_new_credentials) {
+TEST_F(WorkerRolloutTest, a_paused_change_stays_but_does_not_spread_with_new_credentials) {
   scene_.rollout.on_failure = "Pause";
   EXPECT_EQ(run_for(20), "+2");
   crash(2);
@@ -196,15 +196,15 @@ TEST_F(WorkerTrialTest, a_paused_change_stays_but_does_not_spread_with_new_crede
   EXPECT_EQ(run_for(30), "-2-1-0");
 }
 
-TEST_F(WorkerTrialTest, a_pod_on_a_dead_node_does_not_stop_the_rollout) {
+TEST_F(WorkerRolloutTest, a_pod_on_a_dead_node_does_not_stop_the_rollout) {
   pod(0).is_deleting = true;
   pod(0).ends_ms = scene_.now_ms;
   EXPECT_EQ(run_for(120), "");
   EXPECT_EQ(run_for(200), "+2+1");
-  EXPECT_FALSE(record_.trial.has_value());
+  EXPECT_FALSE(record_.rollout.has_value());
 }
 
-TEST_F(WorkerTrialTest, a_lack_of_nodes_is_not_blamed_on_an_image_but_a_worker_that_stays_unready_is) {
+TEST_F(WorkerRolloutTest, a_lack_of_nodes_is_not_blamed_on_an_image_but_a_worker_that_stays_unready_is) {
   EXPECT_EQ(run_for(10), "+2");
   make_unready(2, plan::Obstacle::no_node);
   EXPECT_EQ(run_for(900), "");

@@ -8,7 +8,7 @@
 #include "operator/plan/cluster/cluster_restart.h"
 #include "operator/plan/cluster_objects.h"
 #include "operator/plan/rollout/rollout_change.h"
-#include "operator/plan/rollout/rollout_evidence.h"
+#include "operator/plan/rollout/rollout_failure.h"
 
 namespace millrace::plan {
 
@@ -77,8 +77,11 @@ std::optional<RolloutRecord> begin(const Revision& next, const std::optional<Rev
                                    const std::optional<RolloutRecord>& last, const ClusterObserved& observed) {
   if (!any_pod(observed, [&](const PodFacts& pod) { return pod.template_hash != next.hash(); })) return std::nullopt;
   if (present && differ_in(*present, next, {"clusterId", "log", "restore"})) return std::nullopt;
-  RolloutRecord record{.revision = next.hash(), .first_new = first_new_broker(observed), .started_ms = observed.now_ms};
-  if (last && (last->finished_ms < 0 || last->has_failed())) {
+  RolloutRecord record;
+  record.started_ms = observed.now_ms;
+  record.revision = next.hash();
+  record.first_new = first_new_broker(observed);
+  if (last && last->phase != RolloutPhase::finished) {
     record.previous = last->previous;
     record.previous_level = last->previous_level;
     record.level = last->level;
@@ -126,10 +129,10 @@ void note_progress(const api::KafkaCluster& now, const ClusterObserved& observed
     return is_ready_with(pod, record.revision) && !record.is_new(pod.ordinal);
   };
   for (const PodFacts& pod : observed.pods) {
-    if (record.finished_ms < 0 && is_ready_with(pod, record.revision)) record.served.insert(pod.ordinal);
+    if (record.is_under_way() && is_ready_with(pod, record.revision)) record.served.insert(pod.ordinal);
   }
   record.has_served = record.has_served || any_pod(observed, serves);
-  if (!record.is_proven) {
+  if (record.phase == RolloutPhase::canary) {
     // Readiness that was lost and has returned between two observations shows in its time.
     const auto still_serves = [&](const PodFacts& pod) { return serves(pod) && pod.since_ms <= record.serving_ms; };
     if (!any_pod(observed, still_serves)) record.serving_ms = -1;
@@ -137,9 +140,11 @@ void note_progress(const api::KafkaCluster& now, const ClusterObserved& observed
       record.serving_ms = std::max(observed.now_ms, canary->since_ms);  // the node's clock may be ahead
     }
     const int64_t needed_ms = int64_t{1000} * now.rollout.canary_seconds;
-    record.is_proven =
-        needed_ms == 0 ? record.has_served : record.serving_ms >= 0 && observed.now_ms - record.serving_ms >= needed_ms;
-    if (record.is_proven) record.serving_ms = -1;
+    if (needed_ms == 0 ? record.has_served
+                       : record.serving_ms >= 0 && observed.now_ms - record.serving_ms >= needed_ms) {
+      record.pass_canary();
+      record.serving_ms = -1;
+    }
   }
   // A broker that has lost its node must not keep the rollout open for ever.
   const auto is_done = [&](int32_t id) {
@@ -148,9 +153,8 @@ void note_progress(const api::KafkaCluster& now, const ClusterObserved& observed
     if (pod == nullptr || pod->template_hash != record.revision) return id >= now.replicas;
     return serves(*pod) || (!pod->is_ready && pod->since_ms >= 0 && observed.now_ms - pod->since_ms > kAwayMsMax);
   };
-  if (record.is_proven && record.finished_ms < 0 &&
-      std::all_of(record.healthy.begin(), record.healthy.end(), is_done)) {
-    record.finished_ms = observed.now_ms;
+  if (record.phase == RolloutPhase::updating && std::all_of(record.healthy.begin(), record.healthy.end(), is_done)) {
+    record.finish(observed.now_ms);
   }
 }
 
@@ -164,21 +168,21 @@ std::string failure_of(const RolloutRecord& record, const Revision& revision, co
                        const ClusterObserved& observed, const desired::Defaults& defaults) {
   if (follows_operator_back(record, revision, defaults)) {
     for (const PodFacts& pod : observed.pods) {
-      if (has_crashed_on_trial(pod, record) && !pod.is_ready) return crash_words(pod);
+      if (has_crashed_with_change(pod, record) && !pod.is_ready) return crash_words(pod);
     }
   }
   // Once all brokers have restarted without a change, there is nothing to stop or to undo.
   const bool is_over =
-      record.finished_ms >= 0 && (!record.previous || is_same_but_for_restart(*record.previous, revision));
+      !record.is_under_way() && (!record.previous || is_same_but_for_restart(*record.previous, revision));
   return is_over || !is_watched(record, observed.now_ms)
              ? ""
-             : evidence_against(record, revision, now, observed, defaults.is_local);
+             : find_failure(record, revision, now, observed, defaults.is_local);
 }
 
 std::string why_paused(const RolloutRecord& record, const Revision& revision, const api::KafkaCluster& now,
                        const desired::Defaults& defaults) {
   if (now.rollout.on_failure == "Pause" && !follows_operator_back(record, revision, defaults)) {
-    return "spec.rollout.onFailure is Pause";
+    return std::string(kPauseIsAsked);
   }
   if (now.storage.type == api::StorageType::ephemeral && now.replicas == 1 && record.has_served) {
     return "a restart would empty the ephemeral disk of the only broker";
@@ -189,26 +193,17 @@ std::string why_paused(const RolloutRecord& record, const Revision& revision, co
 void advance(const Revision& revision, const api::KafkaCluster& now, const ClusterObserved& observed,
              const desired::Defaults& defaults, RolloutRecord& record) {
   note_levels(revision, observed, record);
-  if (!record.has_failed()) {
-    note_faults(revision, now, observed, record);
-    record.evidence = failure_of(record, revision, now, observed, defaults);
-  }
-  if (record.has_failed()) {
+  if (!record.has_failed()) note_faults(revision, now, observed, record);
+  const std::string failure =
+      record.has_failed() ? record.failure : failure_of(record, revision, now, observed, defaults);
+  if (!failure.empty()) {
     record.change = record.previous ? change_between(*record.previous, revision) : "the pod template";
-    record.why_paused = why_paused(record, revision, now, defaults);
+    record.fail(failure, why_paused(record, revision, now, defaults));
     return;
   }
   note_progress(now, observed, record);
-  const auto has_crashed = [&](const PodFacts& pod) { return has_crashed_on_trial(pod, record); };
+  const auto has_crashed = [&](const PodFacts& pod) { return has_crashed_with_change(pod, record); };
   if (is_watched(record, observed.now_ms) && any_pod(observed, has_crashed)) record.has_crashed = true;
-}
-
-std::string failure_words(const RolloutRecord& record) {
-  const std::string outcome = record.is_paused()
-                                  ? "The rollout is paused and not rolled back, because " + record.why_paused
-                                  : "The brokers are rolled back to the last configuration that worked";
-  return "the change of " + record.change + " has failed: " + record.evidence + ". " + outcome +
-         ". Correct the spec, or set annotation " + std::string(desired::kRestart) + " to a new value to try again";
 }
 
 // `previous` for the present number of brokers and source of the data, with the image of `imaged`.
@@ -224,20 +219,18 @@ std::optional<Revision> made_again(const Revision& previous, const Revision& ima
 
 // Whether a recovery or a restore would give all brokers a change that has failed, or that no canary has proven yet.
 bool would_spread(const RolloutRecord& record, const Revision& before, const Revision& next) {
-  return record.previous && (record.is_paused() || (!record.has_failed() && !record.is_proven)) &&
+  return record.previous && (record.is_paused() || record.phase == RolloutPhase::canary) &&
          differ_in(before, next, {"log", "restore"});
 }
 
 // Rolls the change back for a recovery, except for the parts that cannot be undone.
-void give_way(const Revision& changed, RolloutRecord& record) {
-  record.is_postponed = !record.has_failed();
+void roll_back_for_recovery(const Revision& changed, RolloutRecord& record) {
   record.change = change_between(*record.previous, changed);
-  if (record.is_postponed) {
-    record.evidence = "a recovery has interrupted its rollout";
-  } else if (const std::string why = why_no_rollback(record, changed); !why.empty()) {
-    record.evidence += ". A recovery has given a part of the change to all brokers, because " + why;
-  }
-  record.why_paused.clear();
+  if (!record.has_failed()) return record.postpone();
+  const std::string why = why_no_rollback(record, changed);
+  record.fail(record.failure +
+                  (why.empty() ? "" : ". A recovery has given a part of the change to all brokers, because " + why),
+              "");
 }
 
 bool has_recovered(const Revision& revision, const api::KafkaCluster& now, const ClusterObserved& observed) {
@@ -264,7 +257,8 @@ std::vector<kube::Object> next_objects(const api::KafkaCluster& now, const Clust
   std::optional<RolloutRecord> record = RolloutRecord::of(present.config_map);
   std::optional<RolloutRecord> interrupted;
   kube::Object resumed;
-  if (record && record->is_postponed && record->previous && has_recovered(*record->previous, now, observed)) {
+  if (record && record->phase == RolloutPhase::postponed && record->previous &&
+      has_recovered(*record->previous, now, observed)) {
     // The brokers' revision counts as made from another specification, so the change begins anew. That includes one
     // that only brings the operator's new image.
     Json made = record->previous->made.json();
@@ -287,11 +281,11 @@ std::vector<kube::Object> next_objects(const api::KafkaCluster& now, const Clust
     const Revision& imaged = why_image_stays(*record, *before).empty() ? *record->previous : *before;
     kept = made_again(*record->previous, imaged, now, defaults, id, present);
     if (kept && kept->hash() == next->hash()) kept.reset();  // no part can be undone
-    if (kept) give_way(*before, *record);
+    if (kept) roll_back_for_recovery(*before, *record);
   }
   if (kept && !is_same_try) {  // The new specification may still contain the failed change.
     if (kept->hash() == next->hash()) kept.reset();
-    record->is_postponed = true;
+    record->postpone();
     record->change = change_between(*record->previous, *next);
   }
   if (kept) {
@@ -350,7 +344,7 @@ bool needs_feature_level(const api::KafkaCluster& cluster, const ClusterObserved
   }
   const std::optional<RolloutRecord> record = RolloutRecord::of(map);
   return record && record->previous &&
-         (record->is_postponed || record->previous->image() != Revision::of(map)->image());
+         (record->phase == RolloutPhase::postponed || record->previous->image() != Revision::of(map)->image());
 }
 
 Rollout::Rollout(const api::KafkaCluster& now, const std::vector<kube::Object>& wanted, const ClusterObserved& observed)
@@ -377,17 +371,17 @@ std::optional<Block> Rollout::wait() const {
     // A leaving broker keeps its permit for its removal, which waits for the restarts. So it is never the canary.
     const metadata::BrokerReport* const broker = observed_.kafka.find(pod.ordinal);
     const bool leaves = broker != nullptr && broker->decommission && broker->is_permitted_to(permit_holder(now_));
-    if (!record_->is_proven && (record_->is_new(pod.ordinal) || leaves)) {
+    if (record_->phase == RolloutPhase::canary && (record_->is_new(pod.ordinal) || leaves)) {
       // The canary may restart, but RestartGroup must not let others join it because this broker serves.
       if (ready_count(observed_.pods) >= now_.replicas) continue;
       return Block{"Canary", "KafkaCluster " + now_.name,
                    "the next restart waits until a broker with data has served with the change for " + time};
     }
-    if (!record_->is_proven) {
+    if (record_->phase == RolloutPhase::canary) {
       return Block{"Canary", "pod " + pod.name,
                    "the next restart waits until pod " + pod.name + " has served with the change for " + time};
     }
-    if (has_crashed_on_trial(pod, *record_) &&
+    if (has_crashed_with_change(pod, *record_) &&
         observed_.now_ms - std::max(pod.since_ms, pod.crash->at_ms) < int64_t{1000} * now_.rollout.canary_seconds) {
       return Block{"Canary", "pod " + pod.name,
                    crash_words(pod) + "; the next restart waits until it has served for " + time};
@@ -407,17 +401,18 @@ void Rollout::tell(Plan& plan) const {
     if (canary != nullptr) plan.steps.emplace_back(ReturnLeaderships{canary->ordinal});
     return;
   }
-  if (record_->is_postponed) {
+  if (record_->phase == RolloutPhase::postponed) {
     const std::string words = "the brokers recover without the change of " + record_->change +
                               ", which no broker has proven yet. Its rollout begins again when all brokers are ready. "
                               "If they cannot start without it, set annotation " +
                               std::string(desired::kRestart) + " to a new value";
-    if (!is_stored || !stored_->is_postponed) plan.notes.push_back({false, "RolloutPostponed", words});
+    if (!is_stored || stored_->phase != RolloutPhase::postponed)
+      plan.notes.push_back({false, "RolloutPostponed", words});
     plan.blocked_by.push_back({"RolloutPostponed", "KafkaCluster " + now_.name, words});
     return;
   }
-  const std::string reason = record_->is_paused() ? "RolloutPaused" : "RolledBack";
-  const std::string words = failure_words(*record_);
+  const Condition failed = record_->condition(record_->change, "The brokers are");
+  const std::string &reason = failed.reason, &words = failed.message;
   if (!is_stored || !stored_->has_failed() || stored_->is_paused() != record_->is_paused()) {
     plan.notes.push_back({.is_warning = true, .reason = reason, .message = words, .precedes_steps = true});
   }
@@ -430,7 +425,7 @@ void Rollout::tell(Plan& plan) const {
   for (Condition& one : plan.conditions) {
     if (one.type == kProgressing && one.status == ConditionStatus::no) one.reason = reason;  // and not UpToDate
   }
-  plan.conditions.push_back({std::string(kRolloutFailed), ConditionStatus::yes, reason, words});
+  plan.conditions.push_back(failed);
 }
 
 }  // namespace millrace::plan

@@ -36,20 +36,16 @@ std::optional<Revision> read_revision(const std::string& text) {
 std::optional<RolloutRecord> read_record(const std::string& text) {
   const Result<kube::Object> read = kube::Object::parse(text);
   if (!read) return std::nullopt;
-  RolloutRecord record{.revision = read->text_at({"revision"}),
-                       .previous = revision_in(read->json().value("previous", Json())),
-                       .started_ms = read->number_at({"startedMs"}),
-                       .has_served = read->has({"served"}),
-                       .serving_ms = read->number_at({"servingMs"}, -1),
-                       .is_proven = read->has({"proven"}),
-                       .finished_ms = read->number_at({"finishedMs"}, -1),
-                       .has_crashed = read->has({"crashed"}),
-                       .level = read->number_at({"level"}, -1),
-                       .previous_level = read->number_at({"previousLevel"}, -1),
-                       .evidence = read->text_at({"evidence"}),
-                       .change = read->text_at({"change"}),
-                       .why_paused = read->text_at({"whyPaused"}),
-                       .is_postponed = read->has({"postponed"})};
+  RolloutRecord record;
+  record.read(*read);
+  record.revision = read->text_at({"revision"});
+  record.previous = revision_in(read->json().value("previous", Json()));
+  record.has_served = read->has({"served"});
+  record.serving_ms = read->number_at({"servingMs"}, -1);
+  record.has_crashed = read->has({"crashed"});
+  record.level = read->number_at({"level"}, -1);
+  record.previous_level = read->number_at({"previousLevel"}, -1);
+  record.change = read->text_at({"change"});
   record.healthy = brokers_in(*read, "healthy");
   record.served = brokers_in(*read, "servedBy");
   record.first_new = static_cast<int32_t>(read->number_at({"firstNew"}, record.first_new));
@@ -99,7 +95,8 @@ std::optional<RolloutRecord> RolloutRecord::of(const kube::Object* config_map) {
 }
 
 std::string RolloutRecord::to_text() const {
-  Json all{{"revision", revision}, {"healthy", healthy}, {"firstNew", first_new}, {"startedMs", started_ms}};
+  Json all{{"revision", revision}, {"healthy", healthy}, {"firstNew", first_new}};
+  write(all);
   if (!served.empty()) all["servedBy"] = served;
   if (missing_ms >= 0) all["missingMs"] = missing_ms;
   if (quorum_ms != 0) all["quorumMs"] = quorum_ms;
@@ -111,13 +108,10 @@ std::string RolloutRecord::to_text() const {
   if (previous) all["previous"] = previous->made.json();
   if (has_served) all["served"] = true;
   if (serving_ms >= 0) all["servingMs"] = serving_ms;
-  if (is_proven) all["proven"] = true;
-  if (finished_ms >= 0) all["finishedMs"] = finished_ms;
   if (has_crashed) all["crashed"] = true;
   if (level >= 0) all["level"] = level;
   if (previous_level >= 0) all["previousLevel"] = previous_level;
-  if (is_postponed) all["postponed"] = true;
-  if (has_failed()) all.update({{"evidence", evidence}, {"change", change}, {"whyPaused", why_paused}});
+  if (has_failed()) all["change"] = change;
   return all.dump(-1, ' ', false, Json::error_handler_t::replace);
 }
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "operator/kube/object.h"
+#include "operator/plan/rollout_state.h"
 
 // What the operator remembers of a rollout. It is on the ConfigMap, so that it changes in the same write as the pod
 // template that it is about. The StatefulSet has a copy of both annotations, and stands in for a deleted ConfigMap.
@@ -31,18 +31,15 @@ struct SeenCrash {
   bool is_own = false;
 };
 
-struct RolloutRecord {
+struct RolloutRecord : RolloutState {
   std::string revision;                // hash of the pod template that is rolled out
   std::optional<Revision> previous{};  // the last one that worked
   std::set<int32_t> healthy{};         // brokers that were ready before
   // Brokers from this ordinal on had not joined the cluster before the change, unless they are in `healthy`.
   int32_t first_new = std::numeric_limits<int32_t>::max();
-  std::set<int32_t> served{};  // brokers that have been ready with the change
-  int64_t started_ms = 0;
+  std::set<int32_t> served{};        // brokers that have been ready with the change
   bool has_served = false;           // an updated broker has been ready
-  int64_t serving_ms = -1;           // since when an updated broker serves without interruption, until `is_proven`
-  bool is_proven = false;            // one has served for spec.rollout.canarySeconds
-  int64_t finished_ms = -1;          // when the last broker was updated and ready
+  int64_t serving_ms = -1;           // since when the canary serves without interruption
   bool has_crashed = false;          // an updated broker has crashed, which does not prove a fault yet
   std::vector<SeenCrash> crashes{};  // of updated pods that still exist
   int64_t missing_ms = -1;           // since when a pod is missing that the change may keep from being created
@@ -51,17 +48,9 @@ struct RolloutRecord {
   // previous image was seen to serve. -1: unknown.
   int64_t level = -1;
   int64_t previous_level = -1;
-
-  // After a failure:
-  std::string evidence{};
-  std::string change{};
-  std::string why_paused{};   // "" if the change is rolled back
-  bool is_postponed = false;  // it has not failed, but is rolled back until a recovery has ended
+  std::string change{};  // after a failure: what has changed
 
   bool is_new(int32_t broker) const { return broker >= first_new && !healthy.contains(broker); }
-  bool has_failed() const { return !evidence.empty(); }
-  bool is_paused() const { return has_failed() && !why_paused.empty(); }
-  bool is_rolled_back() const { return has_failed() && why_paused.empty(); }
 
   // None if the ConfigMap is null or has no record that belongs to its revision.
   static std::optional<RolloutRecord> of(const kube::Object* config_map);

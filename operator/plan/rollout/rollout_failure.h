@@ -10,13 +10,13 @@
 namespace millrace::plan {
 
 // Whether the pod has the new template and its broker was healthy without it, or is new while the rollout is under way.
-bool is_on_trial(const PodFacts& pod, const RolloutRecord& record);
+bool is_monitored(const PodFacts& pod, const RolloutRecord& record);
 // Whether such a pod has crashed since the rollout began. Of a new broker, only its own crashes count.
-bool has_crashed_on_trial(const PodFacts& pod, const RolloutRecord& record);
+bool has_crashed_with_change(const PodFacts& pod, const RolloutRecord& record);
 // Whether crashes still count against the rollout.
 bool is_watched(const RolloutRecord& record, int64_t now_ms);
 
-// Adds to the record what evidence_against() needs to know of earlier observations.
+// Adds to the record what find_failure() needs to know of earlier observations.
 void note_faults(const Revision& revision, const api::KafkaCluster& now, const ClusterObserved& observed,
                  RolloutRecord& record);
 
@@ -26,10 +26,7 @@ void note_faults(const Revision& revision, const api::KafkaCluster& now, const C
 // - Afterwards: two such crashes, or three of any kind in one pod.
 // Until the last broker has the change, a pod that stays missing or unready for too long counts too, unless its node or
 // the quorum is the cause.
-std::string evidence_against(const RolloutRecord& record, const Revision& revision, const api::KafkaCluster& now,
-                             const ClusterObserved& observed, bool is_local);
-
-// "pod orders-kafka-1 crashed at 2026-01-31T10:00:00Z (OOMKilled)". The pod must have crashed.
-std::string crash_words(const PodFacts& pod);
+std::string find_failure(const RolloutRecord& record, const Revision& revision, const api::KafkaCluster& now,
+                         const ClusterObserved& observed, bool is_local);
 
 }  // namespace millrace::plan

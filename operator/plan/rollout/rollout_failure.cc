@@ -1,9 +1,8 @@
-#include "operator/plan/rollout/rollout_evidence.h"
+#include "operator/plan/rollout/rollout_failure.h"
 
 #include <algorithm>
 
 #include "operator/desired/names.h"
-#include "operator/kube/time.h"
 #include "operator/plan/rollout/rollout_change.h"
 
 namespace millrace::plan {
@@ -12,36 +11,17 @@ namespace {
 
 constexpr int64_t kMinuteMs = 60'000;
 constexpr int64_t kWatchMs = 60 * kMinuteMs;
-constexpr int64_t kMissingMs = 2 * kMinuteMs;
 constexpr int64_t kOwnCrashesMin = 2, kCrashesOfOnePodMin = 3;
 
 bool lacks_quorum(const ClusterObserved& observed) { return !observed.kafka.is_certain() && observed.pods.size() >= 3; }
 
-// How long a pod may stay unready for this reason; 0: the reason says nothing about the change.
-int64_t patience_ms(Obstacle obstacle, const ClusterObserved& observed, bool is_local) {
-  switch (obstacle) {
-    case Obstacle::none:
-      return 0;
-    case Obstacle::refused:  // a registry may fail for a moment
-      return 2 * kMinuteMs;
-    case Obstacle::no_node:  // a node autoscaler may add one
-      return 5 * kMinuteMs;
-    case Obstacle::not_begun:  // local pods are in this state while their cluster is stopped
-      return is_local ? 0 : 10 * kMinuteMs;
-    case Obstacle::not_ready:  // logs take time to recover, and no broker is ready while the others have no quorum
-      return lacks_quorum(observed) ? 0 : 10 * kMinuteMs;
-  }
-  return 0;
-}
-
+// No broker is ready while the others have no quorum.
 std::string stuck_words(const PodFacts& pod, const RolloutRecord& record, const ClusterObserved& observed,
                         bool is_local) {
-  const int64_t patience = patience_ms(pod.obstacle, observed, is_local);
-  const int64_t since_ms =
-      pod.obstacle == Obstacle::not_ready ? std::max(pod.since_ms, record.quorum_ms) : pod.since_ms;
-  if (patience == 0 || pod.since_ms < 0 || observed.now_ms - since_ms < patience) return "";
-  return "pod " + pod.name + " was not ready for " + std::to_string(patience / kMinuteMs) + " minutes" +
-         (pod.trouble.empty() ? "" : " (" + pod.trouble + ")");
+  const bool runs = pod.obstacle == Obstacle::not_ready;
+  if (pod.since_ms < 0 || (runs && lacks_quorum(observed))) return "";
+  return startup_failure(pod, runs ? std::max(pod.since_ms, record.quorum_ms) : pod.since_ms, observed.now_ms,
+                         is_local);
 }
 
 // Whether the pod would be in this state without the change too, as during a drain or a scale-up without room.
@@ -55,7 +35,7 @@ bool is_fault_of_node(const PodFacts& pod, const RolloutRecord& record, const Re
 // The first broker without a pod for which the change can be the cause.
 std::optional<int32_t> missing_broker(const RolloutRecord& record, const Revision& revision,
                                       const api::KafkaCluster& now, const ClusterObserved& observed) {
-  for (int32_t id = 0; record.finished_ms < 0 && id < now.replicas; ++id) {
+  for (int32_t id = 0; record.is_under_way() && id < now.replicas; ++id) {
     if (observed.find_pod(id) != nullptr || record.served.contains(id)) continue;
     if (record.healthy.contains(id)) return id;
     // A new broker may also wait for its address, or exceed a quota by itself.
@@ -73,7 +53,7 @@ void note_crashes(const ClusterObserved& observed, RolloutRecord& record) {
                         [&](const PodFacts& pod) { return pod.uid == crash.pod_uid; });
   });
   for (const PodFacts& pod : observed.pods) {
-    if (!has_crashed_on_trial(pod, record)) continue;
+    if (!has_crashed_with_change(pod, record)) continue;
     const auto is_of_pod = [&](const SeenCrash& crash) { return crash.pod_uid == pod.uid; };
     const auto is_known = [&](const SeenCrash& crash) { return is_of_pod(crash) && crash.at_ms == pod.crash->at_ms; };
     if (std::none_of(record.crashes.begin(), record.crashes.end(), is_known) &&
@@ -91,24 +71,19 @@ bool crashes_repeat(const PodFacts& pod, const RolloutRecord& record) {
 
 }  // namespace
 
-bool is_on_trial(const PodFacts& pod, const RolloutRecord& record) {
+bool is_monitored(const PodFacts& pod, const RolloutRecord& record) {
   return pod.template_hash == record.revision &&
-         (record.healthy.contains(pod.ordinal) || (record.is_new(pod.ordinal) && record.finished_ms < 0));
+         (record.healthy.contains(pod.ordinal) || (record.is_new(pod.ordinal) && record.is_under_way()));
 }
 
-bool has_crashed_on_trial(const PodFacts& pod, const RolloutRecord& record) {
-  // Kubernetes reports whole seconds.
-  return is_on_trial(pod, record) && pod.crash && pod.crash->at_ms / 1000 >= record.started_ms / 1000 &&
+bool has_crashed_with_change(const PodFacts& pod, const RolloutRecord& record) {
+  return is_monitored(pod, record) && has_crashed_since(pod, record.started_ms) &&
          !(record.is_new(pod.ordinal) && pod.crash->is_from_outside);
 }
 
 // Crashes that begin at the end of the hour need time to repeat.
 bool is_watched(const RolloutRecord& record, int64_t now_ms) {
   return record.finished_ms < 0 || now_ms - record.finished_ms <= (record.has_crashed ? 2 : 1) * kWatchMs;
-}
-
-std::string crash_words(const PodFacts& pod) {
-  return "pod " + pod.name + " crashed at " + kube::time_text(pod.crash->at_ms) + " (" + pod.crash->cause + ")";
 }
 
 void note_faults(const Revision& revision, const api::KafkaCluster& now, const ClusterObserved& observed,
@@ -121,30 +96,31 @@ void note_faults(const Revision& revision, const api::KafkaCluster& now, const C
     record.missing_ms = observed.now_ms;
   }
   const auto waits = [&](const PodFacts& pod) {
-    return is_on_trial(pod, record) && pod.obstacle == Obstacle::not_ready;
+    return is_monitored(pod, record) && pod.obstacle == Obstacle::not_ready;
   };
   if (!lacks_quorum(observed)) {
     if (record.quorum_ms < 0) record.quorum_ms = observed.now_ms;
-  } else if (record.finished_ms < 0 && std::any_of(observed.pods.begin(), observed.pods.end(), waits)) {
+  } else if (record.is_under_way() && std::any_of(observed.pods.begin(), observed.pods.end(), waits)) {
     record.quorum_ms = -1;
   }
 }
 
-std::string evidence_against(const RolloutRecord& record, const Revision& revision, const api::KafkaCluster& now,
-                             const ClusterObserved& observed, bool is_local) {
-  const bool is_under_way = record.finished_ms < 0;
+std::string find_failure(const RolloutRecord& record, const Revision& revision, const api::KafkaCluster& now,
+                         const ClusterObserved& observed, bool is_local) {
+  const bool is_under_way = record.is_under_way();
   for (const PodFacts& pod : observed.pods) {
-    if (has_crashed_on_trial(pod, record)) {
-      if (!record.is_proven || (is_under_way && !pod.crash->is_from_outside)) return crash_words(pod);
+    if (has_crashed_with_change(pod, record)) {
+      if (record.phase == RolloutPhase::canary || (is_under_way && !pod.crash->is_from_outside))
+        return crash_words(pod);
       if (crashes_repeat(pod, record)) return "updated brokers have crashed repeatedly, and " + crash_words(pod);
     }
-    if (!is_under_way || !is_on_trial(pod, record) || is_fault_of_node(pod, record, revision)) continue;
+    if (!is_under_way || !is_monitored(pod, record) || is_fault_of_node(pod, record, revision)) continue;
     if (std::string stuck = stuck_words(pod, record, observed, is_local); !stuck.empty()) return stuck;
   }
   const std::optional<int32_t> missing = missing_broker(record, revision, now, observed);
-  if (!missing || record.missing_ms < 0 || observed.now_ms - record.missing_ms < kMissingMs) return "";
+  if (!missing || record.missing_ms < 0 || observed.now_ms - record.missing_ms < kPodCreationTimeoutMs) return "";
   return "pod " + desired::pod_name(now.name, *missing) + " was not created for " +
-         std::to_string(kMissingMs / kMinuteMs) + " minutes" +
+         std::to_string(kPodCreationTimeoutMs / kMinuteMs) + " minutes" +
          (observed.why_no_pod.empty() ? "" : " (" + observed.why_no_pod + ")");
 }
 

@@ -1,0 +1,99 @@
+#include "operator/plan/rollout_state.h"
+
+#include <nlohmann/json.hpp>
+#include <utility>
+
+#include "operator/desired/names.h"
+#include "operator/kube/time.h"
+#include "operator/plan/cluster_plan.h"
+
+namespace millrace::plan {
+
+namespace {
+
+// 0: the obstacle says nothing about the change.
+int64_t startup_timeout_minutes(Obstacle obstacle, bool is_local) {
+  switch (obstacle) {
+    case Obstacle::none:
+      return 0;
+    case Obstacle::refused:  // a registry may fail for a moment
+      return 2;
+    case Obstacle::no_node:  // a node autoscaler may add one
+      return 5;
+    case Obstacle::not_begun:  // local pods are in this state while their cluster is stopped
+      return is_local ? 0 : 10;
+    case Obstacle::not_ready:  // logs take time to recover
+      return 10;
+  }
+  return 0;
+}
+
+}  // namespace
+
+void RolloutState::pass_canary() {
+  ENSURE(phase == RolloutPhase::canary);
+  phase = RolloutPhase::updating;
+}
+
+void RolloutState::finish(int64_t now_ms) {
+  ENSURE(phase == RolloutPhase::updating);
+  phase = RolloutPhase::finished;
+  finished_ms = now_ms;
+}
+
+void RolloutState::fail(std::string cause, std::string why_no_rollback) {
+  ENSURE(!cause.empty());
+  phase = why_no_rollback.empty() ? RolloutPhase::rolled_back : RolloutPhase::paused;
+  failure = std::move(cause);
+  why_paused = std::move(why_no_rollback);
+}
+
+void RolloutState::postpone() {
+  fail(failure.empty() ? "a recovery has interrupted its rollout" : failure, "");
+  phase = RolloutPhase::postponed;
+}
+
+Condition RolloutState::condition(const std::string& change, std::string_view pods_are) const {
+  const std::string outcome = is_paused()
+                                  ? "The rollout is paused and not rolled back, because " + why_paused
+                                  : std::string(pods_are) + " rolled back to the last configuration that worked";
+  return {std::string(kRolloutFailed), ConditionStatus::yes, is_paused() ? "RolloutPaused" : "RolledBack",
+          "the change of " + change + " has failed: " + failure + ". " + outcome +
+              ". Correct the spec, or set annotation " + std::string(desired::kRestart) +
+              " to a new value to try again"};
+}
+
+void RolloutState::read(const kube::Object& stored) {
+  const auto is_set = [&](const char* name) { return stored.has({name}) && stored.json()[name] == true; };
+  started_ms = stored.number_at({"startedMs"}, stored.number_at({"started"}));
+  finished_ms = stored.number_at({"finishedMs"}, -1);
+  phase = finished_ms >= 0 ? RolloutPhase::finished : is_set("proven") ? RolloutPhase::updating : RolloutPhase::canary;
+  if (stored.text_at({"evidence"}).empty()) return;
+  fail(stored.text_at({"evidence"}), stored.text_at({"whyPaused"}));
+  if (is_set("postponed")) postpone();
+}
+
+void RolloutState::write(kube::Json& stored) const {
+  stored["startedMs"] = started_ms;
+  if (phase == RolloutPhase::updating || finished_ms >= 0) stored["proven"] = true;
+  if (finished_ms >= 0) stored["finishedMs"] = finished_ms;
+  if (phase == RolloutPhase::postponed) stored["postponed"] = true;
+  if (has_failed()) stored.update({{"evidence", failure}, {"whyPaused", why_paused}});
+}
+
+bool has_crashed_since(const PodFacts& pod, int64_t since_ms) {
+  return pod.crash && pod.crash->at_ms / 1000 >= since_ms / 1000;  // Kubernetes reports whole seconds
+}
+
+std::string crash_words(const PodFacts& pod) {
+  return "pod " + pod.name + " crashed at " + kube::time_text(pod.crash->at_ms) + " (" + pod.crash->cause + ")";
+}
+
+std::string startup_failure(const PodFacts& pod, int64_t since_ms, int64_t now_ms, bool is_local) {
+  const int64_t minutes = startup_timeout_minutes(pod.obstacle, is_local);
+  if (minutes == 0 || since_ms < 0 || now_ms - since_ms < minutes * 60'000) return "";
+  return "pod " + pod.name + " was not ready for " + std::to_string(minutes) + " minutes" +
+         (pod.trouble.empty() ? "" : " (" + pod.trouble + ")");
+}
+
+}  // namespace millrace::plan
