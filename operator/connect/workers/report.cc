@@ -8,7 +8,7 @@
 #include "operator/connect/workers/group_names.h"
 #include "operator/desired/names.h"
 #include "operator/plan/cluster_plan.h"
-#include "operator/plan/rollout/rollout_evidence.h"
+#include "operator/plan/rollout_state.h"
 
 namespace millrace::kafka_connect {
 
@@ -50,18 +50,8 @@ std::optional<plan::Condition> unready_workers(const Group& group, const Workers
   return waiting("WaitingForWorkers", words);
 }
 
-plan::Condition failed_rollout(const WorkersRecord& record, const api::Rollout& rollout) {
-  const bool is_paused = record.is_paused(rollout);
-  const std::string why = rollout.on_failure == "Pause"
-                              ? "spec.rollout.onFailure is Pause"
-                              : "the previous spec.config needs Secret " + record.trial->lost_secret +
-                                    ", which is missing or no longer in spec.secrets";
-  return {
-      std::string(plan::kRolloutFailed), ConditionStatus::yes, is_paused ? "RolloutPaused" : "RolledBack",
-      "the change of " + record.wanted->change_from(*record.good) + " has failed: " + record.trial->evidence + ". " +
-          (is_paused ? "The rollout is paused and not rolled back, because " + why
-                     : "The workers are rolled back to the last configuration that worked") +
-          ". Correct the spec, or set annotation " + std::string(desired::kRestart) + " to a new value to try again"};
+plan::Condition failed_rollout(const WorkersRecord& record) {
+  return record.rollout->condition(record.wanted->change_from(*record.good), "The workers are");
 }
 
 plan::Condition readiness_of_workers(const Group& group, const Evidence& evidence, const WorkerLogin& login,
@@ -74,7 +64,7 @@ plan::Condition readiness_of_workers(const Group& group, const Evidence& evidenc
   const WorkerRestarts& restarts = outcome.restarts;
   if (outcome.record.has_failed() &&
       (outcome.record.is_paused(scene.rollout) || (!unready && restarts.outdated == 0))) {
-    const plan::Condition failure = failed_rollout(outcome.record, scene.rollout);
+    const plan::Condition failure = failed_rollout(outcome.record);
     return stalled(failure.reason, failure.message);
   }
   if (restarts.outdated > 0) {
@@ -169,7 +159,7 @@ WorkersReport report_on_workers(const Group& group, const Evidence& evidence, co
   const plan::Condition ready = readiness_of_workers(group, evidence, seen.login, scene, outcome);
   plan.conditions = {ready, progress_of_workers(ready, outcome)};
   if (outcome.record.has_failed()) {
-    const plan::Condition failure = failed_rollout(outcome.record, connect.rollout);
+    const plan::Condition failure = failed_rollout(outcome.record);
     plan.conditions.push_back(failure);
     tell_once(connect.object, failure.type, {true, failure.reason, failure.message}, plan);
   }

@@ -117,9 +117,9 @@ class Workers::Reconciliation {
     take_up_spec(connect_, scene_.now_ms, record);
     record.bootstrap = seen_.login.bootstrap;
     compare_credentials();
-    if (record.trial) record.trial->lost_secret = secret_lost_for_rollback(record, evidence_.secrets);
+    if (record.rollout) record.rollout->lost_secret = secret_lost_for_rollback(record, evidence_.secrets);
     const bool had_failed = record.has_failed();
-    if (!notice_lack_of_image_volumes()) judge_trial(scene_, record);
+    if (!notice_lack_of_image_volumes()) advance_rollout(scene_, record);
     if (had_failed && record.is_trying()) {
       outcome_.notes.push_back(
           {false, "RolloutResumed", "the task also fails without the change, so the rollout begins again"});
@@ -235,7 +235,7 @@ class Workers::Reconciliation {
             ? "the API server does not support image volumes, so spec.pluginDelivery must be Auto or InitContainer"
             : "Kubernetes refuses the StatefulSet: " + set.error().context;
     if (outcome_.record.is_trying()) {
-      outcome_.record.trial->evidence = why;
+      outcome_.record.rollout->fail(why, outcome_.record.why_no_rollback(connect_.rollout));
       return roll_out();
     }
     outcome_.fault = stalled(lacks_volumes ? "NoImageVolumes" : "InvalidSpec", why);
