@@ -50,7 +50,7 @@ TEST_F(Rollouts, only_the_first_broker_waits_and_it_leads_meanwhile) {
 }
 
 TEST_F(Rollouts, a_change_that_kills_its_broker_reaches_no_other_and_is_rolled_back_until_the_spec_changes) {
-  for (const std::string memory : {"6Mi", "30Mi"}) {
+  for (const std::string memory : {"24Mi", "30Mi"}) {
     restarted_.clear();
     ask_for(memory);
     run_for(80);
@@ -107,7 +107,7 @@ TEST_F(Rollouts, pause_only_stops_and_a_second_bad_change_still_returns_to_what_
   EXPECT_EQ(running_with("30Mi"), 1);
   EXPECT_EQ(ready(), "RolloutPaused");
   rollout_ = "";
-  ask_for("6Mi");
+  ask_for("24Mi");
   run_for(50);
   EXPECT_EQ(running_with("1Gi"), 3);
   EXPECT_EQ(restarted_.size(), 1u);
@@ -151,9 +151,9 @@ TEST_F(Rollouts, deleted_pods_drains_reboots_and_single_kills_are_no_evidence) {
 }
 
 TEST_F(Rollouts, a_change_of_the_listeners_is_paused_instead) {
-  ask_for("6Mi", "listeners: [{name: plain, port: 9093, type: internal}]");
+  ask_for("24Mi", "listeners: [{name: plain, port: 9093, type: internal}]");
   run_for(40);
-  EXPECT_EQ(running_with("6Mi"), 1);
+  EXPECT_EQ(running_with("24Mi"), 1);
   expect_told("RolloutFailed", "never undoes a change of spec.listeners");
 }
 
@@ -317,7 +317,7 @@ TEST_P(AnyFaults, the_cluster_is_ready_soon_after_they_end) {
         break;
       default:
         rollout_ = one_of(std::array{"canarySeconds: 40", "canarySeconds: 40, onFailure: Pause"});
-        const char* const memory = one_of(std::array{"1Gi", "2Gi", "6Mi", "30Mi", "900Gi"});
+        const char* const memory = one_of(std::array{"1Gi", "2Gi", "24Mi", "30Mi", "900Gi"});
         ask_for(memory, "", static_cast<int>(3 + random() % 3));
     }
     run_for(kTickSeconds * static_cast<int>(1 + random() % 2));

@@ -11,7 +11,7 @@
 
 namespace millrace::controller {
 
-// A cluster whose pods need nodes, and fail as their template says. With a memory limit of 6Mi, a broker is killed at
+// A cluster whose pods need nodes, and fail as their template says. With a memory limit of 24Mi, a broker is killed at
 // once, and with 30Mi, after 30 s. No node has 900Gi, and the image `missing` cannot be pulled. Each node runs one pod,
 // and a pod with a higher ordinal gets a free node first.
 class RolloutTest : public ReconcilerTest {
@@ -146,7 +146,7 @@ class RolloutTest : public ReconcilerTest {
     // A process needs until the next tick to start.
     const Timestamp age_ms = clock_.wall_ms() - life.since_ms;
     if (life.has_node && life.image != "missing" && age_ms > 0) {
-      if (life.memory == "6Mi" || (life.is_up && life.memory == "30Mi" && age_ms >= 30'000)) {
+      if (life.memory == "24Mi" || (life.is_up && life.memory == "30Mi" && age_ms >= 30'000)) {
         life.since_ms = clock_.wall_ms();
         crash(id, "OOMKilled", 137);
       } else {

@@ -1,7 +1,11 @@
 #include "operator/plan/cluster/refusals.h"
 
+#include <algorithm>
+#include <nlohmann/json.hpp>
+
 #include "broker/base/numbers.h"
 #include "broker/properties/properties.h"
+#include "operator/api/quantity.h"
 #include "operator/desired/desired.h"
 #include "operator/plan/access/cluster_registry.h"
 #include "operator/plan/access/cluster_security.h"
@@ -22,6 +26,38 @@ bool is_for_our_brokers(const api::KafkaCluster& cluster, const desired::Default
   return is_our_image && value.find("${") == std::string::npos;
 }
 
+// The value of a property that is a size, or its default.
+int64_t size_of(const api::KafkaCluster& cluster, const char* name) {
+  const auto set = cluster.config.find(name);
+  const std::string_view text = set == cluster.config.end()
+                                    ? std::string_view(find_config_key(properties::all_keys(), name)->fallback)
+                                    : set->second;
+  return std::max<int64_t>(leading_number<int64_t>(text).value_or(0), 0);
+}
+
+// This is a lower bound. It leaves out buffers that only heavy load fills, such as that of queued.max.request.bytes.
+void add_memory_fault(const api::KafkaCluster& cluster, std::vector<SpecFault>& result) {
+  constexpr int64_t kMiB = 1 << 20, kIdleMiB = 20;
+  if (!cluster.object.has({"spec", "resources", "limits", "memory"})) return;
+  const kube::Json& given = cluster.object.json()["spec"]["resources"]["limits"]["memory"];
+  const std::string limit = given.is_string() ? given.get<std::string>() : given.dump();
+  int64_t needed_mib = kIdleMiB;
+  std::string parts = std::to_string(kIdleMiB) + "Mi when idle";
+  const auto add = [&](const char* name, int64_t bytes_max = INT64_MAX) {
+    const int64_t mib = std::min(size_of(cluster, name), bytes_max) / kMiB;
+    needed_mib += mib;
+    parts += ", " + std::to_string(mib) + "Mi for " + name;
+  };
+  add("message.max.bytes", size_of(cluster, "socket.request.max.bytes"));
+  if (cluster.durability == "flushed") add("millrace.journal.bytes");
+  if (cluster.object_storage) add("millrace.tiering.cache.bytes");
+  const double limit_mib = api::bytes_of(limit).value_or(0) / kMiB;
+  if (limit_mib <= 0 || limit_mib >= static_cast<double>(needed_mib)) return;  // Kubernetes takes 0 for no limit
+  result.push_back({kInvalidSpec, "spec.resources.limits.memory is " + limit + ", but a broker needs at least " +
+                                      std::to_string(needed_mib) + "Mi (" + parts +
+                                      "), and more under load: raise the limit"});
+}
+
 }  // namespace
 
 std::vector<SpecFault> faults(const api::KafkaCluster& cluster, const desired::Defaults& defaults) {
@@ -35,6 +71,7 @@ std::vector<SpecFault> faults(const api::KafkaCluster& cluster, const desired::D
     result.push_back({kNotSupported, "spec.version is " + cluster.version + ", but this operator can only run " +
                                          defaults.version + ": leave spec.version empty"});
   }
+  add_memory_fault(cluster, result);
   add_security_faults(cluster, defaults, result);
   add_registry_faults(cluster, result);
   add_object_storage_faults(cluster, defaults, result);
