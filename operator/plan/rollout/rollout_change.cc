@@ -7,6 +7,8 @@
 #include <vector>
 
 #include "broker/base/strings.h"
+#include "broker/properties/properties.h"
+#include "operator/desired/desired.h"
 #include "operator/desired/live_properties.h"
 #include "operator/desired/names.h"
 
@@ -16,14 +18,47 @@ namespace {
 
 using kube::Json;
 
-// The fields of the specification that concern only the pods. All others, also those of later releases, stay as they
-// are: Services, Secrets, volumes and clients follow them.
+// The fields of the specification that concern only the pods.
 constexpr auto kReversible =
     std::to_array<std::string_view>({"config", "image", "metrics", "rack", "resources", "template", "version"});
-// Parts of the names of properties that decide who has access, or where records are stored.
-constexpr auto kLastingProperties =
-    std::to_array<std::string_view>({"ssl.", "sasl.", "super.users", "allow.everyone", "authorizer", "principal.",
-                                     "delegation.token", "remote.", "object.store", "backup"});
+// Services, Secrets, volumes, clients or the operator itself follow these. The lists below are separated by spaces.
+constexpr std::string_view kLastingFields =
+    "authorization autoscaling balancing brokerTls certificates console durability listeners maintenanceWindows "
+    "mirrorNamespaces namespacePrefixes networkPolicy objectStorage podDisruptionBudget podMonitor replicas "
+    "restoreFrom rollout schemaRegistry storage topicNamespaces userNamespaces ";
+
+// Parts of the names of properties that decide who has access, what is audited, or where and how long data is kept.
+constexpr std::string_view kLastingProperties =
+    "ssl. sasl. .tls. super.users allow.everyone authorizer principal. delegation.token reauth authentication "
+    "millrace.login. millrace.audit. millrace.mirror.token delete.topic.enable controller.listener.names remote. "
+    "object.store backup millrace.s3. millrace.restore. millrace.tiering.delete.delay millrace.tiering.disk "
+    "millrace.tiering.new millrace.trash. log.local.retention offsets.retention.minutes .id.expiration.ms "
+    "millrace.producer.ids log.cleaner.enable deadletterqueue delivery.count.limit transaction.partition.verification ";
+// Properties whose previous value loses no data and admits nobody. A name that ends with a dot is a prefix.
+constexpr std::string_view kReversibleProperties =
+    "auto.create.topics.enable auto.leader.rebalance.enable broker.heartbeat.interval.ms broker.session.timeout.ms "
+    "connections.max.idle.ms controller.quota.window. default.replication.factor fetch.max.bytes group.consumer. "
+    "group.initial.rebalance.delay.ms group.max.session.timeout.ms group.max.size group.min.session.timeout.ms "
+    "group.share. group.streams. leader.imbalance. log.cleaner.backoff.ms log.cleaner.dedupe.buffer.size "
+    "log.cleaner.io.max.bytes.per.second log.flush.offset.checkpoint.interval.ms "
+    "log.flush.start.offset.checkpoint.interval.ms log.index.size.max.bytes log.retention.check.interval.ms "
+    "log.roll.jitter. max.connection.creation.rate max.connections max.connections.per.ip "
+    "max.connections.per.ip.overrides max.decompressed.message.bytes max.incremental.fetch.session.cache.slots "
+    "millrace.balancing. millrace.controlled.shutdown. millrace.disk.reserve.bytes millrace.disk.timeout.ms "
+    "millrace.group.consumer.rebalance.heartbeat.interval.ms millrace.journal.bytes millrace.log.open.files.max "
+    "millrace.metrics. millrace.rack. millrace.replication.catch.up.min.bytes.per.second millrace.replication.threads "
+    "millrace.schemas.max.bytes millrace.share.waiting.max.bytes millrace.telemetry.series.max "
+    "millrace.tiering.cache.bytes millrace.tiering.interval.ms millrace.tiering.segment. "
+    "millrace.tiering.sweep.interval.ms num.network.threads num.partitions offset.metadata.max.bytes "
+    "offsets.commit.timeout.ms offsets.retention.check.interval.ms offsets.topic. queued.max.request.bytes "
+    "quota.window. replica.high.watermark.checkpoint.interval.ms replica.lag.time.max.ms replica.selector.class "
+    "socket.request.max.bytes telemetry.max.bytes transaction.abort.timed.out.transaction.cleanup.interval.ms "
+    "transaction.max.timeout.ms transaction.remove.expired.transaction.cleanup.interval.ms transaction.state.log. ";
+
+template <class Test>
+bool any_word(std::string_view list, Test test) {
+  return std::ranges::any_of(split(list, ' '), [&](std::string_view word) { return !word.empty() && test(word); });
+}
 
 Json member(const Json& object, const std::string& name) {
   return object.is_object() ? object.value(name, Json()) : Json();
@@ -65,9 +100,9 @@ std::string words_for(const std::string& name) {
   return name == "replicas" ? "the default replication factor" : "the source of the cluster's data";
 }
 
+// A property that this release does not know has no effect, or belongs to another image, which may refuse it.
 bool is_lasting_property(const std::string& name) {
-  return std::any_of(kLastingProperties.begin(), kLastingProperties.end(),
-                     [&](std::string_view part) { return name.find(part) != std::string::npos; });
+  return !may_take_back_property(name).value_or(!properties::is_known(name));
 }
 
 // The first part of the change that cannot be undone; "" if there is none.
@@ -76,7 +111,7 @@ std::string lasting_part(const Json& before, const Json& after) {
     if (name != "spec" && name != "restart") return words_for(name);
   }
   for (const std::string& name : differing(before["spec"], after["spec"])) {
-    if (std::find(kReversible.begin(), kReversible.end(), name) == kReversible.end()) return "spec." + name;
+    if (!may_take_back_field(name).value_or(false)) return "spec." + name;
   }
   for (const std::string& name : differing(member(before["spec"], "config"), member(after["spec"], "config"))) {
     if (is_lasting_property(name)) return "property " + name;
@@ -85,6 +120,21 @@ std::string lasting_part(const Json& before, const Json& after) {
 }
 
 }  // namespace
+
+std::optional<bool> may_take_back_field(std::string_view name) {
+  if (std::ranges::find(kReversible, name) != kReversible.end()) return true;
+  if (any_word(kLastingFields, [&](std::string_view field) { return field == name; })) return false;
+  return std::nullopt;
+}
+
+std::optional<bool> may_take_back_property(std::string_view given) {
+  const std::string_view name = properties::newer_name(given);
+  const auto is_part = [&](std::string_view part) { return name.find(part) != std::string_view::npos; };
+  if (desired::is_live_property(name) || desired::is_reserved_property(name) || any_word(kLastingProperties, is_part))
+    return false;
+  const auto matches = [&](std::string_view one) { return one.ends_with('.') ? name.starts_with(one) : name == one; };
+  return any_word(kReversibleProperties, matches) ? std::optional(true) : std::nullopt;
+}
 
 std::string change_between(const Revision& before, const Revision& after) {
   constexpr size_t kNamedMax = 5;
@@ -163,7 +213,7 @@ Result<api::KafkaCluster> with_fields_of(const Revision& previous, const api::Ka
     if (spec[name].is_null()) spec.erase(name);
   }
   for (const std::string& name : differing(member(spec, "config"), config)) {
-    if (!desired::is_live_property(name) && !is_lasting_property(name)) continue;
+    if (!is_lasting_property(name)) continue;
     spec["config"][name] = member(config, name);
     if (spec["config"][name].is_null()) spec["config"].erase(name);
   }

@@ -1,12 +1,19 @@
 #pragma once
 
+#include <optional>
 #include <string>
+#include <string_view>
 
 #include "operator/api/kafka_cluster.h"
 #include "operator/plan/rollout/rollout_record.h"
 
 // Compares two revisions: what has changed, and whether that can be undone.
 namespace millrace::plan {
+
+// Whether a rollback may return a field of the specification, or a broker property, to its previous value. None: it is
+// not classified, which a test forbids for those of this release.
+std::optional<bool> may_take_back_field(std::string_view name);
+std::optional<bool> may_take_back_property(std::string_view name);
 
 // Such as "spec.resources.limits.memory (1Gi to 6Mi)". It has no values of properties or of the pod template, which
 // may be secret.
