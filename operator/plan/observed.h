@@ -171,6 +171,14 @@ struct Applied {
   friend bool operator==(const Applied&, const Applied&) = default;
 };
 
+// An object in the pod's namespace, or one of its keys, without which a pod does not start.
+struct PodDependency {
+  std::string kind;
+  std::string name;
+  std::string key;  // "": any
+  friend auto operator<=>(const PodDependency&, const PodDependency&) = default;
+};
+
 struct ClusterObserved {
   int64_t now_ms = 0;               // wall time
   std::vector<kube::Object> owned;  // objects of the kinds that desired/ creates
@@ -195,6 +203,7 @@ struct ClusterObserved {
   bool supports_tls = false;            // see cluster_security.h
   // The cluster's millrace.version. Read if needs_feature_level(); none: no answer.
   std::optional<int32_t> feature_level{};
+  std::set<PodDependency> missing_dependencies{};  // of those that only a rollback needs
 
   const ClaimFacts* find_claim(int32_t ordinal) const {
     for (const ClaimFacts& claim : claims) {

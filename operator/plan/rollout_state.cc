@@ -28,6 +28,23 @@ int64_t startup_timeout_minutes(Obstacle obstacle, bool is_local) {
   return 0;
 }
 
+// `field` is the name of the member that has `value`, or its list. The operator leaves a user's template untyped.
+void add_dependencies(std::string_view field, const kube::Json& value, std::set<PodDependency>& all) {
+  if (!value.is_structured()) return;
+  for (const auto& item : value.items())
+    add_dependencies(value.is_object() ? std::string_view(item.key()) : field, item.value(), all);
+  const bool is_secret = field.starts_with("secret") || field == "imagePullSecrets";
+  if (!value.is_object() || !(is_secret || field.starts_with("configMap"))) return;
+  const kube::Object source(value);
+  const std::string kind = is_secret ? "Secret" : "ConfigMap",
+                    name = source.text_at({"name"}) + source.text_at({"secretName"});
+  if (name.empty() || value.value("optional", kube::Json()) == true) return;
+  all.insert({kind, name, source.text_at({"key"})});
+  for (const kube::Json& item : value.value("items", kube::Json::array())) {
+    if (item.is_object()) all.insert({kind, name, kube::Object(item).text_at({"key"})});
+  }
+}
+
 }  // namespace
 
 void RolloutState::pass_canary() {
@@ -94,6 +111,23 @@ std::string startup_failure(const PodFacts& pod, int64_t since_ms, int64_t now_m
   if (minutes == 0 || since_ms < 0 || now_ms - since_ms < minutes * 60'000) return "";
   return "pod " + pod.name + " was not ready for " + std::to_string(minutes) + " minutes" +
          (pod.trouble.empty() ? "" : " (" + pod.trouble + ")");
+}
+
+std::set<PodDependency> dropped_dependencies(const kube::Json& previous, const kube::Json& wanted) {
+  std::set<PodDependency> dropped, kept;
+  add_dependencies("", previous, dropped);
+  add_dependencies("", wanted, kept);
+  for (const PodDependency& one : kept) dropped.erase(one);
+  return dropped;
+}
+
+std::string missing_dependency(const kube::Json& previous, const ClusterObserved& observed) {
+  for (const PodDependency& one : dropped_dependencies(previous, {})) {
+    if (!observed.missing_dependencies.contains(one)) continue;
+    return "the previous pod template needs " + (one.key.empty() ? "" : "key " + one.key + " of ") + one.kind + " " +
+           one.name + ", which no longer exists";
+  }
+  return "";
 }
 
 }  // namespace millrace::plan

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -63,5 +64,10 @@ bool has_crashed_since(const PodFacts& pod, int64_t since_ms);
 std::string crash_words(const PodFacts& pod);
 // The failure of a pod that has been unready since `since_ms`; "" if it still has time, which depends on its obstacle.
 std::string startup_failure(const PodFacts& pod, int64_t since_ms, int64_t now_ms, bool is_local);
+
+// What the pod template `previous` needs and `wanted` does not, so that the user may have deleted it.
+std::set<PodDependency> dropped_dependencies(const kube::Json& previous, const kube::Json& wanted);
+// Why no pod with this template would start; "" if it needs none of observed.missing_dependencies.
+std::string missing_dependency(const kube::Json& previous, const ClusterObserved& observed);
 
 }  // namespace millrace::plan

@@ -16,6 +16,7 @@
 #include "operator/kube/time.h"
 #include "operator/plan/cluster_data.h"
 #include "operator/plan/cluster_plan.h"
+#include "operator/plan/rollout/cluster_rollout.h"
 
 namespace millrace::controller {
 
@@ -358,6 +359,19 @@ Result<LentKafka> client_of(KafkaClients& clients, const api::KafkaCluster& clus
   return clients.of({"KafkaCluster", cluster.name_space, cluster.name}, bootstrap);
 }
 
+Status find_missing_dependencies(kube::Client& kube, const std::string& name_space,
+                                 const std::set<plan::PodDependency>& all, plan::ClusterObserved& observed) {
+  for (const plan::PodDependency& one : all) {
+    const Result<kube::Object> object = kube.get({one.kind, name_space, one.name});
+    if (!object && object.error().code == Errc::permission_denied) continue;
+    if (!object && object.error().code != Errc::not_found) return object.error();
+    if (!object || !(one.key.empty() || object->has({"data", one.key}) || object->has({"binaryData", one.key}))) {
+      observed.missing_dependencies.insert(one);
+    }
+  }
+  return ok();
+}
+
 Result<plan::ClusterObserved> observe_objects(kube::Client& kube, const api::KafkaCluster& cluster) {
   plan::ClusterObserved result;
   const auto add_all = [&](std::string_view kind, Errc also_missing) -> Status {
@@ -380,6 +394,7 @@ Result<plan::ClusterObserved> observe_objects(kube::Client& kube, const api::Kaf
     if (routes.find(kind) != std::string::npos) TRY(add_all(kind, Errc::permission_denied));
   }
   TRY_ASSIGN(result.pods, observe_pods(kube, cluster.name_space, cluster.name));
+  TRY(find_missing_dependencies(kube, cluster.name_space, plan::rollback_dependencies(cluster, result), result));
   Claims claims(kube, cluster);
   TRY(look_at_claims(claims, cluster, result));
   explain_growth(kube, cluster.name_space, result.claims);

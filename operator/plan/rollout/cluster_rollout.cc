@@ -180,14 +180,14 @@ std::string failure_of(const RolloutRecord& record, const Revision& revision, co
 }
 
 std::string why_paused(const RolloutRecord& record, const Revision& revision, const api::KafkaCluster& now,
-                       const desired::Defaults& defaults) {
+                       const ClusterObserved& observed, const desired::Defaults& defaults) {
   if (now.rollout.on_failure == "Pause" && !follows_operator_back(record, revision, defaults)) {
     return std::string(kPauseIsAsked);
   }
   if (now.storage.type == api::StorageType::ephemeral && now.replicas == 1 && record.has_served) {
     return "a restart would empty the ephemeral disk of the only broker";
   }
-  return why_no_rollback(record, revision);
+  return why_no_rollback(record, revision, observed);
 }
 
 void advance(const Revision& revision, const api::KafkaCluster& now, const ClusterObserved& observed,
@@ -198,7 +198,7 @@ void advance(const Revision& revision, const api::KafkaCluster& now, const Clust
       record.has_failed() ? record.failure : failure_of(record, revision, now, observed, defaults);
   if (!failure.empty()) {
     record.change = record.previous ? change_between(*record.previous, revision) : "the pod template";
-    record.fail(failure, why_paused(record, revision, now, defaults));
+    record.fail(failure, why_paused(record, revision, now, observed, defaults));
     return;
   }
   note_progress(now, observed, record);
@@ -208,8 +208,9 @@ void advance(const Revision& revision, const api::KafkaCluster& now, const Clust
 
 // `previous` for the present number of brokers and source of the data, with the image of `imaged`.
 std::optional<Revision> made_again(const Revision& previous, const Revision& imaged, const api::KafkaCluster& now,
-                                   desired::Defaults defaults, const std::string& id, const desired::Present& present) {
-  const Result<api::KafkaCluster> then = with_fields_of(previous, now, imaged.image() != previous.image());
+                                   const ClusterObserved& observed, desired::Defaults defaults, const std::string& id,
+                                   const desired::Present& present) {
+  const Result<api::KafkaCluster> then = with_fields_of(previous, now, observed, imaged.image() != previous.image());
   if (!then) return std::nullopt;
   if (imaged.made.has({"knowsData"})) defaults.image = imaged.image();  // that of the operator that made it
   const std::vector<kube::Object> objects = desired::objects_of(*then, defaults, id, present);
@@ -224,10 +225,10 @@ bool would_spread(const RolloutRecord& record, const Revision& before, const Rev
 }
 
 // Rolls the change back for a recovery, except for the parts that cannot be undone.
-void roll_back_for_recovery(const Revision& changed, RolloutRecord& record) {
+void roll_back_for_recovery(const Revision& changed, const ClusterObserved& observed, RolloutRecord& record) {
   record.change = change_between(*record.previous, changed);
   if (!record.has_failed()) return record.postpone();
-  const std::string why = why_no_rollback(record, changed);
+  const std::string why = why_no_rollback(record, changed, observed);
   record.fail(record.failure +
                   (why.empty() ? "" : ". A recovery has given a part of the change to all brokers, because " + why),
               "");
@@ -276,12 +277,12 @@ std::vector<kube::Object> next_objects(const api::KafkaCluster& now, const Clust
   const bool is_same_try = record && !differ_in(*before, *next, {"spec", "restart", "brokerTls"});
   std::optional<Revision> kept;
   if (is_renewed && (is_same_try || differ_in(*before, *next, {"log", "restore"}))) {
-    kept = made_again(*record->previous, *record->previous, now, defaults, id, present);
+    kept = made_again(*record->previous, *record->previous, now, observed, defaults, id, present);
   } else if (record && would_spread(*record, *before, *next)) {
     const Revision& imaged = why_image_stays(*record, *before).empty() ? *record->previous : *before;
-    kept = made_again(*record->previous, imaged, now, defaults, id, present);
+    kept = made_again(*record->previous, imaged, now, observed, defaults, id, present);
     if (kept && kept->hash() == next->hash()) kept.reset();  // no part can be undone
-    if (kept) roll_back_for_recovery(*before, *record);
+    if (kept) roll_back_for_recovery(*before, observed, *record);
   }
   if (kept && !is_same_try) {  // The new specification may still contain the failed change.
     if (kept->hash() == next->hash()) kept.reset();
@@ -296,6 +297,16 @@ std::vector<kube::Object> next_objects(const api::KafkaCluster& now, const Clust
   if (!record) return objects;
   const bool was_rolled_back = record->is_rolled_back();
   if (was_rolled_back && !kept && is_withdrawn(*record, now, observed, defaults, id, present)) return objects;
+  if (record->phase == RolloutPhase::rolled_back && !kept) {
+    // No pod can start with the previous template any more, so new pods get the change again.
+    if (std::string why = missing_dependency(record->previous->user_template(), observed); !why.empty()) {
+      resumed = annotated(*present.config_map, desired::kMadeAs, "");
+      present.config_map = &resumed;
+      objects = desired::objects_of(now, defaults, id, present);
+      record->revision = desired::template_hash_of(objects.back());
+      record->fail(record->failure, std::move(why));
+    }
+  }
   if (!was_rolled_back) advance(*next, now, observed, defaults, *record);
   if (record->is_rolled_back() && (kept || !was_rolled_back)) {
     // The previous revision now counts as made from this specification, so it stays until that changes.
@@ -334,6 +345,16 @@ std::vector<kube::Object> objects_with_rollout(const api::KafkaCluster& now, con
   return objects;
 }
 
+std::set<PodDependency> rollback_dependencies(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
+  const kube::Object* const map = memory_in(observed, cluster);
+  const std::optional<RolloutRecord> record = RolloutRecord::of(map);
+  Json earlier = Json::array();
+  for (const auto& one : {Revision::of(map), record ? record->previous : std::nullopt}) {
+    if (one) earlier.push_back(one->user_template());
+  }
+  return dropped_dependencies(earlier, cluster.object.json().value("/spec/template"_json_pointer, Json()));
+}
+
 bool needs_feature_level(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
   const kube::Object* const map = memory_in(observed, cluster);
   if (map == nullptr || !observed.kafka.is_certain()) return false;
@@ -355,7 +376,9 @@ Rollout::Rollout(const api::KafkaCluster& now, const std::vector<kube::Object>& 
   if (!record_ || !record_->is_paused()) return;
   seen_as_ = observed;
   // If nothing has worked before, a broker that is down loses nothing by the change.
-  for (PodFacts& pod : seen_as_->pods) pod.waits_for_window = pod.is_ready || record_->previous;
+  const bool has_way_back =
+      record_->previous && missing_dependency(record_->previous->user_template(), observed).empty();
+  for (PodFacts& pod : seen_as_->pods) pod.waits_for_window = pod.is_ready || has_way_back;
   // A restart for a volume would give the broker the change too.
   for (ClaimFacts& claim : seen_as_->claims) {
     const PodFacts* const pod = seen_as_->find_pod(claim.ordinal);

@@ -15,6 +15,8 @@ namespace millrace::plan {
 std::vector<kube::Object> objects_with_rollout(const api::KafkaCluster& now, const ClusterObserved& observed,
                                                const desired::Defaults& defaults, const desired::Present& present);
 
+// The candidates for ClusterObserved::missing_dependencies.
+std::set<PodDependency> rollback_dependencies(const api::KafkaCluster& cluster, const ClusterObserved& observed);
 // Whether ClusterObserved::feature_level should be read: a rollout may begin, or the last one has changed the image.
 bool needs_feature_level(const api::KafkaCluster& cluster, const ClusterObserved& observed);
 

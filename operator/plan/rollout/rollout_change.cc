@@ -183,12 +183,13 @@ bool affects_scheduling(const Revision& before, const Revision& after) {
   return demands(before) != demands(after);
 }
 
-std::string why_no_rollback(const RolloutRecord& record, const Revision& failed) {
+std::string why_no_rollback(const RolloutRecord& record, const Revision& failed, const ClusterObserved& observed) {
   if (!record.previous) return "no earlier configuration is known to work";
   if (const std::string part = lasting_part(record.previous->from(), failed.from()); !part.empty()) {
     return "the operator never undoes a change of " + part;
   }
-  return why_image_stays(record, failed);
+  const std::string missing = missing_dependency(record.previous->user_template(), observed);
+  return missing.empty() ? why_image_stays(record, failed) : missing;
 }
 
 std::string why_image_stays(const RolloutRecord& record, const Revision& failed) {
@@ -202,12 +203,14 @@ std::string why_image_stays(const RolloutRecord& record, const Revision& failed)
          " is only known to read level " + std::to_string(record.previous_level);
 }
 
-Result<api::KafkaCluster> with_fields_of(const Revision& previous, const api::KafkaCluster& now, bool keeps_image) {
+Result<api::KafkaCluster> with_fields_of(const Revision& previous, const api::KafkaCluster& now,
+                                         const ClusterObserved& observed, bool keeps_image) {
   Json object = now.object.json();
   Json& spec = object["spec"];
   const Json config = member(spec, "config");
   for (const std::string_view field : kReversible) {
     if (keeps_image && (field == "image" || field == "version")) continue;
+    if (field == "template" && !missing_dependency(previous.user_template(), observed).empty()) continue;
     const std::string name(field);
     spec[name] = member(previous.from()["spec"], name);
     if (spec[name].is_null()) spec.erase(name);

@@ -26,11 +26,13 @@ bool is_same_but_for_restart(const Revision& before, const Revision& after);
 bool affects_scheduling(const Revision& before, const Revision& after);
 
 // Why the brokers must not return from `failed` to record.previous; "" if they may.
-std::string why_no_rollback(const RolloutRecord& record, const Revision& failed);
+std::string why_no_rollback(const RolloutRecord& record, const Revision& failed, const ClusterObserved& observed);
 // The same, only for the image.
 std::string why_image_stays(const RolloutRecord& record, const Revision& failed);
 
 // `now` with the fields that a rollback takes back as they were in `previous`. An error if they are no longer valid.
-Result<api::KafkaCluster> with_fields_of(const Revision& previous, const api::KafkaCluster& now, bool keeps_image);
+// spec.template stays if the previous one needs an object that is gone.
+Result<api::KafkaCluster> with_fields_of(const Revision& previous, const api::KafkaCluster& now,
+                                         const ClusterObserved& observed, bool keeps_image);
 
 }  // namespace millrace::plan

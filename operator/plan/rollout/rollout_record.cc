@@ -83,6 +83,8 @@ std::string Revision::image() const {
 
 const Json& Revision::from() const { return made.json()["from"]; }
 
+Json Revision::user_template() const { return made.json().value("/from/spec/template"_json_pointer, Json()); }
+
 std::optional<RolloutRecord> RolloutRecord::of(const kube::Object* config_map) {
   if (config_map == nullptr) return std::nullopt;
   std::optional<RolloutRecord> record =

@@ -22,6 +22,7 @@ struct Revision {
   std::string hash() const;
   std::string image() const;
   const kube::Json& from() const;
+  kube::Json user_template() const;  // spec.template; null if it has none
 };
 
 // Kubernetes keeps only the last crash of a pod, and its restart count includes restarts of the node.
