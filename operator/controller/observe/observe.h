@@ -23,6 +23,10 @@ Result<plan::ClusterObserved> observe_objects(kube::Client& kube, const api::Kaf
 // Adds the facts that the brokers have. Problems with the Kafka cluster are facts, not errors.
 void observe_brokers(KafkaClients& clients, const api::KafkaCluster& cluster, plan::ClusterObserved& observed);
 
+// Adds those of `all` that do not exist to observed.missing_dependencies. What the operator may not read exists.
+Status find_missing_dependencies(kube::Client& kube, const std::string& name_space,
+                                 const std::set<plan::PodDependency>& all, plan::ClusterObserved& observed);
+
 // Reads the facts that only Events have: why the StatefulSet lacks pods, and why a pod has no volume.
 void explain_by_events(kube::Client& kube, Claims& claims, const api::KafkaCluster& cluster,
                        plan::ClusterObserved& observed);
