@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "operator/api/schema.h"
+#include "operator/api/yaml_json.h"
 #include "operator/desired/live_properties.h"
 #include "operator/desired/metadata.h"
 #include "operator/desired/names.h"
@@ -61,8 +62,8 @@ Json updated(Json before) {
 
 }  // namespace
 
-bool keep_what_was_made(const api::KafkaCluster& cluster, const std::string& cluster_id, const kube::Object* present,
-                        bool by_us, Json& set, Json& config_map) {
+kube::Object keep_what_was_made(const api::KafkaCluster& cluster, const std::string& cluster_id,
+                                const kube::Object* present, bool by_us, const Json& set, Json& config_map) {
   Json from{{"spec", relevant(cluster.object)},
             {"clusterId", cluster_id},
             {"voters", quorum_voters(cluster)},
@@ -79,10 +80,40 @@ bool keep_what_was_made(const api::KafkaCluster& cluster, const std::string& clu
   const bool is_whole =
       before.is_object() && before.contains(kFrom) && before.contains(kTemplate) && before.contains(kFile);
   if (is_whole && updated(before[kFrom]) == from) made = before;
-  set["spec"]["template"] = made[kTemplate];
-  config_map["data"][kFile] = made[kFile];
   config_map["metadata"]["annotations"][std::string(kMadeAs)] = made.dump();
-  return made.contains(kKnowsData);
+  return kube::Object(std::move(made));
+}
+
+Json pod_template_of(const kube::Object& made, const api::KafkaCluster& cluster, const Defaults& defaults) {
+  Json pod = made.json()[kTemplate];
+  if (!made.has({kTemplate, "spec", "volumes"})) return pod;
+  const std::string prefix = config_prefix(made.text_at({kTemplate, "metadata", "annotations", kTemplateHash}));
+  const Json all{{"name", config_map_name(cluster.name)}};
+  for (Json& volume : pod["spec"]["volumes"]) {
+    if (volume != Json{{"name", kConfigVolume}, {"configMap", all}}) continue;
+    pod["metadata"]["annotations"][std::string(kConfigPrefix)] = prefix;
+    if (defaults.is_local) break;  // The local backend follows the annotation.
+    // The files of a later source replace those of an earlier one. Without these keys, the pod sees the shared files.
+    Json own = all;
+    own["optional"] = true;
+    for (const std::string_view file : {kConfigFile, kOptionalFile}) {
+      own["items"].push_back({{"key", prefix + std::string(file)}, {"path", file}});
+    }
+    volume.erase("configMap");
+    for (const Json& source : {all, own}) volume["projected"]["sources"].push_back(Json{{"configMap", source}});
+  }
+  return pod;
+}
+
+void set_config_files(const kube::Object& made, const std::string& prefix, const api::KafkaCluster& cluster,
+                      const Defaults& defaults, const Present& present, Json& data) {
+  std::string file = made.text_at({kFile}), optional;
+  // Brokers of another image may not know these properties. Unknown ones in the main file prevent their start.
+  (defaults.is_local || made.has({kKnowsData}) ? file : optional) += data_yaml(cluster, present);
+  if (const api::Config newer = optional_restore_properties(cluster); !newer.empty()) optional += api::to_yaml(newer);
+  data[prefix + kFile] = file;
+  data[prefix + std::string(kOptionalFile)] = optional;
+  if (prefix.empty() && optional.empty()) data.erase(std::string(kOptionalFile));
 }
 
 std::string made_broker_tls(const kube::Object& config_map) {

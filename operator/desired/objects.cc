@@ -1,12 +1,10 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "operator/api/yaml_json.h"
 #include "operator/desired/desired.h"
 #include "operator/desired/external.h"
 #include "operator/desired/made.h"
 #include "operator/desired/names.h"
-#include "operator/desired/recovery.h"
 #include "operator/desired/routes.h"
 #include "operator/desired/schema_registry.h"
 
@@ -19,17 +17,12 @@ std::vector<kube::Object> objects_of(const api::KafkaCluster& cluster, const Def
   const std::string image = set["spec"]["template"]["spec"]["containers"][0].value("image", "");
   // Pods that have never run may need what this release changes.
   const kube::Object* const before = present.has_served ? present.config_map : nullptr;
-  const bool know_data = keep_what_was_made(cluster, cluster_id, before, image == defaults.image, set, map);
-  // Brokers of another image may not know these properties. Unknown ones in the main file prevent their start.
-  std::string optional;
-  if (defaults.is_local || know_data) {
-    kube::Json& file = map["data"][std::string(kConfigFile)];
-    file = file.get<std::string>() + data_yaml(cluster, present);
-  } else {
-    optional = data_yaml(cluster, present);
+  const kube::Object made = keep_what_was_made(cluster, cluster_id, before, image == defaults.image, set, map);
+  set["spec"]["template"] = pod_template_of(made, cluster, defaults);
+  const std::string hash = made.text_at({"template", "metadata", "annotations", kTemplateHash});
+  for (const std::string& prefix : {std::string(), config_prefix(hash)}) {
+    set_config_files(made, prefix, cluster, defaults, present, map["data"]);
   }
-  if (const api::Config newer = optional_restore_properties(cluster); !newer.empty()) optional += api::to_yaml(newer);
-  if (!optional.empty()) map["data"][std::string(kOptionalFile)] = optional;
   // A copy in case somebody deletes the ConfigMap. An annotation of the pod template would restart the brokers.
   if (!present.has_log.empty()) set["metadata"]["annotations"][std::string(kHasLog)] = present.has_log;
   if (const std::string version = cluster.object.annotation(kDefaults); !version.empty()) {

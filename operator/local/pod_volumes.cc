@@ -45,6 +45,8 @@ Result<std::vector<Mount>> Pods::make_volumes(const kube::Object& pod) {
   const std::string home = pod_directory(pod.key());
   // A worker does not start unless the directory that it allows connectors to read exists.
   if (is_worker(pod)) TRY(options_.fs->create_directories(home + "/mnt/secrets"));
+  // The key PREFIXNAME of a ConfigMap replaces its key NAME. On Kubernetes, a projected volume does that.
+  const std::string prefix = pod.annotation("millrace.dev/config-prefix");
   std::vector<Mount> result;
   for (const Volume& volume : volumes) {
     std::string directory = io::join_path(io::join_path(home, "volumes"), volume.name);
@@ -63,7 +65,10 @@ Result<std::vector<Mount>> Pods::make_volumes(const kube::Object& pod) {
         for (const auto& [name, text] : map.json()["data"].items()) {
           if (!text.is_string() || name.find('/') != std::string::npos) continue;
           TRY_ASSIGN(const std::string local, localized(text.get<std::string>(), pod));
-          TRY(io::write_file_atomically(*options_.fs, io::join_path(directory, name), local));
+          const bool is_own = name.starts_with(prefix);
+          if (!is_own && map.has({"data", prefix + name})) continue;
+          const std::string file = is_own ? name.substr(prefix.size()) : name;
+          TRY(io::write_file_atomically(*options_.fs, io::join_path(directory, file), local));
         }
       }
     }

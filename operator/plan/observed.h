@@ -69,6 +69,7 @@ struct PodFacts {
   Obstacle obstacle = Obstacle::none;
   int64_t since_ms = -1;  // since when the pod is ready, or not ready with its present process; -1: unknown
   bool has_schema_registry = false;
+  bool reads_shared_config = false;  // it lacks annotation kConfigPrefix, as the pods of earlier releases do
 
   // Whether the pod is to be restarted now with the pod template that has this hash.
   bool is_outdated(std::string_view wanted_hash) const { return template_hash != wanted_hash && !waits_for_window; }

@@ -9,6 +9,7 @@
 #include "operator/controller/observe/claims.h"
 #include "operator/controller/observe/observe.h"
 #include "operator/desired/keys.h"
+#include "operator/desired/made.h"
 #include "operator/desired/names.h"
 #include "operator/desired/routes.h"
 #include "operator/desired/schema_registry.h"
@@ -311,6 +312,7 @@ plan::PodFacts facts_of_pod(const kube::Object& pod) {
   const std::string index = pod.label(desired::kPodIndexLabel);
   facts.ordinal = static_cast<int32_t>(number_of(index.empty() ? pod.name().substr(pod.name().rfind('-') + 1) : index));
   facts.has_schema_registry = desired::has_schema_registry(pod);
+  facts.reads_shared_config = pod.annotation(desired::kConfigPrefix).empty();
   facts.trouble = trouble_of(pod);
   add_health(pod, facts);
   const Json containers = pod.json().value("/status/containerStatuses"_json_pointer, Json::array());

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "operator/desired/made.h"
 #include "operator/desired/names.h"
 #include "operator/plan/bucket/cluster_restore.h"
 #include "operator/plan/cluster/cluster_restart.h"
@@ -323,13 +324,48 @@ std::vector<kube::Object> next_objects(const api::KafkaCluster& now, const Clust
   return objects;
 }
 
+// Adds the configuration files of other revisions than the present one, for as long as pods can read them.
+void keep_config_files(const api::KafkaCluster& now, const ClusterObserved& observed, const desired::Defaults& defaults,
+                       const desired::Present& present, const std::optional<Revision>& previous,
+                       std::vector<kube::Object>& objects) {
+  const kube::Object& set = objects.back();
+  const std::string wanted = desired::template_hash_of(set);
+  std::map<std::string, std::string> hashes;  // by prefix
+  if (present.set != nullptr) {
+    const std::string hash = desired::template_hash_of(*present.set);
+    hashes[desired::config_prefix(hash)] = hash;
+  }
+  for (const PodFacts& pod : observed.pods) {
+    std::string& hash = hashes[pod.reads_shared_config ? "" : desired::config_prefix(pod.template_hash)];
+    if (hash != wanted) hash = pod.template_hash;
+  }
+  if (!set.has({"spec", "template", "metadata", "annotations", desired::kConfigPrefix})) hashes.erase("");
+  std::erase_if(hashes, [&](const auto& one) { return one.second == wanted; });
+  if (hashes.empty()) return;
+  Json map = config_map_in(objects, now)->json();
+  for (const auto& [prefix, hash] : hashes) {
+    if (previous && previous->hash() == hash) {
+      desired::set_config_files(previous->made, prefix, now, defaults, present, map["data"]);
+      continue;
+    }
+    for (const std::string_view file : {desired::kConfigFile, desired::kOptionalFile}) {
+      const std::string key = prefix + std::string(file);
+      if (present.config_map != nullptr && present.config_map->has({"data", key}))
+        map["data"][key] = present.config_map->text_at({"data", key});
+    }
+  }
+  *config_map_in(objects, now) = kube::Object(std::move(map));
+}
+
 }  // namespace
 
 std::vector<kube::Object> objects_with_rollout(const api::KafkaCluster& now, const ClusterObserved& observed,
                                                const desired::Defaults& defaults, const desired::Present& present) {
   desired::Present remembered = present;
   remembered.config_map = memory_in(observed, now);
-  std::vector<kube::Object> objects = next_objects(now, observed, defaults, std::move(remembered));
+  std::vector<kube::Object> objects = next_objects(now, observed, defaults, remembered);
+  const std::optional<RolloutRecord> record = RolloutRecord::of(config_map_in(objects, now));
+  keep_config_files(now, observed, defaults, present, record ? record->previous : std::nullopt, objects);
   // The StatefulSet of an earlier release gets its copy with the first rollout. A copy is never left outdated.
   const kube::Object& map = *config_map_in(objects, now);
   const auto has = [](const kube::Object* object, std::string_view name) {
