@@ -324,6 +324,58 @@ std::vector<kube::Object> next_objects(const api::KafkaCluster& now, const Clust
   return objects;
 }
 
+// Whether the StatefulSet is about to create the pods of new brokers while the change is not known to work.
+bool adds_brokers(const RolloutRecord& record, const api::KafkaCluster& now, const ClusterObserved& observed,
+                  const desired::Present& present) {
+  if (!record.previous || !(record.is_under_way() || record.is_paused()) || present.set == nullptr) return false;
+  // Brokers that waited for room return when the others have the change. A refused pod may need the change.
+  const bool has_waited = present.config_map != nullptr && !present.config_map->annotation(desired::kHeldAt).empty();
+  if ((has_waited && !record.is_paused()) || !observed.why_no_pod.empty()) return false;
+  const bool has_grown = present.set->number_at({"spec", "replicas"}) >= now.replicas;
+  if (has_grown && desired::template_hash_of(*present.set) == record.revision) return false;
+  for (int32_t id = record.first_new; id < now.replicas; ++id) {
+    if (record.is_new(id) && observed.find_pod(id) == nullptr) return true;
+  }
+  return false;
+}
+
+// A StatefulSet has one template. Until the new pods exist, that is the previous one, as far as a rollback is safe.
+void give_new_brokers_previous(const RolloutRecord& record, const api::KafkaCluster& now,
+                               const ClusterObserved& observed, const desired::Defaults& defaults,
+                               const desired::Present& present, std::vector<kube::Object>& objects) {
+  kube::Object& map = *config_map_in(objects, now);
+  const Revision changed = *Revision::of(&map);
+  if (is_same_but_for_restart(*record.previous, changed)) return;
+  const Revision& imaged = why_image_stays(record, changed).empty() ? *record.previous : changed;
+  const std::optional<Revision> safe =
+      why_no_rollback(record, changed, observed).empty()
+          ? record.previous
+          : made_again(*record.previous, imaged, now, observed, defaults, cluster_id_of(now, observed), present);
+  if (!safe) return;
+  Json files = map.json(), set = objects.back().json();
+  desired::set_config_files(safe->made, desired::config_prefix(safe->hash()), now, defaults, present, files["data"]);
+  set["spec"]["template"] = desired::pod_template_of(safe->made, now, defaults);
+  map = kube::Object(std::move(files));
+  objects.back() = kube::Object(std::move(set));
+}
+
+// Whether the pod must not get the change now, although its template is outdated.
+bool is_held_back(const PodFacts& pod, const RolloutRecord& record, const ClusterObserved& observed) {
+  if (record.is_paused()) {
+    // If no other revision can start, a broker that is down loses nothing by the change.
+    return pod.is_ready || (record.previous && missing_dependency(record.previous->user_template(), observed).empty());
+  }
+  if (!record.is_under_way() || !record.previous || pod.template_hash == record.revision) return false;
+  if (pod.is_ready) return record.is_new(pod.ordinal);
+  // The change may be the repair of a broker that was down before it, or that fails without it.
+  if (pod.since_ms / 1000 < record.started_ms / 1000 || has_crashed_since(pod, record.started_ms)) return false;
+  if (record.is_new(pod.ordinal))
+    return startup_failure(pod, pod.since_ms, observed.now_ms, /*is_local=*/false).empty();
+  // It may only lack the quorum that the updated brokers have left.
+  const auto is_down = [&](const PodFacts& other) { return other.template_hash == record.revision && !other.is_ready; };
+  return record.healthy.contains(pod.ordinal) && pod.obstacle == Obstacle::not_ready && any_pod(observed, is_down);
+}
+
 // Adds the configuration files of other revisions than the present one, for as long as pods can read them.
 void keep_config_files(const api::KafkaCluster& now, const ClusterObserved& observed, const desired::Defaults& defaults,
                        const desired::Present& present, const std::optional<Revision>& previous,
@@ -366,6 +418,8 @@ std::vector<kube::Object> objects_with_rollout(const api::KafkaCluster& now, con
   std::vector<kube::Object> objects = next_objects(now, observed, defaults, remembered);
   const std::optional<RolloutRecord> record = RolloutRecord::of(config_map_in(objects, now));
   keep_config_files(now, observed, defaults, present, record ? record->previous : std::nullopt, objects);
+  if (record && adds_brokers(*record, now, observed, present))
+    give_new_brokers_previous(*record, now, observed, defaults, remembered, objects);
   // The StatefulSet of an earlier release gets its copy with the first rollout. A copy is never left outdated.
   const kube::Object& map = *config_map_in(objects, now);
   const auto has = [](const kube::Object* object, std::string_view name) {
@@ -409,12 +463,14 @@ Rollout::Rollout(const api::KafkaCluster& now, const std::vector<kube::Object>& 
       observed_(observed),
       stored_(RolloutRecord::of(memory_in(observed, now))),
       record_(RolloutRecord::of(config_map_in(wanted, now))) {
-  if (!record_ || !record_->is_paused()) return;
+  if (!record_ || !(record_->is_under_way() || record_->is_paused())) return;
+  adds_brokers_ = desired::template_hash_of(stateful_set_of(wanted)) != record_->revision;
+  is_plain_restart_ =
+      record_->previous && is_same_but_for_restart(*record_->previous, *Revision::of(config_map_in(wanted, now)));
+  const auto waits = [&](const PodFacts& pod) { return adds_brokers_ || is_held_back(pod, *record_, observed); };
+  if (!any_pod(observed, waits)) return;
   seen_as_ = observed;
-  // If nothing has worked before, a broker that is down loses nothing by the change.
-  const bool has_way_back =
-      record_->previous && missing_dependency(record_->previous->user_template(), observed).empty();
-  for (PodFacts& pod : seen_as_->pods) pod.waits_for_window = pod.is_ready || has_way_back;
+  for (PodFacts& pod : seen_as_->pods) pod.waits_for_window = waits(pod);
   // A restart for a volume would give the broker the change too.
   for (ClaimFacts& claim : seen_as_->claims) {
     const PodFacts* const pod = seen_as_->find_pod(claim.ordinal);
@@ -446,7 +502,27 @@ std::optional<Block> Rollout::wait() const {
                    crash_words(pod) + "; the next restart waits until it has served for " + time};
     }
   }
-  return std::nullopt;
+  return record_->phase == RolloutPhase::updating && !is_plain_restart_ ? wait_for_load() : std::nullopt;
+}
+
+// While a broker is away, the others lead its partitions, and then they refill its replicas. A crash from that load
+// can come late, and Kubernetes needs time to report it.
+std::optional<Block> Rollout::wait_for_load() const {
+  constexpr int64_t kSecondsMax = 30;
+  const int64_t seconds = std::min<int64_t>(now_.rollout.canary_seconds, kSecondsMax);
+  const PodFacts* last = nullptr;
+  int32_t updated = 0;
+  for (const PodFacts& pod : observed_.pods) {
+    if (!is_ready_with(pod, record_->revision)) continue;
+    ++updated;
+    if (last == nullptr || pod.since_ms > last->since_ms) last = &pod;
+  }
+  // RestartGroup must not let more brokers go during the first stop whose load the canary carries.
+  const bool is_first_load = updated == 1 && ready_count(observed_.pods) < now_.replicas;
+  if (last == nullptr || (!is_first_load && observed_.now_ms - last->since_ms >= 1000 * seconds)) return std::nullopt;
+  return Block{"Canary", "KafkaCluster " + now_.name,
+               "the next restart waits until all updated brokers have stayed up for " + std::to_string(seconds) +
+                   " s after the last one"};
 }
 
 void Rollout::tell(Plan& plan) const {

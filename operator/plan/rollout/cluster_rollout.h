@@ -8,6 +8,11 @@
 #include "operator/plan/rollout/rollout_record.h"
 
 // Tries a new pod template on one broker first, watches the result, and takes back what has failed (spec.rollout).
+// Invariants, besides those of RolloutState:
+// - Unless canarySeconds is 0, no ready broker stops for a change before the updated ones have outlasted the last stop.
+// - New brokers start with a revision that has worked, as far as a rollback to it would be safe.
+// - A rollback takes back only what rollout_change.h allows, and never returns to pods that cannot start.
+// - A pod reads the configuration files of its own revision.
 namespace millrace::plan {
 
 // desired::objects_of(), with the next state of the rollout on the ConfigMap and the StatefulSet. After a failure that
@@ -28,7 +33,9 @@ class Rollout {
 
   bool has_failed() const { return record_ && record_->has_failed(); }
   bool is_paused() const { return record_ && record_->is_paused(); }
-  // The observed state in which pods that keep their template after a failure are marked, so that other work goes on.
+  // Whether the StatefulSet has the pod template of the specification.
+  bool follows_spec() const { return !adds_brokers_ && !(record_ && record_->is_rolled_back()); }
+  // The observed state in which pods that keep their template for now are marked, so that other work goes on.
   const ClusterObserved& seen_as() const { return seen_as_ ? *seen_as_ : observed_; }
   // What the restart of the next ready broker waits for.
   std::optional<Block> wait() const;
@@ -37,11 +44,15 @@ class Rollout {
   void tell(Plan& plan) const;
 
  private:
+  std::optional<Block> wait_for_load() const;
+
   const api::KafkaCluster& now_;
   const ClusterObserved& observed_;
   std::optional<RolloutRecord> stored_;
   std::optional<RolloutRecord> record_;
-  std::optional<ClusterObserved> seen_as_;  // none: the rollout is not paused
+  std::optional<ClusterObserved> seen_as_;  // none: no pod is marked
+  bool adds_brokers_ = false;  // the StatefulSet has the previous template until the pods of new brokers exist
+  bool is_plain_restart_ = false;
 };
 
 }  // namespace millrace::plan
