@@ -423,7 +423,7 @@ Plan plan_cluster(const api::KafkaCluster& given, const ClusterObserved& observe
   if (!defaults.is_local) warn_of_unfitness(cluster, observed, plan);
   if (plan.warning) plan.conditions.push_back(*plan.warning);
   // After a rollback the pods differ because of the failed change, and a restart would try that change again.
-  if (!rollout.has_failed() || rollout.is_paused()) offer_update(now, hash, observed, defaults, plan);
+  if (rollout.follows_spec()) offer_update(now, hash, observed, defaults, plan);
   if (!is_ready || is_outdated(seen, hash)) plan.check_again = kCheckSoon;
   return plan;
 }
