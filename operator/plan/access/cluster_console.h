@@ -24,7 +24,11 @@ struct ConsoleObserved {
 // Also true for an object with the console's labels that has lost its owner, as in a restore of the namespace.
 bool is_of_console(const api::KafkaCluster& cluster, const kube::Object& object);
 
-// The steps, and the condition that holds after them. Once a removed console is gone, there is no condition.
+// The candidates for `objects.missing_dependencies`.
+std::set<PodDependency> console_rollback_dependencies(const api::KafkaCluster& cluster, const ClusterObserved& objects);
+
+// The steps, and the condition that holds after them. A change whose pod crashes or does not start is rolled back.
+// Once a removed console is gone, there is no condition.
 Plan plan_console(const api::KafkaCluster& cluster, const ConsoleObserved& observed, const desired::Defaults& defaults);
 // The condition after an error of the observation or of a step.
 Condition console_failure(const Error& error);
