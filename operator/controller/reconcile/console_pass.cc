@@ -76,6 +76,9 @@ Result<plan::ConsoleObserved> observe_console(const ConsolePass& pass, const api
   TRY_ASSIGN(const std::vector<kube::Object> pods,
              pass.kube.list("Pod", cluster.name_space, desired::console_selector(cluster)));
   for (const kube::Object& pod : pods) observed.objects.pods.push_back(facts_of_pod(pod));
+  observed.objects.now_ms = sources.now_ms;
+  TRY(find_missing_dependencies(pass.kube, cluster.name_space,
+                                plan::console_rollback_dependencies(cluster, observed.objects), observed.objects));
   return observed;
 }
 
