@@ -54,7 +54,12 @@ Json footprint(const api::KafkaCluster& cluster) {
     Json free = object.json();
     free["metadata"].erase("ownerReferences");
     EXPECT_TRUE(store->create(kube::Object(free)).has_value());
-    if (object.kind() == "ConfigMap") result["files"] = object.json()["data"];
+    if (object.kind() != "ConfigMap") continue;
+    const std::string hash = kube::Object::parse(object.annotation(desired::kMadeAs))
+                                 ->text_at({"template", "metadata", "annotations", desired::kTemplateHash});
+    for (const auto& [name, text] : object.json()["data"].items()) {
+      result["files"][name.starts_with(hash) ? name.substr(hash.size()) : name] = text;
+    }
   }
   EXPECT_TRUE(local::StatefulSets(*store).reconcile().has_value());
   const std::vector<kube::Object> pods = *store->list("Pod", "", {});
@@ -66,6 +71,7 @@ Json footprint(const api::KafkaCluster& cluster) {
     Json metadata = words(pod.json()["metadata"], {"labels", "annotations"});
     metadata["labels"].erase("controller-revision-hash");
     metadata["annotations"].erase(std::string(desired::kTemplateHash));
+    metadata["annotations"].erase("millrace.dev/config-prefix");
     Json volumes;
     if (const auto all = local::volumes_of(pod)) {
       for (const local::Volume& one : *all) {
