@@ -183,11 +183,12 @@ class Drills(unittest.TestCase):
                 self.assertIn(words, place)
 
     def test_a_memory_limit_of_6mi_is_rolled_back(self) -> None:
-        self.addCleanup(change, resources={"limits": None})
+        self.addCleanup(change, template={"pod": {"spec": {"containers": None}}})
         with self.drill() as watch:
             before = uids()
-            change(resources={"limits": {"memory": "6Mi"}})
-            self.expect_rollback(watch, before, lambda broker: "limits" not in broker["resources"], "spec.resources", "memory")
+            # The operator would refuse this limit in spec.resources.
+            change(template={"pod": {"spec": {"containers": [{"name": "kafka", "resources": {"limits": {"memory": "6Mi"}}}]}}})
+            self.expect_rollback(watch, before, lambda broker: "limits" not in broker["resources"], "spec.template", "has failed: pod")
 
     def test_an_image_that_dies_after_30_seconds_is_rolled_back(self) -> None:
         self.addCleanup(change, image=None)

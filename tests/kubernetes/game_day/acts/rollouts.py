@@ -19,14 +19,15 @@ def roll_out_too_little_memory(day: Day, dice: Random) -> None:
 
     east = day.east
     before = lasting()
-    east.change(resources={"limits": {"memory": "6Mi"}})
+    # The operator would refuse this limit in spec.resources.
+    east.change(template={"pod": {"spec": {"containers": [{"name": "kafka", "resources": {"limits": {"memory": "6Mi"}}}]}}})
     try:
         wait(lambda: condition(east.cluster(), "RolloutFailed").get("reason") == "RolledBack", "the change is rolled back")
         day.signals.demand("a bad rollout", f"{EAST} Ready", f"{EAST} RolloutFailed", "east MillraceRolloutFailed", seconds=5)
         wait(lambda: all(is_serving(pod) and "limits" not in pod["spec"]["containers"][0]["resources"] for pod in east.all("pods")), "all brokers serve")
         assert len(before - lasting()) <= 1, "not only the canary has restarted"
     finally:
-        east.change(resources={"limits": None})
+        east.change(template={"pod": {"spec": {"containers": None}}})
 
 
 @act(ROLLOUT)
