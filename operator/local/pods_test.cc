@@ -208,6 +208,17 @@ TEST_F(PodsTest, a_port_that_somebody_took_meanwhile_is_given_up_for_another) {
   EXPECT_EQ(pod(0).annotation(kPortsAnnotation), R"({"plain":40000})");
 }
 
+TEST_F(PodsTest, a_pod_sees_the_keys_with_its_prefix_in_place_of_the_others) {
+  ASSERT_TRUE(
+      store_->create(config_map("settings", R"({"1.broker.yaml":"a: 1","2.broker.yaml":"a: 2","broker.yaml":"a: 2"})"))
+          .has_value());
+  kube::Json made = set(1).json();
+  made["spec"]["template"]["metadata"]["annotations"]["millrace.dev/config-prefix"] = "1.";
+  ASSERT_TRUE(store_->create(kube::Object(made)).has_value());
+  run();
+  EXPECT_EQ(*io::read_small_file(fs_, process(0).argv[2]), "a: 1");
+}
+
 TEST_F(PodsTest, pods_are_told_where_their_siblings_are_before_any_of_them_starts) {
   ASSERT_TRUE(
       store_->create(config_map("settings", R"({"broker.yaml":"s-0.s.default.svc:9092 s-1.s.default.svc:9092"})"))

@@ -36,7 +36,7 @@ class Rollouts : public RolloutTest {
   }
 };
 
-TEST_F(Rollouts, only_the_first_broker_waits_and_it_leads_meanwhile) {
+TEST_F(Rollouts, the_canary_leads_while_the_others_wait) {
   ask_for("2Gi");
   run_for(60);
   EXPECT_EQ(running_with("2Gi"), 1);
@@ -44,9 +44,97 @@ TEST_F(Rollouts, only_the_first_broker_waits_and_it_leads_meanwhile) {
   const std::vector<std::string> changes = kafka_.changes();
   EXPECT_EQ(std::count(changes.begin(), changes.end(), "elect_preferred " + std::to_string(restarted_.begin()->first)),
             1);
-  run_for(50);
+  run_for(80);
   EXPECT_EQ(running_with("2Gi"), 3);
   EXPECT_EQ(ready(), "ready");
+}
+
+TEST_F(Rollouts, a_limit_that_kills_only_under_failover_load_never_reaches_the_last_broker) {
+  ask_for("40Mi");
+  run_for(240);
+  EXPECT_EQ(restarted_.size(), 2u);
+  EXPECT_EQ(running_with("1Gi"), 3);
+  EXPECT_EQ(ready(), "RolledBack");
+}
+
+TEST_F(Rollouts, no_broker_waits_without_a_canary_time_and_only_the_canary_without_a_change) {
+  ask_for_restart();
+  run_for(110);
+  EXPECT_EQ(restarted_.size(), 3u);
+  rollout_ = "canarySeconds: 0";
+  ask_for("2Gi");
+  run_for(40);
+  EXPECT_EQ(running_with("2Gi"), 3);
+}
+
+TEST_F(Rollouts, a_limit_below_what_the_configuration_needs_is_refused) {
+  for (const auto& [memory, more] : {std::pair("8Mi", ""), std::pair("40Mi", "durability: flushed"),
+                                     std::pair("64Mi", "config: {message.max.bytes: 67108864}")}) {
+    ask_for(memory, more);
+    run_for(20);
+    EXPECT_EQ(ready(), "InvalidSpec") << memory;
+    expect_told("Ready", std::string("spec.resources.limits.memory is ") + memory);
+  }
+  EXPECT_TRUE(restarted_.empty());
+}
+
+TEST_F(Rollouts, new_brokers_start_with_what_has_worked) {
+  rollout_ = "onFailure: Pause";
+  ask_for("30Mi", "", 4);
+  run_for(120);
+  ASSERT_EQ(ready(), "RolloutPaused");
+  ask_for("30Mi", "", 5);
+  run_for(40);
+  for (const int32_t id : {3, 4}) {
+    EXPECT_EQ(limits_[id], std::set<std::string>{"1Gi"}) << id;
+    EXPECT_TRUE(lives_.at(id).is_up) << id;
+  }
+  rollout_ = "canarySeconds: 1";
+  ask_for("2Gi", "", 5);
+  run_for(140);
+  EXPECT_EQ(running_with("2Gi"), 5);
+  EXPECT_EQ(ready(), "ready");
+}
+
+TEST_F(Rollouts, a_rollback_waits_for_a_secret_that_is_gone) {
+  const auto mounting = [](const std::string& name) {
+    return "template: {pod: {spec: {volumes: [{name: extra, secret: {secretName: " + name + "}}]}}}";
+  };
+  const kube::Object secret(
+      Json{{"apiVersion", "v1"}, {"kind", "Secret"}, {"metadata", {{"name", "old"}, {"namespace", "default"}}}});
+  roll_out("2Gi", mounting("old"));
+  rollout_ = "";
+  ask_for("30Mi", mounting("new"));
+  run_for(60);
+  EXPECT_EQ(ready(), "RolloutPaused");
+  expect_told("RolloutFailed", "Secret old");
+  ASSERT_TRUE(store_->create(secret));
+  run_for(40);
+  EXPECT_EQ(ready(), "RolledBack");
+  EXPECT_EQ(running_with("2Gi"), 3);
+  ASSERT_TRUE(store_->remove(secret.key(), ""));
+  run_for(20);
+  EXPECT_EQ(ready(), "RolloutPaused") << "no new pod could start without the change";
+  EXPECT_EQ(running_with("2Gi"), 3);
+}
+
+TEST_F(Rollouts, no_rollback_purges_the_trash_or_turns_off_the_audit_log) {
+  for (const std::string name : {"millrace.trash.retention.ms", "millrace.audit.topic", "offsets.retention.minutes"}) {
+    ask_for("24Mi", "config: {" + name + ": '604800000'}");
+    run_for(40);
+    expect_told("RolloutFailed", "never undoes a change of property " + name);
+  }
+}
+
+TEST_F(Rollouts, each_pod_keeps_the_configuration_file_of_its_revision) {
+  ask_for("2Gi", "config: {num.network.threads: 7}");
+  run_for(20);
+  ASSERT_EQ(running_with("2Gi"), 1);
+  for (const auto& [id, life] : lives_) {
+    const std::string file = config_file_of(id);
+    EXPECT_EQ(file.find("num.network.threads") != std::string::npos, life.memory == "2Gi") << file;
+    EXPECT_NE(file.find("millrace.cluster.home"), std::string::npos) << file;
+  }
 }
 
 TEST_F(Rollouts, a_change_that_kills_its_broker_reaches_no_other_and_is_rolled_back_until_the_spec_changes) {
@@ -317,7 +405,7 @@ TEST_P(AnyFaults, the_cluster_is_ready_soon_after_they_end) {
         break;
       default:
         rollout_ = one_of(std::array{"canarySeconds: 40", "canarySeconds: 40, onFailure: Pause"});
-        const char* const memory = one_of(std::array{"1Gi", "2Gi", "24Mi", "30Mi", "900Gi"});
+        const char* const memory = one_of(std::array{"1Gi", "2Gi", "24Mi", "30Mi", "40Mi", "900Gi"});
         ask_for(memory, "", static_cast<int>(3 + random() % 3));
     }
     run_for(kTickSeconds * static_cast<int>(1 + random() % 2));

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <map>
+#include <set>
 #include <string>
 
 #include "operator/controller/reconcile/reconciler_test_support.h"
@@ -11,9 +12,10 @@
 
 namespace millrace::controller {
 
-// A cluster whose pods need nodes, and fail as their template says. With a memory limit of 24Mi, a broker is killed at
-// once, and with 30Mi, after 30 s. No node has 900Gi, and the image `missing` cannot be pulled. Each node runs one pod,
-// and a pod with a higher ordinal gets a free node first.
+// A cluster whose pods need nodes, and fail as their template says. With a memory limit of 24Mi, a broker is killed
+// at once, and with 30Mi, after 30 s. With 40Mi, it is killed only by failover load, 20 s after another broker has
+// stopped. No node has 900Gi, and the image `missing` cannot be pulled. Each node runs one pod, and a pod with a higher
+// ordinal gets a free node first.
 class RolloutTest : public ReconcilerTest {
  protected:
   static constexpr int kTickSeconds = 10;
@@ -25,6 +27,8 @@ class RolloutTest : public ReconcilerTest {
     Timestamp since_ms = 0;
     int restarts = 0;
     Json last_end{};
+    Json config_volume{};
+    Timestamp loaded_ms = -1;  // when another broker first stopped while this process ran
   };
 
   RolloutTest() : ReconcilerTest(3) {}
@@ -89,13 +93,25 @@ class RolloutTest : public ReconcilerTest {
     }
     return count;
   }
+  // The file that a new process in the pod reads. In a projected volume, a later source replaces an earlier one's file.
+  std::string config_file_of(int32_t id) {
+    const Json files = all("ConfigMap").at(0).json()["data"];
+    std::string key(desired::kConfigFile);
+    for (const Json& source : lives_.at(id).config_volume.value("/projected/sources"_json_pointer, Json::array())) {
+      for (const Json& item : source["configMap"].value("items", Json::array())) {
+        if (item["path"] == "broker.yaml" && files.contains(item["key"].get<std::string>())) key = item["key"];
+      }
+    }
+    return files[key];
+  }
 
   const kube::ObjectKey key_{"KafkaCluster", "default", "orders"};
   std::string rollout_;  // the fields of spec.rollout
   std::string operator_image_ = "m:1";
   size_t nodes_ = 9;
   std::map<int32_t, Life> lives_;
-  std::map<int32_t, int> restarted_;  // how often each pod was created
+  std::map<int32_t, int> restarted_;                 // how often each pod was created
+  std::map<int32_t, std::set<std::string>> limits_;  // all memory limits that each broker has had
 
  private:
   static kube::ObjectKey pod_key(int32_t id) { return {"Pod", "default", desired::pod_name("orders", id)}; }
@@ -105,6 +121,10 @@ class RolloutTest : public ReconcilerTest {
     if (life.is_up == is_up) return;
     life.is_up = is_up;
     life.since_ms = clock_.wall_ms();
+    life.loaded_ms = -1;
+    for (auto& [other, its] : lives_) {
+      if (!is_up && its.is_up && its.loaded_ms < 0) its.loaded_ms = clock_.wall_ms();
+    }
     is_up ? brokers_.start_broker(id) : brokers_.stop_broker(id);
   }
 
@@ -130,7 +150,9 @@ class RolloutTest : public ReconcilerTest {
     const kube::Object container(made["spec"]["containers"][0]);
     lives_[id] = {.memory = container.text_at({"resources", "limits", "memory"}),
                   .image = container.text_at({"image"}),
-                  .since_ms = clock_.wall_ms()};
+                  .since_ms = clock_.wall_ms(),
+                  .config_volume = made["spec"]["volumes"][0]};
+    limits_[id].insert(lives_[id].memory);
     ++restarted_[id];
   }
 
@@ -146,7 +168,9 @@ class RolloutTest : public ReconcilerTest {
     // A process needs until the next tick to start.
     const Timestamp age_ms = clock_.wall_ms() - life.since_ms;
     if (life.has_node && life.image != "missing" && age_ms > 0) {
-      if (life.memory == "24Mi" || (life.is_up && life.memory == "30Mi" && age_ms >= 30'000)) {
+      const bool is_overloaded =
+          life.memory == "40Mi" && life.loaded_ms >= 0 && clock_.wall_ms() - life.loaded_ms >= 20'000;
+      if (life.memory == "24Mi" || is_overloaded || (life.is_up && life.memory == "30Mi" && age_ms >= 30'000)) {
         life.since_ms = clock_.wall_ms();
         crash(id, "OOMKilled", 137);
       } else {

@@ -57,5 +57,72 @@ TEST_F(ConsolePlan, a_paused_cluster_keeps_its_console) {
   EXPECT_EQ(condition().reason, "Paused");
 }
 
+struct ConsoleRollout : ConsolePlan {
+  ConsoleRollout() {
+    seen.objects.now_ms = 1'700'000'000'000;
+    ask_for("1Gi");
+    run_pod().is_ready = true;
+    apply();
+  }
+  void ask_for(const std::string& memory, const std::string& console = "", const std::string& more = "") {
+    given = desired::cluster("{console: {resources: {limits: {memory: " + memory + "}}" + console + "}" + more +
+                             ", listeners: [{name: a, port: 9092, type: internal, authentication: [{type: "
+                             "scram-sha-512}]}]}");
+    apply();
+  }
+  void apply(int64_t after_seconds = 0) {
+    seen.objects.now_ms += 1000 * after_seconds;
+    for (const Step& step : plan_console(given, seen, {}).steps) {
+      const kube::Object& applied = std::get<ApplyObject>(step).object;
+      if (applied.kind() == "Deployment") deployment() = applied;
+    }
+  }
+  PodFacts& run_pod() {
+    seen.objects.pods = {
+        {.name = "p", .template_hash = desired::template_hash_of(deployment()), .since_ms = seen.objects.now_ms}};
+    return seen.objects.pods[0];
+  }
+  void crash() {
+    run_pod().crash = Crash{seen.objects.now_ms, "OOMKilled"};
+    apply(1);
+  }
+  kube::Object container() { return kube::Object(deployment().json()["spec"]["template"]["spec"]["containers"][0]); }
+  std::string memory() { return container().text_at({"resources", "limits", "memory"}); }
+};
+
+TEST_F(ConsoleRollout, a_crash_takes_the_change_back_except_for_a_restriction) {
+  ask_for("6Mi", ", readOnly: true");
+  crash();
+  EXPECT_EQ(memory(), "1Gi");
+  EXPECT_NE(container().to_text().find("--read-only"), std::string::npos);
+  run_pod().is_ready = true;
+  apply(3600);
+  EXPECT_EQ(condition().reason, "RolledBack");
+  const std::string hash = desired::template_hash_of(deployment());
+  ask_for("1Gi", ", readOnly: true");
+  EXPECT_EQ(desired::template_hash_of(deployment()), hash);
+  EXPECT_EQ(condition().reason, "Serving");
+}
+
+TEST_F(ConsoleRollout, a_pod_that_does_not_start_returns_to_the_last_change_that_has_served) {
+  ask_for("2Gi");
+  run_pod().is_ready = true;
+  apply(60);
+  ask_for("3Gi", "", ", image: missing");
+  run_pod().obstacle = Obstacle::refused;
+  apply(119);
+  EXPECT_EQ(memory(), "3Gi");
+  apply(1);
+  EXPECT_EQ(memory(), "2Gi");
+  EXPECT_NE(container().text_at({"image"}), "missing");
+}
+
+TEST_F(ConsoleRollout, pause_keeps_the_change) {
+  ask_for("6Mi", "", ", rollout: {onFailure: Pause}");
+  crash();
+  EXPECT_EQ(memory(), "6Mi");
+  EXPECT_EQ(condition().reason, "RolloutPaused");
+}
+
 }  // namespace
 }  // namespace millrace::plan

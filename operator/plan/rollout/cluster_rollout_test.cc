@@ -2,7 +2,10 @@
 
 #include <gmock/gmock.h>
 
+#include "broker/properties/properties.h"
+#include "operator/api/schema_tree.h"
 #include "operator/plan/cluster_plan_test_support.h"
+#include "operator/plan/rollout/rollout_change.h"
 #include "operator/plan/rollout/rollout_record.h"
 
 namespace millrace::plan {
@@ -55,7 +58,7 @@ class RolloutPlan : public ClusterPlanTest {
     change();
     start(0);
     crash(0);
-    ASSERT_NE(evidence(), "");
+    ASSERT_NE(failure(), "");
   }
   // As after an accepted loss of volumes.
   void recover() {
@@ -77,7 +80,7 @@ class RolloutPlan : public ClusterPlanTest {
     return RolloutRecord::of(find_owned(seen_, {"ConfigMap", "shop", desired::config_map_name("orders")}))
         .value_or(RolloutRecord());
   }
-  std::string evidence() { return record().evidence; }
+  std::string failure() { return record().failure; }
   std::string memory() {
     const kube::Object container(stateful_set_of(seen_.owned).json()["spec"]["template"]["spec"]["containers"][0]);
     return container.text_at({"resources", "limits", "memory"});
@@ -100,6 +103,76 @@ class RolloutPlan : public ClusterPlanTest {
     return allowed;
   }
 };
+
+TEST(RolloutChange, each_property_and_field_is_classified_as_safe_to_take_back_or_not) {
+  for (const ConfigKey& key : properties::all_keys())
+    EXPECT_TRUE(may_take_back_property(key.name).has_value()) << key.name;
+  for (const auto& field : (*api::schema_of("KafkaCluster"))["properties"]["spec"]["properties"].items()) {
+    EXPECT_TRUE(may_take_back_field(field.key()).has_value()) << field.key();
+  }
+  EXPECT_EQ(may_take_back_property("millrace.new.property"), std::nullopt);
+  EXPECT_EQ(may_take_back_field("newField"), std::nullopt);
+  EXPECT_EQ(may_take_back_property("listener.name.a.ssl.client.auth"), false);
+}
+
+TEST(RolloutPhases, the_records_of_earlier_releases_have_one) {
+  for (const auto& [text, phase] :
+       {std::pair(R"({"started": 5, "proven": false, "evidence": ""})", RolloutPhase::canary),
+        std::pair(R"({"startedMs": 5, "proven": true})", RolloutPhase::updating),
+        std::pair(R"({"startedMs": 5, "proven": true, "finishedMs": 9})", RolloutPhase::finished),
+        std::pair(R"({"startedMs": 5, "evidence": "e", "whyPaused": "w"})", RolloutPhase::paused),
+        std::pair(R"({"startedMs": 5, "proven": true, "evidence": "e", "whyPaused": ""})", RolloutPhase::rolled_back),
+        std::pair(R"({"startedMs": 5, "evidence": "e", "postponed": true})", RolloutPhase::postponed)}) {
+    RolloutState state, again;
+    state.read(*kube::Object::parse(text));
+    Json stored;
+    state.write(stored);
+    again.read(kube::Object(stored));
+    EXPECT_EQ(again.phase, phase) << text;
+    EXPECT_EQ(again.started_ms, 5) << text;
+  }
+}
+
+TEST(RolloutDependencies, are_the_required_objects_and_keys_that_only_the_previous_template_names) {
+  const Json previous = Json::parse(R"({"spec": {"imagePullSecrets": [{"name": "pull"}],
+    "containers": [{"env": [{"valueFrom": {"secretKeyRef": {"name": "env", "key": "k"}}}],
+                    "envFrom": [{"configMapRef": {"name": "kept"}}, {"secretRef": {"name": "o", "optional": true}}]}],
+    "volumes": [{"name": "v", "projected": {"sources": [{"configMap": {"name": "files"}}]}}]}})");
+  EXPECT_EQ(dropped_dependencies(previous, Json::parse(R"({"configMap": {"name": "kept"}})")),
+            (std::set<PodDependency>{{"ConfigMap", "files", ""}, {"Secret", "env", "k"}, {"Secret", "pull", ""}}));
+}
+
+TEST_F(RolloutPlan, pods_of_an_earlier_release_keep_the_shared_file_until_they_are_gone) {
+  const auto has_change = [&] {
+    return find_owned(seen_, {"ConfigMap", "shop", desired::config_map_name("orders")})
+               ->text_at({"data", desired::kConfigFile})
+               .find("num.network.threads") != std::string::npos;
+  };
+  for (PodFacts& one : seen_.pods) one.reads_shared_config = true;
+  EXPECT_EQ(disruptive(plan()), 0);
+  spec()["config"] = {{"num.network.threads", "7"}};
+  for (int32_t id = 0; id < 3; ++id) {
+    pass();
+    EXPECT_FALSE(has_change());
+    start(id);
+  }
+  pass();
+  EXPECT_TRUE(has_change());
+}
+
+TEST_F(RolloutPlan, a_small_cluster_grows_with_the_new_voters_but_without_the_change) {
+  begin(1);
+  spec()["replicas"] = 3;
+  change();
+  EXPECT_EQ(memory(), "1Gi");
+  EXPECT_NE(hash_now(), seen_.pods[0].template_hash);
+  for (const int32_t id : {1, 2}) start(id, Obstacle::not_ready);
+  pass();
+  EXPECT_EQ(memory(), "2Gi");
+  EXPECT_EQ(disruptive(plan()), 0);
+  crash(1);
+  EXPECT_THAT(steps(), testing::Contains("restart pod orders-kafka-1")) << "it may need the change";
+}
 
 TEST_F(RolloutPlan, a_paused_rollout_stops_the_autoscaler) {
   spec()["rollout"]["onFailure"] = "Pause";
@@ -131,9 +204,9 @@ TEST_F(RolloutPlan, a_pod_that_cannot_be_created_fails_the_change) {
   seen_.why_no_pod = "exceeded quota";
   pass(600);
   pass(119);
-  EXPECT_EQ(evidence(), "");
+  EXPECT_EQ(failure(), "");
   pass(1);
-  EXPECT_EQ(evidence(), "pod orders-kafka-0 was not created for 2 minutes (exceeded quota)");
+  EXPECT_EQ(failure(), "pod orders-kafka-0 was not created for 2 minutes (exceeded quota)");
   EXPECT_EQ(memory(), "1Gi");
 }
 
@@ -142,13 +215,15 @@ TEST_F(RolloutPlan, a_new_broker_fails_a_change_by_its_own_crash_but_proves_noth
   change();
   start(3);
   pass();
+  start(3);  // Kubernetes has replaced its pod
+  pass();
   pass(61);
-  EXPECT_FALSE(record().is_proven);
+  EXPECT_EQ(record().phase, RolloutPhase::canary);
   EXPECT_EQ(disruptive(plan()), 1) << "the canary restarts";
   crash(3, /*is_from_outside=*/true);
-  EXPECT_EQ(evidence(), "");
+  EXPECT_EQ(failure(), "");
   crash(3);
-  EXPECT_THAT(evidence(), HasSubstr("orders-kafka-3 crashed"));
+  EXPECT_THAT(failure(), HasSubstr("orders-kafka-3 crashed"));
 }
 
 TEST_F(RolloutPlan, a_new_broker_lets_no_other_restart_together_with_the_canary) {
@@ -156,12 +231,48 @@ TEST_F(RolloutPlan, a_new_broker_lets_no_other_restart_together_with_the_canary)
   spec()["replicas"] = 7;
   change();
   start(6);
+  pass();
+  start(6);
   seen_.pods[0].is_deleting = true;
   seen_.kafka.brokers[0].rack = seen_.kafka.brokers[1].rack = "a";
   pass();
   const Plan made = plan();
   EXPECT_TRUE(std::any_of(made.blocked_by.begin(), made.blocked_by.end(),
                           [](const Block& one) { return one.rule == "Canary"; }));
+}
+
+TEST_F(RolloutPlan, no_group_restarts_before_the_canary_has_carried_the_load_of_one_stop) {
+  begin(6);
+  change();
+  start(0);
+  pass();
+  pass(60);
+  seen_.pods[1].is_deleting = true;
+  seen_.kafka.brokers[1].permit = metadata::StopPermit{.holder = holder_};
+  for (const size_t id : {1u, 2u}) seen_.kafka.brokers[id].rack = "a";
+  EXPECT_EQ(disruptive(plan()), 0);
+  start(3);
+  pass(30);
+  EXPECT_THAT(steps(), testing::Contains("restart pod orders-kafka-2"));
+}
+
+TEST_F(RolloutPlan, a_broker_that_loses_its_quorum_to_the_change_does_not_get_it) {
+  object_["status"]["clusterId"] = "c1";
+  change();
+  start(0);
+  pass();
+  pass(60);
+  for (const int32_t id : {0, 1}) start(id, Obstacle::not_ready);
+  seen_.pods[2].is_ready = false;
+  seen_.pods[2].obstacle = Obstacle::not_ready;
+  seen_.pods[2].since_ms = seen_.now_ms;
+  seen_.kafka.no_controller = "no quorum";
+  pass(10);
+  EXPECT_EQ(disruptive(plan()), 0);
+  ask_for("3Gi");
+  pass(10);
+  for (const int32_t id : {0, 1}) start(id, Obstacle::not_ready);
+  EXPECT_THAT(steps(), testing::Contains("restart pod orders-kafka-2")) << "a later change may be the repair";
 }
 
 TEST_F(RolloutPlan, a_leaving_broker_that_has_restarted_first_does_not_hold_up_the_canary) {
@@ -192,10 +303,10 @@ TEST_F(RolloutPlan, no_room_counts_only_for_a_broker_that_has_not_served_with_th
   pass();
   start(0, Obstacle::no_node);
   pass(600);
-  EXPECT_EQ(evidence(), "");
+  EXPECT_EQ(failure(), "");
   start(1, Obstacle::no_node);
   pass(600);
-  EXPECT_THAT(evidence(), HasSubstr("orders-kafka-1 was not ready"));
+  EXPECT_THAT(failure(), HasSubstr("orders-kafka-1 was not ready"));
 }
 
 TEST_F(RolloutPlan, time_without_a_quorum_does_not_count) {
@@ -206,9 +317,9 @@ TEST_F(RolloutPlan, time_without_a_quorum_does_not_count) {
   seen_.kafka.no_controller.clear();
   pass(10);
   pass(599);
-  EXPECT_EQ(evidence(), "");
+  EXPECT_EQ(failure(), "");
   pass(1);
-  EXPECT_THAT(evidence(), HasSubstr("not ready for 10 minutes"));
+  EXPECT_THAT(failure(), HasSubstr("not ready for 10 minutes"));
 }
 
 TEST_F(RolloutPlan, restarts_of_the_node_do_not_add_to_the_crashes) {
@@ -222,9 +333,9 @@ TEST_F(RolloutPlan, restarts_of_the_node_do_not_add_to_the_crashes) {
   pass(10);
   crash(1, /*is_from_outside=*/true);
   crash(1, /*is_from_outside=*/true);
-  EXPECT_EQ(evidence(), "");
+  EXPECT_EQ(failure(), "");
   crash(1, /*is_from_outside=*/true);
-  EXPECT_THAT(evidence(), HasSubstr("repeatedly, and pod orders-kafka-1"));
+  EXPECT_THAT(failure(), HasSubstr("repeatedly, and pod orders-kafka-1"));
 }
 
 TEST_F(RolloutPlan, a_change_stays_rolled_back_when_a_small_cluster_grows) {
@@ -242,7 +353,7 @@ TEST_F(RolloutPlan, a_change_stays_rolled_back_when_a_small_cluster_grows) {
   ask_for("1Gi");
   pass();
   EXPECT_EQ(hash_now(), grown) << "the same as without the change";
-  EXPECT_EQ(evidence(), "");
+  EXPECT_EQ(failure(), "");
 }
 
 TEST_F(RolloutPlan, a_deleted_config_map_loses_neither_what_worked_nor_what_failed) {
@@ -296,7 +407,7 @@ TEST_F(RolloutPlan, a_recovery_keeps_the_parts_of_a_failed_change_that_cannot_be
   const Revision made = record().previous.value();
   EXPECT_EQ(made.image(), "newer");
   EXPECT_EQ(made.from()["spec"].value("config", Json()), (Json{{"sasl.server.max.receive.size", "9999"}}));
-  EXPECT_THAT(evidence(), HasSubstr("a part of the change"));
+  EXPECT_THAT(failure(), HasSubstr("a part of the change"));
 }
 
 TEST_F(RolloutPlan, an_unproven_change_waits_for_the_end_of_a_recovery_and_gets_a_new_canary) {
@@ -313,7 +424,7 @@ TEST_F(RolloutPlan, an_unproven_change_waits_for_the_end_of_a_recovery_and_gets_
   start(0);
   crash(0);
   EXPECT_EQ(memory(), "1Gi");
-  EXPECT_FALSE(record().is_postponed);
+  EXPECT_EQ(record().phase, RolloutPhase::rolled_back);
 }
 
 TEST_F(RolloutPlan, another_edit_together_with_a_recovery_does_not_spread_the_failed_change) {
