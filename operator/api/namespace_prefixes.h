@@ -14,11 +14,6 @@ struct NamespacePrefixes {
   std::string name_space;  // "*": all without an entry
   std::vector<std::string> prefixes;
 };
-template <class Visitor, SameBut<NamespacePrefixes> S>
-void visit_fields(Visitor& visit, S& entry) {
-  auto& [name_space, prefixes] = entry;
-  visit("namespace", name_space), visit("prefixes", prefixes);
-}
 
 // Whether a list such as spec.topicNamespaces has the namespace.
 inline bool admits(const std::vector<std::string>& listed, const std::string& name_space) {

@@ -27,6 +27,7 @@
 #include "operator/plan/cluster/cluster_restart.h"
 #include "operator/plan/cluster/cluster_room.h"
 #include "operator/plan/cluster/cluster_scale.h"
+#include "operator/plan/cluster/cluster_stall.h"
 #include "operator/plan/cluster/maintenance.h"
 #include "operator/plan/cluster/refusals.h"
 #include "operator/plan/cluster_data.h"
@@ -64,6 +65,16 @@ bool contains(const Json& present, const Json& wanted) {
 std::string version_of(const kube::Object& object) {
   const std::string version = object.generation() > 0 ? std::to_string(object.generation()) : object.resource_version();
   return object.uid() + " " + version;
+}
+
+// Leaves out the claim templates of a StatefulSet, which cannot change and are copied from the stored object.
+std::string hash_of_fields(const kube::Object& wanted) {
+  Json fields = wanted.json();
+  Json& annotations = fields["metadata"]["annotations"];
+  if (annotations.is_object()) annotations.erase(std::string(desired::kAppliedHash));
+  if (annotations.empty()) fields["metadata"].erase("annotations");
+  if (fields.contains("spec")) fields["spec"].erase("volumeClaimTemplates");
+  return kube::text_hash(fields.dump());
 }
 
 const kube::Object* owned(const ClusterObserved& observed, std::string_view kind, const std::string& name) {
@@ -218,6 +229,23 @@ std::vector<kube::Object> with_services_for(int32_t brokers, const std::vector<k
   return result;
 }
 
+// Names the pods that a cluster waits for. A missing pod is named even beside other blocks, so that the status keeps
+// the time since which it has been missing.
+void block_on_pods(const api::KafkaCluster& now, const ClusterObserved& observed, Plan& plan) {
+  const bool has_blocks = !plan.blocked_by.empty();
+  int32_t missing = 0;
+  while (observed.find_pod(missing) != nullptr) ++missing;
+  const Block no_pod{"PodMade", "StatefulSet " + desired::stateful_set_name(now.name),
+                     observed.why_no_pod.empty()
+                         ? "pod " + desired::pod_name(now.name, missing) + " has not been created yet"
+                         : observed.why_no_pod};
+  for (const PodFacts& pod : observed.pods) {
+    if (pod.is_ready || has_blocks || !observed.why_no_pod.empty()) continue;
+    plan.blocked_by.push_back({"BrokerReady", "pod " + pod.name, why_not_ready(pod, now, observed)});
+  }
+  if (missing < now.replicas) plan.blocked_by.push_back(no_pod);
+}
+
 Condition progressing(bool is_outdated, bool is_leaving, bool is_ready) {
   const std::string type(kProgressing);
   if (is_outdated) {
@@ -288,20 +316,33 @@ api::KafkaCluster followed(const api::KafkaCluster& cluster, const ClusterObserv
   return result;
 }
 
+kube::Object with_applied_hash(const kube::Object& wanted) {
+  Json object = wanted.json();
+  object["metadata"]["annotations"][std::string(desired::kAppliedHash)] = hash_of_fields(wanted);
+  return kube::Object(std::move(object));
+}
+
 Applied applied_as(const kube::Object& wanted, const kube::Object& stored) {
-  return {kube::text_hash(wanted.json().dump()), version_of(stored)};
+  return {hash_of_fields(wanted), version_of(stored)};
 }
 
 bool is_there(const kube::Object& wanted, const ClusterObserved& observed) {
   const kube::Object* const present = find_owned(observed, wanted.key());
   if (present == nullptr) return false;
-  // In a peer of a NetworkPolicy, a member that is no longer wanted can admit more clients.
-  const bool may_have_more = wanted.kind() != "NetworkPolicy" || !present->has({"spec", "ingress"}) ||
-                             contains(wanted.json()["spec"]["ingress"], present->json()["spec"]["ingress"]);
+  if (present->json() == wanted.json()) return true;
+  const Applied expected = applied_as(wanted, *present);
+  // In a peer of a NetworkPolicy, a member that someone else has added can admit more clients.
+  const bool may_have_more = present->annotation(desired::kAppliedHash) == expected.wanted &&
+                             (wanted.kind() != "NetworkPolicy" || !present->has({"spec", "ingress"}) ||
+                              contains(wanted.json()["spec"]["ingress"], present->json()["spec"]["ingress"]));
   if (may_have_more && contains(present->json(), wanted.json())) return true;
   const auto last = observed.applied.find(wanted.key());
-  return last != observed.applied.end() && last->second == applied_as(wanted, *present) &&
+  return last != observed.applied.end() && last->second == expected &&
          contains(present->json()["metadata"], wanted.json()["metadata"]);
+}
+
+void plan_apply(const kube::Object& wanted, const ClusterObserved& observed, Plan& plan) {
+  if (!is_there(wanted, observed)) plan.steps.emplace_back(ApplyObject{with_applied_hash(wanted)});
 }
 
 Plan plan_cluster(const api::KafkaCluster& given, const ClusterObserved& observed, const desired::Defaults& defaults) {
@@ -350,6 +391,7 @@ Plan plan_cluster(const api::KafkaCluster& given, const ClusterObserved& observe
                        availability(observed),
                        {std::string(kProgressing), ConditionStatus::yes, "WaitingForAddresses", ""}};
     plan_budget(cluster, observed, plan);
+    report_stuck_brokers(now, observed, plan);
     plan.check_again = kCheckSoon;
     return plan;
   }
@@ -398,16 +440,7 @@ Plan plan_cluster(const api::KafkaCluster& given, const ClusterObserved& observe
   }
   const bool is_ready = plan.conditions.back().status == ConditionStatus::yes;
   plan.conditions.push_back(availability(observed));
-  if (!is_ready && plan.blocked_by.empty() && !observed.why_no_pod.empty()) {
-    plan.blocked_by.push_back(
-        {"PodMade", "StatefulSet " + desired::stateful_set_name(cluster.name), observed.why_no_pod});
-  }
-  if (!is_ready && plan.blocked_by.empty()) {
-    for (const PodFacts& pod : observed.pods) {
-      if (pod.is_ready) continue;
-      plan.blocked_by.push_back({"BrokerReady", "pod " + pod.name, why_not_ready(pod, cluster, observed)});
-    }
-  }
+  if (!is_ready) block_on_pods(now, observed, plan);
   const bool is_leaving = !brokers || *brokers < now.replicas;  // none: it is not known yet which replicas they have
   plan.conditions.push_back(moves ? *moves : progressing(is_outdated(seen, hash), is_leaving, is_ready));
   postponed.tell(plan, plan.conditions.back());
@@ -416,6 +449,7 @@ Plan plan_cluster(const api::KafkaCluster& given, const ClusterObserved& observe
   if (is_held_back) tell_of_held_back(now, plan);
   tell_of_object_storage(cluster, hash, observed, plan);
   tell_of_restore(now, observed, plan);
+  report_stuck_brokers(now, observed, plan);
   tell_of_earlier_backup(cluster, observed.kafka, plan);
   tell_of_backup(cluster, observed.kafka, plan);
   warn_of_secrets_and_routes(cluster, observed, plan);
@@ -423,7 +457,7 @@ Plan plan_cluster(const api::KafkaCluster& given, const ClusterObserved& observe
   if (!defaults.is_local) warn_of_unfitness(cluster, observed, plan);
   if (plan.warning) plan.conditions.push_back(*plan.warning);
   // After a rollback the pods differ because of the failed change, and a restart would try that change again.
-  if (!rollout.has_failed() || rollout.is_paused()) offer_update(now, hash, observed, defaults, plan);
+  if (rollout.follows_spec()) offer_update(now, hash, observed, defaults, plan);
   if (!is_ready || is_outdated(seen, hash)) plan.check_again = kCheckSoon;
   return plan;
 }

@@ -67,8 +67,10 @@ struct PodFacts {
   int64_t local_pid = 0;
   std::optional<Crash> crash{};
   Obstacle obstacle = Obstacle::none;
-  int64_t since_ms = -1;  // since when the pod is ready, or not ready with its present process; -1: unknown
+  int64_t since_ms = -1;    // since when the pod is ready, or not ready with its present process; -1: unknown
+  int64_t unready_ms = -1;  // since when the pod has not been ready, whatever its processes did; -1: unknown, or ready
   bool has_schema_registry = false;
+  bool reads_shared_config = false;  // it lacks annotation kConfigPrefix, as the pods of earlier releases do
 
   // Whether the pod is to be restarted now with the pod template that has this hash.
   bool is_outdated(std::string_view wanted_hash) const { return template_hash != wanted_hash && !waits_for_window; }
@@ -171,6 +173,14 @@ struct Applied {
   friend bool operator==(const Applied&, const Applied&) = default;
 };
 
+// An object in the pod's namespace, or one of its keys, without which a pod does not start.
+struct PodDependency {
+  std::string kind;
+  std::string name;
+  std::string key;  // "": any
+  friend auto operator<=>(const PodDependency&, const PodDependency&) = default;
+};
+
 struct ClusterObserved {
   int64_t now_ms = 0;               // wall time
   std::vector<kube::Object> owned;  // objects of the kinds that desired/ creates
@@ -195,6 +205,7 @@ struct ClusterObserved {
   bool supports_tls = false;            // see cluster_security.h
   // The cluster's millrace.version. Read if needs_feature_level(); none: no answer.
   std::optional<int32_t> feature_level{};
+  std::set<PodDependency> missing_dependencies{};  // of those that only a rollback needs
 
   const ClaimFacts* find_claim(int32_t ordinal) const {
     for (const ClaimFacts& claim : claims) {

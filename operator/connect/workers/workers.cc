@@ -113,9 +113,9 @@ class Workers::Planner {
     take_up_spec(connect_, scene_.now_ms, record);
     record.bootstrap = seen_.login.bootstrap;
     compare_credentials();
-    if (record.trial) record.trial->lost_secret = secret_lost_for_rollback(record, evidence_.secrets);
+    if (record.rollout) record.rollout->lost_secret = secret_lost_for_rollback(record, evidence_.secrets);
     const bool had_failed = record.has_failed();
-    if (!notice_lack_of_image_volumes()) judge_trial(scene_, record);
+    if (!notice_lack_of_image_volumes()) advance_rollout(scene_, record);
     if (had_failed && record.is_trying()) {
       outcome_.notes.push_back(
           {false, "RolloutResumed", "the task also fails without the change, so the rollout begins again"});
@@ -234,9 +234,9 @@ class Workers::Planner {
       if (set && steps_.empty()) restart_pods(made, *set);
       if (set) return ok();
       steps_.emplace_back(plan::Call{what, [wanted](const plan::Clients& clients, kube::Object& resource) {
-                                       return controller::execute({.steps = {plan::ApplyObject{wanted}}},
-                                                                  {.kube = clients.kube, .applied = clients.applied},
-                                                                  resource);
+                                       return controller::execute(
+                                           {.steps = {plan::ApplyObject{plan::with_applied_hash(wanted)}}},
+                                           {.kube = clients.kube, .applied = clients.applied}, resource);
                                      }});
       return ok();
     }
@@ -246,7 +246,7 @@ class Workers::Planner {
             ? "the API server does not support image volumes, so spec.pluginDelivery must be Auto or InitContainer"
             : "Kubernetes refuses the StatefulSet: " + applied.error().context;
     if (outcome_.record.is_trying()) {
-      outcome_.record.trial->evidence = why;
+      outcome_.record.rollout->fail(why, outcome_.record.why_no_rollback(connect_.rollout));
       return roll_out();
     }
     outcome_.fault = stalled(lacks_volumes ? "NoImageVolumes" : "InvalidSpec", why);
@@ -333,7 +333,7 @@ class Workers::Planner {
   }
 
   void apply(const kube::Object& wanted) {
-    if (!is_there(wanted)) steps_.emplace_back(plan::ApplyObject{wanted});
+    if (!is_there(wanted)) steps_.emplace_back(plan::ApplyObject{plan::with_applied_hash(wanted)});
   }
 
   const Workers& workers_;

@@ -9,6 +9,7 @@
 #include "operator/controller/observe/claims.h"
 #include "operator/controller/observe/observe.h"
 #include "operator/desired/keys.h"
+#include "operator/desired/made.h"
 #include "operator/desired/names.h"
 #include "operator/desired/routes.h"
 #include "operator/desired/schema_registry.h"
@@ -16,6 +17,7 @@
 #include "operator/kube/time.h"
 #include "operator/plan/cluster_data.h"
 #include "operator/plan/cluster_plan.h"
+#include "operator/plan/rollout/cluster_rollout.h"
 
 namespace millrace::controller {
 
@@ -164,6 +166,7 @@ void add_health(const kube::Object& pod, plan::PodFacts& facts) {
   facts.obstacle = obstacle_of(pod, container);
   const Json* const ready = pod.condition("Ready");
   const std::string changed = ready == nullptr ? "" : kube::Object(*ready).text_at({"lastTransitionTime"});
+  if (!facts.is_ready) facts.unready_ms = kube::time_of(changed.empty() ? facts.created : changed).value_or(-1);
   for (const std::string& time : {facts.created, changed, container.text_at({"state", "running", "startedAt"})}) {
     facts.since_ms = std::max<int64_t>(facts.since_ms, kube::time_of(time).value_or(-1));
   }
@@ -267,7 +270,7 @@ plan::KeptFacts kept_facts(KafkaClients& clients, const api::KafkaCluster& clust
                            const plan::ClusterObserved& observed) {
   plan::KeptFacts kept;
   if (!observed.claims.empty()) kept.brokers = observed.claims.back().ordinal + 1;
-  const bool may_lack_some = !plan::has_log(cluster, observed).empty();
+  const bool may_lack_some = plan::has_log(cluster, observed);
   if (!may_lack_some && kept.brokers <= plan::followed(cluster, observed).replicas) return kept;
   std::vector<plan::PodFacts> running = observed.pods;
   for (plan::PodFacts& pod : running) pod.is_ready = !pod.is_deleting;
@@ -310,6 +313,7 @@ plan::PodFacts facts_of_pod(const kube::Object& pod) {
   const std::string index = pod.label(desired::kPodIndexLabel);
   facts.ordinal = static_cast<int32_t>(number_of(index.empty() ? pod.name().substr(pod.name().rfind('-') + 1) : index));
   facts.has_schema_registry = desired::has_schema_registry(pod);
+  facts.reads_shared_config = pod.annotation(desired::kConfigPrefix).empty();
   facts.trouble = trouble_of(pod);
   add_health(pod, facts);
   const Json containers = pod.json().value("/status/containerStatuses"_json_pointer, Json::array());
@@ -358,6 +362,19 @@ Result<LentKafka> client_of(KafkaClients& clients, const api::KafkaCluster& clus
   return clients.of({"KafkaCluster", cluster.name_space, cluster.name}, bootstrap);
 }
 
+Status find_missing_dependencies(kube::Client& kube, const std::string& name_space,
+                                 const std::set<plan::PodDependency>& all, plan::ClusterObserved& observed) {
+  for (const plan::PodDependency& one : all) {
+    const Result<kube::Object> object = kube.get({one.kind, name_space, one.name});
+    if (!object && object.error().code == Errc::permission_denied) continue;
+    if (!object && object.error().code != Errc::not_found) return object.error();
+    if (!object || !(one.key.empty() || object->has({"data", one.key}) || object->has({"binaryData", one.key}))) {
+      observed.missing_dependencies.insert(one);
+    }
+  }
+  return ok();
+}
+
 Result<plan::ClusterObserved> observe_objects(kube::Client& kube, const api::KafkaCluster& cluster) {
   plan::ClusterObserved result;
   const auto add_all = [&](std::string_view kind, Errc also_missing) -> Status {
@@ -380,6 +397,7 @@ Result<plan::ClusterObserved> observe_objects(kube::Client& kube, const api::Kaf
     if (routes.find(kind) != std::string::npos) TRY(add_all(kind, Errc::permission_denied));
   }
   TRY_ASSIGN(result.pods, observe_pods(kube, cluster.name_space, cluster.name));
+  TRY(find_missing_dependencies(kube, cluster.name_space, plan::rollback_dependencies(cluster, result), result));
   Claims claims(kube, cluster);
   TRY(look_at_claims(claims, cluster, result));
   explain_growth(kube, cluster.name_space, result.claims);

@@ -3,12 +3,13 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "operator/desired/made.h"
 #include "operator/desired/names.h"
 #include "operator/plan/bucket/cluster_restore.h"
 #include "operator/plan/cluster/cluster_restart.h"
 #include "operator/plan/cluster_objects.h"
 #include "operator/plan/rollout/rollout_change.h"
-#include "operator/plan/rollout/rollout_evidence.h"
+#include "operator/plan/rollout/rollout_failure.h"
 
 namespace millrace::plan {
 
@@ -77,8 +78,11 @@ std::optional<RolloutRecord> begin(const Revision& next, const std::optional<Rev
                                    const std::optional<RolloutRecord>& last, const ClusterObserved& observed) {
   if (!any_pod(observed, [&](const PodFacts& pod) { return pod.template_hash != next.hash(); })) return std::nullopt;
   if (present && differ_in(*present, next, {"clusterId", "log", "restore"})) return std::nullopt;
-  RolloutRecord record{.revision = next.hash(), .first_new = first_new_broker(observed), .started_ms = observed.now_ms};
-  if (last && (last->finished_ms < 0 || last->has_failed())) {
+  RolloutRecord record;
+  record.started_ms = observed.now_ms;
+  record.revision = next.hash();
+  record.first_new = first_new_broker(observed);
+  if (last && last->phase != RolloutPhase::finished) {
     record.previous = last->previous;
     record.previous_level = last->previous_level;
     record.level = last->level;
@@ -126,10 +130,10 @@ void note_progress(const api::KafkaCluster& now, const ClusterObserved& observed
     return is_ready_with(pod, record.revision) && !record.is_new(pod.ordinal);
   };
   for (const PodFacts& pod : observed.pods) {
-    if (record.finished_ms < 0 && is_ready_with(pod, record.revision)) record.served.insert(pod.ordinal);
+    if (record.is_under_way() && is_ready_with(pod, record.revision)) record.served.insert(pod.ordinal);
   }
   record.has_served = record.has_served || any_pod(observed, serves);
-  if (!record.is_proven) {
+  if (record.phase == RolloutPhase::canary) {
     // Readiness that was lost and has returned between two observations shows in its time.
     const auto still_serves = [&](const PodFacts& pod) { return serves(pod) && pod.since_ms <= record.serving_ms; };
     if (!any_pod(observed, still_serves)) record.serving_ms = -1;
@@ -137,9 +141,11 @@ void note_progress(const api::KafkaCluster& now, const ClusterObserved& observed
       record.serving_ms = std::max(observed.now_ms, canary->since_ms);  // the node's clock may be ahead
     }
     const int64_t needed_ms = int64_t{1000} * now.rollout.canary_seconds;
-    record.is_proven =
-        needed_ms == 0 ? record.has_served : record.serving_ms >= 0 && observed.now_ms - record.serving_ms >= needed_ms;
-    if (record.is_proven) record.serving_ms = -1;
+    if (needed_ms == 0 ? record.has_served
+                       : record.serving_ms >= 0 && observed.now_ms - record.serving_ms >= needed_ms) {
+      record.pass_canary();
+      record.serving_ms = -1;
+    }
   }
   // A broker that has lost its node must not keep the rollout open for ever.
   const auto is_done = [&](int32_t id) {
@@ -148,9 +154,8 @@ void note_progress(const api::KafkaCluster& now, const ClusterObserved& observed
     if (pod == nullptr || pod->template_hash != record.revision) return id >= now.replicas;
     return serves(*pod) || (!pod->is_ready && pod->since_ms >= 0 && observed.now_ms - pod->since_ms > kAwayMsMax);
   };
-  if (record.is_proven && record.finished_ms < 0 &&
-      std::all_of(record.healthy.begin(), record.healthy.end(), is_done)) {
-    record.finished_ms = observed.now_ms;
+  if (record.phase == RolloutPhase::updating && std::all_of(record.healthy.begin(), record.healthy.end(), is_done)) {
+    record.finish(observed.now_ms);
   }
 }
 
@@ -164,57 +169,49 @@ std::string failure_of(const RolloutRecord& record, const Revision& revision, co
                        const ClusterObserved& observed, const desired::Defaults& defaults) {
   if (follows_operator_back(record, revision, defaults)) {
     for (const PodFacts& pod : observed.pods) {
-      if (has_crashed_on_trial(pod, record) && !pod.is_ready) return crash_words(pod);
+      if (has_crashed_with_change(pod, record) && !pod.is_ready) return crash_words(pod);
     }
   }
   // Once all brokers have restarted without a change, there is nothing to stop or to undo.
   const bool is_over =
-      record.finished_ms >= 0 && (!record.previous || is_same_but_for_restart(*record.previous, revision));
+      !record.is_under_way() && (!record.previous || is_same_but_for_restart(*record.previous, revision));
   return is_over || !is_watched(record, observed.now_ms)
              ? ""
-             : evidence_against(record, revision, now, observed, defaults.is_local);
+             : find_failure(record, revision, now, observed, defaults.is_local);
 }
 
 std::string why_paused(const RolloutRecord& record, const Revision& revision, const api::KafkaCluster& now,
-                       const desired::Defaults& defaults) {
+                       const ClusterObserved& observed, const desired::Defaults& defaults) {
   if (now.rollout.on_failure == "Pause" && !follows_operator_back(record, revision, defaults)) {
-    return "spec.rollout.onFailure is Pause";
+    return std::string(kPauseIsAsked);
   }
   if (now.storage.type == api::StorageType::ephemeral && now.replicas == 1 && record.has_served) {
     return "a restart would empty the ephemeral disk of the only broker";
   }
-  return why_no_rollback(record, revision);
+  return why_no_rollback(record, revision, observed);
 }
 
 void advance(const Revision& revision, const api::KafkaCluster& now, const ClusterObserved& observed,
              const desired::Defaults& defaults, RolloutRecord& record) {
   note_levels(revision, observed, record);
-  if (!record.has_failed()) {
-    note_faults(revision, now, observed, record);
-    record.evidence = failure_of(record, revision, now, observed, defaults);
-  }
-  if (record.has_failed()) {
+  if (!record.has_failed()) note_faults(revision, now, observed, record);
+  const std::string failure =
+      record.has_failed() ? record.failure : failure_of(record, revision, now, observed, defaults);
+  if (!failure.empty()) {
     record.change = record.previous ? change_between(*record.previous, revision) : "the pod template";
-    record.why_paused = why_paused(record, revision, now, defaults);
+    record.fail(failure, why_paused(record, revision, now, observed, defaults));
     return;
   }
   note_progress(now, observed, record);
-  const auto has_crashed = [&](const PodFacts& pod) { return has_crashed_on_trial(pod, record); };
+  const auto has_crashed = [&](const PodFacts& pod) { return has_crashed_with_change(pod, record); };
   if (is_watched(record, observed.now_ms) && any_pod(observed, has_crashed)) record.has_crashed = true;
-}
-
-std::string failure_words(const RolloutRecord& record) {
-  const std::string outcome = record.is_paused()
-                                  ? "The rollout is paused and not rolled back, because " + record.why_paused
-                                  : "The brokers are rolled back to the last configuration that worked";
-  return "the change of " + record.change + " has failed: " + record.evidence + ". " + outcome +
-         ". Correct the spec, or set annotation " + std::string(desired::kRestart) + " to a new value to try again";
 }
 
 // `previous` for the present number of brokers and source of the data, with the image of `imaged`.
 std::optional<Revision> made_again(const Revision& previous, const Revision& imaged, const api::KafkaCluster& now,
-                                   desired::Defaults defaults, const std::string& id, const desired::Present& present) {
-  const Result<api::KafkaCluster> then = with_fields_of(previous, now, imaged.image() != previous.image());
+                                   const ClusterObserved& observed, desired::Defaults defaults, const std::string& id,
+                                   const desired::Present& present) {
+  const Result<api::KafkaCluster> then = with_fields_of(previous, now, observed, imaged.image() != previous.image());
   if (!then) return std::nullopt;
   if (imaged.made.has({"knowsData"})) defaults.image = imaged.image();  // that of the operator that made it
   const std::vector<kube::Object> objects = desired::objects_of(*then, defaults, id, present);
@@ -224,20 +221,18 @@ std::optional<Revision> made_again(const Revision& previous, const Revision& ima
 
 // Whether a recovery or a restore would give all brokers a change that has failed, or that no canary has proven yet.
 bool would_spread(const RolloutRecord& record, const Revision& before, const Revision& next) {
-  return record.previous && (record.is_paused() || (!record.has_failed() && !record.is_proven)) &&
+  return record.previous && (record.is_paused() || record.phase == RolloutPhase::canary) &&
          differ_in(before, next, {"log", "restore"});
 }
 
 // Rolls the change back for a recovery, except for the parts that cannot be undone.
-void give_way(const Revision& changed, RolloutRecord& record) {
-  record.is_postponed = !record.has_failed();
+void roll_back_for_recovery(const Revision& changed, const ClusterObserved& observed, RolloutRecord& record) {
   record.change = change_between(*record.previous, changed);
-  if (record.is_postponed) {
-    record.evidence = "a recovery has interrupted its rollout";
-  } else if (const std::string why = why_no_rollback(record, changed); !why.empty()) {
-    record.evidence += ". A recovery has given a part of the change to all brokers, because " + why;
-  }
-  record.why_paused.clear();
+  if (!record.has_failed()) return record.postpone();
+  const std::string why = why_no_rollback(record, changed, observed);
+  record.fail(record.failure +
+                  (why.empty() ? "" : ". A recovery has given a part of the change to all brokers, because " + why),
+              "");
 }
 
 bool has_recovered(const Revision& revision, const api::KafkaCluster& now, const ClusterObserved& observed) {
@@ -264,7 +259,8 @@ std::vector<kube::Object> next_objects(const api::KafkaCluster& now, const Clust
   std::optional<RolloutRecord> record = RolloutRecord::of(present.config_map);
   std::optional<RolloutRecord> interrupted;
   kube::Object resumed;
-  if (record && record->is_postponed && record->previous && has_recovered(*record->previous, now, observed)) {
+  if (record && record->phase == RolloutPhase::postponed && record->previous &&
+      has_recovered(*record->previous, now, observed)) {
     // The brokers' revision counts as made from another specification, so the change begins anew. That includes one
     // that only brings the operator's new image.
     Json made = record->previous->made.json();
@@ -282,16 +278,16 @@ std::vector<kube::Object> next_objects(const api::KafkaCluster& now, const Clust
   const bool is_same_try = record && !differ_in(*before, *next, {"spec", "restart", "brokerTls"});
   std::optional<Revision> kept;
   if (is_renewed && (is_same_try || differ_in(*before, *next, {"log", "restore"}))) {
-    kept = made_again(*record->previous, *record->previous, now, defaults, id, present);
+    kept = made_again(*record->previous, *record->previous, now, observed, defaults, id, present);
   } else if (record && would_spread(*record, *before, *next)) {
     const Revision& imaged = why_image_stays(*record, *before).empty() ? *record->previous : *before;
-    kept = made_again(*record->previous, imaged, now, defaults, id, present);
+    kept = made_again(*record->previous, imaged, now, observed, defaults, id, present);
     if (kept && kept->hash() == next->hash()) kept.reset();  // no part can be undone
-    if (kept) give_way(*before, *record);
+    if (kept) roll_back_for_recovery(*before, observed, *record);
   }
   if (kept && !is_same_try) {  // The new specification may still contain the failed change.
     if (kept->hash() == next->hash()) kept.reset();
-    record->is_postponed = true;
+    record->postpone();
     record->change = change_between(*record->previous, *next);
   }
   if (kept) {
@@ -302,6 +298,16 @@ std::vector<kube::Object> next_objects(const api::KafkaCluster& now, const Clust
   if (!record) return objects;
   const bool was_rolled_back = record->is_rolled_back();
   if (was_rolled_back && !kept && is_withdrawn(*record, now, observed, defaults, id, present)) return objects;
+  if (record->phase == RolloutPhase::rolled_back && !kept) {
+    // No pod can start with the previous template any more, so new pods get the change again.
+    if (std::string why = missing_dependency(record->previous->user_template(), observed); !why.empty()) {
+      resumed = annotated(*present.config_map, desired::kMadeAs, "");
+      present.config_map = &resumed;
+      objects = desired::objects_of(now, defaults, id, present);
+      record->revision = desired::template_hash_of(objects.back());
+      record->fail(record->failure, std::move(why));
+    }
+  }
   if (!was_rolled_back) advance(*next, now, observed, defaults, *record);
   if (record->is_rolled_back() && (kept || !was_rolled_back)) {
     // The previous revision now counts as made from this specification, so it stays until that changes.
@@ -318,13 +324,102 @@ std::vector<kube::Object> next_objects(const api::KafkaCluster& now, const Clust
   return objects;
 }
 
+// Whether the StatefulSet is about to create the pods of new brokers while the change is not known to work.
+bool adds_brokers(const RolloutRecord& record, const api::KafkaCluster& now, const ClusterObserved& observed,
+                  const desired::Present& present) {
+  if (!record.previous || !(record.is_under_way() || record.is_paused()) || present.set == nullptr) return false;
+  // Brokers that waited for room return when the others have the change. A refused pod may need the change.
+  const bool has_waited = present.config_map != nullptr && !present.config_map->annotation(desired::kHeldAt).empty();
+  if ((has_waited && !record.is_paused()) || !observed.why_no_pod.empty()) return false;
+  const bool has_grown = present.set->number_at({"spec", "replicas"}) >= now.replicas;
+  if (has_grown && desired::template_hash_of(*present.set) == record.revision) return false;
+  for (int32_t id = record.first_new; id < now.replicas; ++id) {
+    if (record.is_new(id) && observed.find_pod(id) == nullptr) return true;
+  }
+  return false;
+}
+
+// A StatefulSet has one template. Until the new pods exist, that is the previous one, as far as a rollback is safe.
+void give_new_brokers_previous(const RolloutRecord& record, const api::KafkaCluster& now,
+                               const ClusterObserved& observed, const desired::Defaults& defaults,
+                               const desired::Present& present, std::vector<kube::Object>& objects) {
+  kube::Object& map = *config_map_in(objects, now);
+  const Revision changed = *Revision::of(&map);
+  if (is_same_but_for_restart(*record.previous, changed)) return;
+  const Revision& imaged = why_image_stays(record, changed).empty() ? *record.previous : changed;
+  const std::optional<Revision> safe =
+      why_no_rollback(record, changed, observed).empty()
+          ? record.previous
+          : made_again(*record.previous, imaged, now, observed, defaults, cluster_id_of(now, observed), present);
+  if (!safe) return;
+  Json files = map.json(), set = objects.back().json();
+  desired::set_config_files(safe->made, desired::config_prefix(safe->hash()), now, defaults, present, files["data"]);
+  set["spec"]["template"] = desired::pod_template_of(safe->made, now, defaults);
+  map = kube::Object(std::move(files));
+  objects.back() = kube::Object(std::move(set));
+}
+
+// Whether the pod must not get the change now, although its template is outdated.
+bool is_held_back(const PodFacts& pod, const RolloutRecord& record, const ClusterObserved& observed) {
+  if (record.is_paused()) {
+    // If no other revision can start, a broker that is down loses nothing by the change.
+    return pod.is_ready || (record.previous && missing_dependency(record.previous->user_template(), observed).empty());
+  }
+  if (!record.is_under_way() || !record.previous || pod.template_hash == record.revision) return false;
+  if (pod.is_ready) return record.is_new(pod.ordinal);
+  // The change may be the repair of a broker that was down before it, or that fails without it.
+  if (pod.since_ms / 1000 < record.started_ms / 1000 || has_crashed_since(pod, record.started_ms)) return false;
+  if (record.is_new(pod.ordinal))
+    return startup_failure(pod, pod.since_ms, observed.now_ms, /*is_local=*/false).empty();
+  // It may only lack the quorum that the updated brokers have left.
+  const auto is_down = [&](const PodFacts& other) { return other.template_hash == record.revision && !other.is_ready; };
+  return record.healthy.contains(pod.ordinal) && pod.obstacle == Obstacle::not_ready && any_pod(observed, is_down);
+}
+
+// Adds the configuration files of other revisions than the present one, for as long as pods can read them.
+void keep_config_files(const api::KafkaCluster& now, const ClusterObserved& observed, const desired::Defaults& defaults,
+                       const desired::Present& present, const std::optional<Revision>& previous,
+                       std::vector<kube::Object>& objects) {
+  const kube::Object& set = objects.back();
+  const std::string wanted = desired::template_hash_of(set);
+  std::map<std::string, std::string> hashes;  // by prefix
+  if (present.set != nullptr) {
+    const std::string hash = desired::template_hash_of(*present.set);
+    hashes[desired::config_prefix(hash)] = hash;
+  }
+  for (const PodFacts& pod : observed.pods) {
+    std::string& hash = hashes[pod.reads_shared_config ? "" : desired::config_prefix(pod.template_hash)];
+    if (hash != wanted) hash = pod.template_hash;
+  }
+  if (!set.has({"spec", "template", "metadata", "annotations", desired::kConfigPrefix})) hashes.erase("");
+  std::erase_if(hashes, [&](const auto& one) { return one.second == wanted; });
+  if (hashes.empty()) return;
+  Json map = config_map_in(objects, now)->json();
+  for (const auto& [prefix, hash] : hashes) {
+    if (previous && previous->hash() == hash) {
+      desired::set_config_files(previous->made, prefix, now, defaults, present, map["data"]);
+      continue;
+    }
+    for (const std::string_view file : {desired::kConfigFile, desired::kOptionalFile}) {
+      const std::string key = prefix + std::string(file);
+      if (present.config_map != nullptr && present.config_map->has({"data", key}))
+        map["data"][key] = present.config_map->text_at({"data", key});
+    }
+  }
+  *config_map_in(objects, now) = kube::Object(std::move(map));
+}
+
 }  // namespace
 
 std::vector<kube::Object> objects_with_rollout(const api::KafkaCluster& now, const ClusterObserved& observed,
                                                const desired::Defaults& defaults, const desired::Present& present) {
   desired::Present remembered = present;
   remembered.config_map = memory_in(observed, now);
-  std::vector<kube::Object> objects = next_objects(now, observed, defaults, std::move(remembered));
+  std::vector<kube::Object> objects = next_objects(now, observed, defaults, remembered);
+  const std::optional<RolloutRecord> record = RolloutRecord::of(config_map_in(objects, now));
+  keep_config_files(now, observed, defaults, present, record ? record->previous : std::nullopt, objects);
+  if (record && adds_brokers(*record, now, observed, present))
+    give_new_brokers_previous(*record, now, observed, defaults, remembered, objects);
   // The StatefulSet of an earlier release gets its copy with the first rollout. A copy is never left outdated.
   const kube::Object& map = *config_map_in(objects, now);
   const auto has = [](const kube::Object* object, std::string_view name) {
@@ -340,6 +435,16 @@ std::vector<kube::Object> objects_with_rollout(const api::KafkaCluster& now, con
   return objects;
 }
 
+std::set<PodDependency> rollback_dependencies(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
+  const kube::Object* const map = memory_in(observed, cluster);
+  const std::optional<RolloutRecord> record = RolloutRecord::of(map);
+  Json earlier = Json::array();
+  for (const auto& one : {Revision::of(map), record ? record->previous : std::nullopt}) {
+    if (one) earlier.push_back(one->user_template());
+  }
+  return dropped_dependencies(earlier, cluster.object.json().value("/spec/template"_json_pointer, Json()));
+}
+
 bool needs_feature_level(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
   const kube::Object* const map = memory_in(observed, cluster);
   if (map == nullptr || !observed.kafka.is_certain()) return false;
@@ -350,7 +455,7 @@ bool needs_feature_level(const api::KafkaCluster& cluster, const ClusterObserved
   }
   const std::optional<RolloutRecord> record = RolloutRecord::of(map);
   return record && record->previous &&
-         (record->is_postponed || record->previous->image() != Revision::of(map)->image());
+         (record->phase == RolloutPhase::postponed || record->previous->image() != Revision::of(map)->image());
 }
 
 Rollout::Rollout(const api::KafkaCluster& now, const std::vector<kube::Object>& wanted, const ClusterObserved& observed)
@@ -358,10 +463,14 @@ Rollout::Rollout(const api::KafkaCluster& now, const std::vector<kube::Object>& 
       observed_(observed),
       stored_(RolloutRecord::of(memory_in(observed, now))),
       record_(RolloutRecord::of(config_map_in(wanted, now))) {
-  if (!record_ || !record_->is_paused()) return;
+  if (!record_ || !(record_->is_under_way() || record_->is_paused())) return;
+  adds_brokers_ = desired::template_hash_of(stateful_set_of(wanted)) != record_->revision;
+  is_plain_restart_ =
+      record_->previous && is_same_but_for_restart(*record_->previous, *Revision::of(config_map_in(wanted, now)));
+  const auto waits = [&](const PodFacts& pod) { return adds_brokers_ || is_held_back(pod, *record_, observed); };
+  if (!any_pod(observed, waits)) return;
   seen_as_ = observed;
-  // If nothing has worked before, a broker that is down loses nothing by the change.
-  for (PodFacts& pod : seen_as_->pods) pod.waits_for_window = pod.is_ready || record_->previous;
+  for (PodFacts& pod : seen_as_->pods) pod.waits_for_window = waits(pod);
   // A restart for a volume would give the broker the change too.
   for (ClaimFacts& claim : seen_as_->claims) {
     const PodFacts* const pod = seen_as_->find_pod(claim.ordinal);
@@ -377,23 +486,43 @@ std::optional<Block> Rollout::wait() const {
     // A leaving broker keeps its permit for its removal, which waits for the restarts. So it is never the canary.
     const metadata::BrokerReport* const broker = observed_.kafka.find(pod.ordinal);
     const bool leaves = broker != nullptr && broker->decommission && broker->is_permitted_to(permit_holder(now_));
-    if (!record_->is_proven && (record_->is_new(pod.ordinal) || leaves)) {
+    if (record_->phase == RolloutPhase::canary && (record_->is_new(pod.ordinal) || leaves)) {
       // The canary may restart, but RestartGroup must not let others join it because this broker serves.
       if (ready_count(observed_.pods) >= now_.replicas) continue;
       return Block{"Canary", "KafkaCluster " + now_.name,
                    "the next restart waits until a broker with data has served with the change for " + time};
     }
-    if (!record_->is_proven) {
+    if (record_->phase == RolloutPhase::canary) {
       return Block{"Canary", "pod " + pod.name,
                    "the next restart waits until pod " + pod.name + " has served with the change for " + time};
     }
-    if (has_crashed_on_trial(pod, *record_) &&
+    if (has_crashed_with_change(pod, *record_) &&
         observed_.now_ms - std::max(pod.since_ms, pod.crash->at_ms) < int64_t{1000} * now_.rollout.canary_seconds) {
       return Block{"Canary", "pod " + pod.name,
                    crash_words(pod) + "; the next restart waits until it has served for " + time};
     }
   }
-  return std::nullopt;
+  return record_->phase == RolloutPhase::updating && !is_plain_restart_ ? wait_for_load() : std::nullopt;
+}
+
+// While a broker is away, the others lead its partitions, and then they refill its replicas. A crash from that load
+// can come late, and Kubernetes needs time to report it.
+std::optional<Block> Rollout::wait_for_load() const {
+  constexpr int64_t kSecondsMax = 30;
+  const int64_t seconds = std::min<int64_t>(now_.rollout.canary_seconds, kSecondsMax);
+  const PodFacts* last = nullptr;
+  int32_t updated = 0;
+  for (const PodFacts& pod : observed_.pods) {
+    if (!is_ready_with(pod, record_->revision)) continue;
+    ++updated;
+    if (last == nullptr || pod.since_ms > last->since_ms) last = &pod;
+  }
+  // RestartGroup must not let more brokers go during the first stop whose load the canary carries.
+  const bool is_first_load = updated == 1 && ready_count(observed_.pods) < now_.replicas;
+  if (last == nullptr || (!is_first_load && observed_.now_ms - last->since_ms >= 1000 * seconds)) return std::nullopt;
+  return Block{"Canary", "KafkaCluster " + now_.name,
+               "the next restart waits until all updated brokers have stayed up for " + std::to_string(seconds) +
+                   " s after the last one"};
 }
 
 void Rollout::tell(Plan& plan) const {
@@ -407,17 +536,18 @@ void Rollout::tell(Plan& plan) const {
     if (canary != nullptr) plan.steps.emplace_back(ReturnLeaderships{canary->ordinal});
     return;
   }
-  if (record_->is_postponed) {
+  if (record_->phase == RolloutPhase::postponed) {
     const std::string words = "the brokers recover without the change of " + record_->change +
                               ", which no broker has proven yet. Its rollout begins again when all brokers are ready. "
                               "If they cannot start without it, set annotation " +
                               std::string(desired::kRestart) + " to a new value";
-    if (!is_stored || !stored_->is_postponed) plan.notes.push_back({false, "RolloutPostponed", words});
+    if (!is_stored || stored_->phase != RolloutPhase::postponed)
+      plan.notes.push_back({false, "RolloutPostponed", words});
     plan.blocked_by.push_back({"RolloutPostponed", "KafkaCluster " + now_.name, words});
     return;
   }
-  const std::string reason = record_->is_paused() ? "RolloutPaused" : "RolledBack";
-  const std::string words = failure_words(*record_);
+  const Condition failed = record_->condition(record_->change, "The brokers are");
+  const std::string &reason = failed.reason, &words = failed.message;
   if (!is_stored || !stored_->has_failed() || stored_->is_paused() != record_->is_paused()) {
     plan.notes.push_back({.is_warning = true, .reason = reason, .message = words, .precedes_steps = true});
   }
@@ -430,7 +560,7 @@ void Rollout::tell(Plan& plan) const {
   for (Condition& one : plan.conditions) {
     if (one.type == kProgressing && one.status == ConditionStatus::no) one.reason = reason;  // and not UpToDate
   }
-  plan.conditions.push_back({std::string(kRolloutFailed), ConditionStatus::yes, reason, words});
+  plan.conditions.push_back(failed);
 }
 
 }  // namespace millrace::plan
