@@ -55,6 +55,7 @@ class FreezableClient final : public kube::Client {
   Status remove_alone(const Key& key, std::string_view uid) override {
     return is_frozen_ ? refusal() : below_.remove_alone(key, uid);
   }
+  Status kill(const Key& pod, std::string_view uid) override { return is_frozen_ ? refusal() : below_.kill(pod, uid); }
   Status evict(const Key& pod, std::string_view uid) override {
     return is_frozen_ ? refusal() : below_.evict(pod, uid);
   }

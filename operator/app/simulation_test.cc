@@ -113,6 +113,17 @@ class OperatorSimulation : public testing::TestWithParam<uint32_t> {
     }
   }
 
+  void check_status_is_recent() {
+    constexpr int kLagTicksMax = 8;
+    const int64_t ready = std::ranges::count_if(world_.all("Pod"), [](const kube::Object& pod) {
+      return pod.name().starts_with("c-kafka") && pod.condition("Ready") != nullptr &&
+             pod.condition("Ready")->value("status", "") == "True";
+    });
+    const bool is_recent = world_.all("KafkaCluster").at(0).number_at({"status", "readyReplicas"}) == ready;
+    lag_ticks_ = is_recent || late_ticks_ >= -1 ? 0 : lag_ticks_ + 1;
+    EXPECT_LE(lag_ticks_, kLagTicksMax) << "the cluster's status lags";
+  }
+
   void tick() {
     std::set<std::string> described;
     for (const kube::Object& one : world_.all("KafkaTopic")) {
@@ -131,6 +142,7 @@ class OperatorSimulation : public testing::TestWithParam<uint32_t> {
       const bool is_bad = revision.starts_with("1m ") || revision.starts_with("2m ") || revision.starts_with("900 ");
       EXPECT_TRUE(!is_bad || brokers.size() < 3) << "three brokers were restarted with the bad revision " << revision;
     }
+    check_status_is_recent();
     if (cpu_ != std::exchange(last_cpu_, cpu_)) world_.restarted_with.clear();  // The user may try it again.
   }
 
@@ -269,7 +281,7 @@ class OperatorSimulation : public testing::TestWithParam<uint32_t> {
   const std::unique_ptr<admin::Client> kafka_ = world_.kafka.connector()->connect("a:1").value();
   std::string replicas_ = "3", cpu_ = "1", last_cpu_, tenant_ = "shop";
   bool is_paused_ = false;
-  int late_ticks_ = 0;
+  int late_ticks_ = 0, lag_ticks_ = 0;
   std::set<std::string> may_be_deleted_;  // topics
   std::string history_;
 };

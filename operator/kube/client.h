@@ -84,6 +84,8 @@ class Client {
   virtual Status remove_unchanged(const ObjectKey& key, std::string_view uid, std::string_view version) = 0;
   // Like remove(), but keeps the objects that this object owns and removes their owner reference.
   virtual Status remove_alone(const ObjectKey& key, std::string_view uid) = 0;
+  // Deletes a pod like remove(), with a grace period of one second. That also shortens a deletion that is under way.
+  virtual Status kill(const ObjectKey& pod, std::string_view uid) = 0;
   // Deletes a pod like remove(), unless a disruption budget forbids it. Error: overloaded; context names the budget.
   virtual Status evict(const ObjectKey& pod, std::string_view uid) = 0;
   // Reports every existing object as added, and then each change, in order for each object. An event may show an

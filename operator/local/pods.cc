@@ -79,6 +79,10 @@ Pods::Life& Pods::life_of(const Object& pod) {
 
 Status Pods::care_for(const Object& pod) {
   Life& life = life_of(pod);
+  if (pod.number_at({"metadata", "deletionGracePeriodSeconds"}) == 1) {  // see kube::Client::kill()
+    life.grace = std::chrono::seconds(1);
+    life.kill_after = std::min(life.kill_after, options_.clock->now() + life.grace);
+  }
   if (pod.is_deleting()) return has_ended(life) ? let_go(pod) : ok();
   if (!pod.has_finalizer(kProcessFinalizer))
     return unless_raced(options_.client->update(pod.with_finalizer(kProcessFinalizer)));

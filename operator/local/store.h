@@ -68,6 +68,7 @@ class Store final : public kube::Client {
   Status remove(const ObjectKey& key, std::string_view uid) override { return remove_unchanged(key, uid, ""); }
   Status remove_unchanged(const ObjectKey& key, std::string_view uid, std::string_view version) override;
   Status remove_alone(const ObjectKey& key, std::string_view uid) override;
+  Status kill(const ObjectKey& pod, std::string_view uid) override;
   // Disruption budgets do not apply on the local backend.
   Status evict(const ObjectKey& pod, std::string_view uid) override { return remove(pod, uid); }
   Result<std::unique_ptr<kube::Watch>> watch(const kube::WatchScope& scope,

@@ -173,6 +173,18 @@ Status Store::remove_unchanged(const ObjectKey& given, std::string_view uid, std
   return end(key);
 }
 
+Status Store::kill(const ObjectKey& pod, std::string_view uid) {
+  TRY(remove(pod, uid));
+  const MutexLock lock(mutex_);
+  TRY_ASSIGN(const auto changing, begin_change());
+  const auto found = objects_.find(pod);
+  if (found == objects_.end() || !found->second.object.is_deleting()) return ok();
+  Json marked = found->second.object.json();
+  marked["metadata"]["deletionGracePeriodSeconds"] = 1;
+  TRY(put({.object = Object(std::move(marked)), .applied = found->second.applied}, Change::modified));
+  return ok();
+}
+
 Status Store::remove_alone(const ObjectKey& key, std::string_view uid) {
   TRY_ASSIGN(const Object owner, get(key));
   for (const kube::Kind& kind : kube::all_kinds()) {

@@ -204,6 +204,10 @@ Status FaultyClient::remove_alone(const ObjectKey& key, std::string_view uid) {
   return write<Status>([&] { return below_.remove_alone(key, uid); });
 }
 
+Status FaultyClient::kill(const ObjectKey& pod, std::string_view uid) {
+  return write<Status>([&] { return below_.kill(pod, uid); });
+}
+
 Status FaultyClient::evict(const ObjectKey& pod, std::string_view uid) {
   return write<Status>([&]() -> Status {
     {

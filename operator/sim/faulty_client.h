@@ -65,6 +65,7 @@ class FaultyClient final : public Client {
   Status remove(const ObjectKey& key, std::string_view uid) override;
   Status remove_unchanged(const ObjectKey& key, std::string_view uid, std::string_view version) override;
   Status remove_alone(const ObjectKey& key, std::string_view uid) override;
+  Status kill(const ObjectKey& pod, std::string_view uid) override;
   Status evict(const ObjectKey& pod, std::string_view uid) override;
   Result<std::unique_ptr<Watch>> watch(const WatchScope& scope,
                                        std::function<void(const WatchEvent&)> handler) override;

@@ -20,6 +20,7 @@
 #include "operator/desired/names.h"
 #include "operator/kube/text_hash.h"
 #include "operator/kube/time.h"
+#include "operator/plan/bucket/cluster_restore.h"
 #include "operator/plan/cluster_plan.h"
 
 namespace millrace::kafka_connect {
@@ -151,6 +152,16 @@ class Workers::Planner {
     const int32_t replicas = seen_.must_stop ? 0 : connect_.replicas;
     if (set && set->number_at({"spec", "replicas"}) > replicas)
       apply(workers_stateful_set(connect_, set->json()["spec"]["template"], replicas));
+    if (!steps_.empty() || !group_.cluster || !plan::awaits_restore(*group_.cluster)) return;
+    // Without brokers, a worker needs minutes to stop, and would then store its offsets in the restored cluster.
+    for (const kube::Object& pod : seen_.pods) {
+      if (pod.number_at({"metadata", "deletionGracePeriodSeconds"}) == 1) continue;
+      steps_.emplace_back(plan::Call{"kill pod " + pod.name(), [pod](const plan::Clients& clients, kube::Object&) {
+                                       Status killed = clients.kube.kill(pod.key(), pod.uid());
+                                       return !killed && killed.error().code == Errc::not_found ? ok() : killed;
+                                     }});
+      is_final_ = true;
+    }
   }
 
   // Returns whether this is news, and the plugins can be copied instead.

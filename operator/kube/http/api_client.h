@@ -51,6 +51,7 @@ class ApiClient final : public kube::Client {
     return end(key, uid, version, "Background");
   }
   Status remove_alone(const kube::ObjectKey& key, std::string_view uid) override { return end(key, uid, "", "Orphan"); }
+  Status kill(const kube::ObjectKey& pod, std::string_view uid) override { return end(pod, uid, "", "Background", 1); }
   Status evict(const kube::ObjectKey& pod, std::string_view uid) override;
   // Lists the existing objects before it returns. It therefore fails if the kind is unknown, or if permission to list
   // it is missing.
@@ -75,7 +76,8 @@ class ApiClient final : public kube::Client {
     std::string resource_version;  // of the list
   };
 
-  Status end(const kube::ObjectKey& key, std::string_view uid, std::string_view version, const char* propagation);
+  Status end(const kube::ObjectKey& key, std::string_view uid, std::string_view version, const char* propagation,
+             std::optional<int> grace_seconds = {});
   Result<kube::Object> exchange(const HttpRequest& request, const std::string& about);
   // `query` selects objects, such as "labelSelector=a%3Db".
   Result<Listed> list_all(const kube::Kind& kind, std::string_view name_space, const std::string& query);
