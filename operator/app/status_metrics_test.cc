@@ -15,7 +15,8 @@ class StatusMetrics : public testing::Test {
   void note(const char* kind, const char* name, const char* status) {
     statuses_.put(kube::Object(kube::Json{
         {"kind", kind},
-        {"metadata", {{"namespace", "shop"}, {"name", name}, {"resourceVersion", std::to_string(++version_)}}},
+        {"metadata",
+         {{"namespace", "shop"}, {"name", name}, {"uid", name}, {"resourceVersion", std::to_string(++version_)}}},
         {"spec", {{"replicas", 3}}},
         {"status", kube::Json::parse(status)}}));
   }

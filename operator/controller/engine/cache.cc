@@ -33,7 +33,10 @@ void Cache::store(const kube::Object& object, Source source) {
     const MutexLock lock(mutex_);
     const auto found = entries_.find(key);
     if (found == entries_.end() && source == Source::request) return;
-    if (source == Source::list && deleted_->contains(entry.uid)) return;
+    if (const auto deleted = deleted_.find(entry.uid); deleted != deleted_.end()) {
+      if (source != Source::list || deleted->second == lists_) return;
+      deleted_.erase(deleted);  // A restore of etcd has brought it back.
+    }
     if (found != entries_.end()) {
       // A list overrules what was known before it, because a restore of etcd takes the versions back.
       const bool overrules = source == Source::list && std::exchange(found->second.lists, lists_) < lists_;
@@ -52,7 +55,11 @@ void Cache::store(const kube::Object& object, Source source) {
 void Cache::erase(const kube::Object& object) {
   {
     const MutexLock lock(mutex_);
-    if (deleted_) deleted_->insert(object.uid());
+    constexpr std::chrono::minutes kDeletionKept{10};
+    for (; !deletions_.empty() && clock_.now() - deletions_.front().first > kDeletionKept; deletions_.pop_front()) {
+      deleted_.erase(deletions_.front().second);
+    }
+    if (deleted_.insert_or_assign(object.uid(), lists_).second) deletions_.emplace_back(clock_.now(), object.uid());
     const auto found = entries_.find(object.key());
     if (found == entries_.end() || found->second.uid != object.uid()) return;
     by_target_.erase({found->second.target, found->first});
@@ -70,13 +77,11 @@ Status Cache::refresh(kube::Client& kube, const std::string& kind, const std::st
   {
     const MutexLock lock(mutex_);
     ++lists_;
-    deleted_.emplace();
   }
   Status listed = kube.for_each(kind, name_space, [&](const kube::Object& object) { store(object, Source::list); });
   std::vector<kube::Object> missing;
   {
     const MutexLock lock(mutex_);
-    deleted_.reset();
     for (auto at = entries_.lower_bound({kind, "", ""}); listed && at != entries_.end() && at->first.kind == kind;
          ++at) {
       if (at->second.lists < lists_ && (name_space.empty() || at->first.name_space == name_space))

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <deque>
 #include <functional>
 #include <map>
 #include <optional>
@@ -75,7 +76,9 @@ class Cache {
   std::map<kube::ObjectKey, Entry> entries_ GUARDED_BY(mutex_);
   std::set<std::pair<Target, kube::ObjectKey>> by_target_ GUARDED_BY(mutex_);
   uint64_t lists_ GUARDED_BY(mutex_) = 0;
-  std::optional<std::set<std::string>> deleted_ GUARDED_BY(mutex_);  // the UIDs since the running list began
+  // Recently deleted UIDs, with the value of lists_ at that time. A late watch or a running list may still report them.
+  std::map<std::string, uint64_t> deleted_ GUARDED_BY(mutex_);
+  std::deque<std::pair<TimePoint, std::string>> deletions_ GUARDED_BY(mutex_);
 };
 
 }  // namespace millrace::controller

@@ -35,6 +35,7 @@ TEST_F(CacheTest, a_late_event_or_answer_does_not_take_an_entry_back) {
   EXPECT_EQ(cache_.get(first.key())->resource_version(), second.resource_version());
   cache_.erase(second);
   cache_.update(second);
+  cache_.put(first);
   EXPECT_FALSE(cache_.get(first.key()));
 }
 

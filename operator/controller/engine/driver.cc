@@ -12,7 +12,6 @@
 #include "operator/kube/guarded.h"
 #include "operator/kube/kinds.h"
 #include "operator/kube/text_hash.h"
-#include "operator/kube/time.h"
 #include "operator/plan/cluster_plan.h"
 
 namespace millrace::controller {
@@ -25,8 +24,8 @@ using std::chrono::milliseconds;
 
 constexpr int kRoundsMax = 6;
 constexpr std::chrono::seconds kAnnounceTimeMax{2};
-constexpr milliseconds kCheckCluster{2'000};    // while it does not answer
-constexpr Timestamp kForbiddenWaitMs = 60'000;  // Permissions can be missing for a moment during an upgrade.
+constexpr milliseconds kCheckCluster{2'000};       // while it does not answer
+constexpr std::chrono::minutes kForbiddenWait{1};  // Permissions can be missing for a moment during an upgrade.
 
 // A character that is cut in two becomes escapes, so the text stays UTF-8.
 std::string shortened(const std::string& text, size_t bytes) {
@@ -82,11 +81,10 @@ class Driver {
         is_seen_deleting(kube_, {"CustomResourceDefinition", "", std::string(definition.plural) + ".millrace.dev"}));
     Result<bool> is_deleted = is_being_deleted(kube_, kind_.parent_of(pass_.object));
     // The operator's Role is deleted with the cluster's namespace.
-    const Timestamp since = kube::time_of(pass_.object.text_at({"metadata", "deletionTimestamp"})).value_or(0);
-    if (!is_deleted && is_deleted.error().code == Errc::permission_denied &&
-        services_.clock.wall_ms() - since >= kForbiddenWaitMs) {
-      is_deleted = true;
-    }
+    std::optional<TimePoint>& since = pass_.kept.forbidden_since;
+    const bool is_forbidden = !is_deleted && is_deleted.error().code == Errc::permission_denied;
+    since = is_forbidden ? std::optional(since.value_or(services_.clock.now())) : std::nullopt;
+    if (since && services_.clock.now() - *since >= kForbiddenWait) is_deleted = true;
     TRY_ASSIGN(pass_.is_parent_deleted, std::move(is_deleted));
     return ok();
   }
@@ -95,6 +93,8 @@ class Driver {
     if (!kind_.refusal) return ok();
     TRY_ASSIGN(pass_.cluster, services_.clusters.of(kind_.parent_of(pass_.object), pass_.object.is_deleting()));
     if (pass_.cluster->spec) pass_.refusal = kind_.refusal(*pass_.cluster->spec, pass_.object);
+    if (!pass_.cluster->exists && pass_.object.is_deleting() && !kind_.finalizer.empty() && !pass_.is_parent_deleted)
+      return Error{Errc::conflict, pass_.cluster->trouble};  // The two looks disagree.
     if (!pass_.cluster->exists) pass_.refusal = plan::waiting("ClusterNotFound", pass_.cluster->trouble);
     return ok();
   }
@@ -224,6 +224,7 @@ class Driver {
       for (plan::Condition& condition : plan.conditions) condition.message = shortened(condition.message, 8000);
       if (kind_.parent_of && plan.conditions.front().needs_user) note_if_new(before, plan.conditions.front(), plan);
       Json fields = plan.status ? plan.status->json() : pass_.object.json().value("status", Json::object());
+      if (!plan.status && kind_.initial_status) kind_.initial_status(pass_.object, fields);
       TRY_ASSIGN(pass_.object, write_status(kube_, pass_.object,
                                             composed_status(pass_.object, std::move(fields), plan, pass_.now_ms)));
     }

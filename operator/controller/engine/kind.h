@@ -60,6 +60,7 @@ struct Memory {
   AppliedObjects applied;
   std::string ready_for;                       // the specification with which this operator last found it ready
   std::optional<TimePoint> unreachable_since;  // its cluster
+  std::optional<TimePoint> forbidden_since;    // the same, during a deletion
 };
 
 // One reconciliation of one resource.
@@ -114,6 +115,8 @@ struct Kind {
   std::vector<std::string> owned_kinds{};
 
   // ---- Optional.
+  // Adds what the very first status must record, even if the driver writes it without a plan of the kind.
+  std::function<void(const kube::Object&, kube::Json& status)> initial_status{};
   // Runs after the resource is gone.
   std::function<Status(const Services&, const kube::ObjectKey&)> on_deleted{};
   // Runs every kCheckInterval with the highest priority, beside the reconciliations.

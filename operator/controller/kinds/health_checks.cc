@@ -53,7 +53,7 @@ void check_health(const Services& services, const kube::Object& object) {
   std::optional<plan::ClusterObserved> observed;
   if (cluster && !cluster->is_deleting) {
     const Result<std::shared_ptr<const ClusterView>> view = services.clusters.of(object.key());
-    if (!view) return;
+    if (!view || !(*view)->spec) return;
     observed = {.pods = (*view)->pods};
     observed->kafka = kafka_facts(services.clients, *cluster, *observed);
   }

@@ -306,6 +306,17 @@ Result<Plan> plan_mirror(const Context& context, const api::KafkaMirror& mirror,
   return MirrorPlanner(context, mirror, observed).take();
 }
 
+// It tells a promotion that the resource was created with from one that is requested later.
+void initial_mirror_status(const kube::Object& object, kube::Json& status) {
+  const Result<api::KafkaMirror> mirror = api::KafkaMirror::from(object);
+  if (!mirror || status.contains("mirrorName")) return;
+  const PromotionMemory none;
+  api::KafkaMirrorStatus first;
+  first.mirror_name = mirror->mirror;
+  first.promotion = MirrorPromotion(*mirror, none, 0).status();
+  status.update(api::to_json(first));
+}
+
 }  // namespace
 
 Kind mirror_kind() {
@@ -315,10 +326,12 @@ Kind mirror_kind() {
           .finalizer = "millrace.dev/mirror",
           .plan = observe_and_plan(observe_mirror, plan_mirror),
           .parent_of = api::cluster_of,
-          .refusal = [](const api::KafkaCluster& cluster, const kube::Object& mirror) {
-            const std::string why = plan::why_mirror_is_refused(mirror.name_space(), cluster);
-            return why.empty() ? std::nullopt : std::optional(plan::stalled("NamespaceNotAllowed", why));
-          }};
+          .refusal =
+              [](const api::KafkaCluster& cluster, const kube::Object& mirror) {
+                const std::string why = plan::why_mirror_is_refused(mirror.name_space(), cluster);
+                return why.empty() ? std::nullopt : std::optional(plan::stalled("NamespaceNotAllowed", why));
+              },
+          .initial_status = initial_mirror_status};
 }
 
 }  // namespace millrace::controller

@@ -196,6 +196,15 @@ TEST_F(MirrorPassTest, a_restored_resource_does_not_repeat_its_promotion) {
   EXPECT_EQ(count(MirrorAction::promote), 0);
 }
 
+TEST_F(MirrorPassTest, a_promotion_counts_if_it_is_requested_while_the_cluster_is_still_down) {
+  set_reachable(false);
+  EXPECT_EQ(put(), "WaitingForCluster");
+  specify("promotion: {id: 1, force: true}");
+  set_reachable(true);
+  EXPECT_EQ(pass(), "ready");
+  EXPECT_EQ(phase(), "Completed");
+}
+
 TEST_F(MirrorPassTest, a_promotion_whose_outcome_is_lost_is_never_repeated) {
   put();
   int id = 0;

@@ -204,10 +204,11 @@ Result<SchemaObserved> observe_schema(Pass& pass, const api::KafkaSchema& schema
 }
 
 // To the driver, `conflict` would mean that the plan is outdated.
-plan::Call registry_call(std::string what, std::function<Status(const registry::Client&, Plan&)> request) {
+plan::Call registry_call(std::string what,
+                         std::function<Status(const registry::Client&, const plan::Clients&, kube::Object&)> request) {
   return {
-      std::move(what), [request = std::move(request)](const plan::Clients& clients, kube::Object&) -> Status {
-        Status done = request(registry::over_kafka(*clients.kafka), *clients.plan);
+      std::move(what), [request = std::move(request)](const plan::Clients& clients, kube::Object& object) -> Status {
+        Status done = request(registry::over_kafka(*clients.kafka), clients, object);
         return !done && done.error().code == Errc::conflict ? Error{Errc::already_exists, done.error().context} : done;
       }};
 }
@@ -233,7 +234,7 @@ Result<Plan> plan_subject_deletion(const Context& context, const api::KafkaSchem
   }
   if (!found) {
     const auto remove = [subject = schema.subject, has_level = schema.object.has({"status", "compatibility"})](
-                            const registry::Client& client, Plan&) -> Status {
+                            const registry::Client& client, const plan::Clients&, kube::Object&) -> Status {
       const Result<kube::Json> deleted = client.send({"DELETE", registry::subject_path(subject)});
       if (!deleted && deleted.error().code != Errc::not_found) return deleted.error();
       return has_level ? registry::write_level(client, subject, "") : ok();
@@ -281,18 +282,22 @@ Result<Plan> plan_schema(const Context& context, const api::KafkaSchema& schema,
   } else if (observed.level != level && !observed.mirror) {
     plan.steps = {
         record_status({{"subject", schema.subject}, {"compatibility", status.compatibility.value_or(level)}}),
-        registry_call("set the level", [subject = schema.subject, level](const registry::Client& client, Plan&) {
+        registry_call("set the level", [subject = schema.subject, level](const registry::Client& client,
+                                                                         const plan::Clients&, kube::Object&) {
           return registry::write_level(client, subject, level);
         })};
     plan.notes = {{false, "CompatibilityChanged", "the level is now " + schema.compatibility.value_or("the default")}};
   } else if (observed.references || observed.mirror) {
     found = observed.references ? observed.references : observed.mirror;
   } else if (!observed.version) {
-    const auto add = [schema, definition = observed.definition](const registry::Client& client, Plan& done) -> Status {
+    const auto add = [schema, definition = observed.definition](
+                         const registry::Client& client, const plan::Clients& clients, kube::Object& object) -> Status {
       TRY_ASSIGN(const auto added, registry::register_version(client, schema.subject, definition, schema.normalize));
-      done.notes = {{false, "Registered",
-                     "version " + std::to_string(added.version) + " has the ID " + std::to_string(added.id)}};
-      return ok();
+      clients.plan->notes = {{false, "Registered",
+                              "version " + std::to_string(added.version) + " has the ID " + std::to_string(added.id)}};
+      // A deletion must find the version, even if the next look at the registry fails.
+      return record_status({{"subject", schema.subject}, {"id", added.id}, {"version", added.version}})
+          .make(clients, object);
     };
     plan.steps = {registry_call("register the schema", add)};
   } else {

@@ -138,30 +138,9 @@ Status find_credentials(Pass& pass, const SecretData& present, UserObserved& obs
   return ok();
 }
 
-Result<UserObserved> observe_user(Pass& pass, const api::KafkaUser& user) {
-  UserObserved observed{.user = user};
-  const bool ends = user.is_deleting || pass.refusal;
-  Result<std::optional<kube::Object>> secret = find_secret(pass.services.kube, user.name_space, user.secret_name);
-  // An operator without the permissions for Secrets has made none.
-  if (!secret && (!ends || secret.error().code != Errc::permission_denied)) return secret.error();
-  const bool is_foreign = secret && *secret && (*secret)->annotation(desired::kSecretOf) != user.name;
-  if (secret && !is_foreign) observed.secret = *secret;
-  const bool has_no_user = ends && !user.object.has_finalizer(kUserFinalizer);
-  if (pass.is_parent_deleted || !pass.cluster->exists || has_no_user || rests(pass, user)) return observed;
-  TRY_ASSIGN(admin::Client* const kafka, pass.connect(/*during_restore=*/true));
-  if (ends) return observed;
-
-  // With the prefix "{namespace}.", the groups of the sinks of namespace shop belong to connect-shop if that exists.
+Status observe_login(Pass& pass, bool is_foreign, UserObserved& observed) {
+  const api::KafkaUser& user = observed.user;
   const api::KafkaCluster& cluster = *pass.cluster->spec;
-  std::vector<std::string> neighbors;
-  for (const kube::ObjectKey& one : plan::has_connect_acls(cluster, user)
-                                        ? pass.services.cache.keys({user.cluster, "KafkaUser"})
-                                        : std::vector<kube::ObjectKey>()) {
-    if (one.name_space != cluster.name_space && api::admits(cluster.user_namespaces, one.name_space))
-      neighbors.push_back(one.name_space);
-  }
-  observed.refused_acls = plan::remove_refused_acls(cluster, observed.user, neighbors);
-
   // A user that precedes the restore could take the name from another namespace, and would not own its restored ACLs.
   // Super users do not wait, so that somebody can log in to list the backups.
   if (plan::awaits_restore(cluster) && std::ranges::count(cluster.authorization.super_users, user.username) == 0) {
@@ -177,7 +156,7 @@ Result<UserObserved> observe_user(Pass& pass, const api::KafkaUser& user) {
     if (!observed.secret && !keys.contains(desired::keystore_of(*listener)))
       observed.obstacle = plan::waiting("WaitingForListener", "listener " + listener->name + " has no certificate yet");
   }
-  if (observed.obstacle) return observed;
+  if (observed.obstacle) return ok();
 
   const std::string rotation = user.object.annotation(desired::kRotate);
   observed.rotates = !rotation.empty() && rotation != marks_of(observed.secret).rotation;
@@ -188,7 +167,7 @@ Result<UserObserved> observe_user(Pass& pass, const api::KafkaUser& user) {
   if (!observed.secret && !generated_credential(observed).empty() && !observed.had_credentials &&
       !plan::awaits_restore(cluster) && (ready == nullptr || ready->value("status", "") != "True")) {
     TRY_ASSIGN(const admin::UserAnswer seen,
-               kafka->put_user({.name = user.username, .owner = {}, .intent = Intent::look}));
+               pass.kafka->put_user({.name = user.username, .owner = {}, .intent = Intent::look}));
     observed.had_credentials = !seen.rival.empty();
     observed.is_first = seen.rival.empty();
   }
@@ -197,6 +176,36 @@ Result<UserObserved> observe_user(Pass& pass, const api::KafkaUser& user) {
     TRY_ASSIGN(const bool is_free, may_succeed(pass, user, result.error().context));
     if (is_free) observed.former_owner = result.error().context;
   }
+  return ok();
+}
+
+Result<UserObserved> observe_user(Pass& pass, const api::KafkaUser& user) {
+  UserObserved observed{.user = user};
+  const bool ends = user.is_deleting || pass.refusal;
+  Result<std::optional<kube::Object>> secret = find_secret(pass.services.kube, user.name_space, user.secret_name);
+  // An operator without the permissions for Secrets has made none.
+  if (!secret && secret.error().code != Errc::permission_denied) return secret.error();
+  const bool is_foreign = secret && *secret && (*secret)->annotation(desired::kSecretOf) != user.name;
+  if (secret && !is_foreign) observed.secret = *secret;
+  const bool has_no_user = ends && !user.object.has_finalizer(kUserFinalizer);
+  if (pass.is_parent_deleted || !pass.cluster->exists || has_no_user || rests(pass, user)) return observed;
+  TRY(pass.connect(/*during_restore=*/true));
+  if (ends) return observed;
+
+  // With the prefix "{namespace}.", the groups of the sinks of namespace shop belong to connect-shop if that exists.
+  const api::KafkaCluster& cluster = *pass.cluster->spec;
+  std::vector<std::string> neighbors;
+  for (const kube::ObjectKey& one : plan::has_connect_acls(cluster, user)
+                                        ? pass.services.cache.keys({user.cluster, "KafkaUser"})
+                                        : std::vector<kube::ObjectKey>()) {
+    if (one.name_space != cluster.name_space && api::admits(cluster.user_namespaces, one.name_space))
+      neighbors.push_back(one.name_space);
+  }
+  observed.refused_acls = plan::remove_refused_acls(cluster, observed.user, neighbors);
+
+  const Status found = secret ? observe_login(pass, is_foreign, observed) : secret.error();
+  if (!found && admin::is_unreachable(found.error().code)) return found.error();
+  if (!found) observed.obstacle = plan::stalled("Refused", found.error().context);
   return observed;
 }
 
@@ -342,9 +351,14 @@ Result<Plan> plan_user(const Context& context, const api::KafkaUser& given, cons
   const std::string put = "put the user" +
                           (observed.former_owner.empty() ? "" : " in place of " + observed.former_owner) +
                           (observed.is_subject_refused ? " with a new certificate" : "");
-  if (context.failure && (context.tried.contains(put) || context.failure->code == Errc::permission_denied)) {
+  const bool has_remedy =
+      !context.tried.contains(put) && (!observed.former_owner.empty() || observed.is_subject_refused);
+  if (context.failure && !has_remedy) {
     const Error& error = *context.failure;
     if (admin::is_unreachable(error.code)) return error;
+    if (context.has_done(put))
+      return with_user_status({.conditions = {plan::stalled("Refused", error.context)}}, context, user,
+                              observed.secret);
     if (error.code != Errc::already_exists)
       return plan_obstacle(context, observed, plan::stalled("Refused", error.context));
     const std::string whose = error.context.starts_with('-')

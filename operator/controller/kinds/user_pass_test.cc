@@ -221,6 +221,38 @@ TEST_F(UserPassTest, a_secret_of_another_owner_does_not_keep_refused_acls_alive)
   EXPECT_FALSE(kafka_.user("anna"));
 }
 
+TEST_F(UserPassTest, refused_acls_end_although_the_secret_cannot_be_changed_or_read) {
+  const Json wide = Json::parse(R"({"acls": [{"resource": {"type": "topic", "name": "*"}, "operations": ["All"]}]})");
+  for (const bool is_readable : {true, false}) {
+    admit("[shop]");
+    put("shop", wide);
+    as_stored_ = {};
+    ASSERT_EQ(pass(), "ready");
+    admit("[shop], namespacePrefixes: [{namespace: shop, prefixes: [an]}]");
+    put("shop", wide, "1");
+    as_stored_ = [](const kube::Object& object) {
+      return object.key().name == "anna-kafka" ? Result<kube::Object>(Error{Errc::invalid_argument, "immutable"})
+                                               : object;
+    };
+    if (!is_readable) api_->forbid_get("Secret");
+    EXPECT_EQ(pass(), "Refused");
+    EXPECT_FALSE(kafka_.user("anna"));
+  }
+}
+
+TEST_F(UserPassTest, a_short_lack_of_permissions_does_not_end_a_deletion_that_has_waited_long) {
+  put("shop");
+  pass();
+  ASSERT_TRUE(store_->remove({"KafkaUser", "shop", "anna"}, ""));
+  clock_.advance(std::chrono::hours(1));
+  api_->forbid_get("KafkaCluster");
+  restart_operator();
+  EXPECT_FALSE(reconciler_->reconcile({"KafkaUser", "shop", "anna"}));
+  clock_.advance(std::chrono::minutes(1));
+  EXPECT_TRUE(reconciler_->reconcile({"KafkaUser", "shop", "anna"}));
+  EXPECT_EQ(state("KafkaUser", "anna", "shop"), "gone") << "the operator's Role has gone with the cluster's namespace";
+}
+
 TEST_F(UserPassTest, a_user_stays_in_a_cluster_whose_namespace_is_being_deleted) {
   put("default");
   pass("default");

@@ -53,7 +53,9 @@ Result<std::shared_ptr<const ClusterView>> ClusterViews::of(const kube::ObjectKe
   TRY_ASSIGN(ClusterView fresh, view_of(kube_, cluster, object));
   view = std::make_shared<const ClusterView>(std::move(fresh));
   const MutexLock lock(mutex_);
-  if (changes == changes_) known_.insert_or_assign(cluster, Known{view, now});
+  // Permissions may return at any time, and no watch reports that.
+  if (changes == changes_ && (object || object.error().code == Errc::not_found))
+    known_.insert_or_assign(cluster, Known{view, now});
   return view;
 }
 
