@@ -142,6 +142,12 @@ class OperatorSimulation : public testing::TestWithParam<uint32_t> {
       const bool is_bad = revision.starts_with("1m ") || revision.starts_with("2m ") || revision.starts_with("900 ");
       EXPECT_TRUE(!is_bad || brokers.size() < 3) << "three brokers were restarted with the bad revision " << revision;
     }
+    std::string pods;
+    for (const kube::Object& pod : world_.all("Pod")) {
+      const bool is_ready = pod.condition("Ready") != nullptr && pod.condition("Ready")->value("status", "") == "True";
+      pods += " " + pod.name() + "=" + World::cpu_of(pod) + (is_ready ? "" : "(down)");
+    }
+    if (pods != std::exchange(last_pods_, pods)) log("pods" + pods);
     check_status_is_recent();
     if (cpu_ != std::exchange(last_cpu_, cpu_)) world_.restarted_with.clear();  // The user may try it again.
   }
@@ -218,15 +224,19 @@ class OperatorSimulation : public testing::TestWithParam<uint32_t> {
     return "";
   }
 
-  // Everything that the operator writes, except for the time of its last health check.
+  // Everything that the operator writes, except for the cluster's status, which has the time of the last health check,
+  // and for the Events about a pod that keeps crashing.
   std::string fingerprint() {
     std::string all = std::to_string(world_.kafka.changes().size() + world_.brokers.changes().size()) +
                       " changes of Kafka, " + std::to_string(world_.registry.writes) + " of the registry, " +
                       std::to_string(world_.mirrors.writes + world_.workers.writes) + " others";
     for (const kube::Kind& kind : kube::all_kinds()) {
       if (kind.name == "KafkaCluster") continue;
-      for (const kube::Object& one : world_.all(kind.name))
-        all += "\n" + one.key().to_string() + " " + (kind.name == "Pod" ? one.uid() : one.resource_version());
+      for (const kube::Object& one : world_.all(kind.name)) {
+        if (one.text_at({"reason"}).ends_with("Crashed")) continue;
+        all += "\n" + one.key().to_string() + " " + (kind.name == "Pod" ? one.uid() : one.resource_version()) +
+               one.text_at({"note"});
+      }
     }
     return all;
   }
@@ -279,7 +289,7 @@ class OperatorSimulation : public testing::TestWithParam<uint32_t> {
   std::mt19937 random_{GetParam()};
   World world_;
   const std::unique_ptr<admin::Client> kafka_ = world_.kafka.connector()->connect("a:1").value();
-  std::string replicas_ = "3", cpu_ = "1", last_cpu_, tenant_ = "shop";
+  std::string replicas_ = "3", cpu_ = "1", last_cpu_, last_pods_, tenant_ = "shop";
   bool is_paused_ = false;
   int late_ticks_ = 0, lag_ticks_ = 0;
   std::set<std::string> may_be_deleted_;  // topics
