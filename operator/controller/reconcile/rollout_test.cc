@@ -4,6 +4,7 @@
 #include <random>
 
 #include "operator/controller/reconcile/rollout_test_support.h"
+#include "operator/plan/rollout/rollout_record.h"
 
 namespace millrace::controller {
 namespace {
@@ -342,6 +343,23 @@ TEST_F(Rollouts, a_leaving_broker_without_a_node_goes_before_the_restarts) {
 
 class AnyFaults : public RolloutTest, public testing::WithParamInterface<uint32_t> {
  protected:
+  // Each limit but the first one comes with a property that tells its configuration file from the others.
+  static std::string threads_for(const std::string& memory) {
+    return memory == "1Gi" ? ""
+                           : "num.network.threads: \"" + memory.substr(0, 1) + std::to_string(memory.size()) + "\"";
+  }
+  void check_invariants() {
+    for (const auto& [id, life] : lives_) {
+      const bool is_first_of_new = id >= 3 && restarted_[id] == 1;
+      EXPECT_FALSE(is_first_of_new && (life.memory == "24Mi" || life.memory == "900Gi")) << "new broker " << id;
+      // A deleted ConfigMap takes the files of abandoned revisions with it.
+      if (all("ConfigMap").empty() || (lost_file_.contains(id) && lost_file_[id] == restarted_[id])) continue;
+      const std::string file = config_file_of(id), threads = threads_for(life.memory);
+      EXPECT_EQ(file.find(threads.empty() ? "num.network.threads" : threads) == std::string::npos, threads.empty())
+          << "broker " << id << " with " << life.memory << " reads " << file;
+    }
+  }
+
   // Deletes the ConfigMap, or notes there that a loss of volumes was accepted. Neither may bring a failed change back.
   void disturb_config_map(bool deletes) {
     const auto memory = [&] {
@@ -352,12 +370,15 @@ class AnyFaults : public RolloutTest, public testing::WithParamInterface<uint32_
       const kube::Object now = object();
       return !told("RolloutFailed").empty() && now.number_at({"status", "observedGeneration"}) == now.generation();
     };
-    const bool had_failed = has_failed();
-    const bool was_paused = told("RolloutFailed").find("is paused") != std::string::npos;
     const std::string before = memory();
     const std::vector<kube::Object> maps = all("ConfigMap");
     if (maps.empty()) return;
+    // After a failed write, the status can report a failure that is not stored yet.
+    const plan::RolloutRecord stored = plan::RolloutRecord::of(&maps[0]).value_or(plan::RolloutRecord());
+    const bool had_failed = has_failed() && stored.has_failed();
+    const bool was_paused = stored.is_paused();
     if (deletes) {
+      for (const auto& [id, life] : lives_) lost_file_[id] = restarted_[id];
       // The simulated brokers report another cluster id, which must not reach the status before the ConfigMap is back.
       Json status = object().json()["status"];
       status["clusterId"] = maps[0].annotation(desired::kClusterIdAnnotation);
@@ -370,11 +391,18 @@ class AnyFaults : public RolloutTest, public testing::WithParamInterface<uint32_
     ASSERT_TRUE(deletes ? store_->remove(maps[0].key(), "").has_value()
                         : store_->update(kube::Object(map)).has_value());
     tick();
-    if (!had_failed) return;
+    const bool is_interrupted = !deletes && stored.is_under_way() && stored.previous;
+    if (!had_failed && !is_interrupted) return;
     tick();  // a write may have failed
+    if (is_interrupted) {
+      EXPECT_EQ(memory(), stored.previous->made.text_at({"from", "spec", "resources", "limits", "memory"}));
+      return;
+    }
     EXPECT_TRUE(has_failed());
     EXPECT_EQ(memory() != before, was_paused && !deletes) << before << " and then " << memory();
   }
+
+  std::map<int32_t, int> lost_file_;  // restarted_ when the ConfigMap was last deleted
 };
 
 // RolloutTest checks each stop of a broker, and replaces the operator after every reconciliation.
@@ -406,9 +434,11 @@ TEST_P(AnyFaults, the_cluster_is_ready_soon_after_they_end) {
       default:
         rollout_ = one_of(std::array{"canarySeconds: 40", "canarySeconds: 40, onFailure: Pause"});
         const char* const memory = one_of(std::array{"1Gi", "2Gi", "24Mi", "30Mi", "40Mi", "900Gi"});
-        ask_for(memory, "", static_cast<int>(3 + random() % 3));
+        ask_for(memory, threads_for(memory).empty() ? "" : "config: {" + threads_for(memory) + "}",
+                static_cast<int>(3 + random() % 3));
     }
     run_for(kTickSeconds * static_cast<int>(1 + random() % 2));
+    check_invariants();
     if (step % 3 == 2) disturb_config_map(/*deletes=*/(step / 3 % 2 == 0) == (GetParam() % 2 == 0));
   }
   brokers_.set_no_controller("");

@@ -219,9 +219,9 @@ std::optional<Revision> made_again(const Revision& previous, const Revision& ima
   return made && made->image() == imaged.image() ? made : std::nullopt;
 }
 
-// Whether a recovery or a restore would give all brokers a change that has failed, or that no canary has proven yet.
+// Whether a recovery or a restore would give all brokers a change that has failed, or whose rollout has not finished.
 bool would_spread(const RolloutRecord& record, const Revision& before, const Revision& next) {
-  return record.previous && (record.is_paused() || record.phase == RolloutPhase::canary) &&
+  return record.previous && (record.is_paused() || record.is_under_way()) &&
          differ_in(before, next, {"log", "restore"});
 }
 
@@ -538,7 +538,7 @@ void Rollout::tell(Plan& plan) const {
   }
   if (record_->phase == RolloutPhase::postponed) {
     const std::string words = "the brokers recover without the change of " + record_->change +
-                              ", which no broker has proven yet. Its rollout begins again when all brokers are ready. "
+                              ", whose rollout has not finished. It begins again when all brokers are ready. "
                               "If they cannot start without it, set annotation " +
                               std::string(desired::kRestart) + " to a new value";
     if (!is_stored || stored_->phase != RolloutPhase::postponed)

@@ -427,6 +427,17 @@ TEST_F(RolloutPlan, an_unproven_change_waits_for_the_end_of_a_recovery_and_gets_
   EXPECT_EQ(record().phase, RolloutPhase::rolled_back);
 }
 
+TEST_F(RolloutPlan, a_recovery_does_not_spread_a_change_that_has_only_passed_its_canary) {
+  change();
+  start(0);
+  pass();
+  pass(60);
+  ASSERT_EQ(record().phase, RolloutPhase::updating);
+  recover();
+  EXPECT_EQ(memory(), "1Gi");
+  EXPECT_EQ(record().phase, RolloutPhase::postponed);
+}
+
 TEST_F(RolloutPlan, another_edit_together_with_a_recovery_does_not_spread_the_failed_change) {
   fail();
   spec()["config"] = {{"num.network.threads", "7"}};
