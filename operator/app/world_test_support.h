@@ -16,6 +16,7 @@
 #include "operator/controller/engine/engine.h"
 #include "operator/controller/kinds/kinds.h"
 #include "operator/desired/desired.h"
+#include "operator/desired/quorum.h"
 #include "operator/kube/kinds.h"
 #include "operator/kube/time.h"
 #include "operator/local/store.h"
@@ -86,6 +87,8 @@ class World {
   std::vector<kube::Object> all(std::string_view kind) { return store->list(kind, "", {}).value(); }
   // Unlike a deletion by the operator, it needs no permit.
   void lose_pod(const kube::Object& pod) {
+    run_pods();  // The pods that the operator has deleted end first.
+    if (!lives_.contains(pod.name())) return;
     set_up(lives_.at(pod.name()), false);
     ASSERT_TRUE(store->remove(pod.key(), ""));
   }
@@ -192,6 +195,8 @@ class World {
 
   void run_pods() {
     constexpr int32_t kPodsMax = 6;
+    for (const kube::Object& cluster : all("KafkaCluster"))
+      brokers.set_cluster_id(desired::cluster_id_from(cluster.uid()));
     for (const kube::Object& set : all("StatefulSet")) {
       ASSERT_TRUE(store->update_status(set.with_status({{"observedGeneration", set.generation()}})));
       for (int32_t ordinal = 0; ordinal < kPodsMax; ++ordinal) {

@@ -204,6 +204,11 @@ void FakeClusterAdmin::move_on() {
   }
 }
 
+void FakeClusterAdmin::set_cluster_id(std::string id) {
+  const MutexLock lock(mutex_);
+  cluster_id_ = std::move(id);
+}
+
 void FakeClusterAdmin::set_voters(std::set<int32_t> voters) {
   MutexLock lock(mutex_);
   voters_ = std::move(voters);

@@ -41,6 +41,8 @@ class FakeClusterAdmin {
   // Completes the moves in progress and starts the next ones. Each decommission starts as many as its limit allows.
   void move_on();
 
+  void set_cluster_id(std::string id);
+
   // ---- the metadata quorum
   void set_voters(std::set<int32_t> voters);
   std::set<int32_t> voters() const;
@@ -118,6 +120,7 @@ class FakeClusterAdmin {
   std::set<int32_t> voters_ GUARDED_BY(mutex_);
   int32_t cpu_permille_ GUARDED_BY(mutex_) = -1;
   std::optional<uint64_t> disk_percent_ GUARDED_BY(mutex_);
+  std::string cluster_id_ GUARDED_BY(mutex_) = "fake";
   int64_t next_epoch_ GUARDED_BY(mutex_) = 1;
   bool reachable_ GUARDED_BY(mutex_) = true;
   std::string no_controller_ GUARDED_BY(mutex_);

@@ -187,7 +187,8 @@ metadata::BrokerReport FakeClusterAdmin::broker_state(int32_t id, const Broker& 
 }
 
 metadata::ClusterReport FakeClusterAdmin::describe() const {
-  metadata::ClusterReport result{.cluster_id = "fake", .no_controller = no_controller_, .now_ms = clock_.wall_ms()};
+  metadata::ClusterReport result{
+      .cluster_id = cluster_id_, .no_controller = no_controller_, .now_ms = clock_.wall_ms()};
   result.replicas_being_added = moving();
   for (const auto& [id, broker] : brokers_) {
     result.brokers.push_back(broker_state(id, broker));
@@ -210,7 +211,7 @@ Result<rpc::BrokerSelf> FakeClusterAdmin::self_at(const io::Endpoint& address) c
   if (!reachable_ || found == brokers_.end() || found->second.fenced) {
     return Error{Errc::connection_refused, address.to_string()};
   }
-  rpc::BrokerSelf result{.id = BrokerId(id), .cluster_id = "fake", .version = "0.1.0", .fenced = false};
+  rpc::BrokerSelf result{.id = BrokerId(id), .cluster_id = cluster_id_, .version = "0.1.0", .fenced = false};
   result.quorum.last = result.quorum.last_term = 1;
   result.isolated = !no_controller_.empty();
   result.isolated_since_ms = no_controller_since_;
