@@ -73,6 +73,7 @@ TEST_F(ClusterData, the_broker_whose_log_is_kept_leads_before_others_are_restart
     EXPECT_EQ(steps(), (Words{"restart pod " + desired::pod_name("orders", id)}));
     made_anew(id, from);
   }
+  seen_.owned = wanted_objects(followed(cluster(), seen_), seen_, defaults_);  // without what only old pods needed
   EXPECT_EQ(steps(), Words{});
 }
 
