@@ -42,7 +42,8 @@ void EpochDoubt::look(const metadata::ClusterImage& image) {
   if (is_set_ && !is_stored_) {
     const Status stored = io::write_file_atomically(fs_, path_, "");
     is_stored_ = stored.has_value();
-    if (!stored && begins) kDoubtLog.warn("cannot record that across a restart", {{"error", stored.error().to_string()}});
+    if (!stored && begins)
+      kDoubtLog.warn("cannot record that across a restart", {{"error", stored.error().to_string()}});
   }
   in_sync_since_ = std::all_of(topic->partitions.begin(), topic->partitions.end(), is_in_sync)
                        ? std::optional(in_sync_since_.value_or(clock_.now()))
