@@ -67,7 +67,7 @@ class World {
     constexpr int kPassesMax = 500;
     run_pods();
     for (int pass = 0; !api->is_dead(); ++pass) {
-      if (!are_watches_late) ASSERT_TRUE(store->pump());
+      ASSERT_TRUE(are_watches_late || store->pump());
       if (!engine_->work_once()) break;
       ASSERT_LT(pass, kPassesMax) << "the operator spins";
     }
@@ -189,8 +189,8 @@ class World {
     } else {
       status["containerStatuses"].push_back(container);
     }
-    if (std::exchange(life.published, status) != status)
-      ASSERT_TRUE(store->update_status(store->get(life.key)->with_status(status)));
+    if (std::exchange(life.published, status) == status) return;
+    ASSERT_TRUE(store->update_status(store->get(life.key)->with_status(status)));
   }
 
   void run_pods() {

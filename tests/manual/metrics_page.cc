@@ -181,13 +181,15 @@ std::string broker_page(bool with_strimzi) {
 
 // The operator's metrics of a cluster whose status has every field.
 std::string status_page() {
-  controller::ResourceStatuses statuses;
-  statuses.note(*kube::Object::parse(R"({"kind": "KafkaCluster", "metadata": {"namespace": "shop", "name": "orders"},
+  io::sim::SimClock clock;
+  controller::Cache cache(
+      clock, [](const kube::Object&) { return controller::Target(); }, [](const kube::Object*, const kube::Object*) {});
+  cache.put(*kube::Object::parse(R"({"kind": "KafkaCluster", "metadata": {"namespace": "shop", "name": "orders"},
       "spec": {"replicas": 3, "autoscaling": {"maxReplicas": 6}},
       "status": {"checkedAt": "1970-01-01T00:00:00Z", "readyReplicas": 3, "load": {"utilizationPercent": 1},
                  "autoscaling": {"replicas": 3},
                  "balancing": {"state": "Off", "movesLeft": 0, "bytesLeft": 0, "completedMoves": 0}}})"));
-  return app::metrics_text(statuses.summary(), 0);
+  return app::metrics_text(cache, 0);
 }
 
 std::string connect_page() {
@@ -232,8 +234,9 @@ std::string metrics_page() {
   const std::vector<Family> own = families_of(broker_page(false));
   std::vector<Family> strimzi = families_of(broker_page(true));
   strimzi.erase(strimzi.begin(), strimzi.begin() + static_cast<std::ptrdiff_t>(own.size()));  // they are at the end
+  const kube::Object user = *kube::Object::parse(R"({"status": {"certificateExpires": "1970-01-01T00:00:00Z"}})");
   const std::vector<Family> operators =
-      families_of(app::metrics_text(controller::ControllerMetrics(), Duration(0), controller::UserCertificate()) +
+      families_of(app::metrics_text(controller::EngineMetrics(), Duration(0), {user}) +
                   app::metrics_text(kube::http::ApiMetrics(), true));
   return std::string(kHead) + broker_metrics(own) + std::string(kStrimziHead) + metrics_table(strimzi) +
          "## Operator\n\n" + metrics_table(operators) + "### Resources and clusters\n\n" +

@@ -13,6 +13,7 @@
 #include "operator/controller/observe/cluster_views.h"
 #include "operator/controller/observe/kafka_clients.h"
 #include "operator/controller/observe/mirror_views.h"
+#include "operator/desired/desired.h"
 #include "operator/plan/plan.h"
 
 // What a kind of resource supplies to the engine, and what it gets from it. driver.h describes a reconciliation.

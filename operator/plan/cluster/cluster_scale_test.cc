@@ -597,7 +597,9 @@ TEST_F(ScaleModel, never_does_a_scale_down_hang_or_give_up_a_zone_unasked) {
     EXPECT_TRUE(standing.is_settled && !standing.note) << (last.blocked_by.empty() ? "" : last.blocked_by[0].message);
     EXPECT_EQ(std::ssize(seen_.pods), wanted);
     EXPECT_EQ(live_, api::Config());
-    if (has_zones && !is_accepted) EXPECT_GE(survives_a_zone(wanted), survives_a_zone(count)) << "a zone was given up";
+    if (has_zones && !is_accepted) {
+      EXPECT_GE(survives_a_zone(wanted), survives_a_zone(count)) << "a zone was given up";
+    }
   }
 }
 
