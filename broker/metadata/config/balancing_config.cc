@@ -2,6 +2,8 @@
 
 #include <array>
 
+#include "broker/base/numbers.h"
+
 namespace millrace::metadata {
 namespace {
 
@@ -16,6 +18,14 @@ std::optional<BalancingMode> balancing_mode_of(std::string_view text) {
     if (kModeNames[i] == text) return static_cast<BalancingMode>(i);
   }
   return std::nullopt;
+}
+
+std::vector<BrokerId> demoted_brokers(const ClusterImage& image, const BrokerConfigView& controller) {
+  std::vector<BrokerId> ids;
+  for (const std::string& item : split_list(effective_broker_config(image, kDemotedBrokers, controller))) {
+    if (const std::optional<int32_t> id = parse_number<int32_t>(item)) ids.emplace_back(*id);
+  }
+  return ids;
 }
 
 BalancingSettings balancing_settings(const ClusterImage& image, const BrokerConfigView& controller) {

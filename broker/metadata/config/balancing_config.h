@@ -57,6 +57,14 @@ inline constexpr ConfigKey kBalancingMovesMax{
     .max = 1'000,
     .dynamic = true,
     .doc = "The balancer starts no reassignment while this number of partitions are being reassigned."};
+inline constexpr ConfigKey kDemotedBrokers{
+    .name = "millrace.balancing.demoted.brokers",
+    .type = ConfigType::list,
+    .fallback = "",
+    .dynamic = true,
+    .doc = "IDs of brokers that keep their replicas, but lead only the partitions that no other broker can lead."};
+
+std::vector<BrokerId> demoted_brokers(const ClusterImage& image, const BrokerConfigView& controller);
 
 enum class BalancingMode : uint8_t { off, advise, leaders, automatic };
 std::string_view to_string(BalancingMode mode);  // the value of kBalancingMode

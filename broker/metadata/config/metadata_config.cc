@@ -48,6 +48,7 @@ constexpr std::array kTable{
     kBalancingThresholdPercent,
     kBalancingCooldownSeconds,
     kBalancingMovesMax,
+    kDemotedBrokers,
     kRack,
     kRackNetworks,
     kRackNodeNetworks,

@@ -4,6 +4,7 @@
 #include "broker/base/numbers.h"
 #include "broker/base/strings.h"
 #include "broker/metadata/config/added_listeners.h"
+#include "broker/metadata/config/balancing_config.h"
 #include "broker/metadata/config/client_metrics_config.h"
 #include "broker/metadata/config/connection_overrides.h"
 #include "broker/metadata/config/group_config.h"
@@ -129,12 +130,16 @@ Result<std::string> normalize(const Subject& subject, const std::string& name, c
                                         name == kListenersName || name == kListenerProtocolsName)) {
     return Error{Errc::invalid_config, name + " can be set for a single broker only: specify the broker id"};
   }
-  if (subject.one_broker != nullptr && name == topic_config::kMinInsyncReplicas) {
+  if (subject.one_broker != nullptr && (name == topic_config::kMinInsyncReplicas || name == kDemotedBrokers.name)) {
     return Error{Errc::invalid_config,
                  name + " can be set for all brokers together only, because leader elections depend on it"};
   }
   if (name == kListenersName || name == kListenerProtocolsName) {
     TRY(require_level(subject.image, kAddedListenersLevel, "changes of listeners"));
+  }
+  const auto is_id = [](const std::string& item) { return parse_number<int32_t>(item).value_or(-1) >= 0; };
+  if (name == kDemotedBrokers.name && !std::ranges::all_of(split_list(value), is_id)) {
+    return Error{Errc::invalid_config, name + " must be a list of broker IDs"};
   }
   if (name == kConnectionOverridesName) TRY(parse_connection_overrides(value));
   if (is_rack_networks_property(name)) TRY(parse_rack_networks(name, value));

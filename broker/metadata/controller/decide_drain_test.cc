@@ -51,6 +51,28 @@ TEST_F(DrainTest, a_broker_whose_disk_hangs_leads_only_what_nobody_else_can) {
   EXPECT_EQ(cluster.partition("t").leader, BrokerId{0});
 }
 
+TEST_F(DrainTest, demoted_brokers_lead_only_what_nobody_else_can) {
+  cluster.place("t", {{0, 1, 2}, {0, 1}});
+  cluster.static_config["millrace.balancing.demoted.brokers"] = "0, 1";
+  for (int i = 0; i < 2; ++i) {
+    cluster.beat(i);
+    EXPECT_EQ(cluster.partition("t").leader, BrokerId{2});
+    EXPECT_EQ(cluster.partition("t", 1).leader, BrokerId{0}) << "the other replica is demoted too";
+  }
+  static_cast<void>(cluster(ElectLeaders{.kind = ElectionKind::preferred}));
+  EXPECT_EQ(cluster.partition("t").leader, BrokerId{2});
+  EXPECT_FALSE(cluster(MayStop{BrokerId{2}, "operator", seconds{60}})->refusal()) << "demoted replicas count";
+  drain(2);
+  EXPECT_EQ(cluster.partition("t").leader, BrokerId{0});
+
+  cluster.static_config["millrace.balancing.demoted.brokers"] = "0";
+  cluster.beat(0);
+  EXPECT_EQ(cluster.partition("t").leader, BrokerId{1});
+  cluster.static_config.erase("millrace.balancing.demoted.brokers");
+  static_cast<void>(cluster(ElectLeaders{.kind = ElectionKind::preferred}));
+  EXPECT_EQ(cluster.partition("t").leader, BrokerId{0});
+}
+
 TEST_F(DrainTest, what_nobody_else_could_lead_stays_and_is_named) {
   cluster.place("alone", {{0}});
   cluster.place("behind", {{0, 1}});

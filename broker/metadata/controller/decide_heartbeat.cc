@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/metadata/config/balancing_config.h"
 #include "broker/metadata/config/metadata_config.h"
 #include "broker/metadata/state/accepted_loss.h"
 #include "broker/metadata/state/decisions.h"
@@ -168,7 +169,7 @@ Decision<Result<BrokerHeartbeatReply>> decide(const ControllerState& state, cons
   } else if (command.want_shutdown || broker.in_controlled_shutdown) {
     reply.needed_for = needed_for(state, command, context);
     if (reply.needed_for.empty()) shut_down(decision, reply, state, broker, context);
-  } else if (command.load.has_hung_disk) {
+  } else if (command.load.has_hung_disk || holds(demoted_brokers(state.image(), context.config), broker.id)) {
     decision.records = decide(state, DrainLeadership{broker.id}, context).records;
   }
   decision.reply = std::move(reply);

@@ -169,6 +169,9 @@ Status elect(PartitionChanges& changes, const ControllerState& state, ElectionKi
     return Error{Errc::preferred_leader_not_available,
                  words + ": broker " + std::to_string(preferred.value()) + " is not in sync"};
   }
+  if (changes.standing().is_demoted(preferred) && now.leader != kNoBroker) {
+    return Error{Errc::preferred_leader_not_available, words + ": " + name_of(preferred) + " is demoted"};
+  }
   const auto after = changes.settle(topic, index, now, {.prefer_first = true});
   if (after && after->leader == preferred) return ok();
   return Error{Errc::preferred_leader_not_available, words + ": another replica is in sync"};

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/metadata/config/balancing_config.h"
 #include "broker/metadata/config/topic_config.h"
 #include "broker/metadata/image/move_check.h"
 #include "broker/metadata/image/recovery.h"
@@ -16,6 +17,7 @@ PartitionChanges::PartitionChanges(const ControllerState& state, const DecisionC
     const Liveness::Contact* contact = state.liveness.find(id);
     if (contact != nullptr && contact->load.has_hung_disk) standing_.avoid(id);
   }
+  for (const BrokerId id : demoted_brokers(state.image(), context.config)) standing_.demote(id);
 }
 
 PartitionRules PartitionChanges::rules(const TopicImage& topic) {

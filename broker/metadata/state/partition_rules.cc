@@ -28,9 +28,16 @@ BrokerId first_of(const Ids& replicas, const Ids& candidates, May may) {
   return found == replicas.end() ? kNoBroker : *found;
 }
 
+// Returns a replica without a stop permit, preferably one that is not demoted.
+BrokerId first_remaining(const Ids& replicas, const Ids& candidates, const Standing& brokers) {
+  const BrokerId best =
+      first_of(replicas, candidates, [&](BrokerId id) { return brokers.remains(id) && !brokers.is_demoted(id); });
+  return best != kNoBroker ? best : first_of(replicas, candidates, [&](BrokerId id) { return brokers.remains(id); });
+}
+
 // Returns a replica that can lead, preferably one without a stop permit.
 BrokerId first_leader(const Ids& replicas, const Ids& candidates, const Standing& brokers) {
-  const BrokerId remains = first_of(replicas, candidates, [&](BrokerId id) { return brokers.remains(id); });
+  const BrokerId remains = first_remaining(replicas, candidates, brokers);
   if (remains != kNoBroker) return remains;
   return first_of(replicas, candidates, [&](BrokerId id) { return brokers.leads(id); });
 }
@@ -79,15 +86,17 @@ bool elect(PartitionImage& state, const PartitionRules& rules, bool in_sync_is_l
   if (in_sync_is_live) {
     const BrokerId preferred = state.replicas.front();
     if (options.prefer_first && holds(state.isr, preferred) && brokers.leads(preferred) &&
-        !brokers.is_avoided(preferred)) {
+        !brokers.is_avoided(preferred) && !brokers.is_demoted(preferred)) {
       state.leader = preferred;
     } else if (!holds(state.isr, state.leader)) {
       const BrokerId next = first_leader(state.replicas, state.isr, brokers);
       state.leader = next != kNoBroker ? next : state.isr.front();  // all of them are shutting down
     } else if (options.leaves != kNoBroker && state.leader == options.leaves) {
-      const BrokerId next =
-          first_of(state.replicas, state.isr, [&](BrokerId id) { return id != options.leaves && brokers.remains(id); });
-      if (next != kNoBroker) state.leader = next;
+      const BrokerId next = first_remaining(state.replicas, without(state.isr, state.leader), brokers);
+      // Demoted brokers would otherwise pass the leadership back and forth.
+      const bool is_no_better =
+          brokers.is_demoted(next) && brokers.is_demoted(state.leader) && brokers.remains(state.leader);
+      if (next != kNoBroker && !is_no_better) state.leader = next;
     }
     return false;
   }

@@ -22,12 +22,15 @@ class Standing {
   void dismiss(BrokerId id) { brokers_[id] = {.serves = true, .leads = false, .remains = false}; }
   // Elects the broker only if no other replica can lead.
   void avoid(BrokerId id) { brokers_[id] = {.serves = serves(id), .leads = leads(id), .is_avoided = true}; }
+  // The same, but the broker is healthy and counts as remaining.
+  void demote(BrokerId id) { demoted_.insert(id); }
 
   bool serves(BrokerId id) const { return of(id).serves; }  // not fenced: may keep its leaderships
   bool leads(BrokerId id) const { return of(id).leads; }    // also not shutting down: may be elected and may be in sync
   bool remains(BrokerId id) const { return of(id).remains; }  // also has no stop permit
 
   bool is_avoided(BrokerId id) const { return of(id).is_avoided; }
+  bool is_demoted(BrokerId id) const { return demoted_.contains(id); }
   bool is_lost(BrokerId id) const { return lost_.contains(id); }
   bool is_awaited(BrokerId id) const { return awaited_.contains(id); }  // away since the loss, perhaps with its data
 
@@ -43,6 +46,7 @@ class Standing {
     return found == brokers_.end() ? State{} : found->second;
   }
   std::map<BrokerId, State> brokers_;
+  std::set<BrokerId> demoted_;
   std::set<BrokerId> lost_;
   std::set<BrokerId> awaited_;
 };
