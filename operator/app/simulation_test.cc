@@ -1,6 +1,7 @@
 // Users change and delete resources of all kinds at random, while pods, zones, watches and the operator fail.
 // docs/internals/operator.md lists the invariants.
 
+#include <cstring>
 #include <random>
 
 #include "operator/app/world_test_support.h"
@@ -38,7 +39,8 @@ class OperatorSimulation : public testing::TestWithParam<uint32_t> {
 
   void put_cluster() {
     put("KafkaCluster",
-        std::string("name: c, annotations: {millrace.dev/paused: '") + (is_paused_ ? "true" : "false") + "'}",
+        std::string("name: c, annotations: {millrace.dev/paused: '") + (is_paused_ ? "true" : "false") +
+            "', millrace.dev/stopped-brokers: '" + stopped_ + "'}",
         "replicas: " + replicas_ + ", storage: {type: persistent-claim, size: 1Gi}, schemaRegistry: {}, " +
             "rollout: {canarySeconds: 15}, resources: {limits: {cpu: '" + cpu_ + "'}}, topicNamespaces: [" + tenant_ +
             "], userNamespaces: [" + tenant_ + "], listeners: [{name: plain, port: 9092, type: internal}, " +
@@ -90,8 +92,21 @@ class OperatorSimulation : public testing::TestWithParam<uint32_t> {
     ASSERT_TRUE(world_.store->remove(chosen.key(), ""));
   }
 
+  void request_new_volume() {
+    const std::vector<kube::Object> claims = world_.all("PersistentVolumeClaim");
+    Json claim = claims.at(below(claims.size())).json();
+    log("replace " + claim["metadata"]["name"].dump());
+    claim["metadata"]["annotations"]["millrace.dev/replace"] = "true";
+    ASSERT_TRUE(world_.store->update(kube::Object(claim)));
+  }
+
   void disturb() {
-    const size_t roll = below(100);
+    const size_t roll = below(104);
+    if (roll >= 102) return request_new_volume();
+    if (roll >= 100) {
+      stopped_ = stopped_.empty() ? one_of({"0", "2", "4", "0,1"}) : "";
+      return put_cluster();
+    }
     if (roll < 45) return change(kDependentKinds[below(kDependentKinds.size())]);
     if (roll < 63) return remove_any(kDependentKinds[below(kDependentKinds.size())]);
     if (roll < 69) return remove_any(one_of({"Pod", "Pod", "Secret", "ConfigMap", "Service"}));
@@ -116,7 +131,7 @@ class OperatorSimulation : public testing::TestWithParam<uint32_t> {
   void check_status_is_recent() {
     constexpr int kLagTicksMax = 8;
     const int64_t ready = std::ranges::count_if(world_.all("Pod"), [](const kube::Object& pod) {
-      return pod.name().starts_with("c-kafka") && pod.condition("Ready") != nullptr &&
+      return pod.name().starts_with("c-kafka") && !pod.is_deleting() && pod.condition("Ready") != nullptr &&
              pod.condition("Ready")->value("status", "") == "True";
     });
     const bool is_recent = world_.all("KafkaCluster").at(0).number_at({"status", "readyReplicas"}) == ready;
@@ -207,6 +222,13 @@ class OperatorSimulation : public testing::TestWithParam<uint32_t> {
           return one.key().to_string() + ": " + why + ": " + one.json().value("status", Json()).dump();
       }
     }
+    const kube::Object cluster = world_.all("KafkaCluster").at(0);
+    for (const kube::Object& claim : world_.all("PersistentVolumeClaim")) {
+      const auto pod = world_.store->get({"Pod", "default", claim.name().substr(std::strlen("data-"))});
+      if (pod && pod->is_deleting()) return "pod " + pod->name() + " stays stopped";
+      if (pod && is(cluster, "Ready") && !claim.annotation("millrace.dev/replace").empty())
+        return "claim " + claim.name() + " is not replaced: " + cluster.json()["status"].dump();
+    }
     for (const auto& [name, mirror] : world_.mirrors.mirrors) {
       if (mirror.state == "Copying" && !world_.store->get({"KafkaMirror", "default", name}))
         return "mirror " + name + " goes on copying";
@@ -289,7 +311,7 @@ class OperatorSimulation : public testing::TestWithParam<uint32_t> {
   std::mt19937 random_{GetParam()};
   World world_;
   const std::unique_ptr<admin::Client> kafka_ = world_.kafka.connector()->connect("a:1").value();
-  std::string replicas_ = "3", cpu_ = "1", last_cpu_, last_pods_, tenant_ = "shop";
+  std::string replicas_ = "3", cpu_ = "1", last_cpu_, last_pods_, stopped_, tenant_ = "shop";
   bool is_paused_ = false;
   int late_ticks_ = 0, lag_ticks_ = 0;
   std::set<std::string> may_be_deleted_;  // topics
@@ -312,6 +334,7 @@ TEST_P(OperatorSimulation, keeps_its_invariants_and_comes_to_rest) {
   log("the faults end");
   world_.lost_zone = -1;
   is_paused_ = false;
+  stopped_.clear();
   put_cluster();
   settle();
   if (!HasFailure()) delete_namespaces();

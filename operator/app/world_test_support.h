@@ -150,6 +150,19 @@ class World {
     return true;
   }
 
+  static kube::ObjectKey claim_of(const kube::ObjectKey& pod) {
+    return {"PersistentVolumeClaim", pod.name_space, "data-" + pod.name};
+  }
+
+  void check_volume(const Life& lost) {
+    if (!lost.is_broker || store->get(claim_of(lost.key))) return;
+    EXPECT_FALSE(lost.is_up) << lost.key.name << " lost its volume while it served";
+    for (const auto& [name, life] : lives_) {
+      EXPECT_TRUE(!life.is_broker || life.is_up || name == lost.key.name)
+          << lost.key.name << " lost its volume while " << name << " was down";
+    }
+  }
+
   void create(const kube::Object& set, const kube::ObjectKey& key, int32_t ordinal) {
     Json pod = set.json()["spec"]["template"];
     pod.update({{"apiVersion", "v1"}, {"kind", "Pod"}});
@@ -159,6 +172,12 @@ class World {
       pod["metadata"]["annotations"]["millrace.dev/local-ports"] =
           Json{{"plain", 9092}, {"rpc", admin::FakeClusterAdmin::rpc_port(ordinal)}}.dump();
     }
+    if (is_broker && !store->get(claim_of(key))) {
+      Json claim = set.json()["spec"]["volumeClaimTemplates"][0];
+      claim.update({{"apiVersion", "v1"}, {"kind", "PersistentVolumeClaim"}});
+      claim["metadata"].update({{"name", claim_of(key).name}, {"namespace", key.name_space}});
+      ASSERT_TRUE(store->create(kube::Object(claim)));
+    }
     const std::string cpu = cpu_of(kube::Object(pod));
     if (cpu != "900") pod["spec"]["nodeName"] = "node-" + std::to_string(ordinal);
     ASSERT_TRUE(store->create(kube::Object(pod)));
@@ -166,7 +185,9 @@ class World {
   }
 
   void run(Life& life, bool is_a_broker_down) {
-    if (life.ordinal % kZones == lost_zone) {
+    if (store->get(life.key)->is_deleting()) {
+      end(life);
+    } else if (life.ordinal % kZones == lost_zone) {
       set_up(life, false);
     } else if (life.cpu != "900" && clock.wall_ms() > life.since_ms) {
       const bool crashes = life.cpu == "1m" || (life.cpu == "2m" && life.is_broker && life.is_up && is_a_broker_down);
@@ -197,6 +218,7 @@ class World {
     constexpr int32_t kPodsMax = 6;
     for (const kube::Object& cluster : all("KafkaCluster"))
       brokers.set_cluster_id(desired::cluster_id_from(cluster.uid()));
+    for (const auto& [name, life] : lives_) check_volume(life);
     for (const kube::Object& set : all("StatefulSet")) {
       ASSERT_TRUE(store->update_status(set.with_status({{"observedGeneration", set.generation()}})));
       for (int32_t ordinal = 0; ordinal < kPodsMax; ++ordinal) {

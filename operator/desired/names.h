@@ -48,7 +48,10 @@ inline constexpr std::string_view kEmptyHanded = "millrace.dev/left-empty-handed
 inline constexpr std::string_view kGrownAt = "millrace.dev/grown-at";
 // On a claim: the size for which its broker has restarted, because the volume grows only without a pod.
 inline constexpr std::string_view kRestartedFor = "millrace.dev/restarted-for-size";
-// A finalizer of a pod that has ended: Kubernetes starts the next one only after the volume has grown.
+// Set by users on a claim: "true" gives its broker an empty volume.
+inline constexpr std::string_view kReplace = "millrace.dev/replace";
+// A finalizer of a pod that has ended. Kubernetes creates no next pod while the volume grows or is being replaced, or
+// while the broker is to stay stopped.
 inline constexpr std::string_view kHeld = "millrace.dev/volume-grows";
 // Set by users on a KafkaCluster: accepts the loss of volumes. The condition that names the lost volumes also has the
 // value.
@@ -60,6 +63,9 @@ inline constexpr std::string_view kAcceptZoneRisk = "millrace.dev/accept-zone-ri
 // changing anything.
 inline constexpr std::string_view kRestart = "millrace.dev/restart";
 inline constexpr std::string_view kPaused = "millrace.dev/paused";
+// Set by users on a KafkaCluster: lists of the IDs of brokers that give up their leaderships, or stay stopped.
+inline constexpr std::string_view kDemotedBrokers = "millrace.dev/demoted-brokers";
+inline constexpr std::string_view kStoppedBrokers = "millrace.dev/stopped-brokers";
 // Set by users on a KafkaTopic: "true" keeps a topic that has records when its KafkaTopic is deleted.
 inline constexpr std::string_view kProtect = "millrace.dev/protect";
 // On the ConfigMap: the properties that the operator has set on running brokers.

@@ -6,6 +6,7 @@ operator_library(plan
     volumes/cluster_storage.cc
     access/cluster_addresses.cc access/cluster_console.cc access/cluster_ports.cc access/cluster_registry.cc access/cluster_security.cc
     bucket/cluster_backup.cc bucket/cluster_object_storage.cc bucket/cluster_restore.cc
+    cluster/broker_maintenance.cc
     cluster/cluster_advice.cc cluster/cluster_autoscaling.cc cluster/cluster_balancing.cc cluster/cluster_crashes.cc
     cluster/cluster_health.cc cluster/cluster_layout.cc cluster/cluster_live.cc cluster/cluster_lost_node.cc
     cluster/cluster_offsets.cc cluster/cluster_quorum.cc cluster/cluster_rebalance.cc cluster/cluster_restart.cc
@@ -25,6 +26,7 @@ operator_library(plan
     access/cluster_addresses_test.cc access/cluster_console_test.cc access/cluster_ports_test.cc
     access/cluster_security_test.cc
     bucket/cluster_object_storage_test.cc bucket/cluster_recovery_test.cc
+    cluster/broker_maintenance_test.cc
     cluster/cluster_advice_test.cc cluster/cluster_autoscaling_test.cc cluster/cluster_balancing_test.cc
     cluster/cluster_health_test.cc cluster/cluster_live_test.cc cluster/cluster_lost_node_test.cc
     cluster/cluster_restart_test.cc cluster/cluster_scale_test.cc cluster/cluster_withdrawal_test.cc

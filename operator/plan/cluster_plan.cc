@@ -16,6 +16,7 @@
 #include "operator/plan/bucket/cluster_backup.h"
 #include "operator/plan/bucket/cluster_object_storage.h"
 #include "operator/plan/bucket/cluster_restore.h"
+#include "operator/plan/cluster/broker_maintenance.h"
 #include "operator/plan/cluster/cluster_autoscaling.h"
 #include "operator/plan/cluster/cluster_balancing.h"
 #include "operator/plan/cluster/cluster_crashes.h"
@@ -352,7 +353,7 @@ Plan plan_cluster(const api::KafkaCluster& given, const ClusterObserved& observe
   if (left) cluster.replicas = left->brokers;
   if (cluster.is_deleting) return plan;  // the garbage collector deletes its objects
   free_claims(cluster, observed, plan);
-  let_pods_go(observed, plan);
+  release_pods(brokers_named_by(cluster, desired::kStoppedBrokers), observed, plan);
   tell_of_crashes(cluster, observed, plan);
   if (const std::vector<SpecFault> found = faults(cluster, defaults); !found.empty()) {
     const std::string reason(found[0].reason);
@@ -423,8 +424,10 @@ Plan plan_cluster(const api::KafkaCluster& given, const ClusterObserved& observe
   std::rotate(plan.steps.begin() + growth, plan.steps.begin() + others, plan.steps.end());
   plan_lost_node(now, brokers.value_or(0), observed, plan);
   plan_balancer_stop(now, observed.kafka, plan);
-  std::optional<Condition> moves;
-  if (is_settled) moves = plan_balancing(now, observed, plan);
+  const bool is_up_to_date = brokers == now.replicas && !is_outdated(seen, hash);
+  const std::optional<Condition> maintenance = plan_broker_maintenance(now, is_up_to_date, observed, plan);
+  std::optional<Condition> moves = maintenance;
+  if (is_settled && !maintenance) moves = plan_balancing(now, observed, plan);
   const bool is_at_rest = is_settled && !moves && !plan.ask && !is_changing(plan) && observed.kafka.is_certain();
   give_up_refused_scale_down(given, now.replicas, observed, plan);
   plan_autoscaling(given, observed, {is_at_rest, is_outdated(seen, hash) || rollout.is_paused()}, plan);
@@ -449,6 +452,7 @@ Plan plan_cluster(const api::KafkaCluster& given, const ClusterObserved& observe
   if (is_held_back) tell_of_held_back(now, plan);
   tell_of_object_storage(cluster, hash, observed, plan);
   tell_of_restore(now, observed, plan);
+  report_broker_maintenance(now, observed, plan);
   report_stuck_brokers(now, observed, plan);
   tell_of_earlier_backup(cluster, observed.kafka, plan);
   tell_of_backup(cluster, observed.kafka, plan);
@@ -458,7 +462,7 @@ Plan plan_cluster(const api::KafkaCluster& given, const ClusterObserved& observe
   if (plan.warning) plan.conditions.push_back(*plan.warning);
   // After a rollback the pods differ because of the failed change, and a restart would try that change again.
   if (rollout.follows_spec()) offer_update(now, hash, observed, defaults, plan);
-  if (!is_ready || is_outdated(seen, hash)) plan.check_again = kCheckSoon;
+  if (!is_ready || maintenance || is_outdated(seen, hash)) plan.check_again = kCheckSoon;
   return plan;
 }
 

@@ -30,11 +30,12 @@ struct ClaimFacts {
   std::string restarted_for;   // annotation kRestartedFor: the size for which the broker has restarted
   int64_t grown_ms = -1;       // when the operator last let the claim grow; -1: never
   std::string storage_class;
-  std::string cluster_id;        // id of the cluster whose data the volume has; "": unknown
-  bool is_pending = false;       // the claim has no volume yet
-  bool has_log = false;          // annotation kHasLog: the cluster has had a metadata log
-  bool is_empty_handed = false;  // annotation kEmptyHanded
-  bool is_owned = false;         // this KafkaCluster owns the claim, so that they are deleted together
+  std::string cluster_id;          // id of the cluster whose data the volume has; "": unknown
+  bool is_pending = false;         // the claim has no volume yet
+  bool has_log = false;            // annotation kHasLog: the cluster has had a metadata log
+  bool is_empty_handed = false;    // annotation kEmptyHanded
+  bool is_to_be_replaced = false;  // annotation kReplace
+  bool is_owned = false;           // this KafkaCluster owns the claim, so that they are deleted together
 };
 
 // The metadata log of a running broker, even if the broker is not part of the cluster.

@@ -38,7 +38,7 @@ struct Words {
   std::string operator()(const GrowClaim& step) const { return "grow claim " + step.name + " to " + step.size; }
   std::string operator()(const NoteRestart& step) const { return "note the restart for claim " + step.claim; }
   std::string operator()(const HoldPod& step) const { return "hold pod " + step.name; }
-  std::string operator()(const LetPodGo& step) const { return "let pod " + step.name + " go"; }
+  std::string operator()(const ReleasePod& step) const { return "release pod " + step.name; }
   std::string operator()(const ReplaceSet& step) const { return "recreate " + step.set.key().to_string(); }
   std::string operator()(const MarkClaim& step) const { return "mark claim " + step.claim.name(); }
   std::string operator()(const DeleteClaim& step) const { return "delete claim " + step.name; }

@@ -77,7 +77,7 @@ struct HoldPod {  // after its end, the pod keeps the StatefulSet from creating 
   std::string name;
   std::string uid;
 };
-struct LetPodGo {
+struct ReleasePod {
   std::string name;
   std::string uid;
 };
@@ -139,7 +139,7 @@ struct Call {
 using Step =
     std::variant<ApplyObject, DeleteObject, RestartPod, ReleasePermit, DecommissionBroker, CancelDecommission, AddVoter,
                  RemoveVoter, RemoveBroker, UnregisterBroker, MarkClaim, DeleteClaim, ReplaceVolume, GrowClaim,
-                 NoteRestart, HoldPod, LetPodGo, ReplaceSet, AlterBrokerConfig, ScaleCluster, Call, CreateTopic,
+                 NoteRestart, HoldPod, ReleasePod, ReplaceSet, AlterBrokerConfig, ScaleCluster, Call, CreateTopic,
                  GrowTopic, ChangeReplicas, AlterTopicConfig, SetTopicOwner, DeleteTopic, ReturnLeaderships>;
 
 // A short description for logs and events, such as "apply StatefulSet shop/orders-kafka".

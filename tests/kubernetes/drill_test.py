@@ -33,6 +33,12 @@ ALONE = {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [
 SPEC = {"replicas": BROKERS, "resources": RESOURCES, "rack": {"topologyKey": "topology.kubernetes.io/zone"},
         "storage": {"type": "persistent-claim", "size": "1Gi", "deleteClaim": True}, "template": {"pod": {"spec": {"affinity": ALONE}}},
         "listeners": [{"name": "public", "port": 9094, "type": "nodeport", "tls": True, "authentication": SCRAM}]}
+# Runs the broker, and needs 200 MB more while the broker leads partitions without one of their replicas.
+FAILOVER_LOAD = """millrace-broker "$@" & trap 'kill $!; wait $!; exit' TERM
+while sleep 0.2; do
+  if (exec 3<>/dev/tcp/127.0.0.1/9404 && printf 'GET /metrics HTTP/1.1\\r\\nHost: a\\r\\nConnection: close\\r\\n\\r\\n' >&3 &&
+      grep -q '^millrace_replication_under_replicated_partitions [1-9]' <&3) 2>/dev/null; then printf -v load '%200000000s'; fi
+done"""
 # From the checklist in docs/operate/production.md.
 history.RECONNECT.update({"socket.timeout.ms": 3000, "socket.connection.setup.timeout.ms": 1000, "enable.sparse.connections": False})
 
@@ -189,6 +195,42 @@ class Drills(unittest.TestCase):
             # The operator would refuse this limit in spec.resources.
             change(template={"pod": {"spec": {"containers": [{"name": "kafka", "resources": {"limits": {"memory": "6Mi"}}}]}}})
             self.expect_rollback(watch, before, lambda broker: "limits" not in broker["resources"], "spec.template", "has failed: pod")
+
+    def test_a_limit_that_kills_only_under_failover_load_never_reaches_the_last_broker(self) -> None:
+        self.addCleanup(change, template={"pod": {"spec": {"containers": None}}})
+        with self.drill() as watch:
+            before = uids()
+            broker = {"name": "kafka", "command": ["bash", "-c", FAILOVER_LOAD, "bash"], "resources": {"limits": {"memory": "150Mi"}}}
+            change(template={"pod": {"spec": {"containers": [broker]}}})
+            watch.wait("the rollout has failed", lambda: current("RolloutFailed").get("reason") == "RolledBack")
+            watch.wait("all brokers serve as before", lambda: is_whole("RolledBack") and all("limits" not in container(pod)["resources"] for pod in pods()))
+            self.assertEqual(len(before & uids()), 1)
+            self.assertIn("OOM", current("RolloutFailed")["message"])
+            watch.fewest += 1  # The canary has died while the second broker was away.
+
+    def test_brokers_are_demoted_stopped_and_get_smaller_volumes(self) -> None:
+        def annotate(*words: str) -> None:
+            kubectl("-n", NAMESPACE, "annotate", *words)
+
+        def claims() -> dict[str, str]:
+            return {one["metadata"]["uid"]: one["spec"]["resources"]["requests"]["storage"] for one in get("pvc", namespace=NAMESPACE)}
+
+        with self.drill() as watch:
+            annotate("kafkacluster", NAME, "millrace.dev/demoted-brokers=1")
+            metrics = f"/api/v1/namespaces/{NAMESPACE}/pods/{NAME}-kafka-1:9404/proxy/metrics"
+            watch.wait("broker 1 leads nothing", lambda: "\nmillrace_replication_led_partitions 0" in kubectl("get", "--raw", metrics))
+            annotate("kafkacluster", NAME, "millrace.dev/demoted-brokers-", "millrace.dev/stopped-brokers=1")
+            watch.wait("broker 1 is stopped", lambda: current("Ready").get("reason") == "BrokerStopped")
+            before, old_claims = uids(), claims()
+            change(storage={"size": "500Mi"})
+            annotate("pvc", "--all", "millrace.dev/replace=true")
+            end = time.monotonic() + 45  # beyond the next resync
+            watch.wait("it stays stopped", lambda: time.monotonic() > end)
+            print(why(), flush=True)
+            self.assertEqual((uids(), claims()), (before, old_claims))
+            annotate("kafkacluster", NAME, "millrace.dev/stopped-brokers-")
+            watch.wait("all volumes are new", lambda: not claims().keys() & old_claims.keys() and is_ready())
+            self.assertEqual(list(claims().values()), ["500Mi"] * BROKERS)
 
     def test_an_image_that_dies_after_30_seconds_is_rolled_back(self) -> None:
         self.addCleanup(change, image=None)

@@ -53,7 +53,7 @@ class Executor {
     // The broker stays. Another one may need the permit, for example the pod that is not ready and made a disruption
     // budget refuse this eviction.
     TRY((*this)(step.permit));
-    if (is_held(pod)) TRY((*this)(plan::LetPodGo{step.name, step.uid}));
+    if (is_held(pod)) TRY((*this)(plan::ReleasePod{step.name, step.uid}));
     const Result<std::vector<kube::Object>> budgets = budgets_of(clients_.kube, pod);
     if (!budgets || budgets->size() < 2) return evicted;
     std::string names;
@@ -124,7 +124,7 @@ class Executor {
     TRY(clients_.kube.apply(object_with("Pod", std::move(metadata)), kHolder));
     return ok();
   }
-  Status operator()(const plan::LetPodGo& step) {
+  Status operator()(const plan::ReleasePod& step) {
     TRY(clients_.kube.apply(object_with("Pod", metadata_of(step.name, step.uid)), kHolder));
     return ok();
   }

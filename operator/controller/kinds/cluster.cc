@@ -20,9 +20,9 @@
 #include "operator/plan/access/cluster_console.h"
 #include "operator/plan/access/cluster_security.h"
 #include "operator/plan/bucket/cluster_restore.h"
+#include "operator/plan/cluster/broker_maintenance.h"
 #include "operator/plan/cluster/cluster_crashes.h"
 #include "operator/plan/cluster_plan.h"
-#include "operator/plan/volumes/cluster_offline_growth.h"
 
 namespace millrace::controller {
 
@@ -57,7 +57,7 @@ struct ClusterMemory {
   std::optional<NodeNetworks> networks;
 };
 
-// Lets the pods of a deleted cluster go that wait for their volumes.
+// Removes the finalizers from the pods of a deleted cluster.
 Status release_pods(const Services& services, const kube::ObjectKey& cluster) {
   const Result<kube::Object> present = services.kube.get(cluster);
   if (present ? !present->is_deleting() : present.error().code == Errc::permission_denied) return ok();
@@ -66,7 +66,7 @@ Status release_pods(const Services& services, const kube::ObjectKey& cluster) {
   plan::ClusterObserved observed;
   TRY_ASSIGN(observed.pods, observe_pods(services.kube, cluster.name_space, cluster.name));
   Plan plan;
-  plan::let_pods_go(observed, plan);
+  plan::release_pods({}, observed, plan);
   kube::Object gone(
       Json{{"kind", cluster.kind}, {"metadata", {{"namespace", cluster.name_space}, {"name", cluster.name}}}});
   return execute(plan, {.kube = services.kube}, gone);

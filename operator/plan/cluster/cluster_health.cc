@@ -131,7 +131,8 @@ Condition ready_condition(const api::KafkaCluster& cluster, const ClusterObserve
 
 // Kubernetes often knows no reason. Brokers that were ready before wait for each other, or their node is lost.
 std::string why_not_ready(const PodFacts& pod, const api::KafkaCluster& cluster, const ClusterObserved& observed) {
-  if (pod.is_held && pod.is_deleting) return "the broker is away until its volume has grown";
+  if (pod.is_held && pod.is_deleting)
+    return "the operator keeps the broker stopped, on request or while its volume changes";
   if (!pod.trouble.empty()) return trouble_of(pod, cluster);
   if (pod.is_deleting) {
     return "the pod is being deleted; if node " + pod.node + " is lost, this ends when the node returns or is removed";

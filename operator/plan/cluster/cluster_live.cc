@@ -9,7 +9,7 @@
 #include "broker/properties/properties.h"
 #include "operator/desired/live_properties.h"
 #include "operator/desired/names.h"
-#include "operator/plan/cluster_plan.h"
+#include "operator/plan/cluster/broker_maintenance.h"
 
 namespace millrace::plan {
 
@@ -44,6 +44,10 @@ bool has_outdated_minimum(const api::KafkaCluster& cluster, const ClusterObserve
 // A value that the specification or someone else has set takes precedence over the lowered default.
 api::Config wanted_live_config(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
   api::Config wanted = desired::live_config(cluster);
+  for (const int32_t id : brokers_named_by(cluster, desired::kDemotedBrokers)) {
+    std::string& ids = wanted["millrace.balancing.demoted.brokers"];
+    ids += (ids.empty() ? "" : ",") + std::to_string(id);
+  }
   if (observed.live && has_outdated_minimum(cluster, observed) &&
       (!observed.live->contains(kMinInsync) || keys_set_before(cluster, observed).contains(kMinInsync))) {
     wanted.try_emplace(kMinInsync, "1");

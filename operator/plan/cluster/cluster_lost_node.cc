@@ -26,33 +26,6 @@ int64_t lost_since(const api::KafkaCluster& cluster, const PodFacts& pod, int64_
   return now_ms;
 }
 
-// Why the data on the volume of broker `lost` may be needed. "" if the other brokers have all of it.
-std::string why_needed(int32_t lost, int32_t brokers, const ClusterObserved& observed) {
-  const KafkaFacts& kafka = observed.kafka;
-  if (!kafka.is_certain()) return "it is unknown which data they have: " + kafka.trouble();
-  for (int32_t id = 0; id < brokers; ++id) {
-    const PodFacts* const pod = observed.find_pod(id);
-    const bool is_there = pod != nullptr && pod->is_ready && !pod->is_deleting;
-    if (id != lost && !is_there) return name_of(BrokerId{id}) + " is not ready yet";
-  }
-  for (const metadata::BrokerReport& broker : kafka.brokers) {
-    if (broker.id.value() == lost) continue;
-    if (broker.shutting_down || broker.permit) return name_of(broker.id) + " is about to stop";
-    if (std::string why = not_back(broker, observed.find_pod(broker.id.value()), kafka); !why.empty()) return why;
-  }
-  for (const int32_t id : kafka.silent_voters) {
-    if (id != lost) return name_of(BrokerId{id}) + " does not follow the metadata log";
-  }
-  const metadata::BrokerReport* const broker = kafka.find(lost);
-  if (broker == nullptr) return "";
-  if (!broker->fenced) return name_of(broker->id) + " still counts as running";
-  if (broker->counts.in_sync == 0) return "";
-  return "the lost volume has the last copy of " + std::to_string(broker->counts.in_sync) + " of its " +
-         std::to_string(broker->counts.replicas) +
-         " partitions. Bring the node back, or give these partitions up: delete the topics, or run an unclean leader "
-         "election";
-}
-
 void warn_of_rights(const PodFacts& pod, Plan& plan) {
   warn("NodesNotReadable",
        "spec.storage.replaceLostAfterSeconds has no effect on pod " + pod.name +
@@ -67,7 +40,7 @@ bool may_replace(const api::KafkaCluster& now, const PodFacts& pod, const Cluste
   const int64_t seconds = *now.storage.replace_lost_after_seconds;
   const int64_t since_ms = lost_since(now, pod, observed.now_ms);
   const bool is_over = observed.now_ms - since_ms >= seconds * 1'000;
-  const std::string why = is_over ? why_needed(pod.ordinal, now.replicas, observed) : "";
+  const std::string why = is_over ? why_volume_is_needed(pod.ordinal, now.replicas, observed) : "";
   std::string words = "the volume of pod " + pod.name + " is on node " + pod.lost_node + ", which is gone. ";
   if (!is_over) {
     words += "If the node does not return within " + std::to_string(seconds) + " s, the broker gets an empty volume";
@@ -95,6 +68,37 @@ void remake_pod(const api::KafkaCluster& now, const PodFacts& pod, Plan& plan) {
 }
 
 }  // namespace
+
+std::string why_others_cannot_refill(int32_t lost, int32_t brokers, const ClusterObserved& observed) {
+  const KafkaFacts& kafka = observed.kafka;
+  if (!kafka.is_certain()) return "it is unknown which data they have: " + kafka.trouble();
+  for (int32_t id = 0; id < brokers; ++id) {
+    const PodFacts* const pod = observed.find_pod(id);
+    const bool is_there = pod != nullptr && pod->is_ready && !pod->is_deleting;
+    if (id != lost && !is_there) return name_of(BrokerId{id}) + " is not ready yet";
+  }
+  for (const metadata::BrokerReport& broker : kafka.brokers) {
+    if (broker.id.value() == lost) continue;
+    if (broker.shutting_down || broker.permit) return name_of(broker.id) + " is about to stop";
+    if (std::string why = not_back(broker, observed.find_pod(broker.id.value()), kafka); !why.empty()) return why;
+  }
+  for (const int32_t id : kafka.silent_voters) {
+    if (id != lost) return name_of(BrokerId{id}) + " does not follow the metadata log";
+  }
+  return "";
+}
+
+std::string why_volume_is_needed(int32_t lost, int32_t brokers, const ClusterObserved& observed) {
+  if (std::string why = why_others_cannot_refill(lost, brokers, observed); !why.empty()) return why;
+  const metadata::BrokerReport* const broker = observed.kafka.find(lost);
+  if (broker == nullptr) return "";
+  if (!broker->fenced) return name_of(broker->id) + " still counts as running";
+  if (broker->counts.in_sync == 0) return "";
+  return "the volume has the last copy of " + std::to_string(broker->counts.in_sync) + " of its " +
+         std::to_string(broker->counts.replicas) +
+         " partitions. Bring the broker back, or give these partitions up: delete the topics, or run an unclean leader "
+         "election";
+}
 
 void plan_lost_node(const api::KafkaCluster& now, int32_t staying, const ClusterObserved& observed, Plan& plan) {
   const bool is_asked_for =

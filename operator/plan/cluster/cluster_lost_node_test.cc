@@ -119,7 +119,7 @@ TEST_F(LostNode, a_volume_stays_while_a_node_runs_its_pod_or_its_pod_ends) {
 TEST_F(LostNode, the_last_copy_of_a_partition_is_never_given_up) {
   wait_long();
   seen_.kafka.brokers[1].counts.in_sync = 2;
-  expect_to_wait_for("the lost volume has the last copy of 2 of its 4 partitions");
+  expect_to_wait_for("the volume has the last copy of 2 of its 4 partitions");
 }
 
 TEST_F(LostNode, a_broker_that_still_counts_as_running_keeps_its_volume) {

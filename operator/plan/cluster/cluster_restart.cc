@@ -75,7 +75,8 @@ void wait_for_pods(const api::KafkaCluster& cluster, const PodFacts& chosen, con
                                    (trouble.empty() ? "" : "; pod " + pod + ": " + trouble)});
   };
   for (const PodFacts& pod : observed.pods) {
-    if (&pod != &chosen && (pod.is_deleting || (chosen.is_ready && !pod.is_ready))) wait_for(pod.name, pod.trouble);
+    const bool is_away = chosen.is_ready ? pod.is_deleting || !pod.is_ready : pod.is_deleting && !pod.is_held;
+    if (&pod != &chosen && is_away) wait_for(pod.name, pod.trouble);
   }
   for (int32_t ordinal = 0; ordinal < cluster.replicas; ++ordinal) {
     if (observed.find_pod(ordinal) == nullptr) wait_for(desired::pod_name(cluster.name, ordinal), "");
@@ -145,17 +146,8 @@ void tell_deleted_claims(const api::KafkaCluster& cluster, const std::string& wa
   }
 }
 
-// Why the other brokers may be unable to refill the disk of a ready broker; "" if they can. The controller checks each
-// partition when it is asked for the permit.
-std::string why_no_refill(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
-  const KafkaFacts& kafka = observed.kafka;
-  const auto voters = static_cast<size_t>(desired::voters_of(cluster.replicas));
-  if (voters == 1) return "only one broker votes on metadata. Raise spec.replicas to 3";
-  for (const metadata::BrokerReport& broker : kafka.brokers) {
-    if (std::string why = not_back(broker, observed.find_pod(broker.id.value()), kafka); !why.empty()) return why;
-  }
-  const bool is_whole = kafka.voters.size() >= std::min<size_t>(voters, 3) && kafka.silent_voters.empty();
-  return is_whole ? "" : "not all voters have the metadata log yet";
+bool restarts_need_refill(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
+  return cluster.storage.type == api::StorageType::ephemeral && cluster.replicas > 1 && has_served(cluster, observed);
 }
 
 // Why the disk of a broker that is not ready may have the last copy of some data; "" if it has none.
@@ -165,16 +157,6 @@ std::string why_last_copy(const PodFacts& chosen, const ClusterObserved& observe
   // A partition without a leader may wait for a replica that is no longer in its in-sync set.
   if (kafka.is_certain() && (broker == nullptr || (broker->counts.in_sync == 0 && kafka.leaderless == 0))) return "";
   return "the disk may have the last copy of some data. To give that data up, delete the pod";
-}
-
-void wait_for_storage(const api::KafkaCluster& cluster, const PodFacts& chosen, const ClusterObserved& observed,
-                      Plan& plan) {
-  if (!restarts_need_refill(cluster, observed)) return;
-  const std::string why = chosen.is_ready ? why_no_refill(cluster, observed) : why_last_copy(chosen, observed);
-  if (why.empty()) return;
-  plan.blocked_by.push_back(
-      {"EphemeralStorage", "pod " + chosen.name,
-       "pod " + chosen.name + " waits for its restart, which empties its ephemeral disk: " + why});
 }
 
 // The answer about stopping this broker. Null if the controller has to be asked first.
@@ -197,13 +179,13 @@ void wait_for_permit(const PodFacts& pod, const std::string& what_for, const Con
 
 // Asks for a permit, because the broker may have come back since its pod was observed. The controller never refuses to
 // stop a broker that is down. Without an answer the pod may restart, unless its broker was part of the cluster.
-bool may_restart_unready(const PodFacts& pod, const ClusterObserved& observed, Plan& plan) {
+bool may_stop_unready(const PodFacts& pod, const std::string& what_for, const ClusterObserved& observed, Plan& plan) {
   const ControllerReply* const answer = answer_about(pod, observed, plan);
   if (answer == nullptr || answer->is_granted) return answer != nullptr;
   const metadata::BrokerReport* const broker = observed.kafka.find(pod.ordinal);
   const bool was_there = observed.kafka.is_certain() && broker != nullptr && !broker->fenced;
   if (answer->refusals.empty() && !was_there && !answer->is_here) return true;
-  wait_for_permit(pod, "restart", *answer, plan);
+  wait_for_permit(pod, what_for, *answer, plan);
   return false;
 }
 
@@ -217,8 +199,20 @@ bool has_served(const api::KafkaCluster& cluster, const ClusterObserved& observe
   return !cluster.object.text_at({"status", "clusterId"}).empty() || ready_count(observed.pods) > 0;
 }
 
-bool restarts_need_refill(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
-  return cluster.storage.type == api::StorageType::ephemeral && cluster.replicas > 1 && has_served(cluster, observed);
+std::string why_no_refill(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
+  const KafkaFacts& kafka = observed.kafka;
+  const auto voters = static_cast<size_t>(desired::voters_of(cluster.replicas));
+  if (voters == 1) return "only one broker votes on metadata. Raise spec.replicas to 3";
+  for (const metadata::BrokerReport& broker : kafka.brokers) {
+    if (std::string why = not_back(broker, observed.find_pod(broker.id.value()), kafka); !why.empty()) return why;
+  }
+  const bool is_whole = kafka.voters.size() >= std::min<size_t>(voters, 3) && kafka.silent_voters.empty();
+  return is_whole ? "" : "not all voters have the metadata log yet";
+}
+
+bool stop_empties_disk(const api::KafkaCluster& cluster, int32_t broker, const ClusterObserved& observed) {
+  const ClaimFacts* const claim = observed.find_claim(broker);
+  return restarts_need_refill(cluster, observed) || (claim != nullptr && claim->is_to_be_replaced);
 }
 
 std::string not_back(const metadata::BrokerReport& broker, const PodFacts* pod, const KafkaFacts& kafka) {
@@ -241,6 +235,22 @@ bool ask_to_stop(const PodFacts& pod, const std::string& what_for, const Cluster
   return answer->is_granted;
 }
 
+bool may_stop(const api::KafkaCluster& cluster, const PodFacts& pod, const std::string& what_for,
+              const ClusterObserved& observed, Plan& plan) {
+  const bool needs_refill = restarts_need_refill(cluster, observed);
+  const std::string why = !needs_refill  ? ""
+                          : pod.is_ready ? why_no_refill(cluster, observed)
+                                         : why_last_copy(pod, observed);
+  if (!why.empty()) {
+    plan.blocked_by.push_back(
+        {"EphemeralStorage", "pod " + pod.name,
+         "pod " + pod.name + " waits for its " + what_for + ", which empties its ephemeral disk: " + why});
+    return false;
+  }
+  const bool needs_permit = pod.is_ready || (needs_refill && observed.kafka.find(pod.ordinal) != nullptr);
+  return needs_permit ? ask_to_stop(pod, what_for, observed, plan) : may_stop_unready(pod, what_for, observed, plan);
+}
+
 void plan_restart(const api::KafkaCluster& cluster, int32_t staying, const std::string& wanted_hash,
                   const ClusterObserved& observed, Plan& plan, const std::optional<Block>& canary) {
   tell_deleted_claims(cluster, wanted_hash, observed, plan);
@@ -258,13 +268,8 @@ void plan_restart(const api::KafkaCluster& cluster, int32_t staying, const std::
   if (chosen != nullptr && chosen->is_ready) wait_for_replicas(holder, staying, wanted_hash, *chosen, observed, plan);
   if (joins) plan.blocked_by.resize(others);  // it need not wait for those that are away
   if (canary && chosen != nullptr && chosen->is_ready) plan.blocked_by.push_back(*canary);
-  if (chosen != nullptr && plan.blocked_by.size() == others) wait_for_storage(cluster, *chosen, observed, plan);
-  if (chosen == nullptr || plan.blocked_by.size() > others) return;
-  const bool needs_permit =
-      chosen->is_ready || (restarts_need_refill(cluster, observed) && observed.kafka.find(chosen->ordinal) != nullptr);
-  const bool may_restart =
-      needs_permit ? ask_to_stop(*chosen, "restart", observed, plan) : may_restart_unready(*chosen, observed, plan);
-  if (!may_restart) return;
+  if (chosen == nullptr || plan.blocked_by.size() > others || !may_stop(cluster, *chosen, "restart", observed, plan))
+    return;
   const ClaimFacts* const claim = claim_to_restart_for(*chosen, observed);
   if (claim != nullptr && claim->waits == Waits::for_detach) plan.steps.push_back(HoldPod{chosen->name, chosen->uid});
   plan.steps.push_back(RestartPod{chosen->name, chosen->uid, chosen->is_ready, {chosen->ordinal, holder}, joins});

@@ -11,6 +11,9 @@ namespace millrace::plan {
 // Returns whether the controller allows the broker of `pod` to stop now. If not, plan.blocked_by has the reasons, or
 // plan.ask has the question to ask first.
 bool ask_to_stop(const PodFacts& pod, const std::string& what_for, const ClusterObserved& observed, Plan& plan);
+// The same for a pod that may not be ready, or whose disk is ephemeral.
+bool may_stop(const api::KafkaCluster& cluster, const PodFacts& pod, const std::string& what_for,
+              const ClusterObserved& observed, Plan& plan);
 // Why the broker has not recovered from its restart yet. "" if it has. A ready broker may still lack records that were
 // written while it was away.
 std::string not_back(const metadata::BrokerReport& broker, const PodFacts* pod, const KafkaFacts& kafka);
@@ -22,7 +25,10 @@ void plan_restart(const api::KafkaCluster& cluster, int32_t staying, const std::
 
 // Whether a broker of the cluster has ever been ready.
 bool has_served(const api::KafkaCluster& cluster, const ClusterObserved& observed);
-// Whether a restart empties a broker's disk, so that the other brokers must have all of its data.
-bool restarts_need_refill(const api::KafkaCluster& cluster, const ClusterObserved& observed);
+// Whether the broker comes back with an empty disk, so that the other brokers must have all of its data.
+bool stop_empties_disk(const api::KafkaCluster& cluster, int32_t broker, const ClusterObserved& observed);
+// Why the other brokers may be unable to refill the disk of a ready broker; "" if they can. The controller checks each
+// partition when it is asked for the permit.
+std::string why_no_refill(const api::KafkaCluster& cluster, const ClusterObserved& observed);
 
 }  // namespace millrace::plan

@@ -28,7 +28,7 @@ bool keeps_crashing(const PodFacts& pod, const ClusterObserved& observed) {
 }
 
 bool is_stuck(const PodFacts& pod, const ClusterObserved& observed) {
-  if (pod.is_deleting) return has_lasted(pod.ends_ms, kStartMax, observed);
+  if (pod.is_deleting) return !pod.is_held && has_lasted(pod.ends_ms, kStartMax, observed);
   if (pod.is_ready) return false;
   if (pod.obstacle == Obstacle::no_node || pod.obstacle == Obstacle::refused) {
     return has_lasted(pod.since_ms, kRefusalMax, observed);

@@ -72,7 +72,7 @@ bool crashes_repeat(const PodFacts& pod, const RolloutRecord& record) {
 }  // namespace
 
 bool is_monitored(const PodFacts& pod, const RolloutRecord& record) {
-  return pod.template_hash == record.revision &&
+  return pod.template_hash == record.revision && !pod.is_held &&
          (record.healthy.contains(pod.ordinal) || (record.is_new(pod.ordinal) && record.is_under_way()));
 }
 

@@ -1,6 +1,5 @@
 #include "operator/plan/volumes/cluster_offline_growth.h"
 
-#include <algorithm>
 #include <chrono>
 
 #include "operator/plan/volumes/cluster_growth.h"
@@ -13,32 +12,14 @@ using std::chrono::milliseconds;
 
 // The kubelet lets a mounted file system grow within two minutes, if the driver can do that.
 constexpr milliseconds kMountedMax = std::chrono::minutes(5);
-// Counted from when the pod has to end at the latest. The storage driver's resizer tries again every five minutes.
-constexpr milliseconds kHeldMax = std::chrono::minutes(6);
-
-const ClaimFacts* claim_of(const PodFacts& pod, const ClusterObserved& observed) {
-  const auto found = std::find_if(observed.claims.begin(), observed.claims.end(),
-                                  [&](const ClaimFacts& claim) { return claim.ordinal == pod.ordinal; });
-  return found == observed.claims.end() ? nullptr : &*found;
-}
 
 }  // namespace
 
 const ClaimFacts* claim_to_restart_for(const PodFacts& pod, const ClusterObserved& observed) {
-  const ClaimFacts* const claim = claim_of(pod, observed);
-  if (claim == nullptr || claim->restarted_for == claim->size) return nullptr;
+  const ClaimFacts* const claim = observed.find_claim(pod.ordinal);
+  if (claim == nullptr || claim->is_to_be_replaced || claim->restarted_for == claim->size) return nullptr;
   const bool is_late = observed.now_ms - claim->waits_since_ms > kMountedMax.count();
   return claim->waits == Waits::for_detach || (claim->waits == Waits::for_start && is_late) ? claim : nullptr;
-}
-
-void let_pods_go(const ClusterObserved& observed, Plan& plan) {
-  for (const PodFacts& pod : observed.pods) {
-    if (!pod.is_held) continue;
-    const ClaimFacts* const claim = claim_of(pod, observed);
-    const bool waits = claim != nullptr && claim->waits == Waits::for_detach;
-    const bool is_late = pod.is_deleting && observed.now_ms - pod.ends_ms > kHeldMax.count();
-    if (!waits || is_late) plan.steps.push_back(LetPodGo{pod.name, pod.uid});
-  }
 }
 
 void warn_of_growth(const api::KafkaCluster& cluster, const ClusterObserved& observed, Plan& plan) {

@@ -79,9 +79,10 @@ TEST_F(OfflineGrowth, a_broker_stays_away_while_its_driver_works_on_the_volume) 
   pod().trouble = "the process ended: Completed";
   pod().ends_ms = seen_.now_ms;
   EXPECT_EQ(steps(), Words{});
-  EXPECT_EQ(plan().blocked_by.at(0).message, "the broker is away until its volume has grown");
+  EXPECT_EQ(plan().blocked_by.at(0).message,
+            "the operator keeps the broker stopped, on request or while its volume changes");
   claim().waits = Waits::for_start;
-  EXPECT_EQ(steps(), Words{"let pod orders-kafka-1 go"});
+  EXPECT_EQ(steps(), Words{"release pod orders-kafka-1"});
 }
 
 TEST_F(OfflineGrowth, a_broker_comes_back_if_its_volume_does_not_grow_in_time) {
@@ -92,9 +93,9 @@ TEST_F(OfflineGrowth, a_broker_comes_back_if_its_volume_does_not_grow_in_time) {
   pod().ends_ms = seen_.now_ms - 6 * kMinuteMs;
   EXPECT_EQ(steps(), Words{});
   ++seen_.now_ms;
-  EXPECT_EQ(steps(), Words{"let pod orders-kafka-1 go"});
+  EXPECT_EQ(steps(), Words{"release pod orders-kafka-1"});
   object_["metadata"]["annotations"]["millrace.dev/paused"] = "true";
-  EXPECT_EQ(steps(), Words{"let pod orders-kafka-1 go"}) << "also while the cluster is paused";
+  EXPECT_EQ(steps(), Words{"release pod orders-kafka-1"}) << "also while the cluster is paused";
 }
 
 TEST_F(OfflineGrowth, what_a_driver_cannot_do_is_told_in_its_words_and_restarts_nobody) {

@@ -17,6 +17,8 @@ namespace millrace::plan {
 
 namespace {
 
+constexpr const char* kHowToReplace = ". To replace a volume, set annotation millrace.dev/replace of its claim to true";
+
 kube::Object claim_in(const kube::Object& set) {
   const kube::Json claims = set.json()["spec"].value("volumeClaimTemplates", kube::Json::array());
   return claims.empty() ? kube::Object() : kube::Object(claims[0]);
@@ -41,8 +43,8 @@ ReplaceSet replaced(const api::KafkaCluster& cluster, const std::string& id, con
   return {with_applied_hash(kube::Object(std::move(anew))), present.uid()};
 }
 
-// Replaces pending claims that differ from the specification. They cannot be changed, and contain no data. Returns
-// false if there are none.
+// Replaces pending claims that differ from the specification. They cannot be changed, and contain no data. Before any
+// claim is replaced, the set gets the wanted claim template. Returns false if there is nothing to do.
 bool replace_pending(const api::KafkaCluster& cluster, const kube::Object& set, const kube::Object& present,
                      const ClusterObserved& observed, Plan& plan) {
   const std::string& wanted = cluster.storage.storage_class;
@@ -53,8 +55,7 @@ bool replace_pending(const api::KafkaCluster& cluster, const kube::Object& set, 
         is_same_size(claim.size, cluster.storage.size) && (wanted.empty() ? is_set_so : claim.storage_class == wanted);
     if (claim.is_pending && !is_so) outdated.push_back(&claim);
   }
-  if (outdated.empty()) return false;
-  if (!is_set_so) {
+  if (!is_set_so && (!outdated.empty() || std::ranges::any_of(observed.claims, &ClaimFacts::is_to_be_replaced))) {
     plan.steps.emplace_back(replaced(cluster, cluster_id_of(cluster, observed), set, present));
     return true;
   }
@@ -63,7 +64,7 @@ bool replace_pending(const api::KafkaCluster& cluster, const kube::Object& set, 
     plan.notes.push_back(
         {false, "ClaimReplaced", "claim " + claim->name + " had no volume yet, so it is created again as specified"});
   }
-  return true;
+  return !outdated.empty();
 }
 
 void warn_of_class(const api::KafkaCluster& cluster, const ClusterObserved& observed, Plan& plan) {
@@ -75,9 +76,7 @@ void warn_of_class(const api::KafkaCluster& cluster, const ClusterObserved& obse
   if (names.empty() || cluster.storage.storage_class.empty()) return;
   warn("CannotChangeStorageClass",
        "spec.storage.class is " + cluster.storage.storage_class +
-           ", but the class of a volume cannot change. Claims with another class: " + listed(names) +
-           ". To replace a volume, delete its claim and its pod, and wait until the "
-           "broker is in sync before the next",
+           ", but the class of a volume cannot change. Claims with another class: " + listed(names) + kHowToReplace,
        plan);
 }
 
@@ -108,7 +107,7 @@ void plan_storage(const api::KafkaCluster& given, const kube::Object& set, const
   if (storage == Storage::would_shrink) {
     warn("CannotShrinkStorage",
          "spec.storage.size is " + cluster.storage.size + ", but volumes cannot shrink. They keep their size of " +
-             size_in(*present),
+             size_in(*present) + kHowToReplace,
          plan);
   }
   const Result<double> wants = api::bytes_of(cluster.storage.size);
@@ -121,7 +120,8 @@ void plan_storage(const api::KafkaCluster& given, const kube::Object& set, const
     const Result<double> has = api::bytes_of(claim.size);
     if (!wants || !has || *has >= *wants) continue;
     all_have_grown = false;
-    if (!claim.is_pending) plan.steps.emplace_back(GrowClaim{claim.name, cluster.storage.size, observed.now_ms});
+    if (!claim.is_pending && !claim.is_to_be_replaced)
+      plan.steps.emplace_back(GrowClaim{claim.name, cluster.storage.size, observed.now_ms});
   }
   // If the cluster id was corrected, the template would mark claims of new brokers with the old id.
   const std::string marked = claim_in(*present).annotation(desired::kClusterIdAnnotation);

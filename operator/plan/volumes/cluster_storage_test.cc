@@ -39,7 +39,8 @@ TEST_F(ClusterStorage, volumes_do_not_shrink) {
   EXPECT_EQ(ready().status, ConditionStatus::yes) << "what is there serves";
   spec()["rack"] = {{"topologyKey", "zone"}};
   seen_.pods[0].node = "n1";
-  EXPECT_NE(warning().message.find("volumes cannot shrink. They keep their size of 1Gi; the label zone"),
+  EXPECT_NE(warning().message.find("volumes cannot shrink. They keep their size of 1Gi. To replace a volume, set "
+                                   "annotation millrace.dev/replace of its claim to true; the label zone"),
             std::string::npos)
       << warning().message;
 }

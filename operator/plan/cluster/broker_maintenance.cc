@@ -1,0 +1,149 @@
+#include "operator/plan/cluster/broker_maintenance.h"
+
+#include <algorithm>
+
+#include "broker/base/config_table.h"
+#include "operator/api/quantity.h"
+#include "operator/desired/names.h"
+#include "operator/plan/cluster/cluster_lost_node.h"
+#include "operator/plan/cluster/cluster_restart.h"
+
+namespace millrace::plan {
+
+namespace {
+
+// Counted from when the pod has to end at the latest. The storage driver's resizer tries again every five minutes.
+constexpr std::chrono::milliseconds kHeldMax = std::chrono::minutes(6);
+constexpr double kFullMax = 0.8;  // of a smaller volume after the replacement
+
+bool is_stopped(const PodFacts& pod) { return pod.is_held && pod.is_deleting; }
+
+// The pod ends, and its finalizer keeps the StatefulSet from creating the next one.
+bool stop(const api::KafkaCluster& now, const PodFacts& pod, const std::string& what_for,
+          const ClusterObserved& observed, Plan& plan) {
+  if (!may_stop(now, pod, what_for, observed, plan)) return false;
+  plan.steps.emplace_back(HoldPod{pod.name, pod.uid});
+  plan.steps.emplace_back(
+      RestartPod{pod.name, pod.uid, pod.is_ready, {pod.ordinal, permit_holder(now)}, /*passes_own_budget=*/true});
+  plan.notes.push_back({false, "StoppingPod", "pod " + pod.name + " stops for its " + what_for});
+  return true;
+}
+
+std::string why_too_small(const api::KafkaCluster& now, const ClaimFacts& claim, const ClusterObserved& observed) {
+  const double size = api::bytes_of(now.storage.size).value_or(0);
+  if (size >= api::bytes_of(claim.size).value_or(0)) return "";
+  const metadata::BrokerReport* const broker = observed.kafka.find(claim.ordinal);
+  const bool fits =
+      broker != nullptr && broker->load.log_bytes && static_cast<double>(*broker->load.log_bytes) <= kFullMax * size;
+  return fits ? ""
+              : "the broker has not reported that its data fits into 80 % of spec.storage.size, which is " +
+                    now.storage.size;
+}
+
+void begin_replacement(const api::KafkaCluster& now, const PodFacts& pod, const ClaimFacts& claim,
+                       const ClusterObserved& observed, Plan& plan) {
+  std::string why = why_others_cannot_refill(pod.ordinal, now.replicas, observed);
+  if (why.empty())
+    why = pod.is_ready ? why_no_refill(now, observed) : why_volume_is_needed(pod.ordinal, now.replicas, observed);
+  if (why.empty()) why = why_too_small(now, claim, observed);
+  if (why.empty()) {
+    stop(now, pod, "new volume", observed, plan);
+  } else {
+    plan.blocked_by.push_back(
+        {"VolumeNeeded", "claim " + claim.name, "pod " + pod.name + " waits for its new volume: " + why});
+  }
+}
+
+void finish_replacement(const api::KafkaCluster& now, const PodFacts& pod, const ClaimFacts& claim,
+                        const ClusterObserved& observed, Plan& plan) {
+  const metadata::BrokerReport* const broker = observed.kafka.find(pod.ordinal);
+  const bool is_stopping = !observed.kafka.is_certain() || (broker != nullptr && !broker->fenced);
+  if (is_stopping && ready_count(observed.pods) >= now.replicas - 1) return;
+  const std::string why = why_volume_is_needed(pod.ordinal, now.replicas, observed);
+  if (why.empty()) {
+    plan.steps.emplace_back(DeleteClaim{claim.name, claim.uid, claim.version});
+    plan.notes.push_back({false, "VolumeReplaced",
+                          "pod " + pod.name + " gets an empty volume. The other brokers have all data and refill it"});
+  } else {
+    plan.notes.push_back({true, "VolumeKept", "pod " + pod.name + " starts again with its old volume: " + why});
+  }
+  plan.steps.emplace_back(ReleasePod{pod.name, pod.uid});
+}
+
+}  // namespace
+
+std::set<int32_t> brokers_named_by(const api::KafkaCluster& cluster, std::string_view annotation) {
+  const std::vector<std::string> named = split_list(cluster.object.annotation(annotation));
+  const int64_t brokers = std::min<int64_t>(cluster.object.number_at({"spec", "replicas"}), kBrokersMax);
+  std::set<int32_t> ids;
+  for (int32_t id = 0; id < brokers && !named.empty(); ++id) {
+    if (std::ranges::find(named, std::to_string(id)) != named.end()) ids.insert(id);
+  }
+  return ids;
+}
+
+void release_pods(const std::set<int32_t>& stopped, const ClusterObserved& observed, Plan& plan) {
+  for (const PodFacts& pod : observed.pods) {
+    if (!pod.is_held || (pod.is_deleting && stopped.contains(pod.ordinal))) continue;
+    const ClaimFacts* const claim = observed.find_claim(pod.ordinal);
+    const bool waits =
+        claim != nullptr && (claim->waits == Waits::for_detach || (claim->is_to_be_replaced && pod.is_deleting));
+    const bool is_late = pod.is_deleting && observed.now_ms - pod.ends_ms > kHeldMax.count();
+    if (!waits || is_late) plan.steps.emplace_back(ReleasePod{pod.name, pod.uid});
+  }
+}
+
+std::optional<Condition> plan_broker_maintenance(const api::KafkaCluster& now, bool is_up_to_date,
+                                                 const ClusterObserved& observed, Plan& plan) {
+  const std::set<int32_t> stopped = brokers_named_by(now, desired::kStoppedBrokers);
+  const bool is_busy = plan.ask || !std::ranges::all_of(plan.steps, is_independent);
+  const PodFacts* next = nullptr;
+  for (const PodFacts& pod : observed.pods) {
+    if (stopped.contains(pod.ordinal) && !is_stopped(pod)) {
+      if (!is_busy && !pod.is_deleting && !observed.going_claims.contains(pod.ordinal))
+        stop(now, pod, "maintenance", observed, plan);
+      return Condition{std::string(kProgressing), ConditionStatus::yes, "StoppingBroker",
+                       "pod " + pod.name + " is to stop"};
+    }
+    const ClaimFacts* const claim = observed.find_claim(pod.ordinal);
+    if (claim == nullptr || !claim->is_to_be_replaced || stopped.contains(pod.ordinal)) continue;
+    if (next == nullptr || (!pod.is_ready && !is_stopped(*next)) || is_stopped(pod)) next = &pod;
+  }
+  if (next == nullptr) return std::nullopt;
+  const ClaimFacts& claim = *observed.find_claim(next->ordinal);
+  if (!is_busy && is_stopped(*next)) {
+    finish_replacement(now, *next, claim, observed, plan);
+  } else if (!is_busy && is_up_to_date && !next->is_deleting) {
+    begin_replacement(now, *next, claim, observed, plan);
+  }
+  return Condition{std::string(kProgressing), ConditionStatus::yes, "ReplacingVolumes",
+                   "brokers get empty volumes one at a time; the next one is that of claim " + claim.name};
+}
+
+void report_broker_maintenance(const api::KafkaCluster& now, const ClusterObserved& observed, Plan& plan) {
+  for (const std::string_view name : {desired::kDemotedBrokers, desired::kStoppedBrokers}) {
+    const std::string annotation = "annotation " + std::string(name);
+    const std::set<int32_t> ids = brokers_named_by(now, name);
+    if (ids.size() < split_list(now.object.annotation(name)).size()) {
+      warn(
+          "UnknownBroker",
+          annotation + " must list different broker IDs below spec.replicas, such as 0,2. Other entries have no effect",
+          plan);
+    }
+    for (const int32_t id : ids) {
+      const std::string broker = name_of(BrokerId{id});
+      const PodFacts* const pod = observed.find_pod(id);
+      Condition& ready = plan.conditions.front();
+      if (name == desired::kDemotedBrokers) {
+        warn("BrokerDemoted", broker + " leads only partitions that no other broker can lead, because of " + annotation,
+             plan);
+      } else if (pod != nullptr && is_stopped(*pod) &&
+                 (ready.reason == "BrokersNotReady" || ready.reason == "BrokerStopped")) {
+        ready = stalled("BrokerStopped",
+                        ready.message + "; " + broker + " stays stopped while " + annotation + " lists it");
+      }
+    }
+  }
+}
+
+}  // namespace millrace::plan
