@@ -17,20 +17,20 @@ namespace {
 
 class ConnectorDecider {
  public:
-  ConnectorDecider(const Declared& declared, const Situation& situation, const Attempts& attempts,
+  ConnectorDecider(const Declared& declared, const ObservedGroup& observed, const Attempts& attempts,
                    const Redactor& redactor)
       : declared_(declared),
         spec_(declared.resource),
-        situation_(situation),
+        observed_(observed),
         attempts_(attempts),
         redactor_(redactor),
-        live_(situation.find(spec_.connector)) {
+        live_(observed.find(spec_.connector)) {
     status_ = api::connector_status_of(spec_.object);
     if (declared.name_conflict) status_ = {};
     status_.selector = workers_selector(spec_.connect_ref.name);
     // Kubernetes disables all autoscalers that select the same pod. A target of the type AverageValue needs no pods.
-    if (situation.has_several_autoscalers) status_.selector += ",millrace.dev/connector=" + spec_.uid;
-    if (!declared.name_conflict) describe_connector(spec_.connector, situation, redactor, status_);
+    if (observed.has_several_autoscalers) status_.selector += ",millrace.dev/connector=" + spec_.uid;
+    if (!declared.name_conflict) describe_connector(spec_.connector, observed, redactor, status_);
   }
 
   Decision take() {
@@ -64,15 +64,15 @@ class ConnectorDecider {
   bool is_sending(ChangeKind kind) const { return attempts_.contains(kind) && attempts_.at(kind).is_running; }
   bool has_changed_within(Duration time) const {
     return std::ranges::any_of(
-        attempts_, [&](const auto& one) { return !one.second.error && situation_.now - one.second.since < time; });
+        attempts_, [&](const auto& one) { return !one.second.error && observed_.now - one.second.since < time; });
   }
 
   // Asks for the change if it is due, and says how it stands.
   plan::Condition pursue(Change change, const std::string& activity) {
     const Attempt* const last = attempt_at(change);
     const ChangeKind kind = change.kind;
-    if (!is_sending(kind) && last != nullptr && situation_.now < last->next_time()) {
-      check_in(last->next_time() - situation_.now);
+    if (!is_sending(kind) && last != nullptr && observed_.now < last->next_time()) {
+      check_in(last->next_time() - observed_.now);
     } else if (!is_sending(kind) && !result_.change) {
       result_.change = std::move(change);
     }
@@ -86,7 +86,7 @@ class ConnectorDecider {
   }
 
   Obstacle pause() const {
-    for (const kube::Object* const object : {&spec_.object, &situation_.group.connect.object}) {
+    for (const kube::Object* const object : {&spec_.object, &observed_.group.connect.object}) {
       if (object->annotation(desired::kPaused) != "true") continue;
       return waiting("ReconciliationPaused", "the connector stays as it is while annotation millrace.dev/paused of " +
                                                  object->kind() + " " + object->name() + " is true");
@@ -109,7 +109,7 @@ class ConnectorDecider {
     }
     if (!step || is_sending(ChangeKind::config))
       return waiting("Deleting", "waiting for a worker to answer the last request");
-    Obstacle found = situation_.outage && !situation_.is_too_large ? situation_.outage : pause();
+    Obstacle found = observed_.outage && !observed_.is_too_large ? observed_.outage : pause();
     if (!found) found = pursue(*step, step->goal);
     return waiting("Deleting", found->message + ". To delete only this resource, set spec.deletionPolicy to Retain" +
                                    (with_offsets ? ", or to Delete to keep only the offsets" : ""));
@@ -118,11 +118,11 @@ class ConnectorDecider {
   // What forbids the configuration of the spec.
   Obstacle refusal(const ConnectorUse& use) const {
     if (!declared_.invalid.empty()) return stalled("InvalidSpec", declared_.invalid);
-    const api::KafkaConnect& connect = situation_.group.connect;
-    if (Obstacle found = check_placeholders(use.config, connect, situation_.secrets)) return found;
-    if (situation_.outage) return situation_.outage;
-    if (situation_.plugin_of(spec_.class_name) == nullptr) {
-      if (situation_.is_rolling)
+    const api::KafkaConnect& connect = observed_.group.connect;
+    if (Obstacle found = check_placeholders(use.config, connect, observed_.secrets)) return found;
+    if (observed_.outage) return observed_.outage;
+    if (observed_.plugin_of(spec_.class_name) == nullptr) {
+      if (observed_.is_rolling)
         return waiting("WaitingForWorkers",
                        "the workers are restarting, and not all of them have class " + spec_.class_name);
       return stalled("UnknownClass", "the workers have no class " + spec_.class_name +
@@ -132,32 +132,31 @@ class ConnectorDecider {
     if (live_ != nullptr && !status_.name) {
       const auto running = live_->config.find("connector.class");
       if (running == live_->config.end() ||
-          situation_.plugin_of(running->second) != situation_.plugin_of(spec_.class_name)) {
+          observed_.plugin_of(running->second) != observed_.plugin_of(spec_.class_name)) {
         return stalled("NameTaken", "the workers have a connector " + spec_.connector +
                                         " of another class. To take it over, begin with its class");
       }
     }
     // The cluster has the rules for the namespace.
-    if (!situation_.group.cluster)
+    if (!observed_.group.cluster)
       return waiting("WaitingForWorkers", "KafkaConnect " + connect.name + " cannot use its cluster");
-    if (std::string why = why_connector_is_refused(use, situation_.group); !why.empty())
+    if (std::string why = why_connector_is_refused(use, observed_.group); !why.empty())
       return stalled("NameNotAllowed", std::move(why));
     return declared_.group_conflict;
   }
 
   plan::Condition keep() {
     if (declared_.name_conflict) return *declared_.name_conflict;
-    if (situation_.outage && situation_.group.connect.name.empty() && declared_.invalid.empty())
-      return *situation_.outage;
-    const ConnectorUse use = declared_.use(situation_);
+    if (observed_.outage && observed_.group.connect.name.empty() && declared_.invalid.empty()) return *observed_.outage;
+    const ConnectorUse use = declared_.use(observed_);
     const Obstacle refused = refusal(use);
-    if (situation_.is_too_large && status_.name && spec_.state == "stopped" && !pause()) {
+    if (observed_.is_too_large && status_.name && spec_.state == "stopped" && !pause()) {
       if (Change stop = transition_of(spec_.connector, spec_.state); !has_made(stop)) pursue(std::move(stop), "");
     }
     if (refused && (live_ == nullptr || !status_.name)) return *refused;
     if (const Obstacle paused = pause()) return *paused;
     if (!refused) claim(use);
-    const api::Config config = situation_.is_local ? with_local_placeholders(use.config) : use.config;
+    const api::Config config = observed_.is_local ? with_local_placeholders(use.config) : use.config;
     const bool is_configured = live_ != nullptr && live_->config == config;
     // A connector stops before its configuration changes, and does not resume with an outdated one.
     Obstacle found;
@@ -190,7 +189,7 @@ class ConnectorDecider {
         if (!task.trace.empty()) traces.push_back(task.trace);
       }
     }
-    status_.missing_acls = missing_acls_of(use, traces, situation_.group, situation_.kafka);
+    status_.missing_acls = missing_acls_of(use, traces, observed_.group, observed_.kafka);
     if (!may_name_topics_by_secrets(live_ == nullptr ? use.config : live_->config)) return;
     for (std::string& acl : status_.missing_acls) acl = redactor_.line(acl);
   }
@@ -198,14 +197,14 @@ class ConnectorDecider {
   plan::Condition with_acls(plan::Condition ready) const {
     if (status_.missing_acls.empty()) return ready;
     const std::string lacks =
-        situation_.group.principal + " lacks these permissions: " + join(status_.missing_acls, "; ");
+        observed_.group.principal + " lacks these permissions: " + join(status_.missing_acls, "; ");
     ready.message += (ready.message.empty() ? "" : ". ") + lacks;
     const bool may_be_the_cause = ready.reason.starts_with("Tasks") || ready.reason == "ConnectorFailed";
     return may_be_the_cause ? stalled("MissingAcls", ready.message) : ready;
   }
 
   plan::Condition configure(const api::Config& config) {
-    for (const std::string& secret : situation_.awaited_secrets) {
+    for (const std::string& secret : observed_.awaited_secrets) {
       if (!uses_secret(spec_.config, secret)) continue;
       return waiting("WaitingForWorkers", "the workers have not all restarted with the current Secret " + secret);
     }
@@ -243,7 +242,7 @@ class ConnectorDecider {
   bool has_just_restarted() const {
     constexpr Timestamp kProbationMs = 8'000;
     return status_.auto_restart &&
-           situation_.now_ms - kube::time_of(status_.auto_restart->last_time.value_or("")).value_or(0) < kProbationMs;
+           observed_.now_ms - kube::time_of(status_.auto_restart->last_time.value_or("")).value_or(0) < kProbationMs;
   }
 
   void forget_old_restarts() {
@@ -251,7 +250,7 @@ class ConnectorDecider {
     for (const api::Condition& one : status_.conditions) {
       if (one.type != "Ready" || one.status != "True") continue;
       const Timestamp since = kube::time_of(one.last_transition_time).value_or(0);
-      if (std::chrono::milliseconds(situation_.now_ms - since) >= kHealthyTime) status_.auto_restart.reset();
+      if (std::chrono::milliseconds(observed_.now_ms - since) >= kHealthyTime) status_.auto_restart.reset();
     }
   }
 
@@ -278,20 +277,20 @@ class ConnectorDecider {
     }
     api::RestartStatus& record = status_.auto_restart ? *status_.auto_restart : status_.auto_restart.emplace();
     std::optional<Timestamp> due = kube::time_of(record.next_time.value_or(""));
-    if (due && *due <= situation_.now_ms && !result_.change && !is_sending(ChangeKind::restart)) {
+    if (due && *due <= observed_.now_ms && !result_.change && !is_sending(ChangeKind::restart)) {
       result_.change = restart;
       result_.notes.push_back({true, "AutoRestart", "restarting after a failure: " + *status_.error});
-      record = {.count = count + 1, .last_time = kube::time_text(situation_.now_ms)};
+      record = {.count = count + 1, .last_time = kube::time_text(observed_.now_ms)};
       due.reset();
     }
-    if (!due) due = situation_.now_ms + kRestartDelays.after(record.count) / std::chrono::milliseconds(1);
+    if (!due) due = observed_.now_ms + kRestartDelays.after(record.count) / std::chrono::milliseconds(1);
     record.next_time = kube::time_text(*due);
-    if (*due > situation_.now_ms) check_in(std::chrono::milliseconds(*due - situation_.now_ms));
+    if (*due > observed_.now_ms) check_in(std::chrono::milliseconds(*due - observed_.now_ms));
   }
 
   const Declared& declared_;
   const api::KafkaConnector& spec_;
-  const Situation& situation_;
+  const ObservedGroup& observed_;
   const Attempts& attempts_;
   const Redactor& redactor_;
   const Connector* const live_;  // null: the workers have none of this name, or have not answered
@@ -301,9 +300,9 @@ class ConnectorDecider {
 
 }  // namespace
 
-Decision decide(const Declared& declared, const Situation& situation, const Attempts& attempts,
+Decision decide(const Declared& declared, const ObservedGroup& observed, const Attempts& attempts,
                 const Redactor& redactor) {
-  return ConnectorDecider(declared, situation, attempts, redactor).take();
+  return ConnectorDecider(declared, observed, attempts, redactor).take();
 }
 
 }  // namespace millrace::kafka_connect

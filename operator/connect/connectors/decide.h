@@ -4,7 +4,7 @@
 #include <optional>
 #include <vector>
 
-#include "operator/connect/connectors/situation.h"
+#include "operator/connect/connectors/observed_group.h"
 
 namespace millrace::kafka_connect {
 
@@ -26,7 +26,7 @@ struct Decision {
 };
 
 // Pure.
-Decision decide(const Declared& declared, const Situation& situation, const Attempts& attempts,
+Decision decide(const Declared& declared, const ObservedGroup& observed, const Attempts& attempts,
                 const Redactor& redactor);
 
 }  // namespace millrace::kafka_connect

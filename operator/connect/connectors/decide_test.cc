@@ -14,11 +14,11 @@ namespace {
 class ConnectorDecisions : public testing::Test {
  protected:
   ConnectorDecisions() {
-    situation_.now_ms = 1'800'000'000'000;
-    situation_.group.connect.name = "etl";
-    situation_.group.cluster.emplace();
-    situation_.group.workers.push_back({.pod = "etl-connect-0", .id = "w:1", .is_ready = true});
-    situation_.plugins.push_back({"a.FileConnector", "source", "1"});
+    observed_.now_ms = 1'800'000'000'000;
+    observed_.group.connect.name = "etl";
+    observed_.group.cluster.emplace();
+    observed_.group.workers.push_back({.pod = "etl-connect-0", .id = "w:1", .is_ready = true});
+    observed_.plugins.push_back({"a.FileConnector", "source", "1"});
     live() = {"source",
               {{"name", "c"}, {"connector.class", "File"}, {"tasks.max", "1"}},
               {0, "RUNNING", "w:1"},
@@ -26,19 +26,19 @@ class ConnectorDecisions : public testing::Test {
     EXPECT_EQ(step(), "Running");
   }
 
-  Connector& live() { return situation_.connectors["c"]; }
+  Connector& live() { return observed_.connectors["c"]; }
   void edit(const char* patch) {
     object_.merge_patch(kube::Json::parse(patch));
     object_["metadata"]["generation"] = kube::Object(object_).generation() + 1;
   }
   // Lets time pass, and carries out one decision. Returns its reason and its requests.
   std::string step(int seconds = 10) {
-    situation_.now += std::chrono::seconds(seconds);
-    situation_.now_ms += int64_t{seconds} * 1000;
+    observed_.now += std::chrono::seconds(seconds);
+    observed_.now_ms += int64_t{seconds} * 1000;
     const kube::Object object(object_);
-    last_ = decide(Declared::from(object), situation_, attempts_, redactor_);
+    last_ = decide(Declared::from(object), observed_, attempts_, redactor_);
     object_["status"] = controller::composed_status(object, api::to_json(last_.status), {.conditions = {last_.ready}},
-                                                    situation_.now_ms);
+                                                    observed_.now_ms);
     std::string words = last_.ready.reason;
     if (!last_.change) return words;
     const Status made = last_.change->make([&](const RestRequest& request) -> Result<std::string> {
@@ -47,7 +47,7 @@ class ConnectorDecisions : public testing::Test {
       if (refusal_) return *refusal_;
       return std::string();
     });
-    attempts_[last_.change->kind] = {last_.change->goal, false, situation_.now,
+    attempts_[last_.change->kind] = {last_.change->goal, false, observed_.now,
                                      made ? std::nullopt : std::optional(made.error())};
     return words;
   }
@@ -55,7 +55,7 @@ class ConnectorDecisions : public testing::Test {
   kube::Json object_ = kube::Json::parse(R"({"apiVersion": "millrace.dev/v1alpha1", "kind": "KafkaConnector",
       "metadata": {"name": "c", "uid": "u", "generation": 1, "finalizers": ["millrace.dev/connector"]},
       "spec": {"connectRef": {"name": "etl"}, "class": "File"}})");
-  Situation situation_;
+  ObservedGroup observed_;
   Attempts attempts_;
   Redactor redactor_;
   std::optional<Error> refusal_;
@@ -70,13 +70,13 @@ TEST_F(ConnectorDecisions, an_idle_connector_causes_no_request_and_keeps_its_sta
 }
 
 TEST_F(ConnectorDecisions, a_task_runs_only_on_a_ready_worker_whose_rebalance_delay_has_passed) {
-  Worker& worker = situation_.group.workers.front();
+  Worker& worker = observed_.group.workers.front();
   worker.is_ready = false;
   EXPECT_EQ(step(), "TasksNotRunning");
   EXPECT_EQ(last_.status.tasks_running, "0/1");
   worker.is_ready = true;
-  worker.ready_ms = situation_.now_ms;
-  situation_.group.rebalance_delay = std::chrono::seconds(40);
+  worker.ready_ms = observed_.now_ms;
+  observed_.group.rebalance_delay = std::chrono::seconds(40);
   EXPECT_EQ(step(39), "TasksNotRunning");
   EXPECT_EQ(step(1), "Running");
   live().tasks.clear();
@@ -144,10 +144,10 @@ TEST_F(ConnectorDecisions, numbers_arrive_without_an_exponent_and_a_lagging_work
 
 TEST_F(ConnectorDecisions, a_new_operator_completes_a_deletion_even_if_the_poll_lacks_the_connector) {
   edit(R"({"metadata": {"deletionTimestamp": "2027-01-01T00:00:00Z"}})");
-  situation_.connectors.clear();
-  situation_.outage = waiting("WaitingForWorkers", "no worker is ready");
+  observed_.connectors.clear();
+  observed_.outage = waiting("WaitingForWorkers", "no worker is ready");
   EXPECT_EQ(step(), "Deleting");
-  situation_.outage.reset();
+  observed_.outage.reset();
   refusal_ = Error{Errc::not_found, ""};
   EXPECT_EQ(step(), "Deleting, DELETE /connectors/c, GET /connectors/c/status");
   EXPECT_TRUE(last_.has_finalizer);
@@ -157,8 +157,8 @@ TEST_F(ConnectorDecisions, a_new_operator_completes_a_deletion_even_if_the_poll_
 
 TEST_F(ConnectorDecisions, a_topic_is_hidden_only_if_its_name_may_come_from_a_secret) {
   redactor_.add_secret("shop");
-  situation_.kafka.has_used_topics = true;
-  situation_.kafka.topics["c"] = {"shop.orders"};
+  observed_.kafka.has_used_topics = true;
+  observed_.kafka.topics["c"] = {"shop.orders"};
   live().config["database.user"] = "${dir:/mnt/secrets/db:user}";
   step();
   EXPECT_THAT(last_.status.topics, testing::ElementsAre("shop.orders"));
@@ -183,9 +183,9 @@ TEST_F(ConnectorDecisions, a_new_policy_ends_a_deletion_after_the_request_that_i
 }
 
 TEST_F(ConnectorDecisions, a_connector_whose_traces_make_the_poll_too_large_can_be_stopped_and_deleted) {
-  situation_.connectors.clear();
-  situation_.outage = waiting("WaitingForWorkers", "");
-  situation_.is_too_large = true;
+  observed_.connectors.clear();
+  observed_.outage = waiting("WaitingForWorkers", "");
+  observed_.is_too_large = true;
   edit(R"({"spec": {"state": "stopped"}})");
   EXPECT_EQ(step(), "WaitingForWorkers, PUT /connectors/c/stop");
   edit(R"({"metadata": {"deletionTimestamp": "2027-01-01T00:00:00Z"}})");
@@ -200,18 +200,18 @@ TEST_F(ConnectorDecisions, a_resource_does_not_take_over_a_connector_of_another_
 }
 
 TEST_F(ConnectorDecisions, a_change_waits_only_for_the_secrets_that_it_uses) {
-  situation_.group.connect.secrets = {{"db"}};
-  situation_.secrets["db"]["key"] = "value";
+  observed_.group.connect.secrets = {{"db"}};
+  observed_.secrets["db"]["key"] = "value";
   edit(R"({"spec": {"config": {"password": "${dir:/mnt/secrets/db:key}"}}})");
-  situation_.awaited_secrets = {"d", "db"};
+  observed_.awaited_secrets = {"d", "db"};
   EXPECT_EQ(step(), "WaitingForWorkers");
-  situation_.awaited_secrets.erase("db");
+  observed_.awaited_secrets.erase("db");
   EXPECT_EQ(step(), "Updating, PUT /connectors/c/config");
 }
 
 TEST_F(ConnectorDecisions, two_autoscalers_never_select_the_same_pods) {
   EXPECT_EQ(last_.status.selector, "millrace.dev/connect=etl");
-  situation_.has_several_autoscalers = true;
+  observed_.has_several_autoscalers = true;
   step();
   EXPECT_EQ(last_.status.selector, "millrace.dev/connect=etl,millrace.dev/connector=u");
 }

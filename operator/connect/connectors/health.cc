@@ -15,27 +15,27 @@ constexpr size_t kListedTopicsMax = 100;
 
 // Kafka Connect keeps the last state that a worker has written, even if that worker is dead. A worker that has come
 // back under the same ID gets its tasks only after the rebalance delay.
-api::TaskStatus status_of_instance(const Instance& instance, const Situation& situation) {
+api::TaskStatus status_of_instance(const Instance& instance, const ObservedGroup& observed) {
   api::TaskStatus status{.id = instance.id, .state = instance.state};
   if (instance.state == "UNASSIGNED") return status;
-  const Group& group = situation.group;
+  const Group& group = observed.group;
   const auto worker = std::ranges::find(group.workers, instance.worker_id, &Worker::id);
   const bool exists = worker != group.workers.end();
   const int64_t delay_ms = group.rebalance_delay.count();
   if (exists) status.worker = worker->pod;
-  const bool is_live = exists && worker->is_ready && (delay_ms == 0 || situation.now_ms - worker->ready_ms >= delay_ms);
+  const bool is_live = exists && worker->is_ready && (delay_ms == 0 || observed.now_ms - worker->ready_ms >= delay_ms);
   if (!is_live && instance.state != "FAILED") status.state = "UNKNOWN";
   return status;
 }
 
-void describe_instances(const Connector& live, const Situation& situation, const Redactor& redactor,
+void describe_instances(const Connector& live, const ObservedGroup& observed, const Redactor& redactor,
                         api::KafkaConnectorStatus& status) {
-  status.state = status_of_instance(live.instance, situation).state;
+  status.state = status_of_instance(live.instance, observed).state;
   if (status.state == "FAILED") status.error = redactor.cause(live.instance.trace);
   size_t errors = 0;
   for (const Instance& task : live.tasks) {
     if (status.tasks.size() == kListedTasksMax) break;
-    api::TaskStatus& one = status.tasks.emplace_back(status_of_instance(task, situation));
+    api::TaskStatus& one = status.tasks.emplace_back(status_of_instance(task, observed));
     if (one.state == "FAILED" && errors++ < kListedErrorsMax) one.error = redactor.cause(task.trace);
     if (!status.error) status.error = one.error;
   }
@@ -59,26 +59,26 @@ void discard_outdated_states(const Group& group, const KafkaFacts& kafka, Connec
   }
 }
 
-void describe_connector(const std::string& name, const Situation& situation, const Redactor& redactor,
+void describe_connector(const std::string& name, const ObservedGroup& observed, const Redactor& redactor,
                         api::KafkaConnectorStatus& status) {
-  const KafkaFacts& kafka = situation.kafka;
+  const KafkaFacts& kafka = observed.kafka;
   status.error.reset();
   status.lag.reset();
   status.tasks_running.reset();
   if (const auto lag = kafka.lags.find(name); lag != kafka.lags.end()) status.lag = lag->second;
-  if (situation.outage) {
+  if (observed.outage) {
     if (status.state) status.state = "UNKNOWN";
     for (api::TaskStatus& task : status.tasks) task = {.id = task.id, .state = "UNKNOWN"};
   } else {
     status.state.reset();
     status.tasks.clear();
   }
-  if (const Connector* const live = situation.find(name)) {
+  if (const Connector* const live = observed.find(name)) {
     if (live->type != "unknown") status.type = live->type;
     const std::string most = live->config.contains("tasks.max") ? live->config.at("tasks.max") : "1";
     std::from_chars(most.data(), most.data() + most.size(), status.tasks_max);
     status.tasks_max = std::max(status.tasks_max, 0);
-    describe_instances(*live, situation, redactor, status);
+    describe_instances(*live, observed, redactor, status);
     if (kafka.has_used_topics) {
       // The workers remember the topics of earlier configurations. Only redaction puts a bracket into a name.
       const bool were_hidden = join(status.topics, "").find('[') != std::string::npos;

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "operator/connect/connectors/situation.h"
+#include "operator/connect/connectors/observed_group.h"
 
 // Turns what the workers report about a connector into its status. Pure.
 namespace millrace::kafka_connect {
@@ -9,7 +9,7 @@ namespace millrace::kafka_connect {
 void discard_outdated_states(const Group& group, const KafkaFacts& kafka, Connectors& connectors);
 // Sets the states, the tasks, the errors, the lag and the topics. Without an answer of the workers, the states are
 // UNKNOWN.
-void describe_connector(const std::string& name, const Situation& situation, const Redactor& redactor,
+void describe_connector(const std::string& name, const ObservedGroup& observed, const Redactor& redactor,
                         api::KafkaConnectorStatus& status);
 // The condition Ready of a connector that has the configuration of its spec. `state` is that of the spec.
 plan::Condition health_of(const api::KafkaConnectorStatus& status, const std::string& state);

@@ -65,21 +65,21 @@ void list_connectors(const Poll& poll, const std::vector<Declared>& declared, ap
 }
 
 void learn_secrets(const std::vector<Declared>& declared, GroupState& state) {
-  Situation& situation = state.next.situation;
+  ObservedGroup& observed = state.next.observed;
   Redactor& redactor = state.next.redactor;
   if (redactor.is_full() || state.known_secrets.size() > Redactor::kValuesMax) {
     redactor = {};
     state.known_secrets.clear();
   }
-  const Group& group = situation.group;
-  for (const auto& [name, data] : situation.secrets) {
+  const Group& group = observed.group;
+  for (const auto& [name, data] : observed.secrets) {
     const std::string hash = state.workers.hash_of(data);
     if (state.known_secrets.insert(hash).second) {
       for (const auto& [key, value] : data) redactor.add_secret(value);
     }
     for (const Worker& worker : group.workers) {
       const bool has_it = worker.secret_hashes.contains(name) && worker.secret_hashes.at(name) == hash;
-      if (worker.is_ready && !has_it) situation.awaited_secrets.insert(name);
+      if (worker.is_ready && !has_it) observed.awaited_secrets.insert(name);
     }
   }
   for (const std::string& value : group.credentials) redactor.add_secret(value);
@@ -97,11 +97,11 @@ void learn_secrets(const std::vector<Declared>& declared, GroupState& state) {
 
 // Follows Workers::observe().
 Status ask_workers(controller::Pass& pass, const std::vector<Declared>& declared, GroupState& state) {
-  Situation& situation = state.next.situation;
-  Poll& poll = state.poll = state.poller.poll(situation.group);
+  ObservedGroup& observed = state.next.observed;
+  Poll& poll = state.poll = state.poller.poll(observed.group);
   if (poll.has_new_worker) {
     state.sender.forget_failures();
-    state.hurries_until = situation.now + kPollInterval / 2;  // It is about to start its tasks.
+    state.hurries_until = observed.now + kPollInterval / 2;  // It is about to start its tasks.
   }
   if (poll.connectors) {
     state.uses.clear();
@@ -109,19 +109,19 @@ Status ask_workers(controller::Pass& pass, const std::vector<Declared>& declared
     for (const auto& [name, live] : *poll.connectors) {
       const ConnectorUse& use =
           state.uses.emplace_back(ConnectorUse{name, live.type == "sink", live.config, false, topics_denied_to(live)});
-      if (use.is_sink && why_connector_is_refused(use, situation.group).empty())
+      if (use.is_sink && why_connector_is_refused(use, observed.group).empty())
         state.next.consumer_groups[name] = consumer_group_of(use);
     }
   }
   // After the responses, which therefore have no newer values.
-  TRY_ASSIGN(situation.secrets, read_listed_secrets(pass.services.kube, *state.valid));
+  TRY_ASSIGN(observed.secrets, read_listed_secrets(pass.services.kube, *state.valid));
   learn_secrets(declared, state);
   if (poll.has_asked && !poll.connectors)
     poll.connectors = Error{poll.connectors.error().code, state.next.redactor.line(poll.connectors.error().context)};
-  situation.kafka = state.read_kafka(situation.group, state.uses);
-  if (poll.connectors) discard_outdated_states(situation.group, situation.kafka, *poll.connectors);
+  observed.kafka = state.read_kafka(observed.group, state.uses);
+  if (poll.connectors) discard_outdated_states(observed.group, observed.kafka, *poll.connectors);
   if (const auto autoscalers = pass.services.kube.list("HorizontalPodAutoscaler", pass.object.name_space(), {}))
-    situation.has_several_autoscalers = have_several_autoscalers(*autoscalers, pass.object.key(), declared);
+    observed.has_several_autoscalers = have_several_autoscalers(*autoscalers, pass.object.key(), declared);
   return ok();
 }
 
@@ -131,10 +131,10 @@ void begin_poll(const controller::Pass& pass, const std::vector<Declared>& decla
   next.intents.clear();
   for (const Declared& one : declared) next.intents[one.resource.uid] = controller::intent_of(one.resource.object);
   state.sender.collect(next.intents);
-  next.situation = {.has_several_autoscalers = next.situation.has_several_autoscalers,
-                    .is_local = pass.services.defaults.is_local,
-                    .now = pass.now,
-                    .now_ms = pass.now_ms};
+  next.observed = {.has_several_autoscalers = next.observed.has_several_autoscalers,
+                   .is_local = pass.services.defaults.is_local,
+                   .now = pass.now,
+                   .now_ms = pass.now_ms};
   next.updates_lags = pass.now >= state.lags_due;
   if (next.updates_lags) state.lags_due = pass.now + kLagInterval;
   const Result<kube::Object> name_space = pass.services.kube.get({"Namespace", "", pass.object.name_space()});
@@ -145,14 +145,14 @@ void begin_poll(const controller::Pass& pass, const std::vector<Declared>& decla
 void publish(const controller::Pass& pass, const GroupState& state, const Result<Connectors>& connectors,
              Groups& groups) {
   GroupSnapshot snapshot = state.next;
-  Situation& situation = snapshot.situation;
+  ObservedGroup& observed = snapshot.observed;
   if (connectors) {
-    situation.connectors = *connectors;
-    situation.plugins = state.poll.plugins;
+    observed.connectors = *connectors;
+    observed.plugins = state.poll.plugins;
   } else {
-    situation.is_too_large = connectors.error().code == Errc::message_too_large;
-    situation.outage = waiting("WaitingForWorkers",
-                               "KafkaConnect " + pass.object.name() + " is unavailable: " + connectors.error().context);
+    observed.is_too_large = connectors.error().code == Errc::message_too_large;
+    observed.outage = waiting("WaitingForWorkers",
+                              "KafkaConnect " + pass.object.name() + " is unavailable: " + connectors.error().context);
   }
   snapshot.rest = state.poll.rest;
   groups.publish(pass.object.key(), std::move(snapshot));
@@ -214,19 +214,19 @@ Result<plan::Plan> observe_and_plan_connect(controller::Pass& pass, Groups& grou
 
   const Result<api::KafkaConnect> read = api::KafkaConnect::from(pass.object);
   if (read) state->valid = *read;
-  Situation& situation = state->next.situation;
-  const Status observed = kube::guarded([&]() -> Status {
+  ObservedGroup& observed = state->next.observed;
+  const Status outcome = kube::guarded([&]() -> Status {
     if (!state->valid) return read.error();
     state->valid->object = pass.object;
-    TRY_ASSIGN(situation.group, state->workers.observe(pass, *state->valid));
+    TRY_ASSIGN(observed.group, state->workers.observe(pass, *state->valid));
     return is_first_round ? ask_workers(pass, declared, *state) : ok();
   });
-  if (!observed) {
-    situation.group = {};
-    if (!admin::is_unreachable(observed.error().code))
-      publish(pass, *state, Error{observed.error().code, "see its status"}, groups);
-    if (!read) return controller::invalid_spec(read.error());
-    return observed.error();
+  if (!outcome) {
+    observed.group = {};
+    if (!admin::is_unreachable(outcome.error().code))
+      publish(pass, *state, Error{outcome.error().code, "see its status"}, groups);
+    if (!outcome) return controller::invalid_spec(outcome.error());
+    return outcome.error();
   }
   const Poll& poll = state->poll;
   // A worker that has just been stopped should not change the status of every connector.
@@ -235,10 +235,10 @@ Result<plan::Plan> observe_and_plan_connect(controller::Pass& pass, Groups& grou
     return plan::Plan{.check_again = kPollAgain};
 
   Result<WorkersReport> report = !read ? WorkersReport{.plan = controller::invalid_spec(read.error())}
-                                       : state->workers.plan(pass, situation.group,
-                                                             {situation.secrets, poll.connectors, poll.version,
-                                                              situation.kafka, state->next.redactor});
-  situation.is_rolling = report && report->is_rolling;
+                                       : state->workers.plan(pass, observed.group,
+                                                             {observed.secrets, poll.connectors, poll.version,
+                                                              observed.kafka, state->next.redactor});
+  observed.is_rolling = report && report->is_rolling;
   // The connectors go on even if a step fails, so this cannot wait for the last round.
   publish(pass, *state, poll.connectors, groups);
   TRY(report);
@@ -252,7 +252,7 @@ Result<plan::Plan> observe_and_plan_connect(controller::Pass& pass, Groups& grou
     report->plan.status = kube::Object(api::to_json(report->status));
     const bool serves = report->plan.conditions.front().status == plan::ConditionStatus::yes && poll.connectors;
     if (is_first_round && state->next.updates_lags && serves && report->plan.steps.empty())
-      static_cast<void>(add_replicas(pass, situation.group, report->plan).has_value());
+      static_cast<void>(add_replicas(pass, observed.group, report->plan).has_value());
   }
   const std::chrono::milliseconds poll_in = pass.now < state->hurries_until ? kPollAgain : kPollInterval;
   report->plan.check_again = read ? std::min(report->plan.check_again, poll_in) : poll_in;

@@ -34,14 +34,14 @@ std::optional<plan::Condition> name_conflict(const Pass& pass) {
 
 // Two groups of workers know nothing of each other, and sinks with the same name would each get a part of the records.
 // Users who name a consumer group may want to share it.
-std::optional<plan::Condition> consumer_group_conflict(const Pass& pass, Groups& groups, const Situation& situation,
+std::optional<plan::Condition> consumer_group_conflict(const Pass& pass, Groups& groups, const ObservedGroup& observed,
                                                        const Declared& declared) {
-  const Group& group = situation.group;
-  const ConnectorUse use = declared.use(situation);
+  const Group& group = observed.group;
+  const ConnectorUse use = declared.use(observed);
   const std::string name = consumer_group_of(use);
   if (!use.is_sink || use.config.contains("consumer.override.group.id") || declared.name_conflict ||
       !declared.invalid.empty() || !group.cluster || pass.object.text_at({"status", "consumerGroup"}) == name ||
-      check_placeholders(use.config, group.connect, situation.secrets) ||
+      check_placeholders(use.config, group.connect, observed.secrets) ||
       !why_connector_is_refused(use, group).empty()) {
     return std::nullopt;
   }
@@ -74,10 +74,10 @@ Result<plan::Plan> observe_and_plan_connector(Pass& pass, Groups& groups) {
                       .has_finalizer = object.is_deleting() ? std::optional(true) : std::nullopt};
   }
 
-  const Situation& situation = snapshot->situation;
+  const ObservedGroup& observed = snapshot->observed;
   Declared declared = Declared::from(object);
   declared.name_conflict = name_conflict(pass);
-  declared.group_conflict = consumer_group_conflict(pass, groups, situation, declared);
+  declared.group_conflict = consumer_group_conflict(pass, groups, observed, declared);
   if (object.is_deleting() && declared.resource.deletion_policy == "DeleteWithOffsets") {
     // The workers delete the group of the configuration that they run.
     const auto running = snapshot->consumer_groups.find(declared.resource.connector);
@@ -94,7 +94,7 @@ Result<plan::Plan> observe_and_plan_connector(Pass& pass, Groups& groups) {
   }
 
   Decision decision =
-      decide(declared, situation, state ? state->sender.attempts_of(object.uid()) : Attempts(), snapshot->redactor);
+      decide(declared, observed, state ? state->sender.attempts_of(object.uid()) : Attempts(), snapshot->redactor);
   if (!snapshot->updates_lags && decision.status.lag)
     decision.status.lag = object.number_at({"status", "lag"}, *decision.status.lag);
   const bool must_wait = decision.change && (!state || !state->sender.has_room(decision.change->kind));

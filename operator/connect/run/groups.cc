@@ -11,7 +11,7 @@ GroupState::GroupState(const ConnectOptions& options, const controller::Services
       workers(options.settings),
       poller(options.dial, stop),
       read_kafka(options.make_kafka_reader()) {
-  next.situation.has_several_autoscalers = true;  // unless the operator may look
+  next.observed.has_several_autoscalers = true;  // unless the operator may look
 }
 
 std::shared_ptr<GroupState> Groups::state_of(const controller::Services& services, const kube::Object& connect) {

@@ -5,7 +5,7 @@
 #include <set>
 #include <string>
 
-#include "operator/connect/connectors/situation.h"
+#include "operator/connect/connectors/observed_group.h"
 #include "operator/connect/run/poller.h"
 #include "operator/connect/run/sender.h"
 #include "operator/connect/workers/workers.h"
@@ -21,7 +21,7 @@ struct ConnectOptions {
 
 // The last answer of a group's workers, for its KafkaConnectors.
 struct GroupSnapshot {
-  Situation situation;
+  ObservedGroup observed;
   Redactor redactor{};
   Rest rest{};  // null: no worker has answered
   // The KafkaConnectors as they were before the workers were asked, by their UIDs. The redactor knows only these.

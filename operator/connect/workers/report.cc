@@ -17,33 +17,34 @@ namespace {
 using plan::ConditionStatus;
 
 // None if all specified workers are ready, and there are no others.
-std::optional<plan::Condition> unready_workers(const Group& group, const WorkersScene& scene,
+std::optional<plan::Condition> unready_workers(const Group& group, const WorkersState& observed,
                                                const WorkerLogin& login) {
-  if (!scene.has_all_pods()) {
-    return waiting("WaitingForWorkers", scene.why_no_pod.empty() ? "the workers' pods are being created"
-                                                                 : "a pod cannot be created: " + scene.why_no_pod);
+  if (!observed.has_all_pods()) {
+    return waiting("WaitingForWorkers", observed.why_no_pod.empty()
+                                            ? "the workers' pods are being created"
+                                            : "a pod cannot be created: " + observed.why_no_pod);
   }
   const WorkerPod* worst = nullptr;
-  for (const WorkerPod& pod : scene.pods) {
-    if (!pod.serves() && pod.ordinal < scene.replicas && (worst == nullptr || (pod.crash && !worst->crash)))
+  for (const WorkerPod& pod : observed.pods) {
+    if (!pod.serves() && pod.ordinal < observed.replicas && (worst == nullptr || (pod.crash && !worst->crash)))
       worst = &pod;
   }
   if (worst == nullptr) {
-    return scene.pods.size() == static_cast<size_t>(scene.replicas)
+    return observed.pods.size() == static_cast<size_t>(observed.replicas)
                ? std::nullopt
                : std::optional(waiting("ScalingDown", "surplus workers hand off their tasks and stop"));
   }
   std::string words = "pod " + worst->name + (worst->is_deleting ? " is stopping" : " is not ready");
   if (!worst->is_deleting && !worst->trouble.empty()) words += ": " + worst->trouble;
-  for (const WorkerPod& pod : scene.pods) {
-    if (!pod.is_stranded(scene.now_ms) || scene.exactly_once == "preparing") continue;
-    if (pod.exactly_once == scene.exactly_once || pod.exactly_once == "preparing") continue;
+  for (const WorkerPod& pod : observed.pods) {
+    if (!pod.is_stranded(observed.now_ms) || observed.exactly_once == "preparing") continue;
+    if (pod.exactly_once == observed.exactly_once || pod.exactly_once == "preparing") continue;
     words.append("; exactly.once.source.support stays at preparing until pod ").append(pod.name).append(" is gone");
     break;
   }
-  if (!scene.outage.empty()) {
-    words += "; " + scene.outage;
-  } else if (!login.guarded_listener.empty() && !scene.is_local) {
+  if (!observed.outage.empty()) {
+    words += "; " + observed.outage;
+  } else if (!login.guarded_listener.empty() && !observed.is_local) {
     words += ". Check that networkPolicyPeers of listener " + login.guarded_listener + " admits pods with the label " +
              workers_selector(group.connect.name);
   }
@@ -54,31 +55,31 @@ plan::Condition failed_rollout(const WorkersRecord& record) {
   return record.rollout->condition(record.wanted->change_from(*record.good), "The workers are");
 }
 
-plan::Condition readiness_of_workers(const Group& group, const Evidence& evidence, const WorkerLogin& login,
-                                     const WorkersScene& scene, const WorkersOutcome& outcome) {
+plan::Condition readiness_of_workers(const Group& group, const Responses& responses, const WorkerLogin& login,
+                                     const WorkersState& observed, const WorkersOutcome& outcome) {
   if (outcome.fault) return *outcome.fault;
-  if (scene.replicas > 0 && !evidence.kafka.topic_problem.empty())
-    return stalled("InvalidTopic", evidence.kafka.topic_problem);
-  if (scene.replicas > 0 && !outcome.missing_acls.empty()) return workers_lack_acls(group, outcome.missing_acls);
-  const std::optional<plan::Condition> unready = unready_workers(group, scene, login);
+  if (observed.replicas > 0 && !responses.kafka.topic_problem.empty())
+    return stalled("InvalidTopic", responses.kafka.topic_problem);
+  if (observed.replicas > 0 && !outcome.missing_acls.empty()) return workers_lack_acls(group, outcome.missing_acls);
+  const std::optional<plan::Condition> unready = unready_workers(group, observed, login);
   const WorkerRestarts& restarts = outcome.restarts;
   if (outcome.record.has_failed() &&
-      (outcome.record.is_paused(scene.rollout) || (!unready && restarts.outdated == 0))) {
+      (outcome.record.is_paused(observed.rollout) || (!unready && restarts.outdated == 0))) {
     const plan::Condition failure = failed_rollout(outcome.record);
     return stalled(failure.reason, failure.message);
   }
   if (restarts.outdated > 0) {
     const std::string wait = restarts.wait.empty() ? "" : "; the next restart waits until " + restarts.wait;
-    return waiting("RollingOut", std::to_string(scene.replicas - restarts.outdated) + " of " +
-                                     std::to_string(scene.replicas) + " workers are updated" +
+    return waiting("RollingOut", std::to_string(observed.replicas - restarts.outdated) + " of " +
+                                     std::to_string(observed.replicas) + " workers are updated" +
                                      (unready ? "; " + unready->message : wait));
   }
   if (unready) return *unready;
-  if (scene.replicas == 0)
+  if (observed.replicas == 0)
     return {"Ready", ConditionStatus::yes, "ScaledToZero", "spec.replicas is 0, so no connector runs"};
-  if (!evidence.connectors)
+  if (!responses.connectors)
     return waiting("WorkersUnreachable",
-                   "the workers' REST API does not answer: " + evidence.connectors.error().context);
+                   "the workers' REST API does not answer: " + responses.connectors.error().context);
   return {"Ready", ConditionStatus::yes, "Ready", ""};
 }
 
@@ -101,19 +102,19 @@ void tell_once(const kube::Object& connect, std::string_view type, const plan::N
     plan.notes.push_back(note);
 }
 
-void warn_of_pods(const kube::Object& connect, const WorkersScene& scene, plan::Plan& plan) {
+void warn_of_pods(const kube::Object& connect, const WorkersState& observed, plan::Plan& plan) {
   constexpr int64_t kRecentMs = 3'600'000;
   const WorkerPod *crashed = nullptr, *stranded = nullptr;
-  for (const WorkerPod& pod : scene.pods) {
-    if (pod.is_stranded(scene.now_ms)) stranded = &pod;
-    if (pod.crash && pod.crash->at_ms > (crashed == nullptr ? scene.now_ms - kRecentMs : crashed->crash->at_ms))
+  for (const WorkerPod& pod : observed.pods) {
+    if (pod.is_stranded(observed.now_ms)) stranded = &pod;
+    if (pod.crash && pod.crash->at_ms > (crashed == nullptr ? observed.now_ms - kRecentMs : crashed->crash->at_ms))
       crashed = &pod;
   }
   const auto warn = [&](const char* reason, const std::string& message) {
     plan::warn(reason, message, plan);
     tell_once(connect, plan::kWarning, {true, reason, message}, plan);
   };
-  if (stranded != nullptr && !scene.is_local) {
+  if (stranded != nullptr && !observed.is_local) {
     warn("NodeLost", "pod " + stranded->name + " is stuck on node " + stranded->node +
                          ". If the node is off, delete it, or run `kubectl delete pod --force -n " +
                          connect.name_space() + " " + stranded->name + "`");
@@ -142,13 +143,13 @@ plan::Condition workers_lack_acls(const Group& group, const std::vector<std::str
                  group.principal + " lacks these permissions, which the workers need: " + join(missing, "; "));
 }
 
-WorkersReport report_on_workers(const Group& group, const Evidence& evidence, const WorkersObserved& seen,
-                                const WorkersScene& scene, const WorkersOutcome& outcome) {
+WorkersReport report_on_workers(const Group& group, const Responses& responses, const WorkersObserved& seen,
+                                const WorkersState& observed, const WorkersOutcome& outcome) {
   const api::KafkaConnect& connect = group.connect;
   WorkersReport report;
   api::KafkaConnectStatus& status = report.status;
-  status.replicas = static_cast<int32_t>(scene.pods.size());
-  for (const WorkerPod& pod : scene.pods) status.ready_replicas += pod.serves() ? 1 : 0;
+  status.replicas = static_cast<int32_t>(observed.pods.size());
+  for (const WorkerPod& pod : observed.pods) status.ready_replicas += pod.serves() ? 1 : 0;
   status.workers_ready = std::to_string(status.ready_replicas) + "/" + std::to_string(connect.replicas);
   status.selector = workers_selector(connect.name);
   status.missing_acls = outcome.missing_acls;
@@ -156,7 +157,7 @@ WorkersReport report_on_workers(const Group& group, const Evidence& evidence, co
 
   plan::Plan& plan = report.plan;
   plan.notes = outcome.notes;
-  const plan::Condition ready = readiness_of_workers(group, evidence, seen.login, scene, outcome);
+  const plan::Condition ready = readiness_of_workers(group, responses, seen.login, observed, outcome);
   plan.conditions = {ready, progress_of_workers(ready, outcome)};
   if (outcome.record.has_failed()) {
     const plan::Condition failure = failed_rollout(outcome.record);
@@ -169,14 +170,14 @@ WorkersReport report_on_workers(const Group& group, const Evidence& evidence, co
     plan.conditions.push_back({"PluginsCopied", ConditionStatus::yes, "NoImageVolumes", words});
     tell_once(connect.object, "PluginsCopied", {false, "NoImageVolumes", words}, plan);
   }
-  if (is_too_old_for_workers(evidence.version)) {
+  if (is_too_old_for_workers(responses.version)) {
     plan::warn("UnsupportedVersion",
                "the workers run a version of Apache Kafka before 4.2, which cannot limit the client properties of "
                "connectors to an allowlist",
                plan);
   }
-  warn_of_pods(connect.object, scene, plan);
-  if (scene.is_local) warn_of_local_fields(connect, plan);
+  warn_of_pods(connect.object, observed, plan);
+  if (observed.is_local) warn_of_local_fields(connect, plan);
   if (plan.warning) plan.conditions.push_back(*plan.warning);
 
   report.is_rolling = outcome.restarts.outdated > 0;

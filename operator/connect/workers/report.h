@@ -22,7 +22,7 @@ struct WorkersOutcome {
 
 plan::Condition workers_lack_acls(const Group& group, const std::vector<std::string>& missing);
 
-WorkersReport report_on_workers(const Group& group, const Evidence& evidence, const WorkersObserved& seen,
-                                const WorkersScene& scene, const WorkersOutcome& outcome);
+WorkersReport report_on_workers(const Group& group, const Responses& responses, const WorkersObserved& seen,
+                                const WorkersState& observed, const WorkersOutcome& outcome);
 
 }  // namespace millrace::kafka_connect

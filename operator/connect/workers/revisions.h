@@ -27,14 +27,14 @@ struct WorkerRevision {
 // The rollout of a revision that has not proven itself yet. Times are -1 while their state does not hold.
 struct WorkerRollout : plan::RolloutState {
   bool knows_tasks = false;
-  std::set<std::string> tasks{};  // TaskSign::mark of those that ran before
-  std::string salt_id{};          // WorkersScene::salt_id of these marks
+  std::set<std::string> tasks{};  // TaskStatus::mark of those that ran before
+  std::string salt_id{};          // WorkersState::salt_id of these marks
   Timestamp healthy_ms = -1;      // since when all workers are ready and no task is worse off
   Timestamp failing_ms = -1;      // since when tasks keep failing on updated workers
   Timestamp missing_ms = -1;      // since when Kubernetes refuses to create a pod
   Timestamp unready_ms = -1;      // since when the canary runs without being ready, in any of its pods
   Timestamp blocking_ms = -1;     // since when an unready canary keeps new credentials from other workers
-  Timestamp calm_ms = 0;          // since when there is no WorkersScene::outage
+  Timestamp calm_ms = 0;          // since when there is no WorkersState::outage
   bool has_reached_all = false;   // all pods have the revision, or had it when it failed
   int64_t retries = 0;
   std::string lost_secret{};  // prevents a rollback: only the previous revision uses it, and pods cannot mount it

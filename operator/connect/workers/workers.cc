@@ -15,7 +15,7 @@
 #include "operator/connect/workers/plugins.h"
 #include "operator/connect/workers/pod_template.h"
 #include "operator/connect/workers/report.h"
-#include "operator/connect/workers/trial.h"
+#include "operator/connect/workers/rollout.h"
 #include "operator/controller/execute/secrets.h"
 #include "operator/desired/names.h"
 #include "operator/kube/text_hash.h"
@@ -44,28 +44,28 @@ void take_up_spec(const api::KafkaConnect& connect, Timestamp now_ms, WorkersRec
 
 class Workers::Planner {
  public:
-  Planner(const Workers& workers, const controller::Context& context, Group& group, const Evidence& evidence)
+  Planner(const Workers& workers, const controller::Context& context, Group& group, const Responses& responses)
       : workers_(workers),
         context_(context),
         seen_(workers.seen_),
         group_(group),
         connect_(workers.specified_),
-        evidence_(evidence) {}
+        responses_(responses) {}
 
   Result<WorkersReport> run() {
     outcome_.record = seen_.record;
     outcome_.is_paused = connect_.object.annotation(desired::kPaused) == "true";
     if (group_.cluster && !group_.names.id.empty())
-      outcome_.missing_acls = missing_acls_of_workers(group_, evidence_.kafka);
+      outcome_.missing_acls = missing_acls_of_workers(group_, responses_.kafka);
     look_at_pods();
     look_at_group();
     outcome_.fault = seen_.fault ? seen_.fault : fault_of_listed_secrets(connect_);
     const std::optional<plan::Condition> missing =
-        outcome_.fault ? std::nullopt : missing_listed_secret(connect_, evidence_.secrets);
+        outcome_.fault ? std::nullopt : missing_listed_secret(connect_, responses_.secrets);
     if (missing && !outcome_.record.wanted) outcome_.fault = missing;
     if (!outcome_.is_paused && !connect_.is_deleting) TRY(change());
     if (missing) outcome_.fault = missing;
-    WorkersReport report = report_on_workers(group_, evidence_, seen_, scene_, outcome_);
+    WorkersReport report = report_on_workers(group_, responses_, seen_, observed_, outcome_);
     if (is_taking_names_) record_names(group_.names, report.status);
     // The other notes are about the status, which a later round writes.
     if (!steps_.empty() && !is_final_) report.plan.notes = outcome_.notes;
@@ -76,27 +76,27 @@ class Workers::Planner {
 
  private:
   void look_at_pods() {
-    scene_.now_ms = context_.now_ms;
-    scene_.replicas = connect_.replicas;
-    scene_.is_local = workers_.settings_.defaults.is_local;
+    observed_.now_ms = context_.now_ms;
+    observed_.replicas = connect_.replicas;
+    observed_.is_local = workers_.settings_.defaults.is_local;
     for (size_t i = 0; i < seen_.pods.size(); ++i) {
       const std::string mount_failure = i == seen_.unmounted_pod ? seen_.mount_failure : "";
-      scene_.pods.push_back(worker_pod_of(seen_.pods[i], group_.workers[i], mount_failure, evidence_.redactor));
+      observed_.pods.push_back(worker_pod_of(seen_.pods[i], group_.workers[i], mount_failure, responses_.redactor));
     }
-    scene_.why_no_pod = seen_.why_no_pod;
+    observed_.why_no_pod = seen_.why_no_pod;
   }
 
   void look_at_group() {
-    scene_.salt_id = workers_.keys_.keyed_hash("salt");
-    scene_.rollout = connect_.rollout;
-    scene_.exactly_once = exactly_once_of(group_.connect);
-    scene_.rebalance_delay_ms = group_.rebalance_delay.count();
-    if (evidence_.connectors)
-      scene_.tasks = task_signs(*evidence_.connectors, scene_.pods, workers_.keys_, evidence_.redactor);
+    observed_.salt_id = workers_.keys_.keyed_hash("salt");
+    observed_.rollout = connect_.rollout;
+    observed_.exactly_once = exactly_once_of(group_.connect);
+    observed_.rebalance_delay_ms = group_.rebalance_delay.count();
+    if (responses_.connectors)
+      observed_.tasks = task_statuses(*responses_.connectors, observed_.pods, workers_.keys_, responses_.redactor);
     const std::optional<Timestamp> available = available_since(group_);
-    scene_.available_ms = available.value_or(0);
-    scene_.outage = available ? evidence_.kafka.topic_problem : connect_.cluster.to_string() + " is not available";
-    if (scene_.outage.empty() && !outcome_.missing_acls.empty()) scene_.outage = "the workers lack permissions";
+    observed_.available_ms = available.value_or(0);
+    observed_.outage = available ? responses_.kafka.topic_problem : connect_.cluster.to_string() + " is not available";
+    if (observed_.outage.empty() && !outcome_.missing_acls.empty()) observed_.outage = "the workers lack permissions";
   }
 
   Status change() {
@@ -111,12 +111,12 @@ class Workers::Planner {
     }
     // The last accepted revision stays, and still gets new credentials.
     outcome_.fault = rejected;
-    take_up_spec(connect_, scene_.now_ms, record);
+    take_up_spec(connect_, observed_.now_ms, record);
     record.bootstrap = seen_.login.bootstrap;
     compare_credentials();
-    if (record.rollout) record.rollout->lost_secret = secret_lost_for_rollback(record, evidence_.secrets);
+    if (record.rollout) record.rollout->lost_secret = secret_lost_for_rollback(record, responses_.secrets);
     const bool had_failed = record.has_failed();
-    if (!notice_lack_of_image_volumes()) advance_rollout(scene_, record);
+    if (!notice_lack_of_image_volumes()) advance_rollout(observed_, record);
     if (had_failed && record.is_trying()) {
       outcome_.notes.push_back(
           {false, "RolloutResumed", "the task also fails without the change, so the rollout begins again"});
@@ -143,7 +143,8 @@ class Workers::Planner {
     if (!outcome_.fault) outcome_.fault = seen_.start_obstacle;
     if (outcome_.fault || !seen_.is_starting) return;
     if (!outcome_.missing_acls.empty()) outcome_.fault = workers_lack_acls(group_, outcome_.missing_acls);
-    if (!evidence_.kafka.topic_problem.empty()) outcome_.fault = stalled("InvalidTopic", evidence_.kafka.topic_problem);
+    if (!responses_.kafka.topic_problem.empty())
+      outcome_.fault = stalled("InvalidTopic", responses_.kafka.topic_problem);
   }
 
   // Users can stop workers whatever else is wrong.
@@ -172,18 +173,18 @@ class Workers::Planner {
   }
 
   bool notice_lack_of_image_volumes() {
-    for (const WorkerPod& pod : scene_.pods) {
+    for (const WorkerPod& pod : observed_.pods) {
       if (pod.lacks_image_volumes) return give_up_image_volumes("image volumes do not work on node " + pod.node);
     }
-    return !connect_.plugins.empty() && blames_image_volumes(scene_.why_no_pod) &&
+    return !connect_.plugins.empty() && blames_image_volumes(observed_.why_no_pod) &&
            give_up_image_volumes("Kubernetes refuses pods with image volumes");
   }
 
   // Restarts are urgent for the pods whose credentials still differ afterwards.
   void compare_credentials() {
-    scene_.credentials = credentials_annotation(group_, seen_.login, workers_.keys_, evidence_.secrets);
-    for (WorkerPod& pod : scene_.pods) {
-      if (are_still_valid(pod.credentials, scene_.credentials)) pod.credentials = scene_.credentials;
+    observed_.credentials = credentials_annotation(group_, seen_.login, workers_.keys_, responses_.secrets);
+    for (WorkerPod& pod : observed_.pods) {
+      if (are_still_valid(pod.credentials, observed_.credentials)) pod.credentials = observed_.credentials;
     }
   }
 
@@ -210,11 +211,11 @@ class Workers::Planner {
                         .settings = workers_.settings_,
                         .names = group_.names,
                         .login = seen_.login,
-                        .exactly_once = exactly_once_step(exactly_once_of(spec), scene_),
+                        .exactly_once = exactly_once_step(exactly_once_of(spec), observed_),
                         .copies_plugins = copies_plugins(spec, revision),
                         .annotations = {{kWorkerRevision, revision.hash()},
                                         {kWorkerGroup, group_annotation(group_)},
-                                        {kWorkerCredentials, scene_.credentials}}};
+                                        {kWorkerCredentials, observed_.credentials}}};
     if (!record.restart.empty()) blueprint.annotations[std::string(desired::kRestart)] = record.restart;
     return worker_template(blueprint, workers_.keys_);
   }
@@ -275,7 +276,7 @@ class Workers::Planner {
     for (const auto& [key, content] : stored ? desired::data_of(*stored) : desired::SecretData()) {
       const std::string hash = key.substr(0, key.find('.'));
       const auto mounts = [&](const WorkerPod& pod) { return pod.template_hash == hash; };
-      if (hash != of_set && std::none_of(scene_.pods.begin(), scene_.pods.end(), mounts)) continue;
+      if (hash != of_set && std::none_of(observed_.pods.begin(), observed_.pods.end(), mounts)) continue;
       bytes += content.size();
       if (bytes <= kOlderBytesMax) data.emplace(key, content);
     }
@@ -292,29 +293,29 @@ class Workers::Planner {
   void spare_pods(const WorkerTemplate& made) {
     const std::set<std::string> used = revision_to_run(outcome_.record, connect_.rollout).used_secrets();
     const bool can_start =
-        std::ranges::all_of(used, [&](const std::string& name) { return evidence_.secrets.contains(name); });
-    for (size_t i = 0; i < scene_.pods.size(); ++i) {
-      WorkerPod& pod = scene_.pods[i];
+        std::ranges::all_of(used, [&](const std::string& name) { return responses_.secrets.contains(name); });
+    for (size_t i = 0; i < observed_.pods.size(); ++i) {
+      WorkerPod& pod = observed_.pods[i];
       const auto keeps = [&](std::string_view name) {
         return seen_.pods[i].annotation(name) == made.pod.annotation(name);
       };
-      const bool is_current = pod.credentials == scene_.credentials && keeps(kWorkerRevision) &&
+      const bool is_current = pod.credentials == observed_.credentials && keeps(kWorkerRevision) &&
                               keeps(kWorkerExactlyOnce) && keeps(desired::kRestart);
       if (is_current || (pod.is_ready && !can_start)) pod.template_hash = made.hash;
     }
   }
 
   void restart_pods(const WorkerTemplate& made, const kube::Object& set) {
-    if (missing_listed_secret(connect_, evidence_.secrets)) spare_pods(made);
+    if (missing_listed_secret(connect_, responses_.secrets)) spare_pods(made);
     const std::string credentials = made.pod.annotation(kWorkerCredentials);
-    outcome_.restarts = next_worker_restarts(scene_, outcome_.record, made.hash, credentials);
+    outcome_.restarts = next_worker_restarts(observed_, outcome_.record, made.hash, credentials);
     // Kubernetes would create the pod from the previous template.
-    if (!scene_.is_local && set.number_at({"status", "observedGeneration"}) < set.generation()) return;
+    if (!observed_.is_local && set.number_at({"status", "observedGeneration"}) < set.generation()) return;
     // An eviction keeps a restart from coinciding with a drain. While a worker is down, the budget would refuse it.
-    const bool evicts = scene_.has_all_pods() && std::all_of(scene_.pods.begin(), scene_.pods.end(),
-                                                             [](const WorkerPod& pod) { return pod.serves(); });
+    const bool evicts = observed_.has_all_pods() && std::all_of(observed_.pods.begin(), observed_.pods.end(),
+                                                                [](const WorkerPod& pod) { return pod.serves(); });
     for (const WorkerPod* const pod : outcome_.restarts.now) {
-      if (pod->is_ready && !evidence_.kafka.topic_problem.empty()) continue;  // It would not start again.
+      if (pod->is_ready && !responses_.kafka.topic_problem.empty()) continue;  // It would not start again.
       const kube::ObjectKey key{"Pod", connect_.name_space, pod->name};
       const std::string what = "restart pod " + pod->name;
       if (const auto tried = context_.tried.find(what);
@@ -352,8 +353,8 @@ class Workers::Planner {
   const WorkersObserved& seen_;
   Group& group_;
   const api::KafkaConnect& connect_;
-  const Evidence& evidence_;
-  WorkersScene scene_;
+  const Responses& responses_;
+  WorkersState observed_;
   WorkersOutcome outcome_;
   std::vector<plan::Step> steps_;
   bool is_taking_names_ = false;
@@ -393,8 +394,9 @@ Result<Group> Workers::observe(const controller::Pass& pass, const api::KafkaCon
   return group;
 }
 
-Result<WorkersReport> Workers::plan(const controller::Context& context, Group& group, const Evidence& evidence) const {
-  return Planner(*this, context, group, evidence).run();
+Result<WorkersReport> Workers::plan(const controller::Context& context, Group& group,
+                                    const Responses& responses) const {
+  return Planner(*this, context, group, responses).run();
 }
 
 std::string Workers::hash_of(const desired::SecretData& secret) const { return hash_of_secret(keys_, secret); }

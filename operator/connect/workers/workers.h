@@ -17,7 +17,7 @@
 namespace millrace::kafka_connect {
 
 // What a reconciliation has learned since Workers::observe().
-struct Evidence {
+struct Responses {
   const Secrets& secrets;
   const Result<Connectors>& connectors;  // or why no worker has answered, already redacted
   const std::string& version;            // of a ready worker; "" if it is unknown
@@ -44,7 +44,7 @@ class Workers {
   // Errors: those of kube::Client.
   Result<Group> observe(const controller::Pass& pass, const api::KafkaConnect& connect);
   // Follows observe(). Pure. In `group`, the workers that are about to restart are no longer ready.
-  Result<WorkersReport> plan(const controller::Context& context, Group& group, const Evidence& evidence) const;
+  Result<WorkersReport> plan(const controller::Context& context, Group& group, const Responses& responses) const;
   // Follows observe(). For a comparison with Worker::secret_hashes.
   std::string hash_of(const desired::SecretData& secret) const;
 

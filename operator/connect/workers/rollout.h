@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "operator/connect/workers/revisions.h"
-#include "operator/connect/workers/scene.h"
+#include "operator/connect/workers/workers_state.h"
 
 // Decides whether a change of the workers has proven itself or has failed. Pure.
 namespace millrace::kafka_connect {
@@ -16,14 +16,14 @@ inline constexpr int64_t kUrgentWaitMs = 90'000;
 void want_revision(const WorkerRevision& revision, const std::string& restart, Timestamp now_ms, WorkersRecord& record);
 
 // Follows want_revision(), and updates the record by what has happened since the last call.
-void advance_rollout(const WorkersScene& scene, WorkersRecord& record);
+void advance_rollout(const WorkersState& observed, WorkersRecord& record);
 
 // The revision that new pods get.
 const WorkerRevision& revision_to_run(const WorkersRecord& record, const api::Rollout& spec);
 
 // The first task that ran before the rollout, and now has no worker or does not run on an updated one; null if none.
-const TaskSign* task_worse_off(const WorkersScene& scene, const WorkersRecord& record);
+const TaskStatus* task_worse_off(const WorkersState& observed, const WorkersRecord& record);
 // Whether the group has been healthy for long enough to restart another worker after the canary.
-bool has_settled(const WorkersScene& scene, const WorkerRollout& rollout);
+bool has_settled(const WorkersState& observed, const WorkerRollout& rollout);
 
 }  // namespace millrace::kafka_connect

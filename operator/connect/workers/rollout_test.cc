@@ -1,4 +1,4 @@
-#include "operator/connect/workers/trial.h"
+#include "operator/connect/workers/rollout.h"
 
 #include <functional>
 #include <string>
@@ -16,15 +16,15 @@ namespace {
 class WorkerRolloutTest : public testing::Test {
  protected:
   WorkerRolloutTest() {
-    scene_.now_ms = 1'700'000'000'000;
-    scene_.replicas = 3;
-    scene_.pods.resize(3);
+    observed_.now_ms = 1'700'000'000'000;
+    observed_.replicas = 3;
+    observed_.pods.resize(3);
     record_.good = old_;
     for (int32_t i = 0; i < 3; ++i) start(i, old_.hash());
-    scene_.now_ms += 3'600'000;
+    observed_.now_ms += 3'600'000;
   }
 
-  WorkerPod& pod(int32_t ordinal) { return scene_.pods[static_cast<size_t>(ordinal)]; }
+  WorkerPod& pod(int32_t ordinal) { return observed_.pods[static_cast<size_t>(ordinal)]; }
 
   void start(int32_t ordinal, const std::string& revision) {
     WorkerPod& made = pod(ordinal) = WorkerPod();
@@ -34,27 +34,27 @@ class WorkerRolloutTest : public testing::Test {
     made.credentials = credentials_;
     made.template_hash = revision + credentials_;
     made.is_ready = true;
-    made.since_ms = scene_.now_ms;
-    made.created = kube::time_text(scene_.now_ms);
+    made.since_ms = observed_.now_ms;
+    made.created = kube::time_text(observed_.now_ms);
   }
 
   // Returns the restarts: "+2" gives worker 2 the change, and "-2" the previous revision.
   std::string run_for(int seconds) {
     std::string done;
-    for (int passed = 0; passed < seconds; passed += 10, scene_.now_ms += 10'000) {
+    for (int passed = 0; passed < seconds; passed += 10, observed_.now_ms += 10'000) {
       Connectors connectors;
-      for (const WorkerPod& one : scene_.pods) {
+      for (const WorkerPod& one : observed_.pods) {
         const std::string trace = trace_(one), worker = one.serves() ? one.id : "1";
         connectors[one.name] = {
             "sink", config_, {0, "RUNNING", worker}, {{0, trace.empty() ? "RUNNING" : "FAILED", worker, trace}}};
       }
-      scene_.tasks = task_signs(connectors, scene_.pods, {"salt", "", "", ""}, Redactor());
-      scene_.credentials = credentials_;
+      observed_.tasks = task_statuses(connectors, observed_.pods, {"salt", "", "", ""}, Redactor());
+      observed_.credentials = credentials_;
       record_ = WorkersRecord::from(record_.to_text());
-      want_revision(new_, restart_, scene_.now_ms, record_);
-      advance_rollout(scene_, record_);
-      const std::string revision = revision_to_run(record_, scene_.rollout).hash();
-      const WorkerRestarts restarts = next_worker_restarts(scene_, record_, revision + credentials_, credentials_);
+      want_revision(new_, restart_, observed_.now_ms, record_);
+      advance_rollout(observed_, record_);
+      const std::string revision = revision_to_run(record_, observed_.rollout).hash();
+      const WorkerRestarts restarts = next_worker_restarts(observed_, record_, revision + credentials_, credentials_);
       wait_ = restarts.wait;
       for (const WorkerPod* const one : restarts.now) {
         done.append(revision == new_.hash() ? "+" : "-").append(one->name);
@@ -69,8 +69,8 @@ class WorkerRolloutTest : public testing::Test {
     pod(ordinal).obstacle = obstacle;
   }
   void crash(int32_t ordinal, bool is_killed = false) {
-    pod(ordinal).crash = plan::Crash{scene_.now_ms, "exit", is_killed};
-    pod(ordinal).since_ms = scene_.now_ms;
+    pod(ordinal).crash = plan::Crash{observed_.now_ms, "exit", is_killed};
+    pod(ordinal).since_ms = observed_.now_ms;
   }
   void fail_task(int32_t ordinal, const char* trace, bool needs_change) {
     trace_ = [=, this](const WorkerPod& one) {
@@ -80,7 +80,7 @@ class WorkerRolloutTest : public testing::Test {
 
   const WorkerRevision old_{*kube::Object::parse(R"({"image": "old"})")},
       new_{*kube::Object::parse(R"({"image": "new"})")};
-  WorkersScene scene_;
+  WorkersState observed_;
   WorkersRecord record_;
   std::string credentials_, restart_, wait_;
   api::Config config_;
@@ -95,7 +95,7 @@ TEST_F(WorkerRolloutTest, the_others_follow_the_canary_one_at_a_time) {
 }
 
 TEST_F(WorkerRolloutTest, each_restart_waits_for_the_rebalance_delay) {
-  scene_.rebalance_delay_ms = 300'000;
+  observed_.rebalance_delay_ms = 300'000;
   EXPECT_EQ(run_for(360), "+2");
   EXPECT_EQ(run_for(300), "+1");
   EXPECT_EQ(run_for(20), "+0");
@@ -103,9 +103,9 @@ TEST_F(WorkerRolloutTest, each_restart_waits_for_the_rebalance_delay) {
 
 TEST_F(WorkerRolloutTest, an_unready_worker_comes_first_but_an_outage_spreads_nothing) {
   for (int32_t i = 0; i < 2; ++i) make_unready(i, plan::Obstacle::not_ready);
-  scene_.outage = "no brokers";
+  observed_.outage = "no brokers";
   EXPECT_EQ(run_for(100), "");
-  scene_.outage.clear();
+  observed_.outage.clear();
   EXPECT_EQ(run_for(10), "+0");
 }
 
@@ -118,20 +118,20 @@ TEST_F(WorkerRolloutTest, a_kill_only_restarts_the_canary_time) {
 
 TEST_F(WorkerRolloutTest, a_crash_without_brokers_is_not_blamed_on_the_change) {
   EXPECT_EQ(run_for(20), "+2");
-  scene_.outage = "no brokers";
+  observed_.outage = "no brokers";
   crash(2);
   EXPECT_EQ(run_for(900), "");
-  scene_.outage.clear();
-  scene_.available_ms = scene_.now_ms;
+  observed_.outage.clear();
+  observed_.available_ms = observed_.now_ms;
   EXPECT_EQ(run_for(200), "+1+0");
 }
 
 TEST_F(WorkerRolloutTest, a_crash_for_lack_of_permissions_is_not_blamed_on_the_change) {
   EXPECT_EQ(run_for(20), "+2");
-  scene_.outage = "no permissions";
+  observed_.outage = "no permissions";
   crash(2);
   EXPECT_EQ(run_for(50), "");
-  scene_.outage.clear();
+  observed_.outage.clear();
   EXPECT_EQ(run_for(200), "+1+0");
 }
 
@@ -144,9 +144,9 @@ TEST_F(WorkerRolloutTest, a_task_that_fails_on_the_last_worker_rolls_all_back_un
 }
 
 TEST_F(WorkerRolloutTest, a_task_that_fails_after_each_automatic_restart_is_noticed) {
-  scene_.rollout.canary_seconds = 10;
+  observed_.rollout.canary_seconds = 10;
   trace_ = [&](const WorkerPod& one) {
-    return one.revision == new_.hash() && scene_.now_ms / 10'000 % 3 != 0 ? "bad" : "";
+    return one.revision == new_.hash() && observed_.now_ms / 10'000 % 3 != 0 ? "bad" : "";
   };
   EXPECT_EQ(run_for(300), "+2-2");
 }
@@ -180,14 +180,14 @@ TEST_F(WorkerRolloutTest, a_task_with_a_new_configuration_does_not_count) {
 }
 
 TEST_F(WorkerRolloutTest, new_credentials_do_not_wait_for_a_long_canary) {
-  scene_.rollout.canary_seconds = 86'400;
+  observed_.rollout.canary_seconds = 86'400;
   EXPECT_EQ(run_for(200), "+2");
   credentials_ = "rotated";
   EXPECT_EQ(run_for(190), "+2+1+0");
 }
 
 TEST_F(WorkerRolloutTest, a_paused_change_stays_but_does_not_spread_with_new_credentials) {
-  scene_.rollout.on_failure = "Pause";
+  observed_.rollout.on_failure = "Pause";
   EXPECT_EQ(run_for(20), "+2");
   crash(2);
   EXPECT_EQ(run_for(300), "");
@@ -198,7 +198,7 @@ TEST_F(WorkerRolloutTest, a_paused_change_stays_but_does_not_spread_with_new_cre
 
 TEST_F(WorkerRolloutTest, a_pod_on_a_dead_node_does_not_stop_the_rollout) {
   pod(0).is_deleting = true;
-  pod(0).ends_ms = scene_.now_ms;
+  pod(0).ends_ms = observed_.now_ms;
   EXPECT_EQ(run_for(120), "");
   EXPECT_EQ(run_for(200), "+2+1");
   EXPECT_FALSE(record_.rollout.has_value());

@@ -1,4 +1,4 @@
-#include "operator/connect/workers/trial.h"
+#include "operator/connect/workers/rollout.h"
 
 #include <algorithm>
 #include <set>
@@ -14,20 +14,21 @@ constexpr int64_t kTaskFailureTimeoutMs = kRolloutMinuteMs;  // enough for two a
 constexpr int64_t kTaskStartMs = 10'000;                     // A task that is about to fail is RUNNING at first.
 constexpr int64_t kRolloutRetriesMax = 3;
 
-bool all_have_revision(const WorkersScene& scene, const std::string& hash) {
-  return std::all_of(scene.pods.begin(), scene.pods.end(),
-                     [&](const WorkerPod& pod) { return pod.revision == hash || pod.is_stranded(scene.now_ms); });
+bool all_have_revision(const WorkersState& observed, const std::string& hash) {
+  return std::all_of(observed.pods.begin(), observed.pods.end(),
+                     [&](const WorkerPod& pod) { return pod.revision == hash || pod.is_stranded(observed.now_ms); });
 }
 
-bool one_serves_revision(const WorkersScene& scene, const std::string& hash) {
-  return std::any_of(scene.pods.begin(), scene.pods.end(),
+bool one_serves_revision(const WorkersState& observed, const std::string& hash) {
+  return std::any_of(observed.pods.begin(), observed.pods.end(),
                      [&](const WorkerPod& pod) { return pod.revision == hash && pod.serves(); });
 }
 
 // Readiness that was lost and has returned between two observations shows in its time.
-bool is_healthy_for(int64_t time_ms, const WorkersScene& scene, const WorkerRollout& rollout) {
+bool is_healthy_for(int64_t time_ms, const WorkersState& observed, const WorkerRollout& rollout) {
   return rollout.healthy_ms >= 0 &&
-         scene.now_ms >= std::max(rollout.healthy_ms, scene.last_ready_ms() + scene.rebalance_delay_ms) + time_ms;
+         observed.now_ms >=
+             std::max(rollout.healthy_ms, observed.last_ready_ms() + observed.rebalance_delay_ms) + time_ms;
 }
 
 bool changes_scheduling(const WorkersRecord& record) {
@@ -35,8 +36,8 @@ bool changes_scheduling(const WorkersRecord& record) {
   return change.find("spec.resources") != std::string::npos || change.find("spec.template") != std::string::npos;
 }
 
-std::string failure_of_pod(const WorkerPod& pod, const WorkersScene& scene, const WorkersRecord& record) {
-  const Timestamp calm_ms = std::max(scene.available_ms, record.rollout->calm_ms);
+std::string failure_of_pod(const WorkerPod& pod, const WorkersState& observed, const WorkersRecord& record) {
+  const Timestamp calm_ms = std::max(observed.available_ms, record.rollout->calm_ms);
   if (plan::has_crashed_since(pod, record.rollout->started_ms)) {
     // A worker that starts without brokers gives up only after its timeouts.
     const bool follows_outage =
@@ -47,7 +48,7 @@ std::string failure_of_pod(const WorkerPod& pod, const WorkersScene& scene, cons
   const bool continues = pod.obstacle == plan::Obstacle::not_ready && record.rollout->unready_ms >= 0;
   const Timestamp unready_ms = continues ? std::min(pod.since_ms, record.rollout->unready_ms) : pod.since_ms;
   const Timestamp since_ms = std::max({unready_ms, calm_ms, record.rollout->started_ms});
-  return plan::startup_failure(pod, since_ms, scene.now_ms, scene.is_local);
+  return plan::startup_failure(pod, since_ms, observed.now_ms, observed.is_local);
 }
 
 void track_since(bool holds, Timestamp now_ms, Timestamp& since_ms) {
@@ -56,66 +57,67 @@ void track_since(bool holds, Timestamp now_ms, Timestamp& since_ms) {
 }
 
 // Hashes with different salts cannot be compared, so the configurations count as unchanged.
-void renew_marks(const WorkersScene& scene, WorkerRollout& rollout) {
-  if (!scene.tasks || scene.tasks->empty() || rollout.salt_id == scene.salt_id) return;
+void renew_marks(const WorkersState& observed, WorkerRollout& rollout) {
+  if (!observed.tasks || observed.tasks->empty() || rollout.salt_id == observed.salt_id) return;
   std::set<std::string> renewed;
-  for (const TaskSign& task : *scene.tasks) {
+  for (const TaskStatus& task : *observed.tasks) {
     const std::string identity = task.mark.substr(0, task.mark.find(':') + 1);
     const auto old = rollout.tasks.lower_bound(identity);
     if (old != rollout.tasks.end() && old->starts_with(identity)) renewed.insert(task.mark);
     if (rollout.suspect.starts_with(identity)) rollout.suspect = task.mark;
   }
   rollout.tasks.swap(renewed);
-  rollout.salt_id = scene.salt_id;
+  rollout.salt_id = observed.salt_id;
 }
 
 // A connector that begins to fail on a worker without the change says nothing about the change.
-void note_running_tasks(const std::vector<TaskSign>& tasks, const std::string& good, WorkerRollout& rollout) {
+void note_running_tasks(const std::vector<TaskStatus>& tasks, const std::string& good, WorkerRollout& rollout) {
   std::set<std::string> broken;
-  for (const TaskSign& task : tasks) {
+  for (const TaskStatus& task : tasks) {
     if (!rollout.knows_tasks && task.is_running && rollout.tasks.size() < kWatchedTasksMax)
       rollout.tasks.insert(task.mark);
     if (task.has_failed && task.revision == good && rollout.tasks.contains(task.mark)) broken.insert(task.connector);
   }
-  for (const TaskSign& task : tasks) {
+  for (const TaskStatus& task : tasks) {
     if (broken.contains(task.connector)) rollout.tasks.erase(task.mark);
   }
   rollout.knows_tasks = true;
 }
 
 // These times outlast the canary's pod, which new credentials replace.
-void time_unready_canary(const WorkersScene& scene, const std::string& hash, WorkerRollout& rollout) {
-  for (const WorkerPod& pod : scene.pods) {
-    if (pod.revision != hash || pod.is_stranded(scene.now_ms)) continue;
-    track_since(true, scene.now_ms, rollout.blocking_ms);
-    if (pod.obstacle == plan::Obstacle::not_ready) track_since(true, scene.now_ms, rollout.unready_ms);
+void time_unready_canary(const WorkersState& observed, const std::string& hash, WorkerRollout& rollout) {
+  for (const WorkerPod& pod : observed.pods) {
+    if (pod.revision != hash || pod.is_stranded(observed.now_ms)) continue;
+    track_since(true, observed.now_ms, rollout.blocking_ms);
+    if (pod.obstacle == plan::Obstacle::not_ready) track_since(true, observed.now_ms, rollout.unready_ms);
   }
-  if (one_serves_revision(scene, hash) || !scene.outage.empty()) rollout.unready_ms = rollout.blocking_ms = -1;
-  if (!scene.awaits_credentials() || !rollout.lost_secret.empty()) rollout.blocking_ms = -1;
+  if (one_serves_revision(observed, hash) || !observed.outage.empty()) rollout.unready_ms = rollout.blocking_ms = -1;
+  if (!observed.awaits_credentials() || !rollout.lost_secret.empty()) rollout.blocking_ms = -1;
 }
 
 // "" if nothing shows that the change has failed.
-std::string find_failure(const WorkersScene& scene, WorkersRecord& record) {
+std::string find_failure(const WorkersState& observed, WorkersRecord& record) {
   WorkerRollout& rollout = *record.rollout;
   const std::string hash = record.wanted->hash();
-  for (const WorkerPod& pod : scene.pods) {
+  for (const WorkerPod& pod : observed.pods) {
     if (pod.revision != hash || pod.is_deleting) continue;
-    if (std::string failure = failure_of_pod(pod, scene, record); !failure.empty()) return failure;
+    if (std::string failure = failure_of_pod(pod, observed, record); !failure.empty()) return failure;
   }
   // The others can only restart safely with the revision that worked.
-  if (rollout.blocking_ms >= 0 && scene.now_ms - rollout.blocking_ms >= kUrgentWaitMs) {
+  if (rollout.blocking_ms >= 0 && observed.now_ms - rollout.blocking_ms >= kUrgentWaitMs) {
     return "no updated worker was ready for " + std::to_string(kUrgentWaitMs / 1000) +
            " s, while the others waited for new credentials";
   }
-  track_since(!scene.why_no_pod.empty() && !one_serves_revision(scene, hash), scene.now_ms, rollout.missing_ms);
-  if (rollout.missing_ms >= 0 && scene.now_ms - rollout.missing_ms >= plan::kPodCreationTimeoutMs) {
-    return "a pod was not created for 2 minutes (" + scene.why_no_pod + ")";
+  track_since(!observed.why_no_pod.empty() && !one_serves_revision(observed, hash), observed.now_ms,
+              rollout.missing_ms);
+  if (rollout.missing_ms >= 0 && observed.now_ms - rollout.missing_ms >= plan::kPodCreationTimeoutMs) {
+    return "a pod was not created for 2 minutes (" + observed.why_no_pod + ")";
   }
-  if (!scene.tasks) return "";
-  for (const TaskSign& task : *scene.tasks) {
+  if (!observed.tasks) return "";
+  for (const TaskStatus& task : *observed.tasks) {
     if (!task.has_failed || task.is_cut_off || task.revision != hash || !rollout.tasks.contains(task.mark)) continue;
-    track_since(true, scene.now_ms, rollout.failing_ms);
-    if (scene.now_ms - rollout.failing_ms < kTaskFailureTimeoutMs) return "";
+    track_since(true, observed.now_ms, rollout.failing_ms);
+    if (observed.now_ms - rollout.failing_ms < kTaskFailureTimeoutMs) return "";
     rollout.suspect = task.mark;
     return task.words + " ran before, and keeps failing on an updated worker";
   }
@@ -132,20 +134,20 @@ WorkerRollout next_try(const WorkerRollout& last, Timestamp now_ms) {
 }
 
 // The rollback is also an experiment: if the task fails without the change too, the change gets another try.
-void review_failure(const WorkersScene& scene, WorkersRecord& record) {
+void review_failure(const WorkersState& observed, WorkersRecord& record) {
   WorkerRollout& rollout = *record.rollout;
-  if (rollout.suspect.empty() || !scene.tasks || !scene.is_complete() ||
-      !all_have_revision(scene, record.good->hash()) ||
-      scene.now_ms < scene.last_ready_ms() + scene.rebalance_delay_ms + kTaskFailureTimeoutMs) {
+  if (rollout.suspect.empty() || !observed.tasks || !observed.is_complete() ||
+      !all_have_revision(observed, record.good->hash()) ||
+      observed.now_ms < observed.last_ready_ms() + observed.rebalance_delay_ms + kTaskFailureTimeoutMs) {
     return;
   }
-  const bool still_fails = std::any_of(scene.tasks->begin(), scene.tasks->end(), [&](const TaskSign& task) {
+  const bool still_fails = std::any_of(observed.tasks->begin(), observed.tasks->end(), [&](const TaskStatus& task) {
     return task.mark == rollout.suspect && !task.is_running;
   });
   rollout.suspect.clear();
   if (!still_fails || rollout.retries >= kRolloutRetriesMax) return;
   const int64_t retries = rollout.retries + 1;
-  rollout = next_try(rollout, scene.now_ms);
+  rollout = next_try(rollout, observed.now_ms);
   rollout.tasks.clear();
   rollout.retries = retries;
 }
@@ -170,34 +172,34 @@ void want_revision(const WorkerRevision& revision, const std::string& restart, T
   }
 }
 
-void advance_rollout(const WorkersScene& scene, WorkersRecord& record) {
+void advance_rollout(const WorkersState& observed, WorkersRecord& record) {
   const std::string hash = record.wanted->hash();
-  if (!record.good && one_serves_revision(scene, hash)) record.good = record.wanted;
-  if (record.rollout) renew_marks(scene, *record.rollout);
-  if (record.has_failed()) review_failure(scene, record);
-  if (record.has_failed()) record.rollout->fail(record.rollout->failure, record.why_no_rollback(scene.rollout));
+  if (!record.good && one_serves_revision(observed, hash)) record.good = record.wanted;
+  if (record.rollout) renew_marks(observed, *record.rollout);
+  if (record.has_failed()) review_failure(observed, record);
+  if (record.has_failed()) record.rollout->fail(record.rollout->failure, record.why_no_rollback(observed.rollout));
   if (!record.is_trying()) return;
   WorkerRollout& rollout = *record.rollout;
-  if (scene.tasks) note_running_tasks(*scene.tasks, record.good->hash(), rollout);
-  const bool is_up = scene.is_complete() && one_serves_revision(scene, hash);
-  track_since(is_up && scene.outage.empty() && scene.tasks && task_worse_off(scene, record) == nullptr, scene.now_ms,
-              rollout.healthy_ms);
-  if (!scene.outage.empty() || is_healthy_for(3 * kTaskStartMs, scene, rollout)) rollout.failing_ms = -1;
-  track_since(scene.outage.empty(), scene.now_ms, rollout.calm_ms);
-  rollout.has_reached_all = scene.has_all_pods() && all_have_revision(scene, hash);
-  time_unready_canary(scene, hash, rollout);
-  const std::string failure = scene.outage.empty() ? find_failure(scene, record) : "";
-  if (!failure.empty()) return rollout.fail(failure, record.why_no_rollback(scene.rollout));
-  const int64_t canary_ms = int64_t{1000} * scene.rollout.canary_seconds;
-  const bool has_passed = rollout.failing_ms < 0 && is_healthy_for(canary_ms, scene, rollout);
+  if (observed.tasks) note_running_tasks(*observed.tasks, record.good->hash(), rollout);
+  const bool is_up = observed.is_complete() && one_serves_revision(observed, hash);
+  track_since(is_up && observed.outage.empty() && observed.tasks && task_worse_off(observed, record) == nullptr,
+              observed.now_ms, rollout.healthy_ms);
+  if (!observed.outage.empty() || is_healthy_for(3 * kTaskStartMs, observed, rollout)) rollout.failing_ms = -1;
+  track_since(observed.outage.empty(), observed.now_ms, rollout.calm_ms);
+  rollout.has_reached_all = observed.has_all_pods() && all_have_revision(observed, hash);
+  time_unready_canary(observed, hash, rollout);
+  const std::string failure = observed.outage.empty() ? find_failure(observed, record) : "";
+  if (!failure.empty()) return rollout.fail(failure, record.why_no_rollback(observed.rollout));
+  const int64_t canary_ms = int64_t{1000} * observed.rollout.canary_seconds;
+  const bool has_passed = rollout.failing_ms < 0 && is_healthy_for(canary_ms, observed, rollout);
   if (has_passed && rollout.phase == plan::RolloutPhase::canary) rollout.pass_canary();
   // The last worker is watched like the first, because only now must all tasks run with the change. A system that
   // stays down must not keep the rollout open for ever.
   const bool is_over =
-      (has_passed && (rollout.tasks.empty() || is_healthy_for(kTaskStartMs, scene, rollout))) ||
-      scene.now_ms - std::max(scene.last_ready_ms(), rollout.started_ms) > canary_ms + 60 * kRolloutMinuteMs;
-  const bool has_second_step = std::any_of(scene.pods.begin(), scene.pods.end(), [&](const WorkerPod& pod) {
-    return pod.serves() && pod.exactly_once != scene.exactly_once;
+      (has_passed && (rollout.tasks.empty() || is_healthy_for(kTaskStartMs, observed, rollout))) ||
+      observed.now_ms - std::max(observed.last_ready_ms(), rollout.started_ms) > canary_ms + 60 * kRolloutMinuteMs;
+  const bool has_second_step = std::any_of(observed.pods.begin(), observed.pods.end(), [&](const WorkerPod& pod) {
+    return pod.serves() && pod.exactly_once != observed.exactly_once;
   });
   if (is_over && is_up && rollout.has_reached_all && !has_second_step) {
     record.good = record.wanted;
@@ -210,10 +212,10 @@ const WorkerRevision& revision_to_run(const WorkersRecord& record, const api::Ro
   return spec.on_failure == "Pause" && record.rollout->has_reached_all ? *record.wanted : *record.good;
 }
 
-const TaskSign* task_worse_off(const WorkersScene& scene, const WorkersRecord& record) {
-  if (!scene.tasks || !record.rollout) return nullptr;
+const TaskStatus* task_worse_off(const WorkersState& observed, const WorkersRecord& record) {
+  if (!observed.tasks || !record.rollout) return nullptr;
   const std::string hash = record.wanted->hash();
-  for (const TaskSign& task : *scene.tasks) {
+  for (const TaskStatus& task : *observed.tasks) {
     if (!task.is_running && (task.revision.empty() || task.revision == hash) &&
         record.rollout->tasks.contains(task.mark))
       return &task;
@@ -221,9 +223,9 @@ const TaskSign* task_worse_off(const WorkersScene& scene, const WorkersRecord& r
   return nullptr;
 }
 
-bool has_settled(const WorkersScene& scene, const WorkerRollout& rollout) {
+bool has_settled(const WorkersState& observed, const WorkerRollout& rollout) {
   return rollout.failing_ms < 0 &&
-         is_healthy_for(std::min(kTaskStartMs, int64_t{1000} * scene.rollout.canary_seconds), scene, rollout);
+         is_healthy_for(std::min(kTaskStartMs, int64_t{1000} * observed.rollout.canary_seconds), observed, rollout);
 }
 
 }  // namespace millrace::kafka_connect

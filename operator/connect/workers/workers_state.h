@@ -12,7 +12,7 @@
 namespace millrace::kafka_connect {
 
 // A task, or a connector itself, that is not paused or stopped.
-struct TaskSign {
+struct TaskStatus {
   std::string mark;  // IDENTITY:HASH of its configuration, so that a changed connector counts as a new one
   std::string connector;
   std::string words;     // names it, and the cause if it has failed; redacted
@@ -22,18 +22,18 @@ struct TaskSign {
   bool is_cut_off = false;  // it has failed because another system does not answer
 };
 
-struct WorkersScene {
+struct WorkersState {
   Timestamp now_ms = 0;
   int32_t replicas = 0;
   api::Rollout rollout;
   int64_t rebalance_delay_ms = 0;
   std::string exactly_once;  // of the revision that new pods get
   std::string credentials;   // of new pods
-  std::string salt_id;       // identifies the key of the hashes in TaskSign::mark
+  std::string salt_id;       // identifies the key of the hashes in TaskStatus::mark
   bool is_local = false;
-  std::vector<WorkerPod> pods;                 // ascending by ordinal
-  std::string why_no_pod;                      // why Kubernetes refuses a missing one; "" if it does not
-  std::optional<std::vector<TaskSign>> tasks;  // none: no worker has answered
+  std::vector<WorkerPod> pods;                   // ascending by ordinal
+  std::string why_no_pod;                        // why Kubernetes refuses a missing one; "" if it does not
+  std::optional<std::vector<TaskStatus>> tasks;  // none: no worker has answered
   // Why workers could fail with any revision, such as an outage of the brokers; "" if there is no such cause.
   std::string outage;
   Timestamp available_ms = 0;  // since when the brokers serve
@@ -50,7 +50,7 @@ struct WorkersScene {
 
 inline constexpr size_t kWatchedTasksMax = 10'000;
 
-std::vector<TaskSign> task_signs(const Connectors& connectors, const std::vector<WorkerPod>& pods, const RestKeys& keys,
-                                 const Redactor& redactor);
+std::vector<TaskStatus> task_statuses(const Connectors& connectors, const std::vector<WorkerPod>& pods,
+                                      const RestKeys& keys, const Redactor& redactor);
 
 }  // namespace millrace::kafka_connect

@@ -14,7 +14,7 @@
 namespace millrace::kafka_connect {
 
 // The same for all connectors of a group.
-struct Situation {
+struct ObservedGroup {
   Group group;
   std::optional<plan::Condition> outage;  // why `connectors` and `plugins` are unknown
   bool is_too_large = false;  // That is the cause of the outage, and stopping or deleting a connector may end it.
@@ -43,7 +43,7 @@ struct Declared {
   bool is_abandoned = false;                           // its KafkaConnect or its namespace is going or gone
 
   static Declared from(const kube::Object& object);
-  ConnectorUse use(const Situation& situation) const;
+  ConnectorUse use(const ObservedGroup& observed) const;
 };
 
 }  // namespace millrace::kafka_connect

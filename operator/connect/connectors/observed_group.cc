@@ -1,4 +1,4 @@
-#include "operator/connect/connectors/situation.h"
+#include "operator/connect/connectors/observed_group.h"
 
 #include <nlohmann/json.hpp>
 #include <utility>
@@ -7,12 +7,12 @@
 
 namespace millrace::kafka_connect {
 
-const Connector* Situation::find(const std::string& connector) const {
+const Connector* ObservedGroup::find(const std::string& connector) const {
   const auto found = connectors.find(connector);
   return found == connectors.end() ? nullptr : &found->second;
 }
 
-const api::ConnectorPlugin* Situation::plugin_of(const std::string& class_name) const {
+const api::ConnectorPlugin* ObservedGroup::plugin_of(const std::string& class_name) const {
   for (const api::ConnectorPlugin& plugin : plugins) {
     const std::string simple = plugin.class_name.substr(plugin.class_name.find_last_of(".$") + 1);
     if (plugin.class_name == class_name || simple == class_name || simple == class_name + "Connector") return &plugin;
@@ -40,8 +40,8 @@ Declared Declared::from(const kube::Object& object) {
   return declared;
 }
 
-ConnectorUse Declared::use(const Situation& situation) const {
-  const api::ConnectorPlugin* const plugin = situation.plugin_of(resource.class_name);
+ConnectorUse Declared::use(const ObservedGroup& observed) const {
+  const api::ConnectorPlugin* const plugin = observed.plugin_of(resource.class_name);
   return {.name = resource.connector,
           .is_sink = plugin != nullptr && plugin->type == "sink",
           .config = resource.whole_config(),
