@@ -225,7 +225,7 @@ Result<plan::Plan> observe_and_plan_connect(controller::Pass& pass, Groups& grou
     observed.group = {};
     if (!admin::is_unreachable(outcome.error().code))
       publish(pass, *state, Error{outcome.error().code, "see its status"}, groups);
-    if (!outcome) return controller::invalid_spec(outcome.error());
+    if (!read) return controller::invalid_spec(read.error());
     return outcome.error();
   }
   const Poll& poll = state->poll;
