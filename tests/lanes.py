@@ -39,6 +39,7 @@ PARTS = (
     part("linters", "clang-tidy on the sources that the gate leaves out, and each header compiled alone"),
     part("simulation", "more simulated clusters"),
     *(part(f"mutants-{share}", f"share {share} of the known bugs that the simulation must find") for share in range(1, MUTANT_SHARES + 1)),
+    part("operator-simulation", "more seeds of the operator's simulation, and the known bugs that it must find"),
     part("kafka", "the comparison with Apache Kafka, Debezium, Streams, Java's logins, and an upgrade that turns on security"),
     part("kafka-suite", "the cluster tests of Apache Kafka's own test jars"),
     part("clients", "further releases of the clients", needs_node=True),

@@ -54,3 +54,6 @@ endforeach()
 millrace_test(sim.history_mutants 7200 long-history-mutants LOCKS mutants
               COMMAND ${prove} --histories --seconds 120 aborted_transactions_are_forgotten aborts_commit_offsets
                       committed_readers_see_open_transactions produce_is_acknowledged_before_replication)
+millrace_test(sim.operator_seeds 3600 long-operator-simulation
+              COMMAND operator_app_test --gtest_random_seed=1 --gtest_filter=Seeds/* --gtest_brief=1)
+millrace_test(sim.operator_mutants 7200 long-operator-simulation LOCKS mutants COMMAND ${prove} --operator)

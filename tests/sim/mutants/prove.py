@@ -15,6 +15,7 @@ events that are rare in whole clusters. The script never edits the checkout. It 
 all mutants share one build directory.
 
 With --histories, the mutants go into real brokers instead, and the checker of tests/histories must find them.
+With --operator, the script takes the mutants of operator/, which the operator's simulation must find.
 """
 import argparse
 import collections
@@ -51,6 +52,10 @@ class Mutant:
     promise: str
     options: tuple
     edits: list
+
+    @property
+    def is_in_operator(self) -> bool:
+        return all(edit.path.startswith("operator/") for edit in self.edits)
 
     @property
     def programs(self):
@@ -105,8 +110,8 @@ def copy_sources():
         (COPY / name).chmod(file.stat().st_mode & 0o777)
 
 
-def build(jobs, programs):
-    done = subprocess.run(["cmake", "--build", "--preset", "release", f"-j{jobs}", "--target", *programs], cwd=COPY,
+def build(jobs, programs, preset="release"):
+    done = subprocess.run(["cmake", "--build", "--preset", preset, f"-j{jobs}", "--target", *programs], cwd=COPY,
                           capture_output=True, text=True)
     return None if done.returncode == 0 else done.stdout[-4000:] + done.stderr[-4000:]
 
@@ -202,6 +207,7 @@ def main():
     parser.add_argument("names", nargs="*", help="names of mutants; default: all")
     parser.add_argument("--check", action="store_true", help="only check that the text of each mutant is in its file exactly once")
     parser.add_argument("--histories", action="store_true", help="judge real brokers by the histories of real clients; needs root")
+    parser.add_argument("--operator", action="store_true", help="try the operator's mutants instead of the broker's")
     parser.add_argument("--seconds", type=float, default=600, help="longest simulation for each mutant (default 600)")
     parser.add_argument("--share", metavar="N/COUNT", default="1/1", help="only the N-th of COUNT equal shares of the mutants")
     parser.add_argument("-j", "--jobs", type=int, default=int(os.environ.get("CMAKE_BUILD_PARALLEL_LEVEL", 1)))
@@ -210,6 +216,7 @@ def main():
     if unknown := set(arguments.names) - {mutant.name for mutant in mutants}:
         sys.exit("no mutant " + ", ".join(sorted(unknown)))
     mutants = [mutant for mutant in mutants if not arguments.names or mutant.name in arguments.names]
+    mutants = [mutant for mutant in mutants if arguments.check or mutant.is_in_operator == arguments.operator]
     share, count = map(int, arguments.share.split("/"))
     mutants = mutants[share - 1::count]
     if not 1 <= share <= count or not mutants:
@@ -219,7 +226,9 @@ def main():
         print("\n".join(wrong) or f"{len(mutants)} mutants apply")
         return bool(wrong)
     copy_sources()
-    subprocess.run(["cmake", "--preset", "release"], cwd=COPY, check=True, stdout=subprocess.DEVNULL)
+    subprocess.run(["cmake", "--preset", "dev" if arguments.operator else "release"], cwd=COPY, check=True, stdout=subprocess.DEVNULL)
+    if arguments.operator:
+        return not prove_in_operator(mutants, arguments)
     if arguments.histories:
         return not prove_with_histories(mutants, arguments)
     survivors, seeds = 0, collections.Counter()
@@ -230,6 +239,21 @@ def main():
         print(f"| {mutant.name} | {(seed or '-') if caught else 'NOT CAUGHT'} | {seconds:.0f} s | {what} |", flush=True)
     print(f"{len(mutants) - survivors} of {len(mutants)} caught")
     return survivors != 0 or not sound(seeds, arguments)
+
+
+def prove_in_operator(mutants: list[Mutant], arguments: argparse.Namespace) -> bool:
+    """True if a seed fails for each mutant. The test sim.operator_seeds runs the same seeds without mutants."""
+    survivors = 0
+    for mutant in mutants:
+        with planted(mutant):
+            if complaint := build(arguments.jobs, ["operator_app_test"], "dev"):
+                sys.exit(complaint)
+        done = subprocess.run([COPY / "build/dev/tests/operator_app_test", "--gtest_random_seed=1", "--gtest_filter=Seeds/*", "--gtest_fail_fast"],
+                              capture_output=True, text=True, errors="replace", timeout=arguments.seconds)
+        said = re.search(r"Failure\n(?:.*\n)*?([a-z].*)", done.stdout)
+        survivors += not said
+        print(f"{mutant.name}: " + (f"seed {done.stdout.count('[ RUN ', 0, said.start())}: {said[1][:200]}" if said else "NOT CAUGHT"), flush=True)
+    return survivors == 0
 
 
 def prove_with_histories(mutants, arguments):
