@@ -42,10 +42,8 @@ bool is_stuck(const PodFacts& pod, const ClusterObserved& observed) {
   return !is_expected && has_lasted(pod.since_ms, kStartMax, observed);
 }
 
-// A pod that does not exist has no times, so the status has to tell since when the block has been reported.
-bool keeps_pod_away(const Block& block, const api::KafkaCluster& now, const ClusterObserved& observed) {
-  if (block.rule != "PodMade" && block.rule != "NoRoom" && block.rule != "ExternalAddress") return false;
-  const minutes limit = block.rule == "ExternalAddress" ? kStartMax : kRefusalMax;
+// Only the status tells since when a block has been reported.
+bool has_lasted(const Block& block, minutes limit, const api::KafkaCluster& now, const ClusterObserved& observed) {
   const kube::Json before = now.object.json().value("/status/rollout/blockedBy"_json_pointer, kube::Json::array());
   return std::any_of(before.begin(), before.end(), [&](const kube::Json& one) {
     return one.value("rule", "") == block.rule && one.value("object", "") == block.object &&
@@ -53,10 +51,27 @@ bool keeps_pod_away(const Block& block, const api::KafkaCluster& now, const Clus
   });
 }
 
+bool keeps_pod_away(const Block& block, const api::KafkaCluster& now, const ClusterObserved& observed) {
+  if (block.rule == "ExternalAddress") return has_lasted(block, kStartMax, now, observed);
+  return (block.rule == "PodMade" || block.rule == "NoRoom") && has_lasted(block, kRefusalMax, now, observed);
+}
+
+// While all replicas are in sync, waiting does not change the controller's answer.
+bool is_refused_for_good(const Block& block, const api::KafkaCluster& now, const ClusterObserved& observed) {
+  const auto lags = [](const metadata::BrokerReport& broker) { return broker.out_of_sync() > 0; };
+  return (block.rule == "MinInsync" || block.rule == "NoOtherLeader") &&
+         std::ranges::none_of(observed.kafka.brokers, lags) && has_lasted(block, kStartMax, now, observed);
+}
+
 }  // namespace
 
 void report_stuck_brokers(const api::KafkaCluster& now, const ClusterObserved& observed, Plan& plan) {
   Condition& ready = plan.conditions.front();
+  for (const Block& block : plan.blocked_by) {
+    if (ready.status == ConditionStatus::yes && is_refused_for_good(block, now, observed))
+      ready = stalled("BrokerCannotStop",
+                      block.message + ". Give the topic more replicas, or lower its min.insync.replicas");
+  }
   if (ready.status == ConditionStatus::yes || ready.needs_user) return;
   const auto report = [&](const std::string& cause) {
     ready.needs_user = true;
