@@ -83,6 +83,14 @@ class Install(unittest.TestCase):
             kubectl("-n", place, "apply", "-f", TOP / "deploy/kubernetes/ephemeral.yaml")
         until(lambda: all(is_ready(get("kafkacluster", "scratch", place)) for place in places), "both clusters are ready", 90)
 
+        # The operator's Role goes with the namespace, but only after the finalizers of the topic and of the stopped pod.
+        apply({"apiVersion": "millrace.dev/v1alpha1", "kind": "KafkaTopic", "metadata": {"name": "notes", "namespace": "west"},
+               "spec": {"clusterRef": {"name": "scratch"}}})
+        until(lambda: is_ready(get("kafkatopic", "notes", "west")), "the topic is ready", 60)
+        kubectl("-n", "west", "annotate", "kafkacluster", "scratch", "millrace.dev/stopped-brokers=0")
+        until(lambda: condition(get("kafkacluster", "scratch", "west"), "Ready")["reason"] == "BrokerStopped", "the broker is stopped", 60)
+        kubectl("delete", "namespace", "west", "--timeout=150s")
+
     def make_many_topics(self):
         topics = [{"apiVersion": "millrace.dev/v1alpha1", "kind": "KafkaTopic", "metadata": {"name": f"many-{i}", "labels": {"many": "yes"}},
                    "spec": {"clusterRef": {"name": "orders"}, "partitions": 3, "replicas": 3}} for i in range(TOPICS)]

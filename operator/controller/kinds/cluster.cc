@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "operator/controller/engine/driver.h"
 #include "operator/controller/execute/events.h"
 #include "operator/controller/execute/spec_errors.h"
 #include "operator/controller/execute/status.h"
@@ -59,9 +60,9 @@ struct ClusterMemory {
 
 // Removes the finalizers from the pods of a deleted cluster.
 Status release_pods(const Services& services, const kube::ObjectKey& cluster) {
-  const Result<kube::Object> present = services.kube.get(cluster);
-  if (present ? !present->is_deleting() : present.error().code == Errc::permission_denied) return ok();
-  if (!present && present.error().code != Errc::not_found) return present.error();
+  const Result<bool> is_deleted = is_being_deleted(services.kube, cluster);
+  if (is_deleted ? !*is_deleted : is_deleted.error().code == Errc::permission_denied) return ok();
+  TRY(is_deleted);
   services.clients.forget(cluster);
   plan::ClusterObserved observed;
   TRY_ASSIGN(observed.pods, observe_pods(services.kube, cluster.name_space, cluster.name));
@@ -144,6 +145,8 @@ class ClusterPass {
     const Result<api::KafkaCluster> cluster = api::KafkaCluster::from(pass_.object);
     if (!cluster) return invalid_spec(cluster.error());
     TRY_ASSIGN(plan::ClusterObserved objects, observe_objects(kube_, *cluster));
+    // Kubernetes deletes the rest of a namespace only after its pods.
+    if (std::ranges::any_of(objects.pods, &plan::PodFacts::is_held)) TRY(release_pods(services_, pass_.object.key()));
     const Result<KeptKeys> keys = choose_and_keep_keys(*cluster, objects);
     if (!keys) return without_secrets(*cluster, keys.error());
     for (const char* const kind : {"KafkaUser", "KafkaConnect"}) {
