@@ -50,6 +50,8 @@ inline constexpr std::string_view kGrownAt = "millrace.dev/grown-at";
 inline constexpr std::string_view kRestartedFor = "millrace.dev/restarted-for-size";
 // Set by users on a claim: "true" gives its broker an empty volume.
 inline constexpr std::string_view kReplace = "millrace.dev/replace";
+// On a claim: one entry for each time that its broker was stopped for the replacement, as POD_UID/SIZE/CLASS.
+inline constexpr std::string_view kReplaceAttempts = "millrace.dev/replace-attempts";
 // A finalizer of a pod that has ended. Kubernetes creates no next pod while the volume grows or is being replaced, or
 // while the broker is to stay stopped.
 inline constexpr std::string_view kHeld = "millrace.dev/volume-grows";
@@ -66,6 +68,7 @@ inline constexpr std::string_view kPaused = "millrace.dev/paused";
 // Set by users on a KafkaCluster: lists of the IDs of brokers that give up their leaderships, or stay stopped.
 inline constexpr std::string_view kDemotedBrokers = "millrace.dev/demoted-brokers";
 inline constexpr std::string_view kStoppedBrokers = "millrace.dev/stopped-brokers";
+inline constexpr const char* kDemotedProperty = "millrace.balancing.demoted.brokers";
 // Set by users on a KafkaTopic: "true" keeps a topic that has records when its KafkaTopic is deleted.
 inline constexpr std::string_view kProtect = "millrace.dev/protect";
 // On the ConfigMap: the properties that the operator has set on running brokers.

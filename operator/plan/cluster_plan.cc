@@ -424,7 +424,7 @@ Plan plan_cluster(const api::KafkaCluster& given, const ClusterObserved& observe
   std::rotate(plan.steps.begin() + growth, plan.steps.begin() + others, plan.steps.end());
   plan_lost_node(now, brokers.value_or(0), observed, plan);
   plan_balancer_stop(now, observed.kafka, plan);
-  const bool is_up_to_date = brokers == now.replicas && !is_outdated(seen, hash);
+  const bool is_up_to_date = brokers == now.replicas && !is_outdated(observed, hash);
   const std::optional<Condition> maintenance = plan_broker_maintenance(now, is_up_to_date, observed, plan);
   std::optional<Condition> moves = maintenance;
   if (is_settled && !maintenance) moves = plan_balancing(now, observed, plan);

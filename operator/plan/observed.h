@@ -142,6 +142,7 @@ struct Question {
   enum class Kind : uint8_t { may_stop, rebalance, count_moves };
   Kind kind = Kind::may_stop;
   int32_t broker = 0;
+  bool replaces_volume = false;  // may_stop: the broker will come back without its data
   friend bool operator==(const Question&, const Question&) = default;
 };
 struct ControllerReply {

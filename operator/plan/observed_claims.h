@@ -35,6 +35,7 @@ struct ClaimFacts {
   bool has_log = false;            // annotation kHasLog: the cluster has had a metadata log
   bool is_empty_handed = false;    // annotation kEmptyHanded
   bool is_to_be_replaced = false;  // annotation kReplace
+  std::string replace_attempts{};  // annotation kReplaceAttempts
   bool is_owned = false;           // this KafkaCluster owns the claim, so that they are deleted together
 };
 

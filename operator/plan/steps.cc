@@ -1,5 +1,7 @@
 #include "operator/plan/steps.h"
 
+#include "operator/desired/names.h"
+
 namespace millrace::plan {
 
 namespace {
@@ -65,8 +67,11 @@ std::string to_string(const Step& step) { return std::visit(Words(), step); }
 
 bool is_independent(const Step& step) {
   const auto* const applied = std::get_if<ApplyObject>(&step);
+  if (const auto* const config = std::get_if<AlterBrokerConfig>(&step))
+    return config->changes.contains(desired::kDemotedProperty);
   if (applied == nullptr)
-    return std::holds_alternative<GrowClaim>(step) || std::holds_alternative<ReturnLeaderships>(step);
+    return std::holds_alternative<GrowClaim>(step) || std::holds_alternative<DeleteClaim>(step) ||
+           std::holds_alternative<ReturnLeaderships>(step);
   const std::string kind = applied->object.kind();
   return kind == "Service" || kind == "Ingress" || kind == "TLSRoute" || kind == "PodMonitor" ||
          kind == "PodDisruptionBudget";

@@ -5,6 +5,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <variant>
 
 #include "broker/base/result.h"
@@ -68,10 +69,11 @@ struct GrowClaim {
   std::string size;
   int64_t now_ms = 0;  // kept on the claim, because providers allow few changes of a volume
 };
-struct NoteRestart {  // marks the claim of a broker that has restarted for its volume, so that this happens once
+struct NoteRestart {  // marks the claim of a broker that restarts for its volume, so that this does not go on for ever
   std::string claim;
   std::string uid;
-  std::string size;
+  std::string_view annotation;
+  std::string value;
 };
 struct HoldPod {  // after its end, the pod keeps the StatefulSet from creating the next one
   std::string name;
@@ -146,8 +148,8 @@ using Step =
 std::string to_string(const Step& step);
 bool is_disruptive(const Step& step);
 // Whether all other steps are right without this one, which Kubernetes may refuse for good: a Service, a route, a
-// PodMonitor, a PodDisruptionBudget, the growth of a claim, an election. A broker must not start before its
-// configuration and its NetworkPolicy are there.
+// PodMonitor, a PodDisruptionBudget, the growth or deletion of a claim, an election, a demotion. A broker must not
+// start before its configuration and its NetworkPolicy are there.
 bool is_independent(const Step& step);
 
 }  // namespace millrace::plan

@@ -6,7 +6,7 @@ import subprocess
 import time
 import unittest
 
-from tests.kubernetes.kubectl import IMAGE, TOP, apply, condition, get, kubectl, operator_metric, run, until
+from tests.kubernetes.kubectl import IMAGE, RESOURCES, TOP, apply, condition, get, kubectl, operator_metric, run, until
 
 TOPICS = 1000
 TOPICS_SECONDS_MAX = 90  # takes 20 s on an idle machine with two cores
@@ -80,7 +80,8 @@ class Install(unittest.TestCase):
             run("helm", "install", place, TOP / "helm/millrace", "--namespace", places[0],
                 "--set", f"image.repository={repository},image.tag={tag},crds.install=false,watchNamespaces={{{place}}}")
             self.addCleanup(run, "helm", "uninstall", place, "--namespace", places[0])
-            kubectl("-n", place, "apply", "-f", TOP / "deploy/kubernetes/ephemeral.yaml")
+            apply({"apiVersion": "millrace.dev/v1alpha1", "kind": "KafkaCluster", "metadata": {"name": "scratch", "namespace": place},
+                   "spec": {"replicas": 3 if place == "west" else 1, "resources": RESOURCES}})
         until(lambda: all(is_ready(get("kafkacluster", "scratch", place)) for place in places), "both clusters are ready", 90)
 
         # The operator's Role goes with the namespace, but only after the finalizers of the topic and of the stopped pod.

@@ -114,7 +114,7 @@ class Executor {
   }
   Status operator()(const plan::NoteRestart& step) {
     kube::Json metadata = metadata_of(step.claim, step.uid);
-    metadata["annotations"] = {{std::string(desired::kRestartedFor), step.size}};
+    metadata["annotations"] = {{std::string(step.annotation), step.value}};
     TRY(clients_.kube.apply(object_with("PersistentVolumeClaim", std::move(metadata)), "millrace-operator-restarts"));
     return ok();
   }

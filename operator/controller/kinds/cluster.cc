@@ -148,7 +148,13 @@ class ClusterPass {
     // Kubernetes deletes the rest of a namespace only after its pods.
     if (std::ranges::any_of(objects.pods, &plan::PodFacts::is_held)) TRY(release_pods(services_, pass_.object.key()));
     const Result<KeptKeys> keys = choose_and_keep_keys(*cluster, objects);
-    if (!keys) return without_secrets(*cluster, keys.error());
+    if (!keys) {
+      Plan releases;
+      objects.now_ms = pass_.now_ms;
+      plan::release_pods(plan::brokers_named_by(*cluster, desired::kStoppedBrokers), objects, releases);
+      TRY(execute(releases, {.kube = kube_}, pass_.object));
+      return without_secrets(*cluster, keys.error());
+    }
     for (const char* const kind : {"KafkaUser", "KafkaConnect"}) {
       if (!keys->have_changed) break;
       for (const kube::ObjectKey& key : services_.cache.keys({pass_.object.key(), kind})) services_.enqueue(key, {});

@@ -296,8 +296,13 @@ Result<Plan> plan_schema(const Context& context, const api::KafkaSchema& schema,
       clients.plan->notes = {{false, "Registered",
                               "version " + std::to_string(added.version) + " has the ID " + std::to_string(added.id)}};
       // A deletion must find the version, even if the next look at the registry fails.
-      return record_status({{"subject", schema.subject}, {"id", added.id}, {"version", added.version}})
-          .make(clients, object);
+      const plan::Call record =
+          record_status({{"subject", schema.subject}, {"id", added.id}, {"version", added.version}});
+      Status recorded = record.make(clients, object);
+      if (recorded || recorded.error().code != Errc::conflict) return recorded;
+      TRY_ASSIGN(kube::Object changed, clients.kube.get(object.key()));  // A user may have begun to delete it.
+      if (changed.uid() == object.uid()) TRY(record.make(clients, changed));
+      return recorded;
     };
     plan.steps = {registry_call("register the schema", add)};
   } else {

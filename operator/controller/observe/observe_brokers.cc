@@ -38,7 +38,8 @@ void ask_to_stop(admin::ClusterAdmin& brokers, const api::KafkaCluster& cluster,
                  plan::ControllerReply& answer) {
   // Waiting does not give a partition with a single replica a second one, so these prevent only a stop that
   // would delete them.
-  const bool loses_data = plan::stop_empties_disk(plan::followed(cluster, observed), answer.question.broker, observed);
+  const bool loses_data =
+      answer.question.replaces_volume || plan::restarts_need_refill(plan::followed(cluster, observed), observed);
   const Result<metadata::MayStopReply> said = brokers.may_stop({.node = BrokerId(answer.question.broker),
                                                                 .holder = plan::permit_holder(cluster),
                                                                 .ttl = kPermitTime,

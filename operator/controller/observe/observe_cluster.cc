@@ -235,7 +235,8 @@ plan::ClaimFacts facts_of_claim(const kube::Object& claim, const api::KafkaClust
                          .is_pending = is_empty_request(claim),
                          .has_log = !claim.annotation(desired::kHasLog).empty(),
                          .is_empty_handed = !claim.annotation(desired::kEmptyHanded).empty(),
-                         .is_to_be_replaced = claim.annotation(desired::kReplace) == "true"};
+                         .is_to_be_replaced = claim.annotation(desired::kReplace) == "true",
+                         .replace_attempts = claim.annotation(desired::kReplaceAttempts)};
   look_at_growth(claim, facts);
   if (!claim.has({"metadata", "ownerReferences"})) return facts;
   for (const Json& owner : claim.json()["metadata"]["ownerReferences"]) {

@@ -15,18 +15,37 @@ namespace {
 // Counted from when the pod has to end at the latest. The storage driver's resizer tries again every five minutes.
 constexpr std::chrono::milliseconds kHeldMax = std::chrono::minutes(6);
 constexpr double kFullMax = 0.8;  // of a smaller volume after the replacement
+constexpr size_t kAttemptsMax = 3;
+constexpr const char* kReplacementFailed = "ReplacementFailed";
 
 bool is_stopped(const PodFacts& pod) { return pod.is_held && pod.is_deleting; }
 
+std::string attempt_of(const api::KafkaCluster& now, const PodFacts& pod) {
+  return pod.uid + "/" + now.storage.size + "/" + now.storage.storage_class;
+}
+
+// Whether this pod was stopped after the checks of begin_replacement().
+bool is_being_replaced(const PodFacts& pod, const ClaimFacts* claim) {
+  return is_stopped(pod) && claim != nullptr && claim->is_to_be_replaced &&
+         claim->replace_attempts.find(pod.uid + "/") != std::string::npos;
+}
+
 // The pod ends, and its finalizer keeps the StatefulSet from creating the next one.
-bool stop(const api::KafkaCluster& now, const PodFacts& pod, const std::string& what_for,
-          const ClusterObserved& observed, Plan& plan) {
-  if (!may_stop(now, pod, what_for, observed, plan)) return false;
+void stop(const api::KafkaCluster& now, const PodFacts& pod, const std::string& what_for, Plan& plan) {
   plan.steps.emplace_back(HoldPod{pod.name, pod.uid});
   plan.steps.emplace_back(
       RestartPod{pod.name, pod.uid, pod.is_ready, {pod.ordinal, permit_holder(now)}, /*passes_own_budget=*/true});
   plan.notes.push_back({false, "StoppingPod", "pod " + pod.name + " stops for its " + what_for});
-  return true;
+}
+
+void begin_stop(const api::KafkaCluster& now, const PodFacts& pod, const ClusterObserved& observed, Plan& plan) {
+  if (now.replicas < 3) {
+    plan.blocked_by.push_back({"TooFewBrokers", "pod " + pod.name,
+                               "pod " + pod.name + " keeps running, because the cluster has fewer than three brokers"});
+  } else if (!pod.is_deleting && !observed.going_claims.contains(pod.ordinal) &&
+             may_stop(now, pod, "maintenance", observed, plan)) {
+    stop(now, pod, "maintenance", plan);
+  }
 }
 
 std::string why_too_small(const api::KafkaCluster& now, const ClaimFacts& claim, const ClusterObserved& observed) {
@@ -40,17 +59,31 @@ std::string why_too_small(const api::KafkaCluster& now, const ClaimFacts& claim,
                     now.storage.size;
 }
 
-void begin_replacement(const api::KafkaCluster& now, const PodFacts& pod, const ClaimFacts& claim,
+void begin_replacement(const api::KafkaCluster& now, const PodFacts& pod, const ClaimFacts& claim, bool is_up_to_date,
                        const ClusterObserved& observed, Plan& plan) {
-  std::string why = why_others_cannot_refill(pod.ordinal, now.replicas, observed);
+  const bool is_noted = claim.replace_attempts.ends_with(attempt_of(now, pod));
+  if (!is_noted && split_list(claim.replace_attempts).size() >= kAttemptsMax) {
+    plan.blocked_by.push_back({kReplacementFailed, "claim " + claim.name,
+                               "the replacement of claim " + claim.name + " has failed " +
+                                   std::to_string(kAttemptsMax) +
+                                   " times; Events have the causes. To try again, remove its annotation " +
+                                   std::string(desired::kReplaceAttempts)});
+    return;
+  }
+  // A new pod would get a change that is paused or postponed. A broker that is down may be what the change waits for.
+  std::string why = is_up_to_date || !pod.is_ready ? why_others_cannot_refill(pod.ordinal, now.replicas, observed)
+                                                   : "a rolling restart or a scale-down is unfinished";
   if (why.empty())
     why = pod.is_ready ? why_no_refill(now, observed) : why_volume_is_needed(pod.ordinal, now.replicas, observed);
   if (why.empty()) why = why_too_small(now, claim, observed);
-  if (why.empty()) {
-    stop(now, pod, "new volume", observed, plan);
-  } else {
+  if (!why.empty()) {
     plan.blocked_by.push_back(
         {"VolumeNeeded", "claim " + claim.name, "pod " + pod.name + " waits for its new volume: " + why});
+  } else if (!pod.is_deleting && ask_to_stop(pod, "new volume", observed, plan, /*replaces_volume=*/true)) {
+    const std::string attempts =
+        claim.replace_attempts + (claim.replace_attempts.empty() ? "" : ",") + attempt_of(now, pod);
+    if (!is_noted) plan.steps.emplace_back(NoteRestart{claim.name, claim.uid, desired::kReplaceAttempts, attempts});
+    stop(now, pod, "new volume", plan);
   }
 }
 
@@ -59,7 +92,9 @@ void finish_replacement(const api::KafkaCluster& now, const PodFacts& pod, const
   const metadata::BrokerReport* const broker = observed.kafka.find(pod.ordinal);
   const bool is_stopping = !observed.kafka.is_certain() || (broker != nullptr && !broker->fenced);
   if (is_stopping && ready_count(observed.pods) >= now.replicas - 1) return;
-  const std::string why = why_volume_is_needed(pod.ordinal, now.replicas, observed);
+  const std::string why = claim.replace_attempts.ends_with(attempt_of(now, pod))
+                              ? why_volume_is_needed(pod.ordinal, now.replicas, observed)
+                              : "spec.storage has changed";
   if (why.empty()) {
     plan.steps.emplace_back(DeleteClaim{claim.name, claim.uid, claim.version});
     plan.notes.push_back({false, "VolumeReplaced",
@@ -86,8 +121,7 @@ void release_pods(const std::set<int32_t>& stopped, const ClusterObserved& obser
   for (const PodFacts& pod : observed.pods) {
     if (!pod.is_held || (pod.is_deleting && stopped.contains(pod.ordinal))) continue;
     const ClaimFacts* const claim = observed.find_claim(pod.ordinal);
-    const bool waits =
-        claim != nullptr && (claim->waits == Waits::for_detach || (claim->is_to_be_replaced && pod.is_deleting));
+    const bool waits = is_being_replaced(pod, claim) || (claim != nullptr && claim->waits == Waits::for_detach);
     const bool is_late = pod.is_deleting && observed.now_ms - pod.ends_ms > kHeldMax.count();
     if (!waits || is_late) plan.steps.emplace_back(ReleasePod{pod.name, pod.uid});
   }
@@ -97,30 +131,38 @@ std::optional<Condition> plan_broker_maintenance(const api::KafkaCluster& now, b
                                                  const ClusterObserved& observed, Plan& plan) {
   const std::set<int32_t> stopped = brokers_named_by(now, desired::kStoppedBrokers);
   const bool is_busy = plan.ask || !std::ranges::all_of(plan.steps, is_independent);
-  const PodFacts* next = nullptr;
+  const PodFacts *to_stop = nullptr, *next = nullptr;
+  const auto rank = [](const PodFacts& pod) { return std::pair(!is_stopped(pod), pod.is_ready); };
   for (const PodFacts& pod : observed.pods) {
-    if (stopped.contains(pod.ordinal) && !is_stopped(pod)) {
-      if (!is_busy && !pod.is_deleting && !observed.going_claims.contains(pod.ordinal))
-        stop(now, pod, "maintenance", observed, plan);
-      return Condition{std::string(kProgressing), ConditionStatus::yes, "StoppingBroker",
-                       "pod " + pod.name + " is to stop"};
-    }
     const ClaimFacts* const claim = observed.find_claim(pod.ordinal);
-    if (claim == nullptr || !claim->is_to_be_replaced || stopped.contains(pod.ordinal)) continue;
-    if (next == nullptr || (!pod.is_ready && !is_stopped(*next)) || is_stopped(pod)) next = &pod;
+    if (stopped.contains(pod.ordinal)) {
+      if (to_stop == nullptr && !is_stopped(pod)) to_stop = &pod;
+    } else if (claim != nullptr && claim->is_to_be_replaced && (next == nullptr || rank(pod) < rank(*next))) {
+      next = &pod;
+    }
   }
-  if (next == nullptr) return std::nullopt;
-  const ClaimFacts& claim = *observed.find_claim(next->ordinal);
-  if (!is_busy && is_stopped(*next)) {
-    finish_replacement(now, *next, claim, observed, plan);
-  } else if (!is_busy && is_up_to_date && !next->is_deleting) {
-    begin_replacement(now, *next, claim, observed, plan);
+  const ClaimFacts* const claim = next == nullptr ? nullptr : observed.find_claim(next->ordinal);
+  if (next != nullptr && is_being_replaced(*next, claim)) {
+    if (!is_busy) finish_replacement(now, *next, *claim, observed, plan);
+  } else if (to_stop != nullptr) {
+    if (!is_busy) begin_stop(now, *to_stop, observed, plan);
+    return Condition{std::string(kProgressing), ConditionStatus::yes, "StoppingBroker",
+                     "pod " + to_stop->name + " is to stop"};
+  } else if (next == nullptr) {
+    return std::nullopt;
+  } else if (!is_busy) {
+    begin_replacement(now, *next, *claim, is_up_to_date, observed, plan);
   }
   return Condition{std::string(kProgressing), ConditionStatus::yes, "ReplacingVolumes",
-                   "brokers get empty volumes one at a time; the next one is that of claim " + claim.name};
+                   "brokers get empty volumes one at a time; the next one is that of claim " + claim->name};
 }
 
 void report_broker_maintenance(const api::KafkaCluster& now, const ClusterObserved& observed, Plan& plan) {
+  Condition& ready = plan.conditions.front();
+  for (const Block& block : plan.blocked_by) {
+    if (block.rule == kReplacementFailed && ready.status == ConditionStatus::yes)
+      ready = stalled(block.rule, block.message);
+  }
   for (const std::string_view name : {desired::kDemotedBrokers, desired::kStoppedBrokers}) {
     const std::string annotation = "annotation " + std::string(name);
     const std::set<int32_t> ids = brokers_named_by(now, name);
@@ -133,7 +175,6 @@ void report_broker_maintenance(const api::KafkaCluster& now, const ClusterObserv
     for (const int32_t id : ids) {
       const std::string broker = name_of(BrokerId{id});
       const PodFacts* const pod = observed.find_pod(id);
-      Condition& ready = plan.conditions.front();
       if (name == desired::kDemotedBrokers) {
         warn("BrokerDemoted", broker + " leads only partitions that no other broker can lead, because of " + annotation,
              plan);

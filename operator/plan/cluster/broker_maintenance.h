@@ -7,7 +7,8 @@
 // Invariants:
 // - A broker that serves stops only with the controller's permit.
 // - A claim is deleted only while its broker is down, and all other brokers are up, in sync and have all of its data.
-//   If that does not hold once the broker has stopped, the broker starts again with its old volume.
+//   If that does not hold once the broker has stopped, the broker starts again with its old volume. The operator tries
+//   three times.
 namespace millrace::plan {
 
 // The broker IDs in an annotation of the KafkaCluster. It omits brokers that spec.replicas does not include.

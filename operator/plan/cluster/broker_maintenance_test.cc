@@ -28,6 +28,7 @@ class BrokerMaintenance : public ClusterPlanTest {
   }
 
   const Words kStops{"hold pod orders-kafka-1", "restart pod orders-kafka-1"}, kStarts{"release pod orders-kafka-1"};
+  const Words kBegins{"note the restart for claim data-1", kStops[0], kStops[1]};
 };
 
 TEST_F(BrokerMaintenance, a_broker_stops_with_a_permit_and_stays_stopped_until_the_annotation_goes) {
@@ -59,8 +60,10 @@ TEST_F(BrokerMaintenance, a_claim_is_deleted_only_after_its_broker_has_stopped) 
   broker(0).counts.in_sync = 3;
   EXPECT_EQ(steps(), Words{});
   broker(0).counts.in_sync = 4;
-  EXPECT_EQ(steps(), kStops);
+  EXPECT_EQ(steps(), kBegins);
   stop_broker_1();
+  EXPECT_EQ(steps(), kStarts) << "it was stopped for another reason, without the checks";
+  seen_.claims[1].replace_attempts = "p1/1Gi/";
   broker(1).fenced = false;
   EXPECT_EQ(steps(), Words{});
   broker(1).fenced = true;
@@ -69,6 +72,7 @@ TEST_F(BrokerMaintenance, a_claim_is_deleted_only_after_its_broker_has_stopped) 
 
 TEST_F(BrokerMaintenance, a_broker_keeps_a_volume_that_turns_out_to_be_needed) {
   seen_.claims[1].is_to_be_replaced = true;
+  seen_.claims[1].replace_attempts = "p1/1Gi/";
   stop_broker_1();
   broker(1).counts.in_sync = 1;
   EXPECT_EQ(steps(), kStarts) << "it has the last copy of a partition";
@@ -88,7 +92,34 @@ TEST_F(BrokerMaintenance, a_smaller_volume_needs_a_new_claim_template_and_room_f
   EXPECT_EQ(steps(), Words{});
   EXPECT_EQ(plan().blocked_by.at(0).rule, "VolumeNeeded");
   broker(1).load.log_bytes = 400 << 20;
-  EXPECT_EQ(steps(), kStops);
+  EXPECT_EQ(steps(), kBegins);
+}
+
+TEST_F(BrokerMaintenance, a_replacement_waits_for_unreadable_replicas_and_ends_after_three_attempts) {
+  seen_.claims[1].is_to_be_replaced = true;
+  broker(0).load.unreadable_replicas = 1;
+  EXPECT_EQ(steps(), Words{});
+  broker(0).load.unreadable_replicas = 0;
+  seen_.claims[1].replace_attempts = "a/1Gi/,b/1Gi/,c/1Gi/";
+  EXPECT_EQ(steps(), Words{});
+  EXPECT_EQ(ready().reason, "ReplacementFailed");
+}
+
+TEST_F(BrokerMaintenance, the_set_is_not_replaced_while_a_broker_is_stopped) {
+  annotate(desired::kStoppedBrokers, "1");
+  stop_broker_1();
+  seen_.claims[2].is_to_be_replaced = true;
+  spec()["storage"]["size"] = "500Mi";
+  EXPECT_EQ(steps(), Words{});
+}
+
+TEST_F(BrokerMaintenance, a_small_cluster_keeps_its_brokers_running) {
+  have_brokers(2);
+  seen_.kafka.voters = {0};
+  settle();
+  annotate(desired::kStoppedBrokers, "0");
+  EXPECT_EQ(disruptive(plan()), 0);
+  EXPECT_EQ(plan().blocked_by.at(0).rule, "TooFewBrokers");
 }
 
 }  // namespace

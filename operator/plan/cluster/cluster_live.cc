@@ -45,7 +45,7 @@ bool has_outdated_minimum(const api::KafkaCluster& cluster, const ClusterObserve
 api::Config wanted_live_config(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
   api::Config wanted = desired::live_config(cluster);
   for (const int32_t id : brokers_named_by(cluster, desired::kDemotedBrokers)) {
-    std::string& ids = wanted["millrace.balancing.demoted.brokers"];
+    std::string& ids = wanted[desired::kDemotedProperty];
     ids += (ids.empty() ? "" : ",") + std::to_string(id);
   }
   if (observed.live && has_outdated_minimum(cluster, observed) &&
@@ -80,6 +80,9 @@ void plan_live_config(const api::KafkaCluster& cluster, const ClusterObserved& o
   for (const std::string& key : keys_set_before(cluster, observed)) {
     if (!wanted.contains(key) && observed.live->contains(key)) step.changes[key] = std::nullopt;
   }
+  // Older brokers refuse this property, which must not delay the others.
+  if (const auto demoted = step.changes.extract(desired::kDemotedProperty))
+    plan.steps.emplace_back(AlterBrokerConfig{.changes = {{demoted.key(), demoted.mapped()}}});
   if (!step.changes.empty()) plan.steps.emplace_back(std::move(step));
 }
 

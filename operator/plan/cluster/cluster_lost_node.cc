@@ -80,6 +80,8 @@ std::string why_others_cannot_refill(int32_t lost, int32_t brokers, const Cluste
   for (const metadata::BrokerReport& broker : kafka.brokers) {
     if (broker.id.value() == lost) continue;
     if (broker.shutting_down || broker.permit) return name_of(broker.id) + " is about to stop";
+    if (broker.load.unreadable_replicas > 0 || broker.load.has_hung_disk)
+      return name_of(broker.id) + " cannot read all of its replicas";
     if (std::string why = not_back(broker, observed.find_pod(broker.id.value()), kafka); !why.empty()) return why;
   }
   for (const int32_t id : kafka.silent_voters) {

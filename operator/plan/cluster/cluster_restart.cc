@@ -146,10 +146,6 @@ void tell_deleted_claims(const api::KafkaCluster& cluster, const std::string& wa
   }
 }
 
-bool restarts_need_refill(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
-  return cluster.storage.type == api::StorageType::ephemeral && cluster.replicas > 1 && has_served(cluster, observed);
-}
-
 // Why the disk of a broker that is not ready may have the last copy of some data; "" if it has none.
 std::string why_last_copy(const PodFacts& chosen, const ClusterObserved& observed) {
   const KafkaFacts& kafka = observed.kafka;
@@ -160,8 +156,9 @@ std::string why_last_copy(const PodFacts& chosen, const ClusterObserved& observe
 }
 
 // The answer about stopping this broker. Null if the controller has to be asked first.
-const ControllerReply* answer_about(const PodFacts& pod, const ClusterObserved& observed, Plan& plan) {
-  const Question question{Question::Kind::may_stop, pod.ordinal};
+const ControllerReply* answer_about(const PodFacts& pod, bool replaces_volume, const ClusterObserved& observed,
+                                    Plan& plan) {
+  const Question question{Question::Kind::may_stop, pod.ordinal, replaces_volume};
   if (observed.answer && observed.answer->question == question) return &*observed.answer;
   plan.ask = question;
   return nullptr;
@@ -180,7 +177,7 @@ void wait_for_permit(const PodFacts& pod, const std::string& what_for, const Con
 // Asks for a permit, because the broker may have come back since its pod was observed. The controller never refuses to
 // stop a broker that is down. Without an answer the pod may restart, unless its broker was part of the cluster.
 bool may_stop_unready(const PodFacts& pod, const std::string& what_for, const ClusterObserved& observed, Plan& plan) {
-  const ControllerReply* const answer = answer_about(pod, observed, plan);
+  const ControllerReply* const answer = answer_about(pod, false, observed, plan);
   if (answer == nullptr || answer->is_granted) return answer != nullptr;
   const metadata::BrokerReport* const broker = observed.kafka.find(pod.ordinal);
   const bool was_there = observed.kafka.is_certain() && broker != nullptr && !broker->fenced;
@@ -210,9 +207,8 @@ std::string why_no_refill(const api::KafkaCluster& cluster, const ClusterObserve
   return is_whole ? "" : "not all voters have the metadata log yet";
 }
 
-bool stop_empties_disk(const api::KafkaCluster& cluster, int32_t broker, const ClusterObserved& observed) {
-  const ClaimFacts* const claim = observed.find_claim(broker);
-  return restarts_need_refill(cluster, observed) || (claim != nullptr && claim->is_to_be_replaced);
+bool restarts_need_refill(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
+  return cluster.storage.type == api::StorageType::ephemeral && cluster.replicas > 1 && has_served(cluster, observed);
 }
 
 std::string not_back(const metadata::BrokerReport& broker, const PodFacts* pod, const KafkaFacts& kafka) {
@@ -223,13 +219,14 @@ std::string not_back(const metadata::BrokerReport& broker, const PodFacts* pod, 
   return broker.out_of_sync() == 0 ? "" : lag_words(broker);
 }
 
-bool ask_to_stop(const PodFacts& pod, const std::string& what_for, const ClusterObserved& observed, Plan& plan) {
+bool ask_to_stop(const PodFacts& pod, const std::string& what_for, const ClusterObserved& observed, Plan& plan,
+                 bool replaces_volume) {
   if (!observed.kafka.is_certain()) {
     wait_for_permit(pod, what_for, {.error = "it is unknown whether its broker may stop: " + observed.kafka.trouble()},
                     plan);
     return false;
   }
-  const ControllerReply* const answer = answer_about(pod, observed, plan);
+  const ControllerReply* const answer = answer_about(pod, replaces_volume, observed, plan);
   if (answer == nullptr) return false;
   if (!answer->is_granted) wait_for_permit(pod, what_for, *answer, plan);
   return answer->is_granted;
@@ -273,7 +270,7 @@ void plan_restart(const api::KafkaCluster& cluster, int32_t staying, const std::
   const ClaimFacts* const claim = claim_to_restart_for(*chosen, observed);
   if (claim != nullptr && claim->waits == Waits::for_detach) plan.steps.push_back(HoldPod{chosen->name, chosen->uid});
   plan.steps.push_back(RestartPod{chosen->name, chosen->uid, chosen->is_ready, {chosen->ordinal, holder}, joins});
-  if (claim != nullptr) plan.steps.push_back(NoteRestart{claim->name, claim->uid, claim->size});
+  if (claim != nullptr) plan.steps.push_back(NoteRestart{claim->name, claim->uid, desired::kRestartedFor, claim->size});
   const std::string why = claim == nullptr ? " because its template or configuration has changed"
                                            : " so that its volume can grow to " + claim->size;
   plan.notes.push_back({false, "RestartingPod", "pod " + chosen->name + " restarts" + why});

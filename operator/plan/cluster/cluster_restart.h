@@ -10,7 +10,8 @@ namespace millrace::plan {
 
 // Returns whether the controller allows the broker of `pod` to stop now. If not, plan.blocked_by has the reasons, or
 // plan.ask has the question to ask first.
-bool ask_to_stop(const PodFacts& pod, const std::string& what_for, const ClusterObserved& observed, Plan& plan);
+bool ask_to_stop(const PodFacts& pod, const std::string& what_for, const ClusterObserved& observed, Plan& plan,
+                 bool replaces_volume = false);
 // The same for a pod that may not be ready, or whose disk is ephemeral.
 bool may_stop(const api::KafkaCluster& cluster, const PodFacts& pod, const std::string& what_for,
               const ClusterObserved& observed, Plan& plan);
@@ -25,8 +26,8 @@ void plan_restart(const api::KafkaCluster& cluster, int32_t staying, const std::
 
 // Whether a broker of the cluster has ever been ready.
 bool has_served(const api::KafkaCluster& cluster, const ClusterObserved& observed);
-// Whether the broker comes back with an empty disk, so that the other brokers must have all of its data.
-bool stop_empties_disk(const api::KafkaCluster& cluster, int32_t broker, const ClusterObserved& observed);
+// Whether a restart empties a broker's disk, so that the other brokers must have all of its data.
+bool restarts_need_refill(const api::KafkaCluster& cluster, const ClusterObserved& observed);
 // Why the other brokers may be unable to refill the disk of a ready broker; "" if they can. The controller checks each
 // partition when it is asked for the permit.
 std::string why_no_refill(const api::KafkaCluster& cluster, const ClusterObserved& observed);

@@ -17,7 +17,7 @@ constexpr milliseconds kMountedMax = std::chrono::minutes(5);
 
 const ClaimFacts* claim_to_restart_for(const PodFacts& pod, const ClusterObserved& observed) {
   const ClaimFacts* const claim = observed.find_claim(pod.ordinal);
-  if (claim == nullptr || claim->is_to_be_replaced || claim->restarted_for == claim->size) return nullptr;
+  if (claim == nullptr || claim->restarted_for == claim->size) return nullptr;
   const bool is_late = observed.now_ms - claim->waits_since_ms > kMountedMax.count();
   return claim->waits == Waits::for_detach || (claim->waits == Waits::for_start && is_late) ? claim : nullptr;
 }

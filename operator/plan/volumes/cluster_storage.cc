@@ -30,17 +30,20 @@ bool is_same_size(const std::string& a, const std::string& b) {
   return first && second && *first == *second;
 }
 
-// The wanted set with a new claim template.
-ReplaceSet replaced(const api::KafkaCluster& cluster, const std::string& id, const kube::Object& set,
-                    const kube::Object& present) {
+// Gives the set a new claim template. A new set adopts no pod that is being deleted, and after it has failed to create
+// that pod, it would create no other missing pod either.
+void replace_set(const api::KafkaCluster& cluster, const kube::Object& set, const kube::Object& present,
+                 const ClusterObserved& observed, Plan& plan) {
+  if (std::ranges::any_of(observed.pods, &PodFacts::is_deleting) || std::ranges::any_of(plan.steps, is_disruptive))
+    return;
   kube::Json anew = set.json();
   kube::Json& claim = anew["spec"]["volumeClaimTemplates"][0];
-  claim["metadata"]["annotations"][std::string(desired::kClusterIdAnnotation)] = id;
+  claim["metadata"]["annotations"][std::string(desired::kClusterIdAnnotation)] = cluster_id_of(cluster, observed);
   kube::Json& spec = claim["spec"];
   spec["resources"]["requests"]["storage"] = cluster.storage.size;
   spec.erase("storageClassName");
   if (!cluster.storage.storage_class.empty()) spec["storageClassName"] = cluster.storage.storage_class;
-  return {with_applied_hash(kube::Object(std::move(anew))), present.uid()};
+  plan.steps.emplace_back(ReplaceSet{with_applied_hash(kube::Object(std::move(anew))), present.uid()});
 }
 
 // Replaces pending claims that differ from the specification. They cannot be changed, and contain no data. Before any
@@ -56,7 +59,7 @@ bool replace_pending(const api::KafkaCluster& cluster, const kube::Object& set, 
     if (claim.is_pending && !is_so) outdated.push_back(&claim);
   }
   if (!is_set_so && (!outdated.empty() || std::ranges::any_of(observed.claims, &ClaimFacts::is_to_be_replaced))) {
-    plan.steps.emplace_back(replaced(cluster, cluster_id_of(cluster, observed), set, present));
+    replace_set(cluster, set, present, observed, plan);
     return true;
   }
   for (const ClaimFacts* claim : outdated) {
@@ -120,14 +123,13 @@ void plan_storage(const api::KafkaCluster& given, const kube::Object& set, const
     const Result<double> has = api::bytes_of(claim.size);
     if (!wants || !has || *has >= *wants) continue;
     all_have_grown = false;
-    if (!claim.is_pending && !claim.is_to_be_replaced)
-      plan.steps.emplace_back(GrowClaim{claim.name, cluster.storage.size, observed.now_ms});
+    if (!claim.is_pending) plan.steps.emplace_back(GrowClaim{claim.name, cluster.storage.size, observed.now_ms});
   }
   // If the cluster id was corrected, the template would mark claims of new brokers with the old id.
   const std::string marked = claim_in(*present).annotation(desired::kClusterIdAnnotation);
   const bool has_other_id = !marked.empty() && marked != id && storage != Storage::would_shrink;
   if (all_have_grown && (storage == Storage::grows || has_other_id))
-    plan.steps.emplace_back(replaced(cluster, id, set, *present));
+    replace_set(cluster, set, *present, observed, plan);
 }
 
 }  // namespace millrace::plan
