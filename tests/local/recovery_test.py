@@ -161,7 +161,7 @@ class Recovery(unittest.TestCase):
 
     def test_a_topic_that_is_applied_again_says_how_to_get_its_records_back(self) -> None:
         self.millrace("records", "produce", "orders", text="a\n")
-        self.millrace("delete", "topic", "orders")
+        self.delete_topic()
         until(lambda: self.ask("topic", "list", "--deleted"), "the topic is in the trash")
         self.millrace("apply", "-f", self.manifests())
         advice = until(lambda: re.search("`millrace (topic undelete .*)`", self.millrace("describe", "topic", "orders")), self.status)
