@@ -2,6 +2,7 @@
 #include <array>
 #include <nlohmann/json.hpp>
 
+#include "broker/base/strings.h"
 #include "operator/api/yaml_json.h"
 #include "operator/desired/desired.h"
 #include "operator/desired/external.h"
@@ -98,11 +99,9 @@ std::string broker_yaml(const api::KafkaCluster& cluster, const std::string& clu
   for (const auto& [name, value] : cluster.config) {
     if (!is_live_property(name)) properties[name] = value;
   }
-  std::string map;  // the arguments of a secure pod replace it
-  for (const api::ListenerSpec& listener : cluster.listeners) {
-    map += (map.empty() ? "" : ",") + variable_part(listener.name) + ":PLAINTEXT";
-  }
-  properties["listener.security.protocol.map"] = map;
+  // The arguments of a secure pod replace it.
+  properties["listener.security.protocol.map"] =
+      join(cluster.listeners, ",", [](const auto& one) { return variable_part(one.name) + ":PLAINTEXT"; });
   properties["controller.quorum.voters"] = quorum_voters(cluster);
   properties["millrace.cluster.id"] = cluster_id;
   if (cluster.metrics.strimzi_compatible) properties["millrace.metrics.strimzi.compatible"] = true;
@@ -122,23 +121,12 @@ std::string data_yaml(const api::KafkaCluster& cluster, const Present& present) 
 }
 
 kube::Object config_map(const api::KafkaCluster& cluster, const std::string& cluster_id, const Present& present) {
-  Json metadata = owned_metadata(cluster, config_map_name(cluster.name));
-  metadata["annotations"][std::string(kClusterIdAnnotation)] = cluster_id;
-  if (const std::string restart = cluster.object.annotation(kRestart); !restart.empty()) {
-    metadata["annotations"][std::string(kRestart)] = restart;
-  }
-  if (!present.has_log.empty()) metadata["annotations"][std::string(kHasLog)] = present.has_log;
-  if (const std::string from = cluster.object.annotation(kLogFrom); !from.empty()) {
-    metadata["annotations"][std::string(kLogFrom)] = from;
-  }
-  if (const std::string revision = cluster.object.annotation(kRestoreRevision); !revision.empty()) {
-    metadata["annotations"][std::string(kRestoreRevision)] = revision;
-  }
-  if (!present.live_keys.empty()) {
-    std::string keys;
-    for (const std::string& key : present.live_keys) keys += (keys.empty() ? "" : ",") + key;
-    metadata["annotations"][std::string(kLiveKeys)] = keys;
-  }
+  Json map = owned_object(cluster, "ConfigMap", config_map_name(cluster.name), nullptr);
+  copy_restart_annotations(cluster, map);
+  Json& annotations = map["metadata"]["annotations"];
+  annotations[std::string(kClusterIdAnnotation)] = cluster_id;
+  if (!present.has_log.empty()) annotations[std::string(kHasLog)] = present.has_log;
+  if (!present.live_keys.empty()) annotations[std::string(kLiveKeys)] = join(present.live_keys, ",");
   Json data{{std::string(kConfigFile), broker_yaml(cluster, cluster_id)}};
   keep_earlier_recovery_files(present, data);
   if (const std::string from = cluster.object.annotation(kLogFrom); log_source(from)) {
@@ -155,8 +143,8 @@ kube::Object config_map(const api::KafkaCluster& cluster, const std::string& clu
     if (!before && present.addresses.empty()) continue;
     data[advertised_file(std::to_string(i))] = before ? *before : advertised_yaml(cluster, present.addresses, i);
   }
-  return kube::Object(
-      Json{{"apiVersion", "v1"}, {"kind", "ConfigMap"}, {"metadata", std::move(metadata)}, {"data", std::move(data)}});
+  map["data"] = std::move(data);
+  return kube::Object(std::move(map));
 }
 
 }  // namespace millrace::desired

@@ -25,8 +25,7 @@ kube::Object console_object(const api::KafkaCluster& cluster, const char* kind, 
 }
 
 Json console_service(const api::KafkaCluster& cluster) {
-  const Json port{{"name", "https"}, {"port", kConsolePort}, {"targetPort", "https"}, {"protocol", "TCP"}};
-  Json made{{"spec", {{"type", "ClusterIP"}, {"ports", Json::array({port})}}}};
+  Json made{{"spec", {{"type", "ClusterIP"}, {"ports", Json::array({service_port("https", kConsolePort, "https")})}}}};
   if (const auto& given = cluster.console->merged_over.service) made = merged(std::move(made), given->json());
   return merged(std::move(made), {{"spec", {{"selector", console_selector(cluster)}}}});
 }

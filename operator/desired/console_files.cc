@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/tls/context.h"
 #include "operator/desired/console.h"
 #include "operator/desired/keys.h"
 #include "operator/desired/names.h"
@@ -15,25 +14,12 @@ namespace {
 // Listeners trust the same authority for logins, but no KafkaUser can have a colon in its name.
 constexpr const char* kConsoleHolder = "millrace:console";
 
-Result<tls::KeyPair> console_pair_in(const SecretData& data) {
-  if (!data.contains(kConsoleChain)) return Error{Errc::not_found, "it does not exist, or lacks the key tls.crt"};
-  return tls::read_keystore(data.get(kConsoleKey) + "\n" + data.get(kConsoleChain));
-}
-
-Result<tls::KeyPair> given_console_pair(const ConsoleSources& sources) {
-  tls::Material material;
-  TRY_ASSIGN(material.own, console_pair_in(sources.certificate));
-  TRY(tls::check_dates(material.own.chain, sources.now_ms));
-  TRY(tls::Context::for_server(material, {}));  // refuses weak keys and signatures
-  return material.own;
-}
-
 Result<tls::KeyPair> issued_console_pair(const api::KafkaCluster& cluster, const ConsoleSources& sources) {
   Holder holder{kConsoleHolder, {"localhost", "127.0.0.1"}};  // for kubectl port-forward
   for (const std::string& host : console_hosts(cluster)) holder.hosts.insert(host);
   // certified() would keep hosts that have left the specification.
   std::string present;
-  if (const Result<tls::KeyPair> last = console_pair_in(sources.present)) {
+  if (const Result<tls::KeyPair> last = pair_in(sources.present, kConsoleKey, kConsoleChain)) {
     const std::vector<std::string> hosts = tls::facts_of(last->chain).at(0).hosts;
     const auto is_wanted = [&](const std::string& host) { return holder.hosts.contains(host); };
     if (std::all_of(hosts.begin(), hosts.end(), is_wanted)) present = last->key + last->chain;
@@ -48,19 +34,19 @@ Result<tls::KeyPair> issued_console_pair(const api::KafkaCluster& cluster, const
 Result<tls::KeyPair> console_pair(const api::KafkaCluster& cluster, const ConsoleSources& sources,
                                   std::vector<std::string>& problems) {
   if (const auto& certificate = cluster.console->certificate) {
-    Result<tls::KeyPair> given = given_console_pair(sources);
+    Result<tls::KeyPair> given = server_pair_in(sources.certificate, kConsoleKey, kConsoleChain, sources.now_ms);
     if (given) return given;
     problems.push_back("spec.console.certificate cannot use Secret " + certificate->secret_ref.name + ": " +
                        given.error().context);
-    if (Result<tls::KeyPair> last = console_pair_in(sources.present)) return last;
+    if (Result<tls::KeyPair> last = pair_in(sources.present, kConsoleKey, kConsoleChain)) return last;
   }
   return issued_console_pair(cluster, sources);
 }
 
 std::string console_client(const api::KafkaCluster& cluster, const api::ListenerSpec& listener) {
   const bool has_passwords = api::find_type(listener.authentication, api::kByPassword) != nullptr;
-  return "bootstrap.servers=" + bootstrap_service_name(cluster.name) + "." + cluster.name_space +
-         ".svc:" + std::to_string(listener.port) + "\nsecurity.protocol=" + security_protocol(listener) +
+  return "bootstrap.servers=" + bootstrap_host(cluster) + ":" + std::to_string(listener.port) +
+         "\nsecurity.protocol=" + security_protocol(listener) +
          "\nsasl.mechanism=" + (has_passwords ? "SCRAM-SHA-512" : "OAUTHBEARER") + "\n";
 }
 

@@ -30,11 +30,9 @@ std::vector<std::string> console_arguments(const api::KafkaCluster& cluster, con
 // The console refuses the pod's address as a host.
 Json console_probe(int period_seconds, int failures) {
   const Json host{{"name", "Host"}, {"value", "localhost"}};
-  return {
-      {"httpGet", {{"path", "/healthz"}, {"port", "https"}, {"scheme", "HTTPS"}, {"httpHeaders", Json::array({host})}}},
-      {"periodSeconds", period_seconds},
-      {"timeoutSeconds", 5},
-      {"failureThreshold", failures}};
+  Json probe = http_probe("/healthz", "https", period_seconds, failures);
+  probe["httpGet"].update({{"scheme", "HTTPS"}, {"httpHeaders", Json::array({host})}});
+  return probe;
 }
 
 Json console_container(const api::KafkaCluster& cluster, const Defaults& defaults, const SecretData& files) {
@@ -46,7 +44,7 @@ Json console_container(const api::KafkaCluster& cluster, const Defaults& default
   made["name"] = std::string(kConsole);
   made["image"] = cluster.image.empty() ? defaults.image : cluster.image;
   made["args"] = console_arguments(cluster, files);
-  made["ports"].push_back({{"name", "https"}, {"containerPort", kConsolePort}, {"protocol", "TCP"}});
+  made["ports"].push_back(container_port("https", kConsolePort));
   made["readinessProbe"] = console_probe(5, 6);
   made["livenessProbe"] = console_probe(20, 6);
   if (cluster.console->resources) made["resources"] = cluster.object.json()["spec"]["console"]["resources"];

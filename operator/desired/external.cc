@@ -81,15 +81,8 @@ kube::Object service(const api::KafkaCluster& cluster, const api::ListenerSpec& 
   spec["type"] = listener.type == kNodePort       ? "NodePort"
                  : listener.type == kLoadBalancer ? "LoadBalancer"
                                                   : "ClusterIP";
-  spec["ports"] = Json::array({{{"name", "tcp-" + listener.name},
-                                {"port", listener.port},
-                                {"targetPort", listener.name},
-                                {"protocol", "TCP"}}});
-  Json made = with_service_template(cluster,
-                                    {{"apiVersion", "v1"},
-                                     {"kind", "Service"},
-                                     {"metadata", owned_metadata(cluster, name)},
-                                     {"spec", std::move(spec)}},
+  spec["ports"] = Json::array({service_port("tcp-" + listener.name, listener.port, listener.name)});
+  Json made = with_service_template(cluster, owned_object(cluster, "Service", name, std::move(spec)),
                                     part_of_service(listener, std::move(settings)));
   const auto found = assigned.find(name);
   if (found == assigned.end()) return kube::Object(std::move(made));

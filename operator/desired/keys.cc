@@ -48,13 +48,8 @@ Holder server_of(const api::KafkaCluster& cluster, const KeyFacts& facts) {
 
 Status take_certificate(const api::ListenerSpec& listener, const SecretData& given, Timestamp now_ms,
                         SecretData& keys) {
-  const std::string& chain = listener.certificate.certificate_file;
-  if (!given.contains(chain)) return Error{Errc::not_found, "it does not exist, or lacks the key " + chain};
-  tls::Material material;
-  TRY_ASSIGN(material.own, tls::read_keystore(given.get(listener.certificate.key_file) + "\n" + given.get(chain)));
-  const tls::KeyPair& pair = material.own;
-  TRY(tls::check_dates(pair.chain, now_ms));
-  TRY(tls::Context::for_server(material, {}));  // as brokers do; it refuses weak keys and signatures
+  TRY_ASSIGN(const tls::KeyPair pair,
+             server_pair_in(given, listener.certificate.key_file, listener.certificate.certificate_file, now_ms));
   keys[keystore_of(listener)] = pair.key + pair.chain;
   keys[issuer_of(listener)] = tls::read_truststore(given.get("ca.crt")).value_or("");
   return ok();
@@ -87,15 +82,17 @@ std::string unnamed_host(const std::set<std::string>& told, const std::string& k
   return {};
 }
 
+std::string cannot_use(const api::ListenerSpec& listener, const std::string& secret, const Error& error) {
+  return "listener " + listener.name + " cannot use Secret " + secret + ": " + error.context;
+}
+
 void add_provider(const api::ListenerSpec& listener, const KeyFacts& facts, SecretData& keys,
                   std::vector<std::string>& problems) {
   const api::ListenerAuthentication* const login = api::find_type(listener.authentication, api::kByOauth);
   if (login == nullptr || !login->ca_secret_ref) return;
   const std::string& secret = login->ca_secret_ref->name;
   Result<std::string> trusted = tls::read_truststore(facts.given.at(secret).get("ca.crt"));
-  if (!trusted) {
-    problems.push_back("listener " + listener.name + " cannot use Secret " + secret + ": " + trusted.error().context);
-  }
+  if (!trusted) problems.push_back(cannot_use(listener, secret, trusted.error()));
   // Brokers need a file to start. No provider has a certificate from the brokers' own authority.
   const std::string last = facts.present.get(provider_ca_of(listener));
   keys[provider_ca_of(listener)] = std::move(trusted).value_or(last.empty() ? keys[kBrokerTruststore] : last);
@@ -103,14 +100,11 @@ void add_provider(const api::ListenerSpec& listener, const KeyFacts& facts, Secr
 
 void add_listener(const api::KafkaCluster& cluster, const api::ListenerSpec& listener, const KeyFacts& facts,
                   SecretData& keys, std::vector<std::string>& problems) {
-  const auto report = [&](const api::SecretRef& secret, const Error& error) {
-    problems.push_back("listener " + listener.name + " cannot use Secret " + secret.name + ": " + error.context);
-  };
   keys[keystore_of(listener)] = keys[kServerKeystore];
   keys[issuer_of(listener)] = keys[truststore_of(listener)] = keys[kClientTruststore];
   if (const auto& secret = listener.certificate.secret_ref) {
     const Status taken = take_certificate(listener, facts.given.at(secret->name), facts.now_ms, keys);
-    if (!taken) report(*secret, taken.error());
+    if (!taken) problems.push_back(cannot_use(listener, secret->name, taken.error()));
     const std::string host =
         taken ? unnamed_host(told_hosts(cluster, listener, facts), keys[keystore_of(listener)]) : "";
     if (!host.empty()) {
@@ -134,13 +128,27 @@ void add_listener(const api::KafkaCluster& cluster, const api::ListenerSpec& lis
   if (login == nullptr || !login->ca_secret_ref) return;
   const SecretData& given = facts.given.at(login->ca_secret_ref->name);
   Result<std::string> trusted = tls::read_truststore(given.get("ca.crt") + "\n" + given.get("ca.crl"));
-  if (!trusted) report(*login->ca_secret_ref, trusted.error());
+  if (!trusted) problems.push_back(cannot_use(listener, login->ca_secret_ref->name, trusted.error()));
   const std::string copy = truststore_of(listener) + ".given";
   keys[copy] = std::move(trusted).value_or(facts.present.get(copy));
   keys[truststore_of(listener)] += keys[copy];
 }
 
 }  // namespace
+
+Result<tls::KeyPair> pair_in(const SecretData& secret, const std::string& key, const std::string& chain) {
+  if (!secret.contains(chain)) return Error{Errc::not_found, "it does not exist, or lacks the key " + chain};
+  return tls::read_keystore(secret.get(key) + "\n" + secret.get(chain));
+}
+
+Result<tls::KeyPair> server_pair_in(const SecretData& secret, const std::string& key, const std::string& chain,
+                                    Timestamp now_ms) {
+  tls::Material material;
+  TRY_ASSIGN(material.own, pair_in(secret, key, chain));
+  TRY(tls::check_dates(material.own.chain, now_ms));
+  TRY(tls::Context::for_server(material, {}));  // as brokers do; it refuses weak keys and signatures
+  return material.own;
+}
 
 std::set<std::string> given_secrets(const api::KafkaCluster& cluster) {
   std::set<std::string> names;

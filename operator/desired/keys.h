@@ -41,6 +41,10 @@ struct KeyFacts {
 };
 
 std::set<std::string> given_secrets(const api::KafkaCluster& cluster);
+// The key and the certificates under these names in a Secret. The second function also checks that they can serve.
+Result<tls::KeyPair> pair_in(const SecretData& secret, const std::string& key, const std::string& chain);
+Result<tls::KeyPair> server_pair_in(const SecretData& secret, const std::string& key, const std::string& chain,
+                                    Timestamp now_ms);
 
 // The brokers' Secret. If a given Secret cannot be used, its last copy stays, and `problems` gets the reason.
 Result<SecretData> broker_keys(const api::KafkaCluster& cluster, const Authorities& authorities, const KeyFacts& facts,

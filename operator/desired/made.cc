@@ -1,6 +1,7 @@
 #include "operator/desired/made.h"
 
 #include <nlohmann/json.hpp>
+#include <utility>
 
 #include "operator/api/schema.h"
 #include "operator/api/yaml_json.h"
@@ -69,10 +70,9 @@ kube::Object keep_what_was_made(const api::KafkaCluster& cluster, const std::str
             {"voters", quorum_voters(cluster)},
             {"replicas", replicas_by_default(cluster.replicas)},
             {"restart", cluster.object.annotation(kRestart)}};
-  if (const std::string log = cluster.object.annotation(kLogFrom); !log.empty()) from["log"] = log;
-  if (const std::string stage = cluster.object.annotation(kBrokerTls); !stage.empty()) from["brokerTls"] = stage;
-  if (const std::string revision = cluster.object.annotation(kRestoreRevision); !revision.empty()) {
-    from["restore"] = revision;
+  for (const auto& [member, name] :
+       {std::pair("log", kLogFrom), {"brokerTls", kBrokerTls}, {"restore", kRestoreRevision}}) {
+    if (const std::string value = cluster.object.annotation(name); !value.empty()) from[member] = value;
   }
   Json made{{kFrom, from}, {kTemplate, set["spec"]["template"]}, {kFile, config_map["data"][kFile]}};
   if (by_us) made[kKnowsData] = true;

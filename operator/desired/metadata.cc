@@ -7,15 +7,16 @@
 #include "broker/base/numbers.h"
 #include "broker/base/strings.h"
 #include "operator/desired/names.h"
+#include "operator/desired/recovery.h"
+#include "operator/kube/kinds.h"
 
 namespace millrace::desired {
 
 namespace {
 
 bool is_named_list(const Json& value) {
-  return value.is_array() && !value.empty() && std::all_of(value.begin(), value.end(), [](const Json& item) {
-           return item.is_object() && item.contains("name");
-         });
+  const auto is_named = [](const Json& item) { return item.is_object() && item.contains("name"); };
+  return value.is_array() && !value.empty() && std::ranges::all_of(value, is_named);
 }
 
 constexpr int32_t kOrdinalsMax = 1000;  // the schema allows no more replicas
@@ -31,14 +32,13 @@ std::optional<int32_t> ordinal_of_claim(std::string_view cluster, std::string_vi
 }
 
 Json broker_labels(const api::KafkaCluster& cluster) {
-  Json labels{{std::string(kClusterLabel), cluster.name},
-              {std::string(kComponentLabel), std::string(kBroker)},
-              {"app.kubernetes.io/name", "millrace"},
-              {"app.kubernetes.io/instance", cluster.name},
-              {"app.kubernetes.io/component", std::string(kBroker)},
-              {"app.kubernetes.io/part-of", cluster.name},
-              {"app.kubernetes.io/managed-by", "millrace-operator"}};
-  return labels;
+  return {{std::string(kClusterLabel), cluster.name},
+          {std::string(kComponentLabel), std::string(kBroker)},
+          {"app.kubernetes.io/name", "millrace"},
+          {"app.kubernetes.io/instance", cluster.name},
+          {"app.kubernetes.io/component", std::string(kBroker)},
+          {"app.kubernetes.io/part-of", cluster.name},
+          {"app.kubernetes.io/managed-by", "millrace-operator"}};
 }
 
 Json owned_metadata(const api::KafkaCluster& cluster, const std::string& name, const kube::Labels& more_labels) {
@@ -53,6 +53,26 @@ Json owned_metadata(const api::KafkaCluster& cluster, const std::string& name, c
                                             {"uid", cluster.uid},
                                             {"controller", true},
                                             {"blockOwnerDeletion", true}}})}};
+}
+
+Json owned_object(const api::KafkaCluster& cluster, std::string_view kind, const std::string& name, Json spec,
+                  const kube::Labels& more_labels) {
+  Json object{{"apiVersion", kube::find_kind(kind)->api_version},
+              {"kind", kind},
+              {"metadata", owned_metadata(cluster, name, more_labels)}};
+  if (!spec.is_null()) object["spec"] = std::move(spec);
+  return object;
+}
+
+void copy_restart_annotations(const api::KafkaCluster& cluster, Json& object) {
+  for (const std::string_view name : {kRestart, kLogFrom, kRestoreRevision}) {
+    const std::string value = cluster.object.annotation(name);
+    if (!value.empty()) object["metadata"]["annotations"][std::string(name)] = value;
+  }
+}
+
+Json service_port(const std::string& name, uint16_t port, std::string_view target) {
+  return {{"name", name}, {"port", port}, {"targetPort", target}, {"protocol", "TCP"}};
 }
 
 Json merged(Json base, const Json& over) {

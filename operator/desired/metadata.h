@@ -17,6 +17,13 @@ std::string recovery_file(std::string_view log_from);
 // The metadata of an object that `cluster` owns: name, namespace, labels, and an owner reference. Kubernetes deletes
 // the object together with the cluster. `more_labels` do not replace those of broker_labels().
 Json owned_metadata(const api::KafkaCluster& cluster, const std::string& name, const kube::Labels& more_labels = {});
+// An object that `cluster` owns, with this metadata. A null `spec` is left out.
+Json owned_object(const api::KafkaCluster& cluster, std::string_view kind, const std::string& name, Json spec,
+                  const kube::Labels& more_labels = {});
+// Copies the annotations of the cluster whose change restarts its brokers, as far as they are set.
+void copy_restart_annotations(const api::KafkaCluster& cluster, Json& object);
+// A port of a Service. `target` names the port of the pods.
+Json service_port(const std::string& name, uint16_t port, std::string_view target);
 // The labels of all objects that belong to a cluster's brokers.
 Json broker_labels(const api::KafkaCluster& cluster);
 

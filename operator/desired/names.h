@@ -108,6 +108,10 @@ inline std::string pod_host(const api::KafkaCluster& cluster, int32_t ordinal) {
          ".svc";
 }
 
+inline std::string bootstrap_host(const api::KafkaCluster& cluster) {
+  return bootstrap_service_name(cluster.name) + "." + cluster.name_space + ".svc";
+}
+
 // The labels that select the cluster's brokers.
 inline kube::Labels selector(std::string_view cluster) {
   return {{std::string(kClusterLabel), std::string(cluster)}, {std::string(kComponentLabel), std::string(kBroker)}};

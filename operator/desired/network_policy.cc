@@ -34,14 +34,10 @@ kube::Object network_policy(const api::KafkaCluster& cluster, const Defaults& de
     for (const api::NetworkPeer& peer : *listener.network_policy_peers) from.push_back(api::to_json(peer));
     rules.push_back({{"from", std::move(from)}, {"ports", std::move(opened)}});
   }
+  Json spec = brokers;
+  spec.update({{"policyTypes", Json::array({"Ingress"})}, {"ingress", std::move(rules)}});
   return kube::Object(
-      Json{{"apiVersion", "networking.k8s.io/v1"},
-           {"kind", "NetworkPolicy"},
-           {"metadata", owned_metadata(cluster, stateful_set_name(cluster.name), cluster.network_policy.labels)},
-           {"spec",
-            {{"podSelector", {{"matchLabels", selector(cluster.name)}}},
-             {"policyTypes", Json::array({"Ingress"})},
-             {"ingress", std::move(rules)}}}});
+      owned_object(cluster, "NetworkPolicy", stateful_set_name(cluster.name), spec, cluster.network_policy.labels));
 }
 
 }  // namespace millrace::desired

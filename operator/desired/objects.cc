@@ -1,6 +1,9 @@
+#include <algorithm>
+#include <iterator>
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "broker/base/strings.h"
 #include "operator/desired/desired.h"
 #include "operator/desired/external.h"
 #include "operator/desired/made.h"
@@ -38,13 +41,9 @@ std::vector<kube::Object> objects_of(const api::KafkaCluster& cluster, const Def
   kube::Json bootstrap = bootstrap_service(cluster).json();
   std::set<std::string> kinds = defaults.is_local ? std::set<std::string>() : route_kinds(cluster);
   kinds.insert(present.route_kinds.begin(), present.route_kinds.end());
-  std::string listed;
-  for (const std::string& kind : kinds) listed.append(listed.empty() ? "" : ",").append(kind);
-  if (!listed.empty()) bootstrap["metadata"]["annotations"][std::string(kRoutes)] = listed;
+  if (!kinds.empty()) bootstrap["metadata"]["annotations"][std::string(kRoutes)] = join(kinds, ",");
   result.emplace_back(std::move(bootstrap));
-  for (kube::Object& service : external_bootstrap_services(cluster, defaults, present.assigned)) {
-    result.push_back(std::move(service));
-  }
+  std::ranges::copy(external_bootstrap_services(cluster, defaults, present.assigned), std::back_inserter(result));
   if (cluster.schema_registry) result.push_back(registry_service(cluster));
   // A budget for a single broker protects nothing.
   if (cluster.replicas > 1 && cluster.pod_disruption_budget.enabled) {

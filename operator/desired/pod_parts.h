@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <nlohmann/json.hpp>
 #include <string>
 #include <string_view>
@@ -15,6 +16,17 @@ inline bool has_port(const kube::Object& pod, std::string_view name) {
     if (port.value("name", "") == name) return true;
   }
   return false;
+}
+
+inline kube::Json container_port(std::string_view name, uint16_t port) {
+  return {{"name", name}, {"containerPort", port}, {"protocol", "TCP"}};
+}
+
+inline kube::Json http_probe(std::string_view path, std::string_view port, int period_seconds, int failures) {
+  return {{"httpGet", {{"path", path}, {"port", port}}},
+          {"periodSeconds", period_seconds},
+          {"timeoutSeconds", 5},
+          {"failureThreshold", failures}};
 }
 
 inline void set_property(const std::string& name, const std::string& value, kube::Json& pod) {

@@ -19,8 +19,8 @@ struct Route {
 
 kube::Object ingress(const api::KafkaCluster& cluster, const api::ListenerSpec& listener,
                      const api::ListenerIngress& given, const Route& route) {
-  Json metadata = owned_metadata(cluster, route.name);
-  Json& annotations = metadata["annotations"];
+  Json made = owned_object(cluster, "Ingress", route.name, nullptr);
+  Json& annotations = made["metadata"]["annotations"];
   annotations["nginx.ingress.kubernetes.io/ssl-passthrough"] = "true";
   annotations["haproxy.org/ssl-passthrough"] = "true";
   for (const auto& [name, text] : given.annotations) {
@@ -30,10 +30,9 @@ kube::Object ingress(const api::KafkaCluster& cluster, const api::ListenerSpec& 
   const Json backend{{"service", {{"name", route.service}, {"port", {{"number", listener.port}}}}}};
   const Json path{{"path", "/"}, {"pathType", "Prefix"}, {"backend", backend}};
   const Json rule{{"host", route.host}, {"http", {{"paths", Json::array({path})}}}};
-  Json spec{{"rules", Json::array({rule})}};
-  if (!given.class_name.empty()) spec["ingressClassName"] = given.class_name;
-  return kube::Object(
-      Json{{"apiVersion", "networking.k8s.io/v1"}, {"kind", "Ingress"}, {"metadata", metadata}, {"spec", spec}});
+  made["spec"]["rules"] = Json::array({rule});
+  if (!given.class_name.empty()) made["spec"]["ingressClassName"] = given.class_name;
+  return kube::Object(std::move(made));
 }
 
 kube::Object tls_route(const api::KafkaCluster& cluster, const api::ListenerSpec& listener,
@@ -48,10 +47,7 @@ kube::Object tls_route(const api::KafkaCluster& cluster, const api::ListenerSpec
   const Json backend{{"name", route.service}, {"port", listener.port}};
   const Json rule{{"backendRefs", Json::array({backend})}};
   const Json spec{{"parentRefs", parents}, {"hostnames", Json::array({route.host})}, {"rules", Json::array({rule})}};
-  return kube::Object(Json{{"apiVersion", "gateway.networking.k8s.io/v1"},
-                           {"kind", "TLSRoute"},
-                           {"metadata", owned_metadata(cluster, route.name)},
-                           {"spec", spec}});
+  return kube::Object(owned_object(cluster, "TLSRoute", route.name, spec));
 }
 
 }  // namespace

@@ -31,7 +31,7 @@ void add_schema_registry(const api::KafkaCluster& cluster, Json& pod) {
   const uint16_t port = cluster.schema_registry->port;
   Json& broker = pod["spec"]["containers"][0];
   broker["env"].push_back({{"name", variable}, {"value", std::to_string(port)}});
-  broker["ports"].push_back({{"name", name}, {"containerPort", port}, {"protocol", "TCP"}});
+  broker["ports"].push_back(container_port(name, port));
   set_property("millrace.schemas.listener", "$(LISTEN_HOST):$(" + variable + ")", pod);
   set_property("millrace.schemas.security.listener", variable_part(listener->name), pod);
 }
@@ -40,14 +40,10 @@ bool has_schema_registry(const kube::Object& pod) { return has_port(pod, kRegist
 
 // The target port is a name, so the Service skips the brokers that a rolling restart has not reached yet.
 kube::Object registry_service(const api::KafkaCluster& cluster) {
-  const std::string name(kRegistryPortName);
-  const Json port{
-      {"name", "tcp-" + name}, {"port", cluster.schema_registry->port}, {"targetPort", name}, {"protocol", "TCP"}};
-  return kube::Object(
-      Json{{"apiVersion", "v1"},
-           {"kind", "Service"},
-           {"metadata", owned_metadata(cluster, registry_service_name(cluster.name))},
-           {"spec", {{"type", "ClusterIP"}, {"selector", selector(cluster.name)}, {"ports", Json::array({port})}}}});
+  const Json port =
+      service_port("tcp-" + std::string(kRegistryPortName), cluster.schema_registry->port, kRegistryPortName);
+  const Json spec{{"type", "ClusterIP"}, {"selector", selector(cluster.name)}, {"ports", Json::array({port})}};
+  return kube::Object(owned_object(cluster, "Service", registry_service_name(cluster.name), spec));
 }
 
 }  // namespace millrace::desired

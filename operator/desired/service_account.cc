@@ -8,10 +8,9 @@ namespace millrace::desired {
 
 // Has no rights, and pods get no token, because brokers never call the API server.
 kube::Object service_account(const api::KafkaCluster& cluster) {
-  return kube::Object(Json{{"apiVersion", "v1"},
-                           {"kind", "ServiceAccount"},
-                           {"metadata", owned_metadata(cluster, stateful_set_name(cluster.name))},
-                           {"automountServiceAccountToken", false}});
+  Json account = owned_object(cluster, "ServiceAccount", stateful_set_name(cluster.name), nullptr);
+  account["automountServiceAccountToken"] = false;
+  return kube::Object(account);
 }
 
 }  // namespace millrace::desired

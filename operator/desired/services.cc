@@ -9,20 +9,10 @@ namespace millrace::desired {
 
 namespace {
 
-Json service(const api::KafkaCluster& cluster, const std::string& name, Json ports) {
-  return {{"apiVersion", "v1"},
-          {"kind", "Service"},
-          {"metadata", owned_metadata(cluster, name)},
-          {"spec", {{"selector", selector(cluster.name)}, {"ports", std::move(ports)}}}};
-}
-
 Json listener_ports(const api::KafkaCluster& cluster) {
   Json ports = Json::array();
   for (const api::ListenerSpec& listener : cluster.listeners) {
-    ports.push_back({{"name", "tcp-" + listener.name},
-                     {"port", listener.port},
-                     {"targetPort", listener.name},
-                     {"protocol", "TCP"}});
+    ports.push_back(service_port("tcp-" + listener.name, listener.port, listener.name));
   }
   return ports;
 }
@@ -32,23 +22,18 @@ Json listener_ports(const api::KafkaCluster& cluster) {
 // Gives each broker a DNS name, also before it is ready, because brokers find each other by these names.
 kube::Object headless_service(const api::KafkaCluster& cluster) {
   Json ports = listener_ports(cluster);
-  ports.push_back({{"name", "tcp-" + std::string(kRpcPortName)},
-                   {"port", kRpcPort},
-                   {"targetPort", std::string(kRpcPortName)},
-                   {"protocol", "TCP"}});
-  ports.push_back({{"name", std::string(kHttpPortName)},
-                   {"port", kHttpPort},
-                   {"targetPort", std::string(kHttpPortName)},
-                   {"protocol", "TCP"}});
-  Json made = service(cluster, headless_service_name(cluster.name), std::move(ports));
-  made["spec"]["clusterIP"] = "None";
-  made["spec"]["publishNotReadyAddresses"] = true;
-  return kube::Object(std::move(made));
+  ports.push_back(service_port("tcp-" + std::string(kRpcPortName), kRpcPort, kRpcPortName));
+  ports.push_back(service_port(std::string(kHttpPortName), kHttpPort, kHttpPortName));
+  const Json spec{{"selector", selector(cluster.name)},
+                  {"ports", ports},
+                  {"clusterIP", "None"},
+                  {"publishNotReadyAddresses", true}};
+  return kube::Object(owned_object(cluster, "Service", headless_service_name(cluster.name), spec));
 }
 
 kube::Object bootstrap_service(const api::KafkaCluster& cluster) {
-  Json made = service(cluster, bootstrap_service_name(cluster.name), listener_ports(cluster));
-  made["spec"]["type"] = "ClusterIP";
+  const Json spec{{"selector", selector(cluster.name)}, {"ports", listener_ports(cluster)}, {"type", "ClusterIP"}};
+  Json made = owned_object(cluster, "Service", bootstrap_service_name(cluster.name), spec);
   return kube::Object(with_service_template(cluster, std::move(made)));
 }
 

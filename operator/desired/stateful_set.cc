@@ -1,10 +1,12 @@
 #include <nlohmann/json.hpp>
 
+#include "broker/base/strings.h"
 #include "operator/desired/desired.h"
 #include "operator/desired/external.h"
 #include "operator/desired/metadata.h"
 #include "operator/desired/names.h"
 #include "operator/desired/object_storage.h"
+#include "operator/desired/pod_parts.h"
 #include "operator/desired/quorum.h"
 #include "operator/desired/recovery.h"
 #include "operator/desired/schema_registry.h"
@@ -43,28 +45,25 @@ Json environment(const api::KafkaCluster& cluster, const Defaults& defaults) {
 }
 
 Json arguments(const api::KafkaCluster& cluster, const Defaults& defaults) {
-  std::string listeners;
-  std::string advertised;
-  for (const api::ListenerSpec& listener : cluster.listeners) {
-    const std::string name = variable_part(listener.name);
-    const std::string separator = listeners.empty() ? "" : ",";
-    listeners.append(separator).append(name).append("://$(LISTEN_HOST):$(PORT_").append(name).append(")");
-    advertised.append(separator).append(name).append("://$(ADVERTISED_HOST):$(PORT_").append(name).append(")");
-  }
+  const auto listeners_at = [&](const std::string& host) {
+    return join(cluster.listeners, ",", [&](const api::ListenerSpec& listener) {
+      return variable_part(listener.name) + "://" + host + ":$(PORT_" + variable_part(listener.name) + ")";
+    });
+  };
   const std::string rpc = ":$(PORT_" + variable_part(std::string(kRpcPortName)) + ")";
   const std::string http = "$(LISTEN_HOST):$(PORT_" + variable_part(std::string(kHttpPortName)) + ")";
   const std::string directory = std::string(kConfigPath) + "/";
   Json result{"--config",   directory + std::string(kConfigFile),
               "--data-dir", std::string(kDataPath),
               "--set",      "node.id=$(NODE_ID)",
-              "--set",      "listeners=" + listeners,
+              "--set",      "listeners=" + listeners_at("$(LISTEN_HOST)"),
               "--set",      "millrace.rpc.listener=$(LISTEN_HOST)" + rpc,
               "--set",      "millrace.rpc.advertised.listener=$(ADVERTISED_HOST)" + rpc,
               "--set",      "millrace.http.listener=" + http};
   if (has_external(cluster, defaults)) {  // each broker has its own addresses
     result.insert(result.end(), {"--config", directory + advertised_file("$(NODE_ID)")});
   } else {
-    result.insert(result.end(), {"--set", "advertised.listeners=" + advertised});
+    result.insert(result.end(), {"--set", "advertised.listeners=" + listeners_at("$(ADVERTISED_HOST)")});
   }
   if (const std::string from = cluster.object.annotation(kLogFrom); log_source(from)) {
     result.insert(result.end(), {"--config", directory + recovery_file(from)});
@@ -74,19 +73,9 @@ Json arguments(const api::KafkaCluster& cluster, const Defaults& defaults) {
 
 Json ports(const api::KafkaCluster& cluster) {
   Json result = Json::array();
-  for (const api::ListenerSpec& listener : cluster.listeners) {
-    result.push_back({{"name", listener.name}, {"containerPort", listener.port}, {"protocol", "TCP"}});
-  }
-  result.push_back({{"name", std::string(kRpcPortName)}, {"containerPort", kRpcPort}, {"protocol", "TCP"}});
-  result.push_back({{"name", std::string(kHttpPortName)}, {"containerPort", kHttpPort}, {"protocol", "TCP"}});
+  for (const api::ListenerSpec& one : cluster.listeners) result.push_back(container_port(one.name, one.port));
+  result.insert(result.end(), {container_port(kRpcPortName, kRpcPort), container_port(kHttpPortName, kHttpPort)});
   return result;
-}
-
-Json probe(std::string_view path, int period_seconds, int failures) {
-  return {{"httpGet", {{"path", std::string(path)}, {"port", std::string(kHttpPortName)}}},
-          {"periodSeconds", period_seconds},
-          {"timeoutSeconds", 5},
-          {"failureThreshold", failures}};
 }
 
 Json container(const api::KafkaCluster& cluster, const Defaults& defaults) {
@@ -97,10 +86,10 @@ Json container(const api::KafkaCluster& cluster, const Defaults& defaults) {
       {"args", arguments(cluster, defaults)},
       {"env", environment(cluster, defaults)},
       {"ports", ports(cluster)},
-      {"readinessProbe", probe("/readyz", 2, 2)},
-      {"livenessProbe", probe("/healthz", 10, 6)},
+      {"readinessProbe", http_probe("/readyz", kHttpPortName, 2, 2)},
+      {"livenessProbe", http_probe("/healthz", kHttpPortName, 10, 6)},
       // The broker may recover its logs for minutes before it serves.
-      {"startupProbe", probe("/healthz", 2, 300)},
+      {"startupProbe", http_probe("/healthz", kHttpPortName, 2, 300)},
       // The last lines of the log tell why a broker does not start. The operator shows them.
       {"terminationMessagePolicy", "FallbackToLogsOnError"},
       {"volumeMounts", Json::array({{{"name", std::string(kConfigVolume)}, {"mountPath", std::string(kConfigPath)}},
@@ -185,15 +174,7 @@ Json pod_template(const api::KafkaCluster& cluster, const Defaults& defaults, co
   add_schema_registry(cluster, made);
   if (cluster.merged_over.pod) made = merged(std::move(made), cluster.merged_over.pod->json());
   if (!defaults.is_local && !cluster.object.annotation(kDefaults).empty()) add_default_requests(made);
-  if (const std::string restart = cluster.object.annotation(kRestart); !restart.empty()) {
-    made["metadata"]["annotations"][std::string(kRestart)] = restart;
-  }
-  if (const std::string from = cluster.object.annotation(kLogFrom); !from.empty()) {
-    made["metadata"]["annotations"][std::string(kLogFrom)] = from;
-  }
-  if (const std::string revision = cluster.object.annotation(kRestoreRevision); !revision.empty()) {
-    made["metadata"]["annotations"][std::string(kRestoreRevision)] = revision;
-  }
+  copy_restart_annotations(cluster, made);
   made["metadata"]["annotations"][std::string(kTemplateHash)] =
       kube::text_hash(made.dump() + broker_yaml(cluster, cluster_id));
   // Not in the hash, so that it restarts no broker by itself.
@@ -229,10 +210,7 @@ kube::Object stateful_set(const api::KafkaCluster& cluster, const Defaults& defa
     // go belong to the KafkaCluster.
     spec["persistentVolumeClaimRetentionPolicy"] = {{"whenDeleted", "Retain"}, {"whenScaled", "Retain"}};
   }
-  return kube::Object(Json{{"apiVersion", "apps/v1"},
-                           {"kind", "StatefulSet"},
-                           {"metadata", owned_metadata(cluster, stateful_set_name(cluster.name))},
-                           {"spec", std::move(spec)}});
+  return kube::Object(owned_object(cluster, "StatefulSet", stateful_set_name(cluster.name), std::move(spec)));
 }
 
 std::string template_hash_of(const kube::Object& stateful_set) {

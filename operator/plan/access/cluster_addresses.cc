@@ -58,10 +58,7 @@ std::string bootstrap_of_brokers(const api::KafkaCluster& cluster, const api::Li
 // The address of the Service for the listener's bootstrap address.
 std::optional<desired::Address> bootstrap_address(const api::KafkaCluster& cluster, const api::ListenerSpec& listener,
                                                   const ClusterObserved& observed) {
-  if (listener.type == "clusterip") {
-    return desired::Address{desired::bootstrap_service_name(cluster.name) + "." + cluster.name_space + ".svc",
-                            listener.port};
-  }
+  if (listener.type == "clusterip") return desired::Address{desired::bootstrap_host(cluster), listener.port};
   const std::string name = api::external_bootstrap_name(cluster.name, listener.name);
   const kube::Object* const service = find_service(cluster, name, observed);
   return service == nullptr ? std::nullopt : desired::address_of(*service);

@@ -66,8 +66,7 @@ std::string bootstrap_of(const api::KafkaCluster& cluster, const api::ListenerSp
       local += (local.empty() ? "" : ",") + ("127.0.0.1:" + std::to_string(port->second));
   }
   if (!local.empty() || pods.empty()) return local;
-  return desired::bootstrap_service_name(cluster.name) + "." + cluster.name_space +
-         ".svc:" + std::to_string(listener.port);
+  return desired::bootstrap_host(cluster) + ":" + std::to_string(listener.port);
 }
 
 Json cluster_status(const api::KafkaCluster& cluster, const ClusterObserved& observed, const Plan& plan,
