@@ -4,13 +4,13 @@ operator_library(plan
     cluster_objects.cc cluster_plan.cc managed_config.cc plan.cc replicas.cc rollout_state.cc standing.cc steps.cc
     volumes/cluster_claims.cc volumes/cluster_growth.cc volumes/cluster_loss.cc volumes/cluster_offline_growth.cc
     volumes/cluster_storage.cc
-    access/cluster_addresses.cc access/cluster_console.cc access/cluster_ports.cc access/cluster_registry.cc access/cluster_security.cc
+    access/cluster_addresses.cc access/cluster_console.cc access/cluster_ports.cc access/cluster_security.cc
     bucket/cluster_backup.cc bucket/cluster_object_storage.cc bucket/cluster_restore.cc
     cluster/broker_maintenance.cc
     cluster/cluster_advice.cc cluster/cluster_autoscaling.cc cluster/cluster_balancing.cc cluster/cluster_crashes.cc
     cluster/cluster_health.cc cluster/cluster_layout.cc cluster/cluster_live.cc cluster/cluster_lost_node.cc
-    cluster/cluster_offsets.cc cluster/cluster_quorum.cc cluster/cluster_rebalance.cc cluster/cluster_restart.cc
-    cluster/cluster_room.cc cluster/cluster_scale.cc cluster/cluster_scale_wait.cc cluster/cluster_stall.cc
+    cluster/cluster_offsets.cc cluster/cluster_quorum.cc cluster/cluster_restart.cc
+    cluster/cluster_room.cc cluster/cluster_scale.cc
     cluster/cluster_status.cc
     cluster/cluster_usage.cc cluster/cluster_withdrawal.cc cluster/ignored.cc cluster/maintenance.cc cluster/refusals.cc
     cluster/restart_group.cc

@@ -28,7 +28,6 @@
 #include "operator/plan/cluster/cluster_restart.h"
 #include "operator/plan/cluster/cluster_room.h"
 #include "operator/plan/cluster/cluster_scale.h"
-#include "operator/plan/cluster/cluster_stall.h"
 #include "operator/plan/cluster/maintenance.h"
 #include "operator/plan/cluster/refusals.h"
 #include "operator/plan/cluster_data.h"

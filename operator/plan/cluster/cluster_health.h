@@ -33,4 +33,9 @@ std::string lag_words(const metadata::BrokerReport& broker);
 // Reports replicas that lag or cannot be read. Changes `progressing` if it has nothing else to say.
 void tell_of_replicas(const KafkaFacts& kafka, Plan& plan, Condition& progressing);
 
+// Makes the cluster Stalled while a broker has been unable to start for longer than a restart takes. The operator keeps
+// working, and the condition ends when the broker is ready. Ready must be the first condition of the plan, and the plan
+// must have all its blocks. `now` is followed().
+void report_stuck_brokers(const api::KafkaCluster& now, const ClusterObserved& observed, Plan& plan);
+
 }  // namespace millrace::plan

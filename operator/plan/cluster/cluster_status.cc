@@ -1,14 +1,15 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "broker/base/host_port.h"
 #include "operator/api/kafka_cluster_status.h"
 #include "operator/desired/console.h"
 #include "operator/desired/external.h"
 #include "operator/desired/names.h"
+#include "operator/desired/schema_registry.h"
 #include "operator/kube/time.h"
 #include "operator/plan/access/cluster_addresses.h"
 #include "operator/plan/access/cluster_console.h"
-#include "operator/plan/access/cluster_registry.h"
 #include "operator/plan/bucket/cluster_backup.h"
 #include "operator/plan/bucket/cluster_object_storage.h"
 #include "operator/plan/bucket/cluster_restore.h"
@@ -53,6 +54,23 @@ api::RolloutStatus rollout(const ClusterObserved& observed, const Plan& plan, co
     result.blocked_by.push_back({.rule = block.rule, .object = block.object, .message = block.message});
   }
   return result;
+}
+
+std::optional<api::SchemaRegistryStatus> registry_status(const api::KafkaCluster& cluster,
+                                                         const std::vector<PodFacts>& pods) {
+  const api::ListenerSpec* const listener = desired::registry_listener(cluster);
+  if (listener == nullptr) return std::nullopt;
+  std::string address;
+  for (const PodFacts& pod : pods) {
+    const auto local = pod.local_ports.find(std::string(desired::kRegistryPortName));
+    if (local != pod.local_ports.end()) {
+      address = "127.0.0.1:" + std::to_string(local->second);
+      break;
+    }
+    if (pod.has_schema_registry) address = host_port(desired::registry_host(cluster), cluster.schema_registry->port);
+  }
+  if (address.empty()) return std::nullopt;
+  return api::SchemaRegistryStatus{(listener->tls ? "https://" : "http://") + address, listener->name};
 }
 
 }  // namespace

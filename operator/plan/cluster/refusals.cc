@@ -7,7 +7,9 @@
 #include "broker/properties/properties.h"
 #include "operator/api/quantity.h"
 #include "operator/desired/desired.h"
-#include "operator/plan/access/cluster_registry.h"
+#include "operator/desired/names.h"
+#include "operator/desired/schema_registry.h"
+#include "operator/desired/security.h"
 #include "operator/plan/access/cluster_security.h"
 #include "operator/plan/bucket/cluster_object_storage.h"
 #include "operator/plan/cluster_plan.h"
@@ -56,6 +58,21 @@ void add_memory_fault(const api::KafkaCluster& cluster, std::vector<SpecFault>& 
   result.push_back({kInvalidSpec, "spec.resources.limits.memory is " + limit + ", but a broker needs at least " +
                                       std::to_string(needed_mib) + "Mi (" + parts +
                                       "), and more under load: raise the limit"});
+}
+
+void add_registry_faults(const api::KafkaCluster& cluster, std::vector<SpecFault>& faults) {
+  const api::ListenerSpec* const chosen = desired::registry_listener(cluster);
+  if (chosen == nullptr) return;
+  const auto& [named, port] = *cluster.schema_registry;
+  if (!named.empty() && chosen->name != named) {
+    faults.push_back({"InvalidSpec", "spec.schemaRegistry.listener is " + named + ", but no listener has that name"});
+  }
+  bool is_taken = port == desired::kRpcPort || port == desired::kHttpPort || port == desired::kOperatorPort;
+  for (const api::ListenerSpec& listener : cluster.listeners) is_taken = is_taken || listener.port == port;
+  if (!is_taken) return;
+  faults.push_back({"InvalidSpec", "port " + std::to_string(port) +
+                                       " is used by a listener or reserved for the brokers: set "
+                                       "spec.schemaRegistry.port to another one"});
 }
 
 }  // namespace
