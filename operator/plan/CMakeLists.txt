@@ -16,7 +16,7 @@ operator_library(plan
     cluster/restart_group.cc
     rollout/cluster_rollout.cc rollout/rollout_change.cc rollout/rollout_failure.cc rollout/rollout_record.cc
     mirrors/mirror_properties.cc mirrors/mirror_report.cc mirrors/mirror_settings.cc
-    topics/topic_plan.cc topics/topic_predecessor.cc
+    topics/topic_plan.cc
     users/user_plan.cc
   TESTS
     cluster_plan_test.cc replicas_test.cc standing_test.cc

@@ -29,7 +29,6 @@
 #include "operator/plan/cluster/cluster_room.h"
 #include "operator/plan/cluster/cluster_scale.h"
 #include "operator/plan/cluster/maintenance.h"
-#include "operator/plan/cluster/refusals.h"
 #include "operator/plan/cluster_data.h"
 #include "operator/plan/cluster_objects.h"
 #include "operator/plan/rollout/cluster_rollout.h"
@@ -81,28 +80,6 @@ const kube::Object* owned(const ClusterObserved& observed, std::string_view kind
   const auto found = std::find_if(observed.owned.begin(), observed.owned.end(),
                                   [&](const kube::Object& one) { return one.kind() == kind && one.name() == name; });
   return found == observed.owned.end() ? nullptr : &*found;
-}
-
-void warn_of_ignored(const api::KafkaCluster& cluster, const desired::Defaults& defaults, Plan& plan) {
-  if (const std::string more = more_than_brokers(cluster); !more.empty()) {
-    warn("TooFewBrokers",
-         "these properties in spec.config need more brokers than spec.replicas, which is " +
-             std::to_string(cluster.replicas) + ": " + more +
-             ". Brokers reject topics or records because of them. Remove them, and the operator sets suitable values",
-         plan);
-  }
-  const std::string given = cluster.object.annotation(desired::kClusterIdAnnotation);
-  const std::string id = cluster.object.text_at({"status", "clusterId"});
-  if (!given.empty() && !id.empty() && given != id) {
-    warn("ClusterIdIgnored",
-         "annotation " + std::string(desired::kClusterIdAnnotation) + " is " + given + ", but the cluster's id is " +
-             id + ". The id of a cluster cannot change after its brokers have started. Remove the annotation",
-         plan);
-  }
-  const std::string fields = defaults.is_local ? join(ignored_locally(cluster), ", ") : "";
-  if (!fields.empty()) warn("IgnoredLocally", "these fields have no effect on the local backend: " + fields, plan);
-  const std::string names = join(properties_without_meaning(cluster, defaults), ", ");
-  if (!names.empty()) warn("IgnoredProperties", "Millrace ignores these properties in spec.config: " + names, plan);
 }
 
 // Waits until all pods have nodes, so that the list is complete.
@@ -267,6 +244,11 @@ void warn(std::string reason, const std::string& message, Plan& plan) {
   } else {
     plan.warning = {std::string(kWarning), ConditionStatus::yes, std::move(reason), message};
   }
+}
+
+std::string in_status(const kube::Object& object, std::string_view condition, const char* field) {
+  const Json* const written = object.condition(condition);
+  return written == nullptr ? "" : written->value(field, "");
 }
 
 int32_t ready_count(const std::vector<PodFacts>& pods) {

@@ -44,9 +44,12 @@ struct SpecFault {
 };
 std::vector<SpecFault> faults(const api::KafkaCluster& cluster, const desired::Defaults& defaults);
 
-// The fields that are set but have no effect on the local backend, such as "spec.image". Together, faults(),
-// ignored_locally() and properties_without_meaning() report everything that the operator ignores.
+// The fields that are set but have no effect on the local backend, such as "spec.image". Together, faults() and
+// warn_of_ignored() report everything that the operator ignores.
 std::vector<std::string> ignored_locally(const api::KafkaCluster& cluster);
+
+// Warns of what the specification asks for in vain.
+void warn_of_ignored(const api::KafkaCluster& cluster, const desired::Defaults& defaults, Plan& plan);
 
 // The Kafka cluster's id, which never changes. The first source that has one counts: the ConfigMap, the brokers, the
 // claims that an earlier KafkaCluster of this name left behind. If none has an id, the result is a new one.
@@ -61,6 +64,9 @@ inline constexpr int32_t kBrokersMax = 100;
 
 // Adds a warning to plan.warning.
 void warn(std::string reason, const std::string& message, Plan& plan);
+
+// A field of a condition in the object's status, such as "reason"; "" if the status lacks the condition.
+std::string in_status(const kube::Object& object, std::string_view condition, const char* field);
 
 // The holder name in permits to stop brokers of this cluster. It does not change when the operator restarts.
 std::string permit_holder(const api::KafkaCluster& cluster);

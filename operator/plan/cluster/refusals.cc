@@ -1,9 +1,10 @@
-#include "operator/plan/cluster/refusals.h"
+// Finds what a specification asks for in vain.
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
 #include "broker/base/numbers.h"
+#include "broker/base/strings.h"
 #include "broker/properties/properties.h"
 #include "operator/api/quantity.h"
 #include "operator/desired/desired.h"
@@ -37,6 +38,30 @@ int64_t size_of(const api::KafkaCluster& cluster, const char* name) {
   return std::max<int64_t>(leading_number<int64_t>(text).value_or(0), 0);
 }
 
+// The properties in spec.config that need more brokers than the cluster has, such as "min.insync.replicas = 2".
+std::string more_than_brokers(const api::KafkaCluster& cluster) {
+  std::vector<std::string> found;
+  for (const char* name : {"default.replication.factor", "min.insync.replicas", "offsets.topic.replication.factor",
+                           "transaction.state.log.min.isr", "transaction.state.log.replication.factor"}) {
+    const auto set = cluster.config.find(name);
+    if (set == cluster.config.end()) continue;
+    const std::string digits = set->second.substr(set->second.starts_with('+') ? 1 : 0);
+    if (leading_number<int32_t>(digits).value_or(0) > cluster.replicas) found.push_back(name + (" = " + set->second));
+  }
+  return join(found, ", ");
+}
+
+// The properties in spec.config that Kafka has and Millrace accepts without any effect.
+std::string properties_without_meaning(const api::KafkaCluster& cluster, const desired::Defaults& defaults) {
+  std::vector<std::string> found;
+  for (const auto& [name, value] : cluster.config) {
+    if (!is_for_our_brokers(cluster, defaults, value)) continue;
+    const Result<properties::Checked> checked = properties::check(name, value);
+    if (checked && checked->key == nullptr) found.push_back(name);
+  }
+  return join(found, ", ");
+}
+
 // This is a lower bound. It leaves out buffers that only heavy load fills, such as that of queued.max.request.bytes.
 void add_memory_fault(const api::KafkaCluster& cluster, std::vector<SpecFault>& result) {
   constexpr int64_t kMiB = 1 << 20, kIdleMiB = 20;
@@ -65,14 +90,14 @@ void add_registry_faults(const api::KafkaCluster& cluster, std::vector<SpecFault
   if (chosen == nullptr) return;
   const auto& [named, port] = *cluster.schema_registry;
   if (!named.empty() && chosen->name != named) {
-    faults.push_back({"InvalidSpec", "spec.schemaRegistry.listener is " + named + ", but no listener has that name"});
+    faults.push_back({kInvalidSpec, "spec.schemaRegistry.listener is " + named + ", but no listener has that name"});
   }
   bool is_taken = port == desired::kRpcPort || port == desired::kHttpPort || port == desired::kOperatorPort;
   for (const api::ListenerSpec& listener : cluster.listeners) is_taken = is_taken || listener.port == port;
   if (!is_taken) return;
-  faults.push_back({"InvalidSpec", "port " + std::to_string(port) +
-                                       " is used by a listener or reserved for the brokers: set "
-                                       "spec.schemaRegistry.port to another one"});
+  faults.push_back({kInvalidSpec, "port " + std::to_string(port) +
+                                      " is used by a listener or reserved for the brokers: set "
+                                      "spec.schemaRegistry.port to another one"});
 }
 
 }  // namespace
@@ -103,31 +128,26 @@ std::vector<SpecFault> faults(const api::KafkaCluster& cluster, const desired::D
   return result;
 }
 
-std::string more_than_brokers(const api::KafkaCluster& cluster) {
-  std::string found;
-  for (const char* name : {"default.replication.factor", "min.insync.replicas", "offsets.topic.replication.factor",
-                           "transaction.state.log.min.isr", "transaction.state.log.replication.factor"}) {
-    const auto set = cluster.config.find(name);
-    int32_t value = 0;
-    if (set != cluster.config.end()) {
-      const size_t sign = set->second.starts_with('+') ? 1 : 0;
-      value = leading_number<int32_t>(set->second.substr(sign)).value_or(0);
-    }
-    if (value > cluster.replicas)
-      found.append(found.empty() ? "" : ", ").append(name).append(" = ").append(set->second);
+void warn_of_ignored(const api::KafkaCluster& cluster, const desired::Defaults& defaults, Plan& plan) {
+  if (const std::string more = more_than_brokers(cluster); !more.empty()) {
+    warn("TooFewBrokers",
+         "these properties in spec.config need more brokers than spec.replicas, which is " +
+             std::to_string(cluster.replicas) + ": " + more +
+             ". Brokers reject topics or records because of them. Remove them, and the operator sets suitable values",
+         plan);
   }
-  return found;
-}
-
-std::vector<std::string> properties_without_meaning(const api::KafkaCluster& cluster,
-                                                    const desired::Defaults& defaults) {
-  std::vector<std::string> result;
-  for (const auto& [name, value] : cluster.config) {
-    if (!is_for_our_brokers(cluster, defaults, value)) continue;
-    const Result<properties::Checked> checked = properties::check(name, value);
-    if (checked && checked->key == nullptr) result.push_back(name);
+  const std::string given = cluster.object.annotation(desired::kClusterIdAnnotation);
+  const std::string id = cluster.object.text_at({"status", "clusterId"});
+  if (!given.empty() && !id.empty() && given != id) {
+    warn("ClusterIdIgnored",
+         "annotation " + std::string(desired::kClusterIdAnnotation) + " is " + given + ", but the cluster's id is " +
+             id + ". The id of a cluster cannot change after its brokers have started. Remove the annotation",
+         plan);
   }
-  return result;
+  const std::string fields = defaults.is_local ? join(ignored_locally(cluster), ", ") : "";
+  if (!fields.empty()) warn("IgnoredLocally", "these fields have no effect on the local backend: " + fields, plan);
+  const std::string names = properties_without_meaning(cluster, defaults);
+  if (!names.empty()) warn("IgnoredProperties", "Millrace ignores these properties in spec.config: " + names, plan);
 }
 
 }  // namespace millrace::plan

@@ -8,9 +8,9 @@
 #include "broker/protocol/mirror_api.h"
 #include "operator/desired/metadata.h"
 #include "operator/desired/names.h"
+#include "operator/kube/time.h"
 #include "operator/plan/cluster_plan.h"
 #include "operator/plan/managed_config.h"
-#include "operator/plan/topics/topic_predecessor.h"
 
 namespace millrace::plan {
 
@@ -214,9 +214,33 @@ Plan plan_changes(const api::KafkaTopic& topic, const TopicObserved& observed) {
   return plan;
 }
 
+constexpr const char* kPredecessorInTrash = "PredecessorInTrash";
+
+std::string predecessor_words(const std::string& name, const admin::DeletedTopic& deleted) {
+  return "an earlier topic " + name + " was deleted at " + kube::time_text(deleted.deleted_ms) +
+         ". The trash keeps its records until " + kube::time_text(deleted.purged_ms) +
+         " at the latest. To get them back, run `millrace topic undelete " + deleted.id.to_string() + " --as NEW_NAME`";
+}
+
+// Warns while the trash has a deleted topic with the name of a KafkaTopic's topic. Whoever deletes a KafkaTopic by
+// mistake and applies it again gets an empty topic, and has only the trash's retention to notice that.
+void tell_of_predecessor(const api::KafkaTopic& topic, const TopicObserved& observed, Plan& plan) {
+  if (!observed.predecessor) return;
+  const std::string words = predecessor_words(topic.topic, *observed.predecessor);
+  plan.conditions.push_back({std::string(kWarning), ConditionStatus::yes, kPredecessorInTrash, words});
+  // The status is written only in a pass without steps.
+  const bool is_new = words != in_status(topic.object, kWarning, "message");
+  if (plan.steps.empty() && is_new) plan.notes.push_back({true, kPredecessorInTrash, words});
+}
+
 }  // namespace
 
 bool is_protected(const api::KafkaTopic& topic) { return topic.object.annotation(desired::kProtect) == "true"; }
+
+bool needs_predecessor(const api::KafkaTopic& topic, const std::string& topic_id) {
+  const bool has_warning = !in_status(topic.object, kWarning, "message").empty();
+  return !topic.is_deleting && (topic.object.text_at({"status", "topicId"}) != topic_id || has_warning);
+}
 
 bool may_manage(const std::string& name_space, const std::string& owner, const kube::ObjectKey& cluster) {
   return owner.empty() || name_space == owner || name_space == cluster.name_space;

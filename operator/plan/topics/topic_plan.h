@@ -33,6 +33,10 @@ Plan plan_topic(const api::KafkaTopic& topic, const TopicObserved& observed);
 // Whether KafkaTopics of this namespace may manage a topic with this owner; "": it has none.
 bool may_manage(const std::string& name_space, const std::string& owner, const kube::ObjectKey& cluster);
 
+// Whether to ask the brokers for a deleted topic of this name: the topic with this ID is new to the KafkaTopic, or the
+// warning about the deleted one may have to end.
+bool needs_predecessor(const api::KafkaTopic& topic, const std::string& topic_id);
+
 // Whether the topic is kept if it has records when its KafkaTopic is deleted.
 bool is_protected(const api::KafkaTopic& topic);
 
