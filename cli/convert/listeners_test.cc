@@ -1,5 +1,5 @@
 #include "cli/convert/convert_test_support.h"
-#include "operator/plan/cluster/refusals.h"
+#include "operator/plan/cluster_plan.h"
 
 namespace millrace::convert {
 namespace {

@@ -10,7 +10,6 @@
 #include "operator/controller/observe/observe.h"
 #include "operator/plan/cluster_plan.h"
 #include "operator/plan/topics/topic_plan.h"
-#include "operator/plan/topics/topic_predecessor.h"
 
 namespace millrace::controller {
 

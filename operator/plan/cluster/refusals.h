@@ -1,3 +1,0 @@
-#pragma once
-
-#include "operator/plan/cluster_plan.h"

@@ -1,3 +1,0 @@
-#pragma once
-
-#include "operator/plan/topics/topic_plan.h"
